@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * kernel_goal - writes those fields of a kernel_goal that follow from the parameters of a virtual router.
+ * vrrp/kernel_goal - fills in the fields of a kernel_goal that derive from a virtual router's
+ * parameters.
  *
  * Pure.
  */
@@ -11,8 +12,8 @@
 #include "vrrp/params.h"
 
 /*
- * `guard_ns`: of the parameters, or 0 where adverts cannot be marked. Returns whether the addresses
- * are others than before.
+ * `guard_ns` is the value from `params`, or 0 if adverts cannot be marked. Returns whether the
+ * addresses changed.
  */
 bool vrrp_kernel_goal_write(struct kernel_goal *goal, const struct vrrp_params *params,
                             int64_t guard_ns);

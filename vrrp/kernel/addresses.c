@@ -30,7 +30,8 @@ static struct kernel_status build_status(const struct kernel_state *state,
     struct kernel_status status;
     bool settled = true;
 
-    memset(&status, 0, sizeof(status)); /* padding, too: it is compared as bytes */
+    /* Clear the padding too, because the status is compared with memcmp(). */
+    memset(&status, 0, sizeof(status));
     memcpy(status.name, goal->goal.name, sizeof(status.name));
     memcpy(status.interface, goal->goal.interface, sizeof(status.interface));
     status.vrid = goal->goal.vrid;
@@ -122,7 +123,7 @@ static void send_macs(struct kernel_report *report, const struct kernel_links *l
     report->listener.send(report->listener.owner, &kernel_message_macs, &macs);
 }
 
-/* Send the states that have changed; with `counters` also if only the count of announcements has. */
+/* Sends the states that changed. With `counters`, a changed announcement count is enough. */
 static void kernel_report_changes(struct kernel_report *report, struct kernel_state *state,
                                   bool counters, struct monotime now)
 {
@@ -135,7 +136,7 @@ static void kernel_report_changes(struct kernel_report *report, struct kernel_st
         send_status(report, state, &state->wanted.goals[i], counters, now);
 }
 
-/* All states as they were sent last, to this listener. */
+/* Sends the last reported version of every state to `listener`. */
 static void kernel_report_snapshot(const struct kernel_report *report,
                                    const struct kernel_state *state,
                                    const struct kernel_listener *listener)
@@ -148,7 +149,7 @@ static void kernel_report_snapshot(const struct kernel_report *report,
         listener->send(listener->owner, &kernel_message_status, &state->wanted.goals[i].last_sent);
 }
 
-/* Log that an address was set again and again, and does not bear our mark. */
+/* Logs that an address was added repeatedly and still lacks our tag. */
 static void kernel_report_untagged(struct kernel_report *report, const struct kernel_change *change,
                                    struct monotime now)
 {
@@ -165,7 +166,7 @@ static void kernel_report_untagged(struct kernel_report *report, const struct ke
             kernel.release);
 }
 
-/* Log what a change of an address has done, if people should know. `error`: 0 or an errno. */
+/* Logs the outcome of an address change if it is noteworthy. `error` is 0 or an errno. */
 static void kernel_report_change(struct kernel_report *report, const struct kernel_change *change,
                                  enum kernel_outcome outcome, int error, struct monotime now)
 {
@@ -191,7 +192,7 @@ static void kernel_report_change(struct kernel_report *report, const struct kern
                  change->ifindex, (unsigned long long)suppressed);
 }
 
-/* Log that a request could not be sent. */
+/* Logs that a request could not be sent. */
 static void kernel_report_send_error(struct kernel_report *report, int error, struct monotime now)
 {
     uint64_t suppressed;
@@ -204,10 +205,12 @@ static void kernel_report_send_error(struct kernel_report *report, int error, st
 
 /* Reconciliation of addresses, and announcements. */
 
-/* The former values of sysctls, for the next regha-net. */
+/* Saves the original sysctl values for the next regha-net. */
 #define SYSCTL_KEEP_PATH PROCESS_RUNTIME_DIR "/net/sysctls"
-#define CHANGES_MAX      1024 /* in one callback; the rest comes after other descriptors */
-#define RENEW_MIN_NS     (KERNEL_RECONCILE_RENEW_NS / 2) /* no renewal is due before */
+/* Limit per callback; the rest follows after other descriptors are served. */
+#define CHANGES_MAX 1024
+/* After a renewal, the next one is not due before this time. */
+#define RENEW_MIN_NS     (KERNEL_RECONCILE_RENEW_NS / 2)
 #define REPLY_TIMEOUT_NS (100 * NS_PER_MS)
 #define REPLY_POLL_NS    (20 * NS_PER_MS)
 #define LOG_INTERVAL_NS  NS_PER_S
@@ -224,22 +227,22 @@ struct kernel_addresses {
     struct kernel_state state;
     struct loop_timer work_timer;
     struct loop_timer announce_timer;
-    uint32_t dump_generation; /* number of the last full list of the kernel */
-    bool is_dumping;          /* it is being read */
+    uint32_t dump_generation; /* Generation number of the last full netlink dump. */
+    bool is_dumping;          /* A dump is being read. */
     bool links_changed;
-    bool is_behind;               /* more changes are missing than fit one callback */
-    bool is_released;             /* an orderly end: events lead to nothing any more */
-    bool dirty;                   /* a state to report may have changed */
-    struct monotime requested_at; /* since when answers are outstanding; 0: none are */
-    struct monotime now;          /* of this callback */
+    bool is_behind;               /* More changes are pending than fit in one callback. */
+    bool is_released;             /* Shutting down; events are ignored. */
+    bool dirty;                   /* A reported state may have changed. */
+    struct monotime requested_at; /* Since when replies are outstanding; 0 if none are. */
+    struct monotime now;          /* Time of the current callback. */
     struct log_limit memory_limit;
 };
 
 static void run_pass(struct kernel_addresses *addresses, struct monotime now);
 
-/* Events of the kernel. */
+/* Kernel events. */
 
-/* A renewal alone changes no state. */
+/* A mere renewal is not a state change. */
 static bool has_entry_changed(const struct kernel_observed_entry *known,
                               const struct kernel_observed_entry *event)
 {
@@ -247,7 +250,7 @@ static bool has_entry_changed(const struct kernel_observed_entry *known,
            known->scope != event->scope;
 }
 
-/* A list does not say when an address was renewed, but its last event did. */
+/* A dump does not show when an address was renewed, so that time is kept from its last event. */
 static void handle_address(void *owner, const struct kernel_observed_entry *event, bool gone)
 {
     struct kernel_addresses *addresses = owner;
@@ -257,7 +260,7 @@ static void handle_address(void *owner, const struct kernel_observed_entry *even
     uint64_t suppressed;
 
     if (known != NULL && known->is_placeholder && !event->tagged)
-        return; /* another program's address, which ours is about to replace */
+        return; /* Another program's address, which ours is about to replace. */
     const bool has_changed = gone || has_entry_changed(known, event);
     addresses->dirty |= has_changed;
     addresses->state.links.change_count += has_changed && !event->tagged;
@@ -276,7 +279,7 @@ static void handle_address(void *owner, const struct kernel_observed_entry *even
         log_limit_pass(&addresses->memory_limit, LOG_INTERVAL_NS, addresses->now, &suppressed))
         log_err("no memory for the kernel's addresses, some are not seen", "known=%zu",
                 addresses->state.observed.count);
-    (void)kernel_observed_put(&addresses->state.observed, &entry); /* logged above */
+    (void)kernel_observed_put(&addresses->state.observed, &entry); /* A failure was logged above. */
 }
 
 static void handle_link(void *owner, const struct kernel_observe_link *link, bool gone)
@@ -347,7 +350,10 @@ static void read_events(void *owner)
     addresses->links_changed = false;
 }
 
-/* While addresses are still to be added, repeats wait: first announcements are urgent. */
+/*
+ * While addresses remain to be added, repeats are postponed, because first announcements are
+ * urgent.
+ */
 static void send_announcements(struct kernel_addresses *addresses)
 {
     const struct monotime next =
@@ -355,7 +361,7 @@ static void send_announcements(struct kernel_addresses *addresses)
             ? kernel_announce_first(&addresses->announcer, &addresses->state, addresses->now)
             : kernel_announce_all(&addresses->announcer, &addresses->state, addresses->now);
 
-    /* -ENOMEM: the next event announces. */
+    /* On -ENOMEM, the next event sends the announcements. */
     (void)loop_timer_set(addresses->loop, &addresses->announce_timer, next);
 }
 
@@ -367,13 +373,14 @@ static void handle_announce_timer(struct loop_timer *timer, struct monotime now)
     send_announcements(addresses);
 }
 
-/* Changes. */
+/* Applying address changes. */
 
 static void handle_reply(void *owner, const struct kernel_change *change, int error,
                          struct monotime now)
 {
     struct kernel_addresses *addresses = owner;
-    (void)kernel_state_reserve_address(&addresses->state); /* a failure is logged with the event */
+    /* A failure is logged when the address event arrives. */
+    (void)kernel_state_reserve_address(&addresses->state);
     const enum kernel_outcome outcome =
         kernel_reconcile_result(&addresses->state.reconcile, change, error, now);
 
@@ -400,7 +407,9 @@ static void handle_reply(void *owner, const struct kernel_change *change, int er
                           goal->goal.announce_repeat, goal->goal.announce_refresh_ns, now);
 }
 
-/* Each batch is announced as soon as the kernel has it. Returns whether all changes were requested. */
+/*
+ * Announces each batch as soon as the kernel has applied it. Returns whether all changes were sent.
+ */
 static bool apply_changes(struct kernel_addresses *addresses, const struct kernel_change *changes,
                           size_t count)
 {
@@ -419,7 +428,10 @@ static bool apply_changes(struct kernel_addresses *addresses, const struct kerne
     return true;
 }
 
-/* An answer that does not come was lost; then all is read again instead. */
+/*
+ * Whether no replies are outstanding. Replies that time out were lost, so the kernel state is
+ * dumped again instead.
+ */
 static bool check_replies(struct kernel_addresses *addresses)
 {
     if (kernel_address_request_outstanding(addresses->requester) == 0) {
@@ -439,7 +451,7 @@ static bool check_replies(struct kernel_addresses *addresses)
     return true;
 }
 
-/* Carry out the changes that are missing. Returns when to come again. */
+/* Applies the missing changes. Returns when to run again. */
 static struct monotime converge(struct kernel_addresses *addresses)
 {
     struct kernel_change changes[CHANGES_MAX];
@@ -457,7 +469,7 @@ static struct monotime converge(struct kernel_addresses *addresses)
     return count > 0 ? addresses->now : next;
 }
 
-/* Returns whether any address is guarded now, or no longer: then its lifetime has another length. */
+/* Returns whether any address became guarded or unguarded, which changes its lifetime. */
 static bool update_guard(struct kernel_addresses *addresses)
 {
     bool changed = false;
@@ -485,7 +497,7 @@ static void handle_guard_changed(void *owner, struct monotime now)
     run_pass(addresses, now);
 }
 
-/* Follows every event: see addresses.h. */
+/* Runs after every event; see addresses.h. */
 static void run_pass(struct kernel_addresses *addresses, struct monotime now)
 {
     const bool was_behind = addresses->is_behind;
@@ -505,7 +517,7 @@ static void run_pass(struct kernel_addresses *addresses, struct monotime now)
         kernel_report_changes(&addresses->report, &addresses->state, false, now);
     addresses->state.reconcile.are_wants_met &= !addresses->dirty;
     addresses->dirty = false;
-    /* -ENOMEM: the next event works. */
+    /* On -ENOMEM, the next event runs the pass. */
     (void)loop_timer_set(addresses->loop, &addresses->work_timer, next);
 }
 
@@ -514,7 +526,7 @@ static void handle_work_timer(struct loop_timer *timer, struct monotime now)
     run_pass(timer->owner, now);
 }
 
-/* For goals.c. */
+/* Interface for goals.c. */
 
 static int open_all(struct kernel_addresses *addresses, struct monotime now, struct err *err)
 {
@@ -609,7 +621,10 @@ int kernel_addresses_set_goals(struct kernel_addresses *addresses,
 
     if (r < 0)
         return r;
-    /* Late answers would name wants of the former set; what they did comes as events. */
+    /*
+     * Late replies would refer to entries of the previous set; their effects still arrive as
+     * events.
+     */
     kernel_address_request_forget(addresses->requester);
     addresses->requested_at = (struct monotime){0};
     addresses->now = now;
@@ -621,7 +636,10 @@ int kernel_addresses_set_goals(struct kernel_addresses *addresses,
     kernel_macvlan_mark_outdated(addresses->macvlan);
     kernel_wanted_resolve(&addresses->state.wanted, &addresses->state.links);
     kernel_announce_wanted(&addresses->state, now);
-    /* At the end of the pass, for virtual routers that lose their Active together come in many sets. */
+    /*
+     * Defer the work to the end of the loop pass, because virtual routers that fail over together
+     * arrive in many sets.
+     */
     if (loop_timer_set(addresses->loop, &addresses->work_timer, now) < 0)
         run_pass(addresses, now);
     return 0;
@@ -663,7 +681,7 @@ size_t kernel_addresses_release(struct kernel_addresses *addresses, struct monot
     addresses->now = now;
     for (size_t i = 0; i < addresses->state.wanted.want_count; i++)
         addresses->state.wanted.wants[i].hold = false;
-    addresses->state.reconcile.goals_known = true; /* left over addresses go, too */
+    addresses->state.reconcile.goals_known = true; /* Also remove leftover addresses. */
     addresses->state.reconcile.orphaned_at = MONOTIME_NEVER;
     do {
         count =

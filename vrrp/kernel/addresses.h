@@ -1,24 +1,26 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * addresses - keeps the kernel's addresses as the goals want them, and announces them.
+ * addresses - keeps the kernel's addresses in line with the goals, and announces them.
  *
- * The heart of regha-net. It owns struct kernel_state, which all files that work on it may read:
- *   - links: the interfaces, from observe;
- *   - observed: the addresses that the kernel has, from observe;
- *   - wanted: the goals of regha-vrrp, with one want, one pace of announcements and one history for each
- *     address;
- *   - reconcile: the difference between the last two.
+ * This is the core of regha-net. It owns struct kernel_state, which the related modules may read:
+ * - links: the interfaces, from observe;
+ * - observed: the addresses that the kernel has, from observe;
+ * - wanted: regha-vrrp's goals, with a desired state, an announcement schedule and a history per
+ *   address;
+ * - reconcile: the difference between observed and wanted.
  *
- * Goals, kernel events, answers and timers all lead to the same function, work():
- *   1. read the events of the kernel that are queued;
- *   2. macvlan: make the devices of virtual MAC addresses;
- *   3. reconcile: ask for the missing changes (address_request), up to 1,024 in one callback, and announce
- *      each batch as soon as the kernel has it;
- *   4. announce what is due (pace says when);
- *   5. guard: replace its rules if goals or interfaces have changed;
- *   6. report: send states that have changed to reghad and regha-vrrp.
- * A takeover waits for steps 1 to 4, so the guard, whose rules take libnftables milliseconds, comes after
- * them. Addresses that come or go are noted with stale_clients.
+ * Goals, kernel events, netlink replies and timers all lead to run_pass(), which:
+ *
+ *     1. reads the queued kernel events;
+ *     2. creates the devices for virtual MAC addresses (macvlan);
+ *     3. requests the missing changes (reconcile, address/request), up to 1,024 per
+ *        callback, and announces each batch as soon as the kernel has applied it;
+ *     4. sends the announcements that are due (pace);
+ *     5. replaces the guard's rules if goals or interfaces changed (guard);
+ *     6. sends changed states to reghad and regha-vrrp (report).
+ *
+ * A takeover waits for steps 1 to 4, so the guard comes later: libnftables needs milliseconds for
+ * its rules. Added and removed addresses are also passed to stale_clients.
  */
 #ifndef VRRP_KERNEL_ADDRESSES_H
 #define VRRP_KERNEL_ADDRESSES_H
@@ -28,7 +30,7 @@
 #include "base/loop.h"
 #include "vrrp/kernel/address/state.h"
 
-/* Gets each state that is sent. */
+/* Receives each state that is sent. */
 struct kernel_listener {
     void *owner;
     void (*send)(void *owner, const struct wire_layout *layout, const void *state);
@@ -36,48 +38,52 @@ struct kernel_listener {
 
 struct kernel_report {
     struct kernel_listener listener;
-    struct kernel_macs macs; /* as sent last, and the number of links.news then */
+    /* As last sent; `links_change_count` is the links' change count at that time. */
+    struct kernel_macs macs;
     uint32_t links_change_count;
     struct log_limit failure_log, restored_log, stray_log, send_error_log, untagged_log;
 };
 
 struct kernel_addresses;
 
-/* For the status line of the service. */
+/* Summary for the service's status line. */
 struct kernel_addresses_summary {
-    bool is_orphan; /* no sign of life from regha-vrrp */
+    bool is_orphan; /* Keepalives from regha-vrrp have stopped. */
     size_t goals;
-    size_t held;      /* goals whose addresses are to be here */
-    size_t addresses; /* of ours that are here */
+    size_t held;      /* Goals whose addresses this host should hold. */
+    size_t addresses; /* Number of our addresses that are present. */
     size_t unsettled;
 };
 
 int kernel_addresses_new(struct loop *loop, const struct kernel_listener *listener,
                          struct monotime now, struct kernel_addresses **ret_addresses,
                          struct err *err);
-void kernel_addresses_free(struct kernel_addresses *addresses); /* changes nothing in the kernel */
+void kernel_addresses_free(struct kernel_addresses *addresses); /* Changes nothing in the kernel. */
 
 struct kernel_state *kernel_addresses_state(struct kernel_addresses *addresses);
 
-/* As kernel_wanted_apply(), and the work that follows. */
+/* Calls kernel_wanted_apply() and schedules the resulting work. */
 int kernel_addresses_set_goals(struct kernel_addresses *addresses,
                                const struct kernel_wanted_set *set, struct monotime now,
                                struct err *err);
 
-/* A sign of life from regha-vrrp. After 3 s without one it counts as gone: see reconcile. */
+/*
+ * Records a keepalive from regha-vrrp. After 3 s without one it counts as gone; see
+ * address/reconcile.h.
+ */
 void kernel_addresses_keepalive(struct kernel_addresses *addresses, struct monotime now);
 
-/* regha-vrrp has disconnected. */
+/* Call when regha-vrrp has disconnected. */
 void kernel_addresses_handle_disconnect(struct kernel_addresses *addresses, struct monotime now);
 
-/* All states as they were sent last, to this listener. */
+/* Sends the last reported version of every state to `listener`. */
 void kernel_addresses_snapshot(struct kernel_addresses *addresses,
                                const struct kernel_listener *listener);
 
-/* Report counters that have changed; to be called each second. */
+/* Reports changed counters. Call it once a second. */
 void kernel_addresses_report_counters(struct kernel_addresses *addresses, struct monotime now);
 
-/* An orderly end: remove all addresses of ours. Returns how many are left. */
+/* Removes all our addresses for an orderly shutdown. Returns how many are left. */
 size_t kernel_addresses_release(struct kernel_addresses *addresses, struct monotime now);
 
 struct kernel_addresses_summary kernel_addresses_summary(const struct kernel_addresses *addresses,

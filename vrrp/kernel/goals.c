@@ -17,9 +17,9 @@
 #include "vrrp/kernel/share/share.h"
 
 #define TICK_NS NS_PER_S
-/* By then the elements that a killed regha-net left have ended, and goals have come. */
+/* By then the set elements left by a killed regha-net have expired, and goals have arrived. */
 #define CLEANUP_DELAY_NS (3 * NS_PER_S)
-#define GOALS_MAX        1024 /* in one set, as in the channel */
+#define GOALS_MAX        1024 /* Limit per set, the same as the channel's. */
 
 static const struct wire_layout *const layouts[] = {
     &kernel_message_goal, &kernel_message_breaker_goal, &kernel_message_hold_goal,
@@ -34,9 +34,10 @@ struct kernel_goals {
     struct kernel_hold *hold;
     struct kernel_share *share;
     const struct channel_peer
-        *address_client;         /* whose goals are in force; NULL: it has disconnected */
-    struct channel_peer *reghad; /* gets states that are for it alone; NULL: not connected */
-    bool is_silent;              /* `wanting` is connected, and gives no sign of life */
+        *address_client; /* The connection whose address goals apply; NULL if it has closed. */
+    /* Receives the states meant only for reghad; NULL if not connected. */
+    struct channel_peer *reghad;
+    bool is_silent; /* `address_client` is connected but sends no keepalives. */
     struct loop_timer tick;
     struct loop_timer cleanup_timer;
     struct log_limit refused_limit;
@@ -46,11 +47,11 @@ static void broadcast_state(void *owner, const struct wire_layout *layout, const
 {
     const struct kernel_goals *goals = owner;
 
-    if (goals->server != NULL) /* it opens after the first look at the kernel */
+    if (goals->server != NULL) /* The server is opened only after the first kernel dump. */
         channel_broadcast(goals->server, layout, state);
 }
 
-/* A peer that cannot be sent to is cut by the channel. */
+/* The channel disconnects a peer if sending fails. */
 static void send_state(void *owner, const struct wire_layout *layout, const void *state)
 {
     (void)channel_send(owner, layout, state, -1);
@@ -97,7 +98,7 @@ static bool may_set_rules(const struct kernel_goals *goals, uid_t user)
     return user == goals->params.reghad_user || user == 0 || user == geteuid();
 }
 
-/* The channel has no answers to goals: the states are the answer. */
+/* Only logs the rejection: the channel has no replies to goals other than the states. */
 static void reject_goals(struct kernel_goals *goals, const struct channel_peer *peer,
                          const char *reason, struct monotime now)
 {
@@ -110,7 +111,7 @@ static void reject_goals(struct kernel_goals *goals, const struct channel_peer *
                 (unsigned long long)suppressed);
 }
 
-/* reghad sends a set of its own for the breaker: one goal, or none. */
+/* reghad sends the breaker's goal in a set of its own, which has one goal or none. */
 static bool is_for_breaker(const struct kernel_goals *goals, const struct channel_peer *peer,
                            const struct channel_goals *received)
 {
@@ -217,7 +218,7 @@ static void handle_closed(void *owner, struct channel_peer *peer, struct monotim
     struct kernel_goals *goals = owner;
 
     if (goals->reghad == peer)
-        goals->reghad = NULL; /* peers that it had cut open again by themselves */
+        goals->reghad = NULL; /* Its open breakers close by themselves when they expire. */
     if (goals->address_client != peer)
         return;
     goals->address_client = NULL;
@@ -249,7 +250,7 @@ static void handle_tick(struct loop_timer *timer, struct monotime now)
                    summary.addresses, summary.held, summary.goals,
                    summary.unsettled > 0 ? ", not all as wanted" : "",
                    summary.is_orphan ? ", regha-vrrp is away" : "");
-    /* -ENOMEM: the state of the process is no longer sent, all else is. */
+    /* On -ENOMEM, only the process state is no longer sent. */
     (void)loop_timer_set(goals->loop, timer, monotime_add(now, TICK_NS));
 }
 
@@ -330,7 +331,7 @@ int kernel_goals_open(struct loop *loop, const struct kernel_goals_params *param
         return r;
     }
     handle_tick(&goals->tick, now);
-    /* -ENOMEM: such rules stay, and do nothing. */
+    /* On -ENOMEM, stale rules stay installed but have no effect. */
     (void)loop_timer_set(loop, &goals->cleanup_timer, monotime_add(now, CLEANUP_DELAY_NS));
     *ret_goals = goals;
     return 0;
@@ -354,7 +355,7 @@ void kernel_goals_close(struct kernel_goals *goals)
         return;
     loop_timer_cancel(goals->loop, &goals->tick);
     loop_timer_cancel(goals->loop, &goals->cleanup_timer);
-    goals->address_client = NULL; /* its end now is no loss to report */
+    goals->address_client = NULL; /* Do not report this disconnect as a loss. */
     channel_server_close(goals->server);
     kernel_breaker_close(goals->breaker);
     kernel_hold_close(goals->hold);

@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * goals - the socket of regha-net: takes goals, and sends states.
+ * goals - regha-net's socket: receives goals and sends states.
  *
- * regha-vrrp, root and regha-net's own user may want addresses. reghad may want the circuit breaker and
- * delayed connections, and gets all states. The last connection that wanted addresses is watched: when it
- * ends or gives no sign of life, the addresses end with their lifetime.
+ * regha-vrrp, root and regha-net's own user may send address goals. reghad may send goals for the
+ * circuit breaker and for delaying connections, and receives all states. The last connection that
+ * sent address goals is monitored: if it closes or stops sending keepalives, the addresses expire
+ * with their lifetime.
  */
 #ifndef VRRP_KERNEL_GOALS_H
 #define VRRP_KERNEL_GOALS_H
@@ -28,8 +29,8 @@ struct kernel_goals_params {
 int kernel_goals_open(struct loop *loop, const struct kernel_goals_params *params,
                       struct monotime now, struct kernel_goals **ret_goals, struct err *err);
 
-/* An orderly end: the addresses go. */
+/* Removes the addresses and rules for an orderly shutdown. */
 void kernel_goals_stop(struct kernel_goals *goals, struct monotime now);
-void kernel_goals_close(struct kernel_goals *goals); /* NULL is fine */
+void kernel_goals_close(struct kernel_goals *goals); /* Accepts NULL. */
 
 #endif

@@ -1,15 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * regha-net: holds and announces the addresses that regha-vrrp asks for.
+ * regha-net: holds and announces the addresses that regha-vrrp requests.
  *
- * It is a process of its own because its requests wait for locks of the kernel, which other
- * programs may hold for long. Measured were 63 ms for an address, while a network namespace was
- * torn down and held the RTNL lock, and 251 ms for a transaction of nftables, while another program
- * loaded a big ruleset. With adverts every 10 ms a Backup takes over after 34 ms of silence: the
- * process that sends adverts must not wait so long.
+ * It is a separate process because its requests block on kernel locks that other programs may hold
+ * for a long time. We measured 63 ms for an address, while a network namespace teardown held the
+ * RTNL lock, and 251 ms for an nftables transaction, while another program loaded a large ruleset.
+ * With adverts every 10 ms a Backup takes over after 34 ms of silence, so the process that sends
+ * adverts must not block that long.
  *
- * It may change the network, so it parses nothing that comes from other hosts; regha-vrrp does
- * that.
+ * Because it may change the network, it parses no input from other hosts; regha-vrrp does that.
  */
 #include <linux/capability.h>
 #include <signal.h>
@@ -24,10 +23,12 @@
 #include "base/os/service.h"
 #include "vrrp/kernel/goals.h"
 
-/* Waits for the kernel's locks that are longer than this are counted. */
+/* Waits for kernel locks that take longer than this are counted as stalls. */
 #define STALL_NS (20 * NS_PER_MS)
-/* When thousands of addresses move at once, other processes must not delay the work. Adverts may:
- * regha-vrrp runs at -15. */
+/*
+ * When thousands of addresses move at once, only adverts may delay the work: regha-vrrp runs at
+ * -15.
+ */
 #define NICE (-10)
 
 struct program {
@@ -47,7 +48,7 @@ static void handle_signal(void *owner, int signal, struct monotime now)
     loop_stop(program->loop, EXIT_SUCCESS);
 }
 
-/* Before the privileges go: afterwards no file is read. */
+/* Users are looked up before privileges are dropped; no file is read afterwards. */
 static int find_users(struct kernel_goals_params *params, struct err *err)
 {
     gid_t group;
@@ -61,7 +62,7 @@ static int find_users(struct kernel_goals_params *params, struct err *err)
     return r;
 }
 
-/* `may_open_raw`: until the packet sockets are open, on which it only sends. */
+/* `may_open_raw` keeps CAP_NET_RAW until the send-only packet sockets are open. */
 static int drop_privileges(bool may_open_raw, struct err *err)
 {
     const struct confine_params params = {

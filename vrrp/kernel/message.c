@@ -180,7 +180,7 @@ const struct wire_layout kernel_message_share_status = {
     "kernel_share_status",
 };
 
-/* Whether it names a port, and its indices and families agree. */
+/* Whether the goal names a port and has consistent indices and families. */
 static bool is_share_valid(const struct kernel_share_goal *goal)
 {
     const uint8_t family = goal->addresses[0].family;

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * message - the goals that regha-net takes, and the states that it sends.
+ * message - the goals that regha-net receives and the states that it sends.
  *
- * regha-vrrp sends a kernel_goal for each virtual router and family. reghad sends a kernel_breaker_goal,
- * and during a hand-over a kernel_hold_goal. Both get a kernel_link for each interface that a goal names, a
- * kernel_status for each goal, and kernel_macs, when they connect and after each change; reghad also gets
- * kernel_breaker_status.
+ * regha-vrrp sends a kernel_goal for each virtual router and family. reghad sends a
+ * kernel_breaker_goal and, during a handover, a kernel_hold_goal. On connect and after each change,
+ * both receive a kernel_link for each interface that a goal names, a kernel_status for each goal,
+ * and kernel_macs. reghad also receives kernel_breaker_status.
  */
 #ifndef VRRP_KERNEL_MESSAGE_H
 #define VRRP_KERNEL_MESSAGE_H
@@ -16,27 +16,29 @@
 #include "base/net/address.h"
 
 /*
- * a port of a virtual router that every node serves; a part of message.h.
+ * A virtual router's port that is load-balanced across all nodes; part of message.h.
  *
- * reghad sends all of them as one set, to regha-net (vrrp/kernel/share.h) and to regha-vrrp
- * (vrrp/ring.h). A set of one goal with port 0 says that nothing is shared.
+ * reghad sends all share goals as one set, to regha-net (vrrp/kernel/share/share.h) and to
+ * regha-vrrp (vrrp/share/ring.h). A set with a single goal whose port is 0 means that nothing is
+ * shared.
  */
 
-#define KERNEL_SHARES          8 /* ports; each family counts */
+/* Maximum number of shared ports; each address family counts separately. */
+#define KERNEL_SHARES          8
 #define KERNEL_SHARE_NODES     32
 #define KERNEL_SHARE_ADDRESSES 20
 
 /* The mark of packets that the rules copy to lo, where regha-vrrp reads them. */
 #define KERNEL_SHARE_MARK_CAPTURED 0x72000400
-/* The mark of packets for a virtual address that are delivered here, whichever node holds it. */
+/* The mark of packets for a virtual address that are delivered locally, whichever node holds it. */
 #define KERNEL_SHARE_MARK_LOCAL 0x72000401
-/* The mark of answers from a shared port: the guard lets them pass. */
+/* The mark of replies from a shared port, which the guard lets pass. */
 #define KERNEL_SHARE_MARK_REPLY 0x72000402
 
 /*
- * A test packet is a reset for the shared port from a dummy address (RFC 7600, RFC 9780). Its sequence
- * number is the id of the node that asks, its acknowledgement number that of the node that is asked, and
- * its source port says which way it goes.
+ * A test packet is a TCP reset to the shared port from a dummy address (RFC 7600, RFC 9780). Its
+ * sequence number is the ID of the testing node, its acknowledgement number is the ID of the tested
+ * node, and its source port marks it as a request or a reply.
  */
 #define KERNEL_SHARE_TEST_IPV4    "192.0.0.8"
 #define KERNEL_SHARE_TEST_IPV6    "100:0:0:1::8"
@@ -44,26 +46,28 @@
 #define KERNEL_SHARE_TEST_REPLY   2
 
 struct kernel_share_node {
-    uint32_t id;            /* the same on all nodes */
-    struct address address; /* its own on the link; family 0: unknown, or it is this node */
+    uint32_t id; /* The same on all nodes. */
+    /* The node's own address on the link; family 0 if unknown, or for this node. */
+    struct address address;
     uint8_t weight;
-    bool in_ring; /* it may have connections */
-    bool serves;  /* it gets new ones */
+    bool in_ring; /* The node may have connections. */
+    bool serves;  /* The node receives new connections. */
 };
 
 struct kernel_share_goal {
-    uint32_t id; /* the same on all nodes */
+    uint32_t id; /* The same on all nodes. */
     char interface[IFNAMSIZ];
     uint16_t port;
     uint8_t address_count;
-    struct address addresses[KERNEL_SHARE_ADDRESSES]; /* of one family */
-    bool
-        is_provisional; /* not all nodes have been heard: rules stay as they are, only a status is wanted */
-    bool is_leaving;   /* this node finishes its connections: count those with unsent data */
-    uint8_t failovers; /* when it changes: packets to the former holder were lost */
+    struct address addresses[KERNEL_SHARE_ADDRESSES]; /* All of the same family. */
+    /* Not all nodes have been seen yet: keep the rules unchanged and only report a status. */
+    bool is_provisional;
+    bool is_leaving; /* This node is draining; count its connections with unacknowledged data. */
+    /* A change signals a failover, in which packets to the previous Active node were lost. */
+    uint8_t failovers;
     uint8_t self;
     uint8_t node_count;
-    struct kernel_share_node nodes[KERNEL_SHARE_NODES]; /* in the order of the ring */
+    struct kernel_share_node nodes[KERNEL_SHARE_NODES]; /* In ring order. */
 };
 
 struct kernel_share_goals {
@@ -72,28 +76,29 @@ struct kernel_share_goals {
 };
 
 enum kernel_share_state {
-    KERNEL_SHARE_WAITING, /* for a goal that is not early */
+    KERNEL_SHARE_WAITING, /* Waiting for a goal that is not provisional. */
     KERNEL_SHARE_INSTALLED,
-    KERNEL_SHARE_NO_ADDRESS, /* the interface has none of its own from which clients are reached */
-    KERNEL_SHARE_NO_ROUTES,  /* the kernel refuses them */
-    KERNEL_SHARE_NO_RULES,   /* the same */
+    /* The interface has no address of its own that can reach the clients. */
+    KERNEL_SHARE_NO_ADDRESS,
+    KERNEL_SHARE_NO_ROUTES, /* The kernel rejected the routes. */
+    KERNEL_SHARE_NO_RULES,  /* The kernel rejected the rules. */
     KERNEL_SHARE_STATES,
 };
 
-/* This node's part, since regha-net began. */
+/* Traffic served by this node since regha-net started. */
 struct kernel_share_counters {
     uint64_t connections;
-    uint64_t sent_bytes, received_bytes; /* with their IP and TCP headers */
+    uint64_t sent_bytes, received_bytes; /* Including IP and TCP headers. */
 };
 
-/* The answer to each goal, and each second. */
+/* Sent in reply to each goal, and once a second. */
 struct kernel_share_status {
     uint32_t id;
     uint8_t state;          /* enum kernel_share_state */
-    struct address address; /* this node's own on the link */
-    uint32_t unsent;        /* while it leaves: connections with data that the client has not got */
-    uint64_t
-        unanswered_syns; /* SYNs from the link that were taken since one of them was answered */
+    struct address address; /* This node's own address on the link. */
+    /* While draining: connections with data that the client has not acknowledged. */
+    uint32_t unsent;
+    uint64_t unanswered_syns; /* SYNs accepted from the link since one of them was last answered. */
     struct kernel_share_counters counters;
 };
 
@@ -113,24 +118,25 @@ static inline bool kernel_share_goal_matches(const struct kernel_share_goal *goa
 #define KERNEL_MAC_BYTES  6
 
 /*
- * The marks of regha's addresses. The priority (IFA_RT_PRIORITY, since 4.18) is that of the route which an
- * address may bring, and no other program gives this one; a replace sets it on an address that is there.
- * The protocol (IFA_PROTO, since 5.18) is shown by ip(8), and was all that former versions looked at; kernels
- * from 5.18 to 6.3 do not set it on an IPv4 address that is there.
+ * The tags that identify regha's addresses. The priority (IFA_RT_PRIORITY, since Linux 4.18) is the
+ * metric of the address's prefix route; no other program uses this value, and a replace request
+ * sets it on an existing address. The protocol (IFA_PROTO, since 5.18) is shown by ip(8) and was
+ * the only tag that earlier versions checked; kernels 5.18 to 6.3 do not set it on an existing IPv4
+ * address.
  */
 #define KERNEL_ADDRESS_PRIORITY 0x72656761
 #define KERNEL_ADDRESS_PROTOCOL 0x72
 
 /*
- * The mark (SO_MARK) of adverts: this, the VRID, and a bit for IPv6. Those of priority 0 have none. While
- * marked adverts leave, the guard lets the addresses speak.
+ * The packet mark (SO_MARK) of an advert is this value, the VRID and a bit for IPv6; resignations
+ * are unmarked. The guard lets the addresses' traffic pass while marked adverts are being sent.
  */
 #define KERNEL_GUARD_MARK      0x72000000
 #define KERNEL_GUARD_MARK_IPV6 0x00000100
-/* The guard counts such an advert and drops it: for one that must not reach the link. */
+/* The guard counts an advert with this bit and then drops it, so that it never reaches the link. */
 #define KERNEL_GUARD_MARK_PULSE 0x00000200
 
-/* Of the macvlan of a virtual router: 4 or 6, the VRID, and the index of the interface below. */
+/* Name format of a virtual router's macvlan: 4 or 6, the VRID, and the parent interface's index. */
 #define KERNEL_DEVICE_NAME "rg%u-%u-%x"
 
 struct kernel_goal {
@@ -138,15 +144,18 @@ struct kernel_goal {
     char interface[IFNAMSIZ];
     uint8_t vrid;
     uint8_t family;
-    bool hold; /* whether this host is to have the addresses, and to announce them */
+    bool hold; /* Whether this host should have the addresses and announce them. */
     uint8_t address_count;
     struct address addresses[KERNEL_ADDRESSES];
-    uint8_t announce_repeat;     /* announcements of each address in a burst */
-    int64_t announce_refresh_ns; /* between single ones afterwards; 0: none */
-    uint32_t announce_serial;    /* when it changes: announce all addresses again */
-    int64_t guard_ns;            /* the addresses are silent so long after an advert; 0: no guard */
-    uint8_t defend_serials[KERNEL_ADDRESSES]; /* when one changes: announce that address once */
-    bool virtual_mac; /* the addresses are on a macvlan with the virtual MAC address */
+    uint8_t announce_repeat; /* Announcements per address in each burst. */
+    /* Interval of the periodic announcements after the bursts; 0 means none. */
+    int64_t announce_refresh_ns;
+    uint32_t announce_serial; /* A change triggers new announcements of all addresses. */
+    /* The addresses are blocked this long after the last advert; 0 means no guard. */
+    int64_t guard_ns;
+    /* A change in one counter triggers one announcement of that address. */
+    uint8_t defend_serials[KERNEL_ADDRESSES];
+    bool virtual_mac; /* The addresses go on a macvlan with the virtual MAC address. */
 };
 
 struct kernel_status {
@@ -154,49 +163,56 @@ struct kernel_status {
     char interface[IFNAMSIZ];
     uint8_t vrid;
     uint8_t family;
-    bool hold; /* of the goal */
+    bool hold; /* Copied from the goal. */
     uint8_t address_count;
     struct address addresses[KERNEL_ADDRESSES];
-    bool present[KERNEL_ADDRESSES]; /* the kernel has it, from any program */
-    bool settled;                   /* the kernel has what is wanted */
-    int32_t error;                  /* errno of the last change that failed; 0: none */
-    uint64_t announcements;         /* sent */
-    uint64_t restored;              /* addresses that another program had removed */
-    uint64_t removed_strays;        /* addresses of a former regha-net that were removed */
-    bool guarded;                   /* the guard is in force */
-    uint64_t guard_rebuilt;         /* how often another program removed its rules */
-    int64_t changed_ns;             /* CLOCK_MONOTONIC; when it last settled */
-    char device[IFNAMSIZ];          /* of the addresses: the interface, or a macvlan on it */
-    uint32_t device_index;          /* 0: there is none */
+    bool present[KERNEL_ADDRESSES]; /* The kernel has the address, whichever program added it. */
+    bool settled;                   /* The kernel's state matches the goal. */
+    int32_t error;                  /* errno of the last failed change, or 0. */
+    uint64_t announcements;         /* Number of announcements sent. */
+    uint64_t restored;              /* Addresses added back after another program removed them. */
+    uint64_t removed_strays; /* Leftover addresses of a previous regha-net that were removed. */
+    bool guarded;            /* The guard's rules are installed. */
+    uint64_t guard_rebuilt;  /* How often another program removed the guard's rules. */
+    int64_t changed_ns;      /* CLOCK_MONOTONIC time at which `settled` last became true. */
+    /* Device that carries the addresses: the interface, or a macvlan on it. */
+    char device[IFNAMSIZ];
+    uint32_t device_index; /* 0 if the device does not exist. */
 };
 
 struct kernel_link {
     char interface[IFNAMSIZ];
-    uint32_t ifindex; /* 0: no such device */
-    bool up;          /* administratively up and carrier */
+    uint32_t ifindex; /* 0 if the interface does not exist. */
+    bool up;          /* Administratively up, with carrier. */
     uint8_t mac[KERNEL_MAC_BYTES];
     uint32_t mtu;
-    struct address ipv4; /* the first one of its own, no virtual address; family 0: none */
-    struct address ipv6; /* the first link-local one */
+    struct address ipv4; /* The interface's first own (not virtual) address; family 0 if none. */
+    struct address ipv6; /* The first link-local address. */
 };
 
 /*
- * The MAC addresses of this host's interfaces: a packet that bears one of them was sent here. Those
- * that do not fit, of the interfaces that came last, are taken for another host's. Sent again with each
- * change of an interface, or of an address that is not ours: reghad then looks where addresses belong.
+ * The MAC addresses of this host's interfaces, used to recognise our own packets. If there are too
+ * many, those of the newest interfaces are omitted and treated as another host's. The message is
+ * resent whenever an interface or an address that is not ours changes, which makes reghad check
+ * again where the addresses belong.
  */
 #define KERNEL_MACS 512
 
 struct kernel_macs {
-    uint16_t bytes; /* of `all` that are used */
+    uint16_t bytes; /* Number of bytes used in `all`. */
     uint8_t all[KERNEL_MACS * KERNEL_MAC_BYTES];
 };
 
 #define KERNEL_BREAKER_PEERS 64
-/* A peer is to be open again a second after reghad ends: a goal travels, and timers are late. */
+/*
+ * A cut peer must be reachable again within a second after reghad exits; the margin covers goal
+ * delivery and late timers.
+ */
 #define KERNEL_BREAKER_LIFETIME_NS INT64_C(900000000)
 
-/* A storage peer; `open`: connections to it, local and forwarded ones, are to be reset. */
+/*
+ * A storage peer. If `open` (the breaker is open), local and forwarded connections to it are reset.
+ */
 struct kernel_breaker_peer {
     struct address address;
     uint16_t port;
@@ -204,33 +220,34 @@ struct kernel_breaker_peer {
 };
 
 /*
- * All watched storage peers. One is cut until KERNEL_BREAKER_LIFE_NS after the last goal that cuts it;
- * meanwhile reghad repeats the goal four times as often.
+ * All watched storage peers. A peer stays cut for KERNEL_BREAKER_LIFETIME_NS after the last goal
+ * that cuts it; reghad repeats the goal four times per lifetime.
  */
 struct kernel_breaker_goal {
     uint8_t peer_count;
     struct kernel_breaker_peer peers[KERNEL_BREAKER_PEERS];
 };
 
-/* The state of one of them. */
+/* The state of one watched storage peer. */
 struct kernel_breaker_peer_status {
     struct address address;
     uint16_t port;
-    bool open;          /* it is cut */
-    uint16_t sockets;   /* connected with it, in this network namespace, when last counted */
-    bool forwarded;     /* other hosts reach it through this one, as far as is known */
-    uint64_t destroyed; /* sockets, since regha-net began */
+    bool open; /* The breaker is open, so the peer is cut. */
+    /* Sockets connected to the peer in this network namespace, at the last count. */
+    uint16_t sockets;
+    bool forwarded;     /* Other hosts are known to reach the peer through this host. */
+    uint64_t destroyed; /* Sockets destroyed since regha-net started. */
 };
 
 struct kernel_breaker_status {
-    bool supported; /* rules and sock_diag work here */
-    int32_t error;  /* errno of the last change that failed; 0: none */
+    bool supported; /* The rules and sock_diag work on this host. */
+    int32_t error;  /* errno of the last failed change, or 0. */
     uint8_t peer_count;
     struct kernel_breaker_peer_status peers[KERNEL_BREAKER_PEERS];
 };
 
 #define KERNEL_HOLD_ENDPOINTS 64
-/* Connections wait until so long after the last goal. */
+/* New connections are delayed for this long after the last goal. */
 #define KERNEL_HOLD_LIFETIME_NS INT64_C(1000000000)
 
 struct kernel_hold_endpoint {
@@ -239,8 +256,8 @@ struct kernel_hold_endpoint {
 };
 
 /*
- * New connections to these endpoints wait: their first packet is dropped, and the client sends it again a
- * second later, to the node that has the address then. Without endpoints none waits.
+ * Delays new connections to these endpoints: the SYN is dropped, and the client retransmits it a
+ * second later to the node that then has the address. An empty list ends the delay.
  */
 struct kernel_hold_goal {
     uint32_t serial;
@@ -248,12 +265,13 @@ struct kernel_hold_goal {
     struct kernel_hold_endpoint endpoints[KERNEL_HOLD_ENDPOINTS];
 };
 
-/* The answer to each goal. */
+/* The reply to each kernel_hold_goal. */
 struct kernel_hold_status {
-    uint32_t serial; /* of the goal */
-    bool held;       /* the rules are in force */
-    int32_t error;   /* errno; 0: none */
-    uint32_t unsent; /* connections to these with data that the client has not got yet */
+    uint32_t serial; /* Copied from the goal. */
+    bool held;       /* The rules are installed. */
+    int32_t error;   /* An errno, or 0. */
+    /* Connections to the endpoints that have data the client has not acknowledged. */
+    uint32_t unsent;
 };
 
 enum kernel_message_type {
@@ -266,7 +284,7 @@ enum kernel_message_type {
     KERNEL_MESSAGE_HOLD_GOAL,
     KERNEL_MESSAGE_HOLD_STATUS,
     KERNEL_MESSAGE_SHARE_STATUS,
-    KERNEL_MESSAGE_SHARE_GOAL = 64, /* on the channel of regha-vrrp, too */
+    KERNEL_MESSAGE_SHARE_GOAL = 64, /* Also used on regha-vrrp's channel. */
 };
 
 extern const struct wire_layout kernel_message_goal;
@@ -279,10 +297,12 @@ extern const struct wire_layout kernel_message_hold_goal;
 extern const struct wire_layout kernel_message_hold_status;
 extern const struct wire_layout kernel_message_share_goal, kernel_message_share_status;
 
-/* 00-00-5E-00-01-{VRID} of IPv4, 00-00-5E-00-02-{VRID} of IPv6. RFC 9568 section 7.3. */
+/*
+ * Returns 00-00-5E-00-01-{VRID} for IPv4 or 00-00-5E-00-02-{VRID} for IPv6 (RFC 9568 section 7.3).
+ */
 void kernel_message_virtual_mac(uint8_t family, uint8_t vrid, uint8_t ret_mac[KERNEL_MAC_BYTES]);
 
-/* Whether a set is of shared ports; then `ret_goals` has those that are whole. */
+/* Returns whether `set` contains share goals, and stores the valid ones in `ret_goals`. */
 struct channel_goals;
 bool kernel_message_extract_shares(const struct channel_goals *set,
                                    struct kernel_share_goals *ret_goals);

@@ -11,19 +11,21 @@
 
 #include "vrrp/kernel/address/frame.h"
 
-#define BATCH 64 /* frames in one system call */
-/* With thousands of addresses each call sends some announcements, and the next one comes after
- * this. */
+#define BATCH 64 /* Frames per system call. */
+/*
+ * With thousands of addresses, each call sends only some announcements; the next call follows after
+ * this delay.
+ */
 #define FIRST_CALL_INTERVAL_NS  (1 * NS_PER_MS)
 #define REPEAT_CALL_INTERVAL_NS (10 * NS_PER_MS)
 #define LOG_INTERVAL_NS         NS_PER_S
 
-/* One frame and where it goes. */
+/* One frame and its destination. */
 struct packet {
     uint8_t bytes[KERNEL_FRAME_BYTES];
     struct sockaddr_ll to;
     struct iovec iov;
-    uint64_t *counter; /* of announcements that were sent */
+    uint64_t *counter; /* Incremented when the frame is sent. */
 };
 
 struct batch {
@@ -38,7 +40,7 @@ struct batch {
 
 int kernel_announce_open(struct kernel_announce *announce, struct err *err)
 {
-    /* Protocol 0: nothing is ever received. */
+    /* With protocol 0 the socket receives nothing. */
     announce->fd = socket(AF_PACKET, SOCK_RAW | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
     if (announce->fd < 0)
         return err_errno(err, "cannot open a packet socket for announcements");
@@ -78,7 +80,10 @@ void kernel_announce_link(struct kernel_state *state, const char *interface, str
             kernel_announce_restart(state, &state->wanted.goals[i], now);
 }
 
-/* Also addresses that a restart found: neighbours may have heard another node since. */
+/*
+ * Addresses adopted after a restart are included, because another node may have announced them
+ * since.
+ */
 void kernel_announce_wanted(struct kernel_state *state, struct monotime now)
 {
     for (size_t i = 0; i < state->wanted.goal_count; i++) {
@@ -90,7 +95,7 @@ void kernel_announce_wanted(struct kernel_state *state, struct monotime now)
     }
 }
 
-/* A frame that cannot be sent does not hold up the others, and is repeated anyway. */
+/* A frame that cannot be sent is skipped; it is repeated later anyway. */
 static void send_batch(struct batch *batch)
 {
     size_t done = 0;
@@ -132,7 +137,8 @@ static void write_packet(struct batch *batch, uint32_t want_index,
         .sll_ifindex = (int)link->link.ifindex,
         .sll_halen = KERNEL_MAC_BYTES,
     };
-    memcpy(packet->to.sll_addr, packet->bytes, KERNEL_MAC_BYTES); /* the destination */
+    /* The frame starts with the destination MAC address. */
+    memcpy(packet->to.sll_addr, packet->bytes, KERNEL_MAC_BYTES);
     packet->counter = &wanted->goals[wanted->goal_of[want_index]].announcements;
     batch->messages[batch->count] = (struct mmsghdr){
         .msg_hdr =
@@ -147,7 +153,7 @@ static void write_packet(struct batch *batch, uint32_t want_index,
         send_batch(batch);
 }
 
-/* Devices of virtual MAC addresses share the limits of their interface. */
+/* Virtual MAC devices share the rate limits of their parent interface. */
 static struct kernel_pace_limits *limits_of(const struct kernel_state *state, uint32_t want_index,
                                             struct kernel_link_entry *link)
 {
@@ -164,11 +170,11 @@ static void announce_if_due(struct batch *batch, uint32_t want_index)
     const struct kernel_wanted_address *want = &batch->state->wanted.wants[want_index];
     struct kernel_link_entry *link = kernel_link_by_index(&batch->state->links, want->ifindex);
 
-    /* Without a link no neighbour hears it. It begins again when the link comes up. */
+    /* No neighbour is reachable while the link is down. The schedule restarts when it comes up. */
     if (link == NULL || !link->link.up)
         return;
     struct kernel_pace_limits *limits = limits_of(batch->state, want_index, link);
-    /* Only an address that is due is looked up: thousands are passed for each batch. */
+    /* Look up only addresses that are due, because thousands are scanned for each batch. */
     const bool is_due = monotime_reached(kernel_pace_next(pace, limits), batch->now);
     if (!want->hold || (is_due && !kernel_reconcile_is_settled(&batch->state->reconcile, want))) {
         kernel_pace_stop(pace);

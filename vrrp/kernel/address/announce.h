@@ -1,20 +1,22 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * announce - sends gratuitous ARP packets and unsolicited Neighbor Advertisements.
+ * address/announce - sends gratuitous ARP packets and unsolicited Neighbor Advertisements.
  *
- * They have neighbours and switches change their caches when an address moves (RFC 9568 section 6.4.2), so
- * the first one of each address is what clients wait for in a takeover. When an address is due is decided
- * by pace, of which each want has one; frame writes the bytes. Up to 64 frames leave in one system call.
+ * These announcements make neighbours and switches update their caches when an address moves (RFC
+ * 9568 section 6.4.2), so in a takeover clients wait for the first one. address/pace.h schedules
+ * them per address, and address/frame.h builds the frames. Up to 64 frames are sent per system
+ * call.
  *
- *   - addresses.c starts the pace of an address when the kernel has added it, and calls
- *     kernel_announce_first() after each batch of added addresses, and kernel_announce_all() when all are
- *     there or its timer ends;
- *   - all addresses of an interface begin again when it comes up, gets another MAC address or becomes an
- *     IPv6 router (kernel_announce_link());
- *   - regha-vrrp asks for more by numbers in its goals, when another Active was heard or another host
- *     claimed an address.
- * An address that is not there, or whose interface is down, is never announced. The socket receives
- * nothing. Source: packet(7).
+ * - addresses.c starts an address's schedule once the kernel has added it. It calls
+ *   kernel_announce_first() after each batch of added addresses, and kernel_announce_all() when all
+ *   are present or its timer expires.
+ * - The schedules of all addresses on an interface restart when it comes up, changes its MAC
+ *   address or becomes an IPv6 router (kernel_announce_link()).
+ * - regha-vrrp requests more announcements through counters in its goals, when it has seen another
+ *   Active router or another host has claimed an address.
+ *
+ * An address that is absent, or whose interface is down, is never announced. The socket is
+ * send-only. Source: packet(7).
  */
 #ifndef VRRP_KERNEL_ADDRESS_ANNOUNCE_H
 #define VRRP_KERNEL_ADDRESS_ANNOUNCE_H
@@ -31,20 +33,23 @@ struct kernel_announce {
 int kernel_announce_open(struct kernel_announce *announce, struct err *err);
 void kernel_announce_close(struct kernel_announce *announce);
 
-/* Announce all addresses of this goal that are there, from the beginning. */
+/* Restarts the announcement schedule of every present address of `goal`. */
 void kernel_announce_restart(struct kernel_state *state, const struct kernel_wanted_goal *goal,
                              struct monotime now);
 
-/* The same for all goals of an interface. */
+/* Restarts the schedules of all goals on an interface. */
 void kernel_announce_link(struct kernel_state *state, const char *interface, struct monotime now);
 
-/* The same for goals that ask for it since the last set, and for addresses that a restart found. */
+/*
+ * Restarts the schedules of goals that requested it in the last set, and of addresses adopted after
+ * a restart.
+ */
 void kernel_announce_wanted(struct kernel_state *state, struct monotime now);
 
-/* Send those first announcements that are due. Returns when the next one is. */
+/* Sends the first announcements that are due. Returns when the next one is due. */
 struct monotime kernel_announce_first(struct kernel_announce *announce, struct kernel_state *state,
                                       struct monotime now);
-/* Send all that are due, first ones before repeats. Returns when the next one is. */
+/* Sends all due announcements, first ones before repeats. Returns when the next one is due. */
 struct monotime kernel_announce_all(struct kernel_announce *announce, struct kernel_state *state,
                                     struct monotime now);
 

@@ -6,7 +6,7 @@
 #include "base/net/checksum.h"
 
 #define ETHERNET_BYTES 14
-#define NA_BYTES       32 /* with a Target Link-Layer Address option */
+#define NA_BYTES       32 /* Includes a Target Link-Layer Address option. */
 
 static uint8_t *append_bytes(uint8_t *out, const void *bytes, size_t length_bytes)
 {
@@ -18,7 +18,9 @@ static size_t encode_arp(const struct address *address, const uint8_t mac[KERNEL
                          uint8_t *frame)
 {
     static const uint8_t broadcast[KERNEL_MAC_BYTES] = {0xff, 0xff, 0xff, 0xff, 0xff, 0xff};
-    /* Type ARP; hardware Ethernet, protocol IPv4, 6 and 4 bytes of address, a request. */
+    /*
+     * EtherType ARP; hardware Ethernet, protocol IPv4, address lengths 6 and 4, operation request.
+     */
     static const uint8_t fixed[] = {0x08, 0x06, 0, 1, 0x08, 0x00, 6, 4, 0, 1};
     uint8_t *out = frame;
 
@@ -33,9 +35,9 @@ static size_t encode_arp(const struct address *address, const uint8_t mac[KERNEL
 }
 
 /*
- * RFC 4861 section 7.2.6: the Solicited flag is clear, for no host has asked; Override is set, so that
- * caches change; to all nodes. Section 4.4: the Router flag is as it is. A host that set it would become a
- * default router of its neighbours, and a router that cleared it would cease to be one.
+ * RFC 4861 section 7.2.6: sent to all nodes, with Solicited clear and Override set so that caches
+ * are updated. Section 4.4: the Router flag must be accurate. A host that set it would become a
+ * default router for its neighbours, and a router that cleared it would stop being one.
  */
 static size_t encode_na(const struct address *address, const uint8_t mac[KERNEL_MAC_BYTES],
                         bool is_router, uint8_t *frame)

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * frame - writes the Ethernet frames that announce an address.
+ * address/frame - builds the Ethernet frames that announce an address.
  *
- * Pure. Source: RFC 9568 section 6.4.2 with errata 7947 and 7949 (a gratuitous ARP request whose target
- * hardware address is the sender's); RFC 826; RFC 4861 sections 4.4 and 7.2.6.
+ * Pure. Source: RFC 9568 section 6.4.2 with errata 7947 and 7949 (a gratuitous ARP request whose
+ * target hardware address is the sender's); RFC 826; RFC 4861 sections 4.4 and 7.2.6.
  */
 #ifndef VRRP_KERNEL_ADDRESS_FRAME_H
 #define VRRP_KERNEL_ADDRESS_FRAME_H
@@ -15,12 +15,13 @@
 #include "base/net/address.h"
 #include "vrrp/kernel/message.h"
 
-/* An unsolicited Neighbor Advertisement with its option; an ARP frame is 42 bytes. */
+/* Size of an unsolicited Neighbor Advertisement with its option; an ARP frame has 42 bytes. */
 #define KERNEL_FRAME_BYTES 86
 
 /*
- * "`address` is at `mac`", to all hosts. `router`: whether this host forwards IPv6, which the advertisement
- * must say (RFC 4861 section 4.4). Returns the length.
+ * Builds a frame that announces to all hosts that `address` is at `mac`, and returns its length.
+ * `is_router` is whether this host forwards IPv6, which the advertisement must state (RFC 4861
+ * section 4.4).
  */
 size_t kernel_frame_encode(const struct address *address, const uint8_t mac[KERNEL_MAC_BYTES],
                            bool is_router, uint8_t frame[KERNEL_FRAME_BYTES]);

@@ -74,7 +74,10 @@ int kernel_link_put(struct kernel_links *links, const struct kernel_observe_link
     const bool needs_announce =
         link->up && (!entry->link.up || entry->link.is_router != link->is_router ||
                      memcmp(entry->link.mac, link->mac, sizeof(link->mac)) != 0);
-    /* The kernel drops the routes of an interface that goes down; in a full list that may be missed. */
+    /*
+     * The kernel drops the routes of an interface that goes down, and a full dump may hide that it
+     * did.
+     */
     entry->has_link_local_route =
         entry->has_link_local_route && link->enabled && entry->dump_generation == dump_generation;
     links->generation += entry->had_ipv4 && (strcmp(entry->link.name, link->name) != 0 ||
@@ -123,7 +126,10 @@ static bool is_link_local(const struct address *address)
     return address->bytes[0] == 0xfe && (address->bytes[1] & 0xc0) == 0x80;
 }
 
-/* As a source of adverts: of IPv4 the first one with the widest scope, of IPv6 a link-local one. */
+/*
+ * Ranks candidates for the advert source: for IPv4 the first address with the widest scope, for
+ * IPv6 a link-local one.
+ */
 static bool is_better_source(const struct kernel_observed_entry *entry,
                              const struct kernel_observed_entry *best)
 {
@@ -144,7 +150,8 @@ struct kernel_link kernel_link_describe(const struct kernel_links *links, const 
     const struct kernel_observed_entry *ipv4 = NULL, *ipv6 = NULL;
     struct kernel_link link;
 
-    memset(&link, 0, sizeof(link)); /* padding, too: it is compared as bytes */
+    /* Clear the padding too, because the struct is compared with memcmp(). */
+    memset(&link, 0, sizeof(link));
     memcpy(link.interface, name, strnlen(name, sizeof(link.interface) - 1));
     if (found == NULL)
         return link;

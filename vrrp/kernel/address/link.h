@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * link - the interfaces that the kernel has, and how many announcements each may still send.
+ * address/link - the table of the kernel's interfaces, with each one's announcement rate limits.
  *
- * An interface that was deleted and made again is another one: its index differs.
+ * An interface that was deleted and recreated counts as a different one, because its index differs.
  */
 #ifndef VRRP_KERNEL_ADDRESS_LINK_H
 #define VRRP_KERNEL_ADDRESS_LINK_H
@@ -13,44 +13,53 @@
 
 struct kernel_link_entry {
     struct kernel_observe_link link;
-    uint32_t dump_generation;  /* the last full list that had it */
-    bool had_ipv4;             /* it has had an IPv4 address of its own */
-    bool has_link_local_route; /* it has had its route to link-local neighbours since it went up */
-    struct kernel_pace_limits limits; /* shared by our devices on top of it */
+    uint32_t dump_generation;  /* Generation of the last full dump that contained it. */
+    bool had_ipv4;             /* It has had an IPv4 address of its own. */
+    bool has_link_local_route; /* Its route to link-local neighbours was added since it came up. */
+    struct kernel_pace_limits limits; /* Shared by our macvlan devices on this interface. */
 };
 
 struct kernel_links {
     struct kernel_link_entry *entries;
     size_t count;
     size_t capacity;
-    uint32_t change_count;    /* how often any changed, or an address that is not ours */
-    uint32_t generation;      /* changes when a numbered one goes or gets another name */
-    uint32_t with_ipv4_count; /* how many ever were */
+    /* Incremented when any link, or any address that is not ours, changes. */
+    uint32_t change_count;
+    /* Incremented when a link with `had_ipv4` is removed or renamed, or its ARP flag changes. */
+    uint32_t generation;
+    uint32_t with_ipv4_count; /* Number of links that ever got `had_ipv4`. */
 };
 
 void kernel_link_fini(struct kernel_links *links);
 
 /*
- * Insert or replace. Entries move, their order stays. Returns 1 if neighbours need announcements again: it
- * came up, has another MAC address, or began or ceased to be an IPv6 router. Else 0, or -ENOMEM.
+ * Inserts or replaces a link. Entries may move in memory but keep their order. Returns 1 if
+ * addresses must be announced again (the link came up, or its MAC address or IPv6 router status
+ * changed), otherwise 0, or -ENOMEM.
  */
 int kernel_link_put(struct kernel_links *links, const struct kernel_observe_link *link,
                     uint32_t dump_generation);
-/* The interface has an IPv4 address of its own. */
+/* Records that the interface has an IPv4 address of its own. */
 void kernel_link_mark_has_ipv4(struct kernel_links *links, uint32_t ifindex);
 void kernel_link_remove(struct kernel_links *links, uint32_t ifindex);
-/* Remove all that this full list did not have. */
+/* Removes all links that were not in this dump. */
 void kernel_link_sweep(struct kernel_links *links, uint32_t dump_generation);
 
-/* NULL: there is none. Valid until the next change. */
+/* Both return NULL if there is no such link. The result is valid until the next change. */
 struct kernel_link_entry *kernel_link_find(const struct kernel_links *links, const char *name);
 struct kernel_link_entry *kernel_link_by_index(const struct kernel_links *links, uint32_t ifindex);
 
-/* The interface of a goal's addresses: the one it names, or its macvlan there. NULL: there is none yet. */
+/*
+ * Returns the interface for a goal's addresses: the one it names, or its macvlan on that interface.
+ * NULL if it does not exist yet.
+ */
 struct kernel_link_entry *kernel_link_of_goal(const struct kernel_links *links,
                                               const struct kernel_goal *goal);
 
-/* The state of this interface for reghad and regha-vrrp, with the first address of its own per family. */
+/*
+ * Returns the interface's state for reghad and regha-vrrp, with its first own address of each
+ * family.
+ */
 struct kernel_link kernel_link_describe(const struct kernel_links *links, const char *name,
                                         const struct kernel_reconcile *reconcile);
 

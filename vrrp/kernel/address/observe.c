@@ -33,18 +33,18 @@ struct kernel_observe {
     struct loop_io io;
     struct loop_timer retry_timer;
     struct log_limit failure_log;
-    struct monotime now; /* of this callback */
+    struct monotime now; /* Time of the current callback. */
 };
 
-/* One list of links or addresses while it is read. */
+/* State of a link or address dump in progress. */
 struct dump {
     struct kernel_observe *observe;
     bool done;
-    bool interrupted; /* it changed while the kernel wrote it */
+    bool interrupted; /* The data changed during the dump. */
     int error;
 };
 
-/* The sysctl `forwarding` of IPv6, which is in each link event. */
+/* Reads the IPv6 `forwarding` sysctl, which every link event carries. */
 static bool read_ipv6_forwarding(struct nlattr *families)
 {
     struct nlattr *attrs[AF_INET6 + 1], *ipv6[IFLA_INET6_CONF + 1];
@@ -60,7 +60,7 @@ static bool read_ipv6_forwarding(struct nlattr *families)
     return values[DEVCONF_FORWARDING] != 0;
 }
 
-/* The kernel sends the sysctls of IPv4 in the order of their numbers, from 1. */
+/* The kernel sends the IPv4 sysctls as an array ordered by their numbers, starting at 1. */
 static void read_sysctls(struct nlattr *families, struct kernel_observe_sysctls *sysctls)
 {
     struct nlattr *attrs[AF_INET6 + 1], *ipv4[IFLA_INET_CONF + 1];
@@ -91,7 +91,7 @@ static uint32_t read_macvlan_mode(struct nlattr *info)
     return nla_get_u32(macvlan[IFLA_MACVLAN_MODE]);
 }
 
-/* A change of this sysctl has an event of its own. */
+/* A change of the `forwarding` sysctl has its own event. */
 static void handle_forwarding(struct kernel_observe *observe, struct nlmsghdr *message)
 {
     struct nlattr *attributes[NETCONFA_FORWARDING + 1];
@@ -116,7 +116,7 @@ static void handle_link(struct kernel_observe *observe, struct nlmsghdr *message
     if (nlmsg_parse(message, sizeof(struct ifinfomsg), attributes, IFLA_AF_SPEC, NULL) < 0)
         return;
     const struct ifinfomsg *header = nlmsg_data(message);
-    /* Events of AF_BRIDGE are about ports of a bridge, not the links themselves. */
+    /* AF_BRIDGE events describe bridge ports, not the links themselves. */
     if (header->ifi_family != AF_UNSPEC || header->ifi_index <= 0)
         return;
     link.ifindex = (uint32_t)header->ifi_index;
@@ -138,7 +138,7 @@ static void handle_link(struct kernel_observe *observe, struct nlmsghdr *message
     observe->params.link(observe->params.owner, &link, message->nlmsg_type == RTM_DELLINK);
 }
 
-/* IFA_LOCAL is the address of this host; IPv6 without a peer has only IFA_ADDRESS. */
+/* IFA_LOCAL is this host's address; an IPv6 address without a peer has only IFA_ADDRESS. */
 static bool read_address(struct nlattr *const attributes[], struct address *address)
 {
     const struct nlattr *found =
@@ -244,7 +244,10 @@ static int request_dump(struct nl_sock *socket, int type)
     return r < 0 ? -EIO : 0;
 }
 
-/* The kernel writes the next part when the former one has been read: there is nothing to wait for. */
+/*
+ * The kernel produces the next part as soon as the previous one is read, so there is no need to
+ * wait.
+ */
 static int read_dump(struct kernel_observe *observe, int type)
 {
     struct dump dump = {.observe = observe};
@@ -289,7 +292,7 @@ void kernel_observe_resync(struct kernel_observe *observe, struct monotime now)
     if (log_limit_pass(&observe->failure_log, NS_PER_S, now, &suppressed))
         log_warning("the kernel's addresses could not be listed, trying again",
                     "error=\"%s\" suppressed=%llu", strerror(-r), (unsigned long long)suppressed);
-    /* -ENOMEM: the next event leads here again. */
+    /* On -ENOMEM, the next event triggers another attempt. */
     (void)loop_timer_set(observe->loop, &observe->retry_timer, monotime_add(now, RETRY_NS));
 }
 

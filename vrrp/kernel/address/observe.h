@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * observe - reads from the kernel which links and addresses there are, at start and whenever they change.
+ * address/observe - reads the kernel's links and addresses at startup and whenever they change.
  *
- * When events were lost, everything is read again. The kernel queues the events of a request before its
- * answer: a caller that has the answer and drains the events knows the state. An exception are new IPv6
- * addresses, whose event may come later.
+ * If events are lost, everything is dumped again. The kernel queues a request's events before its
+ * reply, so a caller that has the reply and drains the events has the current state. The exception
+ * is a new IPv6 address, whose event may arrive later.
  */
 #ifndef VRRP_KERNEL_ADDRESS_OBSERVE_H
 #define VRRP_KERNEL_ADDRESS_OBSERVE_H
@@ -16,7 +16,7 @@
 #include "vrrp/kernel/address/observed.h"
 #include "vrrp/kernel/message.h"
 
-/* Sysctls of IPv4, as set on the interface; the values of "all" apply, too. */
+/* IPv4 sysctls as set on the interface; the values of "all" also apply. */
 struct kernel_observe_sysctls {
     uint32_t arp_ignore;
     uint32_t arp_announce;
@@ -26,15 +26,16 @@ struct kernel_observe_sysctls {
 struct kernel_observe_link {
     uint32_t ifindex;
     char name[IFNAMSIZ];
-    bool up; /* administratively up and carrier (RFC 2863: not dormant either) */
+    bool up; /* Administratively up, with carrier, and not dormant (RFC 2863). */
     uint8_t mac[KERNEL_MAC_BYTES];
     uint32_t mtu;
-    bool enabled;          /* administratively up */
-    uint32_t parent;       /* the interface it is on top of; 0: none */
-    uint32_t macvlan_mode; /* MACVLAN_MODE_*; 0: it is no macvlan */
-    bool arp;              /* has ARP of its own: Ethernet, and no port of another interface */
+    bool enabled;          /* Administratively up. */
+    uint32_t parent;       /* Index of the underlying interface; 0 if none. */
+    uint32_t macvlan_mode; /* MACVLAN_MODE_*; 0 if the link is not a macvlan. */
+    bool arp; /* Does its own ARP: it is Ethernet and not enslaved to another interface. */
     struct kernel_observe_sysctls sysctls;
-    bool is_router; /* it forwards IPv6, and says so to its neighbours: RFC 4861 section 6.2.1 */
+    /* Forwards IPv6 and advertises that to its neighbours (RFC 4861 section 6.2.1). */
+    bool is_router;
 };
 
 struct kernel_observe;
@@ -42,25 +43,28 @@ struct kernel_observe;
 struct kernel_observe_params {
     void *owner;
     void (*link)(void *owner, const struct kernel_observe_link *link, bool gone);
-    /* The interface now forwards IPv6, or no longer does. */
+    /* Called when IPv6 forwarding on an interface is enabled or disabled. */
     void (*forwarding)(void *owner, uint32_t ifindex, bool forwards);
     void (*address)(void *owner, const struct kernel_observed_entry *entry, bool gone);
-    /* A full list follows by the functions above; links and addresses that are not in it are gone. */
+    /*
+     * These bracket a full dump, delivered through the callbacks above. Links and addresses missing
+     * from it no longer exist.
+     */
     void (*dump_begin)(void *owner);
     void (*dump_end)(void *owner);
-    /* All events of a callback of the loop have been read. */
+    /* Called after an event loop callback has read all queued events. */
     void (*drained)(void *owner, struct monotime now);
 };
 
-/* Subscribe, and read the first list. */
+/* Subscribes to events and reads the first dump. */
 int kernel_observe_open(struct loop *loop, const struct kernel_observe_params *params,
                         struct monotime now, struct kernel_observe **ret_observe, struct err *err);
-void kernel_observe_close(struct kernel_observe *observe); /* NULL is fine */
+void kernel_observe_close(struct kernel_observe *observe); /* Accepts NULL. */
 
-/* Read the queued events, without calling drained(). Returns whether there were any. */
+/* Reads the queued events without calling drained(). Returns whether there were any. */
 bool kernel_observe_drain(struct kernel_observe *observe, struct monotime now);
 
-/* Read a full list. If that fails it is tried again by itself. */
+/* Reads a full dump. A failure is retried automatically. */
 void kernel_observe_resync(struct kernel_observe *observe, struct monotime now);
 
 #endif

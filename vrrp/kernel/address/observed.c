@@ -5,7 +5,7 @@
 
 #include "base/fnv.h"
 
-/* FNV-1a over interface and host: all prefix lengths of a host share a chain. */
+/* FNV-1a over interface and host address, so that all prefix lengths share a probe sequence. */
 static size_t hash(uint32_t ifindex, const struct address *address)
 {
     const uint64_t sum = fnv64_add(FNV64_INIT ^ ifindex, address->bytes, address_bytes(address));
@@ -102,7 +102,10 @@ struct kernel_observed_entry *kernel_observed_put(struct kernel_observed *observ
     return old;
 }
 
-/* Close the gap, so that no chain is cut: an entry that may be nearer to its home moves there. */
+/*
+ * Backward-shift deletion: entries that can move closer to their home slot fill the gap, so that no
+ * probe sequence is broken.
+ */
 static void remove_at(struct kernel_observed *observed, size_t gap)
 {
     const size_t mask = observed->size - 1;
@@ -138,13 +141,16 @@ static bool should_remove(const struct kernel_observed_entry *entry, uint32_t du
                         : entry->dump_generation != dump_generation && !entry->is_placeholder;
 }
 
-/* Another entry may move into a gap, so each place is checked until it holds one that stays. */
+/*
+ * Another entry may move into a freed slot, so each slot is rechecked until it holds an entry that
+ * stays.
+ */
 static void remove_matching(struct kernel_observed *observed, uint32_t dump_generation,
                             uint32_t ifindex)
 {
     bool moved = true;
 
-    /* A gap near the end may be filled from the start of the table, which has been passed. */
+    /* A gap near the end may be filled from the start of the table, which was already scanned. */
     while (moved) {
         moved = false;
         for (size_t i = 0; i < observed->size; i++)

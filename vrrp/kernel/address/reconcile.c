@@ -5,20 +5,22 @@
 
 #define WINDOW_NS NS_PER_S
 
-/* Renewals are spread over the last quarter of their period, so that not all come at once. */
+/*
+ * Renewals are spread over the last quarter of their period, so that they are not all due at once.
+ */
 #define SPREAD_SLOTS   8
 #define SPREAD_DIVISOR 4
 
-#define REPLACEMENTS_MAX 32 /* addresses that replace their routes */
+#define REPLACEMENTS_MAX 32 /* Limit on placeholder routes replaced by their addresses per call. */
 
-/* The marks of observed addresses that a goal names. */
+/* Marks for observed addresses that a goal names. */
 enum mark_kind {
     MARK_WANTED,
     MARK_UNWANTED,
     MARK_KINDS,
 };
 
-/* Where changes go. If one does not fit, the next call is due at once. */
+/* Collects the changes. If one does not fit, the next call is due immediately. */
 struct output {
     const struct kernel_reconcile *reconcile;
     struct kernel_change *changes;
@@ -27,7 +29,7 @@ struct output {
     struct monotime now;
     struct monotime next;
     bool orphaned;
-    size_t replacements; /* addresses so far that are to replace their routes */
+    size_t replacements; /* Placeholder routes found so far that need replacing. */
 };
 
 static void wait_for(struct output *output, struct monotime deadline)
@@ -65,13 +67,13 @@ static void emit_change(struct output *output, enum kernel_change_kind kind,
     };
 }
 
-/* Another number in each comparison, so that marks need not be cleared. */
+/* The value differs in each comparison, so that old marks need not be cleared. */
 static uint32_t current_mark(const struct kernel_reconcile *reconcile, enum mark_kind mark_kind)
 {
     return reconcile->round * MARK_KINDS + (uint32_t)mark_kind;
 }
 
-/* If another program removes the address again and again, it is added a limited number of times. */
+/* Rate-limits adding an address that another program keeps removing. */
 static struct monotime earliest_add(struct kernel_wanted_address *want, struct monotime now)
 {
     if (monotime_reached(monotime_add(want->window_start, WINDOW_NS), now)) {
@@ -84,9 +86,9 @@ static struct monotime earliest_add(struct kernel_wanted_address *want, struct m
 }
 
 /*
- * The kernel has an IPv6 address once. To add it again changes its lifetime, but not its prefix length,
- * nor the flag of a failed duplicate address detection, with which the kernel does not answer for it: such
- * an address is removed first (inet6_addr_modify() in Linux).
+ * The kernel keeps only one instance of an IPv6 address. Adding it again updates the lifetime, but
+ * neither the prefix length nor the flag for failed duplicate address detection, which makes the
+ * address unusable. Such an address must be removed first (see inet6_addr_modify() in Linux).
  */
 static struct kernel_observed_entry *find_blocker(const struct kernel_reconcile *reconcile,
                                                   const struct kernel_wanted_address *want)
@@ -119,10 +121,10 @@ static void request_add(struct kernel_wanted_address *want, uint32_t want_index,
     }
     blocker->mark = current_mark(output->reconcile, MARK_UNWANTED);
     emit_change(output, KERNEL_CHANGE_REMOVE, blocker,
-                want_index); /* its event leads to the next comparison */
+                want_index); /* The removal's event triggers the next comparison. */
 }
 
-/* A tagged address with another prefix length gets no mark, and is removed as left over. */
+/* A tagged address with a different prefix length is not marked, so it is removed as a leftover. */
 static void reconcile_held(struct kernel_reconcile *reconcile, uint32_t want_index,
                            struct output *output)
 {
@@ -147,12 +149,15 @@ static void reconcile_held(struct kernel_reconcile *reconcile, uint32_t want_ind
     if (is_present)
         want->was_present = true;
     else if (output->orphaned)
-        want->was_present = false; /* it has ended with its lifetime */
+        want->was_present = false; /* Its lifetime has expired. */
     else
         request_add(want, want_index, output);
 }
 
-/* Where more addresses are missing than fit one call, routes come first: see route.h. */
+/*
+ * If more addresses are missing than fit in one call, placeholder routes are added first; see
+ * address/route.h.
+ */
 static void prefer_routes(struct kernel_reconcile *reconcile, const struct output *output)
 {
     reconcile->use_placeholders =
@@ -160,7 +165,7 @@ static void prefer_routes(struct kernel_reconcile *reconcile, const struct outpu
     for (size_t i = 0; reconcile->use_placeholders && i < output->count; i++) {
         struct kernel_change *change = &output->changes[i];
 
-        /* An address of another program is replaced in place. */
+        /* Another program's address is replaced directly. */
         if (reconcile->wants[change->want_index].routable &&
             kernel_observed_find(reconcile->observed, change->ifindex, &change->address) == NULL)
             change->kind = KERNEL_CHANGE_ROUTE;
@@ -206,14 +211,18 @@ static int64_t slot_ns(const struct kernel_reconcile *reconcile, uint32_t want_i
     return period_ns(reconcile, want_index) / SPREAD_DIVISOR / SPREAD_SLOTS;
 }
 
-/* A lifetime is renewed at once if it should have another length, for the guard came or went. */
+/*
+ * An address is renewed promptly if it needs a different lifetime because the guard was installed
+ * or removed.
+ */
 static struct monotime renewal_time(const struct kernel_reconcile *reconcile,
                                     const struct kernel_observed_entry *entry, uint32_t want_index)
 {
     const uint32_t wanted_s = valid_s(reconcile, want_index);
     const int64_t slots = entry->order % SPREAD_SLOTS;
 
-    if (entry->valid_s > wanted_s || entry->valid_s + 1 < wanted_s) /* the kernel rounds */
+    /* The kernel rounds lifetimes. */
+    if (entry->valid_s > wanted_s || entry->valid_s + 1 < wanted_s)
         return monotime_add(entry->last_event, KERNEL_RECONCILE_RETRY_NS);
     return monotime_add(entry->last_event,
                         period_ns(reconcile, want_index) - slots * slot_ns(reconcile, want_index));
@@ -223,7 +232,7 @@ static void renew(const struct kernel_observed_entry *entry, uint32_t want_index
                   struct output *output)
 {
     const struct monotime due = renewal_time(output->reconcile, entry, want_index);
-    /* Addresses that are due soon are renewed along, for fewer wake-ups. */
+    /* Addresses that are due soon are renewed early, to save wake-ups. */
     const struct monotime soon = monotime_add(output->now, slot_ns(output->reconcile, want_index));
 
     if (!monotime_reached(entry->renew_not_before, output->now))
@@ -234,7 +243,7 @@ static void renew(const struct kernel_observed_entry *entry, uint32_t want_index
         wait_for(output, due);
 }
 
-/* A few at a time: each takes the kernel 0.1 ms, and announcements wait meanwhile. */
+/* Only a few per call, because each takes the kernel 0.1 ms and delays announcements. */
 static void replace_placeholder(const struct kernel_observed_entry *entry, struct output *output)
 {
     if (output->replacements++ < REPLACEMENTS_MAX)
@@ -261,8 +270,8 @@ static void reconcile_entry(const struct kernel_reconcile *reconcile,
 }
 
 /*
- * Begins where the last call ran out of room. On a machine too busy to renew all addresses in a period,
- * the first ones would be due again before the last ones had their turn.
+ * Resumes where the last call ran out of space. Otherwise, on a machine too busy to renew all
+ * addresses in one period, the first ones would be due again before the last ones were reached.
  */
 static void reconcile_entries(struct kernel_reconcile *reconcile, struct output *output)
 {
@@ -298,7 +307,7 @@ size_t kernel_reconcile_diff(struct kernel_reconcile *reconcile, struct monotime
                              struct kernel_change *changes, size_t max, struct monotime *ret_next)
 {
     const bool orphaned = monotime_reached(reconcile->orphaned_at, now);
-    /* Marks are set all the same: kernel_reconcile_is_ours() needs them. */
+    /* Marks are set even when orphaned, because kernel_reconcile_is_ours() needs them. */
     struct output output = {.reconcile = reconcile,
                             .changes = changes,
                             .max = orphaned ? 0 : max,
@@ -315,9 +324,10 @@ size_t kernel_reconcile_diff(struct kernel_reconcile *reconcile, struct monotime
 }
 
 /*
- * Routes have no events here. The event of an IPv6 address comes from a work queue of the kernel, after the
- * answer and later the busier the machine is; until then the address would be requested again, taken for one
- * that another program had removed, and not announced.
+ * Records the change in `observed` without waiting for an event. Route events are not subscribed
+ * to, and an IPv6 address's event comes from a kernel work queue, after the reply and later under
+ * load. Until then the address would be requested again, mistaken for one that another program
+ * removed, and not announced.
  */
 static void record_observed(struct kernel_reconcile *reconcile, const struct kernel_change *change,
                             struct monotime now)
@@ -334,7 +344,7 @@ static void record_observed(struct kernel_reconcile *reconcile, const struct ker
 
     if ((change->address.family == AF_INET6 || entry.is_placeholder) &&
         kernel_observed_find(reconcile->observed, change->ifindex, &change->address) == NULL)
-        /* The table is full: its event makes room. */
+        /* If the table is full, the address's event grows it. */
         (void)kernel_observed_put(reconcile->observed, &entry);
 }
 
@@ -356,7 +366,7 @@ static enum kernel_outcome handle_add_result(struct kernel_reconcile *reconcile,
     return restored ? KERNEL_OUTCOME_RESTORED : KERNEL_OUTCOME_ADDED;
 }
 
-/* The address has taken the place of its route, or neither is there. */
+/* Afterwards either the address has replaced its route, or neither exists. */
 static enum kernel_outcome handle_replace_result(struct kernel_reconcile *reconcile,
                                                  const struct kernel_change *change, int error,
                                                  struct monotime now)
@@ -376,7 +386,7 @@ static enum kernel_outcome handle_replace_result(struct kernel_reconcile *reconc
     return KERNEL_OUTCOME_RENEWED;
 }
 
-/* Until its event has been read, the next comparison would ask for the same again. */
+/* Until the removal's event has been read, the next comparison would request it again. */
 static enum kernel_outcome handle_remove_result(struct kernel_reconcile *reconcile,
                                                 const struct kernel_change *change, int error,
                                                 struct monotime now)
@@ -388,7 +398,7 @@ static enum kernel_outcome handle_remove_result(struct kernel_reconcile *reconci
     bool ours = false;
 
     if (error == EADDRNOTAVAIL || error == ENODEV || (change->has_placeholder && error == ESRCH))
-        error = 0; /* it is gone, which is what was wanted */
+        error = 0; /* Already gone, which is the desired result. */
     if (change->has_placeholder && error == 0)
         kernel_observed_remove(reconcile->observed, change->ifindex, &change->address);
     if (want == NULL && error != 0)
@@ -412,7 +422,7 @@ static enum kernel_outcome handle_renew_result(struct kernel_reconcile *reconcil
         kernel_observed_find(reconcile->observed, change->ifindex, &change->address);
 
     if (entry != NULL && error == 0) {
-        entry->last_event = now; /* the event comes later */
+        entry->last_event = now; /* The event arrives later. */
         entry->valid_s = change->valid_s;
     } else if (entry != NULL) {
         entry->renew_not_before = monotime_add(now, KERNEL_RECONCILE_RETRY_NS);

@@ -19,9 +19,12 @@
 #include "vrrp/kernel/message.h"
 #include "vrrp/kernel/netlink/netlink.h"
 
-/* An address with all attributes, and the messages that go along: at most 188 for IPv4, 184 for IPv6. */
+/*
+ * Size of one change with all attributes and accompanying messages: at most 188 for IPv4, 184 for
+ * IPv6.
+ */
 #define REQUEST_BYTES 192
-/* The kernel charges about 1 KB for an answer. */
+/* The kernel charges about 1 KB per reply. */
 #define RECEIVE_BYTES (1024 * 1024)
 
 struct request {
@@ -38,7 +41,7 @@ struct kernel_address_request {
     struct request requests[KERNEL_ADDRESS_REQUEST_BATCH];
     size_t outstanding;
     uint32_t sequence;
-    struct monotime now; /* of the callback that reads answers */
+    struct monotime now; /* Time of the callback that is reading replies. */
 };
 
 static void handle_reply(void *owner, struct nlmsghdr *message)
@@ -124,16 +127,17 @@ void kernel_address_request_close(struct kernel_address_request *requester)
 }
 
 /*
- * An address of whole length (/32, /128) brings no route to a subnet. A shorter one is configured where the
- * interface has no other route there, and brings it. IPv6 addresses are deprecated (RFC 4862 section 5.5.4):
- * then connections of this host prefer a source address that stays.
+ * A host address (/32, /128) adds no subnet route. A shorter prefix is configured if the interface
+ * has no other route to the subnet, and adds that route. IPv6 host addresses are deprecated (RFC
+ * 4862 section 5.5.4), so that outgoing connections prefer a source address that does not move.
  *
- * There is no duplicate address detection, nor its optimistic kind. RFC 4862 section 5.4 requires it before
- * an address is assigned, but a virtual address is at two hosts in turn, and RFC 9568 section 6.4.2 has the
- * new Active answer at once; the election keeps the address unique. With detection it would be silent for a
- * second, and for good if the former Active has not removed it yet. Other hosts that claim the address are
- * found by regha-vrrp (vrrp/conflicts). The kernel joins the solicited-node group with the address, and
- * leaves it with it (RFC 4291 section 2.7.1).
+ * Duplicate address detection is disabled, including the optimistic kind. RFC 4862 section 5.4
+ * requires it before an address is assigned, but a virtual address moves between hosts and RFC 9568
+ * section 6.4.2 requires the new Active router to respond immediately; the election keeps the
+ * address unique. With detection the address would be unusable for a second, and permanently if the
+ * previous Active node had not removed it yet. regha-vrrp detects other hosts that claim the
+ * address (vrrp/conflict/conflicts). The kernel joins and leaves the solicited-node group together
+ * with the address (RFC 4291 section 2.7.1).
  */
 static int put_lifetime_and_tag(struct nl_msg *message, const struct kernel_change *change)
 {
@@ -178,9 +182,9 @@ static int put_request(struct nl_msg *message, const struct kernel_change *chang
 }
 
 /*
- * With the sysctl promote_secondaries, which systemd sets by default; it stays set. If the interface's own
- * address of the same subnet comes back while ours is there, it is a secondary address to the kernel, and
- * would be removed with ours.
+ * Enables the promote_secondaries sysctl (systemd's default) and leaves it set. If the interface's
+ * own address in the same subnet is added back while ours is present, the kernel treats it as
+ * secondary and would otherwise remove it together with ours.
  */
 static int put_promote_secondaries(struct nl_msg *message, const struct kernel_change *change,
                                    uint32_t sequence, uint32_t port)
@@ -201,16 +205,16 @@ static int put_promote_secondaries(struct nl_msg *message, const struct kernel_c
     return 0;
 }
 
-/* Writes a message about a change; `sequence` 0: without an answer. */
+/* Builds one netlink message for a change; with `sequence` 0 no reply is requested. */
 typedef int put_message(struct nl_msg *message, const struct kernel_change *change,
                         uint32_t sequence, uint32_t port);
 
-/* The messages of one change. */
+/* Collects the messages of one change. */
 struct writer {
     const struct kernel_change *change;
     uint32_t port;
     uint8_t *bytes;
-    int used; /* or a negative errno */
+    int used; /* Bytes written, or a negative errno. */
 };
 
 static void write_message(struct writer *writer, uint32_t sequence, put_message *put)
@@ -227,7 +231,7 @@ static void write_message(struct writer *writer, uint32_t sequence, put_message 
     nlmsg_free(message);
 }
 
-/* Returns the bytes it took, or a negative errno. */
+/* Returns the number of bytes written, or a negative errno. */
 static int write_request(struct kernel_address_request *requester,
                          const struct kernel_change *change, uint8_t *bytes)
 {
@@ -244,7 +248,8 @@ static int write_request(struct kernel_address_request *requester,
     if (is_add && change->address.family == AF_INET && change->address.prefix_bits < 32)
         write_message(&writer, 0, put_promote_secondaries);
     write_message(&writer, sequence, is_route ? kernel_route_put : put_request);
-    if (is_add && change->has_placeholder) /* the route goes after the address has come */
+    /* The placeholder route is removed after the address is added. */
+    if (is_add && change->has_placeholder)
         write_message(&writer, 0, kernel_route_put);
     if (writer.used < 0)
         return writer.used;

@@ -14,7 +14,7 @@
 #include "vrrp/kernel/message.h"
 #include "vrrp/kernel/netlink/netlink.h"
 
-/* The first round finds all, unless another program changes the table meanwhile. */
+/* The first round finds all routes, unless another program changes the table concurrently. */
 #define ROUNDS 3
 
 static const struct rtmsg local_route = {
@@ -26,7 +26,7 @@ static const struct rtmsg local_route = {
     .rtm_type = RTN_LOCAL,
 };
 
-/* NLM_F_APPEND: beside the kernel's own route, if the address is there already. */
+/* NLM_F_APPEND adds the route next to the kernel's own if the address already exists. */
 int kernel_route_put(struct nl_msg *message, const struct kernel_change *change, uint32_t sequence,
                      uint32_t port)
 {
@@ -46,7 +46,7 @@ int kernel_route_put(struct nl_msg *message, const struct kernel_change *change,
     return 0;
 }
 
-/* While a list of routes is read. */
+/* State of a route dump in progress. */
 struct visit {
     const struct kernel_route_filter *filter;
     void (*handle)(void *owner, struct nlmsghdr *message);
@@ -66,7 +66,7 @@ static void handle_dump_message(void *owner, struct nlmsghdr *message)
         visit->handle(visit->owner, message);
 }
 
-/* The kernel filters the list, for a host may have a million other routes. */
+/* The kernel filters the dump, because a host may have a million other routes. */
 static int request_dump(struct nl_sock *dump_socket, const struct kernel_route_filter *filter)
 {
     struct rtmsg wanted = {
@@ -102,7 +102,7 @@ struct purge {
     int removed;
 };
 
-/* The message that lists a route is also the one that removes it. */
+/* The dump message of a route is reused as the request that removes it. */
 static void remove_route(void *owner, struct nlmsghdr *message)
 {
     struct purge *purge = owner;
@@ -113,7 +113,7 @@ static void remove_route(void *owner, struct nlmsghdr *message)
     purge->removed += nl_sendto(purge->remove_socket, message, message->nlmsg_len) > 0;
 }
 
-/* Returns how many there were. */
+/* Returns the number of routes removed. */
 static int purge_once(struct nl_sock *remove_socket)
 {
     static const struct kernel_route_filter ours = {AF_INET, KERNEL_ADDRESS_PROTOCOL,

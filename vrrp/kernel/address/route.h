@@ -1,20 +1,20 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * route - local routes that stand in for addresses until those are added.
+ * address/route - placeholder routes that stand in for addresses until those are added.
  *
- * An IPv4 address is local to the kernel if a route of that type leads to it: then the host answers ARP for
- * it and takes its packets, even if no interface has the address.
+ * The kernel treats an IPv4 address as local if it has a route of type local. The host then answers
+ * ARP for the address and accepts its packets, even if no interface has it.
  *
- * To add an address the kernel looks at every address of the interface three times, but not to add
- * a route: 5,100 addresses (255 virtual routers with 20 each) take 360 ms, as many routes 10 ms.
- * With routes the last address is announced after 210 ms, which is what pace allows
- * (tests/bench/announce_scale.py).
+ * Adding an address makes the kernel walk all of the interface's addresses three times; adding a
+ * route does not. 5,100 addresses (255 virtual routers with 20 each) take 360 ms, but as many
+ * routes take 10 ms. With routes, the last address is announced after 210 ms, as fast as the rate
+ * limit allows (tests/bench/announce_scale.py).
  *
- * A route has no lifetime. So it stands in only while many addresses move at once, and goes with
- * the request that adds its address, within a second. Routes that a killed regha-net left are
- * removed when the next one starts.
+ * A route has no lifetime, so placeholders are used only while many addresses move at once. Each is
+ * removed within a second, by the request that adds its address. Routes left by a killed regha-net
+ * are removed when the next one starts.
  *
- * Source: rtnetlink(7); net/ipv4/arp.c in Linux, arp_process().
+ * Source: rtnetlink(7); arp_process() in Linux's net/ipv4/arp.c.
  */
 #ifndef VRRP_KERNEL_ADDRESS_ROUTE_H
 #define VRRP_KERNEL_ADDRESS_ROUTE_H
@@ -25,8 +25,8 @@ struct nl_msg;
 struct nlmsghdr;
 
 /*
- * Write the request that adds (KERNEL_CHANGE_ROUTE) or else removes the route for `change->address`. With
- * `sequence` 0 only a failure is answered. Returns 0, or -EMSGSIZE.
+ * Builds the request that adds (KERNEL_CHANGE_ROUTE) or otherwise removes the route for
+ * `change->address`. With `sequence` 0 the kernel replies only on failure. Returns 0 or -EMSGSIZE.
  */
 int kernel_route_put(struct nl_msg *message, const struct kernel_change *change, uint32_t sequence,
                      uint32_t port);
@@ -36,11 +36,14 @@ struct kernel_route_filter {
     uint32_t table;
 };
 
-/* Each such local route to `handle`, as a message with a whole rtmsg. Returns 0 or a negative errno. */
+/*
+ * Passes each matching local route to `handle`, as a message with a complete rtmsg. Returns 0 or a
+ * negative errno.
+ */
 int kernel_route_visit(const struct kernel_route_filter *filter,
                        void (*handle)(void *owner, struct nlmsghdr *message), void *owner);
 
-/* Remove all routes of ours. Returns how many there were, or a negative errno. */
+/* Removes all our placeholder routes. Returns their count, or a negative errno. */
 int kernel_route_purge(void);
 
 #endif

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * state - what regha-net knows and wants; owned by addresses.
+ * address/state - regha-net's observed and desired state; owned by addresses.c.
  */
 #ifndef VRRP_KERNEL_ADDRESS_STATE_H
 #define VRRP_KERNEL_ADDRESS_STATE_H
@@ -13,11 +13,12 @@ struct kernel_state {
     struct kernel_links links;
     struct kernel_observed observed;
     struct kernel_wanted wanted;
-    struct kernel_reconcile reconcile; /* of the two above */
-    struct kernel_share_goals shared;  /* ports whose rules are in force, from share */
+    struct kernel_reconcile reconcile; /* Compares `observed` with `wanted`. */
+    /* Shared ports whose rules are installed; written by share.c. */
+    struct kernel_share_goals shared;
 };
 
-/* Make room for one more observed address. false: no memory. */
+/* Ensures capacity for one more observed address. Returns false if out of memory. */
 bool kernel_state_reserve_address(struct kernel_state *state);
 
 #endif

@@ -21,7 +21,7 @@ static bool is_same_goal(const struct kernel_goal *a, const struct kernel_goal *
     return a->family == b->family && strcmp(a->name, b->name) == 0;
 }
 
-/* Among the first `count` of the set. */
+/* Searches the first `count` goals of the set. */
 static const struct kernel_goal *find_goal(const struct kernel_wanted_set *set, size_t count,
                                            const struct kernel_goal *key)
 {
@@ -31,7 +31,7 @@ static const struct kernel_goal *find_goal(const struct kernel_wanted_set *set, 
     return NULL;
 }
 
-/* Mostly it is at the same place as in the former set. */
+/* Tries position `likely` first, because a goal is usually where it was in the previous set. */
 static struct kernel_wanted_goal *find_old(const struct kernel_wanted *wanted, size_t likely,
                                            const struct kernel_goal *key)
 {
@@ -78,7 +78,8 @@ static int check_set(const struct kernel_wanted_set *set, struct err *err)
 static int allocate_tables(struct kernel_wanted *wanted, size_t goals, size_t wants)
 {
     *wanted = (struct kernel_wanted){
-        .goals = calloc(goals + 1, sizeof(*wanted->goals)), /* + 1: NULL is always a failure */
+        /* The + 1 ensures that NULL always means failure. */
+        .goals = calloc(goals + 1, sizeof(*wanted->goals)),
         .wants = calloc(wants + 1, sizeof(*wanted->wants)),
         .paces = calloc(wants + 1, sizeof(*wanted->paces)),
         .goal_of = calloc(wants + 1, sizeof(*wanted->goal_of)),
@@ -114,7 +115,7 @@ static void add_interface(struct kernel_wanted *wanted, const struct kernel_want
         memcpy(interface->name, name, sizeof(interface->name));
 }
 
-/* The same address on the same interface is the same want, whatever else has changed. */
+/* The same address on the same interface keeps its history, whatever else has changed. */
 static void inherit_want(struct kernel_wanted *wanted, size_t want_index,
                          const struct kernel_wanted *previous, const struct kernel_wanted_goal *old)
 {
@@ -171,7 +172,10 @@ static void add_goal(struct kernel_wanted *wanted, const struct kernel_wanted *p
     add_interface(wanted, previous, goal->interface);
 }
 
-/* Whether addresses only come or go: then all wants stay where they are. */
+/*
+ * Whether the set only changes `hold` and counters of existing goals, so that all wants can be
+ * updated in place.
+ */
 static bool can_update_in_place(const struct kernel_wanted *wanted,
                                 const struct kernel_wanted_set *set)
 {
@@ -235,7 +239,7 @@ int kernel_wanted_apply(struct kernel_wanted *wanted, const struct kernel_wanted
     return 0;
 }
 
-/* On another interface than before an address has no history. */
+/* An address that moves to another interface loses its history. */
 static void resolve_want(struct kernel_wanted_address *want, struct kernel_pace *pace,
                          uint32_t ifindex)
 {
@@ -257,7 +261,10 @@ void kernel_wanted_resolve(struct kernel_wanted *wanted, const struct kernel_lin
 
         wanted->generation += goal->device_ifindex != ifindex;
         goal->device_ifindex = ifindex;
-        /* With arp_ignore, as on our devices, the kernel answers for addresses, and not for routes. */
+        /*
+         * With arp_ignore, as on our devices, the kernel answers ARP only for real addresses, not
+         * for routes.
+         */
         const bool routable = goal->goal.family == AF_INET && link != NULL &&
                               link->link.sysctls.arp_ignore == 0 && !goal->goal.virtual_mac;
         assert(goal->first_want + goal->goal.address_count <= wanted->want_count);

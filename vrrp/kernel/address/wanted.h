@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * wanted - the present goals, with one want for each address, and their history.
+ * address/wanted - the current goals, with one wanted address ("want") per address, and their
+ * history.
  *
- * A new set replaces the old one. Goals and addresses that are in both keep their history: counters,
- * failures, the pace of announcements.
+ * A new set replaces the old one. Goals and addresses that are in both keep their history:
+ * counters, failures and announcement schedules.
  */
 #ifndef VRRP_KERNEL_ADDRESS_WANTED_H
 #define VRRP_KERNEL_ADDRESS_WANTED_H
@@ -14,10 +15,11 @@
 
 struct kernel_wanted_goal {
     struct kernel_goal goal;
-    uint32_t first_want;               /* of goal.address_count */
-    uint32_t device_ifindex;           /* index of the interface of the addresses; 0: none yet */
-    struct monotime device_not_before; /* making or preparing it has failed */
-    bool announce_again;               /* the last set asks for it */
+    uint32_t first_want;     /* Index of the first of its goal.address_count entries in `wants`. */
+    uint32_t device_ifindex; /* Interface that carries the addresses; 0 if it does not exist yet. */
+    /* After a failure to create or configure the device, the earliest time to retry. */
+    struct monotime device_not_before;
+    bool announce_again; /* The last set requested new announcements. */
     uint64_t announcements;
     uint64_t restored;
     uint64_t removed_strays;
@@ -39,13 +41,13 @@ struct kernel_wanted {
     struct kernel_wanted_goal *goals;
     size_t goal_count;
     struct kernel_wanted_address *wants;
-    struct kernel_pace *paces; /* of each want */
-    uint32_t *goal_of;         /* each want */
+    struct kernel_pace *paces; /* Announcement schedules, parallel to `wants`. */
+    uint32_t *goal_of;         /* Index of each want's goal. */
     size_t want_count;
-    struct kernel_wanted_interface *interfaces; /* that goals name */
+    struct kernel_wanted_interface *interfaces; /* The interfaces that goals name. */
     size_t interface_count;
-    uint32_t
-        generation; /* changes with addresses, interfaces and devices, not if they are only held or not */
+    /* Changes with addresses, interfaces and devices, but not with a goal's `hold`. */
+    uint32_t generation;
 };
 
 void kernel_wanted_fini(struct kernel_wanted *wanted);
@@ -57,13 +59,13 @@ struct kernel_wanted_set {
 };
 
 /*
- * These goals replace all others, or, if the set is partial, those of the same name. Returns 0, or -EINVAL
- * or -ENOMEM with nothing changed.
+ * Replaces all goals or, if the set is partial, those with the same name. Returns 0, or -EINVAL or
+ * -ENOMEM with nothing changed.
  */
 int kernel_wanted_apply(struct kernel_wanted *wanted, const struct kernel_wanted_set *set,
                         struct err *err);
 
-/* Find the interface of each goal among the present links. */
+/* Looks up each goal's interface among the current links. */
 void kernel_wanted_resolve(struct kernel_wanted *wanted, const struct kernel_links *links);
 
 #endif

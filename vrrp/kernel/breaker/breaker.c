@@ -17,24 +17,28 @@
 #include "vrrp/kernel/netlink/text.h"
 
 #define SURVEY_INTERVAL_NS (10 * NS_PER_S)
-#define AFTER_CUT_NS       (1 * NS_PER_S) /* readers that waited for the cut need the processor first */
-#define CHALLENGE_MAX      256            /* forwarded connections, when a peer is cut */
+/* Readers that were waiting for the cut need the CPU first. */
+#define AFTER_CUT_NS (1 * NS_PER_S)
+/* Limit on forwarded connections that are challenged when a peer is cut. */
+#define CHALLENGE_MAX 256
 
 struct kernel_breaker {
     struct kernel_breaker_params params;
     struct loop *loop;
     struct kernel_nft *nft;
-    struct nl_sock *queries; /* for elements alone */
+    struct nl_sock *queries; /* Used only to update set elements. */
     struct raw raw;
     struct kernel_breaker_goal goal;
-    struct monotime cut_until[KERNEL_BREAKER_PEERS]; /* when the element that cuts the peer ends */
-    bool newly_cut[KERNEL_BREAKER_PEERS];            /* cut now: its sockets are to be destroyed */
-    bool counting[KERNEL_BREAKER_PEERS];             /* its sockets are being counted */
-    bool has_table;                                  /* the kernel has the table for these peers */
-    bool no_destroy_logged;                          /* that it cannot destroy sockets */
+    /* When the set element that cuts each peer expires. */
+    struct monotime cut_until[KERNEL_BREAKER_PEERS];
+    /* The peer was just cut, and its sockets must be destroyed. */
+    bool newly_cut[KERNEL_BREAKER_PEERS];
+    bool counting[KERNEL_BREAKER_PEERS]; /* The peer's sockets are being counted. */
+    bool has_table;                      /* The table for the current peers is installed. */
+    bool no_destroy_logged; /* The warning that sockets cannot be destroyed has been logged. */
     struct kernel_breaker_status status;
     struct kernel_breaker_status last_sent;
-    struct loop_timer expiry_timer; /* the first element ends */
+    struct loop_timer expiry_timer; /* Fires when the first element expires. */
     struct loop_timer survey_timer;
 };
 
@@ -53,7 +57,7 @@ static void report_status(struct kernel_breaker *breaker, struct monotime now)
     breaker->params.changed(breaker->params.owner, &breaker->last_sent);
 }
 
-/* A connection of this host to the peer, or of the peer to the same port here. */
+/* Matches a connection from this host to the peer, or from the peer to the same port here. */
 static bool is_peer_socket(const struct kernel_socket *socket,
                            const struct kernel_breaker_peer *peer)
 {
@@ -72,7 +76,7 @@ static void handle_socket(void *owner, const struct kernel_socket *socket)
 
         if (!is_peer_socket(socket, &breaker->goal.peers[i]))
             continue;
-        /* Between two servers of one store a connection carries requests both ways. */
+        /* Between two storage servers, a connection carries requests in both directions. */
         if (breaker->counting[i] && peer_status->sockets < UINT16_MAX)
             peer_status->sockets++;
         if (breaker->newly_cut[i])
@@ -88,7 +92,9 @@ static void log_cut_ended(const struct kernel_breaker_peer *peer)
                 "address=%s port=%u", address_format_host(&peer->address, text), peer->port);
 }
 
-/* Readers wait for the cut, so the log says how long it took since the goal came: 1 to 9 ms. */
+/*
+ * Readers wait for the cut, so the log shows the time since the goal arrived, typically 1 to 9 ms.
+ */
 static void log_cut(const struct kernel_breaker *breaker, struct monotime started_at)
 {
     const int64_t elapsed_ns = monotime_since(started_at, monotime_now());
@@ -103,7 +109,7 @@ static void log_cut(const struct kernel_breaker *breaker, struct monotime starte
                         (long long)(elapsed_ns / NS_PER_US));
 }
 
-/* A kernel that cannot destroy sockets has the rules all the same. */
+/* The rules still work on a kernel that cannot destroy sockets. */
 static int check_destroy_support(struct kernel_breaker *breaker)
 {
     const int r = kernel_sockets_probe();
@@ -119,7 +125,7 @@ static int check_destroy_support(struct kernel_breaker *breaker)
     return 0;
 }
 
-/* A peer that is cut keeps the number of sockets that it had when that began. */
+/* A cut peer keeps the socket count that it had when the cut began. */
 static void visit_sockets(struct kernel_breaker *breaker, struct monotime now)
 {
     int r = check_destroy_support(breaker);
@@ -138,7 +144,7 @@ static void visit_sockets(struct kernel_breaker *breaker, struct monotime now)
         breaker->status.error = -r;
 }
 
-/* A client behind this host that waits for the peer's answer sends nothing that would meet a rule. */
+/* A client behind this host that is waiting for the peer sends no packet that would hit a rule. */
 static void challenge_forwarded(struct kernel_breaker *breaker,
                                 const struct kernel_breaker_peer *peer, struct monotime now)
 {
@@ -170,7 +176,7 @@ static void challenge_newly_cut(struct kernel_breaker *breaker, struct monotime 
     memset(breaker->newly_cut, 0, sizeof(breaker->newly_cut));
 }
 
-/* nft lists the peers of a family once for all of them, for its output can be read only once. */
+/* Lists the set once for all peers of a family, because nft's output can be read only once. */
 static void find_forwarded(struct kernel_breaker *breaker, uint8_t family, struct monotime now)
 {
     const char *output = NULL;
@@ -188,7 +194,10 @@ static void find_forwarded(struct kernel_breaker *breaker, uint8_t family, struc
     }
 }
 
-/* Without libnftables, for readers wait. If this is refused, put_once() tries again with it. */
+/*
+ * Fast path without libnftables, because readers are waiting. If it fails, install_with_nft()
+ * retries.
+ */
 static bool update_elements(struct kernel_breaker *breaker, struct monotime now)
 {
     struct kernel_nft_element elements[KERNEL_BREAKER_PEERS];
@@ -205,7 +214,7 @@ static bool update_elements(struct kernel_breaker *breaker, struct monotime now)
     return breaker->has_table && kernel_nft_elements_replace(breaker->queries, &change) == 0;
 }
 
-/* All that is cut, behind the table if that is not there, in one transaction. */
+/* Installs the elements of all cut peers, and the table if it is missing, in one transaction. */
 static int install_with_nft(struct kernel_breaker *breaker, struct monotime now)
 {
     char *commands = kernel_breaker_rules_elements(&breaker->goal, breaker->cut_until, now);
@@ -224,7 +233,7 @@ static int install_with_nft(struct kernel_breaker *breaker, struct monotime now)
     return r;
 }
 
-/* A refusal may mean that the table was removed just now. */
+/* Retries once after a failure, because the table may just have been removed. */
 static void install_rules(struct kernel_breaker *breaker, struct monotime now)
 {
     const bool had_table = breaker->has_table;
@@ -237,7 +246,7 @@ static void install_rules(struct kernel_breaker *breaker, struct monotime now)
         kernel_nft_mark_accepted(breaker->nft);
         return;
     }
-    /* Elements that the kernel still has end by themselves; the status shows no peer as cut. */
+    /* Elements still in the kernel expire by themselves; the status shows no peer as cut. */
     memset(breaker->cut_until, 0, sizeof(breaker->cut_until));
     memset(breaker->newly_cut, 0, sizeof(breaker->newly_cut));
     breaker->status.supported = false;
@@ -250,7 +259,7 @@ static void schedule_expiry(struct kernel_breaker *breaker, struct monotime now)
     for (size_t i = 0; i < breaker->goal.peer_count; i++)
         if (!monotime_reached(breaker->cut_until[i], now))
             first = monotime_earlier(first, breaker->cut_until[i]);
-    /* -ENOMEM: the status changes later. */
+    /* On -ENOMEM, the status is updated later. */
     (void)loop_timer_set(breaker->loop, &breaker->expiry_timer, first);
 }
 
@@ -260,12 +269,12 @@ static void survey(struct kernel_breaker *breaker, struct monotime now)
     challenge_newly_cut(breaker, now);
     find_forwarded(breaker, AF_INET, now);
     find_forwarded(breaker, AF_INET6, now);
-    /* -ENOMEM: the next new goal does it. */
+    /* On -ENOMEM, the next new goal restarts the survey. */
     (void)loop_timer_set(breaker->loop, &breaker->survey_timer,
                          monotime_add(now, SURVEY_INTERVAL_NS));
 }
 
-/* Peers that are cut since this goal; the rest of the survey can wait, and readers cannot. */
+/* Handles only the newly cut peers; the rest of the survey can wait, but readers cannot. */
 static void survey_newly_cut(struct kernel_breaker *breaker, struct monotime now)
 {
     visit_sockets(breaker, now);
@@ -285,14 +294,15 @@ static bool are_same_peers(const struct kernel_breaker_goal *one,
     return true;
 }
 
-/* A peer keeps its status, wherever it is in the new goal. */
+/* A peer keeps its status even if its position in the goal changes. */
 static void remap_peers(struct kernel_breaker *breaker, const struct kernel_breaker_goal *goal)
 {
     const struct kernel_breaker_goal old = breaker->goal;
     const struct kernel_breaker_status before = breaker->status;
     struct monotime cut_until[KERNEL_BREAKER_PEERS] = {{0}};
 
-    memset(breaker->status.peers, 0, sizeof(breaker->status.peers)); /* padding, too: compared */
+    /* Clear the padding too, because the status is compared with memcmp(). */
+    memset(breaker->status.peers, 0, sizeof(breaker->status.peers));
     breaker->status.peer_count = goal->peer_count;
     for (size_t i = 0; i < goal->peer_count; i++) {
         struct kernel_breaker_peer_status *peer_status = &breaker->status.peers[i];
@@ -312,7 +322,7 @@ static void remap_peers(struct kernel_breaker *breaker, const struct kernel_brea
     breaker->has_table = false;
 }
 
-/* Returns whether anything is, or was, cut. */
+/* Returns whether any peer is or was cut. */
 static bool update_cuts(struct kernel_breaker *breaker, struct monotime now)
 {
     bool any = false;
@@ -334,8 +344,9 @@ static bool update_cuts(struct kernel_breaker *breaker, struct monotime now)
 
 static void remove_table(struct kernel_breaker *breaker, struct monotime now)
 {
+    /* kernel_nft_run() logs a failure. */
     if (breaker->nft != NULL)
-        (void)kernel_nft_run(breaker->nft, kernel_breaker_rules_removal(), now); /* logged there */
+        (void)kernel_nft_run(breaker->nft, kernel_breaker_rules_removal(), now);
     breaker->has_table = false;
     kernel_nft_close(breaker->nft);
     breaker->nft = NULL;
@@ -349,7 +360,8 @@ static void handle_lost(void *owner, struct monotime now)
 
     bool removed;
 
-    (void)kernel_nft_consume_loss(breaker->nft, &removed); /* or this would not have been called */
+    /* The result is always true in this callback. */
+    (void)kernel_nft_consume_loss(breaker->nft, &removed);
     if (removed)
         log_warning(
             "another program removed the rules of the circuit breaker, they are restored" LOG_ID(

@@ -11,12 +11,12 @@
     "add table " TABLE "\n"                                                                        \
     "delete table " TABLE "\n"
 
-/* Connections that peers made through this host while they were cut. */
+/* Set size for connections that peers opened through this host while they were cut. */
 #define SINCE_MAX 16384
 
-/* Connections with peers that sent something through this host within two minutes. */
+/* Set size for forwarded connections with peers that were active within two minutes. */
 #define PASSING_MAX   4096
-#define ELEMENT_BYTES 160 /* of one of them as text */
+#define ELEMENT_BYTES 160 /* Maximum length of one set element as text. */
 
 const char *kernel_breaker_rules_removal(void)
 {
@@ -57,7 +57,7 @@ bool kernel_breaker_rules_may_cut(const struct kernel_breaker_peer *peer)
     return peer->address.family == AF_INET6 && may_cut_ipv6(&ipv6);
 }
 
-/* "192.0.2.11 . 9000", as nft reads and writes it. */
+/* Formats a peer in nft syntax: "192.0.2.11 . 9000". */
 static const char *format_peer(const struct kernel_breaker_peer *peer, char text[],
                                size_t size_bytes)
 {
@@ -73,9 +73,9 @@ static int peer_ip_version(const struct kernel_breaker_peer *peer)
 }
 
 /*
- * Forwarded packets. Connections that a cut peer made to a server behind this host are reset if they
- * began before the cut, for their sockets are not here to be destroyed. New ones pass, so that a peer
- * that was cut wrongly is not left waiting.
+ * Rules for forwarded packets. Connections from a cut peer to a server behind this host are reset
+ * if they began before the cut, because their sockets are not local and cannot be destroyed. New
+ * ones pass, so that a wrongly cut peer is not left waiting.
  */
 static void write_forwarding(FILE *file, int ip_version)
 {
@@ -112,8 +112,8 @@ static void write_forwarding(FILE *file, int ip_version)
 }
 
 /*
- * Packets of this host under the address of a cut peer are challenges. conntrack would take them for
- * another connection, and drop them. The resets belong to a connection.
+ * Local packets with a cut peer's source address are challenges. conntrack would treat them as a
+ * different connection and drop them. The resets, in contrast, belong to a tracked connection.
  */
 static void write_untracked(FILE *file, int ip_version)
 {
@@ -125,7 +125,10 @@ static void write_untracked(FILE *file, int ip_version)
             ip, ip_version, ip, ip_version);
 }
 
-/* `local`: what this host sends. An address of its own is reached through the loopback device. */
+/*
+ * The chain `local` handles packets sent by this host. Its own addresses are reached through the
+ * loopback device.
+ */
 static void write_rules(FILE *file, uid_t exempt_user)
 {
     fputs("add chain " TABLE " cut\n"
@@ -151,8 +154,8 @@ static void write_rules(FILE *file, uid_t exempt_user)
 }
 
 /*
- * Peers that are cut, that are watched, and that others reach through this host; connections that peers
- * made while they were cut, and all forwarded ones.
+ * The sets hold the peers that are cut, watched, and reached through this host; the connections
+ * that peers opened while cut; and all forwarded connections.
  */
 static void write_sets(FILE *file, int ip_version)
 {
@@ -248,7 +251,7 @@ bool kernel_breaker_rules_is_listed(const char *list, const struct kernel_breake
     return false;
 }
 
-/* "192.0.2.2 . 40000 . 192.0.2.11 . 9000 expires 1m", up to the next element. */
+/* Parses one element such as "192.0.2.2 . 40000 . 192.0.2.11 . 9000 expires 1m". */
 static bool parse_element(const char *text, struct kernel_challenge_path *path)
 {
     char element[ELEMENT_BYTES], target[ADDRESS_TEXT_BYTES], peer[ADDRESS_TEXT_BYTES];

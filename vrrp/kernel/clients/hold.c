@@ -18,13 +18,13 @@
 
 struct kernel_hold {
     struct loop *loop;
-    struct kernel_nft *nft; /* NULL: nothing is held */
+    struct kernel_nft *nft; /* NULL while no connections are being delayed. */
     struct kernel_hold_goal goal;
     uint32_t unsent_connections;
     struct loop_timer expiry_timer;
 };
 
-/* Before NAT, for containers may be behind a published port. */
+/* The chain runs before NAT, because a published port may lead to a container. */
 static const char rules[] =
     "add chain " TABLE " arriving { type filter hook prerouting priority -300; policy accept; }\n"
     "add rule " TABLE " arriving ip daddr . tcp dport @held_4 tcp flags & (syn | ack) == syn drop\n"
@@ -53,7 +53,7 @@ char *kernel_hold_rules(const struct kernel_hold_goal *goal)
     return kernel_text_end(&text);
 }
 
-/* The rules were flushed: the next goal, within milliseconds, puts them back. */
+/* Nothing to do if the rules were flushed: the next goal restores them within milliseconds. */
 static void handle_lost(void *owner, struct monotime now)
 {
     (void)owner;
@@ -64,7 +64,8 @@ static void remove_table(struct kernel_hold *hold, struct monotime now)
 {
     if (hold->nft == NULL)
         return;
-    (void)kernel_nft_run(hold->nft, REMOVAL, now); /* logged there; the elements end anyway */
+    /* kernel_nft_run() logs a failure; the elements expire anyway. */
+    (void)kernel_nft_run(hold->nft, REMOVAL, now);
     kernel_nft_close(hold->nft);
     hold->nft = NULL;
     loop_timer_cancel(hold->loop, &hold->expiry_timer);

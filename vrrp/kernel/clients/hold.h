@@ -1,13 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * hold - delays new connections to a virtual address while it moves to another node.
+ * clients/hold - delays new connections to a virtual address while it moves to another node.
  *
- * During a hand-over the registry here finishes what has begun, and each status says how many
- * connections still have data that the client has not got. reghad gives the address away when there
- * are none, or after a deadline. The first packet of a new connection is dropped, so that none
- * begins that would be cut; the client sends it again after a second (RFC 6298 section 2.1), by
- * then to the next node. reghad repeats its goal every 25 ms, and the kernel ends the rules
- * KERNEL_HOLD_LIFE_NS after the last one, whichever process dies. At other times no rule is there.
+ * During a handover the local registry finishes its requests in flight, and each status reports how
+ * many connections still have unacknowledged data. reghad hands the address over when there are
+ * none, or at a deadline. The SYN of a new connection is dropped, so that no connection starts only
+ * to be reset. The client retransmits it after a second (RFC 6298 section 2.1), by then to the next
+ * node. reghad repeats its goal every 25 ms, and the kernel expires the rules
+ * KERNEL_HOLD_LIFETIME_NS after the last one, even if a process dies. At other times no rules are
+ * installed.
  */
 #ifndef VRRP_KERNEL_CLIENTS_HOLD_H
 #define VRRP_KERNEL_CLIENTS_HOLD_H
@@ -20,23 +21,27 @@ struct kernel_hold;
 struct nl_sock;
 
 int kernel_hold_open(struct loop *loop, struct kernel_hold **ret_hold, struct err *err);
-void kernel_hold_close(struct kernel_hold *hold); /* NULL is fine; the rules end by themselves */
+/* Accepts NULL. The rules expire by themselves. */
+void kernel_hold_close(struct kernel_hold *hold);
 
-/* A new goal of reghad; `ret_status` is the answer. */
+/* Applies a new goal from reghad and returns the reply in `ret_status`. */
 void kernel_hold_set_goal(struct kernel_hold *hold, const struct kernel_hold_goal *goal,
                           struct monotime now, struct kernel_hold_status *ret_status);
 
-/* An orderly end: no table. */
+/* Removes the table for an orderly shutdown. */
 void kernel_hold_remove(struct kernel_hold *hold, struct monotime now);
 
 /*
- * Remove the empty table that a killed regha-net left, unless a hand-over goes on. `queries`: of
- * kernel_nft_query_open().
+ * Removes the empty table left by a killed regha-net, unless a handover is in progress. `queries`
+ * is a socket from kernel_nft_query_open().
  */
 void kernel_hold_remove_stale(struct kernel_hold *hold, struct nl_sock *queries,
                               struct monotime now);
 
-/* The table with its elements as commands for nft; the caller frees them. NULL: no memory. */
+/*
+ * Returns the nft commands for the table and its elements, which the caller frees; NULL if out of
+ * memory.
+ */
 char *kernel_hold_rules(const struct kernel_hold_goal *goal);
 
 #endif

@@ -12,22 +12,25 @@
 #include "vrrp/kernel/netlink/sockets.h"
 
 #define ADDRESSES_MAX (255 * KERNEL_ADDRESSES)
-#define PATHS_MAX     2048 /* of a family; clients beyond it have their keepalive */
-/* By then a successor that was named has taken over. */
+#define PATHS_MAX     2048 /* Limit per family; further clients fall back on their keepalive. */
+/* Delay after losing an address; by then a designated successor has taken over. */
 #define AFTER_REMOVE_NS (5 * NS_PER_MS)
-/* A node that takes over has more urgent things to do first. */
+/* Delay after gaining an address, because a node that takes over has more urgent work. */
 #define AFTER_ADD_NS (100 * NS_PER_MS)
-/* Linux sends at most two challenge ACKs a second (tcp_invalid_ratelimit), whether one arrived or not. */
+/*
+ * Linux sends at most two challenge ACKs a second (tcp_invalid_ratelimit), whether or not they
+ * arrive.
+ */
 #define ROUND_INTERVAL_NS (600 * NS_PER_MS)
 #define ROUNDS            10
-/* When this process ends: the time before the first round, and how many there are. */
+/* At shutdown: the delay before the first round, and the number of rounds. */
 #define SHUTDOWN_DELAY_NS (50 * NS_PER_MS)
 #define SHUTDOWN_ROUNDS   4
 
 struct moved {
     struct address address;
     bool is_here;
-    uint32_t sequence; /* of two moves of one address the later one counts */
+    uint32_t sequence; /* If an address moved twice, the higher number wins. */
 };
 
 struct paths {
@@ -43,11 +46,11 @@ struct kernel_stale_clients {
     size_t moved_count;
     uint32_t sequence;
     struct paths ipv4, ipv6;
-    unsigned rounds; /* since an address moved */
+    unsigned rounds; /* Rounds sent since an address last moved. */
     struct loop_timer timer;
 };
 
-/* 0 where address_is_same() is true. */
+/* Returns 0 if address_is_same() is true. */
 static int by_address(const void *a, const void *b)
 {
     const struct address *one = &((const struct moved *)a)->address;
@@ -57,7 +60,7 @@ static int by_address(const void *a, const void *b)
                                         : memcmp(one->bytes, other->bytes, address_bytes(one));
 }
 
-/* The latest first; no two have one number. */
+/* Sorts the latest move first; sequence numbers are unique. */
 static int by_address_and_age(const void *a, const void *b)
 {
     const struct moved *one = a, *other = b;
@@ -68,7 +71,7 @@ static int by_address_and_age(const void *a, const void *b)
     return one->sequence > other->sequence ? -1 : 1;
 }
 
-/* Each address once, as it is now. */
+/* Sorts the moves and keeps only the latest for each address. */
 static void sort_moves(struct kernel_stale_clients *clients)
 {
     size_t count = 0;
@@ -108,7 +111,7 @@ static void handle_socket(void *owner, const struct kernel_socket *socket)
             socket->local, socket->remote, socket->local_port, socket->remote_port};
 }
 
-/* Returns whether there was any client. */
+/* Returns whether any client was found. */
 static bool challenge_clients(struct kernel_stale_clients *clients)
 {
     int error;
@@ -125,7 +128,7 @@ static bool challenge_clients(struct kernel_stale_clients *clients)
                      "clients of an address that moved are told"),
                  "connections=%zu", found);
     clients->rounds++;
-    /* Without a route to them the host cannot do more. */
+    /* Errors are ignored: without a route to the clients nothing more can be done. */
     (void)kernel_challenge_send(&clients->raw, clients->ipv4.all, clients->ipv4.count, &error);
     (void)kernel_challenge_send(&clients->raw, clients->ipv6.all, clients->ipv6.count, &error);
     return found > 0;
@@ -136,7 +139,7 @@ static void handle_timer(struct loop_timer *timer, struct monotime now)
     struct kernel_stale_clients *clients = timer->owner;
 
     if (challenge_clients(clients) && clients->rounds < ROUNDS)
-        /* -ENOMEM: they were challenged once. */
+        /* On -ENOMEM, the clients have at least been challenged once. */
         (void)loop_timer_set(clients->loop, timer, monotime_add(now, ROUND_INTERVAL_NS));
     else
         clients->moved_count = 0;
@@ -171,7 +174,7 @@ int kernel_stale_clients_open(struct loop *loop, const struct kernel_share_goals
     return 0;
 }
 
-/* Another node may take a moment to get the address. */
+/* Waits between rounds, because another node may need a moment to take the address. */
 static void flush_challenges(struct kernel_stale_clients *clients)
 {
     struct timespec pause = {.tv_nsec = SHUTDOWN_DELAY_NS};

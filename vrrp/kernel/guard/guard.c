@@ -13,17 +13,20 @@
 #include "vrrp/kernel/netlink/nft_query.h"
 #include "vrrp/kernel/netlink/text.h"
 
-/* A refusal may be over in a moment; a kernel without the egress hook is asked ever more seldom. */
+/*
+ * A rejection may be transient, so the first retry is quick; for a kernel without the egress hook,
+ * retries back off.
+ */
 #define FIRST_RETRY_NS (20 * NS_PER_MS)
 #define RETRY_NS       NS_PER_S
 #define RETRY_MAX_NS   (64 * NS_PER_S)
 
 /*
- * If another program removes the table, the kernel no longer knows when the last adverts left. So
- * an Active gets a grace when its rules are restored: its addresses may speak for another `guard`.
- * It gets at most this many without a proof in between that it advertises. Else a regha-vrrp that
- * stands still would hold its addresses for as long as another program flushes the ruleset again
- * and again.
+ * If another program removes the table, the kernel loses the times of the last adverts. An Active
+ * router then gets a grace period when the rules are restored: its addresses stay usable for
+ * another `guard`. It gets at most this many without proof in between that it advertises. Otherwise
+ * a stalled regha-vrrp would keep its addresses for as long as another program keeps flushing the
+ * ruleset.
  */
 #define GRACES_MAX      3
 #define PROOF_DELAY_NS  (50 * NS_PER_MS)
@@ -35,27 +38,29 @@ struct kernel_guard {
     struct kernel_nft *nft;
     struct nl_sock *queries;
     struct loop_timer refresh_timer;
-    char *table;          /* in force; NULL: none is */
-    uint64_t fingerprint; /* kernel_nft_query_print() of it */
-    bool is_current;      /* for goals and links of these numbers */
+    char *table;          /* Text of the installed table; NULL if there is none. */
+    uint64_t fingerprint; /* Fingerprint of the installed table. */
+    bool is_current;      /* The table matches the goal and link generations below. */
     uint32_t goals_generation, links_generation, links_with_ipv4;
-    bool may_have_table; /* the kernel may have a table to remove */
+    bool may_have_table; /* The kernel may have a table that needs removing. */
     int64_t retry_ns;
     uint64_t rebuild_count;
-    int grace_count; /* since the last proof */
+    int grace_count; /* Grace periods granted since the last proof of an advert. */
     struct monotime last_grace_at;
-    bool was_rejected; /* the next table, once; the former one is in force */
+    bool was_rejected; /* The new table was rejected once; the previous one is still installed. */
     struct log_limit unmarked_log, overrun_log;
 };
 
-/* While a new table is written. */
+/* Context for computing grace periods while a new table is generated. */
 struct grace {
     struct kernel_guard *guard;
-    bool lost; /* another program removed the old one, or a part of it */
+    bool lost; /* Another program removed all or part of the old table. */
     bool used;
 };
 
-/* How long the last advert still counts, and how long ago it was: as kernel_nft_query_left_ms(). */
+/*
+ * Returns the remaining validity and the age of the last advert, like kernel_nft_query_left_ms().
+ */
 static int64_t query_left_ms(const struct kernel_guard *guard, const struct kernel_goal *goal,
                              uint32_t ifindex, int64_t *ret_age_ms)
 {
@@ -67,9 +72,9 @@ static int64_t query_left_ms(const struct kernel_guard *guard, const struct kern
 }
 
 /*
- * The last advert counts under the new table as long as the new rules say: where the interval became
- * longer, the next advert comes later than the old rules would wait for it. Without one the addresses
- * stay silent.
+ * Returns how long the last advert stays valid under the new rules. Their timeout applies, because
+ * after the interval is increased, the next advert comes later than the old rules would wait.
+ * Without a recent advert the addresses stay blocked.
  */
 static int64_t grace_left_ms(void *owner, const struct kernel_goal *goal, uint32_t ifindex)
 {
@@ -78,7 +83,7 @@ static int64_t grace_left_ms(void *owner, const struct kernel_goal *goal, uint32
     int64_t age_ms = 0;
     const int64_t known_ms = query_left_ms(grace->guard, goal, ifindex, &age_ms);
 
-    if (known_ms > 0) /* also if only a part of the table was removed */
+    if (known_ms > 0) /* This also covers a table that was only partly removed. */
         return age_ms < max_ms ? max_ms - age_ms : 0;
     if ((known_ms == 0 && !grace->lost) || grace->guard->grace_count >= GRACES_MAX)
         return 0;
@@ -95,7 +100,7 @@ static bool is_alive(const struct kernel_guard *guard, const struct kernel_goal 
                          NULL) > 0;
 }
 
-/* The longest grace. */
+/* Returns the longest grace period of any held goal. */
 static int64_t longest_grace_ns(const struct kernel_guard *guard)
 {
     const struct kernel_wanted *wanted = &guard->params.state->wanted;
@@ -109,8 +114,8 @@ static int64_t longest_grace_ns(const struct kernel_guard *guard)
 }
 
 /*
- * A virtual router that is alive after its grace has advertised since. One proves it for all: they are of
- * one process.
+ * A virtual router that is still alive after its grace period has advertised since. One such router
+ * is proof for all, because they share a process.
  */
 static void check_advert_proof(struct kernel_guard *guard, struct monotime now)
 {
@@ -126,8 +131,9 @@ static void check_advert_proof(struct kernel_guard *guard, struct monotime now)
         }
 }
 
-/* Adverts that have lost their mark count all the same, but a rule that changes marks may do other
- * harm. */
+/*
+ * Adverts that lost their mark still count, but a rule that changes marks may cause other problems.
+ */
 static void warn_if_unmarked(struct kernel_guard *guard, struct monotime now)
 {
     static const struct kernel_nft_query_set set = {KERNEL_GUARD_RULES_TABLE,
@@ -140,7 +146,7 @@ static void warn_if_unmarked(struct kernel_guard *guard, struct monotime now)
                     "look_at=\"nft list ruleset\" suppressed=%llu", (unsigned long long)suppressed);
 }
 
-/* Every 3 s, so without libnftables, which would read all tables of the host each time. */
+/* Runs every 3 s, so it avoids libnftables, which would read all of the host's tables each time. */
 static bool refresh_elements(const struct kernel_guard *guard)
 {
     static const char *const sets[] = {KERNEL_GUARD_RULES_GUARDING};
@@ -163,7 +169,7 @@ static bool refresh_elements(const struct kernel_guard *guard)
     return r == 0;
 }
 
-/* If the kernel refuses the elements, libnftables tries once more, and says why. */
+/* If the kernel rejects the elements, retries with libnftables, which reports the reason. */
 static int refresh_table(struct kernel_guard *guard, struct monotime now)
 {
     const struct kernel_state *state = guard->params.state;
@@ -177,7 +183,10 @@ static int refresh_table(struct kernel_guard *guard, struct monotime now)
     return r;
 }
 
-/* Table and graces in one transaction: no packet meets the one without the other. */
+/*
+ * Installs the table and the grace periods in one transaction, so that no packet sees one without
+ * the other.
+ */
 static int install_table(struct kernel_guard *guard, const char *table, bool lost,
                          struct monotime now)
 {
@@ -206,7 +215,7 @@ static void forget_table(struct kernel_guard *guard)
 
 static void schedule_refresh(struct kernel_guard *guard, int64_t wait_ns, struct monotime now)
 {
-    /* -ENOMEM: the rules end by themselves, and the next change restores them. */
+    /* On -ENOMEM, the rules expire and the next change restores them. */
     (void)loop_timer_set(guard->loop, &guard->refresh_timer, monotime_add(now, wait_ns));
 }
 
@@ -220,9 +229,9 @@ static int64_t next_refresh_ns(const struct kernel_guard *guard)
 }
 
 /*
- * A kernel before 6.16 refuses rules for an interface that has just gone. So the old table stays until
- * the link event has come. Refused again, it is removed: it may silence virtual routers that it does not
- * know.
+ * Kernels before 6.16 reject rules for an interface that has just disappeared, so the old table is
+ * kept until the link event arrives. After a second rejection it is removed, because it may block
+ * virtual routers that it has no rules for.
  */
 static void handle_rejection(struct kernel_guard *guard, bool lost, struct monotime now)
 {
@@ -232,13 +241,14 @@ static void handle_rejection(struct kernel_guard *guard, bool lost, struct monot
         return;
     }
     forget_table(guard);
-    (void)kernel_nft_run(guard->nft, kernel_guard_rules_removal(), now); /* logged there */
+    /* kernel_nft_run() logs a failure. */
+    (void)kernel_nft_run(guard->nft, kernel_guard_rules_removal(), now);
     schedule_refresh(guard, guard->retry_ns, now);
     if (guard->retry_ns < RETRY_MAX_NS)
         guard->retry_ns *= 2;
 }
 
-/* Frees or keeps `table`. `lost`: another program removed the old one. */
+/* Takes ownership of `table`. `lost` means that another program removed the old one. */
 static void apply_table(struct kernel_guard *guard, char *table, bool lost, struct monotime now)
 {
     const bool was_installed = guard->table != NULL;
@@ -256,7 +266,7 @@ static void apply_table(struct kernel_guard *guard, char *table, bool lost, stru
         kernel_nft_mark_accepted(guard->nft);
         if (kernel_nft_query_fingerprint(guard->queries, KERNEL_GUARD_RULES_TABLE,
                                          &guard->fingerprint) < 0)
-            guard->fingerprint = 0; /* in doubt the table is restored */
+            guard->fingerprint = 0; /* If in doubt, the table will be rebuilt. */
         guard->was_rejected = false;
         guard->retry_ns = RETRY_NS;
         schedule_refresh(guard, next_refresh_ns(guard), now);
@@ -268,7 +278,7 @@ static void apply_table(struct kernel_guard *guard, char *table, bool lost, stru
         log_info(guard->table != NULL ? "the guard is in force" : "the guard is not in force", "");
 }
 
-/* A table that a former regha-net left stays until all goals are known. */
+/* A table left by a previous regha-net is kept until all goals are known. */
 static bool is_installed(const struct kernel_guard *guard, const char *table)
 {
     if (guard->table != NULL)
@@ -277,7 +287,7 @@ static bool is_installed(const struct kernel_guard *guard, const char *table)
            !(guard->may_have_table && guard->params.state->reconcile.goals_known);
 }
 
-/* Replace the table if goals or links need another one. Returns whether it did. */
+/* Replaces the table if goals or links require a different one. Returns whether it did. */
 static bool update_table(struct kernel_guard *guard, bool lost, struct monotime now)
 {
     const struct kernel_state *state = guard->params.state;
@@ -320,9 +330,9 @@ static void rebuild_table(struct kernel_guard *guard, struct monotime now)
 }
 
 /*
- * Whether the kernel still has the whole table. To put a new one there instead could prolong the grace of
- * an Active that has just fallen silent: what it has left is read before the transaction, which waits
- * until the big ruleset is loaded that another program is loading.
+ * Whether the kernel still has the complete table. Reinstalling it unconditionally could extend the
+ * grace period of an Active router that has just stopped advertising: its remaining time is read
+ * before the transaction, which may then block while another program loads a large ruleset.
  */
 static bool is_table_intact(const struct kernel_guard *guard)
 {
@@ -333,7 +343,7 @@ static bool is_table_intact(const struct kernel_guard *guard)
            fingerprint == guard->fingerprint;
 }
 
-/* Events are lost while another program loads a very big ruleset. */
+/* Events are lost while another program loads a very large ruleset. */
 static bool is_intact_after_overrun(struct kernel_guard *guard, struct monotime now)
 {
     uint64_t suppressed;
@@ -346,7 +356,10 @@ static bool is_intact_after_overrun(struct kernel_guard *guard, struct monotime 
     return intact;
 }
 
-/* Judged at the end of the pass: rules go with their interface, and by then its event has come, too. */
+/*
+ * Deferred to the end of the pass: rules also disappear with their interface, and by then its link
+ * event has arrived.
+ */
 static void handle_lost(void *owner, struct monotime now)
 {
     schedule_refresh(owner, 0, now);
@@ -358,7 +371,7 @@ static void handle_refresh(struct loop_timer *timer, struct monotime now)
     bool removed;
     const bool in_doubt = kernel_nft_consume_loss(guard->nft, &removed);
 
-    /* A refused table is tried again now, and not at each event before. */
+    /* A rejected table is retried on this timer, not on every event. */
     guard->is_current &= guard->table != NULL && !guard->was_rejected;
     if (!update_table(guard, removed, now) && guard->table != NULL) {
         check_advert_proof(guard, now);
@@ -369,7 +382,10 @@ static void handle_refresh(struct loop_timer *timer, struct monotime now)
         else
             schedule_refresh(guard, next_refresh_ns(guard), now);
     }
-    /* Other interfaces have got addresses; many may at once, so they wait for this timer. */
+    /*
+     * Other interfaces have gained addresses. Many may do so at once, so the update waits for this
+     * timer.
+     */
     guard->is_current &= guard->links_with_ipv4 == guard->params.state->links.with_ipv4_count;
     guard->params.changed(guard->params.owner, now);
 }

@@ -8,9 +8,12 @@
 #include "base/macro.h"
 #include "vrrp/kernel/netlink/text.h"
 
-/* The timers of Debian's kernel tick every 4 ms, and end late; the guard must not. */
+/*
+ * Timers in Debian's kernel tick every 4 ms and expire late. The guard must not, so timeouts are
+ * rounded down.
+ */
 #define TICK_MS 4
-/* For how long the kernel remembers that adverts came without their mark. */
+/* How long the kernel remembers that adverts arrived without their mark. */
 #define UNMARKED_S 10
 
 #define REMOVAL                                                                                    \
@@ -22,7 +25,7 @@ const char *kernel_guard_rules_removal(void)
     return REMOVAL;
 }
 
-/* A name that needs no quoting, and cannot end a quotation. */
+/* Whether the name is safe inside a quoted nft string. */
 static bool is_safe_name(const char *name)
 {
     static const char safe_chars[] =
@@ -55,7 +58,7 @@ int64_t kernel_guard_rules_timeout_ms(const struct kernel_goal *goal)
     return MAX(rounded, TICK_MS);
 }
 
-/* The chains of a virtual router are named "4_51_2", by family, VRID and interface. */
+/* A virtual router's chains are named by family, VRID and interface index, for example "4_51_2". */
 #define NAME_BYTES 24
 
 static const char *format_chain_suffix(const struct kernel_goal *goal, uint32_t ifindex,
@@ -75,13 +78,15 @@ static void write_router(FILE *file, const struct kernel_goal *goal, uint32_t if
     fprintf(file, "add set %s %s { typeof meta oif; size 1024; flags dynamic,timeout; }\n", table,
             alive);
     fprintf(file, "add chain %s check_%s\n", table, router);
-    /* "oif and 0 or N" is N, the virtual router's own interface, by whichever interface the packet
-     * leaves: nft cannot look up a plain number in a set. */
+    /*
+     * "oif and 0 or N" evaluates to N, the virtual router's own interface, whichever interface the
+     * packet leaves by. It is needed because nft cannot look up a constant in a set.
+     */
     fprintf(file, "add rule %s check_%s meta oif and 0 or %u @%s accept\n", table, router, ifindex,
             alive);
     fprintf(file, "add rule %s check_%s drop\n", table, router);
     fprintf(file, "add chain %s advert_%s\n", table, router);
-    /* Except adverts of priority 0, which is byte 2 of the message in versions 2 and 3. */
+    /* Resignations do not count. The priority is byte 2 of the message in both version 2 and 3. */
     fprintf(file, "add rule %s advert_%s @th,16,8 != 0 update @%s { meta oif timeout %lldms }\n",
             table, router, alive, (long long)kernel_guard_rules_timeout_ms(goal));
     fprintf(file, "add element %s adverts { %u . 0x%08x : goto advert_%s }\n", table, ifindex,
@@ -94,8 +99,8 @@ static void write_router(FILE *file, const struct kernel_goal *goal, uint32_t if
 }
 
 /*
- * Adverts that have lost their mark to a rule of another program are known by their VRID, and come from
- * an address of this host. Else that rule would silence a healthy Active.
+ * If another program's rule strips the mark, adverts are recognised by their VRID and local source
+ * address. Otherwise that rule would fence a healthy Active node.
  */
 static void write_unmarked(FILE *file, const struct kernel_goal *goal, uint32_t ifindex)
 {
@@ -109,7 +114,7 @@ static void write_unmarked(FILE *file, const struct kernel_goal *goal, uint32_t 
             format_chain_suffix(goal, ifindex, router));
 }
 
-/* nft 1.0.6 cannot look up the target of an advertisement in a set, only compare it. */
+/* nft 1.0.6 cannot look up a Neighbor Advertisement's target in a set; it can only compare it. */
 static void write_target(FILE *file, const struct address *address, uint32_t ifindex,
                          const char *router)
 {
@@ -123,9 +128,9 @@ static void write_target(FILE *file, const struct address *address, uint32_t ifi
 }
 
 /*
- * The address is checked on the virtual router's own interface. A packet may leave by another one,
- * as an answer that takes another way back: no host on the virtual router's link learns a wrong
- * place from it.
+ * The address is checked only on the virtual router's own interface. A packet that leaves by
+ * another one, such as an asymmetrically routed reply, cannot mislead hosts on the virtual router's
+ * link.
  */
 static void write_address(FILE *file, const struct kernel_goal *goal, uint32_t ifindex,
                           const struct address *address)
@@ -149,7 +154,7 @@ static void write_hook(FILE *file, const struct kernel_link_entry *link)
             link->link.ifindex, link->link.name);
 }
 
-/* Every packet that leaves passes this chain; one that is not ours leaves it after two lookups. */
+/* Every outgoing packet traverses this chain; unrelated packets leave it after two lookups. */
 static void write_interface(FILE *file, const struct kernel_link_entry *link)
 {
     const unsigned ifindex = link->link.ifindex;
@@ -164,7 +169,7 @@ static void write_interface(FILE *file, const struct kernel_link_entry *link)
     fprintf(file, "%s out_%u ip6 nexthdr 112 fib saddr type local jump unmarked_6\n", rule,
             ifindex);
     fprintf(file, "%s out_%u meta protocol ip fib saddr type local goto local_4\n", rule, ifindex);
-    /* A link-local address on a macvlan is not local on this interface, and is never forwarded. */
+    /* A macvlan's link-local address is not local on this interface, and is never forwarded. */
     fprintf(file, "%s out_%u ip6 saddr fe80::/10 goto local_6\n", rule, ifindex);
     fprintf(file, "%s out_%u meta protocol ip6 fib saddr type local goto local_6\n", rule, ifindex);
     fprintf(file, "%s out_%u meta protocol arp goto local_arp\n", rule, ifindex);
@@ -173,8 +178,8 @@ static void write_interface(FILE *file, const struct kernel_link_entry *link)
 }
 
 /*
- * Linux answers ARP for an address on any of its interfaces, and two of them may be on one switch: there
- * all neighbours would learn that the silent host has it.
+ * Linux answers ARP for an address on any of its interfaces. If two of them are on one switch,
+ * neighbours would otherwise learn that the fenced host has the address.
  */
 static void write_other_interface(FILE *file, const struct kernel_link_entry *link)
 {
@@ -196,8 +201,9 @@ static bool is_guarded(const struct kernel_wanted *wanted, const struct kernel_l
 }
 
 /*
- * Whether neighbours may ask on this interface for addresses of others. Those without an IPv4 address of
- * their own, as of containers, come and go all the time, and are left out.
+ * Whether neighbours may send ARP requests on this interface for other interfaces' addresses.
+ * Interfaces without an IPv4 address, such as those of containers, are skipped because they come
+ * and go constantly.
  */
 static bool answers_arp(const struct kernel_link_entry *link)
 {
@@ -205,8 +211,8 @@ static bool answers_arp(const struct kernel_link_entry *link)
 }
 
 /*
- * A Backup discards what is sent to the virtual MAC address, RFC 9568 section 6.4.2. Else packets that a
- * switch floods would be forwarded twice.
+ * A Backup discards frames sent to the virtual MAC address (RFC 9568 section 6.4.2). Otherwise
+ * packets that a switch floods would be forwarded twice.
  */
 static void write_device(FILE *file, const struct kernel_goal *goal, uint32_t ifindex,
                          const struct kernel_link_entry *device)
@@ -242,7 +248,7 @@ static int compare_hosts(const struct guarded_address *one, const struct guarded
     return memcmp(address->bytes, other->want->address.bytes, address_bytes(address));
 }
 
-/* Places with the same address stay in the order of the goals. */
+/* Entries with the same address keep the order of their goals. */
 static int compare_guarded_addresses(const void *one, const void *other)
 {
     const struct guarded_address *a = one, *b = other;
@@ -251,7 +257,7 @@ static int compare_guarded_addresses(const void *one, const void *other)
     return order != 0 ? order : a->want < b->want ? -1 : 1;
 }
 
-/* Each address once, or nft refuses the whole table. */
+/* Writes each address only once, because nft rejects the whole table for a duplicate. */
 static void write_addresses(FILE *file, struct guarded_address *addresses, size_t count)
 {
     qsort(addresses, count, sizeof(*addresses), compare_guarded_addresses);
@@ -261,7 +267,7 @@ static void write_addresses(FILE *file, struct guarded_address *addresses, size_
                           &addresses[i].want->address);
 }
 
-/* false: no memory. */
+/* Returns false if out of memory. */
 static bool write_routers(FILE *file, const struct kernel_wanted *wanted,
                           const struct kernel_links *links)
 {
@@ -358,7 +364,10 @@ char *kernel_guard_rules_grace(const struct kernel_wanted *wanted, const struct 
         const uint32_t ifindex = kernel_link_find(links, goal->interface)->link.ifindex;
         const int64_t left_ms = source->left_ms(source->owner, goal, ifindex);
         if (left_ms > 0)
-            /* The rule has the same timeout: with what is left it says when the last advert was. */
+            /*
+             * Use the rule's timeout, so that the remaining time still reveals when the last advert
+             * was sent.
+             */
             fprintf(text.file,
                     "add element netdev " KERNEL_GUARD_RULES_TABLE
                     " %s { %u timeout %lldms expires %lldms }\n",
@@ -392,7 +401,7 @@ char *kernel_guard_rules_refresh(const struct kernel_wanted *wanted,
     return kernel_text_end(&text);
 }
 
-/* The key is the index in host byte order. */
+/* The key is the interface index in host byte order. */
 size_t kernel_guard_rules_refresh_elements(const struct kernel_wanted *wanted,
                                            const struct kernel_links *links,
                                            struct kernel_nft_element *elements)

@@ -1,16 +1,17 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * rules - the guard's table as text for nft.
+ * guard/rules - generates the nft rules of the guard's table.
  *
- * Each interface has an egress chain, and each VRID a set of the interfaces on which it has advertised
- * lately. Adverts with the mark of regha-vrrp add to the set. IPv4 and IPv6 packets of this host with a
- * virtual address as source, and ARP packets and Neighbor Advertisements that name one, are dropped
- * unless the interface is in the set. ARP requests, too: the next request of a frozen host would draw
- * the address back. Forwarded packets pass where the address is not local, as on a Backup that forwards
- * for its containers. By another interface than the virtual router's only ARP is checked. Answers from
- * a shared port pass on every node (share_rules).
+ * Each interface has an egress chain, and each VRID has a set of the interfaces on which it
+ * recently advertised. Adverts with regha-vrrp's mark update the set. Unless the interface is in
+ * the set, the rules drop this host's IPv4 and IPv6 packets with a virtual source address, and ARP
+ * packets and Neighbor Advertisements that name one. This includes ARP requests, because a frozen
+ * host's next request would attract the address's traffic again. Forwarded packets pass if the
+ * address is not local, as on a Backup that forwards for its containers. On interfaces other than
+ * the virtual router's, only ARP is checked. Replies from a shared port pass on every node
+ * (share/rules).
  *
- * Source: nft(8); what nft 1.0.6 cannot do is noted at the rules.
+ * Source: nft(8). Limitations of nft 1.0.6 are described at the affected rules.
  */
 #ifndef VRRP_KERNEL_GUARD_RULES_H
 #define VRRP_KERNEL_GUARD_RULES_H
@@ -22,58 +23,70 @@
 #define KERNEL_GUARD_RULES_TABLE "regha"
 
 /*
- * The rules apply for so long after the last renewal: longer than an address can live when regha is
- * gone for good (KERNEL_RECONCILE_GUARDED_VALID_S, an eighth of it, and a renewal), or the host would
- * answer for it again at the end. It is stretched as that lifetime is.
+ * The rules apply for this long after the last renewal. That is longer than an address can outlive
+ * regha (KERNEL_RECONCILE_GUARDED_VALID_S, plus an eighth, plus one renewal period); otherwise the
+ * host would answer for it again at the end. It is scaled like that lifetime.
  */
 #define KERNEL_GUARD_RULES_VALID_S    14
 #define KERNEL_GUARD_RULES_REFRESH_NS (3 * NS_PER_S)
 
-/* The table for these goals, in place of any former one. NULL: no memory; "": nothing to guard. */
+/*
+ * Returns commands that replace the table with one for these goals; "" if there is nothing to
+ * guard, NULL if out of memory.
+ */
 char *kernel_guard_rules_table(const struct kernel_wanted *wanted,
                                const struct kernel_links *links);
 
-/* The set of the interfaces on which this VRID has advertised lately. */
+/* Returns the name of the set of interfaces on which this VRID recently advertised. */
 #define KERNEL_GUARD_RULES_NAME_BYTES 16
 const char *kernel_guard_rules_alive_set(const struct kernel_goal *goal,
                                          char name[KERNEL_GUARD_RULES_NAME_BYTES]);
 
 /*
- * The set of the interfaces by which adverts have left lately whose mark another rule took away. They
- * count all the same.
+ * The set of interfaces that recently sent adverts whose mark another rule had removed. Those
+ * adverts still count.
  */
 #define KERNEL_GUARD_RULES_UNMARKED "unmarked"
 
-/* For how long after an advert the addresses may be used. */
+/* Returns how long the addresses may be used after an advert. */
 int64_t kernel_guard_rules_timeout_ms(const struct kernel_goal *goal);
 
 struct kernel_guard_rules_grace_source {
     void *owner;
-    /* For how many ms more they may be on this interface without another advert; 0: not at all. */
+    /*
+     * Returns how many more milliseconds the addresses may be used on this interface without an
+     * advert; 0 if not at all.
+     */
     int64_t (*left_ms)(void *owner, const struct kernel_goal *goal, uint32_t ifindex);
 };
 
 /*
- * The elements that go into a new table in the same transaction, for each virtual router that holds its
- * addresses and has advertised lately.
+ * Returns the set elements to add in the same transaction as a new table, one for each virtual
+ * router that holds its addresses and advertised recently.
  */
 char *kernel_guard_rules_grace(const struct kernel_wanted *wanted, const struct kernel_links *links,
                                const struct kernel_guard_rules_grace_source *source);
 
-/* The rules apply on. */
+/* Returns commands that extend the validity of the rules. */
 char *kernel_guard_rules_refresh(const struct kernel_wanted *wanted,
                                  const struct kernel_links *links);
 
-/* The same as elements of this set, with room for one for each link. Returns how many. */
+/*
+ * The same refresh as elements of this set; `elements` needs space for one per link. Returns their
+ * count.
+ */
 #define KERNEL_GUARD_RULES_GUARDING "guarding"
 size_t kernel_guard_rules_refresh_elements(const struct kernel_wanted *wanted,
                                            const struct kernel_links *links,
                                            struct kernel_nft_element *elements);
 
-/* Removes the table, whether or not it is there. */
+/* Returns commands that remove the table, whether or not it exists. */
 const char *kernel_guard_rules_removal(void);
 
-/* Whether the interface is there, and has a name that nft can read. */
+/*
+ * Whether the goal can be guarded: it requests a guard, and its interface exists and has a name
+ * that nft can parse.
+ */
 bool kernel_guard_rules_covers(const struct kernel_links *links, const struct kernel_goal *goal);
 
 #endif

@@ -16,10 +16,10 @@ static void set_buffer(const struct nl_sock *socket, int receive_bytes)
     const int fd = nl_socket_get_fd(socket);
     const int on = 1;
 
-    /* With less room than this, a burst of events costs another full list. */
+    /* With a smaller buffer, a burst of events forces another full dump. */
     if (setsockopt(fd, SOL_SOCKET, SO_RCVBUFFORCE, &receive_bytes, sizeof(receive_bytes)) < 0)
         (void)setsockopt(fd, SOL_SOCKET, SO_RCVBUF, &receive_bytes, sizeof(receive_bytes));
-    /* Answers without a copy of the request. Older kernels send the copy, which does no harm. */
+    /* Omit the copy of the request from replies. Older kernels still send it, which is harmless. */
     (void)setsockopt(fd, SOL_NETLINK, NETLINK_CAP_ACK, &on, sizeof(on));
 }
 
@@ -67,7 +67,7 @@ int kernel_netlink_receive(struct nl_sock *socket,
     if (length < 0)
         return -errno;
     if (from.nl_pid != 0)
-        return 0; /* another process has written to this socket */
+        return 0; /* Another process wrote to this socket. */
     if (length > (ssize_t)sizeof(bytes))
         return -ENOBUFS;
 

@@ -18,11 +18,11 @@
 #include "base/log.h"
 #include "vrrp/kernel/netlink/netlink.h"
 
-/* A big ruleset comes as one event for each of its elements. */
+/* A large ruleset generates one event per element. */
 #define RECEIVE_BYTES   (1024 * 1024)
 #define LOG_INTERVAL_NS (60 * 60 * NS_PER_S)
 
-/* After so long without use the context of libnftables is freed: it caches 1 MB and more. */
+/* The libnftables context is freed after being idle this long, because it caches 1 MB or more. */
 #define IDLE_NS (500 * NS_PER_MS)
 
 #define TASK_NAME_BYTES 16
@@ -32,21 +32,22 @@ struct kernel_nft {
     struct loop *loop;
     struct nl_sock *events;
     struct loop_io io;
-    struct loop_timer loss_timer; /* a removal was read outside the loop */
-    struct loop_timer idle_timer; /* the context was not used for a while */
-    struct nft_ctx *context;      /* NULL: freed */
-    bool is_replacing;            /* our own transaction replaces the whole table */
-    bool has_pending_removal;     /* some of it, by a transaction whose end has not been read */
-    bool is_lost;                 /* another program removed some of it */
-    bool is_overrun;              /* events were lost */
+    struct loop_timer loss_timer; /* Reports a removal that was read outside the event callback. */
+    struct loop_timer idle_timer; /* Frees the context when it is idle. */
+    struct nft_ctx *context;      /* NULL while freed. */
+    bool is_replacing;            /* Our own transaction is replacing the whole table. */
+    /* A transaction whose end has not been read yet removed part of the table. */
+    bool has_pending_removal;
+    bool is_lost;    /* Another program removed part of the table. */
+    bool is_overrun; /* Netlink events were lost. */
     char task_name[TASK_NAME_BYTES];
     struct log_limit failure_log;
-    bool rejection_logged; /* that it was refused */
+    bool rejection_logged; /* A rejection has already been logged. */
 };
 
 /*
- * linux/netfilter/nf_tables.h of Linux 6.3; older headers have none of it. `nft destroy` removes
- * tables, chains, rules and sets as `nft delete` does, and its events have these numbers.
+ * From linux/netfilter/nf_tables.h of Linux 6.3; older headers lack them. `nft destroy` removes
+ * tables, chains, rules and sets like `nft delete`, but its events have these numbers.
  */
 #define DESTROY_TABLE 26U
 #define DESTROY_SET   29U
@@ -64,8 +65,8 @@ static void handle_removal(struct kernel_nft *nft, struct nlmsghdr *message)
 }
 
 /*
- * The end of a transaction names the program that made it. Its pid would not do: it is that of the
- * outermost pid namespace.
+ * The end of a transaction names the program that made it. The PID cannot be used, because it
+ * belongs to the outermost PID namespace.
  */
 static void handle_transaction_end(struct kernel_nft *nft, struct nlmsghdr *message)
 {
@@ -94,8 +95,8 @@ static void handle_event(void *owner, struct nlmsghdr *message)
 }
 
 /*
- * Returns whether events were lost, which may have been about our table. Rules that go with their
- * interface go without a transaction, so removals at the end count, too.
+ * Returns whether events were lost, possibly about our table. Rules that disappear with their
+ * interface have no transaction, so trailing removals count as well.
  */
 static bool read_events(struct kernel_nft *nft)
 {
@@ -123,8 +124,8 @@ static int open_context(struct kernel_nft *nft)
 }
 
 /*
- * `refused` says what it means for the table, and the first line of nft's message why. Once: a kernel
- * that lacks something is asked again and again, and refuses for ever.
+ * Logs the caller's message with the first line of nft's error. It is logged only once, because a
+ * kernel that lacks a feature rejects every retry.
  */
 static void log_rejection(struct kernel_nft *nft, struct monotime now)
 {
@@ -142,8 +143,9 @@ static void log_rejection(struct kernel_nft *nft, struct monotime now)
 }
 
 /*
- * Events that are lost here are taken for those of our own transaction. A big one loses its end, which
- * says that its removals are ours; else it would be repeated for ever.
+ * Events lost here are assumed to belong to our own transaction. A large transaction loses its end
+ * event, which identifies its removals as ours; without this assumption it would be repeated
+ * forever.
  */
 static void read_own_events(struct kernel_nft *nft)
 {
@@ -163,11 +165,14 @@ int kernel_nft_run(struct kernel_nft *nft, const char *commands, struct monotime
         r = -EIO;
     }
     read_own_events(nft);
-    /* The socket of the context is the owner. -ENOMEM: the context stays. */
+    /*
+     * An owned table belongs to the context's socket, so that context is kept. On -ENOMEM the
+     * context is kept too.
+     */
     if (!nft->params.is_owned)
         (void)loop_timer_set(nft->loop, &nft->idle_timer, monotime_add(now, IDLE_NS));
     if (nft->is_lost || nft->is_overrun)
-        /* -ENOMEM: with the next event. */
+        /* On -ENOMEM, the loss is reported with the next event. */
         (void)loop_timer_set(nft->loop, &nft->loss_timer, now);
     return r;
 }
@@ -260,7 +265,7 @@ int kernel_nft_open(struct loop *loop, const struct kernel_nft_params *params,
     nft->loop = loop;
     loop_timer_init(&nft->loss_timer, "nftables loss", handle_loss, nft);
     loop_timer_init(&nft->idle_timer, "nftables rest", handle_idle, nft);
-    (void)prctl(PR_GET_NAME, nft->task_name); /* fails for a bad pointer only */
+    (void)prctl(PR_GET_NAME, nft->task_name); /* Fails only for a bad pointer. */
     const int r = subscribe(nft, err);
     if (r < 0) {
         kernel_nft_close(nft);

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "vrrp/kernel/netlink/nft_elements.h"
 
-#include <arpa/inet.h> /* before linux/netfilter.h, which has its own of some of it */
+/* Must precede linux/netfilter.h, which duplicates some of its definitions. */
+#include <arpa/inet.h>
 #include <endian.h>
 #include <errno.h>
 #include <linux/netfilter/nf_tables.h>
@@ -34,7 +35,7 @@ void kernel_nft_elements_set_key(struct kernel_nft_element *element, const struc
     element->key_bytes = bytes + WORD_BYTES;
 }
 
-/* The kernel answers each command, for NLM_F_ACK asks it to. NULL: no memory. */
+/* NLM_F_ACK makes the kernel acknowledge each command. Returns NULL if out of memory. */
 static struct nl_msg *new_set_message(const struct kernel_nft_elements *change, int kind, int flags,
                                       const char *set)
 {
@@ -70,19 +71,20 @@ static struct nl_msg *new_element_message(const struct kernel_nft_elements *chan
     return message;
 }
 
-/* Frees `message`; false: there is none. */
+/* Appends `message` and frees it. Returns false if it is NULL. */
 static bool append_message(FILE *file, struct nl_msg *message, uint32_t sequence)
 {
     if (message == NULL)
         return false;
     struct nlmsghdr *header = nlmsg_hdr(message);
     header->nlmsg_seq = sequence;
-    fwrite(header, NLMSG_ALIGN(header->nlmsg_len), 1, file); /* a failure shows at the end */
+    /* A failure is detected when the stream is closed. */
+    fwrite(header, NLMSG_ALIGN(header->nlmsg_len), 1, file);
     nlmsg_free(message);
     return true;
 }
 
-/* The first and the last message of a transaction. */
+/* Builds the begin or end message of a transaction. */
 static struct nl_msg *new_batch_message(int kind)
 {
     struct nl_msg *message = nlmsg_alloc_simple(kind, NLM_F_REQUEST);
@@ -118,9 +120,10 @@ uint8_t *kernel_nft_elements_encode(const struct kernel_nft_elements *change, ui
     return NULL;
 }
 
-/* The answers to one transaction. */
+/* The acknowledgements of one transaction. */
 struct acks {
-    uint32_t first, last; /* the numbers of its commands, which have one each */
+    /* Range of the commands' sequence numbers; each command is acknowledged once. */
+    uint32_t first, last;
     size_t accepted;
     int error;
 };
@@ -150,11 +153,12 @@ int kernel_nft_elements_replace(struct nl_sock *socket, const struct kernel_nft_
 
     if (bytes == NULL)
         return -ENOMEM;
+    /* Reserve the numbers, so that no later query reuses them. */
     for (size_t i = 0; i <= commands; i++)
-        (void)nl_socket_use_seq(socket); /* no query after this one gets such a number */
+        (void)nl_socket_use_seq(socket);
     const int sent = nl_sendto(socket, bytes, length);
     free(bytes);
-    /* The kernel answers within the call: what is not there then does not come. */
+    /* The kernel replies synchronously, so no acknowledgement can arrive later. */
     do
         count = kernel_netlink_receive(socket, handle_ack, &acks);
     while (count >= 0);

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "vrrp/kernel/netlink/nft_query.h"
 
-#include <arpa/inet.h> /* before linux/netfilter.h, which has its own of some of it */
+/* Must precede linux/netfilter.h, which duplicates some of its definitions. */
+#include <arpa/inet.h>
 #include <endian.h>
 #include <errno.h>
 #include <linux/netfilter.h>
@@ -22,7 +23,10 @@ struct nl_sock *kernel_nft_query_open(struct err *err)
     return kernel_netlink_open(NETLINK_NETFILTER, 4 * KERNEL_NETLINK_BYTES, err);
 }
 
-/* The rest of an answer that failed halfway: the kernel begins no other dump before it is read. */
+/*
+ * Discards the rest of a reply that failed halfway, because the kernel starts no new dump until it
+ * is read.
+ */
 static void drain_replies(struct nl_sock *socket)
 {
     struct kernel_nft_query_search ignored = {.done = true};
@@ -39,7 +43,7 @@ struct nl_msg *kernel_nft_query_new_message(int kind, int flags, uint8_t family,
         nlmsg_alloc_simple(NFNL_SUBSYS_NFTABLES << 8 | kind, NLM_F_REQUEST | flags);
     struct nfgenmsg header = {.nfgen_family = family};
 
-    /* NFTA_SET_ELEM_LIST_TABLE and NFTA_TABLE_NAME are the same number. */
+    /* NFTA_SET_ELEM_LIST_TABLE and NFTA_TABLE_NAME have the same value. */
     if (message != NULL && nlmsg_append(message, &header, sizeof(header), NLMSG_ALIGNTO) == 0 &&
         nla_put_string(message, NFTA_TABLE_NAME, table) == 0)
         return message;
@@ -47,7 +51,7 @@ struct nl_msg *kernel_nft_query_new_message(int kind, int flags, uint8_t family,
     return NULL;
 }
 
-/* Frees `message`; NULL: there was no memory for it. */
+/* Runs the query and frees `message`; NULL means that allocating it failed. */
 static int run_query(struct nl_sock *socket, struct nl_msg *message,
                      struct kernel_nft_query_search *search)
 {
@@ -71,7 +75,7 @@ static uint64_t read_be64(struct nlattr *attribute)
     return be64toh(value);
 }
 
-/* The key is the index of an interface in host byte order; times are in network byte order. */
+/* The key is an interface index in host byte order; times are in network byte order. */
 static void read_element(struct nlattr *element, struct kernel_nft_query_search *search)
 {
     struct nlattr *attrs[NFTA_SET_ELEM_EXPIRATION + 1], *key[NFTA_DATA_VALUE + 1];

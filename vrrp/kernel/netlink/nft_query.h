@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * nft_query - asks nf_tables for a table, its rules and the elements of a set.
+ * netlink/nft_query - queries nf_tables for a table, its rules and the elements of a set.
  *
- * Each query is answered within the call. libnftables would answer with text, after it has read all
- * tables of the host into a cache of a megabyte, and these queries come every few seconds. Source:
- * linux/netfilter/nf_tables.h.
+ * Queries are synchronous. They run every few seconds, so they avoid libnftables, which would read
+ * all of the host's tables into a 1 MB cache and return text. Source: linux/netfilter/nf_tables.h.
  */
 #ifndef VRRP_KERNEL_NETLINK_NFT_QUERY_H
 #define VRRP_KERNEL_NETLINK_NFT_QUERY_H
@@ -19,30 +18,31 @@ struct nl_msg;
 struct nl_sock;
 struct nlmsghdr;
 
-/* The NETLINK_NETFILTER socket for queries; kernel_netlink_close() closes it. */
+/* Opens the NETLINK_NETFILTER socket for queries; close it with kernel_netlink_close(). */
 struct nl_sock *kernel_nft_query_open(struct err *err);
 
 #define KERNEL_NFT_QUERY_ANY UINT32_MAX
 
 struct kernel_nft_query_set {
-    const char *table; /* of the family netdev */
+    const char *table; /* A table of the netdev family. */
     const char *name;
 };
 
 /*
- * How many ms the element `key` of this set has left; of KERNEL_NFT_QUERY_ANY that of any one.
- * `ret_age_ms`, may be NULL: how long ago it was added or updated. Returns 0: there is no such
- * element, -ENOENT: no such set, or another negative errno.
+ * Returns the milliseconds until element `key` of the set expires; KERNEL_NFT_QUERY_ANY matches any
+ * element. Returns 0 if there is no such element, -ENOENT if there is no such set, or another
+ * negative errno. If not NULL, `ret_age_ms` receives the time since the element was added or
+ * updated.
  */
 int64_t kernel_nft_query_left_ms(struct nl_sock *socket, const struct kernel_nft_query_set *set,
                                  uint32_t key, int64_t *ret_age_ms);
 
-/* Whether there is such a table of the family, NFPROTO_*. Returns 1, 0, or a negative errno. */
+/* Whether the table exists in `family` (NFPROTO_*). Returns 1, 0 or a negative errno. */
 int kernel_nft_query_table_exists(struct nl_sock *socket, uint8_t family, const char *table);
 
 /*
- * A hash of the handles of this table of the family netdev and of its rules. It differs when any of
- * them was removed or added anew. Returns 0, or a negative errno.
+ * Computes a hash of the handles of a netdev table and its rules, which changes if any of them is
+ * removed or recreated. Returns 0 or a negative errno.
  */
 int kernel_nft_query_fingerprint(struct nl_sock *socket, const char *table,
                                  uint64_t *ret_fingerprint);
@@ -55,7 +55,10 @@ struct kernel_nft_query_object {
 
 typedef void kernel_nft_query_handle(void *owner, const uint8_t *key, size_t key_bytes);
 
-/* The key of each element of a set with timeouts. Returns 0, or a negative errno after some. */
+/*
+ * Passes the key of each element of a set with timeouts to `handle`. Returns 0, or a negative
+ * errno, possibly after some keys.
+ */
 int kernel_nft_query_keys(struct nl_sock *socket, const struct kernel_nft_query_object *set,
                           kernel_nft_query_handle *handle, void *owner);
 
@@ -67,24 +70,27 @@ struct kernel_nft_query_counter {
 int kernel_nft_query_counter(struct nl_sock *socket, const struct kernel_nft_query_object *counter,
                              struct kernel_nft_query_counter *ret_counter);
 
-/* A message of this kind, NFT_MSG_*, about a table; NULL: no memory. For nft_elements, too. */
+/*
+ * Allocates a message of type `kind` (NFT_MSG_*) about a table; NULL if out of memory. Also used by
+ * netlink/nft_elements.
+ */
 struct nl_msg *kernel_nft_query_new_message(int kind, int flags, uint8_t family, const char *table);
 
-/* One query under way; here for its test. */
+/* State of a query in progress; exposed for its test. */
 struct kernel_nft_query_search {
-    uint32_t sequence; /* a message with another one answers a former query */
+    uint32_t sequence; /* Messages with another number belong to an earlier query. */
     uint32_t key;
     int64_t left_ms;
-    int64_t timeout_ms;   /* what the element had left when it was added or updated */
-    uint64_t fingerprint; /* of all tables and rules in the answer */
+    int64_t timeout_ms;   /* The element's full timeout, from when it was added or updated. */
+    uint64_t fingerprint; /* Hash of all table and rule handles in the reply. */
     int error;            /* 0, or a negative errno */
     bool done;
     struct kernel_nft_query_counter counter;
-    kernel_nft_query_handle *handle; /* gets all keys; may be NULL */
+    kernel_nft_query_handle *handle; /* Receives every key; may be NULL. */
     void *owner;
 };
 
-/* `message` may be a part of the answer; `owner` is the search. */
+/* Handles a message that may be part of the reply; `owner` is the kernel_nft_query_search. */
 void kernel_nft_query_handle_message(void *owner, struct nlmsghdr *message);
 
 #endif

@@ -17,9 +17,9 @@
     (OPEN_STATES | (1U << TCP_FIN_WAIT1) | (1U << TCP_CLOSING) | (1U << TCP_LAST_ACK))
 
 /*
- * The older one of two kinds of request: it is answered for both families at once. The
- * kernel looks at every bucket of the host's connections for each list, which takes 3 ms where there
- * is much memory, and readers wait for sockets to be destroyed.
+ * The legacy request format is used because it covers both families at once. Each dump scans every
+ * bucket of the host's connection table, which takes 3 ms on a host with much memory, and readers
+ * are waiting for sockets to be destroyed.
  */
 struct list_request {
     struct nlmsghdr header;
@@ -31,10 +31,11 @@ struct destroy_request {
     struct inet_diag_req_v2 body;
 };
 
-/* One request under way. */
+/* State of a request in progress. */
 struct exchange {
     struct nl_sock *socket;
-    struct nl_sock *destroy_socket; /* another one, for use while the first one is read */
+    /* A second netlink socket, for use while the first is being read. */
+    struct nl_sock *destroy_socket;
     uint32_t sequence;
     bool is_done;
     int error;
@@ -42,7 +43,7 @@ struct exchange {
     void *owner;
 };
 
-/* A socket that listens on IPv6 for both families has mapped IPv4 addresses. */
+/* A dual-stack IPv6 socket has IPv4-mapped addresses. */
 static struct address read_address(uint8_t family, const __be32 bytes[4])
 {
     struct in6_addr ipv6;
@@ -77,7 +78,7 @@ static void handle_message(void *owner, struct nlmsghdr *message)
     const void *body = NLMSG_DATA(message);
 
     if (message->nlmsg_seq != exchange->sequence)
-        return; /* for a request that failed */
+        return; /* Belongs to an earlier request that failed. */
     if (message->nlmsg_type == NLMSG_DONE) {
         exchange->is_done = true;
     } else if (message->nlmsg_type == NLMSG_ERROR &&
@@ -90,7 +91,7 @@ static void handle_message(void *owner, struct nlmsghdr *message)
     }
 }
 
-/* The kernel answers while it is asked: what is not there then does not come. */
+/* The kernel replies synchronously, so no reply can arrive later. */
 static int run_request(struct exchange *exchange, struct nlmsghdr *request)
 {
     int count = 0;
@@ -149,7 +150,7 @@ int kernel_sockets_destroy(const struct kernel_socket *socket)
     return run_request(&exchange, &request.header);
 }
 
-/* No socket has port 0 at both ends: a kernel that can destroy sockets says that it is not there. */
+/* No socket has port 0 at both ends, so a kernel that can destroy sockets returns ENOENT. */
 int kernel_sockets_probe(void)
 {
     struct err err;

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * sockets - lists the TCP sockets of this network namespace, and destroys them.
+ * netlink/sockets - lists and destroys the TCP sockets of this network namespace.
  *
- * Both ends of a destroyed socket notice: its owner by ECONNABORTED, the peer by a reset. The kernel
- * answers within the call. Source: sock_diag(7), linux/inet_diag.h.
+ * Both ends notice a destroyed socket: its owner gets ECONNABORTED and the peer gets a reset.
+ * Requests are synchronous. Source: sock_diag(7), linux/inet_diag.h.
  */
 #ifndef VRRP_KERNEL_NETLINK_SOCKETS_H
 #define VRRP_KERNEL_NETLINK_SOCKETS_H
@@ -17,34 +17,35 @@ struct nl_sock;
 
 struct kernel_socket {
     struct address local;
-    struct address remote; /* an IPv4 one, too, where an IPv6 socket has an IPv4 peer */
+    struct address remote; /* An IPv4 address if an IPv6 socket has an IPv4 peer. */
     uint16_t remote_port;
     uint16_t local_port;
-    uint32_t unsent_bytes; /* written, and not acknowledged; the end of the stream counts as one */
-    uint8_t retransmits;   /* retransmissions or window probes in a row */
+    uint32_t unsent_bytes; /* Bytes written but not acknowledged; a FIN counts as one. */
+    uint8_t retransmits;   /* Consecutive retransmissions or window probes. */
     uid_t user;
-    uint8_t family;                 /* the socket's */
-    struct inet_diag_sockid id;     /* its name */
-    struct nl_sock *destroy_socket; /* for kernel_sockets_destroy() */
+    uint8_t family;                 /* Address family of the socket itself. */
+    struct inet_diag_sockid id;     /* Identifies the socket to the kernel. */
+    struct nl_sock *destroy_socket; /* Netlink socket for kernel_sockets_destroy(). */
 };
 
 enum kernel_sockets_states {
-    KERNEL_SOCKETS_OPEN,     /* connected or connecting */
-    KERNEL_SOCKETS_UNCLOSED, /* also those that are closed here, and not yet at the other end */
+    KERNEL_SOCKETS_OPEN, /* Connected or connecting. */
+    /* Also includes sockets that are closed locally but not yet by the peer. */
+    KERNEL_SOCKETS_UNCLOSED,
 };
 
 /*
- * Each socket in these states to `handle`, which may destroy it. Returns 0, or a negative errno after
- * some.
+ * Passes each socket in these states to `handle`, which may destroy it. Returns 0, or a negative
+ * errno, possibly after some sockets.
  */
 int kernel_sockets_visit(enum kernel_sockets_states states,
                          void (*handle)(void *owner, const struct kernel_socket *socket),
                          void *owner);
 
-/* Returns 0, -ENOENT: it is gone already, or another negative errno. */
+/* Returns 0, -ENOENT if the socket no longer exists, or another negative errno. */
 int kernel_sockets_destroy(const struct kernel_socket *socket);
 
-/* Whether the kernel can destroy sockets: 0, or -EOPNOTSUPP and its like. */
+/* Returns 0 if the kernel can destroy sockets, otherwise -EOPNOTSUPP or another negative errno. */
 int kernel_sockets_probe(void);
 
 #endif

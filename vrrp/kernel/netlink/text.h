@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * text - a text that grows, for the commands of nft.
+ * netlink/text - a growable string for nft commands.
  */
 #ifndef VRRP_KERNEL_NETLINK_TEXT_H
 #define VRRP_KERNEL_NETLINK_TEXT_H
@@ -9,18 +9,21 @@
 #include <stdio.h>
 
 struct kernel_text {
-    FILE *file; /* to be written to */
+    FILE *file; /* The stream to write to. */
     char *bytes;
     size_t length;
 };
 
-/* false: no memory. */
+/* Returns false if out of memory. */
 bool kernel_text_begin(struct kernel_text *text);
 
-/* The text; the caller frees it. NULL: no memory. */
+/* Returns the string, which the caller frees, or NULL if out of memory. */
 char *kernel_text_end(struct kernel_text *text);
 
-/* Both in one; the caller frees it. NULL: no memory, or one of them is NULL. */
+/*
+ * Returns the concatenation, which the caller frees, or NULL if out of memory or if either argument
+ * is NULL.
+ */
 char *kernel_text_join(const char *first, const char *second);
 
 #endif

@@ -33,7 +33,7 @@ static void write_virtual(FILE *file, const struct kernel_share_binding *binding
 static const char *lookup_variable(const char *name, uint8_t family)
 {
     static const struct {
-        const char *name, *ipv4, *ipv6; /* NULL: the same */
+        const char *name, *ipv4, *ipv6; /* If `ipv6` is NULL, `ipv4` is used for both. */
     } variables[] = {
         {"ip", "ip", "ip6"},
         {"ttl", "ip ttl", "ip6 hoplimit"},
@@ -42,9 +42,9 @@ static const char *lookup_variable(const char *name, uint8_t family)
         {"test", KERNEL_SHARE_TEST_IPV4, KERNEL_SHARE_TEST_IPV6},
         {"macvlans", "rg4-*", "rg6-*"},
         {"error", "icmp type destination-unreachable", "icmpv6 type packet-too-big"},
-        {"whole", "ip frag-off & 0x3fff == 0", "ip6 nexthdr tcp"}, /* no fragment */
+        {"whole", "ip frag-off & 0x3fff == 0", "ip6 nexthdr tcp"}, /* Not a fragment. */
         {"syn", "tcp flags & (syn | ack | rst) == syn", NULL},
-        {"socket", "socket transparent <= 1", NULL}, /* there is one, in whichever state */
+        {"socket", "socket transparent <= 1", NULL}, /* A socket exists, in any state. */
         {"flow", "ip saddr . tcp sport . ip daddr . tcp dport",
          "ip6 saddr . tcp sport . ip6 daddr . tcp dport"},
     };
@@ -52,7 +52,7 @@ static const char *lookup_variable(const char *name, uint8_t family)
     for (size_t i = 0; i < ARRAY_SIZE(variables); i++)
         if (strcmp(variables[i].name, name) == 0)
             return family == AF_INET6 && variables[i].ipv6 ? variables[i].ipv6 : variables[i].ipv4;
-    abort(); /* a mistake in our own rules */
+    abort(); /* An unknown variable is a bug in our own rules. */
 }
 
 static void write_variable(FILE *file, const struct kernel_share_binding *binding, const char *name)
@@ -75,8 +75,8 @@ static void write_variable(FILE *file, const struct kernel_share_binding *bindin
 }
 
 /*
- * As fprintf(), and each $word is replaced: $id, $port, $virtual (the addresses as a set), $link, $mac and
- * $own by those of the place, all others by a table.
+ * Like fprintf(), but also expands each $variable. $id, $port, $virtual (the addresses as a set),
+ * $link, $mac and $own come from `binding`; all others come from a fixed table.
  */
 __attribute__((format(printf, 3, 4))) static void
 kernel_share_template_printf(FILE *file, const struct kernel_share_binding *binding,
@@ -100,16 +100,15 @@ kernel_share_template_printf(FILE *file, const struct kernel_share_binding *bind
     }
 }
 
-/*
- * the chains that choose the node for a client's packet; a part of share_rules.
- */
+/* Generates the chains that pick the node for a client's packet; part of share/rules. */
 
-#define TTL_KEPT 140 /* it is delivered here */
-#define TTL_LAST 150 /* the last node of the ring has it; and one more for each node still to ask */
+#define TTL_KEPT 140 /* The packet is delivered on this node. */
+/* The packet is on the last node of the ring; one is added for each node still to try. */
+#define TTL_LAST 150
 #define TTL_RING (TTL_LAST + KERNEL_SHARE_NODES)
-#define TTL_COPY 190 /* only to be noted */
+#define TTL_COPY 190 /* The packet is a copy, only to be recorded. */
 
-/* Tries among all nodes before the one among those that serve. */
+/* Hash attempts over all nodes before the final one over the serving nodes only. */
 #define ROUNDS 4
 
 static unsigned sum_weights(const struct kernel_share_goal *goal, bool include_all)
@@ -127,7 +126,7 @@ static void write_round(FILE *file, const struct kernel_share_binding *binding, 
     const bool include_all = round < ROUNDS;
     unsigned first = 0;
 
-    /* Twice the weights: the kernel refuses a hash modulo 1. */
+    /* The weights are doubled, because the kernel rejects a hash modulo 1. */
     kernel_share_template_printf(file, binding,
                                  " jhash $ip saddr . tcp sport mod %u seed %u vmap {",
                                  2 * sum_weights(goal, include_all), round + 1);
@@ -142,11 +141,14 @@ static void write_round(FILE *file, const struct kernel_share_binding *binding, 
     kernel_share_template_printf(file, binding, " }\n");
 }
 
-/* They begin at spread_$id. `is_netdev`: for a table of that family. */
 /*
- * Each node has a range as wide as its weight. A hash that falls on a node that does not serve is drawn
- * again, so the shares are exact, and a node that comes or goes moves only its own. While no node serves,
- * the holder takes all, as it does without sharing.
+ * Writes the chains, whose entry point is spread_$id. Set `is_netdev` for a table of the netdev
+ * family.
+ */
+/*
+ * Each node has a hash range as wide as its weight. A hash that lands on a non-serving node is
+ * retried with another seed, so the shares are exact and a node that joins or leaves moves only its
+ * own share. If no node serves, the Active node accepts everything, as it does without sharing.
  */
 static void kernel_share_spread_write(FILE *file, const struct kernel_share_binding *binding,
                                       bool is_netdev)
@@ -179,13 +181,13 @@ static void kernel_share_spread_write(FILE *file, const struct kernel_share_bind
 
 /* The table and its other chains. */
 
-/* A packet of this length is a part of an upload. */
+/* A packet at least this long is considered part of an upload. */
 #define UPLOAD_PACKET_BYTES 1000
 
 struct writer {
     FILE *file;
     const struct kernel_share_rules *rules;
-    const struct kernel_share_binding *binding; /* whose rules are written */
+    const struct kernel_share_binding *binding; /* The shared port whose rules are being written. */
 };
 
 #define put(writer, ...)                                                                           \
@@ -198,7 +200,7 @@ const char *kernel_share_rules_name(const struct kernel_share_rules *rules)
     return rules->kind == KERNEL_SHARE_RULES_OWNED ? "regha_share_owned" : "regha_share";
 }
 
-/* Nodes. */
+/* Helpers for selecting and addressing nodes. */
 
 static void write_dup(const struct writer *writer, const struct kernel_share_node *node)
 {
@@ -207,7 +209,10 @@ static void write_dup(const struct writer *writer, const struct kernel_share_nod
     put(writer, " dup to %s device $link", address_format_host(&node->address, text));
 }
 
-/* The first node after this one that is in the ring, or that serves. NULL: there is no other. */
+/*
+ * Returns the next node after this one that is in the ring or, if `serving`, that serves; NULL if
+ * there is none.
+ */
 static const struct kernel_share_node *find_next(const struct kernel_share_goal *goal, bool serving)
 {
     for (size_t step = 1; step < goal->node_count; step++) {
@@ -226,7 +231,7 @@ static bool serves_here(const struct writer *writer)
 
 /* The chains of one port. */
 
-/* The kernel answers test packets, so a node whose regha has crashed stays in the ring. */
+/* The kernel reflects test packets, so a node whose regha has crashed stays in the ring. */
 static void write_test(const struct writer *writer)
 {
     const struct kernel_share_goal *goal = &writer->binding->goal;
@@ -247,7 +252,7 @@ static void write_test(const struct writer *writer)
     put(writer, " drop\n}\n");
 }
 
-/* "Packet too big" comes to the holder, and is meant for the node that sends. */
+/* "Packet too big" errors arrive at the Active node but are meant for the node that is sending. */
 static void write_error(const struct writer *writer)
 {
     const struct kernel_share_goal *goal = &writer->binding->goal;
@@ -280,7 +285,10 @@ static void write_arrive(const struct writer *writer)
         TTL_KEPT, TTL_RING, TTL_RING + 1, TTL_COPY);
 }
 
-/* A SYN that no node takes is dropped: the client sends it again, and a refusal would end its pull. */
+/*
+ * A SYN that no node accepts is dropped: the client retransmits it, whereas a refusal would fail
+ * its pull.
+ */
 static void write_next(const struct writer *writer)
 {
     const struct kernel_share_node *next = find_next(&writer->binding->goal, false);
@@ -317,9 +325,10 @@ static void write_keep(const struct writer *writer)
 }
 
 /*
- * Connections that come by another interface, as from containers, are served here or left to the routes.
- * On the holder one that is not known may have begun on the former holder. One that is known and has no
- * socket began here while another node held the address: it goes on with the source that it left with.
+ * Connections that arrive on another interface, such as from containers, are served locally or
+ * routed normally. On the Active node, an unknown connection may have begun on the previous Active
+ * node. A tracked connection without a socket began here while another node held the address, and
+ * continues with its original source.
  */
 static void write_inner(const struct writer *writer)
 {
@@ -347,13 +356,13 @@ static void write_inner(const struct writer *writer)
 }
 
 /*
- * Port mappings of containers apply to local addresses only, which a virtual one is not on a Backup. So a
- * SYN bears the node's own address while it passes NAT, and gets the virtual one back if no rule took it;
- * connection tracking has seen the virtual one before.
+ * Container port mappings apply only to local addresses, and on a Backup a virtual address is not
+ * local. A SYN therefore carries the node's own address through NAT and gets the virtual one back
+ * if no rule matched; connection tracking has already seen the virtual one.
  *
- * Any other packet is this node's if it is tracked, as behind a port mapping or with a SYN cookie, or has
- * a socket that is no listener. A former connection from the same port is tracked for two more minutes,
- * and may have a socket in TIME-WAIT; for that one the packet is invalid.
+ * Any other packet belongs to this node if it is tracked (behind a port mapping, or with a SYN
+ * cookie) or has a non-listening socket. An earlier connection from the same port stays tracked for
+ * two more minutes and may have a socket in TIME-WAIT; for that connection the packet is invalid.
  */
 static void write_own(const struct writer *writer)
 {
@@ -402,7 +411,9 @@ static void write_port(const struct writer *writer)
 
 /* The rules of one port in each base chain. */
 
-/* With br_netfilter a bridge shows these hooks the frames that it floods or passes for other hosts. */
+/*
+ * With br_netfilter, these hooks also see frames that a bridge floods or forwards for other hosts.
+ */
 static void write_bridged_bypass(const struct writer *writer)
 {
     put(writer, " iif $link meta iifkind \"bridge\" ether daddr != $mac"
@@ -431,7 +442,7 @@ static void hook_unmapped(const struct writer *writer)
         " jump offer_$id\n");
 }
 
-/* The prober asks the holder, unless that could only hand it back here. */
+/* The prober connects to the Active node, unless that node could only forward it back here. */
 static void hook_local_client(const struct writer *writer)
 {
     if (!serves_here(writer))
@@ -443,7 +454,10 @@ static void hook_local_client(const struct writer *writer)
     put(writer, " $ip daddr $virtual tcp dport $port $syn ct state new $ip daddr set $own\n");
 }
 
-/* A holder that does not serve cannot take answers from the virtual address, which is its own. */
+/*
+ * An Active node that does not serve cannot accept replies from the virtual address, because that
+ * address is its own.
+ */
 static void hook_detour(const struct writer *writer)
 {
     const struct kernel_share_node *next = find_next(&writer->binding->goal, true);
@@ -469,7 +483,10 @@ static void hook_detour_source(const struct writer *writer)
                     " snat to $own\n");
 }
 
-/* A program that connected on the holder has the virtual address as its source, also after a move. */
+/*
+ * A local client that connected while this node was Active keeps the virtual source address, even
+ * after a failover.
+ */
 static void hook_reply(const struct writer *writer)
 {
     put(writer,
@@ -485,14 +502,14 @@ static void hook_deliver(const struct writer *writer)
     hook_reply(writer);
 }
 
-/* Another node's answer on a connection that left this node for the virtual address. */
+/* Matches another node's reply on a connection that this node opened to the virtual address. */
 #define MATCH_REMOTE_REPLY                                                                         \
     " tcp sport $port iif $link ct direction reply ct status & dnat == 0"                          \
     " ct original $ip daddr $virtual"
 
 /*
- * IPv4 routes no packet whose source is a local address, as the virtual one is once it has moved here. So
- * such an answer bears a neighbour's address while it is routed.
+ * IPv4 does not route packets with a local source address, which the virtual address becomes once
+ * it moves here. Such a reply therefore carries a neighbour's address while it is routed.
  */
 static void hook_rewrite_source(const struct writer *writer)
 {
@@ -512,7 +529,9 @@ static void hook_restore_source(const struct writer *writer)
         put(writer, MATCH_REMOTE_REPLY " ip saddr set ct original ip daddr\n");
 }
 
-/* An answer may leave by another interface; behind a port mapping a refusal is an answer, too. */
+/*
+ * A reply may leave by another interface. Behind a port mapping, a refusal also counts as a reply.
+ */
 static void hook_outgoing_reply(const struct writer *writer)
 {
     put(writer,
@@ -528,7 +547,7 @@ static void hook_outgoing_reply(const struct writer *writer)
 #define STRINGIFY_VALUE(number) STRINGIFY(number)
 #define ONLY_SHARED             " $ip daddr != @addresses accept\n"
 
-/* Fragments are joined at priority -400, connections are tracked at -200, NAT is at -100 and 100. */
+/* Defragmentation runs at priority -400, connection tracking at -200, and NAT at -100 and 100. */
 static const struct hook {
     const char *name, *kind;
     int priority;
@@ -555,9 +574,12 @@ static const struct hook {
      hook_outgoing_reply},
 };
 
-/* The table. */
+/* Assembling the table. */
 
-/* Afterwards `place` is the last one of the family, if there is any. */
+/*
+ * Calls `write` for each shared port of the family and returns their count. Afterwards
+ * `writer->binding` is the last of them, if any.
+ */
 static size_t write_each(struct writer *writer, void (*write)(const struct writer *writer))
 {
     size_t count = 0;
@@ -589,10 +611,10 @@ static void write_head(const struct writer *writer)
     else
         put(writer, "set addresses { type $type; timeout %ds; }\n", KERNEL_SHARE_RULES_VALID_S);
     put(writer, "set offered { type $type; size 16384; flags dynamic,timeout; timeout 2s; }\n");
-    write_flow_set(writer, "begun", 5); /* a SYN cookie leaves no socket */
+    write_flow_set(writer, "begun", 5); /* A SYN cookie leaves no socket. */
     write_flow_set(writer, "copied", 1);
     write_flow_set(writer, KERNEL_SHARE_RULES_SENDERS, 2);
-    write_flow_set(writer, KERNEL_SHARE_RULES_CLIENTS, 60); /* idle ones send keepalives */
+    write_flow_set(writer, KERNEL_SHARE_RULES_CLIENTS, 60); /* Idle clients send keepalives. */
     put(writer,
         "chain hear {\n"
         " meta mark set 0x%x dup to $lo device \"lo\" drop\n"
@@ -611,7 +633,10 @@ static void write_elements(const struct writer *writer)
     put(writer, "add element $ip %s addresses $virtual\n", kernel_share_rules_name(writer->rules));
 }
 
-/* All that it leaves, such as fragments and frames for a virtual MAC address, is spread by `arrive`. */
+/*
+ * Packets that this table skips, such as fragments and frames for a virtual MAC address, are
+ * balanced by the `arrive` chain.
+ */
 static void write_fast(const struct writer *writer)
 {
     if (strpbrk(writer->binding->goal.interface, "\"$") != NULL)

@@ -1,31 +1,33 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * share_rules - the table that shares connections out, as text for nft; one for each family.
+ * share/rules - generates the nft table that load-balances connections; one table per family.
  *
- * The way of a packet from a client, by chains:
+ * The path of a client's packet, by chain:
  *
- *     spread   on the node that it came to: a hash of the client's address and port names a node that
- *              serves, and `fwd` or `dup` sends it to that neighbour, with its addresses unchanged
- *     own      on that node: a SYN is taken if the node serves and a socket listens; any other packet
- *              if its connection is here
- *     next     else it goes to the next node of the ring. The last one gives it to regha-vrrp, which
- *              ends the connection
- *     keep     once a second the next node gets a copy, and so knows whom to ask if this one dies
+ *     spread   on the node that received it: a hash of the client's address and port picks a
+ *              serving node, and `fwd` or `dup` sends it there with its addresses unchanged
+ *     own      on that node: a SYN is accepted if the node serves and a socket listens; any
+ *              other packet is accepted if its connection is on this node
+ *     next     otherwise it goes to the next node of the ring; the last node passes it to
+ *              regha-vrrp, which terminates the connection
+ *     keep     once a second the next node gets a copy, so that it can challenge the client
+ *              if this node dies
  *     deliver  a mark selects the local route (share_routes)
  *
- * No node keeps a list of flows. The hash is the same everywhere, so the address can move; when the
- * nodes that serve change, only the part that has to gets another node, and its running connections are
- * found along the ring.
+ * No node keeps a flow table. The hash is the same on all nodes, so the address can move. When the
+ * set of serving nodes changes, only the necessary share of clients is remapped, and their existing
+ * connections are found along the ring.
  *
- * The TTL says how far a packet has come, with values that no client's packet arrives with (140 to
- * 190). It falls with each step along the ring, so nothing circles, whatever the nodes believe; and a
- * second copy of the table leaves alone what the first one has decided.
+ * The TTL encodes a packet's progress, using values that no client packet arrives with (140 to
+ * 190). It decreases with each step along the ring, so packets cannot loop even if nodes disagree.
+ * It also makes the second copy of the table skip packets that the first has handled.
  *
- * Programs of this node are served here, by NAT to its own address: so their connections do not depend
- * on which node holds the virtual one. While it does not serve they go to the holder like any client's,
- * and if the address then moves here, `stray` sends them along the ring.
+ * Local clients are served locally, by NAT to the node's own address, so their connections do not
+ * depend on which node holds the virtual address. While this node does not serve, they go to the
+ * Active node like any other client's; if the address then moves here, the `stray` chain sends them
+ * along the ring.
  *
- * Source: nft(8); nf_dup_ipv4.c and nft_fwd_netdev.c in Linux, which count the TTL down.
+ * Source: nft(8); Linux's nf_dup_ipv4.c and nft_fwd_netdev.c, which decrement the TTL.
  */
 #ifndef VRRP_KERNEL_SHARE_RULES_H
 #define VRRP_KERNEL_SHARE_RULES_H
@@ -35,25 +37,39 @@
 
 #include "vrrp/kernel/message.h"
 
-/* A goal, and where it is on this host. */
+/* A share goal with the interface and address that it resolves to on this host. */
 struct kernel_share_binding {
     struct kernel_share_goal goal;
-    uint32_t ifindex; /* of the interface */
+    uint32_t ifindex;
     uint8_t mac[KERNEL_MAC_BYTES];
-    struct address own_address; /* this node's there; family 0: none, and so no rules */
+    /*
+     * This node's own address on the interface; family 0 if it has none, and then no rules are
+     * written.
+     */
+    struct address own_address;
 };
 
-/* Rules apply to the addresses in this set. Unless the table is owned they end after so long. */
+/*
+ * The rules apply to the addresses in this set. Unless the table is owned, its elements expire
+ * after KERNEL_SHARE_RULES_VALID_S.
+ */
 #define KERNEL_SHARE_RULES_ADDRESSES "addresses"
 #define KERNEL_SHARE_RULES_VALID_S   20
 
-/* Connections of the node before this one, and those among them whose clients send much. */
+/*
+ * Sets with the preceding node's connections, and with those among them whose clients are
+ * uploading.
+ */
 #define KERNEL_SHARE_RULES_CLIENTS "clients"
 #define KERNEL_SHARE_RULES_SENDERS "senders"
 
-/* In the order in which they see a packet. Owned tables end with this process, and `flush ruleset` leaves them. */
+/*
+ * In the order in which the tables see a packet. Owned tables disappear with this process but
+ * survive `flush ruleset`.
+ */
 enum kernel_share_rules_kind {
-    KERNEL_SHARE_RULES_FAST, /* owned; only `spread`, at ingress, which spares routing and a copy */
+    /* Owned; has only `spread`, at ingress, which saves routing and a packet copy. */
+    KERNEL_SHARE_RULES_FAST,
     KERNEL_SHARE_RULES_OWNED,
     KERNEL_SHARE_RULES_PLAIN,
     KERNEL_SHARE_RULES_KINDS,
@@ -62,14 +78,18 @@ enum kernel_share_rules_kind {
 struct kernel_share_rules {
     uint8_t family;
     enum kernel_share_rules_kind kind;
-    uid_t prober_user; /* this user asks a virtual address as other hosts do */
+    /* This user's connections reach a virtual address the way other hosts' do. */
+    uid_t prober_user;
     const struct kernel_share_binding *bindings;
     size_t binding_count;
 };
 
 const char *kernel_share_rules_name(const struct kernel_share_rules *rules);
 
-/* The table, to be added to one without rules. The caller frees it. "": nothing to share; NULL: no memory. */
+/*
+ * Returns the table's text, to be added to a table without rules; the caller frees it. Returns ""
+ * if nothing is shared, NULL if out of memory.
+ */
 char *kernel_share_rules_table(const struct kernel_share_rules *rules);
 
 #endif

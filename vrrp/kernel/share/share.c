@@ -21,26 +21,31 @@
 #include "vrrp/kernel/share/table.h"
 
 /*
- * lets a node take packets for a virtual address, and answer, without holding it.
+ * Lets a node accept and reply to packets for a virtual address that it does not hold.
  *
- * A rule leads packets with KERNEL_SHARE_MARK_LOCAL to a routing table of ours, where the address is
- * local. For all else it is not: the node answers no ARP or Neighbor Solicitation for it, asks none in its
- * name, and reaches its other ports at the holder. So no sysctl is changed, and without the marks that
- * share_rules sets neither rule nor route does anything.
+ * A policy rule sends packets with KERNEL_SHARE_MARK_LOCAL to our own routing table, in which the
+ * address is local. For all other traffic it is not: the node neither answers nor sends ARP or
+ * Neighbor Solicitations with that address, and reaches its other ports on the Active node. No
+ * sysctl needs changing, and without the marks set by share/rules the rule and the route have no
+ * effect.
  *
- * IPv4 sends only from addresses that some interface has. So the address is on lo as well, with scope host
- * and a lifetime, and the route that the kernel adds for it to table `local` is removed.
+ * IPv4 can send only from addresses that some interface has. The address is therefore also added to
+ * lo, with host scope and a lifetime, and the route that the kernel adds for it to table `local` is
+ * removed.
  *
- * The kernel answers within the call. Source: rtnetlink(7), ip-rule(8); net/ipv4/route.c in Linux.
+ * Requests are synchronous. Source: rtnetlink(7), ip-rule(8); Linux's net/ipv4/route.c.
  */
 
-struct nl_sock; /* of NETLINK_ROUTE */
+struct nl_sock; /* A NETLINK_ROUTE socket. */
 
-#define TABLE            KERNEL_ADDRESS_PRIORITY /* no other program uses this number */
+#define TABLE            KERNEL_ADDRESS_PRIORITY /* No other program uses this table number. */
 #define RULE_PRIORITY    1
-#define LOOPBACK_IFINDEX 1 /* its index in every network namespace */
+#define LOOPBACK_IFINDEX 1 /* lo has this index in every network namespace. */
 
-/* systemd-networkd removes rules and routes that it did not make, except those of this protocol. */
+/*
+ * systemd-networkd removes rules and routes that it did not create, except those with this
+ * protocol.
+ */
 #define PROTOCOL RTPROT_KERNEL
 
 static int request_rule(struct nl_sock *socket, int type, uint8_t family)
@@ -76,7 +81,10 @@ static int request_route(struct nl_sock *socket, int type, const struct address 
     return kernel_netlink_call(socket, message, is_complete);
 }
 
-/* It has none of our marks, or reconcile would remove it. The label tells people whose it is. */
+/*
+ * The address carries none of our tags, or reconcile would remove it. The label identifies it for
+ * operators.
+ */
 static int request_address(struct nl_sock *socket, int type, const struct address *address,
                            uint32_t valid_s)
 {
@@ -100,8 +108,11 @@ static int ignore_errno(int r, int harmless)
     return r == -harmless ? 0 : r;
 }
 
-/* Add what is missing, and renew the lifetime. Returns 0 or a negative errno. */
-/* The rule comes first: without any, the kernel refuses packets from an address that lo has. */
+/* Adds whatever is missing and renews the lifetime. Returns 0 or a negative errno. */
+/*
+ * The rule is added first: without any policy rule, the kernel rejects packets from an address that
+ * lo has.
+ */
 static int kernel_share_routes_install(struct nl_sock *socket, const struct address *address,
                                        uint32_t valid_s)
 {
@@ -117,7 +128,7 @@ static int kernel_share_routes_install(struct nl_sock *socket, const struct addr
                : ignore_errno(request_route(socket, RTM_DELROUTE, address, RT_TABLE_LOCAL), ESRCH);
 }
 
-/* While the table is listed. */
+/* State of a sweep over the routing table. */
 struct sweep {
     struct nl_sock *socket;
     bool (*is_wanted)(void *owner, const struct address *address);
@@ -125,7 +136,7 @@ struct sweep {
     size_t kept, removed;
 };
 
-/* After a failure the address ends with its lifetime, and the route is not used. */
+/* After a failure, the address expires and the route is unused. */
 static void sweep_route(void *owner, struct nlmsghdr *message)
 {
     struct sweep *sweep = owner;
@@ -148,8 +159,8 @@ static void sweep_route(void *owner, struct nlmsghdr *message)
 }
 
 /*
- * Remove the addresses of a family that are not wanted, also those of a former regha-net, and the rule
- * with the last one.
+ * Removes the unwanted addresses of a family, including those of a previous regha-net. The policy
+ * rule is removed with the last one.
  */
 static void kernel_share_routes_sweep(struct nl_sock *socket, uint8_t family,
                                       bool (*is_wanted)(void *owner, const struct address *address),
@@ -163,17 +174,18 @@ static void kernel_share_routes_sweep(struct nl_sock *socket, uint8_t family,
 }
 
 /*
- * challenges the clients of a node that has left the ring.
+ * Challenges the clients of a node that has left the ring.
  *
- * A client that waits for data sends nothing, so no node could end its connection before its keepalive.
- * The rules have noted the connections of the node before this one (share_rules). The answer to a
- * challenge goes round the ring: a connection that some node has goes on, any other is ended by
- * regha-vrrp. So it does no harm to ask too many. Clients that were sending are asked last, for they
- * repeat their data by themselves, and are better off with the reset that they get for it.
+ * A client that is waiting for data sends nothing, so no node could terminate its connection before
+ * its keepalive. The rules record the connections of the preceding node (share/rules). The reply to
+ * a challenge travels around the ring: a connection that some node owns continues, and regha-vrrp
+ * terminates any other. Challenging too many clients is therefore harmless. Clients that were
+ * sending are challenged last, because they retransmit by themselves and are better served by the
+ * reset that this provokes.
  */
 
-#define PATHS_MAX  4096 /* clients beyond it have their keepalive */
-#define PORT_BYTES 4    /* in a key: each part fills whole registers */
+#define PATHS_MAX  4096 /* Further clients fall back on their keepalive. */
+#define PORT_BYTES 4    /* Size of a port in a set key; each part is padded to a whole register. */
 
 struct paths {
     const struct kernel_share_goal *goal;
@@ -189,7 +201,9 @@ static int compare_paths(const void *one, const void *other)
     return memcmp(one, other, sizeof(struct kernel_challenge_path));
 }
 
-/* The key is address and port of the client, then those that it connected to. */
+/*
+ * The key is the client's address and port, followed by the address and port that it connected to.
+ */
 static void parse_key(void *owner, const uint8_t *key, size_t key_bytes)
 {
     struct paths *paths = owner;
@@ -209,7 +223,7 @@ static void parse_key(void *owner, const uint8_t *key, size_t key_bytes)
         paths->all[paths->count++] = path;
 }
 
-/* NULL: no memory. A list that breaks off is better than none. */
+/* Returns NULL if out of memory. A truncated list is better than none. */
 static struct paths *list_connections(const struct kernel_share_table *table,
                                       const struct kernel_share_goal *goal, const char *name)
 {
@@ -224,7 +238,7 @@ static struct paths *list_connections(const struct kernel_share_table *table,
     return paths;
 }
 
-/* Those that this table knows of the port. Returns how many were challenged. */
+/* Challenges the clients that `table` has recorded for the port. Returns their count. */
 static size_t kernel_share_clients_challenge(const struct kernel_share_table *table,
                                              const struct kernel_share_goal *goal,
                                              const struct raw *raw)
@@ -248,23 +262,27 @@ static size_t kernel_share_clients_challenge(const struct kernel_share_table *ta
 #define TICK_NS  NS_PER_S
 #define RENEW_NS (3 * NS_PER_S)
 #define FAMILIES 2
-/* The other nodes close their rings within a test packet's interval. */
+/* The other nodes update their rings within one test packet interval. */
 #define CHALLENGE_FIRST_NS (100 * NS_PER_MS)
-/* Linux sends at most two challenge ACKs a second; and the next holder may take seconds to come. */
+/*
+ * Linux sends at most two challenge ACKs a second, and the next Active node may take seconds to
+ * appear.
+ */
 #define CHALLENGE_AGAIN_NS (600 * NS_PER_MS)
 #define CHALLENGE_ROUNDS   10
-/* A client that has not answered so often, for six seconds at least, is not waited for. */
+/* A client that has ignored this many retransmissions (at least six seconds) is not waited for. */
 #define RETRANSMITS_MAX 5
 
 static const uint8_t families[FAMILIES] = {AF_INET, AF_INET6};
 
-/* A goal's state, which it keeps from one set to the next. */
+/* Per-goal state that is kept from one goal set to the next. */
 struct port {
     struct kernel_share_status status;
-    struct kernel_share_counters last_read; /* the kernel's, the last time */
-    uint64_t last_offered, last_answered;   /* the same */
+    struct kernel_share_counters last_read; /* The kernel's counter values at the last read. */
+    /* Values of these two kernel counters at the last read. */
+    uint64_t last_offered, last_answered;
     int routes_error;
-    unsigned challenge_rounds; /* rounds still to come */
+    unsigned challenge_rounds; /* Remaining rounds of challenges. */
 };
 
 struct kernel_share {
@@ -274,16 +292,20 @@ struct kernel_share {
     struct raw raw;
     size_t count;
     struct kernel_share_binding bindings[KERNEL_SHARES];
-    struct port ports[KERNEL_SHARES]; /* of the place with the same index */
+    struct port ports[KERNEL_SHARES]; /* Parallel to `bindings`. */
     struct kernel_share_table tables[FAMILIES][KERNEL_SHARE_RULES_KINDS];
     struct monotime renew_at;
-    struct monotime next_challenge_at; /* before it a client would not answer another challenge */
+    /* Before this time a client would not reply to another challenge. */
+    struct monotime next_challenge_at;
     struct loop_timer tick, challenge_timer;
 };
 
-/* Places. */
+/* Resolving interfaces and addresses. */
 
-/* An address with a prefix brings the route to its network, which only the holder has then. */
+/*
+ * A virtual address with a subnet prefix provides the route to that subnet, which only the Active
+ * node then has.
+ */
 static bool reaches_clients(const struct address *own, const struct kernel_share_goal *goal)
 {
     for (size_t i = 0; i < goal->address_count; i++) {
@@ -296,7 +318,7 @@ static bool reaches_clients(const struct address *own, const struct kernel_share
     return true;
 }
 
-/* The oldest one: it changes least. */
+/* Picks the oldest suitable address, because it is the least likely to change. */
 static struct address find_own_address(const struct kernel_state *state, uint32_t ifindex,
                                        const struct kernel_share_goal *goal)
 {
@@ -325,7 +347,7 @@ static void resolve_binding(const struct kernel_state *state, struct kernel_shar
     binding->own_address = find_own_address(state, binding->ifindex, &binding->goal);
 }
 
-/* The copy that sees packets first; NULL: none is in force. */
+/* Returns the installed copy that sees packets first, or NULL. */
 static const struct kernel_share_table *find_table(const struct kernel_share *share,
                                                    const struct kernel_share_binding *binding)
 {
@@ -338,7 +360,7 @@ static const struct kernel_share_table *find_table(const struct kernel_share *sh
     return NULL;
 }
 
-/* Changes. */
+/* Installing routes and tables. */
 
 static void install_routes(struct kernel_share *share, const struct kernel_share_goal *goal,
                            struct port *port)
@@ -354,7 +376,7 @@ static void install_routes(struct kernel_share *share, const struct kernel_share
     port->routes_error = -r;
 }
 
-/* One copy is whole while the other one changes. */
+/* The copies are updated one after the other, so that one is always complete. */
 static void install_tables(struct kernel_share *share, bool is_provisional, struct monotime now)
 {
     const bool is_renewal_due = monotime_reached(share->renew_at, now);
@@ -367,7 +389,7 @@ static void install_tables(struct kernel_share *share, bool is_provisional, stru
         owned->rules.binding_count = plain->rules.binding_count = share->count;
         if (!is_provisional) {
             kernel_share_table_update(owned, now);
-            /* It must not hand packets on for a node that cannot take part. */
+            /* The fast table must not forward packets on a node that cannot take part. */
             tables[KERNEL_SHARE_RULES_FAST].rules.binding_count = owned->text ? share->count : 0;
             kernel_share_table_update(&tables[KERNEL_SHARE_RULES_FAST], now);
             kernel_share_table_update(plain, now);
@@ -379,9 +401,9 @@ static void install_tables(struct kernel_share *share, bool is_provisional, stru
         share->renew_at = monotime_add(now, RENEW_NS);
 }
 
-/* Reports. */
+/* Counters and status reports. */
 
-/* A counter that is less than before belongs to a new table. */
+/* A counter that decreased belongs to a new table. */
 static void accumulate(uint64_t value, uint64_t *last_value, uint64_t *sum)
 {
     *sum += value >= *last_value ? value - *last_value : value;
@@ -427,7 +449,7 @@ static void handle_socket(void *owner, const struct kernel_socket *socket)
     for (size_t i = 0; i < share->count; i++) {
         const struct kernel_share_binding *binding = &share->bindings[i];
 
-        /* Programs of this node are served at its own address. */
+        /* Local clients are served at this node's own address. */
         share->ports[i].status.unsent +=
             kernel_share_goal_matches(&binding->goal, &socket->local, socket->local_port) ||
             (socket->local_port == binding->goal.port &&
@@ -443,7 +465,7 @@ static void count_unsent(struct kernel_share *share)
         share->ports[i].status.unsent = 0;
         is_leaving |= share->bindings[i].goal.is_leaving;
     }
-    if (is_leaving) /* after a failure the counters still show what flows */
+    if (is_leaving) /* After a failure, the counters still show whether traffic flows. */
         (void)kernel_sockets_visit(KERNEL_SOCKETS_UNCLOSED, handle_socket, share);
 }
 
@@ -485,7 +507,7 @@ static void run_pass(struct kernel_share *share, struct monotime now)
     share->params.state->shared.count = 0;
     for (size_t i = 0; i < share->count; i++)
         report_status(share, i, is_provisional);
-    if (share->count > 0) /* -ENOMEM: the rules end, unless a goal comes */
+    if (share->count > 0) /* On -ENOMEM, the rules expire unless a goal arrives. */
         (void)loop_timer_set(share->loop, &share->tick, monotime_add(now, TICK_NS));
 }
 
@@ -498,10 +520,11 @@ static void handle_lost(void *owner, struct monotime now)
 {
     struct kernel_share *share = owner;
 
-    (void)loop_timer_set(share->loop, &share->tick, now); /* -ENOMEM: at the next tick */
+    /* On -ENOMEM, the next tick restores the table. */
+    (void)loop_timer_set(share->loop, &share->tick, now);
 }
 
-/* Clients of a node that has left. */
+/* Challenging the clients of a node that has left. */
 
 static bool has_serving_node(const struct kernel_share_goal *goal)
 {
@@ -511,7 +534,10 @@ static bool has_serving_node(const struct kernel_share_goal *goal)
     return false;
 }
 
-/* containerd connects again once, and at once: so its connection is not ended before a node serves. */
+/*
+ * containerd reconnects only once, immediately, so its connection is not terminated until some node
+ * serves.
+ */
 static void challenge_clients(struct kernel_share *share,
                               const struct kernel_share_binding *binding, struct port *port,
                               struct monotime now)
@@ -534,7 +560,8 @@ static void handle_challenge(struct loop_timer *timer, struct monotime now)
 
     for (size_t i = 0; i < share->count; i++) {
         challenge_clients(share, &share->bindings[i], &share->ports[i], now);
-        if (share->ports[i].challenge_rounds > 0) /* -ENOMEM: they have their keepalive */
+        /* On -ENOMEM, clients fall back on their keepalive. */
+        if (share->ports[i].challenge_rounds > 0)
             (void)loop_timer_set(share->loop, timer, monotime_add(now, CHALLENGE_AGAIN_NS));
     }
 }
@@ -547,7 +574,7 @@ static bool is_in_ring(const struct kernel_share_goal *goal, uint32_t id)
     return false;
 }
 
-/* Whether the node before this one, whose connections are noted here, has left the ring. */
+/* Whether the preceding node, whose connections are recorded here, has left the ring. */
 static bool has_lost_predecessor(const struct kernel_share_goal *previous,
                                  const struct kernel_share_goal *goal)
 {
@@ -561,11 +588,11 @@ static bool has_lost_predecessor(const struct kernel_share_goal *previous,
     return false;
 }
 
-/* Goals. */
+/* Applying goals. */
 
 /*
- * After a failover all clients are challenged once: their acknowledgements went to the former holder,
- * and the nodes that send to them would wait for ever longer retransmission timeouts.
+ * After a failover all clients are challenged once. Their acknowledgements went to the previous
+ * Active node, so the nodes sending to them would wait for ever longer retransmission timeouts.
  */
 static struct port carry_over_port(struct kernel_share *share, const struct kernel_share_goal *goal,
                                    struct monotime now)

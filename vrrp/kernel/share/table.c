@@ -9,11 +9,11 @@
 #include "vrrp/kernel/netlink/nft_elements.h"
 #include "vrrp/kernel/netlink/text.h"
 
-/* A kernel that lacks something is asked ever more seldom. */
+/* Retries back off, because the kernel may lack a feature. */
 #define RETRY_NS     (500 * NS_PER_MS)
 #define RETRY_MAX_NS (64 * NS_PER_S)
 
-/* NFPROTO_IPV4 and NFPROTO_IPV6 are AF_INET and AF_INET6. */
+/* NFPROTO_IPV4 and NFPROTO_IPV6 equal AF_INET and AF_INET6. */
 static uint8_t family_of(const struct kernel_share_table *table)
 {
     return table->rules.kind == KERNEL_SHARE_RULES_FAST ? NFPROTO_NETDEV : table->rules.family;
@@ -70,7 +70,10 @@ static bool table_exists(const struct kernel_share_table *table)
                                          kernel_share_rules_name(&table->rules)) > 0;
 }
 
-/* A table that this process has not made, or not left so, may have other hooks and sets: it goes. */
+/*
+ * A table that this process did not install in its current form may have other hooks and sets, so
+ * it is deleted rather than flushed.
+ */
 static int replace_table(struct kernel_share_table *table, const char *text, struct monotime now)
 {
     char head[64] = "";
@@ -91,7 +94,7 @@ static int replace_table(struct kernel_share_table *table, const char *text, str
     return r;
 }
 
-/* Frees or keeps `text`. */
+/* Takes ownership of `text`. */
 static void install_table(struct kernel_share_table *table, char *text, struct monotime now)
 {
     const int r = replace_table(table, text, now);
@@ -105,7 +108,7 @@ static void install_table(struct kernel_share_table *table, char *text, struct m
     }
     free(text);
     if (table->rules.kind == KERNEL_SHARE_RULES_FAST && table_exists(table))
-        (void)replace_table(table, "", now); /* its former rules would overrule the other tables */
+        (void)replace_table(table, "", now); /* Its old rules would override the other tables. */
     table->retry_at = monotime_add(now, table->retry_ns);
     if (table->retry_ns < RETRY_MAX_NS)
         table->retry_ns = table->retry_ns == 0 ? RETRY_NS : 2 * table->retry_ns;
@@ -127,11 +130,12 @@ void kernel_share_table_update(struct kernel_share_table *table, struct monotime
     char *text = kernel_share_rules_table(&table->rules);
 
     if (text == NULL)
-        return; /* the rules stay until the next time */
+        return; /* The rules stay unchanged until the next call. */
     check_for_loss(table);
     if (text[0] == '\0') {
+        /* A failure is already logged, and the rules expire anyway. */
         if (table_exists(table))
-            (void)replace_table(table, text, now); /* logged there; the rules end anyway */
+            (void)replace_table(table, text, now);
         kernel_share_table_close(table);
     } else if (table->text != NULL ? strcmp(table->text, text) != 0
                                    : monotime_reached(table->retry_at, now)) {

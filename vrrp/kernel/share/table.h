@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * share_table - keeps one table of share_rules in force.
+ * share/table - keeps one table of share/rules installed.
  *
- * Each family has two with the same rules, for a holder without them would reset the connections of all
- * other nodes at once. The owned one outlives `nft flush ruleset`, the other one this process; its rules
- * end by themselves unless they are renewed. A change replaces the rules in one transaction, and leaves
- * hooks, sets and counters. A third table only makes the holder faster, and may be missing.
+ * Each family has two tables with the same rules, because an Active node without them would
+ * immediately reset the connections of all other nodes. The owned table survives `nft flush
+ * ruleset`. The plain table survives this process, and its rules expire unless they are renewed. An
+ * update replaces the rules in one transaction and keeps hooks, sets and counters. A third,
+ * optional table only speeds up the Active node.
  */
 #ifndef VRRP_KERNEL_SHARE_TABLE_H
 #define VRRP_KERNEL_SHARE_TABLE_H
@@ -15,29 +16,35 @@
 #include "vrrp/kernel/share/rules.h"
 
 struct kernel_share_table {
-    /* Set by the owner. */
+    /* The caller sets the members down to `owner`. */
     struct kernel_share_rules rules;
     struct loop *loop;
     struct nl_sock *queries;
-    void (*lost)(void *owner, struct monotime now); /* it is to be put again */
+    void (*lost)(void *owner, struct monotime now); /* Called when the table must be reinstalled. */
     void *owner;
 
-    struct kernel_nft *nft;   /* NULL: no table of this process */
-    char *text;               /* in force; NULL: none */
-    struct monotime retry_at; /* after a refusal: not before */
+    struct kernel_nft *nft;   /* NULL if this process has no table. */
+    char *text;               /* Text of the installed rules; NULL if there are none. */
+    struct monotime retry_at; /* After a rejection, the earliest time to retry. */
     int64_t retry_ns;
 };
 
-/* Make the table what `rules` say now; without anything to share it is removed, whoever made it. */
+/*
+ * Updates the table to match `rules`. If nothing is shared, the table is removed, whichever process
+ * created it.
+ */
 void kernel_share_table_update(struct kernel_share_table *table, struct monotime now);
 
-/* The rules apply on, also those of a former regha-net. After a failure the next put() makes them anew. */
+/*
+ * Extends the validity of the rules, including those of a previous regha-net. After a failure, the
+ * next update reinstalls them.
+ */
 void kernel_share_table_renew(struct kernel_share_table *table);
 
-/* Only an owned table goes with this. */
+/* Closes the handle; this removes the table only if it is owned. */
 void kernel_share_table_close(struct kernel_share_table *table);
 
-/* How a query names a set or a counter of it. */
+/* Returns the query key for one of the table's sets or counters. */
 struct kernel_nft_query_object kernel_share_table_object(const struct kernel_share_table *table,
                                                          const char *name);
 

@@ -1,32 +1,37 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * device - name, mode and sysctls of the macvlan of a virtual router with its own MAC address.
+ * vmac/device - name, mode and sysctls of the macvlan device that carries a virtual MAC address.
  *
- * A device of ours is known by its name, its kind and its MAC address together, so one that a former
- * regha-net left is recognised, and another program's never is. Its mode is vepa: then adverts with the
- * virtual MAC address arrive at the interface itself, where regha-vrrp listens (in mode private they do
- * not), and all that it sends leaves by the interface, where the guard is (in mode bridge not what is for
- * another macvlan there). Source: RFC 9568 section 7.3; linux/if_link.h.
+ * Our devices are identified by name, type and MAC address together, so a device left by a previous
+ * regha-net is recognised and another program's never is. The mode is vepa. Adverts from the
+ * virtual MAC address then arrive on the parent interface, where regha-vrrp listens (in private
+ * mode they do not). All traffic from the device also leaves through the parent, where the guard is
+ * (in bridge mode, traffic to a sibling macvlan does not). Source: RFC 9568 section 7.3;
+ * linux/if_link.h.
  */
 #ifndef VRRP_KERNEL_VMAC_DEVICE_H
 #define VRRP_KERNEL_VMAC_DEVICE_H
 
 #include "vrrp/kernel/address/observe.h"
 
-/* Sysctls of our devices. */
-#define KERNEL_DEVICE_ARP_IGNORE 1 /* it does not answer for addresses of other interfaces */
-#define KERNEL_DEVICE_RP_FILTER  2 /* loose: the route to the source is by the interface itself */
+/* Sysctl values for our devices. */
+#define KERNEL_DEVICE_ARP_IGNORE 1 /* Do not answer ARP for addresses of other interfaces. */
+/* Loose mode, because the route to the source uses the parent interface. */
+#define KERNEL_DEVICE_RP_FILTER 2
 
-/* "rg4-51-2": family, VRID, and the index of the interface in hexadecimal. false: too long. */
+/*
+ * Builds a name such as "rg4-51-2": family, VRID and the parent's index in hexadecimal. Returns
+ * false if it is too long.
+ */
 bool kernel_device_name(uint8_t family, uint8_t vrid, uint32_t parent, char name[IFNAMSIZ]);
 
-/* Whether a regha-net made it. */
+/* Whether regha-net created the device. */
 bool kernel_device_is_ours(const struct kernel_observe_link *link);
 
 enum kernel_device_state {
     KERNEL_DEVICE_READY,
-    KERNEL_DEVICE_DOWN,          /* new: all is set before it goes up */
-    KERNEL_DEVICE_MISCONFIGURED, /* another program changed its sysctls */
+    KERNEL_DEVICE_DOWN, /* Newly created; it is fully configured before it is brought up. */
+    KERNEL_DEVICE_MISCONFIGURED, /* Another program changed its sysctls. */
 };
 
 enum kernel_device_state kernel_device_state(const struct kernel_observe_link *link);

@@ -24,9 +24,9 @@
 #include "vrrp/kernel/vmac/sysctl_keep.h"
 
 /*
- * requests to the kernel that make, change and remove macvlans.
+ * Netlink requests that create, configure and remove macvlan devices.
  *
- * The kernel answers within the call. Each function returns 0 or a negative errno. Source: rtnetlink(7),
+ * The requests are synchronous. Each function returns 0 or a negative errno. Source: rtnetlink(7),
  * linux/if_link.h, linux/ip.h.
  */
 
@@ -39,7 +39,7 @@ struct kernel_link_request_device {
 };
 
 #define RECEIVE_BYTES (64 * 1024)
-#define ROUTE_METRIC  1024 /* the kernel gives its own 256 */
+#define ROUTE_METRIC  1024 /* The kernel's own link-local routes have metric 256. */
 
 struct kernel_link_request {
     struct nl_sock *socket;
@@ -60,7 +60,7 @@ static int kernel_link_request_open(struct kernel_link_request **ret_requester, 
     return 0;
 }
 
-/* NULL is fine */
+/* Accepts NULL. */
 static void kernel_link_request_close(struct kernel_link_request *requester)
 {
     if (requester == NULL)
@@ -88,7 +88,7 @@ static bool put_kind(struct nl_msg *message)
     return true;
 }
 
-/* Make a macvlan of mode vepa, which is down. */
+/* Creates a macvlan in vepa mode; it is initially down. */
 static int kernel_link_request_create(struct kernel_link_request *requester,
                                       const struct kernel_link_request_device *device)
 {
@@ -119,7 +119,7 @@ static int kernel_link_request_remove(struct kernel_link_request *requester, uin
     return kernel_netlink_call(requester->socket, new_link_message(RTM_DELLINK, 0, &header), true);
 }
 
-/* Begin a change of settings of one address family. */
+/* Starts a message that changes the settings of one address family. */
 static struct nl_msg *begin_family(uint32_t ifindex, int family, struct nlattr *nests[2])
 {
     const struct ifinfomsg header = {.ifi_family = AF_UNSPEC, .ifi_index = (int)ifindex};
@@ -155,7 +155,7 @@ static bool put_sysctls(struct nl_msg *message, const struct kernel_observe_sysc
     return true;
 }
 
-/* Set all of them; rp_filter only if it is not 0. */
+/* Sets all the sysctls, but rp_filter only if it is not 0. */
 static int kernel_link_request_sysctls(struct kernel_link_request *requester, uint32_t ifindex,
                                        const struct kernel_observe_sysctls *sysctls)
 {
@@ -168,7 +168,9 @@ static int kernel_link_request_sysctls(struct kernel_link_request *requester, ui
     return kernel_netlink_call(requester->socket, message, is_complete);
 }
 
-/* No IPv6 address by itself; with it the kernel leaves out the route to neighbours, too. */
+/*
+ * Disables automatic IPv6 addresses. The kernel then also omits the route to link-local neighbours.
+ */
 static int kernel_link_request_disable_addr_gen(struct kernel_link_request *requester,
                                                 uint32_t ifindex)
 {
@@ -182,11 +184,11 @@ static int kernel_link_request_disable_addr_gen(struct kernel_link_request *requ
     return kernel_netlink_call(requester->socket, message, is_complete);
 }
 
-/* Add the route to link-local neighbours (RFC 4291 section 2.5.6), if there is none. */
+/* Adds the route to link-local neighbours (RFC 4291 section 2.5.6) if it is missing. */
 /*
- * Without this route the device could not answer neighbours by their link-local addresses. The kernel
- * removes it with the device, and when that goes down. Its metric is above that of the interface's own
- * route. Only NLM_F_CREATE: NLM_F_REPLACE would take the route of another device.
+ * Without this route the device could not reply to neighbours' link-local addresses. The kernel
+ * removes it when the device is deleted or goes down. Its metric is higher than that of the parent
+ * interface's route. NLM_F_REPLACE is not used, because it would replace another device's route.
  */
 static int kernel_link_request_route(struct kernel_link_request *requester, uint32_t ifindex)
 {
@@ -212,27 +214,30 @@ static int kernel_link_request_route(struct kernel_link_request *requester, uint
 /* Life cycle and sysctls of the devices. */
 
 #define RETRY_NS      NS_PER_S
-#define ROUNDS_MAX    8 /* in one call */
+#define ROUNDS_MAX    8 /* Limit on reconciliation rounds per call. */
 #define BOOT_ID_PATH  "/proc/sys/kernel/random/boot_id"
 #define BOOT_ID_BYTES 64
 
 struct kernel_macvlan {
     struct kernel_macvlan_params params;
     struct kernel_link_request *requester;
-    bool outdated;       /* goals or links have changed */
-    bool made_changes;   /* something was changed in this step */
-    struct monotime now; /* of this call */
+    bool outdated;       /* Goals or links have changed. */
+    bool made_changes;   /* This round changed something in the kernel. */
+    struct monotime now; /* Time of the current call. */
     char boot_id[BOOT_ID_BYTES];
     struct kernel_sysctl_keep saved_sysctls;
     char text[KERNEL_SYSCTL_KEEP_BYTES];
-    struct monotime retry_at;         /* when to try again what failed */
-    struct monotime clean_not_before; /* after a failure */
+    struct monotime retry_at;         /* When to retry failed steps. */
+    struct monotime clean_not_before; /* Delays the cleanup after a failure. */
     struct log_limit failure_log, sysctl_failure_log;
 };
 
-/* The file with the former values of sysctls. */
+/* The file with the original sysctl values. */
 
-/* Written before any sysctl is changed. The folder is a tmpfs: like sysctls, it ends with this boot. */
+/*
+ * Called before any sysctl is changed. The directory is a tmpfs, so the file lasts until reboot,
+ * like the sysctls.
+ */
 static int save_sysctls(struct kernel_macvlan *macvlan, struct err *err)
 {
     const struct file_target target = {.path = macvlan->params.path, .mode = 0600};
@@ -302,7 +307,7 @@ void kernel_macvlan_close(struct kernel_macvlan *macvlan)
     free(macvlan);
 }
 
-/* Sysctls of the interface itself. */
+/* Sysctls of the parent interface. */
 
 static int prepare_parent(struct kernel_macvlan *macvlan, const struct kernel_observe_link *link,
                           struct err *err)
@@ -355,7 +360,7 @@ static int restore_interface(struct kernel_macvlan *macvlan, const struct kernel
     return save_sysctls(macvlan, err);
 }
 
-/* Devices. */
+/* Creating, configuring and removing devices. */
 
 static void warn_sysctl(struct kernel_macvlan *macvlan, const char *path)
 {
@@ -375,14 +380,14 @@ static bool write_sysctl(struct kernel_macvlan *macvlan, const char *device, con
     snprintf(path, sizeof(path), "/proc/sys/net/ipv6/conf/%s/%s", device, name);
     CLEANUP(cleanup_close) int fd = open(path, O_WRONLY | O_CLOEXEC);
     if (fd < 0 && errno == ENOENT)
-        return false; /* a kernel without IPv6 */
+        return false; /* The kernel has no IPv6. */
     if (fd >= 0 && write(fd, value, strlen(value)) >= 0)
         return true;
     warn_sysctl(macvlan, path);
     return false;
 }
 
-/* The device is a router to its neighbours (RFC 4861 section 7.2.4) if its interface is one. */
+/* The device appears as a router to its neighbours (RFC 4861 section 7.2.4) if its parent does. */
 static bool sync_forwarding(struct kernel_macvlan *macvlan,
                             const struct kernel_observe_link *device,
                             const struct kernel_observe_link *parent)
@@ -390,14 +395,17 @@ static bool sync_forwarding(struct kernel_macvlan *macvlan,
     return write_sysctl(macvlan, device->name, "forwarding", parent->is_router ? "1" : "0");
 }
 
-/* No address by itself: neither from the MAC address, which two hosts have, nor from an advertisement. */
+/*
+ * Disables automatic addresses, both from the MAC address, which two hosts share, and from router
+ * advertisements.
+ */
 static void set_ipv6(struct kernel_macvlan *macvlan, const struct kernel_goal *goal,
                      const struct kernel_observe_link *device,
                      const struct kernel_observe_link *parent)
 {
     if (goal->family != AF_INET6) {
         (void)write_sysctl(macvlan, device->name, "disable_ipv6",
-                           "1"); /* a failure is logged there */
+                           "1"); /* write_sysctl() logs a failure. */
         return;
     }
     (void)write_sysctl(macvlan, device->name, "accept_ra", "0");
@@ -405,7 +413,10 @@ static void set_ipv6(struct kernel_macvlan *macvlan, const struct kernel_goal *g
     (void)sync_forwarding(macvlan, device, parent);
 }
 
-/* Settings that the device may lose while it is up. A sysctl that cannot be set is not tried again. */
+/*
+ * Restores settings that the device may lose while it is up. A sysctl that cannot be set is not
+ * retried.
+ */
 static int maintain_ipv6(struct kernel_macvlan *macvlan, struct kernel_link_entry *device,
                          const struct kernel_observe_link *parent)
 {
@@ -432,7 +443,7 @@ static int configure_device(struct kernel_macvlan *macvlan, const struct kernel_
         set_ipv6(macvlan, goal, device, parent);
         r = kernel_link_request_disable_addr_gen(macvlan->requester, device->ifindex);
         if (r < 0 && goal->family != AF_INET6)
-            r = 0; /* a kernel without IPv6 */
+            r = 0; /* The kernel may have no IPv6. */
     }
     if (r == 0 && down)
         r = kernel_link_request_up(macvlan->requester, device->ifindex);
@@ -479,7 +490,7 @@ static int reconcile_device(struct kernel_macvlan *macvlan, const struct kernel_
         r = maintain_ipv6(macvlan, device, &parent->link);
     }
     if (r == -ENODEV || r == -ENETDOWN)
-        return 0; /* it is being removed: the next event says so */
+        return 0; /* The device is being removed; the next event will report that. */
     if (r < 0)
         return err_set(err, -r, "cannot prepare %s: %s", device->link.name,
                        r == -EADDRINUSE ? "another device of the interface has that MAC address"
@@ -508,7 +519,7 @@ static int remove_device(struct kernel_macvlan *macvlan, const struct kernel_obs
     return 0;
 }
 
-/* Goes on after a failure. Returns the last one. */
+/* Continues after a failure and returns the last error. */
 static int remove_leftovers(struct kernel_macvlan *macvlan, const struct kernel_state *state,
                             bool all, struct err *err)
 {
@@ -539,7 +550,9 @@ static bool is_needed(const struct kernel_state *state, uint32_t ifindex)
     return false;
 }
 
-/* The devices first, or for a moment the interface would answer for what is on them. */
+/*
+ * Call this after removing the devices, or the parent would briefly answer ARP for their addresses.
+ */
 static int restore_unneeded(struct kernel_macvlan *macvlan, const struct kernel_state *state,
                             bool all, struct err *err)
 {
@@ -576,7 +589,7 @@ static struct monotime try_later(struct kernel_macvlan *macvlan, const struct er
     return monotime_add(macvlan->now, RETRY_NS);
 }
 
-/* A device that fails waits for its next try; others do not wait for it. */
+/* A device that fails waits for its retry without blocking the others. */
 static void reconcile_devices(struct kernel_macvlan *macvlan, const struct kernel_state *state)
 {
     struct err err;

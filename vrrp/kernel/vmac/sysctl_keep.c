@@ -4,11 +4,11 @@
 #include <stdio.h>
 #include <string.h>
 
-/* The kernel's documentation of networking, ip-sysctl. */
-#define ARP_IGNORE_ANY        0 /* answer for any address of this host */
-#define ARP_IGNORE_INTERFACE  1 /* for addresses of the interface */
-#define ARP_IGNORE_HOST_SCOPE 3 /* for any address that is not of scope host */
-#define ARP_ANNOUNCE_BEST     2 /* ask with an address of the interface only */
+/* Values from the kernel's Documentation/networking/ip-sysctl. */
+#define ARP_IGNORE_ANY        0 /* Reply for any address of this host. */
+#define ARP_IGNORE_INTERFACE  1 /* Reply only for addresses of the interface. */
+#define ARP_IGNORE_HOST_SCOPE 3 /* Reply for any address that does not have host scope. */
+#define ARP_ANNOUNCE_BEST     2 /* Send requests only from an address of the interface. */
 
 struct kernel_observe_sysctls
 kernel_sysctl_keep_required(const struct kernel_observe_sysctls *current)
@@ -81,7 +81,7 @@ size_t kernel_sysctl_keep_write(const struct kernel_sysctl_keep *keep, const cha
     return used;
 }
 
-/* The name is for people; the index identifies the interface. */
+/* The name is only for human readers; the index identifies the interface. */
 static bool read_line(struct kernel_sysctl_kept *entry, const char *line, int *ret_length)
 {
     *entry = (struct kernel_sysctl_kept){0};
