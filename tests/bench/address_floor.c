@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * What the kernel alone takes to add many addresses: the least that announce_scale.py can see.
+ * Measures how long the kernel alone takes to add many addresses: the lower bound for
+ * announce_scale.py.
  *
- *   address_floor INTERFACE COUNT
+ *     address_floor INTERFACE COUNT
  *
- * Adds 10.10.0.1/32 and so on as regha-net does, in batches of 32, and does nothing else: nobody
- * listens, nothing is announced. Prints the milliseconds from the first batch's answers to the
- * last one's, and removes them again.
+ * Adds 10.10.0.1/32 and the following addresses in batches of 32, as regha-net does, but without
+ * netlink listeners or gratuitous ARP. Prints the milliseconds between the replies to the first and
+ * the last batch, then removes the addresses.
  */
 #include <arpa/inet.h>
 #include <linux/if_addr.h>
@@ -21,12 +22,12 @@
 
 #define BATCH_SIZE           32
 #define REQUEST_BYTES        128
-#define VALID_LIFETIME_S     60  /* removing them may take long beside other work */
-#define ADDRESSES_PER_SUBNET 250 /* addresses that differ in their last byte alone */
+#define VALID_LIFETIME_S     60  /* Address lifetime; removal can be slow on a busy host. */
+#define ADDRESSES_PER_SUBNET 250 /* Number of addresses that differ only in their last byte. */
 
 struct netlink {
     int fd;
-    unsigned ifindex; /* of the interface */
+    unsigned ifindex;
 };
 
 static double now_ms(void)
@@ -73,7 +74,7 @@ static size_t write_request(const struct netlink *netlink, unsigned short type, 
     return NLMSG_ALIGN(header->nlmsg_len);
 }
 
-/* The kernel has answered all of a batch when the call returns. */
+/* Sends one batch of requests and waits until the kernel has acknowledged all of them. */
 static int send_batch(const struct netlink *netlink, unsigned short type, unsigned first,
                       unsigned count)
 {
@@ -95,7 +96,7 @@ static int send_batch(const struct netlink *netlink, unsigned short type, unsign
     return 0;
 }
 
-/* Returns the milliseconds, or -1. */
+/* Returns the elapsed time in milliseconds, or -1 on error. */
 static double send_all_batches(const struct netlink *netlink, unsigned short type, unsigned count)
 {
     double first_reply_ms = 0;

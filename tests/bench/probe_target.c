@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The servers that the probes of probe_scale.py ask: one program, one port, every address.
+ * HTTP server for the probes of probe_scale.py. Listens on one port on all addresses.
  *
- *   probe_target PORT
+ *     probe_target PORT
  *
- * It answers a request whose end it has seen with an empty 200 and keeps the connection, unless the
- * request is of HTTP/1.0 or asks to close it. A request comes in one segment from the programs that
- * are measured, so that nothing is put together here.
+ * Replies to each request with an empty 200 and keeps the connection open, unless the request is
+ * HTTP/1.0 or has "Connection: close". Requests are not reassembled, because the measured programs
+ * send each in one segment.
  */
 #include <netinet/in.h>
 #include <netinet/tcp.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Bytes from another node or from a disk as a bundle: what is taken encodes to the same bytes
- * again, so that its digest is that of its content.
+ * Fuzzes the decoder of bundles, which come from other nodes or from disk. An accepted bundle must
+ * re-encode to the same bytes, so that its digest depends only on its content.
  */
 #include <assert.h>
 #include <stdlib.h>

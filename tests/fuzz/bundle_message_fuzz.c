@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * What another node says of bundles: what is taken has digests where it should, and is said again
- * in the same bytes.
+ * Fuzzes the bundle messages of other nodes. An accepted message must have valid digests and
+ * re-encode to the same bytes.
  */
 #include "supervisord/bundle/message.h"
 #include "tests/fuzz/grown.h"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * A line of the control socket, as admin: every command of it has a result within the range, and
- * its answer holds no control character, whatever the line held.
+ * Fuzzes a line on the control socket, with admin rights. Every command must return a valid result
+ * code, and its reply must not contain control characters.
  */
 #include <assert.h>
 #include <stdlib.h>
@@ -18,7 +18,7 @@ int LLVMFuzzerInitialize(int *argc, char ***argv)
 {
     (void)argc;
     (void)argv;
-    log_set_level(LOG_LEVEL_ERR); /* each command that changes something is journalled */
+    log_set_level(LOG_LEVEL_ERR); /* Silences the log entry of each command that changes state. */
     return 0;
 }
 
@@ -31,7 +31,10 @@ static void check_result(const struct command_call *call, int result)
         assert((unsigned char)call->text[i] >= 0x20 || call->text[i] == '\n');
 }
 
-/* cluster/requests ends each question with one answer: in time, or after the client has left. */
+/*
+ * Simulates cluster/requests, which completes each request with exactly one reply: in time, or
+ * after the client has disconnected.
+ */
 static void complete_remote_command(struct command_call *call, bool is_in_time)
 {
     if (!is_in_time)

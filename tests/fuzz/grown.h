@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * grown - what was decoded of a message that grows, encoded again: as far as both versions go the
- * same bytes, and zero where an older writer had ended.
+ * grown - checks the re-encoding of an extensible (WIRE_GROWS) message.
+ *
+ * The bytes that both versions have must be equal, and the fields that an older sender omitted must
+ * be zero.
  */
 #ifndef TESTS_FUZZ_GROWN_H
 #define TESTS_FUZZ_GROWN_H

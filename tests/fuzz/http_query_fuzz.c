@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * A request over HTTP, after the library took it apart: "METHOD\nPATH\nACCEPT\nVROUTER". There is
- * always an answer with a status, and nothing of the request stands in it.
+ * Fuzzes an HTTP request as parsed by the HTTP library: "METHOD\nPATH\nACCEPT\nVROUTER". There must
+ * always be a response with a valid status, and it must not echo the request.
  */
 #include <assert.h>
 #include <stdlib.h>
@@ -17,7 +17,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size);
 static struct world_fixture fixture;
 static bool is_initialized;
 
-/* Cuts at line breaks; parts that are missing are NULL. */
+/* Splits `text` at newlines. Missing parts stay NULL. */
 static void split_lines(char *text, const char *parts[PARTS])
 {
     for (int i = 0; i < PARTS && text; i++) {

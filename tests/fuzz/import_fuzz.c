@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * A keepalived.conf: whatever it is, it is printed as a configuration whose syntax is right, and
- * every note is one printable line.
+ * Fuzzes the import of keepalived.conf. The output must always be syntactically valid, and every
+ * note must be one printable line.
  */
 #include <assert.h>
 #include <errno.h>
@@ -17,7 +17,7 @@
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size);
 const char *__lsan_default_suppressions(void);
 
-/* libconfig 1.5 loses the text at hand when it stops at a syntax error. */
+/* libconfig 1.5 leaks the current string when it stops at a syntax error. */
 const char *__lsan_default_suppressions(void)
 {
     return "leak:strbuf_append\n";
@@ -42,7 +42,7 @@ static int read_file(void *owner, const char *path, struct file *ret_file, struc
     return 0;
 }
 
-/* The file may include itself. */
+/* Reports every pattern as a match, so the file can include itself. */
 static int find_files(void *owner, const char *pattern,
                       void (*on_match)(void *match_owner, const char *path), void *match_owner)
 {
@@ -65,7 +65,7 @@ static int find_address(void *owner, const char *interface, struct address *ret_
     return address_parse("10.0.0.11", ret_address);
 }
 
-/* Values may be refused, but no syntax error may be among the mistakes. */
+/* The settings parser may reject values, but must not report a syntax error. */
 static void check_syntax(const char *text)
 {
     struct host_fixture owner = {.dir = "."};
@@ -80,7 +80,8 @@ static void check_syntax(const char *text)
     assert(fd >= 0 && out != NULL);
     assert(write(fd, text, strlen(text)) == (ssize_t)strlen(text));
     snprintf(path, sizeof(path), "/proc/self/fd/%d", fd);
-    (void)settings_read(path, &host, out, NULL, &settings); /* either way it has been parsed */
+    /* The text is parsed even if the result is an error. */
+    (void)settings_read(path, &host, out, NULL, &settings);
     assert(fclose(out) == 0);
     if (strstr(errors, "syntax error") != NULL)
         fprintf(stderr, "%s\n%s", text, errors);

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Messages between the processes, of every layout: what is decoded can be encoded, and is then
- * decoded to the same.
+ * Fuzzes all message layouts between the processes. A decoded message must survive an encode/decode
+ * round trip.
  *
- * Input: which layout; bits, whether its header is put in front and whether the end is completed
- * with zeros, as long as it takes; the message.
+ * Input: one byte that selects the layout; one byte of flags (prepend a valid header, pad with
+ * zeros until the message decodes); the message.
  */
 #include <assert.h>
 #include <stdlib.h>
@@ -17,7 +17,10 @@
 #include "vrrp/message.h"
 
 #define HEAD_BYTES 2
-/* More than the longest member of an array: one more of them is completed, too. */
+/*
+ * Maximum zero padding. Exceeds the largest array element, so that padding can complete one more
+ * element.
+ */
 #define MAX_PADDING_BYTES 32
 
 static const struct wire_layout *const layouts[] = {
@@ -49,7 +52,7 @@ static void *alloc_poisoned(size_t size)
     return memory;
 }
 
-/* Texts end, or whoever prints them reads on. */
+/* Strings must be NUL-terminated, or printing them would read out of bounds. */
 static void check_texts(const struct wire_layout *layout, const char *value)
 {
     for (const struct wire_field *field = layout->fields; field->size > 0; field++)
@@ -79,7 +82,7 @@ static bool check_round_trip(const struct wire_layout *layout, const uint8_t *me
     return is_valid;
 }
 
-/* In memory of exactly this size, so that reading beyond it is seen. */
+/* Decodes the message from a buffer of exactly its size, so that ASan detects over-reads. */
 static bool deliver(const struct wire_layout *layout, bool with_header, const uint8_t *body,
                     size_t bytes, size_t zeros)
 {

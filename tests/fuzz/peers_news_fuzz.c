@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What another node's reghad says of itself: whatever it is, it is bounded, and can be told again. */
+/*
+ * Fuzzes the peer status that another node's reghad sends. An accepted status must be within bounds
+ * and survive an encode/decode round trip.
+ */
 #include <assert.h>
 #include <string.h>
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * WWW-Authenticate of any server: what comes out is bounded, and a realm without mistake makes the
- * URL of a token that is one, and one that is not asked without TLS where the registry was.
+ * Fuzzes the WWW-Authenticate parser. The output must be within bounds. A valid realm must yield a
+ * well-formed token URL, which uses TLS if the registry does.
  */
 #include <assert.h>
 #include <stdlib.h>

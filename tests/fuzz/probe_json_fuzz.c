@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * JSON of any server, looked at for a token, for Harbor's components and by a pointer: what comes
- * out is bounded and could stand in a header line or on a terminal.
+ * Fuzzes the JSON lookups: token, Harbor components and JSON pointer. The output must be within
+ * bounds and safe for a header line or a terminal.
  *
- * Input: a pointer; NUL; the body.
+ * Input: a JSON pointer; NUL; the body.
  */
 #include <assert.h>
 #include <stdint.h>
@@ -53,7 +53,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
         return 0;
     memcpy(params.expected.json, bytes, pointer_bytes);
     size -= pointer_bytes + 1;
-    /* Memory of exactly this size, so that reading beyond it is seen. */
+    /* Allocate exactly this size, so that ASan detects over-reads. */
     body = malloc(size != 0 ? size : 1);
     assert(body != NULL);
     memcpy(body, separator + 1, size);

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Answers of a Redis and of ICMP: whatever comes is taken in bounds, the same in any pieces, and what
- * is kept of it ends.
+ * Fuzzes the parsers of Redis and ICMP replies. They must stay within bounds, give the same result
+ * for any fragmentation, and terminate the stored string.
  *
- * Input: a byte of flags (login, IPv6), a byte for the length of pieces, then the answer.
+ * Input: a byte of flags (login, IPv6), a byte for the fragment size, then the reply.
  */
 #include <assert.h>
 #include <stdlib.h>
@@ -37,7 +37,7 @@ static void check_redis(bool with_login, const char *input, size_t size, size_t 
     assert(strlen(whole.text) == whole.text_bytes && whole.text_bytes < sizeof(whole.text));
 }
 
-/* Only who has the token can answer: an input that is taken for an answer holds it. */
+/* An input that is accepted as an echo reply must contain the request's token. */
 static void check_echo(bool is_ipv6, const uint8_t *input, size_t size)
 {
     const struct probe_echo echo = {is_ipv6, 7, UINT64_C(0x4142434445464748)};

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The input as a manifest, a redirect and a certificate: a digest is safe in a URL, and only the
- * registry's own server is taken for it.
+ * Fuzzes the parsing of manifests, redirects and certificates. A digest must be safe in a URL, and
+ * only the registry's own origin may be classified as the registry.
  */
 #include <assert.h>
 #include <stdlib.h>

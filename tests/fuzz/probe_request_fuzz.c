@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Addresses and images as people may write them: what is taken makes a URL that begins as one, has
- * no control characters and fits.
+ * Fuzzes user-supplied URLs and image names. Accepted input must yield a URL that has a scheme, has
+ * no control characters and fits its buffer.
  *
- * Input: type, check, step, a byte each; the url; NUL; what to read.
+ * Input: one byte each for type, check and step; the URL; NUL; the image to read.
  */
 #include <assert.h>
 #include <string.h>
@@ -76,7 +76,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
         probe_request_connect_to(&params, connect_to);
     probe_request_url(&params, bytes[2] % PROBE_REQUEST_STEPS, url);
     assert(strncmp(url, "http", 4) == 0 && strstr(url, "://") != NULL);
-    assert(strlen(url) < sizeof(url) - 1); /* not cut */
+    assert(strlen(url) < sizeof(url) - 1); /* Not truncated. */
     for (const char *cursor = url; *cursor != '\0'; cursor++)
         assert(*cursor > ' ' && *cursor <= '~');
     return 0;

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Answers of any server, judged for each type of probe: what is said of them is short, printable,
- * and never good unless the transfer was.
+ * Fuzzes the evaluation of server responses for each probe type. The verdict's text must be short
+ * and printable, and success requires a successful transfer.
  *
- * Input: type, check or step, transfer, stage, what is known besides, a byte each; header lines; an
- * empty line; the body.
+ * Input: one byte each for type, check or step, transfer result, stage and further facts; header
+ * lines; an empty line; the body.
  */
 #include <assert.h>
 #include <stdlib.h>
@@ -21,7 +21,7 @@
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size);
 
-/* Memory of exactly this size, so that reading beyond it is seen. */
+/* Allocates exactly this size, so that ASan detects over-reads. */
 static char *copy_of(const uint8_t *bytes, size_t size)
 {
     char *const copy = malloc(size != 0 ? size : 1);
@@ -65,7 +65,10 @@ static void check_verdict(const struct probe_facts *facts, const struct probe_ve
     for (size_t i = 0; i < length; i++)
         assert(verdict->text[i] >= ' ' && verdict->text[i] <= '~');
     assert(verdict->outcome == PROBE_OUTCOME_SUCCESS || verdict->reason != PROBE_REASON_NONE);
-    /* A registry answers, whatever its token server does; a write is one, whatever becomes of it. */
+    /*
+     * Exceptions: a registry counts as up even if its token server fails, and a write counts even
+     * if its cleanup fails.
+     */
     assert(verdict->outcome != PROBE_OUTCOME_SUCCESS || verdict->shallow ||
            verdict->blocker != PROBE_BLOCKER_NONE || facts->step == PROBE_REQUEST_DELETE ||
            (verdict->reason == PROBE_REASON_NONE && facts->transfer == PROBE_TRANSFER_DONE));

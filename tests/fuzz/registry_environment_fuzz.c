@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * A registry's environment file of any bytes: what comes out are texts with a name that is not the
- * dynamic loader's, none of them twice, all of them inside the bytes.
+ * Fuzzes a registry's environment file. Every resulting variable must have a name, be unique, point
+ * into the input, and not be one of the dynamic loader's (LD_*).
  */
 #include <assert.h>
 #include <stdint.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The local policy of any bytes: who is found has a user and an absolute path, of plain characters,
- * and stands on a line of its own; no byte beyond the text is read.
+ * Fuzzes the local policy file. A matching entry must be on its own line and have a user and an
+ * absolute path of plain characters. The parser must not read beyond the text.
  */
 #include <assert.h>
 #include <stdint.h>
@@ -40,7 +40,7 @@ static void check_policy(const char *text, size_t size)
     }
 }
 
-/* Of a goal: the address a registry will bind. */
+/* Also parses the input as the listen address of a registry goal. */
 static void check_listen(const char *text, size_t size)
 {
     char copy[REGISTRY_LISTEN_BYTES] = "";

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * A registry's own configuration, as the launcher sends it: what is accepted is whole, what is
- * refused is explained in one printable line.
+ * Fuzzes a registry's config.yml as the launcher sends it. Accepted input must yield complete
+ * facts; rejected input must yield a printable one-line error.
  */
 #include <assert.h>
 #include <stdlib.h>
@@ -80,13 +80,13 @@ static void resolve(char *bytes, size_t size)
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
 {
-    /* Memory of exactly this size, so that reading beyond it is seen. */
+    /* Allocate exactly this size, so that ASan detects over-reads. */
     char *const copy = malloc(size != 0 ? size : 1);
 
     assert(copy != NULL);
     memcpy(copy, bytes, size);
     resolve(copy, size);
-    (void)certificate_expiry(copy, size); /* of another file that comes with it */
+    (void)certificate_expiry(copy, size); /* Also parse the input as a certificate file. */
     free(copy);
     return 0;
 }

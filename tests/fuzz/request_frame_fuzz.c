@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * What anybody may send to the port of requests, and what may be under the seal of a head.
+ * Fuzzes unauthenticated input on the request port, and the decrypted content of a frame header.
  *
- * Input: taken as all that comes on a connection, by either side, and as a head.
+ * The input is used as the whole stream of a connection, for both client and server, and as a
+ * header.
  */
 #include <assert.h>
 #include <string.h>
@@ -30,7 +31,7 @@ static void check_header_round_trip(const uint8_t *bytes, size_t size)
     assert(memcmp(encoded, reencoded, sizeof(encoded)) == 0);
 }
 
-/* Nothing that is not sealed gets further than to the seal. */
+/* Unauthenticated data must not get past the authentication check. */
 static void check_stream_rejected(const uint8_t *bytes, size_t size, bool is_client)
 {
     static const struct request_link_keys keys = {1, {{{1, 2, 3}}}};

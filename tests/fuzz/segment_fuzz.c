@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Segments of clients that no node has a connection for: nothing is read beyond their end, and an answer
- * goes back to where they came from, is no longer than they were, and reads as it was written.
+ * Fuzzes client TCP segments for which no node has a connection. The parser must not over-read. A
+ * reply must go back to the sender, be no longer than the segment, and parse back to the same
+ * values.
  */
 #include <assert.h>
 

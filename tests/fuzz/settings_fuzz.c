@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The configuration file: what is refused has a mistake to show, in printable lines; what is
- * accepted is dumped, and the dump reads back and is dumped the same.
+ * Fuzzes the configuration file. Rejected input must produce printable error lines. For accepted
+ * input, the dump must load again and produce the same dump.
  */
 #include <assert.h>
 #include <errno.h>
@@ -15,7 +15,7 @@
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size);
 const char *__lsan_default_suppressions(void);
 
-/* libconfig 1.5 loses the text at hand when it stops at a syntax error. */
+/* libconfig 1.5 leaks the current string when it stops at a syntax error. */
 const char *__lsan_default_suppressions(void)
 {
     return "leak:strbuf_append\n";
@@ -31,7 +31,7 @@ static const struct registry_facts known_facts = {
     .files = "/etc/htpasswd",
 };
 
-/* A path that ends in x has not been read yet. */
+/* A path that ends in x simulates a file that has not been read yet. */
 static int find_facts(void *owner, const struct registry_params *params,
                       const struct registry_facts **ret_facts)
 {
@@ -85,7 +85,7 @@ static void check_printable(const char *text)
         assert(*text == '\n' || ((unsigned char)*text >= ' ' && *text != '\x7f'));
 }
 
-/* Origins aside, which end each line. */
+/* Removes the comment at the end of each line, which names the value's origin. */
 static void strip_origins(char *text)
 {
     char *to = text;

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * ARP packets and Neighbor Advertisements of other hosts: nothing is read beyond their end, and a claim is
- * one by the simplest reading, too.
+ * Fuzzes the parsers of ARP packets and Neighbor Advertisements. They must not over-read, and an
+ * address claim must match a naive parse of the packet.
  *
- * Input: 0 ARP, else the hop limit of an advertisement; the packet.
+ * Input: one byte (0 for ARP, otherwise the hop limit of an advertisement); the packet.
  */
 #include <assert.h>
 #include <stdlib.h>
@@ -19,7 +19,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
 
     if (size == 0)
         return 0;
-    /* In memory of exactly this size, so that reading beyond it is seen. */
+    /* Allocate exactly this size, so that ASan detects over-reads. */
     const size_t length = size - 1;
     uint8_t *const packet = malloc(length != 0 ? length : 1);
     assert(packet != NULL);

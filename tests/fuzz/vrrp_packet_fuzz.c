@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Whatever a raw socket may bring, of both versions and families: nothing is read beyond it, and
- * what is accepted says the same when it is sent again.
+ * Fuzzes VRRP packets of both versions and address families. The decoder must not over-read, and an
+ * accepted packet must survive an encode/decode round trip.
  */
 #include <assert.h>
 
@@ -9,7 +9,7 @@
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size);
 
-/* Made anew of what was understood, the message must pass again and mean the same. */
+/* The re-encoded advert must be accepted and decode to the same values. */
 static void check_round_trip(const struct vrrp_packet_input *input)
 {
     const struct vrrp_advert *packet = &input->packet;

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * vrrp_packet_input - what the fuzzer's bytes mean, for the target and for the test of its seeds.
+ * vrrp_packet_input - input format of the VRRP packet fuzzer, shared with the test of its seeds.
  *
- * A byte of flags; then an IPv4 packet, or for IPv6 source, destination, hop limit and message.
- * Everything is judged in memory of exactly its size, so that ASan sees one byte too far.
+ * One byte of flags, then an IPv4 packet, or for IPv6 the source, destination, hop limit and
+ * message. The input is decoded from a buffer of exactly its size, so that ASan detects over-reads.
  */
 #ifndef TESTS_FUZZ_VRRP_PACKET_INPUT_H
 #define TESTS_FUZZ_VRRP_PACKET_INPUT_H
@@ -13,13 +13,14 @@
 
 #include "vrrp/protocol/packet.h"
 
-#define INPUT_UNICAST      0x01
-#define INPUT_NO_PEERS     0x02 /* no peers are known */
-#define INPUT_FIX_CHECKSUM 0x04 /* which no mutation would find */
+#define INPUT_UNICAST  0x01
+#define INPUT_NO_PEERS 0x02 /* No peers are configured. */
+/* Correct the checksum, which random mutation would never get right. */
+#define INPUT_FIX_CHECKSUM 0x04
 #define INPUT_KIND_MASK    0x18
-#define INPUT_V3           0x00 /* over IPv4 */
+#define INPUT_V3           0x00 /* VRRPv3 over IPv4. */
 #define INPUT_V2           0x08
-#define INPUT_PASSWORD     0x10 /* version 2 */
+#define INPUT_PASSWORD     0x10 /* VRRPv2 with a password. */
 #define INPUT_V6           0x18
 
 #define INPUT_IPV6_BYTES      (2 * ADDRESS_IPV6_BYTES + 1)
@@ -27,10 +28,10 @@
 #define INPUT_CHECKSUM_OFFSET 6
 
 struct vrrp_packet_input {
-    uint8_t *bytes; /* free() them */
+    uint8_t *bytes; /* The caller must free() this. */
     struct vrrp_params params;
-    struct vrrp_datagram datagram; /* if it has a header */
-    struct vrrp_advert packet;     /* if it is accepted */
+    struct vrrp_datagram datagram; /* Valid if the IP header was parsed. */
+    struct vrrp_advert packet;     /* Valid if the packet was accepted. */
 };
 
 static inline struct vrrp_params vrrp_packet_input_params(uint8_t flags)
@@ -103,7 +104,10 @@ static inline enum vrrp_drop vrrp_packet_input_unwrap(struct vrrp_packet_input *
     return VRRP_ACCEPTED;
 }
 
-/* As the dispatcher does it, with one virtual router. `input->bytes` is to be freed in any case. */
+/*
+ * Validates the input as the dispatcher would, with one virtual router. The caller must always free
+ * `input->bytes`.
+ */
 static inline enum vrrp_drop vrrp_packet_input_validate(const uint8_t *bytes, size_t size,
                                                         struct vrrp_packet_input *input)
 {

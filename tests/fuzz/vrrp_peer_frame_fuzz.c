@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * What may be under the seal of a peer frame, of a node that holds the key and has gone wrong:
- * nothing that is not accepted changes what is known of it.
+ * Fuzzes the authenticated content of a peer frame, as a faulty node that has the key could send
+ * it. A rejected frame must not change the peer's state.
  *
- * Input: a frame as it is encoded; it is judged again and again, by a node that knows the
- * incarnation 2.
+ * Input: an encoded frame. It is validated repeatedly by a node that expects incarnation 2 of the
+ * peer.
  */
 #include "tests/fuzz/grown.h"
 #include "vrrp/protocol/peer_frame.h"
@@ -47,7 +47,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
     check_reencoded(reencoded,
                     wire_encode(&vrrp_peer_frame_layout, &frame, reencoded, sizeof(reencoded)),
                     bytes, size);
-    /* Nothing counts twice. The first time it may only provoke the challenge, which here is known. */
+    /*
+     * A frame must be accepted at most once. The first delivery may only trigger the challenge,
+     * whose value is fixed here.
+     */
     for (int attempt = 0; attempt < 3; attempt++)
         accepted += validate_frame(&peer, &frame) == VRRP_FRAME_ACCEPTED;
     assert(accepted <= 1);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* WWW-Authenticate as servers send it, and as they should not. */
+/* Tests the parsing of well-formed and malformed WWW-Authenticate headers. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -51,7 +51,7 @@ static void test_parses_challenges(void **unused)
     }
 }
 
-/* Half of a URL is another URL. */
+/* An overlong realm is dropped, because a truncated URL would be a different URL. */
 static void test_drops_overlong_realm(void **unused)
 {
     char text[PROBE_CHALLENGE_REALM_BYTES + 40];
@@ -67,7 +67,8 @@ static void test_drops_overlong_realm(void **unused)
 }
 
 static const struct {
-    const char *realm, *registry_url, *expected; /* NULL: no mistake */
+    /* Expected error text; NULL if the realm is valid. */
+    const char *realm, *registry_url, *expected;
 } realm_cases[] = {
     {"https://auth/token", "https://h", NULL},
     {"https://auth/token?a=b", "http://h", NULL},

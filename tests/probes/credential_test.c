@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Secret files as they should be, and as they must not; where they are looked for. */
+/* Tests valid and invalid credential files, and where they are looked up. */
 #include <errno.h>
 #include <fcntl.h>
 #include <setjmp.h>
@@ -75,7 +75,7 @@ static void test_validates_format_and_permissions(void **unused)
         if (result != rows[i].result || strcmp(got.user, rows[i].user) != 0 ||
             strcmp(got.password, rows[i].password) != 0)
             fail_msg("%s: %d %s %s", rows[i].description, result, got.user, got.password);
-        if (result < 0) /* the sentence never has the secret */
+        if (result < 0) /* The error message must not contain the secret. */
             assert_null(strstr(err.text, "secret"));
         remove_file("row");
     }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The request as it goes out, and which datagrams are its answer. */
+/* Tests the encoding of ICMP echo requests and the matching of replies. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -28,7 +28,8 @@ static void test_encodes_echo_request(void **unused)
 
 static const struct {
     const char *description;
-    size_t offset; /* the byte that differs from a good answer; PROBE_ECHO_BYTES: none */
+    /* Offset of the byte that differs from a valid reply; PROBE_ECHO_BYTES for none. */
+    size_t offset;
     uint8_t byte;
     size_t size;
     bool expected;
@@ -63,7 +64,7 @@ static void test_accepts_only_matching_replies(void **unused)
     }
 }
 
-/* Each family has its own number for it. */
+/* IPv4 and IPv6 use different ICMP types for the echo reply. */
 static void test_reply_type_depends_on_family(void **unused)
 {
     uint8_t reply[PROBE_ECHO_BYTES];

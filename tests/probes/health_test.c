@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Rows of results and the health they add up to: one letter each, and nothing else is remembered.
+ * Tests how a sequence of probe results determines the health. Each result and each health is one
+ * letter.
  */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -17,8 +18,8 @@
 #define DURATION_NS INT64_C(3)
 
 /*
- * Results: S success, F failure, ? says nothing, R the same, for we are refused, P for another server
- * answers. Health: U up, D down, - unknown.
+ * Results: S success, F failure, ? inconclusive, R inconclusive because access is denied, P
+ * inconclusive because a different server responds. Health: U up, D down, - unknown.
  */
 static const struct {
     const char *description;
@@ -161,13 +162,16 @@ static void test_inapplicable_probe_ignores_results(void **unused)
     probe_health_reset(&state, true, time_at(3, 0));
     assert_int_equal(state.health, PROBE_UNKNOWN);
     assert_int_equal(state.success_started.ns, 0);
-    /* The failures before do not count. */
+    /* Failures from before the restart do not count. */
     record_result(&state, 'F', 4);
     record_result(&state, 'F', 5);
     assert_int_equal(state.health, PROBE_UNKNOWN);
 }
 
-/* A server that has just been started refuses until it listens; that is no failure of its own. */
+/*
+ * A server that has just started refuses connections until it listens, so failures do not count
+ * during a grace period.
+ */
 static void test_startup_grace_period(void **unused)
 {
     struct probe_state state = started_state();
@@ -181,7 +185,7 @@ static void test_startup_grace_period(void **unused)
     for (size_t step = 10; step < 13; step++)
         assert_int_equal(record_result(&state, 'F', step), step == 12);
     assert_int_equal(state.health, PROBE_DOWN);
-    /* Once it has answered, it is judged like any other. */
+    /* The first success ends the grace period. */
     state = started_state();
     state.grace_until = time_at(10, 0);
     record_result(&state, 'S', 0);
@@ -201,7 +205,7 @@ static void test_keeps_last_server_report(void **unused)
     verdict.shallow = true;
     memcpy(verdict.server_status, "offline", sizeof("offline"));
     probe_health_record(&state, &verdict, time_at(0, 0), time_at(0, DURATION_NS));
-    /* No answer: the last word of the server stands. */
+    /* Without a response, the values that the server last reported are kept. */
     record_result(&state, '?', 1);
     assert_int_equal(state.write_quorum, 3);
     assert_true(state.shallow);
@@ -226,7 +230,10 @@ static void test_enum_names(void **unused)
         assert_non_null(probe_verdict_reason_name(reason));
 }
 
-/* A ring of the last outcomes, and what a store was last seen to do. */
+/*
+ * The history is a ring buffer of outcomes. The last known read and write ability of the storage is
+ * kept.
+ */
 static void test_history_wraps_and_keeps_abilities(void **unused)
 {
     struct probe_state state = {.params = {.rise = 1, .fall = 1}};

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The results of libcurl at the end of a transfer: one row for each result that depends on its version. */
+/*
+ * Tests the mapping of libcurl result codes, with one row for each code that depends on the libcurl
+ * version.
+ */
 #include "probes/http/result.h"
 
 #include <setjmp.h>
@@ -15,7 +18,10 @@ static const struct {
     enum probe_transfer transfer;
 } rows[] = {
     {{.code = 0, .detail = ""}, PROBE_TRANSFER_DONE},
-    /* A header line of 100 KB: libcurl 7 says that it has no memory, libcurl 8.6 that it is too large. */
+    /*
+     * For a 100 KB header line, libcurl 7 reports "out of memory" and libcurl 8.6 reports "too
+     * large".
+     */
     {{.code = 27, .detail = "", .has_headers = true}, PROBE_TRANSFER_HEADERS_TOO_LONG},
     {{.code = 100, .detail = "", .has_headers = true}, PROBE_TRANSFER_HEADERS_TOO_LONG},
     {{.code = 27, .detail = ""}, PROBE_TRANSFER_LOCAL_ERROR},

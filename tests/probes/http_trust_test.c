@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Certificates that an https probe trusts, with a libcurl that looks into a folder, as Debian's, and one
- * that has nothing but a bundle, as that of the RHEL family.
+ * Tests which CA certificates an HTTPS probe trusts, both with a libcurl that has a CA directory
+ * (Debian) and with one that has only a CA bundle (RHEL family).
  */
 #include "probes/http/http.h"
 
@@ -17,12 +17,12 @@
 
 #include "probes/http/tls.h"
 
-#undef curl_easy_setopt /* a macro that checks types */
+#undef curl_easy_setopt /* libcurl defines it as a type-checking macro. */
 
 #define BUNDLE "/etc/ssl/certs/ca-certificates.crt"
 
-static const char *default_ca_dir; /* of libcurl */
-static const char *ca_options[2];  /* CURLOPT_CAINFO, CURLOPT_CAPATH */
+static const char *default_ca_dir; /* libcurl's built-in CA directory. */
+static const char *ca_options[2];  /* Values set for CURLOPT_CAINFO and CURLOPT_CAPATH. */
 
 static char last_directories[256];
 static const char untouched[] = "untouched";
@@ -46,7 +46,8 @@ CURLcode __wrap_curl_easy_setopt(CURL *easy, CURLoption option, ...)
     va_list list;
 
     va_start(list, option);
-    void *const value = va_arg(list, void *); /* as large as the numbers that are given */
+    /* A pointer is as wide as the integer options that are passed. */
+    void *const value = va_arg(list, void *);
     va_end(list);
     if (option == CURLOPT_CAINFO)
         ca_options[0] = value;

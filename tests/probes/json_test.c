@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Tokens, components and pointers in bodies that are right, and in some that are not. */
+/*
+ * Tests the extraction of tokens, Harbor components and JSON pointer values from valid and invalid
+ * bodies.
+ */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -102,7 +105,7 @@ static void test_lists_unhealthy_harbor_components(void **unused)
 }
 
 static const struct {
-    const char *description, *body, *token; /* NULL: none */
+    const char *description, *body, *token; /* NULL if no token must be found. */
     int lifetime_s;
 } token_cases[] = {
     {"as the specification has it", "{\"token\":\"a.b-c_d\",\"expires_in\":300}", "a.b-c_d", 300},

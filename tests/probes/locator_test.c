@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Urls of ping and file probes: what is one, and what is taken out of it. */
+/* Tests the validation of ping, exec and file URLs, and the extraction of their host or path. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -17,7 +17,7 @@
 static const struct {
     enum probe_type type;
     const char *url;
-    const char *host_or_path; /* NULL: a mistake */
+    const char *host_or_path; /* Expected host or path; NULL if the URL is invalid. */
 } rows[] = {
     {PING, "ping://10.0.0.1", "10.0.0.1"},
     {PING, "ping://[fd00::1]", "fd00::1"},

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Pieces of sentences, their limits, and texts from other hosts in them. */
+/*
+ * Tests the formatting of verdict texts: durations, truncation and the sanitizing of strings from
+ * other hosts.
+ */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

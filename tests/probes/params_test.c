@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Each byte of a value counts, and none of what lies between or behind values. */
+/*
+ * Tests that probe_params_are_equal() compares every byte of each field, and ignores padding and
+ * unused bytes.
+ */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -9,7 +12,7 @@
 
 #include "probes/params.h"
 
-/* Every text, filled so that its NUL is its last byte. */
+/* Fills every string so that its NUL is its last byte. */
 static void fill_all_fields(struct probe_params *params)
 {
     memset(params, 'x', sizeof(*params));
@@ -46,8 +49,8 @@ static bool is_in_range(size_t offset, size_t begin, size_t bytes)
 }
 
 /*
- * One byte after the other is another one. Those that may differ are padding, so a field that is
- * forgotten is seen: no padding is as long as the shortest field that stands alone.
+ * Changes one byte at a time. Only padding may be ignored, so a run of more than 7 ignored bytes
+ * reveals a field that the comparison omits.
  */
 static void test_compares_every_field(void **unused)
 {

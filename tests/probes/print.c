@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Run probes and print a line for each attempt, until the input ends: what real.py reads.
+ * Runs probes and prints one line per attempt until stdin is closed. real.py reads the output.
  *
- *   print "name=a type=minio url=http://127.0.0.1:9000 check=live interval=1s timeout=500ms" ...
+ *     print "name=a type=minio url=http://127.0.0.1:9000 check=live interval=1s" ...
  *
- * The last line says how the loop did. Exits with 2 if an argument is not understood.
+ * The last line has the event loop's stall statistics. Exits with status 2 on an invalid argument.
  */
 #include <stddef.h>
 #include <stdio.h>

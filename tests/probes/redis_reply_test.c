@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Answers to AUTH and PING in any pieces, and what is none. */
+/*
+ * Tests the parsing of replies to AUTH and PING in any fragmentation, and the rejection of other
+ * data.
+ */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -69,7 +72,7 @@ static void test_parses_replies_in_any_chunk_size(void **unused)
     }
 }
 
-/* A line without end is no Redis; a long one that ends is cut where it is kept. */
+/* An endless line is rejected; a long but terminated line is stored truncated. */
 static void test_limits_line_length(void **unused)
 {
     char line[PROBE_REDIS_LINE_BYTES + 8];

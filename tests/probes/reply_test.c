@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Header lines and bodies as they arrive, and what is kept of them. */
+/* Tests what is extracted from HTTP header lines and bodies as they arrive. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -98,7 +98,7 @@ static void test_limits_total_header_size(void **unused)
 
     (void)unused;
     probe_reply_clear(&reply);
-    /* Each of them begins a new answer, and still they add up. */
+    /* Each line starts a new response, but all of them count towards the size limit. */
     while (bytes + 23 <= PROBE_REPLY_HEADERS_BYTES) {
         assert_true(feed_header(&reply, "HTTP/1.1 100 Continue\r\n"));
         bytes += 23;
@@ -153,7 +153,7 @@ static void test_extracts_registry_error_code(void **unused)
     }
 }
 
-/* RFC 9110 section 5.3: several lines of a field are one list. */
+/* RFC 9110 section 5.3: repeated header lines form one list. */
 static void test_joins_repeated_challenge_headers(void **unused)
 {
     struct probe_reply reply = {.status = 0};
@@ -196,7 +196,7 @@ static void test_extracts_s3_error_code(void **unused)
     }
 }
 
-/* More of a body than usual, in memory of the caller's, and not a byte more than that has. */
+/* A caller can supply a buffer for the whole body. The parser must not write beyond it. */
 static void test_stores_body_in_caller_buffer(void **unused)
 {
     char body_buffer[8] = "#######";

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The URLs that parameters lead to, and the mistakes in them. */
+/* Tests the URLs that are built from probe parameters, and the validation of the parameters. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -75,7 +75,8 @@ static void test_builds_request_urls(void **unused)
 
 static const struct {
     enum probe_type type;
-    const char *url, *read, *expected; /* the words that must be in it; NULL: no mistake */
+    /* Substring of the expected error; NULL if the parameters are valid. */
+    const char *url, *read, *expected;
 } validation_cases[] = {
     {HTTP, "http://10.0.0.1", "", NULL},
     {HTTP, "https://[::1]:5000/x", "", NULL},
@@ -233,7 +234,7 @@ static void test_builds_escaped_token_urls(void **unused)
     params.read[0] = '\0';
     assert_true(probe_request_token_url(&params, &challenge, url));
     assert_string_equal(url, "https://auth/t?a=b&scope=repository%3Aregha%2Fprobe%3Apull");
-    /* The longest of each has room. */
+    /* The URL must fit even if every part has its maximum length. */
     memset(challenge.realm, 'a', sizeof(challenge.realm) - 1);
     memset(challenge.service, '&', sizeof(challenge.service) - 1);
     memset(params.read, '/', sizeof(params.read) - 1);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * When a probe asks next: bounds that hold for every seed, and chance that is the same each time.
+ * Tests the scheduling of probe attempts: the bounds hold for every seed, and the jitter is
+ * deterministic.
  */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -15,7 +16,7 @@
 
 #define SEEDS 2000
 #define NOW   (100 * NS_PER_S)
-/* Starts are rounded down to it, so that many are asked in one pass. */
+/* Start times are rounded down to this grid, so that many probes start in one loop iteration. */
 #define GRID_NS (4 * NS_PER_MS)
 
 static const struct {
@@ -24,7 +25,7 @@ static const struct {
     uint64_t number;
     int64_t duration_ms;
     bool pending;
-    int64_t min_ms, max_ms; /* after the start */
+    int64_t min_ms, max_ms; /* Bounds of the next start, relative to the previous start. */
 } rows[] = {
     {"an interval, 10 % more or less", 1000, 500, 7, 2, false, 900, 1100},
     {"the first two are apart by chance", 1000, 500, 1, 2, false, 499, 1000},
@@ -62,14 +63,14 @@ static void test_next_start_is_within_jitter_bounds(void **unused)
             max_ns > rows[row].max_ms * NS_PER_MS)
             fail_msg("%s: %ld to %ld us", rows[row].description, (long)min_ns / 1000,
                      (long)max_ns / 1000);
-        /* Chance uses nearly all of its range. */
+        /* The jitter must cover almost all of its range. */
         if (max_ns - min_ns < (rows[row].max_ms - rows[row].min_ms) * NS_PER_MS / 100 * 95)
             fail_msg("%s: chance has only %ld us", rows[row].description,
                      (long)(max_ns - min_ns) / 1000);
     }
 }
 
-/* Unless the pause behind the last attempt leaves no time for it. */
+/* Starts are on the grid, unless the minimum pause after the previous attempt prevents it. */
 static void test_starts_are_aligned_to_grid(void **unused)
 {
     const struct probe_params params = {.interval_ns = NS_PER_S, .timeout_ns = NS_PER_S};
@@ -108,12 +109,12 @@ static void test_probe_now_is_rate_limited(void **unused)
     assert_int_equal(probe_schedule_earliest(&params, (struct monotime){0}, now).ns, NOW);
     assert_int_equal(probe_schedule_earliest(&params, (struct monotime){NOW - NS_PER_S}, now).ns,
                      NOW);
-    /* However often it is wanted. */
+    /* Immediate probes are rate-limited, however often they are requested. */
     assert_int_equal(probe_schedule_earliest(&params, (struct monotime){NOW - NS_PER_MS}, now).ns,
                      NOW + 49 * NS_PER_MS);
 }
 
-/* Whatever chance says and however slow the answers are, the bound that is shown holds. */
+/* The reported worst-case detection time holds for any jitter and any response time. */
 static void test_worst_case_bound_holds(void **unused)
 {
     static const struct {
@@ -129,7 +130,9 @@ static void test_worst_case_bound_holds(void **unused)
         int64_t longest_ns = 0;
 
         for (uint64_t seed = 0; seed < SEEDS; seed++) {
-            /* One that was well and slow; all is lost just after it began. */
+            /*
+             * Worst case: the server fails just after the start of a slow but successful attempt.
+             */
             struct probe_schedule_last last = {7, {NOW}, {NOW + params.timeout_ns}, false};
             for (unsigned attempt = 0; attempt < cases[i].attempts; attempt++) {
                 last.started = probe_schedule_next(&params, seed, &last);

@@ -59,7 +59,10 @@ static void send_response(struct connection *connection)
         close_connection(connection);
 }
 
-/* An endless or dripping manner sends it over and over; `first` comes before. */
+/*
+ * Returns the text that an endless or dripping behavior repeats. `ret_first` is sent once before
+ * it.
+ */
 static const char *get_stream_pattern(enum behavior behavior, const char **ret_first)
 {
     *ret_first = "HTTP/1.1 200 OK\r\n";
@@ -98,7 +101,7 @@ static void send_stream(struct connection *connection, size_t max_bytes)
     const char *const pattern = get_stream_pattern(connection->server->behavior, &first);
     const size_t first_bytes = strlen(first), pattern_bytes = strlen(pattern);
 
-    /* Whatever was sent before, the stream goes on where it stopped. */
+    /* Continue the stream at the offset where the previous send stopped. */
     for (size_t i = 0; i < sizeof(block); i++) {
         const size_t offset = connection->sent_bytes + i;
 
@@ -134,7 +137,7 @@ static void start_response(struct connection *connection)
         break;
     case BEHAVIOR_DRIP_HEADERS:
     case BEHAVIOR_DRIP_BODY:
-        send_stream(connection, 90); /* the first lines, whole */
+        send_stream(connection, 90); /* Send the first lines at once. */
         connection->is_streaming = true;
         break;
     case BEHAVIOR_ENDLESS_HEADERS:

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * server - a server on 127.0.0.1 and the test's own loop that answers as told, or in one of the
- * ways a server must not.
+ * server - a mock HTTP server on 127.0.0.1 that runs in the test's event loop.
+ *
+ * It serves fixed responses or misbehaves in a selected way.
  */
 #ifndef TESTS_PROBES_SERVER_H
 #define TESTS_PROBES_SERVER_H
@@ -14,22 +15,22 @@
 
 enum behavior {
     BEHAVIOR_RESPOND,
-    BEHAVIOR_RESPOND_ONCE, /* then closes, though it did not say so */
+    BEHAVIOR_RESPOND_ONCE, /* Responds, then closes without "Connection: close". */
     BEHAVIOR_SILENCE,
-    BEHAVIOR_NO_ACCEPT, /* does not even accept */
+    BEHAVIOR_NO_ACCEPT, /* Never accepts connections. */
     BEHAVIOR_RESET,
-    BEHAVIOR_TRUNCATE,        /* the answer ends in the middle */
-    BEHAVIOR_ENDLESS_HEADERS, /* all of these as fast as they are read */
+    BEHAVIOR_TRUNCATE,        /* Closes in the middle of the body. */
+    BEHAVIOR_ENDLESS_HEADERS, /* The endless behaviors send as fast as the client reads. */
     BEHAVIOR_ENDLESS_LINE,
     BEHAVIOR_ENDLESS_1XX,
     BEHAVIOR_ENDLESS_BODY,
-    BEHAVIOR_DRIP_HEADERS, /* a byte each 5 ms */
+    BEHAVIOR_DRIP_HEADERS, /* One byte every 5 ms. */
     BEHAVIOR_DRIP_BODY,
-    BEHAVIOR_SSH_BANNER, /* of another protocol, unasked */
-    BEHAVIOR_GARBAGE,    /* not TLS where TLS was expected */
+    BEHAVIOR_SSH_BANNER, /* Sends the banner of another protocol on connect. */
+    BEHAVIOR_GARBAGE,    /* Sends garbage instead of a TLS handshake. */
 };
 
-/* The answer to a path, whole with its headers. */
+/* The complete response, including headers, for a path prefix. */
 struct page {
     const char *path;
     const char *response;
@@ -47,7 +48,7 @@ struct connection {
 struct server {
     struct loop *loop;
     enum behavior behavior;
-    const struct page *pages; /* the last one's path is "" */
+    const struct page *pages; /* Ends with the default page, whose path is "". */
     int port;
     unsigned accepted, requests, open_count, max_open;
     struct loop_io listener;
@@ -59,7 +60,7 @@ void server_open(struct server *server, struct loop *loop, enum behavior behavio
                  const struct page *pages);
 void server_close(struct server *server);
 
-/* Close what clients hold open. */
+/* Closes all client connections. */
 void server_drop_connections(struct server *server);
 
 #endif

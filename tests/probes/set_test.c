@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Whole probes against servers that answer, and against all the ways in which they may not: each
- * attempt ends at its deadline with its reason, and nothing holds the loop up for 20 ms.
+ * Tests complete probes against well-behaved and misbehaving servers. Each attempt must end by its
+ * deadline with the right reason, and must not block the event loop for 20 ms.
  */
 #include <dirent.h>
 #include <setjmp.h>
@@ -20,7 +20,7 @@
 
 #define STALL_NS       (20 * NS_PER_MS)
 #define TEST_TIMEOUT_S 20
-/* Another program may have the processor while a callback runs; a stall of ours comes each time. */
+/* Another process can preempt a callback, so only a stall that occurs on every try counts. */
 #define TRIES 4
 
 struct fixture {
@@ -76,7 +76,7 @@ static void fixture_close(struct fixture *fixture)
     loop_free(fixture->loop);
 }
 
-/* Until `is_done`, which is asked after each attempt; a program that hangs here fails. */
+/* Runs the loop until `is_done`, which is checked after each attempt. Fails the test on timeout. */
 static void fixture_run(struct fixture *fixture, bool (*is_done)(struct fixture *fixture))
 {
     fixture->is_done = is_done;
@@ -154,7 +154,7 @@ static const struct {
     const char *scheme;
     enum probe_outcome outcome;
     enum probe_reason reason;
-    const char *text; /* its beginning */
+    const char *text; /* Expected prefix of the verdict's text. */
 } rows[] = {
     {"a registry", BEHAVIOR_RESPOND, registry_pages, PROBE_TYPE_REGISTRY, 0, "http",
      PROBE_OUTCOME_SUCCESS, PROBE_REASON_NONE, "404 in "},
@@ -217,7 +217,7 @@ static void check_row(size_t i, const struct probe_state *state)
         strncmp(state->text, rows[i].text, strlen(rows[i].text)) != 0)
         fail_msg("%s: outcome %d, reason %s: %s", rows[i].description, (int)state->outcome,
                  probe_verdict_reason_name(state->reason), state->text);
-    /* A deadline is one, give or take what the scheduler takes. */
+    /* The attempt must end by its timeout, plus a margin for scheduling delays. */
     if (state->duration_ns > state->params.timeout_ns + 250 * NS_PER_MS)
         fail_msg("%s: ended after %ld ms", rows[i].description,
                  (long)(state->duration_ns / NS_PER_MS));
@@ -290,20 +290,19 @@ static void test_reports_refused_and_unreachable(void **unused)
         assert_int_equal(state->failures[state->reason], 1);
         if (strcmp(state->params.name, "broadcast") == 0)
             assert_int_equal(state->reason, PROBE_REASON_UNREACHABLE);
-        else if (strcmp(state->params.name, "refused-v6") != 0 /* where there is no IPv6 */)
+        else if (strcmp(state->params.name, "refused-v6") != 0 /* The host may have no IPv6. */)
             assert_string_equal(state->text, "connection refused");
     }
     server_close(&server);
     fixture_close(&fixture);
 }
 
-/* Without descriptors this process knows nothing of the servers: that makes no probe go down. */
 static bool have_three_ended(struct fixture *fixture)
 {
     return fixture->ended == 3;
 }
 
-/* Many probes that begin together must not be one burst; how late each is asked is counted. */
+/* Probes that are added together start staggered, and their start delay is recorded. */
 static void test_staggers_initial_attempts(void **unused)
 {
     const struct probe_params params[] = {
@@ -359,7 +358,7 @@ static bool have_ten_ended(struct fixture *fixture)
     return fixture->ended >= 10;
 }
 
-/* Connections are used again, also by the second request of a registry probe. */
+/* Connections are reused, including by the second request of a registry probe. */
 static void test_reuses_connections(void **unused)
 {
     struct fixture fixture;
@@ -382,7 +381,7 @@ static void test_reuses_connections(void **unused)
     fixture_close(&fixture);
 }
 
-/* A server may close a connection that is idle: that is no failure. */
+/* A server may close an idle connection; that is not a failure. */
 static void test_reconnects_after_idle_close(void **unused)
 {
     struct fixture fixture;
@@ -462,7 +461,7 @@ static void test_apply_keeps_unchanged_probes(void **unused)
     fixture_run(&fixture, have_all_run);
     kept = probe_set_find(fixture.set, "kept");
 
-    /* Refused whole, nothing changed. */
+    /* An invalid set is rejected as a whole and changes nothing. */
     params[2].timeout_ns = 0;
     assert_int_equal(probe_set_apply(fixture.set, params, 3, &err), -22);
     assert_non_null(strstr(err.text, "\"gone\""));
@@ -498,7 +497,7 @@ static void replace_own_probe(struct fixture *fixture, const struct probe_state 
     apply_params(fixture, &params, 1);
 }
 
-/* The one who is told may throw away what it is told of. */
+/* The callback may replace the very probe that it is called for. */
 static void test_apply_from_the_callback(void **unused)
 {
     struct fixture fixture;
@@ -543,7 +542,7 @@ static void test_inapplicable_probe_does_not_run(void **unused)
     fixture_run(&fixture, have_ten_ended);
     assert_int_equal(state->attempts, 0);
     assert_int_equal(server.requests, 0);
-    /* A reload does not change what the others said of it. */
+    /* A reload keeps the probe's "not applicable" state. */
     apply_params(&fixture, params, 2);
     assert_int_equal(state->health, PROBE_NOT_APPLICABLE);
     probe_set_applicable(fixture.set, 0, true, monotime_now());
@@ -577,7 +576,7 @@ static void test_probe_now_shortens_interval(void **unused)
     fixture.on_ended = request_probe_now;
     fixture_run(&fixture, have_ten_ended);
     state = probe_set_state(fixture.set, 0);
-    /* Nine pauses of a twentieth of the interval, where there were nine intervals. */
+    /* Nine pauses of 1/20 of the interval, instead of nine full intervals. */
     assert_true(monotime_since(state->health_changed_at, state->ended) >= 9 * 50 * NS_PER_MS);
     assert_true(monotime_since(state->health_changed_at, state->ended) < 4 * NS_PER_S);
     assert_int_equal(server.max_open, 1);
@@ -597,7 +596,10 @@ static bool has_slow_run_twice(struct fixture *fixture)
     return probe_set_find(fixture->set, "slow")->attempts == 2;
 }
 
-/* The attempt that is on its way may have begun before what one hurries for: another follows. */
+/*
+ * An attempt in flight may have started before the event that prompted the request, so another
+ * attempt must follow.
+ */
 static void test_probe_now_during_attempt_runs_again(void **unused)
 {
     struct fixture fixture;
@@ -617,7 +619,7 @@ static void test_probe_now_during_attempt_runs_again(void **unused)
     fixture_run(&fixture, has_slow_run_twice);
     slow = probe_set_find(fixture.set, "slow");
     assert_int_equal(slow->streak, 2);
-    /* The first one had its time, the pause is a twentieth of the interval. */
+    /* The first attempt ran to its timeout, followed by a pause of 1/20 of the interval. */
     assert_true(monotime_since(slow->failure_started, slow->started) >= 800 * NS_PER_MS);
     assert_true(monotime_since(slow->failure_started, slow->started) < 4 * NS_PER_S);
     assert_int_equal(servers[0].max_open, 1);

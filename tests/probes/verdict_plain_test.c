@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Answers of a Redis, an address and a file system, each with its verdict in full. */
+/* Tests the complete verdicts of Redis, ping, file and exec probes. */
 #include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -147,7 +147,7 @@ static void test_file_verdicts(void **unused)
     }
 }
 
-/* A registry's folder: what is full can still be read. */
+/* A registry's storage directory is still readable when its file system is full. */
 static void test_full_file_system_is_not_writable(void **unused)
 {
     static const struct {

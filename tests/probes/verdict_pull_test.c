@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* A pull: the part that is asked for, where redirects lead, and which obstacles are failures. */
+/*
+ * Tests the verdicts of a pull probe: which object is fetched next, where redirects lead, and which
+ * blockers count as failures.
+ */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Answers as they stand on the wire, and transfers that break, each with its verdict in full. */
+/* Tests the complete verdicts for raw HTTP responses and for failed transfers. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -19,11 +19,11 @@
 #define API_HEADER    "Docker-Distribution-Api-Version: registry/2.0\n"
 #define JSON          "Content-Type: application/json\n"
 #define ERROR_BODY(c) "\n{\"errors\":[{\"code\":\"" c "\",\"message\":\"m\"}]}"
-#define NO_VERDICT    NULL /* no verdict yet: the next step is asked */
+#define NO_VERDICT    NULL /* No verdict yet; the probe continues with the next step. */
 
 struct response_case {
     const char *description;
-    unsigned step_or_check; /* step of a registry, check of MinIO */
+    unsigned step_or_check; /* The step of a registry probe, or the check of a MinIO probe. */
     const char *wire;
     enum probe_outcome outcome;
     enum probe_reason reason;
@@ -253,7 +253,7 @@ static const struct {
      PROBE_REASON_TIMEOUT, "200, but its end did not come in 500 ms"},
     {PROBE_TYPE_HTTP, 0, PROBE_TRANSFER_TIMEOUT, PROBE_STAGE_RESPONSE, 125, "", FAILURE,
      PROBE_REASON_TIMEOUT, "connected, but no answer in 500 ms"},
-    /* A process that was stopped does not blame the server. */
+    /* If the probing process itself was stalled, a timeout is inconclusive. */
     {PROBE_TYPE_HTTP, 0, PROBE_TRANSFER_TIMEOUT, PROBE_STAGE_RESPONSE, 126, "", UNKNOWN,
      PROBE_REASON_TIMEOUT,
      "connected, but no answer in 500 ms, but regha itself was late by 126 ms"},

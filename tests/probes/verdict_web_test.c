@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Stores, registries that want to be convinced, Harbor and bodies: answers with their verdicts. */
+/*
+ * Tests the verdicts for S3 storage, registries that require authentication, Harbor and HTTP body
+ * checks.
+ */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -33,14 +36,14 @@
 #define ERROR_BODY(c)    "\n{\"errors\":[{\"code\":\"" c "\"}]}"
 #define S3_ERROR_BODY(c) "\n<?xml version=\"1.0\"?>\n<Error><Code>" c "</Code></Error>"
 
-/* Facts that differ from row to row. */
+/* One test case: the input facts, then the expected verdict. */
 struct verdict_case {
     const char *description;
     unsigned step;
     enum probe_transfer transfer;
     struct probe_web_facts web;
     const char *wire;
-    /* The verdict that must come of it; text NULL: step `next` comes first. */
+    /* The expected verdict. If `text` is NULL, the probe must continue with step `next`. */
     enum probe_outcome outcome;
     enum probe_reason reason;
     const char *text;
@@ -683,7 +686,10 @@ static void test_s3_verdicts(void **unused)
     CHECK_CASES(s3_cases, &params);
 }
 
-/* Whatever refuses the registry's own keys refuses the registry; and nothing of ours is left there. */
+/*
+ * If storage rejects the registry's own keys, the registry cannot work, so that is a failure. The
+ * probe also deletes what it wrote.
+ */
 static void test_s3_verdicts_with_registry_keys(void **unused)
 {
     static const struct verdict_case cases[] = {
@@ -714,7 +720,10 @@ static void test_s3_verdicts_with_registry_keys(void **unused)
     CHECK_CASES(cases, &params);
 }
 
-/* Which of them a restart would mend, and the words that health begins with. */
+/*
+ * Checks the fault class, which determines whether a restart can help, and the cause text that the
+ * health report shows.
+ */
 static void test_classifies_registry_faults(void **unused)
 {
     static const struct {
@@ -762,7 +771,7 @@ static void test_classifies_registry_faults(void **unused)
     }
 }
 
-/* HEAD has no body: 404 may be of the object as well as of the bucket. */
+/* A HEAD response has no body, so 404 can mean a missing object or a missing bucket. */
 static void test_s3_head_404_is_success(void **unused)
 {
     static const struct verdict_case absent = {"404 to HEAD",

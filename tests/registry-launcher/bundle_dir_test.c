@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * A bundle is put in a folder as another user, who alone may read it; what is not the bundle of its
- * digest never gets there. Becoming another user needs root; without it, each test is skipped.
+ * Tests the installation of a bundle in a directory. It is written as the registry's user and
+ * readable only by that user, and data that does not match its digest is never installed. The tests
+ * are skipped without root, which is needed to change user.
  */
 #include "registry-launcher/bundle/dir.h"
 
@@ -26,10 +27,11 @@ struct fixture {
     struct loop *loop;
     struct registry_helper helper;
     char dir[40];
-    char message[REGISTRY_BUNDLE_DIR_ERROR_BYTES]; /* of the last one */
+    /* Error message of the last job; empty on success. */
+    char message[REGISTRY_BUNDLE_DIR_ERROR_BYTES];
 };
 
-/* A bundle of one configuration. */
+/* An encoded bundle with its digest. */
 struct sample {
     uint8_t bytes[512];
     size_t length_bytes;
@@ -108,7 +110,10 @@ static int tear_down(void **state)
     return 0;
 }
 
-/* `length_bytes` of the sample as the bundle `digest`; `kept`: one more that is in use. */
+/*
+ * Installs the first `length_bytes` of the sample as bundle `digest`, and returns the error
+ * message. `kept` is the digest of another bundle that is in use.
+ */
 static const char *install(struct fixture *fixture, const struct sample *sample,
                            size_t length_bytes, const char *digest, const char *kept)
 {
@@ -194,7 +199,8 @@ static void rewrites_damaged_bundle(void **state)
     struct stat st;
 
     (void)install(fixture, &sample, sample.length_bytes, sample.digest, "");
-    assert_string_equal(install(fixture, &sample, 0, sample.digest, ""), ""); /* from before */
+    /* Already installed, so no data is needed. */
+    assert_string_equal(install(fixture, &sample, 0, sample.digest, ""), "");
     snprintf(path, sizeof(path), "%s/" NAME "/%s/bundle", fixture->dir, sample.digest);
     assert_int_equal(truncate(path, 20), 0);
     assert_non_null(strstr(install(fixture, &sample, 0, sample.digest, ""), "has not come yet"));
@@ -203,7 +209,7 @@ static void rewrites_damaged_bundle(void **state)
     assert_int_equal(st.st_size, sample.length_bytes);
 }
 
-/* The one in use stays beside the newest; a third is removed. */
+/* The bundle in use and the newest bundle are kept; any other is removed. */
 static void removes_unused_bundles(void **state)
 {
     struct fixture *fixture = *state;

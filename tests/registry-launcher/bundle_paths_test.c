@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Paths of captured files lead into the folder of the bundle, and nothing else is touched. */
+/*
+ * Tests that the paths of captured files are rewritten to the bundle's directory, and that all
+ * other text is unchanged.
+ */
 #include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* A registry's state machine where two processes meet: the one that leaves and the next one. */
+/*
+ * Tests the registry state machine during a handover, when the draining process and its successor
+ * overlap.
+ */
 #include "registry-launcher/fsm.h"
 
 #include <setjmp.h>
@@ -91,8 +94,8 @@ static void polls_port_until_free(void **state)
     const struct monotime late = monotime_add(now, SECOND);
     assert_int_equal(send_event_at(&fsm, REGISTRY_FSM_PORT_HELD, late), 0);
     assert_int_equal(fsm.deadline.ns - late.ns, REGISTRY_FSM_PORT_SLOW_POLL_NS);
-    assert_int_equal(send_event_at(&fsm, REGISTRY_FSM_DRAINED, late),
-                     START_ACTIONS); /* not at the next look */
+    /* Starts immediately, without waiting for the next port check. */
+    assert_int_equal(send_event_at(&fsm, REGISTRY_FSM_DRAINED, late), START_ACTIONS);
     assert_int_equal(fsm.history.count, 0);
 }
 
@@ -125,7 +128,7 @@ static void start_during_stop_keeps_draining(void **state)
     send_goal(&fsm, false, 1, true);
     assert_int_equal(fsm.state, REGISTRY_STOPPING);
     assert_int_equal(send_goal(&fsm, true, 1, true),
-                     REGISTRY_FSM_HAND_OVER | START_ACTIONS); /* no 2nd TERM */
+                     REGISTRY_FSM_HAND_OVER | START_ACTIONS); /* No second SIGTERM. */
     assert_int_equal(fsm.drain_deadline.ns, now.ns + DRAIN_NS);
 }
 

@@ -10,13 +10,13 @@
 
 #define SECOND        NS_PER_S
 #define DRAIN_NS      (30 * SECOND)
-#define NEVER         INT64_C(-1) /* no deadline */
+#define NEVER         INT64_C(-1) /* No deadline. */
 #define SERIAL        7
 #define START_ACTIONS (REGISTRY_FSM_CAPTURE | REGISTRY_FSM_SPAWN)
 
 static const struct monotime now = {1000 * SECOND};
 
-/* The state before the event: the state, and how it got there. */
+/* The situation before the event: a state and how it was reached. */
 enum situation {
     STOPPED,
     SPAWNING,
@@ -25,9 +25,9 @@ enum situation {
     STOPPING,
     STOPPING_SPAWNING,
     BACKOFF,
-    BUDGET_SPENT,    /* FAILED for good */
-    FAILED,          /* FAILED, tried again from time to time */
-    FAILED_RETRYING, /* an attempt out of FAILED is under way */
+    BUDGET_SPENT,    /* Failed permanently: the restart budget is spent. */
+    FAILED,          /* Failed, with periodic retries. */
+    FAILED_RETRYING, /* A retry from FAILED is in progress. */
 };
 
 struct row {
@@ -158,7 +158,7 @@ static void crash(struct registry_fsm *fsm, struct monotime when)
     send_event(fsm, (struct registry_fsm_event)ENDED(EXITED, EXITED), when);
 }
 
-/* Its timer, if any, is due at `now`. */
+/* Drives the state machine into the given situation. Its timer, if any, is then due at `now`. */
 static void init_situation(struct registry_fsm *fsm, enum situation situation)
 {
     const struct registry_fsm_event run = RUN, stop = STOP, spawned = EVENT(SPAWNED),
@@ -216,7 +216,6 @@ static void follows_transition_table(void **state)
         check_row(&rows[i]);
 }
 
-/* A timer that is early does nothing, in any state. */
 static void ignores_early_timer(void **state)
 {
     static const struct registry_fsm_event timer = EVENT(TIMER);
@@ -232,7 +231,7 @@ static void ignores_early_timer(void **state)
     }
 }
 
-/* A start while it stops comes after the end, whatever the end was; so does a restart. */
+/* A start or restart during a stop takes effect after the process has exited, however it exited. */
 static void start_during_stop_waits_for_exit(void **state)
 {
     static const struct registry_fsm_event exited = ENDED(EXITED, SIGNALLED), run = RUN,
@@ -251,7 +250,9 @@ static void start_during_stop_waits_for_exit(void **state)
     assert_int_equal(registry_fsm_handle(&fsm, &exited, now), START_ACTIONS);
 }
 
-/* Nobody is served while the old one drains: wanted again, it has 2 s at most, and not more. */
+/*
+ * No client is served while the old process drains, so a new start request limits the drain to 2 s.
+ */
 static void start_request_shortens_drain(void **state)
 {
     static const struct registry_fsm_event run = RUN, stop = STOP, restart = RESTART;
@@ -268,14 +269,15 @@ static void start_request_shortens_drain(void **state)
     init_situation(&fsm, RUNNING);
     send_event(&fsm, restart, now);
     send_event(&fsm, restart, now);
-    assert_int_equal(fsm.deadline.ns - now.ns, DRAIN_NS); /* a restart in order drains in full */
+    /* A planned restart gets the full drain time. */
+    assert_int_equal(fsm.deadline.ns - now.ns, DRAIN_NS);
 
-    init_situation(&fsm, STOPPING); /* with its deadline due now */
+    init_situation(&fsm, STOPPING); /* The deadline is already due. */
     send_event(&fsm, run, now);
     assert_int_equal(fsm.deadline.ns, now.ns);
 }
 
-/* Whatever its wait status says: after our KILL it was killed, before it was as asked. */
+/* After the launcher's SIGKILL, the cause is "killed" regardless of the wait status. */
 static void reports_kill_after_drain_timeout(void **state)
 {
     static const struct registry_fsm_event exited = ENDED(EXITED, SIGNALLED);
@@ -288,7 +290,10 @@ static void reports_kill_after_drain_timeout(void **state)
     assert_int_equal(fsm.cause, REGISTRY_CAUSE_KILLED);
 }
 
-/* Budget 3: at once, 100 ms, 200 ms, then failed. A new order begins anew. */
+/*
+ * With a budget of 3, restarts follow after 0, 100 and 200 ms, then the registry has failed. A
+ * restart request resets the budget.
+ */
 static void backs_off_until_budget_is_spent(void **state)
 {
     static const struct registry_fsm_event timer = EVENT(TIMER), restart = RESTART;
@@ -312,7 +317,7 @@ static void backs_off_until_budget_is_spent(void **state)
     assert_int_equal(fsm.state, REGISTRY_STARTING);
 }
 
-/* A taken port is not the registry's fault and leaves the budget alone. */
+/* A port that is in use is not the registry's fault and does not consume the restart budget. */
 static void busy_port_does_not_spend_budget(void **state)
 {
     static const struct registry_fsm_event timer = EVENT(TIMER),

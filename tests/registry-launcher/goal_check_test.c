@@ -49,7 +49,7 @@ static void validates_registry_names(void **state)
     assert_true(registry_goal_check_name("Registry_1.b-c"));
 }
 
-/* Each one alone must be seen. */
+/* Each error must be detected on its own. */
 static void rejects_each_invalid_field(void **state)
 {
     struct registry_goal goal;
@@ -64,7 +64,7 @@ static void rejects_each_invalid_field(void **state)
     assert_non_null(registry_goal_check_registry(&goal));
 
     goal = valid_goal();
-    goal.params.argv_bytes--; /* the last one has no end */
+    goal.params.argv_bytes--; /* The last argument is not NUL-terminated. */
     assert_non_null(registry_goal_check_registry(&goal));
 
     goal = valid_goal();

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Becoming another user needs root; without it, each test is skipped. */
+/* The tests are skipped without root, which is needed to change user. */
 #include "registry-launcher/spawn/helper.h"
 
 #include <fcntl.h>
@@ -14,7 +14,7 @@
 #include <cmocka.h>
 
 #define TIMEOUT_NS (20 * NS_PER_S)
-#define LIMIT_NS   (200 * NS_PER_MS) /* of what never ends */
+#define LIMIT_NS   (200 * NS_PER_MS) /* Time limit for a job that hangs. */
 
 struct fixture {
     struct loop *loop;
@@ -114,7 +114,10 @@ static void send_oversized_reply(const void *argument, int socket)
     registry_helper_send(socket, text, sizeof(text), -1);
 }
 
-/* No descriptor of ours but its socket: it runs as a user that may not have them. */
+/*
+ * The helper must inherit only its socket, because its user may not have access to the launcher's
+ * other descriptors.
+ */
 static void count_descriptors(const void *argument, int socket)
 {
     char text[64];

@@ -13,8 +13,8 @@
 #define PROGRAMS 2
 
 /*
- * A play: 'a' to 'z' is wanted; '.' the running program ends. A start is written as the change and
- * the number of the program.
+ * In `events`, a letter requests that state change and '.' means that the running hook exits. In
+ * `started`, each start is the change's letter followed by the program's index.
  */
 static const struct {
     const char *description;

@@ -11,7 +11,7 @@
 
 struct row {
     const char *text;
-    const char *host; /* NULL: there is no port in it */
+    const char *host; /* NULL if the text has no valid port. */
     uint16_t port;
 };
 

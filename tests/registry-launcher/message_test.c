@@ -11,7 +11,7 @@
 
 #include "base/monotime.h"
 
-/* Every byte of a goal that counts comes back, and the largest goal fits into a message. */
+/* The largest goal fits into a message, and every field survives the round trip. */
 static void goal_survives_round_trip(void **state)
 {
     struct registry_goal goal, decoded;
@@ -93,7 +93,7 @@ static void rejects_oversized_bundle(void **state)
                      -EINVAL);
 }
 
-/* They are labels of metrics: each has a name, and no two the same. */
+/* The names are metric labels, so they must exist and be unique. */
 static void state_and_cause_names_are_unique(void **state)
 {
     (void)state;

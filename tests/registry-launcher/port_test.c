@@ -25,13 +25,13 @@ static void allow_reuse(int fd)
 }
 
 /*
- * A port that is free at every address, and that the kernel gives to no other program while this socket
- * is open. It does not listen, so it keeps nobody with SO_REUSEADDR from binding.
+ * Reserves a port that is free on all addresses; the kernel assigns it to no other program while
+ * the socket is open. The socket does not listen, so others can still bind with SO_REUSEADDR.
  */
 static int reserve_port(uint16_t *ret_port)
 {
-    struct sockaddr_in6 any = {.sin6_family =
-                                   AF_INET6}; /* as sockaddr_in: 0.0.0.0, the same port */
+    /* Also valid as a sockaddr_in: 0.0.0.0 with the same port. */
+    struct sockaddr_in6 any = {.sin6_family = AF_INET6};
     socklen_t length = sizeof(any);
     int fd = socket(AF_INET6, SOCK_STREAM | SOCK_CLOEXEC, 0);
 
@@ -46,7 +46,7 @@ static int reserve_port(uint16_t *ret_port)
     return fd;
 }
 
-/* On 127.0.0.1. */
+/* Listens on 127.0.0.1. */
 static int open_listener(uint16_t port)
 {
     const struct sockaddr_in address = {
@@ -85,7 +85,8 @@ static void detects_port_in_use(void **state)
 }
 
 /*
- * As with ipv6.disable=1 on the kernel's command line. For this process it stays so: the last test.
+ * Simulates ipv6.disable=1 on the kernel command line. This cannot be undone, so only the last test
+ * may call it.
  */
 static void disable_ipv6(void)
 {

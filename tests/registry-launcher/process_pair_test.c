@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Two processes of one registry never share a cgroup: the end of one ends all in its own. */
+/*
+ * Two processes of one registry must never share a cgroup, because stopping one kills its whole
+ * cgroup.
+ */
 #include "registry-launcher/backend/process_pair.h"
 
 #include <setjmp.h>
@@ -39,7 +42,10 @@ static void successor_gets_separate_cgroup(void **unused)
         }
 }
 
-/* Handed over, adopted by the next launcher, handed over again: the old one still ends alone. */
+/*
+ * After a handover, adoption by a new launcher and a second handover, the two processes still have
+ * separate cgroups.
+ */
 static void cgroups_stay_separate_after_adoption(void **unused)
 {
     struct registry_process_pair pair;

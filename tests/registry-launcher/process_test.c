@@ -26,7 +26,7 @@ static int wait_for_signal(void *argument)
     return 0;
 }
 
-/* Its own group, with a child in it; says so by a byte. */
+/* Starts a process group with one child in it, then writes a byte to signal readiness. */
 static int start_process_group(void *argument)
 {
     const int *fd = argument;
@@ -69,7 +69,7 @@ static void reports_exit_status(void **state)
     assert_true(exit_info.known);
     assert_false(exit_info.signalled);
     assert_int_equal(exit_info.code, 42);
-    assert_int_equal(waitpid(-1, NULL, WNOHANG), -1); /* nothing is left to reap */
+    assert_int_equal(waitpid(-1, NULL, WNOHANG), -1); /* No child is left to reap. */
 }
 
 static void reports_fatal_signal(void **state)
@@ -86,7 +86,10 @@ static void reports_fatal_signal(void **state)
     assert_int_equal(registry_process_signal(&process, SIGKILL), -ESRCH);
 }
 
-/* A number alone is not a process: its start time must fit, and it must live. */
+/*
+ * A PID alone does not identify a process: the start time must match, and the process must be
+ * alive.
+ */
 static void finds_process_by_pid_and_start_time(void **state)
 {
     struct registry_process process = start_process(wait_for_signal, NULL), found;
@@ -105,11 +108,15 @@ static void finds_process_by_pid_and_start_time(void **state)
     assert_int_equal(registry_process_signal(&process, SIGKILL), 0);
     struct pollfd pfd = {.fd = process.pidfd, .events = POLLIN};
     assert_int_equal(poll(&pfd, 1, 10000), 1);
-    assert_int_equal(registry_process_find(pid, ticks, &found), -ESRCH); /* a zombie is not alive */
+    /* A zombie does not count as alive. */
+    assert_int_equal(registry_process_find(pid, ticks, &found), -ESRCH);
     (void)wait_for_exit(&process);
 }
 
-/* As a launcher sees the child of one that was killed: another reaps it, the kernel tells. */
+/*
+ * A restarted launcher is not the parent of an adopted process. Another process reaps it, and the
+ * kernel reports the exit status through the pidfd.
+ */
 static void reports_exit_of_adopted_process(void **state)
 {
     struct registry_process process = start_process(wait_for_signal, NULL), found;
@@ -122,7 +129,7 @@ static void reports_exit_of_adopted_process(void **state)
     struct pollfd pfd = {.fd = found.pidfd, .events = POLLIN};
     assert_int_equal(poll(&pfd, 1, 10000), 1);
     const int early = registry_process_reap(&found, &exit_info);
-    if (early == 0 && !exit_info.known) { /* Linux tells since 6.15 */
+    if (early == 0 && !exit_info.known) { /* Requires Linux 6.15. */
         (void)wait_for_exit(&process);
         skip();
     }
@@ -133,7 +140,7 @@ static void reports_exit_of_adopted_process(void **state)
     assert_int_equal(exit_info.code, SIGTERM);
 }
 
-/* The leader is dead and not yet reaped, or reaped: its group is ended all the same. */
+/* The process group is killed even if its leader has already exited. */
 static void kills_group_after_leader_exit(void **state)
 {
     int pipe_fds[2];
@@ -149,7 +156,8 @@ static void kills_group_after_leader_exit(void **state)
     assert_int_equal(poll(&pfd, 1, 10000), 1);
     registry_process_signal_group(&process, SIGKILL);
     (void)wait_for_exit(&process);
-    assert_true(waitpid(-1, NULL, 0) > 0); /* the child, now ours */
+    /* The grandchild, which was reparented to this process. */
+    assert_true(waitpid(-1, NULL, 0) > 0);
     close(pipe_fds[0]);
     close(pipe_fds[1]);
 }

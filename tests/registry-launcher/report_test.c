@@ -74,7 +74,7 @@ static void describes_each_exit_cause(void **state)
     }
 }
 
-/* Cut, never beyond the buffer, and the budget is still said. */
+/* A long message is truncated to the buffer, but the report still mentions the restart budget. */
 static void truncates_long_message(void **state)
 {
     char message[400], text[REGISTRY_REPORT_BYTES];

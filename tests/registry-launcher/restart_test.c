@@ -22,7 +22,7 @@ static const struct registry_restart huge_params = {UINT32_MAX, INT64_MAX, INT64
 struct row {
     const char *description;
     const struct registry_restart *params;
-    int64_t crash_interval_ns; /* from crash to crash */
+    int64_t crash_interval_ns; /* Time between two crashes. */
     int64_t waits_ns[STEPS];
 };
 

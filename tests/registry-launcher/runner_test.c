@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Becoming another user needs root; without it, each test is skipped. */
+/* The test is skipped without root, which is needed to change user. */
 #include "registry-launcher/spawn/runner.h"
 
 #include <errno.h>
@@ -17,7 +17,7 @@ struct fixture {
     struct loop *loop;
     struct loop_timer poll_timer;
     struct registry_runner runner;
-    bool output_released; /* its output is watched no more, while it runs */
+    bool output_released; /* The runner stopped watching the output while the program still ran. */
     int exit_count;
 };
 
@@ -31,7 +31,10 @@ static void handle_done(void *owner, const struct registry_runner_exit *end, str
     loop_stop(fixture->loop, 0);
 }
 
-/* Some call before has failed; that says nothing of the pipe. */
+/*
+ * Polls the runner, and leaves a stale EAGAIN in errno, which the runner must not attribute to the
+ * pipe.
+ */
 static void handle_poll(struct loop_timer *timer, struct monotime now)
 {
     struct fixture *fixture = timer->owner;

@@ -60,7 +60,7 @@ static struct registry_state_file sample_state(void)
     return state;
 }
 
-/* Writes the sample; returns it. */
+/* Writes the sample state file and returns its content. */
 static struct registry_state_file write_sample(void)
 {
     const struct registry_goal goal = sample_goal();
@@ -89,7 +89,7 @@ static void state_survives_round_trip(void **unused)
 
     (void)unused;
     assert_int_equal(stat(path, &st), 0);
-    assert_int_equal(st.st_mode & 0777, 0600); /* it holds secrets */
+    assert_int_equal(st.st_mode & 0777, 0600); /* The file contains secrets. */
     assert_int_equal(registry_state_file_list(dir, names), 1);
     assert_string_equal(names[0], "registry");
     assert_int_equal(read_back("registry", &loaded, &goal), 0);
@@ -135,7 +135,10 @@ static void expect_no_goal(const struct registry_state_file *state,
     assert_true(goal->params.drain_ns > 0);
 }
 
-/* A cut head is none; a cut goal is none either, but the process is found. */
+/*
+ * A truncated header is rejected. With a truncated goal, the process is still found, but without
+ * its goal.
+ */
 static void detects_every_truncation(void **unused)
 {
     const struct registry_state_file state = write_sample();
@@ -159,17 +162,17 @@ static void detects_every_truncation(void **unused)
 }
 
 /*
- * As each launcher has written it so far: these bytes are never to be changed, or the next upgrade
- * loses every registry that runs. Before them are length, type, version and length.
+ * The header as every released launcher writes it. Never change these bytes, or an upgrade loses
+ * track of all running registries. Length, type, version and length precede them.
  */
 #define HEAD                                                                                       \
-    "\x04\0boot"                                 /* the boot it was written in */                  \
-    "\x67\x12\0\0\0\0\0\0\x4e\x61\xbc\0\0\0\0\0" /* pid 4711, its start time 12345678 */           \
-    "\x63\0\0\0\0\0\0\0\x02\x01\0"               /* started_ns, backend, readonly, no_purging */   \
-    "\x01\0d\0\0\x02\0/c"                        /* digest, bundle, cgroup */                      \
-    "\x01\0\0\0\0\0\0\0\x02\0\0\0\0\0\0\0"       /* the one that leaves: pid, start time */        \
-    "\x03\0\0\0\0\0\0\0\x02\0/l"                 /* its deadline, its cgroup */
-#define UNKNOWN_VERSION_GOAL "\x06\0\x20\xff\x02\0xx" /* of version 255 */
+    "\x04\0boot"                                 /* Boot ID. */                                    \
+    "\x67\x12\0\0\0\0\0\0\x4e\x61\xbc\0\0\0\0\0" /* PID 4711, start time 12345678. */              \
+    "\x63\0\0\0\0\0\0\0\x02\x01\0"               /* started_ns, backend, readonly, no_purging. */  \
+    "\x01\0d\0\0\x02\0/c"                        /* Digest, bundle, cgroup. */                     \
+    "\x01\0\0\0\0\0\0\0\x02\0\0\0\0\0\0\0"       /* Draining process: PID, start time. */          \
+    "\x03\0\0\0\0\0\0\0\x02\0/l"                 /* Drain deadline and cgroup. */
+#define UNKNOWN_VERSION_GOAL "\x06\0\x20\xff\x02\0xx" /* A goal of unknown version 255. */
 
 #define SECOND_UNIT "\x01"
 #define NO_CACHE    "\x01"
@@ -219,7 +222,8 @@ static void detects_file_from_previous_boot(void **unused)
     (void)unused;
     (void)write_sample();
     const size_t length = read_record(bytes, sizeof(bytes));
-    bytes[10] ^= 1; /* in the boot's number, behind length, header and the text's length */
+    /* A byte of the boot ID, after the length, the header and the string's length. */
+    bytes[10] ^= 1;
     assert_int_equal(read_back("registry", &loaded, &goal), 0);
     assert_false(loaded.is_other_boot);
     write_record(bytes, length);

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Speaks to a real regha-launcher as reghad would. Lines on stdin: "goal KEY=VALUE\t..." (lists
- * with '|' between their texts), "end", "partial". States come out as lines "KIND\tKEY=VALUE\t...".
+ * Test client that takes reghad's role towards a real regha-launcher. It reads lines from stdin:
+ * "goal KEY=VALUE\t..." (list elements separated by '|'), "end" and "partial". It prints each state
+ * as a line "KIND\tKEY=VALUE\t...".
  */
 #include <errno.h>
 #include <pwd.h>
@@ -122,7 +123,7 @@ static void send_message(struct program *program, const struct wire_layout *layo
         printf("error\ttext=%s\n", strerror(-r));
 }
 
-/* "hook NAME STATE SINCE TIMEOUT_MS PROGRAM|PROGRAM" */
+/* Handles "hook NAME STATE SINCE TIMEOUT_MS PROGRAM|PROGRAM". */
 static void send_hook(struct program *program, const char *args)
 {
     struct registry_hook_goal goal = {.vrid = 51,
@@ -144,7 +145,7 @@ static void send_hook(struct program *program, const char *args)
     send_message(program, &registry_message_hook_goal, &goal);
 }
 
-/* "read NAME SERIAL" */
+/* Handles "read NAME SERIAL". */
 static void send_read(struct program *program, const char *args)
 {
     struct registry_read_goal goal = {.serial = 0};
@@ -153,7 +154,7 @@ static void send_read(struct program *program, const char *args)
     send_message(program, &registry_message_read_goal, &goal);
 }
 
-/* "exec NAME SERIAL TIMEOUT_MS ARGV|ARGV" */
+/* Handles "exec NAME SERIAL TIMEOUT_MS ARGV|ARGV". */
 static void send_exec(struct program *program, const char *args)
 {
     struct registry_exec_goal goal = {.serial = 0};
@@ -221,7 +222,7 @@ static void print_status(const struct registry_status *status)
     printf("\n");
 }
 
-/* The whole of it, so that a test can compare it with the file. */
+/* Prints the whole captured configuration in hex, so that a test can compare it with the file. */
 static void print_capture(struct channel_message *state)
 {
     const struct registry_bundle *capture = state->value;

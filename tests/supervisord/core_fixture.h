@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * core_fixture - the real core on the world of world_fixture, for tests of those who call it.
+ * core_fixture - the real core on top of world_fixture, for tests of the core's callers.
  *
- * Calls that need files, sockets or other processes are replaced (replace.h): they note what was asked for,
- * and return `result`.
+ * Functions that need files, sockets or other processes are mocked (replace.h): they record the
+ * call and return `result`.
  */
 #ifndef TESTS_CORE_FIXTURE_H
 #define TESTS_CORE_FIXTURE_H
@@ -14,23 +14,28 @@
 struct core_fixture {
     struct world_fixture world;
     struct core core;
-    int result; /* 0 or a negative errno */
+    int result; /* What the mocks return: 0 or a negative errno. */
     int reloads, checks, handovers, published, diffs, requests_sent;
     uint32_t read_serial;
-    char request_body[128]; /* to another node */
+    char request_body[128]; /* Body of the last request to another node. */
     struct requests_outgoing last_request;
 };
 
-/* There is one, for functions that are replaced have no owner. */
+/* A single global instance, because the mocked functions have no user data pointer. */
 extern struct core_fixture core_fixture;
 
-/* As world_fixture_init(). From then on the world is that of the core. */
+/*
+ * Initializes the fixture like world_fixture_init(). Afterwards the core's copy of the world is the
+ * valid one.
+ */
 void core_fixture_init(void);
 
-/* Each node that is heard could take over what this one holds; at first none says so. */
+/*
+ * Makes every peer report that it is eligible to take over the first router. Initially none does.
+ */
 void core_fixture_make_peers_eligible(void);
 
-/* The other node answers the last question. */
+/* Simulates the peer's reply to the last request. */
 void core_fixture_reply(int32_t result, const char *text);
 
 #endif

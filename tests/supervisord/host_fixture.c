@@ -15,7 +15,7 @@ static const struct {
     uint8_t network[3];
 } links[] = {{"eth0", "10.0.0.11", {10, 0, 0}},
              {"eth1", "10.1.0.11", {10, 1, 0}},
-             {"eth0", "fd00::11", {0}}}; /* of the last one only the address is known */
+             {"eth0", "fd00::11", {0}}}; /* The last entry has an address but no network. */
 
 static int find_address(void *owner, const struct address *address, char interface[IFNAMSIZ])
 {
@@ -43,7 +43,7 @@ static int find_prefix(void *owner, const struct address *address, char interfac
     return -ENOENT;
 }
 
-/* The second one has an alternative name, too. */
+/* eth1 also has an alternative name. */
 static int find_interface(void *owner, const char *name, char ret_name[IFNAMSIZ])
 {
     static const char *const names[][2] = {{"eth0", "eth0"}, {"eth1", "eth1"}, {"enp7s0", "eth1"}};
@@ -129,7 +129,7 @@ static int find_file(void *owner, const char *path, struct err *err)
     return strncmp(path, "/lost/", 6) != 0 ? 0 : err_set(err, EACCES, "%s cannot be read", path);
 }
 
-/* A file's folder tells how it is found. */
+/* The directory in the path selects the simulated result. */
 static int inspect_file(void *owner, const char *user, const char *path, int64_t *ret_left_s)
 {
     static const struct {
@@ -186,7 +186,7 @@ static bool may_run(void *owner, const char *user, const char *path)
     return strncmp(path, "/root/", 6) != 0;
 }
 
-/* As Linux has them by itself. */
+/* Returns the Linux defaults. */
 static int find_sysctl(void *owner, const char *name)
 {
     (void)owner;

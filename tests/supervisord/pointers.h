@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * pointers - the objects of a test's array, as the world has them.
+ * pointers - builds the pointer arrays that struct world uses from a test's object arrays.
  */
 #ifndef TESTS_SUPERVISORD_POINTERS_H
 #define TESTS_SUPERVISORD_POINTERS_H
@@ -9,7 +9,7 @@
 
 #include "base/macro.h"
 
-/* `pointers[n]` becomes the address of `objects[n]`; both are arrays of one length. */
+/* Sets each `pointers[n]` to the address of `objects[n]`. Both arrays must have the same length. */
 #define FILL_POINTERS(pointers, objects)                                                           \
     for (size_t point = 0; point < ARRAY_SIZE(pointers); point++)                                  \
     (pointers)[point] = &(objects)[point]

@@ -484,7 +484,7 @@ void world_fixture_set_vip_probe(struct world_fixture *fixture, size_t node_inde
         (struct peer_status_probe){peer_status_hash("registry-vip"), (uint8_t)health, 0, 0, 0};
 }
 
-/* Every `from` in `text` becomes `to`; heap. */
+/* Replaces every `from` in `text` with `to`. The caller frees the result. */
 static char *replace_all(const char *text, const char *from, const char *to)
 {
     char *replaced = NULL;
@@ -533,9 +533,9 @@ void golden_check(const char *name, const char *got)
     free(want);
 }
 
-#define EOF_MARKER "# EOF\n" /* of OpenMetrics, behind all parts */
+#define EOF_MARKER "# EOF\n" /* The OpenMetrics terminator, after all sections. */
 
-/* Where the part ends that begins at `part`. */
+/* Returns the end of the section that begins at `part`. */
 static const char *part_end(const char *part, const char *head)
 {
     const char *next = strstr(part + 1, head);
@@ -544,7 +544,7 @@ static const char *part_end(const char *part, const char *head)
     return next ? next : strchr(part, '\0');
 }
 
-/* The part of `text` with the same first line as `part`; NULL: there is none. */
+/* Returns the section of `text` with the same name as `part`, or NULL. */
 static const char *find_matching_part(const char *text, const char *part, const char *head)
 {
     const size_t bytes = strcspn(part + strlen(head), " ") + strlen(head) + 1;

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * world_fixture - a world as it may be on the second of four nodes, for tests of those who show
- * it; and golden files.
+ * world_fixture - a sample world of the second of four nodes, for tests of code that displays it,
+ * and golden file checks.
  *
- * Its probe set and its dump of the settings replace the real ones (replace.h), so that no loop and
- * no file is needed.
+ * The fixture mocks the probe set and the settings dump (replace.h), so that tests need no event
+ * loop and no files.
  */
 #ifndef TESTS_WORLD_FIXTURE_H
 #define TESTS_WORLD_FIXTURE_H
@@ -37,16 +37,19 @@ struct world_fixture {
     struct world_event events[WORLD_EVENTS];
 };
 
-/* Active for "registry" with a serving registry, Backup for "storage"; node n3 silent. */
+/*
+ * This node is Active for "registry", with a serving registry, and Backup for "storage". Node n3 is
+ * unreachable.
+ */
 void world_fixture_init(struct world_fixture *fixture);
 
-/* Nothing wrong: every node seen, every probe up. */
+/* A healthy world: every node is reachable and every probe is up. */
 void world_fixture_init_healthy(struct world_fixture *fixture);
 
-/* Everything wrong that show health knows of. */
+/* A world with every issue that "show health" can report. */
 void world_fixture_init_down(struct world_fixture *fixture);
 
-/* Node `at` has asked the registry at its virtual address, and tells how that went. */
+/* Sets the result that a peer reports for its probe of the registry's virtual address. */
 void world_fixture_set_vip_probe(struct world_fixture *fixture, size_t node_index,
                                  enum probe_health health);
 
@@ -59,7 +62,7 @@ struct world_event *world_fixture_event(struct world_fixture *fixture, enum worl
  */
 void golden_check(const char *name, const char *got);
 
-/* The same for parts that begin with `head` each: in which order they come means nothing. */
+/* Like golden_check(), but ignores the order of the sections, each of which begins with `head`. */
 void golden_check_parts(const char *name, const char *got, const char *head);
 
 #endif

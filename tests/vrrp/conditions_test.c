@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What virtual routers that are bound together want, as one. */
+/* Tests how the conditions of the virtual routers in a group are merged. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -33,7 +33,10 @@ static void test_merges_group_conditions(void **state)
     assert_true(merged.candidate && merged.successor && merged.preempt);
 }
 
-/* Whichever is merged first: nodes that skew otherwise would have another order of succession. */
+/*
+ * The result must not depend on the merge order, or nodes would compute different skew times and
+ * disagree on the failover order.
+ */
 static void test_merge_picks_lowest_version(void **state)
 {
     const struct vrrp_conditions version_2 = {.version = 2, .advert_interval_ns = SECOND};

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Which claims of another host count, and how often. */
+/* Tests which address claims of another host count as a conflict, and how often. */
 #include "vrrp/protocol/conflict.h"
 
 #include <setjmp.h>
@@ -15,12 +15,12 @@
 #define CLAIMS    4
 #define NO_CHANGE INT64_MAX
 
-/* The address is watched from time 0; claims come; the standing may change. */
+/* The address is watched from time 0. Claims arrive, and the watch state may change. */
 struct row {
     const char *description;
     int64_t guard_ns;
-    int64_t claims_ms[CLAIMS]; /* NEVER: no further one */
-    int64_t changes_ms;        /* it is not watched any more, or anew, from then on */
+    int64_t claims_ms[CLAIMS]; /* Terminated by NEVER. */
+    int64_t changes_ms;        /* Time at which watching stops or restarts. */
     bool watched_after;
     int64_t until_ms;
     uint64_t count;
@@ -100,7 +100,7 @@ static void ignores_claims_for_unwatched_address(void **state)
     assert_false(conflict.pending);
 }
 
-/* Claims are read once a second: one may be as old as that, from when the address just moved. */
+/* Claims are read once per second, so a claim can be one second old and date from a failover. */
 static void assumes_earliest_possible_claim_time(void **state)
 {
     static const struct vrrp_address_claim claim;
@@ -116,7 +116,10 @@ static void assumes_earliest_possible_claim_time(void **state)
     assert_true(conflict.pending);
 }
 
-/* Once a minute; a host that was met is asked as soon as it would count again. */
+/*
+ * The address is probed once per minute; a conflicting host is probed as soon as its claim would
+ * count again.
+ */
 static void probes_for_conflicts_periodically(void **state)
 {
     struct vrrp_conflict_watch watch = {.ownership = {true, true, {NS_PER_S}, 300 * MS}};
@@ -126,7 +129,8 @@ static void probes_for_conflicts_periodically(void **state)
     assert_int_equal(vrrp_conflict_probe_due(&watch).ns, 3 * NS_PER_S);
     watch.probed_at.ns = 3 * NS_PER_S;
     assert_int_equal(vrrp_conflict_probe_due(&watch).ns, 63 * NS_PER_S);
-    watch.ownership.since.ns = 20 * NS_PER_S; /* the addresses came back to this node meanwhile */
+    /* The addresses have returned to this node in the meantime. */
+    watch.ownership.since.ns = 20 * NS_PER_S;
     assert_int_equal(vrrp_conflict_probe_due(&watch).ns, 22 * NS_PER_S);
     watch.ownership.watched = false;
     assert_int_equal(vrrp_conflict_probe_due(&watch).ns, MONOTIME_NEVER.ns);

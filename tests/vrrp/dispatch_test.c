@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Every packet that is dropped is counted where it belongs and told in the log, within limits. */
+/* Tests that every dropped packet is counted in the right counter and logged, with a rate limit. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -21,7 +21,7 @@ struct fixture {
     struct vrrp_dispatch *dispatch;
     struct vrrp_router *router;
     struct vrrp_group *group;
-    FILE *log; /* what stderr is meanwhile */
+    FILE *log; /* stderr is redirected to this file during the test. */
     off_t log_offset;
     int stderr_fd;
     char dir[32];
@@ -76,8 +76,8 @@ static enum vrrp_drop dispatch_bytes(struct fixture *fixture, const uint8_t *byt
 {
     struct vrrp_datagram datagram = {.bytes = NULL};
 
-    (void)vrrp_packet_strip_ipv4_header(bytes, length,
-                                        &datagram); /* untouched if it has no header */
+    /* Leaves `datagram` unchanged if the IP header is invalid. */
+    (void)vrrp_packet_strip_ipv4_header(bytes, length, &datagram);
     datagram.received = now;
     return vrrp_dispatch_packet(fixture->dispatch, &datagram, now);
 }
@@ -91,7 +91,7 @@ static enum vrrp_drop dispatch_row(struct fixture *fixture, const struct packets
     return dispatch_bytes(fixture, bytes, length, now);
 }
 
-/* What has been logged since the last call. */
+/* Returns what was logged since the last call. */
 static const char *read_new_log(struct fixture *fixture)
 {
     static char text[LOG_BYTES];
@@ -121,7 +121,7 @@ static uint64_t sum_drops(const uint64_t *discarded)
     return total;
 }
 
-/* Reasons that are found before the virtual router is known, or because there is none. */
+/* True for drop reasons that cannot be attributed to a virtual router. */
 static bool is_stray(enum vrrp_drop drop)
 {
     return drop <= VRRP_DROP_VRID;
@@ -179,7 +179,7 @@ static void test_drop_logging_is_rate_limited(void **state)
     assert_int_equal(fixture->dispatch->strays.discarded[VRRP_DROP_TTL], 1001);
 }
 
-/* A virtual router of others: who it is is said once at the default level. */
+/* A foreign virtual router is logged once at info level, then only at debug level. */
 static void test_foreign_vrid_is_logged_once(void **state)
 {
     struct fixture *fixture = *state;
@@ -191,7 +191,7 @@ static void test_foreign_vrid_is_logged_once(void **state)
     assert_int_equal(count_occurrences(read_new_log(fixture), "debug test: packet discarded"), 1);
 }
 
-/* Whoever invents sources gets no more lines than the table has places. */
+/* Spoofed source addresses produce no more log lines than the source table has entries. */
 static void test_spoofed_sources_cannot_flood_log(void **state)
 {
     struct fixture *fixture = *state;

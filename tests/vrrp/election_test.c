@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Bound virtual routers on simulated nodes and segments, through whatever befalls them. */
+/*
+ * Simulates a group of virtual routers on several nodes and network segments, with random faults.
+ */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -13,7 +15,7 @@
 #define SEGMENTS      4
 #define MAX_IN_FLIGHT 1024
 #define EPISODES      3000
-#define ROUND_TRIP_NS (10 * NS_PER_MS) /* there and back */
+#define ROUND_TRIP_NS (10 * NS_PER_MS) /* Upper bound of a round trip. */
 
 static const char names[SEGMENTS][VRRP_PARAMS_NAME_BYTES] = {"a", "b", "c", "d"};
 
@@ -22,10 +24,10 @@ struct node {
     struct vrrp_election_member members[SEGMENTS];
     bool dead;
     bool holds_addresses;
-    struct monotime released; /* when its kernel has removed the addresses */
+    struct monotime released; /* Time at which the node's kernel finishes removing the addresses. */
 };
 
-/* An advert on its way. */
+/* An advert in flight. */
 struct packet {
     int from, to, segment;
     uint8_t priority;
@@ -36,9 +38,9 @@ struct simulation {
     struct node nodes[NODES];
     int node_count, segment_count;
     uint8_t priorities[NODES];
-    uint8_t hosts[SEGMENTS][NODES]; /* the last byte of each address: any order */
+    uint8_t hosts[SEGMENTS][NODES]; /* Last byte of each node's address, in any order. */
     int lost_percent[SEGMENTS];
-    bool disconnected[SEGMENTS][NODES]; /* neither sends nor hears there */
+    bool disconnected[SEGMENTS][NODES]; /* The node can neither send nor receive on this segment. */
     bool preempt;
     struct packet in_flight[MAX_IN_FLIGHT];
     size_t in_flight_count;
@@ -47,7 +49,7 @@ struct simulation {
     int takeovers;
 };
 
-/* xorshift64: the same on every machine. */
+/* xorshift64, so that the sequence is the same on every machine. */
 static unsigned random_below(struct simulation *simulation, unsigned bound)
 {
     simulation->random ^= simulation->random << 13;
@@ -124,7 +126,9 @@ static void deliver_packet(struct simulation *simulation, size_t position)
                                                   &advert, simulation->now));
 }
 
-/* Sets the clock to what is due first and does it; false: nothing before `end`. */
+/*
+ * Advances the clock to the next event and handles it. Returns false if there is none before `end`.
+ */
 static bool run_next_event(struct simulation *simulation, struct monotime end)
 {
     static const struct vrrp_event timer = {.kind = VRRP_EVENT_TIMER};
@@ -172,13 +176,15 @@ static int count_active(const struct simulation *simulation)
     return count;
 }
 
-/* Runs for `span_ns`: there are `least` Actives at any time, and more than `most` no longer than
- * adverts take to arrive. */
+/*
+ * Runs for `duration_ns`. There must always be at least `min_active` Active nodes, and more than
+ * `max_active` only for one round trip.
+ */
 static void run_for(struct simulation *simulation, int64_t duration_ns, int min_active,
                     int max_active)
 {
     const struct monotime end = monotime_add(simulation->now, duration_ns);
-    struct monotime since = MONOTIME_NEVER; /* there have been too many */
+    struct monotime since = MONOTIME_NEVER; /* Since when there have been too many Active nodes. */
 
     while (run_next_event(simulation, end)) {
         const int count = count_active(simulation);
@@ -227,7 +233,7 @@ static void init_random_cluster(struct simulation *simulation, uint64_t seed)
     simulation->preempt = random_below(simulation, 2);
     for (int i = 0; i < simulation->node_count; i++) {
         simulation->priorities[i] = priorities[random_below(simulation, sizeof(priorities))];
-        simulation->nodes[i].dead = true; /* until it starts */
+        simulation->nodes[i].dead = true; /* Until the node is started. */
     }
     for (int segment = 0; segment < simulation->segment_count; segment++)
         for (int i = 0; i < simulation->node_count; i++) {
@@ -242,7 +248,7 @@ static void init_random_cluster(struct simulation *simulation, uint64_t seed)
     run_for(simulation, 12 * SECOND, 0, NODES);
 }
 
-/* Some segments lose many adverts or all, one segment loses none. */
+/* Some segments lose half or all of their adverts; one segment loses none. */
 static void add_packet_loss(struct simulation *simulation)
 {
     const unsigned intact_segment = random_below(simulation, (unsigned)simulation->segment_count);
@@ -314,8 +320,10 @@ static void repair_all_faults(struct simulation *simulation)
     }
 }
 
-/* One holder for all, whichever segments fail while one is whole; after anything else, one again
- * within an interval, and then no more moves. */
+/*
+ * While one segment is intact, exactly one node is Active. After arbitrary faults, the nodes
+ * converge on one Active node, and no further failover follows.
+ */
 static void test_converges_after_random_faults(void **state)
 {
     static struct simulation simulation;
@@ -342,14 +350,15 @@ static void test_converges_after_random_faults(void **state)
 
 static struct simulation *init_two_nodes(uint8_t priority, uint8_t other_priority)
 {
-    static struct simulation simulation; /* its elections are linked */
+    /* Static, because the elections contain pointers into it. */
+    static struct simulation simulation;
 
     simulation = (struct simulation){
         .random = 1, .now = {1000 * SECOND}, .node_count = 2, .segment_count = 2};
     simulation.priorities[0] = priority;
     simulation.priorities[1] = other_priority;
     simulation.hosts[0][0] = simulation.hosts[1][1] =
-        1; /* the other way round on the other segment */
+        1; /* The address order is reversed on the second segment. */
     simulation.hosts[0][1] = simulation.hosts[1][0] = 2;
     start_node(&simulation, 0);
     start_node(&simulation, 1);
@@ -357,7 +366,7 @@ static struct simulation *init_two_nodes(uint8_t priority, uint8_t other_priorit
     return &simulation;
 }
 
-/* Two equal ones whose addresses contradict each other: the first segment decides. */
+/* With equal priorities and opposite address orders on two segments, the first segment decides. */
 static void test_first_segment_breaks_ties(void **state)
 {
     struct simulation *simulation = init_two_nodes(100, 100);
@@ -367,8 +376,8 @@ static void test_first_segment_breaks_ties(void **state)
     simulation->disconnected[0][0] = simulation->disconnected[1][0] = true;
     run_for(simulation, 6 * SECOND, 1, 2);
     assert_int_equal(count_active(simulation), 2);
-    simulation->disconnected[1][0] =
-        false; /* on the second alone: it takes the first's place in time */
+    /* Only the second segment recovers; after a while it decides instead of the first. */
+    simulation->disconnected[1][0] = false;
     run_for(simulation, 6 * SECOND, 1, 2);
     assert_int_equal(count_active(simulation), 1);
     assert_int_equal(simulation->nodes[0].election.fsm.state, VRRP_ACTIVE);
@@ -385,7 +394,7 @@ static struct vrrp_advert make_advert(uint8_t host, uint8_t priority, struct mon
     };
 }
 
-/* Between equal ones a later segment decides nothing while anything is heard on an earlier one. */
+/* With equal priorities, a later segment does not decide while adverts arrive on an earlier one. */
 static void test_later_segment_decides_only_on_silence(void **state)
 {
     struct simulation *simulation = init_two_nodes(100, 100);
@@ -400,7 +409,7 @@ static void test_later_segment_decides_only_on_silence(void **state)
 
     (void)state;
     simulation->nodes[0].dead = true;
-    for (int second = 0; second < 8; second++) { /* long enough to be no chance */
+    for (int second = 0; second < 8; second++) { /* Long enough to rule out coincidence. */
         run_for(simulation, SECOND, 1, 1);
         const struct vrrp_advert lower_priority = make_advert(9, 50, simulation->now);
         advert.received_at = simulation->now;
@@ -410,7 +419,7 @@ static void test_later_segment_decides_only_on_silence(void **state)
                                           simulation->now);
         assert_int_equal(node->election.fsm.state, VRRP_ACTIVE);
     }
-    run_for(simulation, 4 * SECOND, 1, 1); /* nothing is heard on the first one any more */
+    run_for(simulation, 4 * SECOND, 1, 1); /* The first segment is now silent. */
     for (int second = 0; second < 8 && node->election.fsm.state == VRRP_ACTIVE; second++) {
         advert.received_at = simulation->now;
         apply_actions(simulation, 1,
@@ -421,7 +430,10 @@ static void test_later_segment_decides_only_on_silence(void **state)
     assert_int_equal(node->election.fsm.state, VRRP_BACKUP);
 }
 
-/* A stranger that holds a part only: we give way everywhere, and say where nobody is. */
+/*
+ * An unknown router is Active on only one segment. This node steps down on all segments and reports
+ * the one without an Active router.
+ */
 static void test_reports_segment_without_active_router(void **state)
 {
     struct simulation *simulation = init_two_nodes(100, 90);
@@ -441,11 +453,15 @@ static void test_reports_segment_without_active_router(void **state)
     }
     assert_ptr_equal(vrrp_election_find_silent_member(&node->election, simulation->now),
                      &node->members[0]);
-    node->members[0].joined_at = simulation->now; /* a new one: nobody can have been heard for it */
+    /* A member that has just joined cannot have received adverts yet. */
+    node->members[0].joined_at = simulation->now;
     assert_null(vrrp_election_find_silent_member(&node->election, simulation->now));
 }
 
-/* One that resigns is believed on every segment where we have followed it, a stranger on none. */
+/*
+ * A resignation is accepted from the followed Active router on any segment, but never from an
+ * unknown sender.
+ */
 static void test_accepts_resignation_on_any_segment(void **state)
 {
     struct simulation *simulation = init_two_nodes(100, 90);

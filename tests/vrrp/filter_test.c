@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The kernel runs the program on datagrams of a pair of local sockets: it filters those alike. */
+/*
+ * Tests the BPF socket filters. They are attached to a Unix datagram socket pair, which the kernel
+ * filters like a raw socket.
+ */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdbool.h>
@@ -50,7 +53,10 @@ static void attach(struct fixture *fixture, uint8_t family, const struct vrrp_fi
         0);
 }
 
-/* Whether a packet of that many bytes behind a header of so many gets through. */
+/*
+ * Returns whether a packet with an IP header of `header` bytes and a payload of `length` bytes
+ * passes the filter.
+ */
 static bool passes(struct fixture *fixture, size_t header, size_t length, uint8_t vrid)
 {
     uint8_t bytes[PACKET_BYTES] = {0};
@@ -87,7 +93,7 @@ static void test_own_vrids_always_pass(void **state)
         }
 }
 
-/* Of each set all but one: so few of the others that they wake nobody, and yet some. */
+/* Packets for other VRIDs are sampled: few enough to cause little load, but not none. */
 static void test_foreign_vrids_are_sampled(void **state)
 {
     for (size_t i = 0; i < ROWS; i++) {
@@ -100,7 +106,7 @@ static void test_foreign_vrids_are_sampled(void **state)
         for (unsigned attempt = 0; attempt < 16; attempt++)
             for (unsigned vrid = 1; vrid < VRRP_FILTER_VRIDS; vrid += 2)
                 passed += passes(*state, rows[i].header, 12, (uint8_t)vrid);
-        /* 2048 packets, 128 expected; farther off than any luck. */
+        /* 128 of 2048 packets are expected; the range is too wide to fail by chance. */
         assert_in_range(passed, 2048 / VRRP_FILTER_SAMPLE_RATE / 3,
                         2048 / VRRP_FILTER_SAMPLE_RATE * 3);
     }
@@ -121,7 +127,10 @@ static void test_too_short_passes_to_be_counted(void **state)
 #define NUMBERS 5100
 #define OFFSET  14
 
-/* Addresses: what passes, and how many steps it takes. Of linux/filter.h the few instructions there are. */
+/*
+ * Interprets an address filter, using the few BPF instructions that it needs. Returns whether
+ * `word` passes, and counts the steps.
+ */
 static bool interpret_filter(const struct sock_filter *program, size_t length, uint32_t word,
                              size_t *steps)
 {
@@ -226,7 +235,7 @@ static void consecutive_addresses_form_one_range(void **state)
 
     (void)state;
     for (uint32_t i = 0; i < NUMBERS; i++)
-        address_filter.numbers[i] = 0x0a0a0001 + i / 2; /* some of them twice */
+        address_filter.numbers[i] = 0x0a0a0001 + i / 2; /* Includes duplicates. */
     build_filter(&address_filter, NUMBERS);
     assert_int_equal(address_filter.count, 1);
     assert_true(filter_accepts(&address_filter, 0x0a0a0001) &&

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What we send is byte for byte what tests/golden/vrrp_frames.txt has, which others have decoded:
- * frames_test.py. */
+/*
+ * Tests that encoded adverts match tests/golden/vrrp_frames.txt byte for byte. frames_test.py
+ * checks that file with independent decoders.
+ */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -58,7 +60,7 @@ static struct vrrp_params params_of(size_t row)
     return params;
 }
 
-/* The message of the frame with this name. */
+/* Reads the VRRP message of the named golden frame. */
 static size_t read_frame(const char *name, uint8_t *bytes)
 {
     char line[1024], found[32], hex[960];

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* RFC 9568 section 6.4 and what regha adds to it: a row, a rule; then rules that take steps. */
+/*
+ * Tests the state machine of RFC 9568 section 6.4 and regha's extensions: first one table row per
+ * rule, then multi-step scenarios.
+ */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -10,10 +13,10 @@
 #include "vrrp/protocol/fsm.h"
 
 #define SECOND  NS_PER_S
-#define SKEW_NS (156 * SECOND / 256) /* of priority 100 */
+#define SKEW_NS (156 * SECOND / 256) /* Skew_Time for priority 100. */
 #define DOWN_NS (3 * SECOND + SKEW_NS)
 
-#define NO_CHANGE INT64_C(-1) /* the running timer is left alone */
+#define NO_CHANGE INT64_C(-1) /* The running timer must stay unchanged. */
 #define NEVER     INT64_C(-2)
 
 #define PEER                                                                                       \
@@ -33,7 +36,10 @@
 
 static const struct monotime now = {1000 * SECOND};
 
-/* A Backup follows PEER, priority 200; an Active sent its last advert an interval ago. */
+/*
+ * By default, a Backup follows PEER (priority 200), and an Active router sent its last advert one
+ * interval ago.
+ */
 static const struct vrrp_conditions default_conditions = {
     .advert_interval_ns = SECOND,
     .priority = 100,
@@ -44,18 +50,18 @@ static const struct vrrp_conditions default_conditions = {
 
 enum variant {
     DEFAULT,
-    NO_PREEMPT,    /* preempt = false */
-    NOT_CANDIDATE, /* so are we */
+    NO_PREEMPT,    /* preempt = false. */
+    NOT_CANDIDATE, /* This node is not a candidate. */
     KERNEL_NOT_READY,
-    KERNEL_FAILED,     /* regha-net, to have the addresses in place */
-    DEGRADED,          /* so are we: priority 5 */
-    SUCCESSOR,         /* so are we, as successor; preempt = false */
-    SUCCESSOR_DRAINED, /* the same, and no candidate any more */
-    YIELDING,          /* and the kernel is at work */
-    CONCEDING,         /* we lost to PEER, and the kernel is at work */
-    OWNER,             /* so are we: priority 255; preempt = false */
-    OWNER_DRAINED,     /* the same, and no candidate */
-    NEW_LINK,          /* with a link_delay of 5 s */
+    KERNEL_FAILED,     /* regha-net failed to install the addresses. */
+    DEGRADED,          /* This node is degraded: priority 5. */
+    SUCCESSOR,         /* This node is the designated successor; preempt = false. */
+    SUCCESSOR_DRAINED, /* Designated successor, but no longer a candidate. */
+    YIELDING,          /* Handing over; the kernel is removing the addresses. */
+    CONCEDING,         /* Lost the election to PEER; the kernel is removing the addresses. */
+    OWNER,             /* This node is the address owner: priority 255; preempt = false. */
+    OWNER_DRAINED,     /* Address owner, but not a candidate. */
+    NEW_LINK,          /* With a link_delay of 5 s. */
     OWNER_ON_NEW_LINK,
     VERSION_2,
     VERSION_2_NO_PREEMPT,
@@ -69,10 +75,10 @@ struct row {
     enum vrrp_state to;
     unsigned actions;
     int64_t wake_after_ns;
-    enum vrrp_reason reason; /* if the state changes */
+    enum vrrp_reason reason; /* Checked only if the state changes. */
 };
 
-/* Every advert here is heard now, and offers an interval of 2 s. */
+/* Every advert here is received at `now` and has an interval of 2 s. */
 #define ADVERT_OF(sender_, priority_, greater)                                                     \
     {                                                                                              \
         .kind = VRRP_EVENT_ADVERT,                                                                 \
@@ -96,7 +102,7 @@ struct row {
     {                                                                                              \
         .kind = VRRP_EVENT_SHUTDOWN, .reason = (why)                                               \
     }
-/* What changes is priority, candidacy, the kernel's side and the interval. */
+/* A change of priority, candidacy, regha-net's readiness and advert interval. */
 #define CHANGE(priority_, candidate_, kernel, interval_ns)                                         \
     {                                                                                              \
         .kind = VRRP_EVENT_CONDITIONS,                                                             \
@@ -353,7 +359,10 @@ static void test_follows_transition_table(void **state)
         check_row(&rows[i]);
 }
 
-/* Actions are done in the order of their bits: peers hear of us before hosts do. */
+/*
+ * Actions run in the order of their bits, so peers get the advert before hosts get the
+ * announcement.
+ */
 static void test_adverts_precede_address_changes(void **state)
 {
     (void)state;
@@ -401,7 +410,9 @@ static void test_ignores_early_timer(void **state)
     assert_int_equal(fsm.state, VRRP_BACKUP);
 }
 
-/* RFC 9568 section 6.1 with the numbers of a table computed by hand: prio, interval, skew, down. */
+/*
+ * Checks Skew_Time and Active_Down_Interval (RFC 9568 section 6.1) against values computed by hand.
+ */
 static void test_skew_and_down_intervals(void **state)
 {
     static const struct {
@@ -429,7 +440,7 @@ static void test_skew_and_down_intervals(void **state)
     }
 }
 
-/* RFC 3768 section 6.1: of a second, whatever the interval. */
+/* RFC 3768 section 6.1: Skew_Time is a fraction of one second, regardless of the interval. */
 static void test_v2_skew_ignores_interval(void **state)
 {
     struct vrrp_conditions conditions = default_conditions;
@@ -446,7 +457,10 @@ static void test_v2_skew_ignores_interval(void **state)
     assert_int_equal(vrrp_fsm_skew_ns(&fsm), 3906250);
 }
 
-/* Adverts keep to their grid though each is sent a little late; a long pause starts a new one. */
+/*
+ * Adverts stay on their schedule even if each is sent slightly late; a long pause starts a new
+ * schedule.
+ */
 static void test_advert_schedule_does_not_drift(void **state)
 {
     struct vrrp_fsm fsm = make_fsm(VRRP_ACTIVE, DEFAULT);
@@ -460,7 +474,7 @@ static void test_advert_schedule_does_not_drift(void **state)
     assert_int_equal(fsm.deadline.ns, now.ns + 4 * SECOND + SECOND / 3);
 }
 
-/* An advert that lay in the queue counts from when it arrived. */
+/* The down timer starts when an advert arrived, not when it was read from the queue. */
 static void test_down_timer_starts_at_arrival(void **state)
 {
     struct vrrp_fsm fsm = make_fsm(VRRP_BACKUP, DEFAULT);
@@ -472,7 +486,9 @@ static void test_down_timer_starts_at_arrival(void **state)
     assert_int_equal(fsm.deadline.ns, now.ns - SECOND / 2 + 2 * DOWN_NS);
 }
 
-/* Nobody whom we do not know puts us to sleep with one advert of 40 s. */
+/*
+ * An unlisted sender must not be able to delay failover with one advert that has a 40 s interval.
+ */
 static void test_learnt_interval_is_capped(void **state)
 {
     struct vrrp_fsm fsm = make_fsm(VRRP_BACKUP, DEFAULT);
@@ -483,7 +499,7 @@ static void test_learnt_interval_is_capped(void **state)
     event.advert.sender_is_listed = false;
     vrrp_fsm_handle(&fsm, &event, now);
     assert_int_equal(fsm.active_advert_interval_ns, 10 * SECOND);
-    event.advert.sender_is_listed = true; /* a node that was reloaded first */
+    event.advert.sender_is_listed = true; /* A listed node that was reloaded before this one. */
     vrrp_fsm_handle(&fsm, &event, now);
     assert_int_equal(fsm.active_advert_interval_ns, VRRP_PARAMS_ADVERT_INTERVAL_MAX_NS);
     event.advert.advert_interval_ns = 2 * VRRP_PARAMS_ADVERT_INTERVAL_MAX_NS;
@@ -491,8 +507,10 @@ static void test_learnt_interval_is_capped(void **state)
     assert_int_equal(fsm.active_advert_interval_ns, VRRP_PARAMS_ADVERT_INTERVAL_MAX_NS);
 }
 
-/* Health outranks stickiness: a degraded Active is relieved after Skew_Time, and its further
- * adverts do not put that off. */
+/*
+ * Even without preemption, a degraded Active router is replaced after Skew_Time, and its further
+ * adverts do not delay that.
+ */
 static void check_takeover_from_degraded(enum variant variant)
 {
     struct vrrp_fsm fsm = make_fsm(VRRP_BACKUP, variant);
@@ -507,7 +525,7 @@ static void check_takeover_from_degraded(enum variant variant)
     assert_int_equal(fsm.reason, VRRP_REASON_PEER_DEGRADED);
 }
 
-/* In both versions alike: health outranks stickiness. */
+/* Applies to both VRRP versions. */
 static void test_degraded_active_is_preempted(void **state)
 {
     (void)state;
@@ -524,7 +542,10 @@ static void test_lowest_normal_priority_is_not_degraded(void **state)
     assert_int_equal(fsm.deadline.ns, now.ns + DOWN_NS);
 }
 
-/* A second Backup has heard the new Active; the old one's last words must not start it. */
+/*
+ * A Backup already follows the new Active router. The old one's final adverts must not trigger a
+ * takeover.
+ */
 static void test_ignores_final_advert_of_old_active(void **state)
 {
     struct vrrp_fsm fsm = make_fsm(VRRP_BACKUP, NO_PREEMPT);
@@ -536,7 +557,7 @@ static void test_ignores_final_advert_of_old_active(void **state)
     assert_true(address_is_same(&fsm.active, &other_router));
 }
 
-/* Who may not take over follows a degraded one like any other. */
+/* A node that is not a candidate follows a degraded Active router like any other. */
 static void test_non_candidate_follows_degraded_active(void **state)
 {
     struct vrrp_fsm fsm = make_fsm(VRRP_BACKUP, NOT_CANDIDATE);
@@ -546,10 +567,10 @@ static void test_non_candidate_follows_degraded_active(void **state)
     assert_int_equal(fsm.deadline.ns, now.ns + DOWN_NS);
 }
 
-/* All reghad of a cluster died, the Active's a moment earlier than ours: it keeps the addresses. */
+/* reghad died on all nodes, slightly earlier on the Active node. That node keeps the addresses. */
 static void test_no_preemption_without_reghad(void **state)
 {
-    struct vrrp_fsm fsm = make_fsm(VRRP_BACKUP, DEFAULT); /* with preempt, too */
+    struct vrrp_fsm fsm = make_fsm(VRRP_BACKUP, DEFAULT); /* Even with preemption enabled. */
 
     (void)state;
     fsm.conditions.unsupervised = true;
@@ -560,7 +581,7 @@ static void test_no_preemption_without_reghad(void **state)
     assert_int_equal(fsm.deadline.ns, now.ns + SECOND + SKEW_NS);
 }
 
-/* An Active that is silent is no question of health: who is left takes over. */
+/* A node without reghad still takes over from a silent Active router. */
 static void test_failover_works_without_reghad(void **state)
 {
     struct vrrp_fsm fsm = make_fsm(VRRP_BACKUP, NO_PREEMPT);
@@ -572,7 +593,10 @@ static void test_failover_works_without_reghad(void **state)
                      VRRP_SEND_ADVERT | VRRP_ADD_ADDRESSES | VRRP_ANNOUNCE);
 }
 
-/* While we hold back, we follow; then the timer runs out under the lesser one's adverts. */
+/*
+ * During preempt_delay, the Backup follows the lower-priority router. Afterwards its adverts no
+ * longer restart the down timer.
+ */
 static void test_preempts_only_after_delay(void **state)
 {
     struct vrrp_fsm fsm = make_fsm(VRRP_BACKUP, DEFAULT);
@@ -589,7 +613,7 @@ static void test_preempts_only_after_delay(void **state)
     assert_int_equal(fsm.reason, VRRP_REASON_PREEMPT);
 }
 
-/* A better router in between starts the delay anew. */
+/* An advert with a higher priority restarts the delay. */
 static void test_higher_priority_restarts_preempt_delay(void **state)
 {
     struct vrrp_fsm fsm = make_fsm(VRRP_BACKUP, DEFAULT);
@@ -602,7 +626,7 @@ static void test_higher_priority_restarts_preempt_delay(void **state)
     assert_int_equal(fsm.deadline.ns, now.ns + 6 * SECOND + DOWN_NS);
 }
 
-/* Whoever is on the wire cannot make us send as much as he does. */
+/* A flood of adverts must not cause an equal flood of replies. */
 static void test_replies_are_rate_limited(void **state)
 {
     struct vrrp_fsm fsm = make_fsm(VRRP_ACTIVE, DEFAULT);
@@ -612,7 +636,8 @@ static void test_replies_are_rate_limited(void **state)
     fsm.deadline = time_after(SECOND);
     for (int i = 0; i < 999; i++)
         replies += receive_advert(&fsm, peer, i % 2 ? 0 : 50, time_after(i * NS_PER_MS)) != 0;
-    assert_in_range(replies, 2, 2 + 8 + 3); /* in a row, and one of both each half interval */
+    /* An initial burst, then one reply of each kind per half interval. */
+    assert_in_range(replies, 2, 2 + 8 + 3);
 
     fsm = make_fsm(VRRP_ACTIVE, DEFAULT);
     fsm.conditions.advert_interval_ns = NS_PER_CS;
@@ -624,7 +649,10 @@ static void test_replies_are_rate_limited(void **state)
     assert_int_equal(fsm.asserted, 4);
 }
 
-/* Whatever was answered a moment before: a Backup that hears no answer becomes Active beside this one. */
+/*
+ * A resignation is answered even just after other replies; otherwise a Backup would become a second
+ * Active router.
+ */
 static void test_resignation_is_answered_at_once(void **state)
 {
     struct vrrp_fsm fsm = make_fsm(VRRP_ACTIVE, DEFAULT);
@@ -635,7 +663,10 @@ static void test_resignation_is_answered_at_once(void **state)
     assert_true(receive_advert(&fsm, peer, 0, time_after(2)) & VRRP_SEND_ADVERT);
 }
 
-/* The loser of an election sends two adverts; a third router must hear the winner last. */
+/*
+ * The loser of an election sends two adverts. Both are answered, so that a third router receives
+ * the winner's advert last.
+ */
 static void test_answers_both_final_adverts(void **state)
 {
     struct vrrp_fsm fsm = make_fsm(VRRP_ACTIVE, DEFAULT);
@@ -645,7 +676,10 @@ static void test_answers_both_final_adverts(void **state)
     assert_true(receive_advert(&fsm, peer, 50, time_after(3 * NS_PER_MS)) & VRRP_SEND_ADVERT);
 }
 
-/* Its firewall drops our adverts: for some seconds hosts are told often, then seldom. */
+/*
+ * The other router's firewall drops this node's adverts. Announcements are frequent for a few
+ * seconds, then rare.
+ */
 static void test_announcements_back_off_on_one_way_link(void **state)
 {
     struct vrrp_fsm fsm = make_fsm(VRRP_ACTIVE, DEFAULT);
@@ -661,10 +695,14 @@ static void test_announcements_back_off_on_one_way_link(void **state)
                        : 0;
         announcements[i >= 10] += (actions & VRRP_ANNOUNCE) != 0;
     }
-    assert_int_equal(answered, 600); /* it may hear one of them */
+    /* Every advert is answered, because one reply might get through. */
+    assert_int_equal(answered, 600);
     assert_in_range(announcements[0], 4, 10);
     assert_in_range(announcements[1], 8, 20);
-    /* It has heard us: it says so at once, and hosts are told, then and when it is silent. */
+    /*
+     * The other router finally steps down and sends its last advert. Hosts get an announcement
+     * then, and another once it is silent.
+     */
     assert_true(receive_advert(&fsm, peer, 50, time_after(599 * SECOND + SECOND / 2 + NS_PER_MS)) &
                 (VRRP_ANNOUNCE | VRRP_SEND_ADVERT));
     bool has_final_announcement = false;
@@ -673,7 +711,10 @@ static void test_announcements_back_off_on_one_way_link(void **state)
     assert_true(has_final_announcement);
 }
 
-/* Its interval may be long, and nobody else is there. */
+/*
+ * Accepted just after startup, because the Active router's interval may be long and no other router
+ * is known.
+ */
 static void test_accepts_resignation_after_startup(void **state)
 {
     static const struct vrrp_event startup = STARTUP(false);
@@ -686,7 +727,10 @@ static void test_accepts_resignation_after_startup(void **state)
     assert_int_equal(fsm.resignations_ignored, 0);
 }
 
-/* We stood still for as long as the keenest peer waits: it may be Active now. */
+/*
+ * After a stall as long as the shortest down interval of any peer, that peer may have become
+ * Active.
+ */
 static void test_active_steps_down_after_stall(void **state)
 {
     struct vrrp_fsm fsm = make_fsm(VRRP_ACTIVE, DEFAULT);
@@ -704,7 +748,7 @@ static void test_active_steps_down_after_stall(void **state)
     assert_int_equal(fsm.state, VRRP_ACTIVE);
 }
 
-/* Our clock stood still, too, and a peer's frame says that it is Active. */
+/* This node's clock was paused as well, and a peer's frame reports that the peer is Active. */
 static void test_steps_down_if_peer_reports_takeover(void **state)
 {
     static const struct {
@@ -730,13 +774,16 @@ static void test_steps_down_if_peer_reports_takeover(void **state)
             assert_true(receive_advert(&fsm, peer, 50, time_after(1)) & VRRP_SEND_ADVERT);
         assert_int_equal(vrrp_fsm_handle(&fsm, &event, time_after(2)),
                          cases[i].steps_down ? VRRP_REMOVE_ADDRESSES : 0);
-        /* If the peer is not heard after all, we hold the addresses. */
+        /* If no advert of the peer arrives after all, this node holds the addresses. */
         (void)fire_timer(&fsm, time_after(2 + SECOND + SKEW_NS));
         assert_int_equal(fsm.state, VRRP_ACTIVE);
     }
 }
 
-/* Its advert is in the queue that is read before any timer: no quarrel with it. */
+/*
+ * After a stall, the new Active router's advert is read before any timer runs. This node follows it
+ * without competing.
+ */
 static void test_follows_new_active_after_stall(void **state)
 {
     struct vrrp_fsm fsm = make_fsm(VRRP_ACTIVE, NO_PREEMPT);
@@ -761,7 +808,7 @@ static void test_condition_change_detects_stall(void **state)
     assert_int_equal(fsm.conditions.priority, 1);
 }
 
-/* What a Backup that stood still did not read may have been lost: one interval of the Active more. */
+/* A stalled Backup may have lost adverts, so it waits one more interval of the Active router. */
 static void test_stalled_backup_waits_one_more_interval(void **state)
 {
     struct vrrp_fsm fsm = make_fsm(VRRP_BACKUP, NO_PREEMPT);
@@ -783,7 +830,7 @@ static void test_stalled_backup_waits_one_more_interval(void **state)
     assert_int_equal(fsm.deadline.ns, now.ns + 2 * SECOND + SKEW_NS);
 }
 
-/* Adverts that waited in the queue are one quarrel: an answer, an announcement, and one after. */
+/* Queued adverts count as one conflict: one reply, one announcement and one final announcement. */
 static void test_queued_adverts_are_one_conflict(void **state)
 {
     struct vrrp_fsm fsm = make_fsm(VRRP_ACTIVE, DEFAULT);
@@ -799,7 +846,10 @@ static void test_queued_adverts_are_one_conflict(void **state)
     assert_int_equal(announced, 2);
 }
 
-/* Not with the advert that follows at once: the other kernel has hardly begun. */
+/*
+ * The final announcement does not go with the immediately following advert, because the other node
+ * is still removing its addresses.
+ */
 static void test_final_announcement_is_delayed(void **state)
 {
     struct vrrp_fsm fsm = make_fsm(VRRP_ACTIVE, DEFAULT);
@@ -813,7 +863,10 @@ static void test_final_announcement_is_delayed(void **state)
     assert_int_equal(fire_timer(&fsm, time_after(NS_PER_MS + 2 * SECOND)), VRRP_SEND_ADVERT);
 }
 
-/* Last words must never depose: our priority has risen, or nobody is Active any more. */
+/*
+ * The loser's final advert is suppressed if it would preempt: this node's priority has risen, or no
+ * other router is Active any more.
+ */
 static void test_final_advert_never_preempts(void **state)
 {
     static const struct vrrp_event released = RELEASED;
@@ -823,14 +876,18 @@ static void test_final_advert_never_preempts(void **state)
     fsm.conditions.priority = 201;
     assert_int_equal(vrrp_fsm_handle(&fsm, &released, now), 0);
     fsm.conditions.priority = 100;
-    assert_int_equal(vrrp_fsm_handle(&fsm, &released, now), 0); /* said or not, it is over */
+    /* The final advert is considered only once. */
+    assert_int_equal(vrrp_fsm_handle(&fsm, &released, now), 0);
 
     fsm = make_fsm(VRRP_BACKUP, CONCEDING);
     assert_true(fire_timer(&fsm, now) & VRRP_ADD_ADDRESSES);
     assert_int_equal(vrrp_fsm_handle(&fsm, &released, now), 0);
 }
 
-/* Whoever is heard has come through: from then on silence counts, of one that we preempt, too. */
+/*
+ * Any advert proves that the link forwards, so link_delay ends, even if this node will preempt the
+ * sender.
+ */
 static void test_any_advert_ends_link_delay(void **state)
 {
     static const struct vrrp_event startup = STARTUP(false);
@@ -840,11 +897,11 @@ static void test_any_advert_ends_link_delay(void **state)
     vrrp_fsm_handle(&fsm, &startup, now);
     receive_advert(&fsm, peer, 50, time_after(SECOND));
     assert_int_equal(fsm.deadline.ns, now.ns + SECOND + DOWN_NS);
-    receive_advert(&fsm, peer, 50, time_after(2 * SECOND)); /* "discard" */
+    receive_advert(&fsm, peer, 50, time_after(2 * SECOND)); /* Discarded, as the RFC requires. */
     assert_int_equal(fsm.deadline.ns, now.ns + SECOND + DOWN_NS);
 }
 
-/* What makes an owner healthy says nothing of the link. */
+/* An owner that becomes a candidate again must still wait for link_delay. */
 static void test_recovered_owner_waits_for_link_delay(void **state)
 {
     static const struct vrrp_event startup = STARTUP(false);
@@ -858,7 +915,7 @@ static void test_recovered_owner_waits_for_link_delay(void **state)
     assert_int_equal(fsm.deadline.ns, now.ns + 8 * SECOND + SECOND / 256);
 }
 
-/* Who has just taken over is not surprised that the former Active has a word to say. */
+/* Just after a takeover, the previous Active router's final advert is not counted as a conflict. */
 static void test_final_advert_is_not_a_conflict(void **state)
 {
     struct vrrp_fsm fsm = make_fsm(VRRP_BACKUP, DEFAULT);
@@ -873,12 +930,15 @@ static void test_final_advert_is_not_a_conflict(void **state)
     assert_int_equal(fsm.asserted, 1);
 }
 
-/* Nobody was heard while we could not; now we can, and the best of us is first. */
+/*
+ * No advert arrived while this node could not take over. Once it can, it waits only Skew_Time, so
+ * that the best node goes first.
+ */
 static void test_take_over_when_it_becomes_possible(void **state)
 {
     static const struct vrrp_event changes[] = {
-        CHANGE(100, true, false, SECOND), /* a candidate, but no regha-net */
-        CHANGE(100, false, true, SECOND), /* and the other way round */
+        CHANGE(100, true, false, SECOND), /* A candidate, but regha-net is not ready. */
+        CHANGE(100, false, true, SECOND), /* regha-net is ready, but the node is not a candidate. */
         CHANGE(100, true, true, SECOND),
     };
     struct vrrp_fsm fsm = make_fsm(VRRP_BACKUP, NOT_CANDIDATE);
@@ -894,7 +954,7 @@ static void test_take_over_when_it_becomes_possible(void **state)
     assert_true(fire_timer(&fsm, fsm.deadline) & VRRP_ADD_ADDRESSES);
 }
 
-/* A running timer is as if it had been started with the new priority. */
+/* A running timer is recomputed as if it had been started with the new priority. */
 static void test_priority_change_adjusts_down_timer(void **state)
 {
     struct vrrp_fsm fsm = make_fsm(VRRP_BACKUP, DEFAULT);

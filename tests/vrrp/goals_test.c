@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Between reghad and regha-net: what is passed on, and what is not said before it is known. */
+/*
+ * Tests regha-vrrp between reghad and regha-net: which goals it forwards, and that it sends none
+ * before it has received any.
+ */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -19,7 +22,7 @@
 #define TEST_TIMEOUT_NS (20 * NS_PER_S)
 #define MAX_RECEIVED    64
 
-/* A set of goals as regha-net got it. */
+/* A set of goals as regha-net received it. */
 struct goal_set {
     bool partial;
     size_t count;
@@ -34,13 +37,14 @@ struct fixture {
     struct vrrp_peers peers;
     struct vrrp_goals goals;
     struct vrrp_net_client net;
-    struct channel_server *net_server; /* plays regha-net */
-    struct channel_client *reghad;     /* plays reghad */
+    struct channel_server *net_server; /* Mock of regha-net. */
+    struct channel_client *reghad;     /* Mock of reghad. */
     struct goal_set sets[MAX_SETS];
     size_t set_count;
-    uint8_t received_types[MAX_RECEIVED]; /* types of messages, in order */
+    /* Types of the messages that reghad received, in order. */
+    uint8_t received_types[MAX_RECEIVED];
     size_t received_count;
-    size_t snapshot_size; /* messages of the snapshot; 0: not ready */
+    size_t snapshot_size; /* Number of messages in the snapshot; 0 until ready. */
     struct vrrp_status status;
     bool (*done)(const struct fixture *fixture);
     struct loop_timer timeout_timer;
@@ -205,7 +209,7 @@ static int teardown(void **state)
     channel_server_close(fixture->net_server);
     vrrp_goals_close(&fixture->goals);
     vrrp_peers_fini(&fixture->peers);
-    while (fixture->routers.first) { /* with the files of their memories */
+    while (fixture->routers.first) { /* Remove the routers together with their state files. */
         const struct vrrp_goal *none = NULL;
         vrrp_routers_set_goals(&fixture->routers, &none, 0, false, monotime_now());
     }
@@ -223,7 +227,7 @@ static struct vrrp_goal goal_for(uint8_t vrid)
 
     memset(&goal, 0, sizeof(goal));
     goal.params = (struct vrrp_params){
-        .name = {'r', (char)('0' + vrid)}, /* of one name they would be bound */
+        .name = {'r', (char)('0' + vrid)}, /* Routers with the same name would form a group. */
         .interface = "none0",
         .vrid = vrid,
         .family = AF_INET,
@@ -273,7 +277,10 @@ static bool is_net_lost(const struct fixture *fixture)
     return !fixture->routers.shared.kernel_ready;
 }
 
-/* A set of nothing would take away what a former regha-vrrp has left us to resume. */
+/*
+ * An empty goal set would remove the addresses that a previous regha-vrrp left for this one to
+ * resume.
+ */
 static void test_sends_nothing_before_first_goals(void **state)
 {
     struct fixture *fixture = *state;
@@ -290,7 +297,7 @@ static void test_sends_nothing_before_first_goals(void **state)
     assert_false(fixture->sets[0].goals[0].hold);
 }
 
-/* Goals that come before regha-net are kept for it. */
+/* Goals that arrive before regha-net connects are kept for it. */
 static void test_resends_goals_when_net_connects(void **state)
 {
     struct fixture *fixture = *state;
@@ -308,7 +315,7 @@ static void test_resends_goals_when_net_connects(void **state)
     run_until(fixture, is_net_lost);
     fixture->set_count = 0;
     open_net(fixture);
-    run_until(fixture, has_goal_set); /* another regha-net hears all again */
+    run_until(fixture, has_goal_set); /* A restarted regha-net receives all goals again. */
     assert_int_equal(fixture->sets[0].count, 1);
     assert_false(fixture->sets[0].partial);
 }
@@ -321,23 +328,23 @@ static void test_applies_partial_and_full_goal_sets(void **state)
     const struct vrrp_router *first = fixture->routers.first;
 
     fixture->set_count = 0;
-    send_goals(fixture, 3, 3, true); /* one more */
+    send_goals(fixture, 3, 3, true); /* Add one router. */
     run_until(fixture, has_goal_set);
     assert_int_equal(fixture->sets[0].count, 3);
     fixture->set_count = 0;
-    send_goals(fixture, 1, 2, false); /* the third one is not named */
+    send_goals(fixture, 1, 2, false); /* A full set without the third router. */
     run_until(fixture, has_goal_set);
     assert_int_equal(fixture->sets[0].count, 2);
     assert_false(fixture->sets[0].partial);
-    assert_ptr_equal(fixture->routers.first, first); /* it has not moved */
+    assert_ptr_equal(fixture->routers.first, first); /* The router was not recreated. */
     fixture->set_count = 0;
-    send_goals(fixture, 2, 1, false); /* none */
+    send_goals(fixture, 2, 1, false); /* An empty set. */
     run_until(fixture, has_goal_set);
     assert_int_equal(fixture->sets[0].count, 0);
     assert_null(fixture->routers.first);
 }
 
-/* regha-net would keep the address of the former name. */
+/* A rename needs a full set, or regha-net would keep the address under the old name. */
 static void test_rename_sends_full_goal_set(void **state)
 {
     struct fixture *fixture = *state;
@@ -380,12 +387,12 @@ static void test_lowers_priority_without_reghad(void **state)
     fixture->done = NULL;
     while (fixture->snapshot_size == 0)
         run_until(fixture, both_ready);
-    assert_true(fixture->status.orphaned); /* it is in the snapshot */
+    assert_true(fixture->status.orphaned); /* The snapshot reports the orphaned state. */
     send_goals(fixture, 1, 2, false);
     run_until(fixture, is_reghad_connected);
     assert_int_equal(fixture->routers.first->group->election.fsm.conditions.priority, 150);
     assert_true(fixture->routers.first->group->election.fsm.conditions
-                    .unsupervised); /* for as long again */
+                    .unsupervised); /* Stays set for another grace period. */
     run_until(fixture, is_attended);
     assert_false(fixture->routers.first->group->election.fsm.conditions.unsupervised);
 }
@@ -412,7 +419,7 @@ static bool has_transition(const struct fixture *fixture)
     return fixture->routers.first->transition_count > 0;
 }
 
-/* It yields: what regha-net says of the addresses is what the resignation waits for. */
+/* During a handover, the resignation waits until regha-net reports that the addresses are gone. */
 static void test_resigns_after_addresses_are_released(void **state)
 {
     static const struct {
@@ -420,7 +427,8 @@ static void test_resigns_after_addresses_are_released(void **state)
         enum vrrp_reason reason;
     } rows[] = {
         {.settled = true, .reason = VRRP_REASON_NOT_CANDIDATE},
-        {.reason = VRRP_REASON_INTERFACE_DOWN}, /* one is still there; and there is no link */
+        /* An address remains, so the missing link decides. */
+        {.reason = VRRP_REASON_INTERFACE_DOWN},
         {.hold = true, .settled = true, .reason = VRRP_REASON_INTERFACE_DOWN},
     };
     struct fixture *fixture = *state;
@@ -462,6 +470,6 @@ int main(void)
     };
 
     if (geteuid() != 0)
-        return 77; /* skipped: it opens a packet socket */
+        return 77; /* Skipped, because opening a packet socket needs root. */
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Virtual routers that are bound, let go, lose a link and lose their Active, without a network. */
+/*
+ * Tests groups of virtual routers without a network: joining, leaving, link loss and loss of the
+ * Active router.
+ */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -26,11 +29,11 @@ struct fixture {
     struct vrrp_goal goals[ROUTERS_MAX];
     size_t count;
     struct monotime now;
-    uint8_t no_rx_vrid; /* no advert for it can be heard */
+    uint8_t no_rx_vrid; /* No adverts can be received for this VRID. */
     char dir[32];
 };
 
-/* A socket that leads nowhere, and is never opened or closed by senders. */
+/* Adds a dummy transmit socket, so that the routers never open or close a real one. */
 static void make_tx_socket(struct vrrp_tx *tx, const struct address *source)
 {
     struct vrrp_tx_socket *socket = calloc(1, sizeof(*socket));
@@ -97,7 +100,7 @@ static void start_routers(struct fixture *fixture, struct loop *loop)
 {
     vrrp_routers_init(&fixture->routers, loop, fixture->dir);
     fixture->routers.shared.kernel_ready = true;
-    fixture->routers.shared.drain = NULL; /* nothing arrives but what we say */
+    fixture->routers.shared.drain = NULL; /* Only the adverts that the test injects arrive. */
     fixture->routers.shared.can_receive = can_receive;
     fixture->routers.shared.rx = fixture;
     make_tx_socket(&fixture->routers.tx, &own_address);
@@ -141,7 +144,7 @@ static int teardown(void **state)
     struct loop *loop = fixture->routers.shared.loop;
 
     fixture->count = 0;
-    reload(fixture); /* forgotten: nothing is left in the folder */
+    reload(fixture); /* Removing the routers also removes their state files. */
     stop_routers(fixture);
     loop_free(loop);
     assert_int_equal(rmdir(fixture->dir), 0);
@@ -156,7 +159,7 @@ static struct vrrp_router *router_of(const struct fixture *fixture, uint8_t vrid
     while (router && router->params.vrid != vrid)
         router = router->next;
     if (!router)
-        abort(); /* the test asks for one that it has not made */
+        abort(); /* The test requested a router that it has not created. */
     return router;
 }
 
@@ -178,7 +181,7 @@ static void receive_advert(struct fixture *fixture, uint8_t vrid, uint8_t priori
     vrrp_group_handle_advert(router_of(fixture, vrid), &advert, fixture->now);
 }
 
-/* So much later; timers that are due. */
+/* Advances the clock and runs the timers that are due. */
 static void advance_time(struct fixture *fixture, int64_t duration_ns)
 {
     fixture->now = monotime_add(fixture->now, duration_ns);
@@ -187,7 +190,7 @@ static void advance_time(struct fixture *fixture, int64_t duration_ns)
             group->timer.handle(&group->timer, fixture->now);
 }
 
-/* Nobody else is there. */
+/* Lets the down timer expire with no other router present. */
 static void become_active(struct fixture *fixture)
 {
     reload(fixture);
@@ -200,7 +203,7 @@ static bool has_resigned(const struct fixture *fixture, uint8_t vrid)
 {
     const struct vrrp_outbox *outbox = &fixture->routers.tx.outbox;
 
-    for (size_t i = 0; i < VRRP_OUTBOX_PACKETS; i++) /* what has left, too */
+    for (size_t i = 0; i < VRRP_OUTBOX_PACKETS; i++) /* Includes packets that were already sent. */
         if (outbox->packets[i].bytes[1] == vrid && outbox->packets[i].bytes[2] == 0)
             return true;
     return false;
@@ -213,7 +216,7 @@ static void test_members_change_state_together(void **state)
     become_active(fixture);
     assert_ptr_equal(router_of(fixture, 1)->group, router_of(fixture, 2)->group);
     assert_true(router_of(fixture, 1)->kernel_goal.hold && router_of(fixture, 2)->kernel_goal.hold);
-    receive_advert(fixture, 2, 200); /* who loses anywhere loses everywhere */
+    receive_advert(fixture, 2, 200); /* Losing the election for one member loses it for all. */
     assert_int_equal(state_of(fixture, 1), VRRP_BACKUP);
     assert_int_equal(state_of(fixture, 2), VRRP_BACKUP);
     assert_false(router_of(fixture, 1)->kernel_goal.hold);
@@ -243,7 +246,7 @@ static void assert_states(const struct fixture *fixture, enum vrrp_state first,
     assert_int_equal(state_of(fixture, 3), third);
 }
 
-/* On a link that is down, as it would be on every node: the others go on, and do not wait for it. */
+/* A new member whose link is down, perhaps on every node, does not disturb the other members. */
 static void test_new_member_without_link_is_ignored(void **state)
 {
     struct fixture *fixture = *state;
@@ -263,12 +266,14 @@ static void test_new_member_without_link_is_ignored(void **state)
     put_link(fixture, "third", true);
     vrrp_routers_reconcile(&fixture->routers, fixture->now);
     assert_states(fixture, VRRP_BACKUP, VRRP_BACKUP, VRRP_BACKUP);
-    put_link(fixture, "third", false); /* now it is one of them */
+    put_link(fixture, "third", false); /* The member has now joined, so its link counts. */
     vrrp_routers_reconcile(&fixture->routers, fixture->now);
     assert_states(fixture, VRRP_INITIALIZE, VRRP_INITIALIZE, VRRP_INITIALIZE);
 }
 
-/* A restart, as of an upgrade of all nodes, waits for it no more than its former life did. */
+/*
+ * After a restart, such as an upgrade of all nodes, the group still does not wait for that member.
+ */
 static void test_restart_remembers_unjoined_member(void **state)
 {
     struct fixture *fixture = *state;
@@ -290,14 +295,14 @@ static void test_restart_remembers_unjoined_member(void **state)
     assert_states(fixture, VRRP_ACTIVE, VRRP_ACTIVE, VRRP_ACTIVE);
     stop_routers(fixture);
     start_routers(fixture, loop);
-    put_link(fixture, "third", false); /* now it is one of them */
+    put_link(fixture, "third", false); /* The member has now joined, so its link counts. */
     reload(fixture);
     assert_states(fixture, VRRP_INITIALIZE, VRRP_INITIALIZE, VRRP_INITIALIZE);
 }
 
 /*
- * A family that a host has switched off, or a cable that is out on every node: after a while the others serve
- * without it, and a node that has all of them comes first.
+ * A host may have an address family disabled, or a link may be down on every node. After a delay
+ * the other members run without it, at a degraded priority, so that a node with all links wins.
  */
 static void test_runs_degraded_with_missing_link(void **state)
 {
@@ -307,7 +312,8 @@ static void test_runs_degraded_with_missing_link(void **state)
     reload(fixture);
     vrrp_routers_reconcile(&fixture->routers, fixture->now);
     assert_int_equal(state_of(fixture, 1), VRRP_INITIALIZE);
-    fixture->now = monotime_add(fixture->now, 6 * NS_PER_S); /* since the group was made */
+    /* Measured from the creation of the group. */
+    fixture->now = monotime_add(fixture->now, 6 * NS_PER_S);
     vrrp_routers_reconcile(&fixture->routers, fixture->now);
     assert_int_equal(state_of(fixture, 1), VRRP_BACKUP);
     assert_int_equal(state_of(fixture, 2), VRRP_INITIALIZE);
@@ -321,7 +327,9 @@ static void test_runs_degraded_with_missing_link(void **state)
     assert_int_equal(router_of(fixture, 1)->fsm->conditions.priority, 150);
 }
 
-/* Those that ran have gone: it is for the one that is left to say what can be had. */
+/*
+ * After the running members are removed, the remaining member alone determines the group's state.
+ */
 static void test_unjoined_member_can_remain_alone(void **state)
 {
     struct fixture *fixture = *state;
@@ -345,7 +353,7 @@ static void test_member_leaves_without_resigning(void **state)
 
     become_active(fixture);
     const uint64_t transitions = router_of(fixture, 1)->transition_count;
-    /* Peers that are not reloaded yet would take it for the whole group's. */
+    /* No resignation, because peers that are not reloaded yet would apply it to the whole group. */
     vrrp_group_retire(router_of(fixture, 2), VRRP_REASON_REMOVED, fixture->now);
     assert_int_equal(router_of(fixture, 2)->counters.resignations_sent, 0);
     assert_false(router_of(fixture, 2)->kernel_goal.hold);
@@ -358,7 +366,7 @@ static void test_member_leaves_without_resigning(void **state)
     assert_null(router_of(fixture, 1)->group->election.first->next);
 }
 
-/* Not everybody who listens knows them as one. */
+/* Each member resigns, because not every receiver treats them as a group. */
 static void test_removing_group_resigns_all_members(void **state)
 {
     struct fixture *fixture = *state;
@@ -376,7 +384,7 @@ static void test_regrouping_keeps_active_state(void **state)
 
     become_active(fixture);
     const uint64_t transitions = router_of(fixture, 2)->transition_count;
-    fixture->goals[1].params.group[0] = '\0'; /* alone */
+    fixture->goals[1].params.group[0] = '\0'; /* Leave the group. */
     reload(fixture);
     assert_ptr_not_equal(router_of(fixture, 1)->group, router_of(fixture, 2)->group);
     assert_int_equal(state_of(fixture, 2), VRRP_ACTIVE);
@@ -384,7 +392,7 @@ static void test_regrouping_keeps_active_state(void **state)
     snprintf(fixture->goals[1].params.group, sizeof(fixture->goals[1].params.group), "new");
     reload(fixture);
     assert_ptr_equal(router_of(fixture, 1)->group, router_of(fixture, 2)->group);
-    assert_null(fixture->routers.groups->next); /* empty ones are gone */
+    assert_null(fixture->routers.groups->next); /* Empty groups are freed. */
     for (uint8_t vrid = 1; vrid <= 2; vrid++) {
         assert_int_equal(state_of(fixture, vrid), VRRP_ACTIVE);
         assert_int_equal(router_of(fixture, vrid)->transition_count, transitions);
@@ -392,7 +400,7 @@ static void test_regrouping_keeps_active_state(void **state)
     }
 }
 
-/* To a group that is in another state: it does as that one does. */
+/* A router that moves to another group adopts that group's state. */
 static void test_joining_backup_group_resigns(void **state)
 {
     struct fixture *fixture = *state;
@@ -414,7 +422,7 @@ static void test_joining_backup_group_resigns(void **state)
     assert_int_equal(router_of(fixture, 2)->transition_count, transitions);
 }
 
-/* One that gives up its addresses comes to a group that has its own: it has them again. */
+/* A router that is releasing its addresses and joins an Active group gets its addresses back. */
 static void test_joining_active_group_cancels_handover(void **state)
 {
     struct fixture *fixture = *state;
@@ -434,7 +442,7 @@ static void test_joining_active_group_cancels_handover(void **state)
     assert_true(router_of(fixture, 2)->kernel_goal.hold);
 }
 
-/* Any link down counts for all of them, and each tells on its own link. */
+/* One link that is down takes down all members, and each resigns on its own link. */
 static void test_link_down_resigns_all_members(void **state)
 {
     struct fixture *fixture = *state;
@@ -454,7 +462,10 @@ static void test_link_down_resigns_all_members(void **state)
     assert_false(router_of(fixture, 1)->resigned);
 }
 
-/* Who hears nobody would think that nobody is there; but what serves goes on. */
+/*
+ * A router that cannot receive adverts must not start, because it would wrongly become Active. One
+ * that is already Active continues.
+ */
 static void test_does_not_start_if_unable_to_receive(void **state)
 {
     struct fixture *fixture = *state;
@@ -476,7 +487,7 @@ static void test_does_not_start_if_unable_to_receive(void **state)
     assert_int_equal(state_of(fixture, 2), VRRP_ACTIVE);
 }
 
-/* What regha-net says of the addresses of the first one. */
+/* Simulates regha-net's status for the addresses of the first router. */
 static void put_status(struct fixture *fixture, bool present)
 {
     struct kernel_status status = {
@@ -496,13 +507,13 @@ static void run_seconds(struct fixture *fixture, int seconds)
     }
 }
 
-/* A restart of regha-net moves nothing; if it stays away, somebody else has to serve. */
+/* A restart of regha-net causes no failover; a longer absence does. */
 static void test_resigns_only_on_long_net_outage(void **state)
 {
     struct fixture *fixture = *state;
 
     become_active(fixture);
-    put_status(fixture, true); /* of a group that holds anything, the rest is no reason */
+    put_status(fixture, true); /* One member's addresses are enough to keep the group Active. */
     run_seconds(fixture, 10);
     for (int restart = 0; restart < 3; restart++) {
         vrrp_view_forget_statuses(&fixture->routers.shared.view);
@@ -523,13 +534,13 @@ static void test_resigns_only_on_long_net_outage(void **state)
     assert_int_equal(router_of(fixture, 1)->group->election.fsm.reason, VRRP_REASON_NO_KERNEL);
     assert_int_equal(router_of(fixture, 1)->counters.resignations_sent, 1);
     run_seconds(fixture, 10);
-    fixture->routers.shared.kernel_ready = true; /* and it may again, at once */
+    fixture->routers.shared.kernel_ready = true; /* The node may take over again immediately. */
     vrrp_routers_reconcile(&fixture->routers, fixture->now);
     run_seconds(fixture, 1);
     assert_int_equal(state_of(fixture, 1), VRRP_ACTIVE);
 }
 
-/* It is there and cannot: the next attempt is a minute later. */
+/* If regha-net runs but cannot add the addresses, the next attempt follows after a minute. */
 static void test_retries_after_address_failure(void **state)
 {
     struct fixture *fixture = *state;
@@ -544,7 +555,9 @@ static void test_retries_after_address_failure(void **state)
     assert_int_equal(state_of(fixture, 1), VRRP_ACTIVE);
 }
 
-/* The others refuse adverts from where we do not say that they come from. */
+/*
+ * A new source address must be reported, because peers reject adverts from an unannounced source.
+ */
 static void test_follows_source_address_change(void **state)
 {
     struct kernel_link link = {
@@ -563,7 +576,7 @@ static void test_follows_source_address_change(void **state)
     assert_true(router->status_dirty);
 }
 
-/* After a standstill regha-net has let the addresses end, and the first to notice may be the watch. */
+/* During a stall the addresses expire, and the periodic check may be the first to notice. */
 static void test_recovers_quickly_after_stall(void **state)
 {
     struct fixture *fixture = *state;
@@ -580,7 +593,7 @@ static void test_recovers_quickly_after_stall(void **state)
     assert_int_equal(state_of(fixture, 1), VRRP_ACTIVE);
 }
 
-/* From its next failure on: how many seconds it leaves the addresses to whoever else is there. */
+/* Returns how many seconds the router stays out of the Active state after its next failure. */
 static int measure_pause(struct fixture *fixture, uint8_t other_priority)
 {
     int seconds = 0;
@@ -599,11 +612,11 @@ static void check_pause(struct fixture *fixture, uint8_t other_priority, int exp
 {
     const int seconds = measure_pause(fixture, other_priority);
 
-    if (seconds < expected || seconds > expected + 5) /* it listens, too */
+    if (seconds < expected || seconds > expected + 5) /* Allow for the down interval. */
         fail_msg("away for %d s, want %d", seconds, expected);
 }
 
-/* Each attempt takes the addresses from whom we preempt: the more have failed, the fewer there are. */
+/* Each attempt takes the addresses from a working node, so the pause doubles with every failure. */
 static void test_backs_off_on_repeated_address_failure(void **state)
 {
     static const int pauses[] = {60, 120, 240, 480, 960, 1920, 1920};
@@ -614,21 +627,21 @@ static void test_backs_off_on_repeated_address_failure(void **state)
     put_status(fixture, false);
     for (size_t i = 0; i < ARRAY_SIZE(pauses); i++)
         check_pause(fixture, 100, pauses[i]);
-    check_pause(fixture, 0, 60); /* nobody has them: nothing is lost */
-    check_pause(fixture, 1, 60); /* nor where the other one is not well */
+    check_pause(fixture, 0, 60); /* No backoff if no other node holds the addresses. */
+    check_pause(fixture, 1, 60); /* No backoff if the other node is degraded. */
     put_status(fixture, true);
     run_seconds(fixture, 1);
     put_status(fixture, false);
     check_pause(fixture, 100, 60);
     run_seconds(fixture, 5);
-    fixture->routers.shared.kernel_ready = false; /* another regha-net may be able to */
+    fixture->routers.shared.kernel_ready = false; /* A restarted regha-net may succeed. */
     vrrp_routers_reconcile(&fixture->routers, fixture->now);
     fixture->routers.shared.kernel_ready = true;
     vrrp_routers_reconcile(&fixture->routers, fixture->now);
     check_pause(fixture, 100, 0);
 }
 
-/* Those that resigned come first in a frame, with priority 0. */
+/* Routers that resigned are listed first in a frame, with priority 0. */
 static void test_frame_lists_resigned_routers_first(void **state)
 {
     struct fixture *fixture = *state;
@@ -656,21 +669,23 @@ static void test_peer_resignation_shortens_timer(void **state)
 
     reload(fixture);
     struct vrrp_group *group = router_of(fixture, 1)->group;
-    vrrp_group_peer_resigned(group, fixture->now); /* nobody was followed */
+    /* Ignored, because no Active router was followed. */
+    vrrp_group_peer_resigned(group, fixture->now);
     assert_int_equal(group->election.fsm.wait, VRRP_WAIT_DOWN);
     receive_advert(fixture, 1, 200);
     vrrp_group_peer_resigned(group, fixture->now);
     assert_int_equal(group->election.fsm.wait, VRRP_WAIT_SKEW);
     const int64_t deadline_ns = group->timer.deadline.ns;
     assert_int_equal(deadline_ns, fixture->now.ns + vrrp_fsm_skew_ns(&group->election.fsm));
-    vrrp_group_peer_resigned(group, monotime_add(fixture->now, NS_PER_MS)); /* of another member */
+    /* The same resignation, for another member. */
+    vrrp_group_peer_resigned(group, monotime_add(fixture->now, NS_PER_MS));
     assert_int_equal(group->timer.deadline.ns, deadline_ns);
     advance_time(fixture, NS_PER_S);
     assert_int_equal(state_of(fixture, 2), VRRP_ACTIVE);
     assert_int_equal(group->election.fsm.reason, VRRP_REASON_PEER_RESIGNED);
 }
 
-/* Told of the one that hears nobody, until it does. */
+/* A gap is reported for the member that receives no adverts, until it receives some. */
 static void test_reports_member_without_adverts(void **state)
 {
     struct fixture *fixture = *state;
@@ -692,7 +707,7 @@ static void test_reports_member_without_adverts(void **state)
     }
 }
 
-/* One that is not waited for has no say: its link is down on all nodes, maybe. */
+/* A member that has not joined is ignored, because its link may be down on all nodes. */
 static void test_gap_check_skips_unjoined_member(void **state)
 {
     struct fixture *fixture = *state;
@@ -749,7 +764,7 @@ static void test_detects_resignation_between_frames(void **state)
     }
 }
 
-/* Two peers; the first one has lost its link. */
+/* Delivers a frame in which the first of two peers reports that it has lost its link. */
 static void receive_link_loss_frame(struct fixture *fixture, uint8_t priority,
                                     enum vrrp_state third_node_state)
 {
@@ -785,9 +800,11 @@ static void test_only_active_peer_can_resign_by_frame(void **state)
     reload(fixture);
     const struct vrrp_fsm *fsm = &router_of(fixture, 1)->group->election.fsm;
     receive_advert(fixture, 1, 200);
-    receive_link_loss_frame(fixture, 150, VRRP_BACKUP); /* it is somebody else */
+    /* The priority differs from the followed router's. */
+    receive_link_loss_frame(fixture, 150, VRRP_BACKUP);
     assert_int_equal(fsm->wait, VRRP_WAIT_DOWN);
-    receive_link_loss_frame(fixture, 200, VRRP_ACTIVE); /* it may be the third one */
+    /* The followed router could be the third node. */
+    receive_link_loss_frame(fixture, 200, VRRP_ACTIVE);
     assert_int_equal(fsm->wait, VRRP_WAIT_DOWN);
     receive_link_loss_frame(fixture, 200, VRRP_BACKUP);
     assert_int_equal(fsm->wait, VRRP_WAIT_SKEW);

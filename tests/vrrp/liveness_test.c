@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * When a node counts as missed, and as silent: frames each 200 ms, or as often as an Active's adverts,
- * each 100 ms.
+ * Tests when a node counts as overdue and as silent. Frames are due every 200 ms, or every 100 ms
+ * like the adverts of an Active node.
  */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -20,14 +20,14 @@
 #define SILENCE_TIMEOUT_NS     (700 * MS)
 #define ADVERT_INTERVAL_NS     (100 * MS)
 
-/* All after START, in ms; -1: never. */
+/* All times are in ms after START_NS; -1 means never. */
 static const struct row {
     const char *description;
     int frame, advert, resigned, second_frame, fast_frame, departed;
     int now;
-    int missed; /* 0: none is missing */
+    int missed; /* When the missed message was due; 0 if none is missing. */
     bool silent;
-    int next; /* -1: never */
+    int next; /* Next deadline; -1 for none. */
 } rows[] = {
     {"never heard: nothing is missed", -1, -1, -1, -1, -1, -1, 5000, 0, false, -1},
     {"a frame is not late for a quarter", 0, -1, -1, -1, -1, -1, 249, 0, false, 250},
@@ -89,7 +89,10 @@ static void test_detects_overdue_and_silent_nodes(void **unused)
     }
 }
 
-/* News leave 1 ms before a beat: what is due is the beat, and it may be as late as any. */
+/*
+ * A status update is sent 1 ms before a regular heartbeat. That heartbeat still gets a tolerance
+ * for being late.
+ */
 static void test_extra_frame_keeps_heartbeat_tolerance(void **unused)
 {
     struct vrrp_liveness liveness = {0};

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What one program sends is what the other reads, whole; and every value has a name of its own. */
+/*
+ * Tests that regha-vrrp's messages survive a round trip, and that every enum value has a unique
+ * name.
+ */
 #include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -35,14 +38,14 @@ static void fill_addresses(struct address *addresses, size_t count)
         addresses[i] = (struct address){AF_INET6, 64, {(uint8_t)(i + 1), 7, 9}};
 }
 
-/* The greatest goal there can be must fit into one message. */
+/* The largest possible goal must fit into one message. */
 static void test_largest_goal_round_trip(void **state)
 {
     struct vrrp_goal goal;
     struct vrrp_params *params = &goal.params;
 
     (void)state;
-    memset(&goal, 0, sizeof(goal)); /* holes between members are compared, too */
+    memset(&goal, 0, sizeof(goal)); /* The padding is compared, too. */
     memset(params->name, 'n', sizeof(params->name) - 1);
     memset(params->interface, 'i', sizeof(params->interface) - 1);
     params->vrid = 255;
@@ -113,7 +116,7 @@ static void test_status_and_transition_round_trip(void **state)
     check_round_trip(&vrrp_message_transition, &transition);
 }
 
-/* Full ones fit into a message as well. */
+/* These must also fit into one message at their maximum size. */
 static void test_cluster_and_peer_round_trip(void **state)
 {
     struct vrrp_cluster_goal cluster;
@@ -165,15 +168,16 @@ static void set_array_counts_to_one(const struct wire_layout *layout, uint8_t *v
 }
 
 /*
- * Of two processes of different age each refuses what the other means otherwise. So whoever changes
- * what a message is made of, and thereby its length, gives it another version.
+ * Processes of different releases must reject each other's incompatible messages. If you change a
+ * message's fields, and thus its length, increase its version.
  */
 static void test_layout_change_requires_new_version(void **state)
 {
     static const struct {
         const struct wire_layout *layout;
         uint8_t version;
-        int bytes; /* of a message of zeros with one entry in each array, with its header */
+        /* Size, including the header, of a zeroed message with one entry in each array. */
+        int bytes;
     } rows[] = {
         {&vrrp_message_goal, 5, 156},      {&vrrp_message_status, 4, 85},
         {&vrrp_message_transition, 1, 27}, {&vrrp_message_counters, 2, 264},
@@ -200,7 +204,7 @@ static void test_layout_change_requires_new_version(void **state)
     }
 }
 
-/* A name that is missing or stands for two values would merge two series of a metric. */
+/* A missing or duplicate name would merge two series of a metric. */
 static void check_names(const char *(*name)(int value), int count)
 {
     for (int a = 0; a < count; a++) {

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Which packets claim an address, by RFC 5227 and RFC 4861, and the question who has one. */
+/*
+ * Tests which ARP and Neighbor Discovery packets claim an address (RFC 5227, RFC 4861), and the
+ * encoding of address probes.
+ */
 #include "vrrp/conflict/arp_packet.h"
 
 #include <setjmp.h>
@@ -11,14 +14,14 @@
 #include "base/macro.h"
 
 #define PACKET_BYTES 64
-/* A place that no row changes. */
+/* Offset for rows that change no byte. */
 #define UNCHANGED -1
 
 static const uint8_t arp_request[] = {
     0, 1, 8, 0, 6, 4, 0, 1, 2, 0, 0, 0, 0, 7, 10, 0, 0, 100, 0, 0, 0, 0, 0, 0, 10, 0, 0, 1,
 };
 
-/* fd00::100, Override, with its MAC address. */
+/* Neighbor Advertisement for fd00::100 with the Override flag and a MAC address. */
 static const uint8_t na[] = {
     136, 0, 0, 0, 0x20, 0, 0, 0, 0xfd, 0, 0, 0, 0, 0, 0, 0,
     0,   0, 0, 0, 0,    0, 1, 0, 2,    1, 2, 0, 0, 0, 0, 9,
@@ -26,7 +29,7 @@ static const uint8_t na[] = {
 
 struct row {
     const char *description;
-    int offset; /* this byte becomes `value` */
+    int offset; /* Offset of the byte that is set to `value`. */
     uint8_t value;
     size_t length;
     bool is_claim;
@@ -106,7 +109,7 @@ static void validates_neighbor_advertisements(void **state)
         if (vrrp_arp_packet_parse_na(packet, na_rows[i].length, source, 255, &claim) !=
             na_rows[i].is_claim)
             fail_msg("%s", na_rows[i].description);
-        /* RFC 4861 7.1.2: it crossed a router. */
+        /* RFC 4861 7.1.2: a hop limit below 255 means that the packet crossed a router. */
         assert_false(vrrp_arp_packet_parse_na(packet, na_rows[i].length, source, 254, &claim));
         if (!na_rows[i].is_claim)
             continue;
@@ -116,7 +119,7 @@ static void validates_neighbor_advertisements(void **state)
     }
 }
 
-/* RFC 5227 section 1.1, "ARP Probe", and RFC 4862 section 5.4.2; the latter as Linux sends it. */
+/* RFC 5227 section 1.1, "ARP Probe", and RFC 4862 section 5.4.2 in the form that Linux sends. */
 static void probes_use_unspecified_source(void **state)
 {
     static const uint8_t mac[] = {0x02, 0, 0, 0, 0, 7};

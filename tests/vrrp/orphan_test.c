@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * How a connection that no node has is ended, segment by segment.
+ * Tests, segment by segment, how a TCP connection that no node owns is terminated.
  */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -62,7 +62,9 @@ static void test_answers_orphans_with_fin_or_rst(void **state)
     }
 }
 
-/* Each of these clients is in TIME-WAIT, and answers each FIN with the same ACK. */
+/*
+ * Each client is in TIME-WAIT and answers every FIN with the same ACK. The exchange must still end.
+ */
 static void test_stops_replying_to_repeated_acks(void **state)
 {
     static struct vrrp_orphans orphans;

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What is put in leaves in order, and what cannot leave is told and never tried again. */
+/*
+ * Tests that queued packets are sent in order, and that a packet that cannot be sent is reported
+ * and never retried.
+ */
 #include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -61,14 +64,14 @@ static void enqueue(struct fixture *fixture, int fd, uint8_t value)
 
     packet->fd = fd;
     packet->mark = 0;
-    packet->to_bytes = 0; /* the pair is connected */
+    packet->to_bytes = 0; /* The socket pair is connected, so no address is needed. */
     packet->on_error = record_failure;
     packet->owner = fixture;
     packet->length_bytes = 1;
     packet->bytes[0] = value;
 }
 
-/* The value of the next packet, or -1. */
+/* Returns the value of the next received packet, or -1. */
 static int receive_value(const struct fixture *fixture, int pair)
 {
     uint8_t value;
@@ -116,7 +119,7 @@ static void test_flushes_when_full(void **state)
 
     for (int i = 0; i <= VRRP_OUTBOX_PACKETS; i++) {
         enqueue(fixture, fixture->sender_fds[0], (uint8_t)i);
-        if (i % 4 == 0) /* the kernel's queue of a local socket is short */
+        if (i % 4 == 0) /* The kernel's queue of a Unix socket is short. */
             vrrp_outbox_flush(&fixture->outbox);
         while (i % 4 == 0 && receive_value(fixture, 0) >= 0)
             continue;
@@ -143,7 +146,7 @@ static void test_failed_packet_does_not_block_others(void **state)
     assert_int_equal(fixture->error, EBADF);
 }
 
-/* A socket that is full: the old ones have left, the rest is refused and gone for good. */
+/* When the socket is full, the earlier packets are sent and the rest are dropped permanently. */
 static void test_drops_packets_if_socket_is_full(void **state)
 {
     struct fixture *fixture = *state;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The fuzzer begins where every reason to drop a packet has been seen, of each kind of router. */
+/* Tests that the fuzzer's seed corpus covers every drop reason and every kind of router. */
 #include <glob.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -15,7 +15,7 @@
 struct coverage {
     size_t seeds;
     bool reasons[VRRP_DROP_REASONS];
-    bool accepted[4]; /* by kind */
+    bool accepted[4]; /* Indexed by the kind of router. */
 };
 
 static void validate_seed(const char *path, struct coverage *coverage)

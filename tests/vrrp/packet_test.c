@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Good packets, of real routers too, and each way to spoil one: a row, a rule. */
+/*
+ * Tests the VRRP decoder and encoder with valid packets, including those of real routers, and with
+ * each kind of corruption.
+ */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -9,7 +12,7 @@
 #include "base/macro.h"
 #include "tests/vrrp/packets.h"
 
-/* As the dispatcher does it, with one virtual router. */
+/* Validates a packet as the dispatcher would, with one virtual router. */
 static enum vrrp_drop validate_packet(const uint8_t *bytes, size_t length,
                                       const struct vrrp_params *params,
                                       struct vrrp_advert *ret_packet)
@@ -27,7 +30,7 @@ static enum vrrp_drop validate_packet(const uint8_t *bytes, size_t length,
     return drop;
 }
 
-/* The packet is copied to memory of exactly its size, so that ASan sees one byte too far. */
+/* Copies the packet to the end of its buffer, so that ASan detects over-reads. */
 static enum vrrp_drop validate_row(const struct packets_row *row, struct vrrp_advert *ret_packet)
 {
     const struct vrrp_params params = packets_params();
@@ -68,7 +71,7 @@ static void test_every_reason_has_a_packet(void **state)
             fail_msg("no packet is dropped for %s", vrrp_message_drop_name((enum vrrp_drop)i));
 }
 
-/* Recorded from routers and computed by tools that know nothing of this code. */
+/* Captured from routers or computed with independent tools. */
 static const struct {
     const char *description;
     const char *hex;
@@ -112,7 +115,7 @@ static void test_decodes_reference_packets(void **state)
     }
 }
 
-/* The same vectors from the sender's side, byte by byte. */
+/* Encodes the same vectors and compares them byte for byte. */
 static void test_encodes_reference_packets(void **state)
 {
     (void)state;
@@ -169,7 +172,10 @@ static void test_flags_interval_and_address_mismatch(void **state)
     }
 }
 
-/* RFC 9568 section 6.4.3: unsigned, in network order: 192.0.2.200 is above 192.0.2.9. */
+/*
+ * RFC 9568 section 6.4.3: addresses compare as unsigned, in network byte order, so 192.0.2.200 is
+ * greater than 192.0.2.9.
+ */
 static void test_compares_sender_address_unsigned(void **state)
 {
     static const struct packets_row row = {"", PACKETS_GOOD, "15:c8", 0, true, VRRP_ACCEPTED};
@@ -230,7 +236,7 @@ static void test_unicast_checks_source_and_destination(void **state)
     }
 }
 
-/* Where everybody may speak to the group, nobody may behind its back. */
+/* A multicast router without a peer list must reject unicast adverts. */
 static void test_open_multicast_rejects_unicast(void **state)
 {
     static const struct packets_row row = {"", PACKETS_GOOD, "16:c0 17:00 18:02 19:09",
@@ -245,7 +251,7 @@ static void test_open_multicast_rejects_unicast(void **state)
     assert_int_equal(validate_packet(bytes, length, &params, &packet), VRRP_DROP_DESTINATION);
 }
 
-/* A unicast router without peers must not believe everybody. */
+/* A unicast router without peers must not accept every sender. */
 static void test_unicast_without_peers_rejects_senders(void **state)
 {
     static const struct packets_row row = {"", PACKETS_GOOD, "16:c0 17:00 18:02 19:09",
@@ -259,7 +265,7 @@ static void test_unicast_without_peers_rejects_senders(void **state)
     params.transport = VRRP_TRANSPORT_UNICAST;
     params.peer_count = params.foreign_count = 0;
     assert_int_equal(validate_packet(bytes, length, &params, &packet), VRRP_DROP_FOREIGN_SOURCE);
-    params.accept_any_source = true; /* unless it is not known where theirs come from */
+    params.accept_any_source = true; /* Unless the peers' source addresses are unknown. */
     assert_int_equal(validate_packet(bytes, length, &params, &packet), VRRP_ACCEPTED);
 }
 
@@ -270,7 +276,10 @@ static void receive_checksum_form(struct vrrp_peer_quirks *quirks, enum vrrp_che
     vrrp_packet_update_quirks(quirks, &packet);
 }
 
-/* We mirror a peer that only speaks the other form, and go back at the first sign of ours. */
+/*
+ * The router switches to a peer's checksum form if the peer uses only that form, and switches back
+ * on the first advert in the default form.
+ */
 static void test_adapts_to_peer_checksum_form(void **state)
 {
     struct vrrp_peer_quirks quirks = {0};

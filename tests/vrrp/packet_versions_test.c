@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Version 2, and version 3 over IPv6: good packets, of real routers too, and each way to spoil one. */
+/*
+ * Tests VRRPv2, and VRRPv3 over IPv6, with valid packets, including those of real routers, and with
+ * each kind of corruption.
+ */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -12,12 +15,12 @@
 #define MESSAGE_BYTES   256
 #define CHECKSUM_OFFSET 6
 
-/* 192.0.2.2, VRID 1, priority 100, 1 s, 192.0.2.1. */
+/* From 192.0.2.2: VRID 1, priority 100, interval 1 s, address 192.0.2.1. */
 #define V2_GOOD  "210164010001b8fac00002010000000000000000"
 #define V2_OWNER "2101ff01000100ffc00002010000000000000000"
-/* The same with authentication type 1 and "secret12". */
+/* Like V2_GOOD, with authentication type 1 and password "secret12". */
 #define V2_PASSWORD "2101640101010000c00002017365637265743132"
-/* fe80::2, VRID 1, priority 100, 100 cs, fe80::1 and 2001:db8::1. */
+/* From fe80::2: VRID 1, priority 100, interval 100 cs, addresses fe80::1 and 2001:db8::1. */
 #define V6_GOOD                                                                                    \
     "310164020064402cfe800000000000000000000000000001"                                             \
     "20010db8000000000000000000000001"
@@ -31,17 +34,17 @@ enum kind {
     V2_WITH_PASSWORD,
     V6,
     V6_UNICAST,
-    V3, /* over IPv4 */
+    V3, /* VRRPv3 over IPv4. */
     KINDS,
 };
 
 struct row {
     const char *description;
-    enum kind kind;    /* of the router it comes to */
-    const char *hex;   /* the message */
-    const char *edits; /* "OFFSET:BYTE ..." into the message, BYTE in hex */
-    int grow_bytes;    /* zeros at the end, or so much less */
-    bool fix_checksum; /* put the right checksum into it afterwards */
+    enum kind kind;    /* Kind of the receiving router. */
+    const char *hex;   /* The VRRP message. */
+    const char *edits; /* Bytes to overwrite in the message: "OFFSET:BYTE ...", with BYTE in hex. */
+    int grow_bytes;    /* Number of zeros to append; if negative, of bytes to remove. */
+    bool fix_checksum; /* Recompute the checksum after editing. */
     const char *source, *destination;
     int ttl;
     enum vrrp_drop expected;
@@ -180,7 +183,7 @@ static struct vrrp_params params_of(enum kind kind)
     return params;
 }
 
-/* By the book, bytewise; independent of what is tested. */
+/* A straightforward bytewise checksum, independent of the code under test. */
 static void put_checksum(const struct row *row, uint8_t *bytes, size_t length)
 {
     const struct address endpoints[] = {address_of(row->source), address_of(row->destination)};
@@ -214,7 +217,7 @@ static size_t build_message(const struct row *row, uint8_t *bytes)
     return length;
 }
 
-/* In memory of exactly its size, so that ASan sees one byte too far. */
+/* Decodes from a buffer of exactly the message's size, so that ASan detects over-reads. */
 static enum vrrp_drop validate_row(const struct row *row, struct vrrp_advert *ret_packet)
 {
     const struct vrrp_params params = params_of(row->kind);
@@ -254,7 +257,10 @@ static void test_accepts_or_drops_each_packet(void **state)
     }
 }
 
-/* Everything but what is of IP's header alone, and the reasons for which version 3 has none. */
+/*
+ * Covers every drop reason except an invalid IP header, including those that VRRPv3 over IPv4
+ * cannot produce.
+ */
 static void test_every_reason_has_a_packet(void **state)
 {
     bool seen[VRRP_DROP_REASONS] = {[VRRP_DROP_IP_HEADER] = true};
@@ -275,7 +281,8 @@ static void test_decodes_advert_fields(void **state)
     assert_int_equal(validate_row(&rows[0], &packet), VRRP_ACCEPTED);
     assert_int_equal(packet.priority, 100);
     assert_int_equal(packet.advert_interval_ns, NS_PER_S);
-    assert_int_equal(packet.checksum, VRRP_CHECKSUM_RFC5798); /* nothing to remark */
+    /* The default form, which is not logged. */
+    assert_int_equal(packet.checksum, VRRP_CHECKSUM_RFC5798);
     assert_false(packet.sender_is_greater || packet.interval_differs || packet.addresses_differ);
     for (size_t i = 0; i < ROWS; i++) {
         if (rows[i].expected != VRRP_ACCEPTED)
@@ -286,7 +293,7 @@ static void test_decodes_advert_fields(void **state)
     }
 }
 
-/* Of 16 bytes: the last one decides, and unsigned. */
+/* All 16 bytes are compared, as unsigned values. */
 static void test_compares_ipv6_sender_address(void **state)
 {
     struct row row = {"", V6, V6_GOOD, "", 0, true, "fe80::f0", "ff02::12", 255, VRRP_ACCEPTED};
@@ -310,7 +317,10 @@ static void test_compares_ipv6_sender_address(void **state)
     assert_false(packet.sender_is_greater);
 }
 
-/* Messages of keepalived 2.2.7 and computed by tools that know nothing of this code; both ways. */
+/*
+ * Captured from keepalived 2.2.7 or computed with independent tools. Used for both encoding and
+ * decoding.
+ */
 static const struct {
     const char *description, *hex, *source;
     uint8_t version, vrid, priority;
@@ -399,7 +409,7 @@ static void test_encodes_and_decodes_reference_packets(void **state)
         struct vrrp_params params = params_of_vector(i);
         const struct vrrp_advert advert = {
             .priority = vectors[i].priority,
-            .checksum = VRRP_CHECKSUM_RFC9568, /* says nothing here */
+            .checksum = VRRP_CHECKSUM_RFC9568, /* Irrelevant for VRRPv2 and IPv6. */
         };
         const struct address group = vrrp_packet_multicast_group(params.family);
         uint8_t expected[MESSAGE_BYTES], got[VRRP_PACKET_BYTES], vrid;
@@ -409,7 +419,7 @@ static void test_encodes_and_decodes_reference_packets(void **state)
 
         assert_int_equal(vrrp_packet_encode(&params, &advert, &group, got), length);
         assert_memory_equal(got, expected, length);
-        params.source.bytes[3] ^= 1; /* somebody else hears it */
+        params.source.bytes[3] ^= 1; /* Decode as a different router. */
         if (vrrp_packet_peek(&datagram, &vrid) != VRRP_ACCEPTED ||
             vrrp_packet_decode(&datagram, &params, &packet) != VRRP_ACCEPTED)
             fail_msg("%s is not accepted", vectors[i].description);
@@ -418,7 +428,10 @@ static void test_encodes_and_decodes_reference_packets(void **state)
     }
 }
 
-/* It drops adverts of more addresses than it has, so that whoever hears it does as it does. */
+/*
+ * keepalived drops adverts that list more addresses than it has, so a router omits the link-local
+ * address if its peer does.
+ */
 static void test_omits_link_local_if_peer_does(void **state)
 {
     const struct vrrp_params params = params_of(V6);
@@ -442,7 +455,7 @@ static void test_omits_link_local_if_peer_does(void **state)
     assert_false(quirks.lacks_link_local);
 }
 
-/* A short password is filled up with zeros, as keepalived does it. */
+/* A short password is padded with zeros, as in keepalived. */
 static void test_sends_zero_padded_password(void **state)
 {
     struct vrrp_params params = params_of(V2);

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * packets - IPv4 packets of protocol 112, good ones and every way to spoil one, with what must
- * become of them. Shared by the tests of the decoder and of those who count and log.
+ * packets - valid and corrupted IPv4 packets of protocol 112, each with its expected result.
+ *
+ * Shared by the tests of the decoder and of the dispatcher, which counts and logs drops.
  */
 #ifndef TESTS_VRRP_PACKETS_H
 #define TESTS_VRRP_PACKETS_H
@@ -15,7 +16,10 @@
 #define PACKETS_BYTES       512
 #define PACKETS_VRRP_OFFSET 20
 
-/* 192.0.2.2 to 224.0.0.18, VRID 1, priority 100, 100 cs, 192.0.2.1; checksum of RFC 5798. */
+/*
+ * From 192.0.2.2 to 224.0.0.18: VRID 1, priority 100, interval 100 cs, address 192.0.2.1, RFC 5798
+ * checksum.
+ */
 #define PACKETS_GOOD "45c0002000000000ff701899c0000202e00000123101640100640606c0000201"
 #define PACKETS_V2                                                                                 \
     "45c0002800000000ff701891c0000202e0000012210164010001b8fac00002010000000000000000"
@@ -26,13 +30,17 @@
 struct packets_row {
     const char *description;
     const char *hex;
-    const char *edits; /* "OFFSET:BYTE ..." into the IP packet, BYTE in hex */
-    int grow_bytes;    /* zeros at the end, or so much less; IP's total length follows */
-    bool fix_checksum; /* put a right checksum of RFC 5798 into it afterwards */
+    /* Bytes to overwrite in the IP packet: "OFFSET:BYTE ...", with BYTE in hex. */
+    const char *edits;
+    /*
+     * Number of zeros to append; if negative, of bytes to remove. The IP total length is adjusted.
+     */
+    int grow_bytes;
+    bool fix_checksum; /* Recompute the RFC 5798 checksum after editing. */
     enum vrrp_drop expected;
 };
 
-/* The router they are sent to. */
+/* Returns the parameters of the receiving router. */
 static inline struct vrrp_params packets_params(void)
 {
     return (struct vrrp_params){
@@ -112,7 +120,7 @@ static const struct packets_row packets_rows[] = {
 
 #define PACKETS_ROWS ARRAY_SIZE(packets_rows)
 
-/* Reasons of version 2 and of IPv6, which have no row here: packet_versions_test. */
+/* True for the drop reasons of VRRPv2 and IPv6, which packet_versions_test covers instead. */
 static inline bool packets_has_no_row(enum vrrp_drop drop)
 {
     return drop == VRRP_DROP_LINK_LOCAL || drop == VRRP_DROP_AUTHENTICATION ||
@@ -141,7 +149,7 @@ static inline void packets_put_checksum(uint8_t *bytes, size_t length)
     bytes[27] = (uint8_t)~sum;
 }
 
-/* The row's packet; returns its length. `bytes` holds PACKETS_BYTES. */
+/* Builds the row's packet in `bytes`, which must hold PACKETS_BYTES, and returns its length. */
 static inline size_t packets_build(const struct packets_row *row, uint8_t *bytes)
 {
     size_t length;

@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Two nodes that meet, restart and fall silent, and somebody who has recorded all they said. */
+/*
+ * Tests the heartbeat protocol between two nodes: handshake, restart, silence and replay attacks.
+ */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -14,14 +16,14 @@
 
 static const struct monotime start_time = {1000 * NS_PER_S};
 
-/* One side: itself, and what it knows of the other. */
+/* One node: its own state and its view of the other node. */
 struct node {
     struct vrrp_peer_self self;
     struct vrrp_peer peer;
     uint64_t counter;
 };
 
-/* What went over the wire, for whoever repeats it. */
+/* Records all frames, so that tests can replay them. */
 struct wire {
     struct vrrp_peer_frame frames[MAX_FRAMES];
     size_t count;
@@ -50,7 +52,7 @@ static enum vrrp_frame_drop deliver(struct wire *wire, struct node *to, struct n
     if (wants_reply && from) {
         vrrp_peer_frame_prepare_reply(&to->peer, &to->self, frame, &reply_frame);
         reply_frame.counter = ++to->counter;
-        assert_true(wire->count < MAX_FRAMES); /* they must come to an end */
+        assert_true(wire->count < MAX_FRAMES); /* The exchange must terminate. */
         wire->frames[wire->count++] = reply_frame;
         (void)deliver(wire, from, to, &reply_frame);
     }
@@ -78,9 +80,10 @@ static void test_handshake_makes_peers_reachable(void **state)
     assert_true(is_reachable(&one, wire.now) && is_reachable(&two, wire.now));
     assert_int_equal(one.peer.incarnation, 2);
     assert_int_equal(two.peer.incarnation, 1);
-    assert_int_equal(wire.count, 3); /* a challenge, an answer with another, an answer */
+    /* A challenge, a reply with a second challenge, and its reply. */
+    assert_int_equal(wire.count, 3);
     send_heartbeat(&wire, &two, &one, false);
-    assert_int_equal(wire.count, 4); /* known: no words are lost */
+    assert_int_equal(wire.count, 4); /* Known peers need no further handshake. */
     assert_int_equal(one.peer.received, 2);
 }
 
@@ -98,7 +101,7 @@ static void test_accepts_restarted_peer(void **state)
     assert_true(is_reachable(&one, wire.now) && is_reachable(&two, wire.now));
 }
 
-/* Whatever was ever said, repeated at any time later, changes nothing. */
+/* Replaying any recorded frame later changes nothing. */
 static void test_rejects_replayed_frames(void **state)
 {
     struct wire wire = {.now = start_time};
@@ -118,12 +121,12 @@ static void test_rejects_replayed_frames(void **state)
             assert_int_not_equal(deliver(&wire, &one, NULL, &wire.frames[i]), VRRP_FRAME_ACCEPTED);
         assert_false(is_reachable(&one, wire.now));
         assert_int_equal(one.peer.incarnation, 3);
-        one = node_new(4); /* and with a life of which they know nothing */
+        one = node_new(4); /* The same holds after the receiver restarts with a new incarnation. */
         one.peer.incarnation = 3;
     }
 }
 
-/* Old frames in between do not keep the living from each other. */
+/* Replayed frames do not disturb the live connection. */
 static void test_replay_does_not_disconnect_peers(void **state)
 {
     struct wire wire = {.now = start_time};
@@ -159,7 +162,7 @@ static void test_silent_peer_becomes_unreachable(void **state)
     assert_true(is_reachable(&one, wire.now));
 }
 
-/* A slower one is waited for longer, but not for as long as he likes. */
+/* A peer with a longer heartbeat interval gets a longer timeout, up to a limit. */
 static void test_timeout_follows_peer_interval(void **state)
 {
     struct wire wire = {.now = start_time};
@@ -175,7 +178,7 @@ static void test_timeout_follows_peer_interval(void **state)
     assert_int_equal(one.peer.liveness.frame_timeout_ns, 35 * NS_PER_S);
 }
 
-/* One that sends frames more often is missed the sooner, and given up for lost no sooner. */
+/* A peer that sends more often becomes overdue sooner, but its silence timeout stays the same. */
 static void test_tracks_announced_next_frame(void **state)
 {
     struct wire wire = {.now = start_time};
@@ -186,10 +189,10 @@ static void test_tracks_announced_next_frame(void **state)
     send_heartbeat(&wire, &two, &one, false);
     assert_int_equal(one.peer.liveness.frame_interval_ns, HEARTBEAT_NS / 2);
     assert_int_equal(one.peer.liveness.frame_timeout_ns, 7 * HEARTBEAT_NS / 2);
-    two.self.next_ns = HEARTBEAT_NS; /* no longer Active */
+    two.self.next_ns = HEARTBEAT_NS; /* The peer is no longer Active. */
     send_heartbeat(&wire, &two, &one, false);
     assert_int_equal(one.peer.liveness.frame_interval_ns, HEARTBEAT_NS);
-    two.self.next_ns = -NS_PER_MS; /* the beat is late */
+    two.self.next_ns = -NS_PER_MS; /* The heartbeat is already late. */
     send_heartbeat(&wire, &two, &one, false);
     assert_true(one.peer.liveness.frame_interval_ns > 0 &&
                 one.peer.liveness.frame_interval_ns < HEARTBEAT_NS);
@@ -255,7 +258,7 @@ static void test_accepts_or_drops_each_frame(void **state)
     }
 }
 
-/* The greatest frame fits, and comes back as it was. */
+/* The largest frame fits and survives a round trip. */
 static void test_largest_frame_round_trip(void **state)
 {
     struct vrrp_peer_frame frame, decoded;
@@ -278,7 +281,7 @@ static void test_largest_frame_round_trip(void **state)
     assert_memory_equal(&decoded, &frame, sizeof(frame));
 }
 
-/* What a version after this one may say, or one before it. */
+/* A frame as a newer or older release may send it. */
 struct other_version_frame {
     struct vrrp_peer_frame known;
     uint64_t votes;
@@ -293,8 +296,8 @@ static const struct wire_field newer_fields[] = {
     WIRE_BOOL(other_version_frame, known.leaving),
     WIRE_BOOL(other_version_frame, known.witness),
     WIRE_INT(other_version_frame, known.next_us),
-    WIRE_ARRAY(other_version_frame, known.routers, known.router_count,
-               wire_address_fields), /* none */
+    /* The array is empty, so its element layout does not matter. */
+    WIRE_ARRAY(other_version_frame, known.routers, known.router_count, wire_address_fields),
     WIRE_BLOCK(other_version_frame, known.blob, known.blob_bytes),
     WIRE_INT(other_version_frame, known.times.clock_ns),
     WIRE_INT(other_version_frame, known.times.returned_ns),

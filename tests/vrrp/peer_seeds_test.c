@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The fuzzer begins where each reason to pass over what is under the seal of a frame has been seen. */
+/* Tests that the fuzzer's seed corpus covers every reason to drop an authenticated frame. */
 #include <glob.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -33,7 +33,7 @@ static enum vrrp_frame_drop validate_seed(const char *path)
 static void test_seeds_reach_every_reason(void **state)
 {
     bool reasons[VRRP_FRAME_DROPS] = {
-        [VRRP_FRAME_UNKNOWN_SENDER] = true, /* these are found before the seal is opened */
+        [VRRP_FRAME_UNKNOWN_SENDER] = true, /* These are detected before the frame is decrypted. */
         [VRRP_FRAME_LENGTH] = true,
         [VRRP_FRAME_AUTHENTICATION] = true,
     };

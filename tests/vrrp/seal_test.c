@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What does not open: another key, a changed bit, a frame turned around or passed on. */
+/*
+ * Tests that authentication fails for a wrong key, a flipped bit, and a reflected or forwarded
+ * frame.
+ */
 #include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -56,7 +59,7 @@ static void test_rejects_tampered_or_redirected_frames(void **state)
     }
 }
 
-/* While keys are being changed, frames of the old one open as well. */
+/* During key rotation, frames that use the second key are accepted too. */
 static void test_accepts_second_key(void **state)
 {
     uint8_t encrypted[sizeof(TEXT) + VRRP_CRYPTO_OVERHEAD_BYTES];

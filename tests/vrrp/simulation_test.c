@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Three routers on a simulated wire and a simulated clock: hours run in microseconds. */
+/* Simulates three routers on a LAN with a simulated clock, so that hours run in microseconds. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -13,11 +13,11 @@
 
 struct lan {
     struct vrrp_fsm routers[ROUTERS];
-    bool holds_addresses[ROUTERS]; /* the addresses */
-    bool disconnected[ROUTERS];    /* a cut router neither sends nor hears */
-    int rx_blocked_mask;           /* with its bit set, for the time being; a bit per router */
-    int takeovers;                 /* how often somebody became Active */
-    int last_announcer;            /* who was the last one to */
+    bool holds_addresses[ROUTERS]; /* The router has the addresses. */
+    bool disconnected[ROUTERS];    /* A disconnected router neither sends nor receives. */
+    int rx_blocked_mask;           /* Bit mask of the routers that currently receive nothing. */
+    int takeovers;                 /* Number of times that a router became Active. */
+    int last_announcer;            /* The router that announced last. */
     int announcements;
     struct monotime now;
 };
@@ -94,7 +94,7 @@ static void set_conditions(struct lan *lan, int router, uint8_t priority, bool c
     handle_event(lan, router, &event);
 }
 
-/* The only Active among those that can be heard, or -1. */
+/* Returns the only connected Active router, or -1. */
 static int find_active(const struct lan *lan)
 {
     int found = -1;
@@ -109,7 +109,7 @@ static int find_active(const struct lan *lan)
     return found;
 }
 
-/* Priorities 100, 110, 120, and 10 s to find their Active. */
+/* Creates routers with priorities 100, 110 and 120, and runs 10 s for the election. */
 static struct lan lan_new(bool preempt)
 {
     const struct vrrp_event startup = {.kind = VRRP_EVENT_STARTUP};
@@ -138,7 +138,8 @@ static void test_preempts_after_partition_heals(void **state)
 
     (void)state;
     lan.disconnected[2] = true;
-    run_for(&lan, 4 * SECOND); /* < 3 adverts + skew of priority 110 */
+    /* Longer than three advert intervals plus the skew of priority 110. */
+    run_for(&lan, 4 * SECOND);
     assert_int_equal(find_active(&lan), 1);
     lan.disconnected[2] = false;
     run_for(&lan, SECOND);
@@ -148,7 +149,9 @@ static void test_preempts_after_partition_heals(void **state)
     assert_int_equal(lan.takeovers, 1);
 }
 
-/* Without preemption the greater one comes back as Backup: no move. */
+/*
+ * Without preemption, the higher-priority router returns as Backup, so there is no second failover.
+ */
 static void test_no_failback_without_preempt(void **state)
 {
     const struct vrrp_event stop = {.kind = VRRP_EVENT_SHUTDOWN, .reason = VRRP_REASON_SHUTDOWN};
@@ -157,7 +160,7 @@ static void test_no_failback_without_preempt(void **state)
 
     (void)state;
     handle_event(&lan, 2, &stop);
-    run_for(&lan, SECOND); /* priority 0: skew only */
+    run_for(&lan, SECOND); /* After priority 0, only Skew_Time elapses. */
     assert_int_equal(find_active(&lan), 1);
     handle_event(&lan, 2, &start);
     run_for(&lan, 3600 * SECOND);
@@ -174,7 +177,7 @@ static int count_holders(const struct lan *lan)
     return count;
 }
 
-/* The Active gives it to `to`: up to where the kernel has removed the addresses. */
+/* Starts a handover from the Active router to `to`, up to the removal of the addresses. */
 static void yield_to(struct lan *lan, int to)
 {
     struct vrrp_event successor_event = {.kind = VRRP_EVENT_CONDITIONS,
@@ -191,7 +194,10 @@ static void yield_to(struct lan *lan, int to)
     assert_int_equal(count_holders(lan), 0);
 }
 
-/* To the least of them, at once; the one between stays out of it, and nothing moves after. */
+/*
+ * A handover to the lowest-priority router is immediate. The middle router does not interfere, and
+ * no failover follows.
+ */
 static void test_handover_to_successor_is_immediate(void **state)
 {
     const struct vrrp_event released = {.kind = VRRP_EVENT_RELEASED};
@@ -200,7 +206,7 @@ static void test_handover_to_successor_is_immediate(void **state)
     (void)state;
     yield_to(&lan, 0);
     handle_event(&lan, 2, &released);
-    assert_int_equal(find_active(&lan), 0); /* no time has passed */
+    assert_int_equal(find_active(&lan), 0); /* No time has passed. */
     assert_true(lan.holds_addresses[0] && count_holders(&lan) == 1);
     set_conditions(&lan, 2, 120, true);
     run_for(&lan, 3600 * SECOND);
@@ -209,7 +215,7 @@ static void test_handover_to_successor_is_immediate(void **state)
     assert_int_equal(lan.takeovers, 1);
 }
 
-/* The named one is gone in that very moment: the next one waits no longer than its skew. */
+/* If the successor fails at that moment, the next router takes over after only its Skew_Time. */
 static void test_handover_survives_lost_successor(void **state)
 {
     const struct vrrp_event released = {.kind = VRRP_EVENT_RELEASED};
@@ -224,7 +230,7 @@ static void test_handover_survives_lost_successor(void **state)
     assert_int_equal(find_active(&lan), 1);
 }
 
-/* Health outranks stickiness, and one move is enough for three. */
+/* A degraded Active router is replaced even without preemption, with only one failover. */
 static void test_degraded_active_is_replaced_once(void **state)
 {
     struct lan lan = lan_new(false);
@@ -239,7 +245,9 @@ static void test_degraded_active_is_replaced_once(void **state)
     assert_int_equal(lan.takeovers, 1);
 }
 
-/* A shared failure degrades all: the Active stays, whoever is the first to notice. */
+/*
+ * If a shared failure degrades all routers, the Active router stays, whichever node notices first.
+ */
 static void test_no_failover_if_all_are_degraded(void **state)
 {
     struct lan lan = lan_new(false);
@@ -253,7 +261,7 @@ static void test_no_failover_if_all_are_degraded(void **state)
     assert_int_equal(lan.takeovers, 0);
 }
 
-/* Every kernel whose router lost has removed the addresses. */
+/* Reports to every router without addresses that the kernel has removed them. */
 static void report_released(struct lan *lan)
 {
     const struct vrrp_event released = {.kind = VRRP_EVENT_RELEASED};
@@ -264,9 +272,9 @@ static void report_released(struct lan *lan)
 }
 
 /*
- * The greatest is cut off for `cut_ns` and takes over what it lost, or keeps what it never lost
- * (`starts`: the others begin as Backup of nobody, so that a short cut is enough). Then all hear
- * each other, but whose advert comes first is up to `first`, a moment after the other.
+ * Disconnects the highest-priority router for `partition_ns`, so that two routers are Active, then
+ * heals the partition. Router `first` advertises first, after `delay_ns`. The split brain must end,
+ * and the winner must announce last.
  */
 static void check_heal(bool preempt, int64_t partition_ns, int first, int64_t delay_ns)
 {
@@ -275,7 +283,8 @@ static void check_heal(bool preempt, int64_t partition_ns, int first, int64_t de
 
     lan.disconnected[2] = true;
     run_for(&lan, partition_ns);
-    if (lan.routers[1].state != VRRP_ACTIVE) { /* the last advert before the cut was long ago */
+    /* Short partition: assume that the last advert was sent long before it. */
+    if (lan.routers[1].state != VRRP_ACTIVE) {
         lan.now = lan.routers[1].deadline;
         lan.routers[2].deadline = monotime_add(lan.now, SECOND / 2);
         lan.routers[2].last_sent = lan.now;
@@ -287,7 +296,7 @@ static void check_heal(bool preempt, int64_t partition_ns, int first, int64_t de
     lan.announcements = 0;
     const struct monotime healed = lan.now;
 
-    /* whoever is first, sends on its own time; the other one's comes when it comes */
+    /* Router `first` advertises after the given delay, the other one after a full interval. */
     lan.routers[first].deadline = monotime_add(lan.now, delay_ns);
     lan.routers[3 - first].deadline = monotime_add(lan.now, SECOND);
     run_for(&lan, delay_ns);
@@ -303,7 +312,7 @@ static void check_heal(bool preempt, int64_t partition_ns, int first, int64_t de
     assert_true(lan.last_announcer == 2 && lan.announcements <= 4);
 }
 
-/* After a long partition and after a short cut, whichever node is heard first. */
+/* Covers long and short partitions, with either router advertising first. */
 static void test_split_brain_resolves_after_partition(void **state)
 {
     (void)state;
@@ -312,7 +321,7 @@ static void test_split_brain_resolves_after_partition(void **state)
             check_heal(row & 1, row & 2 ? 4 * SECOND : SECOND / 3, row & 4 ? 1 : 2, delay_ns);
 }
 
-/* The winner is heard, its rival's first last words are not: the second ones do. */
+/* The loser's first final advert is lost; its second one triggers the winner's announcement. */
 static void test_split_brain_resolves_despite_loss(void **state)
 {
     struct lan lan = lan_new(true);
@@ -344,7 +353,7 @@ static void test_only_candidates_become_active(void **state)
     run_for(&lan, 60 * SECOND);
     assert_int_equal(find_active(&lan), -1);
     set_conditions(&lan, 0, 100, true);
-    run_for(&lan, SECOND); /* all have been listened to already: skew only */
+    run_for(&lan, SECOND); /* The down timer has already expired, so only Skew_Time remains. */
     assert_int_equal(find_active(&lan), 0);
 }
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* A reading of our clock goes to a peer and comes back. */
+/* Tests the detection of a paused local clock, using a timestamp that a peer echoes back. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -10,7 +10,7 @@
 #include "base/macro.h"
 #include "vrrp/protocol/stall.h"
 
-#define OWN_INCARNATION 7 /* our incarnation */
+#define OWN_INCARNATION 7 /* The local node's incarnation. */
 
 static struct monotime local_time(int64_t ms)
 {
@@ -73,7 +73,7 @@ static void test_detects_stall_if_local_node_sends_first(void **state)
     assert_int_equal(vrrp_stall_lost_ns(&times, local_time(400)), 0);
 }
 
-/* An older peer, a restarted one, and numbers that no clock has. */
+/* No stall is detected with an older peer, a restarted peer or impossible values. */
 static void test_ignores_missing_or_invalid_times(void **state)
 {
     struct vrrp_stall restarted = {0};

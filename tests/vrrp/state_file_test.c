@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The state that a killed regha-vrrp leaves to the next one, and states that must not be resumed. */
+/*
+ * Tests the state that a killed regha-vrrp leaves for its successor, and which states must not be
+ * resumed.
+ */
 #include <errno.h>
 #include <fcntl.h>
 #include <sched.h>
@@ -51,7 +54,7 @@ static void test_state_is_fresh_after_quick_restart(void **state)
 
     assert_false(vrrp_state_file_is_fresh(&file, NS_PER_S, now));
     vrrp_state_file_record_advert(&file, now);
-    vrrp_state_file_close(&file, false); /* as if killed: nothing is said */
+    vrrp_state_file_close(&file, false); /* Simulates a kill: the file is left as it is. */
     file = open_state_file(*state);
     assert_true(vrrp_state_file_is_fresh(&file, NS_PER_S, now));
     assert_true(vrrp_state_file_is_fresh(&file, NS_PER_S, monotime_add(now, NS_PER_S - 1)));
@@ -62,7 +65,7 @@ static void test_state_is_fresh_after_quick_restart(void **state)
     vrrp_state_file_close(&file, true);
 }
 
-/* To write to a mapped page without room is SIGBUS, at each start anew. */
+/* Writing to a mapped page on a full file system would raise SIGBUS, on every start. */
 static void test_survives_full_file_system(void **state)
 {
     struct vrrp_state_file file;
@@ -82,7 +85,7 @@ static void test_survives_full_file_system(void **state)
         if (posix_fallocate(fd, 0, 4096) != 0)
             _exit(2);
         const int r = vrrp_state_file_open(&file, *state, &params, &err);
-        vrrp_state_file_record_advert(&file, now); /* it goes on without the file */
+        vrrp_state_file_record_advert(&file, now); /* The process continues without the file. */
         _exit(r == -ENOSPC ? 0 : 3);
     }
     assert_int_equal(waitpid(child, &status, 0), child);
@@ -132,7 +135,7 @@ static void test_persists_peer_quirks(void **state)
     vrrp_state_file_close(&file, true);
 }
 
-/* An upgrade resumes, too: the file of who knew no quirks ends before them. */
+/* A file of an older release, which ends before the quirks, can still be resumed. */
 static void test_reads_file_of_older_release(void **state)
 {
     const struct vrrp_peer_quirks quirks = {.lacks_link_local = true};
@@ -149,8 +152,10 @@ static void test_reads_file_of_older_release(void **state)
     vrrp_state_file_close(&file, true);
 }
 
-/* The clock starts anew with each boot: a number of another one means nothing, nor does one that
- * is yet to come. */
+/*
+ * The monotonic clock restarts at boot, so a timestamp from another boot or from the future is
+ * invalid.
+ */
 static void test_ignores_state_from_previous_boot(void **state)
 {
     struct vrrp_state_file file = open_state_file(*state);
@@ -163,7 +168,7 @@ static void test_ignores_state_from_previous_boot(void **state)
 
     FILE *stream = fopen(path, "r+b");
     assert_non_null(stream);
-    fseek(stream, 8, SEEK_SET); /* behind the mark */
+    fseek(stream, 8, SEEK_SET); /* The boot ID follows the magic number. */
     fputc('X', stream);
     fclose(stream);
     file = open_state_file(*state);
@@ -198,7 +203,7 @@ static void test_file_has_mode_0600(void **state)
     vrrp_state_file_close(&file, true);
 }
 
-/* All virtual routers of an interface are in one file, which goes with the last one. */
+/* All virtual routers of an interface share one file, which is removed with the last router. */
 static void test_routers_have_separate_entries(void **state)
 {
     struct vrrp_params other_params = params;
@@ -223,7 +228,7 @@ static void test_routers_have_separate_entries(void **state)
     assert_int_not_equal(access(other.path, F_OK), 0);
 }
 
-/* Without a folder there is no file, and all goes on. */
+/* Without the directory there is no file, but all calls remain safe. */
 static void test_works_without_directory(void **state)
 {
     struct vrrp_state_file file;

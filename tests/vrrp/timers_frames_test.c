@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* When frames leave: at each heartbeat, or midway between an Active's adverts. */
+/*
+ * Tests when heartbeat frames are sent: at the heartbeat interval, or midway between an Active
+ * router's adverts.
+ */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -15,7 +18,10 @@
 #define START_NS     (1000 * NS_PER_S)
 #define HEARTBEAT_MS 200
 
-/* In ms; `advert` and `next` after START, which is now. */
+/*
+ * All values are in ms. The next advert and the next frame are relative to START_NS, the current
+ * time.
+ */
 static const struct row {
     const char *description;
     int advert_interval_ms, next_advert_ms;
@@ -59,7 +65,7 @@ static void test_schedules_frames_between_adverts(void **unused)
     }
 }
 
-/* Whatever the adverts are, there is a next beat, and no later than without them. */
+/* For any advert schedule there is a next heartbeat, and it is no later than without adverts. */
 static void test_heartbeat_is_never_delayed(void **unused)
 {
     struct monotime now = time_at(0);
@@ -78,7 +84,10 @@ static void test_heartbeat_is_never_delayed(void **unused)
     }
 }
 
-/* A host that dies at any moment has something due within half an interval; on average, a quarter. */
+/*
+ * Whenever a host dies, an advert or a frame is due within half an interval, on average within a
+ * quarter.
+ */
 static void test_frames_stay_midway_between_adverts(void **unused)
 {
     struct monotime frame = time_at(-37), advert = time_at(0);
@@ -87,7 +96,7 @@ static void test_frames_stay_midway_between_adverts(void **unused)
     for (int count = 0; count < 100; count++) {
         const struct vrrp_advert_schedule adverts = {100 * MS, monotime_add(advert, 100 * MS)};
         frame = vrrp_timers_next_frame(HEARTBEAT_MS * MS, &adverts, frame);
-        /* The process wakes a little late, and that does not add up. */
+        /* The process wakes slightly late; the delays must not accumulate. */
         frame = monotime_add(frame, 300 * US);
         if (count > 0)
             assert_in_range(monotime_since(advert, frame), 50 * MS, 51 * MS);

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Hundreds of virtual routers that begin whenever they like wake their process at few moments. */
+/*
+ * Tests that the adverts of hundreds of virtual routers are aligned to a few phases, so that the
+ * process wakes rarely.
+ */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -21,7 +24,7 @@ static const int64_t intervals_ns[] = {
 
 #define INTERVALS ARRAY_SIZE(intervals_ns)
 
-/* Moments that have nothing to do with each other. */
+/* Returns unrelated start times. */
 static struct monotime scattered_time(int64_t number)
 {
     return (struct monotime){1000 * NS_PER_S + number * number * INT64_C(7919333)};
@@ -52,7 +55,7 @@ static void test_adverts_are_aligned_to_few_phases(void **state)
             seen[phase_ns / (intervals_ns[i] / PHASES)] = true;
         }
         for (size_t phase = 0; phase < PHASES; phase++)
-            assert_true(seen[phase]); /* and not in one burst */
+            assert_true(seen[phase]); /* Every phase is used, so the adverts are not one burst. */
     }
 }
 

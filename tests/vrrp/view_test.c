@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* When the addresses count as held, and when as gone. */
+/* Tests when a router's addresses count as held, and when as removed. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -46,7 +46,8 @@ static void test_detects_held_and_removed_addresses(void **state)
             .hold = row->hold,
             .settled = row->settled,
             .address_count = 2,
-            .addresses = {params.addresses[1], params.addresses[0]}, /* in another order */
+            /* In a different order than in the parameters. */
+            .addresses = {params.addresses[1], params.addresses[0]},
             .present = {row->second_present, row->first_present},
         };
         struct vrrp_view view = {0};

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Pieces are zero, aligned, apart from each other, and refused when they cannot be. */
+/*
+ * Tests that arena allocations are zeroed, aligned and disjoint, and that impossible sizes are
+ * rejected.
+ */
 #include <setjmp.h>
 #include <stdalign.h>
 #include <stdarg.h>

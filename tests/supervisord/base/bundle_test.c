@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The same content gives the same bytes, and nothing else is a bundle. */
+/* Tests that bundles have one canonical encoding, and that any other encoding is rejected. */
 #include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -76,7 +76,7 @@ static void test_round_trip(void **state)
         assert_int_equal(bundle_encode(&bundle, reencoded, size), -EMSGSIZE);
 }
 
-/* Other nodes read their files and settings in another order. */
+/* Nodes may collect their files and settings in a different order. */
 static void test_sorting_makes_encoding_canonical(void **state)
 {
     static const size_t order[COUNT] = {9, 3, 4, 2, 5, 0, 6, 1, 7, 8};
@@ -141,8 +141,8 @@ static void test_rejects_corrupt_encoding(void **state)
     (void)state;
     const size_t length = encode(&bundle, bytes, sizeof(bytes));
     for (size_t truncated_bytes = 0; truncated_bytes < length; truncated_bytes++) {
-        uint8_t *part = malloc(truncated_bytes > 0 ? truncated_bytes
-                                                   : 1); /* so that a read beyond it is seen */
+        /* Exact size, so that ASan detects over-reads. */
+        uint8_t *part = malloc(truncated_bytes > 0 ? truncated_bytes : 1);
         assert_non_null(part);
         memcpy(part, bytes, truncated_bytes);
         assert_int_equal(bundle_decode(part, truncated_bytes, &decoded), -EPROTO);
@@ -151,7 +151,7 @@ static void test_rejects_corrupt_encoding(void **state)
     }
     bytes[length] = 0;
     assert_int_equal(bundle_decode(bytes, length + 1, &decoded), -EPROTO);
-    for (size_t i = 0; i < 7; i++) { /* magic, version, count */
+    for (size_t i = 0; i < 7; i++) { /* Corrupt the magic, version and count. */
         bytes[i] ^= 1;
         assert_int_equal(bundle_decode(bytes, length, &decoded), -EPROTO);
         bytes[i] ^= 1;
@@ -172,7 +172,7 @@ static void test_digest_is_sha256_hex(void **state)
     char text[DIGEST_TEXT_BYTES];
 
     (void)state;
-    digest_of("abc", 3, text); /* FIPS 180-2, appendix B.1 */
+    digest_of("abc", 3, text); /* Test vector from FIPS 180-2, appendix B.1. */
     assert_string_equal(text, "ba7816bf8f01cfea414140de5dae2223b00361a396177a9cb410ff61f20015ad");
     assert_true(digest_is_valid(text));
     text[3] = 'G';

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The end of a certificate in both forms of time, its hosts, and what is none. */
+/*
+ * Tests the parsing of a certificate's expiry (UTCTime and GeneralizedTime) and host names, and the
+ * rejection of other data.
+ */
 #include "base/net/certificate.h"
 
 #include <setjmp.h>
@@ -14,7 +17,7 @@
 #define BEGIN "-----BEGIN CERTIFICATE-----\n"
 #define END   "-----END CERTIFICATE-----\n"
 
-/* Made by openssl req -x509, for CN=a. */
+/* Created with openssl req -x509 for CN=a. */
 static const char cert_until_2027[] =
     "-----BEGIN CERTIFICATE-----\n"
     "MIIBbDCCAROgAwIBAgIUCalc9/l59+nDb+9bO7PXfzsIN0owCgYIKoZIzj0EAwIw\n"
@@ -27,7 +30,7 @@ static const char cert_until_2027[] =
     "MubUIq1uEG4HpBVNSA3ImU+iB8qGtOfxbrjDzL1VsY8=\n"
     "-----END CERTIFICATE-----\n";
 
-/* The beginning of one that ends after 2049, behind a key and its beginning alone. */
+/* A private key, followed by the beginning of a certificate that expires after 2049. */
 static const char cert_until_2081[] =
     "-----BEGIN PRIVATE KEY-----\nAAAA\n-----END PRIVATE KEY-----\n"
     "-----BEGIN CERTIFICATE-----\n"
@@ -63,7 +66,10 @@ static void test_parses_expiry_time(void **state)
     }
 }
 
-/* Wherever it is cut, nothing behind the end is read, and nothing is made up. */
+/*
+ * A certificate that is truncated at any point yields the correct expiry or none, without
+ * over-reading.
+ */
 static void test_tolerates_truncated_certificate(void **state)
 {
     (void)state;
@@ -74,7 +80,7 @@ static void test_tolerates_truncated_certificate(void **state)
     }
 }
 
-/* DNS:One.example, DNS:*.many.example, as a critical extension. */
+/* Subject alternative names DNS:One.example and DNS:*.many.example, as a critical extension. */
 static const char cert_with_dns_names[] =
     "-----BEGIN CERTIFICATE-----\n"
     "MIIBWDCCAQqgAwIBAgIUEBv7OvwqwAJCoroQTvmby2tsklEwBQYDK2VwMAwxCjAI\n"
@@ -87,7 +93,7 @@ static const char cert_with_dns_names[] =
     "vpqKuIfLz3SgSEIM\n"
     "-----END CERTIFICATE-----\n";
 
-/* DNS:localhost, IP:192.0.2.1. */
+/* Subject alternative names DNS:localhost and IP:192.0.2.1. */
 static const char cert_with_ip[] =
     "-----BEGIN CERTIFICATE-----\n"
     "MIIBSDCB+6ADAgECAhRRTEgzQIhYnQYidaNODjnpdGVK5TAFBgMrZXAwDDEKMAgG\n"
@@ -116,8 +122,9 @@ static void test_matches_subject_alt_names(void **state)
         {cert_with_dns_names, {NULL, listed_ip, 4}, false},
         {cert_with_ip, {NULL, listed_ip, 4}, false},
         {cert_with_ip, {NULL, unlisted_ip, 4}, true},
-        {cert_until_2027, {.name = "a"}, true},  /* its common name */
-        {cert_until_2081, {.name = "a"}, false}, /* cut */
+        {cert_until_2027, {.name = "a"}, true}, /* The common name does not count. */
+        /* A truncated certificate is not reported as a mismatch. */
+        {cert_until_2081, {.name = "a"}, false},
     };
 
     (void)state;

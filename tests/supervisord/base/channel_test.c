@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Goals and states between a server and its clients, on one loop; and what a bad client may do. */
+/*
+ * Tests the exchange of goals and states between a channel server and its clients on one event
+ * loop, and the handling of misbehaving clients.
+ */
 #include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -43,14 +46,14 @@ struct fixture {
     struct channel_server *server;
     struct channel_client *client;
     struct loop_timer timeout_timer;
-    int snapshot_size; /* states to send on connect */
+    int snapshot_size; /* Number of states to send on connect. */
     int connects, states, ready_count, lost_count, goal_set_count, closes;
     size_t goals;
     bool partial;
     uint32_t sum;
     char descriptor_text[8];
-    const struct wire_layout
-        *newer_layout; /* what the client wants as soon as it is ready; NULL: nothing */
+    /* Layout of a goal that the client sends as soon as it is ready; NULL for none. */
+    const struct wire_layout *newer_layout;
     bool (*is_done)(const struct fixture *fixture);
 };
 
@@ -185,7 +188,7 @@ static void run_until(struct fixture *fixture, bool (*is_done)(const struct fixt
     fixture->is_done = is_done;
     loop_timer_set(loop, &fixture->timeout_timer, monotime_add(monotime_now(), TEST_TIMEOUT_NS));
     assert_int_equal(loop_run(loop), 0);
-    loop_stop(loop, -1); /* may run again */
+    loop_stop(loop, -1); /* The loop can be run again. */
     fixture->is_done = NULL;
 }
 
@@ -210,7 +213,7 @@ static int fixture_teardown(void **state)
     channel_client_close(fixture->client);
     channel_server_close(fixture->server);
     loop_free(fixture->loop);
-    assert_int_equal(rmdir(fixture->dir), 0); /* the socket is gone */
+    assert_int_equal(rmdir(fixture->dir), 0); /* Succeeds only if the socket file was removed. */
     free(fixture);
     return 0;
 }
@@ -245,7 +248,7 @@ static bool has_one_close(const struct fixture *fixture)
     return fixture->closes == 1;
 }
 
-/* 2000 states of 1 KB are more than a socket holds: the rest waits in the queue. */
+/* 2000 states of 1 KB exceed the socket buffer, so the rest waits in the send queue. */
 static void the_whole_snapshot_comes_before_ready(void **state)
 {
     struct fixture *fixture = *state;
@@ -280,7 +283,7 @@ static void client_reconnects_after_server_restart(void **state)
 {
     struct fixture *fixture = *state;
 
-    open_client(fixture, getuid()); /* there is no server yet */
+    open_client(fixture, getuid()); /* The server does not exist yet. */
     open_server(fixture);
     run_until(fixture, is_ready);
     channel_server_close(fixture->server);
@@ -296,7 +299,7 @@ static bool has_sixteen_losses(const struct fixture *fixture)
     return fixture->lost_count == 16;
 }
 
-/* As it is while two versions run: what one wants the other does not know. */
+/* Simulates mixed versions: the client sends a goal that the server cannot decode. */
 static void reconnects_back_off_when_rejected(void **state)
 {
     static const struct wire_layout newer_layout = {32, 2, sizeof(struct payload), payload_fields,
@@ -308,7 +311,7 @@ static void reconnects_back_off_when_rejected(void **state)
     open_server(fixture);
     open_client(fixture, getuid());
     run_until(fixture, has_sixteen_losses);
-    /* 20 ms and an eighth more each time; at 20 ms each it would be 0.3 s. */
+    /* The delay starts at 20 ms and grows by 1/8 each time; a constant 20 ms would total 0.3 s. */
     assert_true(monotime_since(start_time, monotime_now()) > 600 * NS_PER_MS);
 }
 
@@ -359,7 +362,9 @@ static int raw_connect(const struct fixture *fixture)
     return fd;
 }
 
-/* Each is cut, nothing is applied, and the others do not notice. */
+/*
+ * Each bad client is disconnected, none of its goals is applied, and other clients are unaffected.
+ */
 static void disconnects_misbehaving_clients(void **state)
 {
     static const struct {
@@ -391,7 +396,7 @@ static void disconnects_misbehaving_clients(void **state)
     assert_true(channel_client_is_ready(fixture->client));
 }
 
-/* Peers that read nothing are cut at the queue's limit, so they cannot make us grow. */
+/* A peer that never reads is disconnected at the queue limit, which bounds the server's memory. */
 static void disconnects_peer_that_never_reads(void **state)
 {
     struct fixture *fixture = *state;
@@ -409,7 +414,7 @@ static void disconnects_peer_that_never_reads(void **state)
     close(fd);
 }
 
-/* Whoever waits to be accepted must not keep the loop busy meanwhile. */
+/* A pending connection that cannot be accepted must not make the loop spin. */
 static void does_not_spin_when_out_of_fds(void **state)
 {
     struct fixture *fixture = *state;

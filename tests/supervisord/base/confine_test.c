@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What is left after confine_self(), seen from a child that does it for real. Needs root. */
+/* Tests which privileges remain after confine_self(), in a child process. Needs root. */
 #include <errno.h>
 #include <fcntl.h>
 #include <grp.h>
@@ -22,11 +22,11 @@
 
 #include "base/os/confine.h"
 
-/* Debian has this user and group everywhere. */
+/* This user and group exist on every Debian system. */
 #define USER  "daemon"
 #define GROUP "www-data"
 
-/* What a child found out about itself, in memory it shares with the test. */
+/* The child's credentials after confinement, in memory that is shared with the test. */
 struct child_state {
     int result;
     struct err err;
@@ -35,9 +35,9 @@ struct child_state {
     gid_t gid;
     int group_count;
     gid_t group;
-    bool has_required; /* CAP_NET_RAW, effective */
-    bool has_optional; /* CAP_SYS_NICE */
-    bool has_other;    /* CAP_SYS_ADMIN or CAP_SETUID */
+    bool has_required; /* CAP_NET_RAW is effective. */
+    bool has_optional; /* CAP_SYS_NICE is effective. */
+    bool has_other;    /* CAP_SYS_ADMIN or CAP_SETUID is permitted. */
     bool has_inherited;
     bool has_bounding;
     bool can_return_to_root;
@@ -78,11 +78,11 @@ static void read_child_state(struct child_state *child_state)
 }
 
 struct scenario {
-    void (*prepare)(void); /* in the child; may be NULL */
+    void (*prepare)(void); /* Runs in the child before confine_self(); may be NULL. */
     struct confine_params params;
 };
 
-/* The child ends by a signal, so that nothing of the test's own is run or checked twice. */
+/* The child kills itself, so that the test's exit handlers and checks do not run twice. */
 static void confine_in_child(const struct scenario *scenario, struct child_state *ret_child_state)
 {
     struct child_state *child_state =
@@ -180,7 +180,7 @@ static void no_new_privs_can_be_left_unset(void **state)
     assert_int_equal(child_state.no_new_privileges, 0);
 }
 
-/* As systemd starts us: User= and AmbientCapabilities=. */
+/* Simulates a start by systemd with User= and AmbientCapabilities=. */
 static void simulate_systemd_start(void)
 {
     uid_t uid;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Numbers of kinds of events, against published values of the hash. */
+/* Tests the message IDs of log events against published test vectors of the hash function. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Pairs of a log line, as the journal's fields. */
+/* Tests the conversion of a log line's key=value pairs to journal fields. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -15,7 +15,7 @@
 struct row {
     const char *description;
     const char *pairs;
-    const char *fields; /* all of them, one after the other */
+    const char *fields; /* The expected fields, concatenated. */
 };
 
 #define NAME_58       "a123456789b123456789c123456789d123456789e123456789f1234567"

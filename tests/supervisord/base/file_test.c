@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* A whole file, or why not; never a wait. */
+/* Tests that file_read() returns the whole file or an error message, and never blocks. */
 #include <errno.h>
 #include <fcntl.h>
 #include <setjmp.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Deadlines in any order, moved and taken out, against a plain look at all of them. */
+/* Tests the timer heap against a linear search, with random insertions, updates and removals. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -13,7 +13,7 @@
 
 #define TIMERS         200
 #define STEPS          20000
-#define DEADLINE_RANGE 500 /* few enough that deadlines are the same now and then */
+#define DEADLINE_RANGE 500 /* Small enough that some deadlines are equal. */
 
 static struct monotime earliest_of(const struct loop_timer *timers)
 {

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* A line is whole or not there, and nobody waits for who reads it. */
+/* Tests that a log line is written completely or dropped, and that logging never blocks. */
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
@@ -17,7 +17,7 @@
 #include "base/log.h"
 #include "base/macro.h"
 
-/* stderr is one end of a pipe or socket during a test. */
+/* During a test, stderr is redirected to a pipe or socket. */
 struct capture {
     int saved_stderr;
     int read_end;
@@ -135,7 +135,7 @@ static void capture_drain(struct capture *capture)
         ;
 }
 
-/* The process would hang here, and the test's time-out say so. */
+/* If logging blocked, this would hang until the test times out. */
 static void check_full_stderr_drops_lines(void **state)
 {
     struct capture *capture = *state;

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The loop's promises: order, deadlines after descriptors, no starvation, signals, stalls. */
+/*
+ * Tests the event loop's guarantees: timer order, I/O before timers, no starvation, signal delivery
+ * and stall accounting.
+ */
 #include <setjmp.h>
 #include <signal.h>
 #include <stdarg.h>
@@ -65,12 +68,12 @@ static void timers_run_in_deadline_order(void **unused)
 
     (void)unused;
     for (int i = 0; i < TIMERS; i++) {
-        /* 37 and 100 have no common factor: each place once, in a scattered order. */
+        /* 37 and 100 are coprime, so each rank occurs once, in scattered order. */
         const int64_t rank = (i * 37) % TIMERS;
         loop_timer_init(&fixture->timers[i], "timer", handle_timer, fixture);
         loop_timer_set(fixture->loop, &fixture->timers[i], monotime_add(now, rank * 10));
     }
-    /* Moving one takes it from its place. */
+    /* Setting a timer again moves it in the order. */
     loop_timer_set(fixture->loop, &fixture->timers[5], monotime_add(now, 3 * NS_PER_MS));
     assert_int_equal(loop_run(fixture->loop), 7);
     assert_int_equal(fixture->count, TIMERS);
@@ -105,7 +108,7 @@ static void record_and_stop(struct loop_timer *timer, struct monotime now)
     loop_stop(fixture->loop, 0);
 }
 
-/* What waits in a queue may make a deadline wrong: it is handled first. */
+/* I/O is handled first, because queued input can make a timer obsolete. */
 static void io_runs_before_timers(void **unused)
 {
     struct fixture *fixture = fixture_new();
@@ -116,7 +119,7 @@ static void io_runs_before_timers(void **unused)
     loop_io_start(fixture->loop, &fixture->io, LOOP_READ);
     assert_int_equal(write(fixture->pipe[1], "x", 1), 1);
     loop_timer_init(&fixture->timers[0], "stop", record_and_stop, fixture);
-    /* Both are due when the loop wakes: the byte is there, the deadline is now. */
+    /* Both are due when the loop wakes: the byte is readable and the deadline is reached. */
     loop_timer_set(fixture->loop, &fixture->timers[0], monotime_add(monotime_now(), NS_PER_MS));
     loop_run(fixture->loop);
     assert_int_equal(fixture->count, 2);
@@ -126,7 +129,9 @@ static void io_runs_before_timers(void **unused)
     fixture_free(fixture);
 }
 
-/* The first time it stands still until the deadline is past, and meanwhile more arrives. */
+/*
+ * On its first call, stalls until the timer's deadline has passed, then makes more input available.
+ */
 static void handle_readable_slowly(struct loop_io *io, unsigned events, struct monotime now)
 {
     struct fixture *fixture = io->owner;
@@ -139,7 +144,10 @@ static void handle_readable_slowly(struct loop_io *io, unsigned events, struct m
     assert_int_equal(write(fixture->pipe[1], "x", 1), 1);
 }
 
-/* It passed after the descriptors were looked at, so they are looked at once more. */
+/*
+ * If a deadline passes after the descriptors were polled, they are polled again before the timer
+ * runs.
+ */
 static void polls_io_again_before_late_timer(void **unused)
 {
     struct fixture *fixture = fixture_new();

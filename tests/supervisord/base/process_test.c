@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What a process tells of itself, against what the kernel says. */
+/* Tests a process's self-reported state against the kernel's values, and the process helpers. */
 #include <poll.h>
 #include <setjmp.h>
 #include <signal.h>
@@ -32,7 +32,7 @@ static void reports_own_process_statistics(void **state)
     assert_in_range(current.resident_bytes, 256 * 1024, INT64_C(4) << 30);
     assert_string_equal(current.version, REGHA_VERSION);
     assert_string_equal(current.worst_name, "");
-    /* Started before now, and not longer ago than this test may take. */
+    /* The start time is in the past, but not by more than the test's maximum run time. */
     const int64_t age_ns = monotime_now().ns - current.started_ns;
     assert_in_range(age_ns + NS_PER_S, 0, 120 * NS_PER_S);
     process_state_read(loop, &later);
@@ -104,7 +104,7 @@ static void raising_priority_never_lowers_it(void **state)
     assert_int_equal(getpriority(PRIO_PROCESS, 0), geteuid() == 0 ? -1 : 5);
 }
 
-/* A restart of a unit ends it so, and must not look like a crash. */
+/* Restarting a unit stops the process with such a signal, which must not look like a crash. */
 static void stop_signal_exits_with_success(void **state)
 {
     int wait_status = -1;

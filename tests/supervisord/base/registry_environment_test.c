@@ -43,10 +43,10 @@ static void validates_assignments(void **state)
 static const struct {
     const char *description;
     const char *file;
-    size_t length_bytes; /* 0: of the text */
+    size_t length_bytes; /* 0 means strlen(file). */
     enum registry_environment_result result;
     size_t line;
-    const char *variables; /* all, joined by '|' */
+    const char *variables; /* The expected variables, joined by '|'. */
 } rows[] = {
     {"two lines", "A=1\nB=2\n", 0, REGISTRY_ENVIRONMENT_OK, 0, "FIRST=here|A=1|B=2"},
     {"the last line needs no end", "A=1", 0, REGISTRY_ENVIRONMENT_OK, 0, "FIRST=here|A=1"},
@@ -124,7 +124,7 @@ static void limits_variable_count(void **state)
     assert_int_equal(environment.count, REGISTRY_GOAL_STRINGS_MAX);
 }
 
-/* A word on traces may have any of their names. */
+/* Any variable with the OTEL_ prefix counts as a tracing setting. */
 static void finds_variable_by_prefix(void **state)
 {
     struct registry_environment environment = {.count = 0};

@@ -17,7 +17,7 @@
 #include "base/macro.h"
 
 #define ALL_SEALS   (F_SEAL_SEAL | F_SEAL_SHRINK | F_SEAL_GROW | F_SEAL_WRITE)
-#define NOEXEC_SEAL 0x0008U /* MFD_NOEXEC_SEAL, Linux 6.3 */
+#define NOEXEC_SEAL 0x0008U /* MFD_NOEXEC_SEAL, since Linux 6.3. */
 
 static void sealed_memfd_is_immutable(void **state)
 {
@@ -39,13 +39,13 @@ static int make_memfd(unsigned flags, int seals)
     const int fd = memfd_create("test", MFD_CLOEXEC | MFD_ALLOW_SEALING | flags);
 
     if (fd < 0 && errno == EINVAL)
-        skip(); /* an older kernel */
+        skip(); /* The kernel is too old for this flag. */
     assert_int_equal(write(fd, "text", 4), 4);
     assert_int_equal(fcntl(fd, F_ADD_SEALS, seals), 0);
     return fd;
 }
 
-/* As each is where vm.memfd_noexec is set. */
+/* Every memfd has the additional exec seal if vm.memfd_noexec is set. */
 static void accepts_additional_seal(void **state)
 {
     const int fd = make_memfd(NOEXEC_SEAL, ALL_SEALS);
@@ -81,7 +81,10 @@ static void rejects_empty_and_non_memfd_files(void **state)
     close(null);
 }
 
-/* As a kernel before 6.7 wants it: proc(5), /proc/PID/maps, the fourth letter. */
+/*
+ * Kernels before 6.7 require a private mapping. That is the fourth letter of the permissions in
+ * /proc/PID/maps; see proc(5).
+ */
 static void maps_read_only_and_private(void **state)
 {
     const int fd = sealed_new("text", 4);

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What the manager hears, and that nobody waits for one that does not listen. */
+/*
+ * Tests the notifications to the service manager, and that a manager that does not read never
+ * blocks the process.
+ */
 #include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -30,7 +33,7 @@ static void handle_stop_timer(struct loop_timer *timer, struct monotime now)
     loop_stop(timer->owner, 0);
 }
 
-/* An abstract name of our own, as a container's manager has it. */
+/* Listens on an abstract socket name, as the service manager in a container does. */
 static void listen_as_manager(struct fixture *fixture)
 {
     struct sockaddr_un address = {.sun_family = AF_UNIX};
@@ -127,7 +130,7 @@ static void pings_watchdog_three_times_per_period(void **state)
     run_for(&fixture, 95 * NS_PER_MS);
     while (strcmp(receive_notification(&fixture), "WATCHDOG=1") == 0)
         count++;
-    /* One at once and one each 10 ms, where this machine comes to it. */
+    /* One ping immediately and one every 10 ms; fewer on a busy machine. */
     assert_in_range(count, 3, 10);
     fixture_close(&fixture);
 }
@@ -144,7 +147,7 @@ static void without_a_watchdog_no_timer_runs(void **state)
     fixture_close(&fixture);
 }
 
-/* sd_notify(3) would wait here for ever. */
+/* sd_notify(3) would block forever here. */
 static void retries_later_if_socket_is_full(void **state)
 {
     struct fixture fixture;

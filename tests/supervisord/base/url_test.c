@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What is a URL of ours, and what it says. */
+/* Tests the URL parser. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

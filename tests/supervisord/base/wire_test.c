@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Every kind of field there and back, and every way a message can be wrong. */
+/*
+ * Tests the round trip of every field kind, and the rejection of every kind of malformed message.
+ */
 #include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -77,7 +79,7 @@ static void message_survives_round_trip(void **unused)
     assert_memory_equal(&sample, &decoded, sizeof(decoded));
 }
 
-/* No shorter message is taken for a whole one, and none is read beyond its end (ASan sees it). */
+/* No truncated message is accepted, and none is read beyond its end (ASan would detect that). */
 static void every_truncation_is_refused(void **unused)
 {
     const struct sample sample = sample_make();
@@ -90,7 +92,7 @@ static void every_truncation_is_refused(void **unused)
         uint8_t *exact = test_malloc((size_t)truncated_bytes + 1);
         memcpy(exact, bytes, (size_t)truncated_bytes);
         if (truncated_bytes >=
-            WIRE_HEADER_BYTES) { /* with a length that agrees, only the body is short */
+            WIRE_HEADER_BYTES) { /* Adjust the length field, so that only the body is too short. */
             exact[2] = (uint8_t)(truncated_bytes - WIRE_HEADER_BYTES);
             exact[3] = 0;
         }
@@ -143,7 +145,7 @@ struct member {
     uint16_t added;
 };
 
-/* A message between nodes, as two versions know it. */
+/* A message between nodes that has an older and a newer layout. */
 struct extensible {
     uint16_t number;
     uint8_t member_count;
@@ -200,10 +202,10 @@ static void added_field_keeps_versions_compatible(void **unused)
     assert_string_equal(decoded.added, "");
 }
 
-/* It may end after any field, and nowhere else. */
+/* An extensible message may end after any field, but not inside one. */
 static void rejects_partial_field(void **unused)
 {
-    /* header, number, members with their count, text with its length, members with their count */
+    /* End offsets of: header, number, members with count, text with length, members with count. */
     static const int field_ends[] = {4, 6, 9, 14, 19};
     uint8_t bytes[WIRE_MESSAGE_BYTES];
     const int length = wire_encode(&newer_layout, &extensible, bytes, sizeof(bytes));

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Children that end, that hang, and that are at work when the program ends. */
+/* Tests worker processes that exit, that hang, and that are still running at shutdown. */
 #include "base/os/work.h"
 
 #include <errno.h>
@@ -16,7 +16,7 @@
 struct fixture {
     struct loop *loop;
     struct work work;
-    int pipe_fds[2]; /* of a pipe, for the child to write to */
+    int pipe_fds[2]; /* A pipe that the child writes to. */
     int calls, status;
 };
 
@@ -108,7 +108,7 @@ static void kills_worker_at_time_limit(void **state)
     assert_int_equal(waitpid(-1, NULL, WNOHANG), -1);
 }
 
-/* The end of the program waits for what has no limit, and for nothing else. */
+/* Shutdown waits only for work that has no time limit. */
 static void fini_waits_only_for_unlimited_work(void **state)
 {
     struct fixture fixture;
@@ -123,7 +123,7 @@ static void fini_waits_only_for_unlimited_work(void **state)
     close(read_fd);
     start_work(&fixture, hang, 3600 * NS_PER_S);
     fixture_close(&fixture);
-    assert_true(waitpid(-1, NULL, 0) > 0); /* killed, and left to us */
+    assert_true(waitpid(-1, NULL, 0) > 0); /* The child was killed but not reaped. */
     assert_int_equal(fixture.calls, 0);
 }
 

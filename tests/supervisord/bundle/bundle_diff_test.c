@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* People see which line differs, and no secret. */
+/* Tests that a bundle diff shows the changed lines and never a secret. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -52,7 +52,10 @@ static void diff_shows_changed_line(void **unused)
     expect_diff(&local, &local, "");
 }
 
-/* By the name of its key, by its looks, or because nobody can say what it is. */
+/*
+ * A value is hidden if its key or its format suggests a secret, or if the line cannot be
+ * classified.
+ */
 static void diff_hides_secrets(void **unused)
 {
     static const char *const lines[][2] = {

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Trials travel behind a state, which a node that knows none reads and writes without them. */
+/*
+ * Tests the encoding of trial data. It follows the state message, so that a node without trial
+ * support can ignore or omit it.
+ */
 #include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -39,7 +42,7 @@ static struct bundle_message_state make_state(size_t count)
     return state;
 }
 
-/* The length of the state, and of both. */
+/* Encodes the state and the trials. Returns the length of the state alone and the total length. */
 static void encode(const struct bundle_message_state *state, uint8_t bytes[MESSAGE_BYTES],
                    size_t *state_length, size_t *total_length)
 {
@@ -73,7 +76,7 @@ static void test_state_and_trials_round_trip(void **test_state)
     }
 }
 
-/* The reason is shown to people: nothing in it moves their cursor. */
+/* The reason is displayed to users, so it must not contain terminal control characters. */
 static void test_rejects_invalid_reason_or_digest(void **test_state)
 {
     struct bundle_message_state state = make_state(1), got;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The evidence of a trial where the ready probe does not read from the storage. */
+/* Tests the evidence for a bundle trial when the readiness probe does not read from the storage. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <string.h>

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* A state is read as it was written; a damaged one is refused, and the one before it is kept. */
+/*
+ * Tests the bundle store: the state round-trips, and a corrupt state file is rejected in favor of
+ * the previous one.
+ */
 #include <errno.h>
 #include <fcntl.h>
 #include <ftw.h>
@@ -27,7 +30,7 @@ struct fixture {
     char text[32];
 };
 
-/* Generation n, its bundle "bundle n". */
+/* Writes generation n, whose bundle contains the string "bundle n". */
 static void write_generation(struct fixture *fixture, uint64_t generation)
 {
     struct bundle_store_state *state = &fixture->job.state;
@@ -104,7 +107,7 @@ static void test_state_and_bundle_round_trip(void **test_state)
     assert_int_equal(file_stat.st_mode & 0777, 0700);
 }
 
-/* A state is valid, too, if a version wrote it that knew fewer fields. */
+/* A state file from an older version with fewer fields is still valid. */
 static void test_reads_state_of_older_version(void **test_state)
 {
     static const struct wire_field entry_fields[] = {
@@ -195,7 +198,7 @@ static void test_detects_corrupt_bundle_and_state(void **test_state)
     for (off_t i = 0; i < 200; i += 11) {
         corrupt_file(fixture, "state", i, false);
         assert_int_equal(bundle_store_read(fixture->job.dir, &state, &err), -EPROTO);
-        assert_int_equal(state.own.current.generation, 1); /* the one before */
+        assert_int_equal(state.own.current.generation, 1); /* The previous state. */
         corrupt_file(fixture, "state", i, false);
     }
     assert_int_equal(bundle_store_read(fixture->job.dir, &state, &err), 0);
@@ -207,7 +210,7 @@ static void test_detects_corrupt_bundle_and_state(void **test_state)
     assert_int_equal(state.own.current.generation, 1);
 }
 
-/* A state directory that is not there, or a file in its place. */
+/* The state directory is missing, or its parent is not a directory. */
 static void test_write_fails_without_state_dir(void **test_state)
 {
     struct fixture *fixture = *test_state;

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Three nodes over loopback, each with a disk of its own: what they publish, refuse, roll back, and
- * get again. Nothing is waited for but what must happen.
+ * Tests bundle replication between three nodes over loopback, each with its own state directory:
+ * publishing, rejection, rollback and refetching. The tests wait only for events that must occur.
  */
 #include <errno.h>
 #include <ftw.h>
@@ -52,11 +52,12 @@ struct fixture {
     struct loop_timer step;
     struct monotime deadline;
     bool (*is_done)(struct fixture *fixture);
-    uint64_t generation;                       /* for is_over() */
-    int result;                                /* of a request of the test's own */
-    const char *expected_issue;                /* that n1 shows, for is_over() */
-    bool has_launcher;                         /* on n1, where the registry runs */
-    char broken_digests[2][DIGEST_TEXT_BYTES]; /* bundles with which it ends again and again */
+    uint64_t generation; /* Generation that is_done() waits for. */
+    int result;          /* Result of a request sent by the test, or the awaited trial state. */
+    const char *expected_issue; /* Text that is_done() expects in the bundle issue of n1. */
+    bool has_launcher;          /* Whether a launcher that runs the registry is simulated on n1. */
+    /* Digests of the bundles with which the registry crash-loops. */
+    char broken_digests[2][DIGEST_TEXT_BYTES];
     char root[32];
     int port;
     struct node nodes[NODES];
@@ -95,7 +96,7 @@ static int find_free_port(const struct address *address)
     return ntohs(ipv4.sin_port);
 }
 
-/* As reghad does it when it starts. */
+/* Starts a node the way reghad does at startup. */
 static void start_node(struct fixture *fixture, int self)
 {
     struct node *node = &fixture->nodes[self];
@@ -169,7 +170,10 @@ static void handle_pass_end(void *owner, struct monotime now)
             (void)bundles_evaluate(fixture->nodes[i].bundles, now);
 }
 
-/* The registry of n1 runs with what is in force, or ends with it again and again. */
+/*
+ * Simulates the registry of n1: it runs with the current bundle, or crash-loops if that bundle is
+ * broken.
+ */
 static void simulate_first_registry(struct fixture *fixture, struct monotime now)
 {
     struct world_registry *registry = &fixture->nodes[0].world_registry;
@@ -191,7 +195,7 @@ static void simulate_first_registry(struct fixture *fixture, struct monotime now
     snprintf(status->detail, sizeof(status->detail), "exited with status 1");
 }
 
-/* The nodes ask each other more often than in service, and all is looked at. */
+/* Makes the nodes poll each other faster than in production, and checks the awaited condition. */
 static void handle_step(struct loop_timer *timer, struct monotime now)
 {
     struct fixture *fixture = timer->owner;
@@ -221,7 +225,7 @@ static void await(struct fixture *fixture, const char *what,
                  (unsigned long long)bundle_status(fixture, 2)->generation);
 }
 
-/* A bundle of this text, as the launcher would have captured it. */
+/* Passes a node a bundle with the given configuration, as if the launcher had captured it. */
 static void capture(struct fixture *fixture, int node_index, const char *text)
 {
     struct bundle bundle = {.count = 0};
@@ -287,7 +291,7 @@ static const struct bundle_order_report *stored_report(const struct fixture *fix
     return &order->reports[order->self];
 }
 
-/* Everywhere, on the disk, and the nodes know it of each other. */
+/* Whether the awaited generation is current, stored and confirmed on every running node. */
 static bool generation_is_current_everywhere(struct fixture *fixture)
 {
     for (int i = 0; i < NODES; i++) {
@@ -339,7 +343,10 @@ static bool one_second_elapsed(struct fixture *fixture)
     return monotime_reached(fixture->deadline, monotime_add(monotime_now(), TIMEOUT_NS - NS_PER_S));
 }
 
-/* All hold the files that a rollback has just overruled: they are not new, also after a restart. */
+/*
+ * After a rollback all nodes still have the rolled-back files. These must not be republished, even
+ * after a restart.
+ */
 static void rolled_back_files_are_not_republished(void **state)
 {
     struct fixture *fixture = *state;
@@ -383,7 +390,7 @@ static void evaluate_node(struct fixture *fixture, int node_index, struct monoti
     (void)bundles_evaluate(fixture->nodes[node_index].bundles, now);
 }
 
-/* On n1, with the bundle that is current now. */
+/* Marks the registry of n1 as running with the current bundle. */
 static void run_current(struct fixture *fixture, int64_t pid)
 {
     struct world_registry *registry = &fixture->nodes[0].world_registry;
@@ -406,7 +413,7 @@ static bool reports_expected_issue(struct fixture *fixture)
     return strstr(bundle_status(fixture, 0)->issue, fixture->expected_issue) != NULL;
 }
 
-/* Files are copied one after the other, and a mistake in them is copied, too. */
+/* Files are copied to the nodes one at a time, and an error in them is copied too. */
 static void unsettled_or_invalid_files_are_not_published(void **state)
 {
     struct fixture *fixture = *state;
@@ -429,7 +436,10 @@ static void unsettled_or_invalid_files_are_not_published(void **state)
     await_generation(fixture, 2);
 }
 
-/* Also for one that it was restarted for before, if another one was current meanwhile. */
+/*
+ * The registry also restarts for a bundle that it was restarted for before, if another bundle was
+ * current in between.
+ */
 static void running_registry_restarts_once_per_generation(void **state)
 {
     struct fixture *fixture = *state;
@@ -443,7 +453,7 @@ static void running_registry_restarts_once_per_generation(void **state)
     assert_int_equal(*serial, 1);
     evaluate_node(fixture, 0, monotime_now());
     assert_int_equal(*serial, 1);
-    fixture->nodes[0].world_registry.status.pid = 0; /* another node is Active */
+    fixture->nodes[0].world_registry.status.pid = 0; /* Another node is Active. */
     publish_previous(fixture, 1, 3);
     assert_int_equal(*serial, 1);
     run_current(fixture, 8);
@@ -451,7 +461,7 @@ static void running_registry_restarts_once_per_generation(void **state)
     assert_int_equal(*serial, 2);
 }
 
-/* Where all nodes serve not all of them restart at once. */
+/* In active-active mode the registries must not all restart at once. */
 static void active_active_registries_restart_one_by_one(void **state)
 {
     struct fixture *fixture = *state;
@@ -470,14 +480,14 @@ static void active_active_registries_restart_one_by_one(void **state)
     assert_int_equal(fixture->nodes[0].world_registry.restart_serial, 1);
     assert_int_equal(fixture->nodes[1].world_registry.restart_serial, 0);
     assert_non_null(strstr(bundle_status(fixture, 1)->issue, "this node's turn"));
-    /* The first one has its time to show that it serves. */
+    /* The first node gets time to prove that its registry serves. */
     evaluate_node(fixture, 1, monotime_add(monotime_now(), TIMEOUT_NS));
     assert_int_equal(fixture->nodes[1].world_registry.restart_serial, 0);
     evaluate_node(fixture, 1, monotime_add(monotime_now(), 2 * TIMEOUT_NS));
     assert_int_equal(fixture->nodes[1].world_registry.restart_serial, 1);
 }
 
-/* n1, whose turn it would be to publish. */
+/* Pauses or resumes n1, the node responsible for automatic publishing. */
 static void set_first_node_paused(struct fixture *fixture, bool is_paused)
 {
     fixture->nodes[0].world.operator.paused_until_wall_ns = is_paused ? OPERATOR_FOREVER : 0;
@@ -497,9 +507,9 @@ static void pause_blocks_automatic_publish_and_restart(void **state)
     await(fixture, "a second to pass", one_second_elapsed);
     await_generation(fixture, 1);
     assert_non_null(strstr(bundle_status(fixture, 0)->issue, "published after the pause"));
-    /* But people may. */
+    /* An operator can still publish manually. */
     assert_int_equal(publish(fixture, 1, 0, &err), 0);
-    /* The same files once more: whoever asks waits for the same attempt. */
+    /* A second request for the same files joins the running attempt. */
     assert_int_equal(publish(fixture, 1, 0, &err), 0);
     assert_int_equal(bundle_status(fixture, 1)->attempt.number, 1);
     await_generation(fixture, 2);
@@ -511,7 +521,9 @@ static void pause_blocks_automatic_publish_and_restart(void **state)
     assert_string_equal(bundle_status(fixture, 0)->issue, "");
 }
 
-/* Also if n1 is restarted in between. All name the file, and nobody publishes it once more. */
+/*
+ * The rollback survives a restart of n1. All nodes report the faulty file, and none republishes it.
+ */
 static void failing_bundle_is_rolled_back(void **state)
 {
     struct fixture *fixture = *state;
@@ -536,19 +548,19 @@ static void failing_bundle_is_rolled_back(void **state)
         assert_string_equal(bundle_status(fixture, i)->trial.reason,
                             "/etc/config.yml: exited with status 1");
     }
-    for (int pass = 0; pass < 2; pass++) /* copied once more */
+    for (int pass = 0; pass < 2; pass++) /* The faulty files are copied again. */
         for (int i = 0; i < NODES; i++)
             capture(fixture, i, pass == 0 ? "version: 0.3" : "version: 0.2");
     fixture->expected_issue = "that did not serve";
     await(fixture, "the files to be held back", reports_expected_issue);
     assert_int_equal(bundle_status(fixture, 0)->generation, 3);
-    /* People may insist. */
+    /* An operator can still publish them manually. */
     assert_int_equal(publish(fixture, 2, 0, &err), 0);
     await_generation(fixture, 4);
     await_trial(fixture, BUNDLE_ORDER_TRIAL_ACCEPTED);
 }
 
-/* Neither serves: the new one it is, and there it ends. */
+/* If neither bundle works, the new one stays current and no further rollback happens. */
 static void new_bundle_stays_if_previous_also_fails(void **state)
 {
     struct fixture *fixture = *state;
@@ -578,7 +590,10 @@ static bool is_answered(struct fixture *fixture)
     return fixture->result != INT32_MAX;
 }
 
-/* n1 tells n2 of a bundle, or of one that is not of its digest. */
+/*
+ * Sends an offer or commit from n1 to n2 and checks the result. An offered bundle does not match
+ * its digest.
+ */
 static void send_bundle_request(struct fixture *fixture, enum requests_type type, size_t cut_bytes,
                                 const char *node_list_digest, int result)
 {
@@ -593,7 +608,8 @@ static void send_bundle_request(struct fixture *fixture, enum requests_type type
     const int head_bytes = bundle_message_encode_version(&message, body);
     assert_true(head_bytes > 0);
     memcpy(body + head_bytes, blob->bytes, blob->length_bytes);
-    body[head_bytes] ^= type == REQUESTS_BUNDLE_OFFER && cut_bytes == 0; /* damaged instead */
+    /* If not truncated, corrupt it. */
+    body[head_bytes] ^= type == REQUESTS_BUNDLE_OFFER && cut_bytes == 0;
     const struct requests_outgoing request = {
         .node = 1,
         .type = type,
@@ -623,7 +639,9 @@ static void corrupt_offer_is_rejected(void **state)
     assert_int_equal(agreement_of(fixture, 1)->state.own_report.acknowledged.generation, 1);
 }
 
-/* A majority of other nodes decided it, which need not have one in common with ours. */
+/*
+ * The commit was decided by a quorum of another node list, which need not overlap with our quorum.
+ */
 static void commit_with_other_node_list_is_rejected(void **state)
 {
     struct fixture *fixture = *state;
@@ -646,7 +664,7 @@ static bool third_node_list_differs(struct fixture *fixture)
            bundle_status(fixture, 2)->reachable == 1;
 }
 
-/* n3 has another name for n1: its list is not the others'. */
+/* n3 has a different name for n1, so its node list differs from that of the others. */
 static void node_with_other_node_list_is_not_counted(void **state)
 {
     struct fixture *fixture = *state;
@@ -673,7 +691,7 @@ static bool second_node_is_unreachable(struct fixture *fixture)
            stored_report(fixture, 2)->current.generation == 1;
 }
 
-/* n3 lost its disk while n2 is away: it takes what is current and votes for nothing. */
+/* n3 loses its disk while n2 is down. It adopts the current bundle but must not vote. */
 static void wiped_node_votes_only_after_reaching_all_nodes(void **state)
 {
     struct fixture *fixture = *state;
@@ -681,7 +699,8 @@ static void wiped_node_votes_only_after_reaching_all_nodes(void **state)
 
     publish_first_generation(fixture);
     stop_node(fixture, 1);
-    for (int pass = 0; pass < 2; pass++) { /* the second time it has a disk, which says so */
+    /* In the second round the disk records that the votes were lost. */
+    for (int pass = 0; pass < 2; pass++) {
         stop_node(fixture, 2);
         if (pass == 0)
             (void)nftw(fixture->nodes[2].dir, remove_entry, 8, FTW_DEPTH | FTW_PHYS);
@@ -720,7 +739,7 @@ static void bundle_forget_lets_wiped_node_vote(void **state)
     await_generation(fixture, 1002);
 }
 
-/* Cut short while reghad was not looking: it comes again from a node that has it. */
+/* A bundle file truncated while reghad was stopped is fetched again from a peer. */
 static void corrupt_stored_bundle_is_refetched(void **state)
 {
     struct fixture *fixture = *state;

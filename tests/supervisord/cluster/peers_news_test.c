@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What nodes tell each other arrives, also between a version and the next one. */
+/*
+ * Tests the encoding of the peer status in heartbeats, including compatibility with older and newer
+ * versions.
+ */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -12,10 +15,13 @@
 #include "base/macro.h"
 #include "supervisord/cluster/peer_status.h"
 
-#define FRAME_BYTES 1024 /* VRRP_PEER_BLOB_BYTES */
+#define FRAME_BYTES 1024 /* Same as VRRP_PEER_BLOB_BYTES. */
 #define MS          INT64_C(1000000)
 
-/* All that settings allow; each virtual router goes to one of `nodes` others, forced if to several. */
+/*
+ * Returns the largest status that the settings allow. Each virtual router is handed over to one of
+ * `nodes` peers; with several peers, half of the handovers are forced.
+ */
 static struct peer_status make_largest_status(size_t nodes)
 {
     struct peer_status status;
@@ -66,7 +72,10 @@ static void all_fields_round_trip(void **unused)
     assert_memory_equal(&decoded, &status, sizeof(status));
 }
 
-/* A frame has its limit: what decides goes in first, and nothing goes in by halves. */
+/*
+ * If the frame is too small, the items needed for decisions are encoded first, and no item is
+ * encoded partially.
+ */
 static void small_buffer_drops_trailing_items(void **unused)
 {
     const struct peer_status status = make_largest_status(1);
@@ -88,7 +97,10 @@ static void small_buffer_drops_trailing_items(void **unused)
     }
 }
 
-/* Whatever settings allow fits into a frame; only while all goes to 31 nodes some probes wait. */
+/*
+ * The largest status fits into a frame. Some probes are omitted only during handovers to 31
+ * different nodes.
+ */
 static void essential_items_fit_into_frame(void **unused)
 {
     static const struct {
@@ -109,7 +121,10 @@ static void essential_items_fit_into_frame(void **unused)
     }
 }
 
-/* Item by item, with `grow` bytes more or fewer in each value, and tags nobody knows between. */
+/*
+ * Re-encodes a status as another version would: each value is `grow` bytes longer or shorter, with
+ * unknown tags in between.
+ */
 static size_t reencode_as_other_version(const uint8_t *bytes, size_t length, int grow, uint8_t *ret)
 {
     size_t used = 2;
@@ -132,7 +147,7 @@ static size_t reencode_as_other_version(const uint8_t *bytes, size_t length, int
     return used;
 }
 
-/* Fields at the end of each value, and items that this version does not have. */
+/* A newer version appends fields to each value and adds unknown items. */
 static void decodes_status_of_newer_version(void **unused)
 {
     const struct peer_status status = make_largest_status(1);
@@ -146,7 +161,7 @@ static void decodes_status_of_newer_version(void **unused)
     assert_memory_equal(&decoded, &status, sizeof(status));
 }
 
-/* An older one says less: what it does not say is nothing, and what it says is there. */
+/* An older version sends fewer fields: the missing ones decode as unset, the others are kept. */
 static void decodes_status_of_older_version(void **unused)
 {
     const struct peer_status status = make_largest_status(1);
@@ -161,9 +176,9 @@ static void decodes_status_of_older_version(void **unused)
     assert_string_equal(decoded.registries[1].digest, status.registries[1].digest);
     assert_int_equal(decoded.probes[3].success_age_ns, PEER_STATUS_NEVER);
     assert_int_equal(decoded.probes[3].failure_age_ns,
-                     PEER_STATUS_NEVER); /* never said, so no age */
+                     PEER_STATUS_NEVER); /* Not sent, so there is no age. */
     assert_int_equal(decoded.probes[3].name_hash, status.probes[3].name_hash);
-    /* No item at all but the head: a version that had nothing to say. */
+    /* A message with a header and no items is valid. */
     assert_true(peer_status_decode(bytes, 2, &decoded));
     assert_int_equal(decoded.registry_count + decoded.probe_count, 0);
 }
@@ -182,7 +197,8 @@ static void truncated_status_keeps_complete_items(void **unused)
                             decoded.registry_count * sizeof(decoded.registries[0]));
     }
     assert_false(peer_status_decode(bytes, 1, &decoded));
-    assert_false(peer_status_decode((const uint8_t[]){48, 1, 0, 0}, 4, &decoded)); /* other bytes */
+    /* Not a status message. */
+    assert_false(peer_status_decode((const uint8_t[]){48, 1, 0, 0}, 4, &decoded));
 }
 
 static void finds_probe_and_registry_by_name(void **unused)
@@ -200,7 +216,8 @@ static void finds_probe_and_registry_by_name(void **unused)
                                                                    "2345"));
     assert_true(peer_status_digest_differs(&status.registries[1], "0000abcdef02"
                                                                   "2345"));
-    assert_false(peer_status_digest_differs(&status.registries[1], "")); /* not known here */
+    /* The local digest is unknown. */
+    assert_false(peer_status_digest_differs(&status.registries[1], ""));
 }
 
 int main(void)

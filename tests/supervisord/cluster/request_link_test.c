@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* One question and one answer; and what of all that somebody else may send does not count. */
+/*
+ * Tests one encrypted request/reply exchange, and the rejection of forged, replayed or malformed
+ * input.
+ */
 #include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -23,11 +26,14 @@ static const struct request_link_keys new_and_old_keys = {2, {{{4, 5, 6}}, {{1, 
 static const struct request_crypto_endpoints endpoints = {.client = {AF_INET, 32, {10, 0, 0, 1}},
                                                           .server = {AF_INET, 32, {10, 0, 0, 2}}};
 
-/* Two links, and the wire between them held by hand, so that it can be listened to and changed. */
+/*
+ * A client and a server link. The test relays the bytes between them, so it can record and modify
+ * them.
+ */
 struct pair {
     struct request_link client, server;
     int client_fd, server_fd;
-    uint8_t recorded[2][4096]; /* the beginning of what went to the asked, and to the asker */
+    uint8_t recorded[2][4096]; /* First bytes sent to the server [0] and to the client [1]. */
     size_t recorded_bytes[2];
 };
 
@@ -64,7 +70,7 @@ static void pair_free(struct pair *pair)
     free(pair);
 }
 
-/* Carry what lies on one wire to the other one. */
+/* Relays pending bytes from one socket to the other and records them. */
 static size_t relay(struct pair *pair, int from, int to, int side)
 {
     uint8_t bytes[4096];
@@ -80,7 +86,7 @@ static size_t relay(struct pair *pair, int from, int to, int side)
     return (size_t)got;
 }
 
-/* Run both until `until` happens at one of them, or nothing does. */
+/* Runs both links until `link` returns the event `until`, fails or becomes idle. */
 static enum request_link_event run_until(struct pair *pair, struct request_link *link,
                                          enum request_link_event until)
 {
@@ -160,7 +166,7 @@ static void exchanges_bodies_of_any_length(void **unused)
         exchange(&old_key, &old_key, lengths[i]);
 }
 
-/* Node by node: at each step every node understands every other one. */
+/* At each step of a key rotation, all nodes can still communicate. */
 static void keys_can_be_rotated_node_by_node(void **unused)
 {
     static const struct request_link_keys *const steps[] = {&old_key, &old_and_new_keys,
@@ -207,7 +213,7 @@ static void rejects_wrong_key_or_endpoints(void **unused)
     }
 }
 
-/* What was heard of one connection is said on the next one, to either end. */
+/* Replays the recorded traffic of one connection on the next one, in both directions. */
 static void rejects_replayed_traffic(void **unused)
 {
     struct request_frame_header reply = request_header;
@@ -244,7 +250,7 @@ static void rejects_replayed_traffic(void **unused)
     pair_free(recorded);
 }
 
-/* An answer is none of the question's own records turned around. */
+/* A request sent back to the client must not be accepted as a reply. */
 static void rejects_request_in_place_of_reply(void **unused)
 {
     struct pair *pair = pair_new(&old_key, &old_key, &endpoints);
@@ -252,11 +258,11 @@ static void rejects_request_in_place_of_reply(void **unused)
     (void)unused;
     send_body(&pair->client, &request_header, NULL, 0);
     assert_int_equal(run_until(pair, &pair->server, REQUEST_LINK_RECEIVED), REQUEST_LINK_RECEIVED);
-    send_body(&pair->server, &request_header, NULL, 0); /* of the kind that asks */
+    send_body(&pair->server, &request_header, NULL, 0); /* A request instead of a reply. */
     expect_drop(pair, &pair->client, REQUEST_FRAME_MALFORMED);
 }
 
-/* Each byte of a question changed, one at a time: it is refused for one reason or another. */
+/* Modifies each byte of a request in turn; the request must never be accepted. */
 static void rejects_any_modified_byte(void **unused)
 {
     const size_t hello = REQUEST_FRAME_HELLO_BYTES;
@@ -282,7 +288,10 @@ static void rejects_any_modified_byte(void **unused)
             assert_false(pair->server.input.has_header);
             (void)relay(pair, pair->server_fd, pair->client_fd, 1);
         }
-        /* A longer record than was sent is waited for in vain: that is for the deadline. */
+        /*
+         * With an increased length field the link waits for more data, which the caller's deadline
+         * handles.
+         */
         assert_true(pair->server.drop != REQUEST_FRAME_ACCEPTED ||
                     (i >= hello && i < hello + REQUEST_FRAME_LENGTH_BYTES));
         pair_free(pair);
@@ -321,7 +330,7 @@ static void rejects_oversized_body(void **unused)
     expect_drop(pair, &pair->server, REQUEST_FRAME_LENGTH);
 }
 
-/* The length of a record is in the clear: it never says more than there is room for. */
+/* The length field of a record is not encrypted, so it must be checked against the buffer size. */
 static void rejects_invalid_record_length(void **unused)
 {
     static const size_t lengths[] = {0, REQUEST_FRAME_HEADER_MAX + 1, REQUEST_FRAME_RECORD_BYTES,
@@ -332,7 +341,7 @@ static void rejects_invalid_record_length(void **unused)
         struct pair *pair = pair_new(&old_key, &old_key, &endpoints);
         uint8_t length[REQUEST_FRAME_LENGTH_BYTES];
 
-        (void)run_until(pair, &pair->server, REQUEST_LINK_HEADER); /* hellos */
+        (void)run_until(pair, &pair->server, REQUEST_LINK_HEADER); /* Exchange the hellos. */
         assert_true(pair->server.input.has_hello);
         request_frame_put_length(lengths[i], length);
         assert_int_equal(send(pair->server_fd, length, sizeof(length), 0), sizeof(length));
@@ -352,7 +361,7 @@ static void send_record(const struct pair *pair, uint64_t number, const uint8_t 
     assert_int_equal(send(pair->server_fd, bytes, total_bytes, 0), total_bytes);
 }
 
-/* Not even of one that holds the key: it says ten bytes, and sends eleven. */
+/* Even a peer with a valid key must not announce ten bytes and send eleven. */
 static void rejects_body_longer_than_announced(void **unused)
 {
     struct pair *pair = pair_new(&old_key, &old_key, &endpoints);
@@ -363,7 +372,7 @@ static void rejects_body_longer_than_announced(void **unused)
     (void)unused;
     head.body_bytes = 10;
     request_frame_put_header(&head, bytes);
-    (void)run_until(pair, &pair->server, REQUEST_LINK_HEADER); /* hellos */
+    (void)run_until(pair, &pair->server, REQUEST_LINK_HEADER); /* Exchange the hellos. */
     send_record(pair, 0, bytes, sizeof(bytes));
     assert_int_equal(request_link_run(&pair->server), REQUEST_LINK_HEADER);
     send_record(pair, 1, body, 4);
@@ -395,7 +404,7 @@ static void validates_hello(void **unused)
         print_message("%s\n", rows[i].rule);
         assert_int_equal(request_frame_parse_hello(bytes, &hello), rows[i].drop);
     }
-    /* A public number of which everybody knows the product. */
+    /* An all-zero public key would give a predictable shared secret. */
     struct pair *pair = pair_new(&old_key, &old_key, &endpoints);
     uint8_t zero[REQUEST_FRAME_HELLO_BYTES] = {'R', 'G', 'R', 'Q', 1};
     assert_int_equal(send(pair->server_fd, zero, sizeof(zero), 0), sizeof(zero));
@@ -404,7 +413,10 @@ static void validates_hello(void **unused)
     pair_free(pair);
 }
 
-/* Of another major version: he hears which one is spoken here. */
+/*
+ * A client of another major version receives the server's hello, which contains the server's
+ * version.
+ */
 static void replies_with_own_version_on_mismatch(void **unused)
 {
     struct pair *pair = pair_new(&old_key, &old_key, &endpoints);
@@ -419,7 +431,7 @@ static void replies_with_own_version_on_mismatch(void **unused)
     pair_free(pair);
 }
 
-/* As a version with more fields writes it, or one with fewer. */
+/* Writes a header as a version with more or fewer fields would. */
 static void write_header_of_length(uint8_t *bytes, size_t length_bytes)
 {
     uint8_t ours[REQUEST_FRAME_HEADER_BYTES];
@@ -431,7 +443,7 @@ static void write_header_of_length(uint8_t *bytes, size_t length_bytes)
     bytes[3] = (uint8_t)((length_bytes - 4) >> 8);
 }
 
-/* One minor version apart: the hello says so, and the head is longer than ours. */
+/* The client is one minor version ahead: its hello has that version, and its header is longer. */
 static void accepts_newer_minor_version(void **unused)
 {
     struct pair *pair = pair_new(&old_key, &old_key, &endpoints);
@@ -441,7 +453,7 @@ static void accepts_newer_minor_version(void **unused)
     pair->client.endpoints.client_hello[5] = REQUEST_FRAME_MINOR + 1;
     memcpy(pair->client.output.bytes, pair->client.endpoints.client_hello,
            REQUEST_FRAME_HELLO_BYTES);
-    (void)run_until(pair, &pair->server, REQUEST_LINK_HEADER); /* hellos */
+    (void)run_until(pair, &pair->server, REQUEST_LINK_HEADER); /* Exchange the hellos. */
     write_header_of_length(bytes, sizeof(bytes));
     send_record(pair, 0, bytes, sizeof(bytes));
     assert_int_equal(request_link_run(&pair->server), REQUEST_LINK_HEADER);
@@ -450,7 +462,7 @@ static void accepts_newer_minor_version(void **unused)
     pair_free(pair);
 }
 
-/* Another version may say more in a head, or less: what both know is read. */
+/* Another version may send a longer or shorter header; the common fields are parsed. */
 static void parses_shorter_and_longer_headers(void **unused)
 {
     const size_t length_without_timeout = REQUEST_FRAME_HEADER_BYTES - sizeof(uint32_t);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Nodes at loopback addresses ask each other; others try to. */
+/* Tests requests between nodes on loopback addresses, and the rejection of other clients. */
 #include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -16,7 +16,7 @@
 #include "supervisord/cluster/requests.h"
 
 #define NODES        3
-#define UNKNOWN_HOST 9 /* 127.0.0.9 is no node */
+#define UNKNOWN_HOST 9 /* 127.0.0.9 is not a configured node. */
 #define TIMEOUT_NS   (20 * NS_PER_S)
 
 static const uint8_t key[1][32] = {{1, 2, 3}};
@@ -25,14 +25,14 @@ static const uint8_t both_keys[2][32] = {{9}, {1, 2, 3}};
 
 struct fixture;
 
-/* One node, and what it was asked. */
+/* A node and the requests that it received. */
 struct node {
     struct fixture *fixture;
     struct settings settings;
     struct requests *requests;
     size_t calls;
     struct requests_call last_call;
-    bool withholds_reply; /* does not answer for now */
+    bool withholds_reply; /* Do not reply for now. */
 };
 
 struct fixture {
@@ -44,7 +44,7 @@ struct fixture {
     int port;
     int reply_count, result;
     char body[64];
-    const uint64_t *awaited; /* stop when this is `value` */
+    const uint64_t *awaited; /* The loop stops when this counter reaches `value`. */
     uint64_t value;
 };
 
@@ -94,7 +94,7 @@ static void handle_answer(void *owner, const struct requests_reply *reply, struc
     loop_stop(fixture->loop, 0);
 }
 
-/* A port that is free at all of the nodes' addresses. */
+/* Returns a TCP port that is free on the nodes' addresses. */
 static int find_free_port(void)
 {
     struct sockaddr_storage own;
@@ -153,7 +153,7 @@ static void run(struct fixture *fixture)
     loop_timer_cancel(fixture->loop, &fixture->timeout_timer);
 }
 
-/* Run until a counter has this value. */
+/* Runs the loop until a counter reaches the given value. */
 static void run_until(struct fixture *fixture, const uint64_t *counter, uint64_t value)
 {
     fixture->awaited = counter;
@@ -189,7 +189,7 @@ static int send_and_wait(struct fixture *fixture, size_t from, size_t to, int ty
                          const char *body)
 {
     assert_int_equal(send_text(fixture, from, to, type, body), 0);
-    assert_int_equal(fixture->reply_count, 0); /* never from in there */
+    assert_int_equal(fixture->reply_count, 0); /* The callback is never called synchronously. */
     run(fixture);
     assert_int_equal(fixture->reply_count, 1);
     fixture->reply_count = 0;
@@ -211,7 +211,7 @@ static void request_and_reply_between_nodes(void **unused)
     (void)unused;
     assert_int_equal(send_and_wait(fixture, 0, 1, REQUESTS_ECHO, "hallo"), 0);
     assert_string_equal(fixture->body, "hallo");
-    assert_int_equal(fixture->nodes[1].calls, 0); /* answered by requests itself */
+    assert_int_equal(fixture->nodes[1].calls, 0); /* The requests module answers echoes itself. */
     assert_int_equal(send_and_wait(fixture, 0, 1, REQUESTS_COMMAND, "drain"), 3);
     assert_string_equal(fixture->body, "drain");
     assert_int_equal(fixture->nodes[1].calls, 1);
@@ -249,16 +249,18 @@ static void reports_why_request_failed(void **unused)
     run(fixture);
     assert_int_equal(fixture->result, -ETIMEDOUT);
     requests_send_reply(fixture->nodes[1].requests, fixture->nodes[1].last_call.call, 0, NULL,
-                        0); /* too late */
+                        0); /* The reply comes after the timeout. */
     assert_int_equal(send_text(fixture, 0, 1, REQUESTS_COMMAND, ""), 0);
-    fixture->nodes[0].settings.node_count = 1; /* it is gone from the settings */
+    fixture->nodes[0].settings.node_count = 1; /* The peer is removed from the settings. */
     requests_apply(fixture->nodes[0].requests, &fixture->nodes[0].settings, key, 1);
     run(fixture);
     assert_int_equal(fixture->result, -ECANCELED);
     fixture_free(fixture);
 }
 
-/* A node of the next major version: it greets back, so that both know. */
+/*
+ * A node of the next major version replies with its hello, so that both sides detect the mismatch.
+ */
 static void detects_major_version_mismatch(void **unused)
 {
     struct fixture *fixture = fixture_new();
@@ -286,7 +288,7 @@ static void detects_major_version_mismatch(void **unused)
     fixture_free(fixture);
 }
 
-/* Another key than ours; and while keys are changed, both are good. */
+/* A different key is rejected. During a key rotation both keys are accepted. */
 static void accepts_only_configured_keys(void **unused)
 {
     struct fixture *fixture = fixture_new();
@@ -326,7 +328,9 @@ static void rejects_connection_from_unknown_host(void **unused)
     fixture_free(fixture);
 }
 
-/* Silent ones, many of them, from the address of a node: it is still heard, and they end. */
+/*
+ * Many idle connections from a node's address do not block that node's requests, and they time out.
+ */
 static void idle_connections_do_not_block_peers(void **unused)
 {
     struct fixture *fixture = fixture_new();
@@ -348,7 +352,7 @@ static void idle_connections_do_not_block_peers(void **unused)
     fixture_free(fixture);
 }
 
-/* A question by hand, with an id of our choice; -1 while there is no answer. */
+/* Sends a raw request with the given ID. Returns the result, or -1 if there is no reply yet. */
 static int send_raw_request(struct fixture *fixture, const char *id, uint32_t timeout_ms)
 {
     const struct request_link_keys keys_of_link = {1, {request_crypto_subkey(key[0])}};
@@ -396,7 +400,7 @@ static void repeated_request_is_executed_once(void **unused)
     assert_int_equal(fixture->nodes[1].calls, 1);
     assert_int_equal(send_raw_request(fixture, "two", 5000), 3);
     assert_int_equal(fixture->nodes[1].calls, 2);
-    /* The connection broke before the answer was known. */
+    /* The connection breaks before the reply is ready. */
     fixture->nodes[1].withholds_reply = true;
     assert_int_equal(send_raw_request(fixture, "three", 5000), -1);
     assert_int_equal(fixture->nodes[1].calls, 3);
@@ -406,7 +410,7 @@ static void repeated_request_is_executed_once(void **unused)
     fixture_free(fixture);
 }
 
-/* So many are remembered; the one before them would be done again. */
+/* Only the last 64 requests are remembered; an older one is executed again. */
 static void duplicate_request_cache_is_bounded(void **unused)
 {
     struct fixture *fixture = fixture_new();

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * A report holds no secret: a configuration with one in every place that takes it, read by
- * the real parser, and events and an environment that tell some.
+ * Tests that "dump support" leaks no secret. The configuration, read by the real parser, has a
+ * secret wherever one is allowed, and so do the events and the environment.
  */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -21,7 +21,7 @@
 #include "supervisord/world/redact.h"
 #include "tests/supervisord/host_fixture.h"
 
-#define SECRET "hunter2" /* in each of them */
+#define SECRET "hunter2" /* Part of every secret. */
 
 static const char configuration[] =
     "nodes = ( { name = \"n1\"; address = \"10.0.0.11\"; }, "

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Hand-overs that are refused and why, that begin, and that another node is asked for. */
+/*
+ * Tests switchover and failover: rejection and its reasons, execution, and forwarding to another
+ * node.
+ */
 #include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -16,7 +19,10 @@ static struct world *const world = &core_fixture.core.world;
 static struct command_context desk = {.core = &core_fixture.core};
 static struct command_call call;
 
-/* n2 holds "registry"; n3 is not heard, the others are eligible. */
+/*
+ * Resets the fixture: n2 is Active for "registry", n3 is unreachable, and the other nodes are
+ * eligible.
+ */
 static void reset_fixture(void)
 {
     command_drop(&call);
@@ -27,7 +33,10 @@ static void reset_fixture(void)
         fixture->peers[i].settings.priority = 150 - 10 * i;
 }
 
-/* NULL: poll. While it waits there is no answer. */
+/*
+ * Runs a command, or polls the pending one if `line` is NULL. The output is checked only when the
+ * command has finished.
+ */
 static void expect(const char *line, int result, const char *text)
 {
     static char copy[256];
@@ -91,7 +100,7 @@ static void rejects_ineligible_successor(void **unused)
     snprintf(fixture->registries[0].status.captured_digest, REGISTRY_DIGEST_BYTES, "ours");
     fixture->registries[0].bundle.generation = 0;
     expect("switchover registry to n1", WORLD_PRECONDITION, "with another configuration");
-    fixture->registries[0].bundle.generation = 7; /* which both would start with */
+    fixture->registries[0].bundle.generation = 7; /* Both nodes would start with this generation. */
     expect("switchover registry to n1 --dry-run", WORLD_DONE, "registry would go to n1");
     n1->status.registry_count = 0;
     fixture->routers[0].settings.params.preempt = true;
@@ -126,7 +135,7 @@ static void switchover_waits_until_successor_serves(void **unused)
     expect(NULL, COMMAND_PENDING, "");
     handover->phase = HANDOVER_DONE;
     handover->since = fixture->now;
-    expect(NULL, COMMAND_PENDING, ""); /* it must say so itself */
+    expect(NULL, COMMAND_PENDING, ""); /* The successor must confirm the takeover. */
     fixture->routers[0].status.state = VRRP_BACKUP;
     fixture->routers[0].status.active = n4->settings.address;
     n4->status.registry_count = 1;
@@ -169,7 +178,7 @@ static void forced_failover_skips_eligibility_check(void **unused)
     assert_true(fixture->routers[0].handover.is_forced);
 }
 
-/* The one that holds it does it, whoever is asked; and it asks nobody else. */
+/* The command is forwarded to the Active node, and a forwarded command is never forwarded again. */
 static void switchover_is_forwarded_to_active_node(void **unused)
 {
     (void)unused;
@@ -201,9 +210,9 @@ static void node_commands_are_forwarded(void **unused)
     core_fixture_reply(WORLD_DONE, "");
     expect("pause n4 30m", COMMAND_PENDING, "");
     assert_string_equal(core_fixture.request_body, "pause \"30m\"");
-    command_drop(&call); /* the person has left */
+    command_drop(&call); /* The client has disconnected. */
     core_fixture_reply(WORLD_DONE, "");
-    expect("ready n2", COMMAND_PENDING, ""); /* that is us: done here */
+    expect("ready n2", COMMAND_PENDING, ""); /* n2 is this node, so the command runs locally. */
     assert_int_equal(core_fixture.requests_sent, 2);
     expect("drain n9", WORLD_USAGE, "");
     core_fixture.result = -ENOKEY;
@@ -213,7 +222,10 @@ static void node_commands_are_forwarded(void **unused)
     assert_int_equal(core_fixture.requests_sent, 3);
 }
 
-/* The first of the group is asked for whichever is named, once, and it is told as one. */
+/*
+ * Whichever member is named, one handover starts on the group leader and is reported for the whole
+ * group.
+ */
 static void switchover_moves_whole_group(void **unused)
 {
     struct world_router *other = &fixture->routers[1];
@@ -228,7 +240,7 @@ static void switchover_moves_whole_group(void **unused)
     fixture->routers[0].settings.params.priority = 200;
     fixture->routers[0].settings.params.preempt = other->settings.params.preempt = true;
     expect("switchover storage", WORLD_PRECONDITION, "would not keep it");
-    other->settings.params.preempt = false; /* and so the group does not */
+    other->settings.params.preempt = false; /* Then the whole group does not preempt. */
     expect("switchover storage", COMMAND_PENDING, "");
     assert_int_equal(core_fixture.handovers, 1);
     assert_int_equal(fixture->routers[0].handover.phase, HANDOVER_PREPARING);
@@ -236,7 +248,8 @@ static void switchover_moves_whole_group(void **unused)
     fixture->routers[0].handover.phase = HANDOVER_DONE;
     fixture->routers[0].handover.since = fixture->now;
     fixture->peers[0].role = VRRP_ACTIVE;
-    fixture->now = monotime_add(fixture->now, 6 * NS_PER_S); /* its registries do not say so */
+    /* The successor's registries never report ready. */
+    fixture->now = monotime_add(fixture->now, 6 * NS_PER_S);
     expect(NULL, WORLD_FAILED, "virtual router storage left this node");
 }
 

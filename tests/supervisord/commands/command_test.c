@@ -24,7 +24,7 @@ static int set_up(void **state)
     core_fixture_init();
     memset(world->command_counts, 0, sizeof(world->command_counts));
     memset(world->command_results, 0, sizeof(world->command_results));
-    command_drop(&call); /* of a test that begins anew */
+    command_drop(&call); /* Needed if a test calls set_up() again. */
     call = (struct command_call){.context = &desk, .uid = 1000, .level = COMMAND_ADMIN};
     return 0;
 }
@@ -38,7 +38,7 @@ static int tear_down(void **state)
     return 0;
 }
 
-/* NULL: poll. */
+/* Runs a command, or polls the pending one if `line` is NULL. */
 static int run_command(const char *line)
 {
     static char copy[LINE_BYTES + 1];
@@ -52,7 +52,7 @@ static int run_command(const char *line)
     return command_run(&call, &command, fixture->now);
 }
 
-/* While it waits there is no answer. */
+/* The output is checked only when the command has finished. */
 static void expect(const char *line, int result, const char *text)
 {
     const int code = run_command(line);
@@ -113,7 +113,7 @@ static void test_resolves_abbreviations_and_typos(void **state)
            "there is no probe \"minio-reed\", the nearest name is minio-read\n");
 }
 
-/* A command's own line, and those of all that begin with the word. */
+/* Help lists one command, or all commands that start with the given word. */
 static void test_help_for_single_command(void **state)
 {
     (void)state;
@@ -158,7 +158,10 @@ static void test_denial_names_required_group(void **state)
     assert_int_equal(core_fixture.reloads + (int)fixture->registries[0].restart_serial, 0);
 }
 
-/* Each row has the level that it is to have: the table cannot give more by a slip. */
+/*
+ * Every command must be denied below its privilege level, so that a typo in the table cannot grant
+ * more access.
+ */
 static void test_every_command_enforces_its_level(void **state)
 {
     (void)state;
@@ -262,7 +265,7 @@ static void test_registry_restart_waits_until_ready(void **state)
     registry->status.started_ns = fixture->now.ns;
     registry->status.pid = 4300;
     fixture->now = monotime_add(fixture->now, 44 * NS_PER_MS);
-    expect(NULL, COMMAND_PENDING, ""); /* the probe succeeded before the start */
+    expect(NULL, COMMAND_PENDING, ""); /* The probe's last success predates the start. */
     fixture->probes.states[3].success_started = fixture->now;
     expect(NULL, WORLD_DONE, "registry registry runs again as process 4300, ready after 44 ms\n");
 }
@@ -301,7 +304,7 @@ static void test_nagios_status_reflects_health(void **state)
            "take nor keep a virtual address|active=1;;;0;2\n");
 }
 
-/* The last one in the journal. */
+/* Checks the last event in the journal. */
 static void expect_event(const char *object, const char *to)
 {
     const struct world_event *event = world_event_at(world, world->event_count);
@@ -326,7 +329,7 @@ static void test_clears_counters_and_failures(void **state)
     expect_event("registry", "failures cleared");
 }
 
-/* Files that were edited a moment ago are compared and published. */
+/* The files are reread first, so that recent edits are compared and published. */
 static void test_bundle_commands_reread_files_first(void **state)
 {
     struct registry_status *status = &fixture->registries[0].status;
@@ -336,13 +339,14 @@ static void test_bundle_commands_reread_files_first(void **state)
     expect(NULL, COMMAND_PENDING, "");
     assert_int_equal(core_fixture.diffs, 0);
     status->read_serial = 1;
-    expect(NULL, COMMAND_PENDING, ""); /* once more: it may name others than before */
+    /* A second read, because the configuration may now refer to other files. */
+    expect(NULL, COMMAND_PENDING, "");
     status->read_serial = 2;
     expect(NULL, WORLD_DONE, "~ configuration: 7 bytes, were 5\n");
     expect("bundle publish registry", COMMAND_PENDING, "");
     expect(NULL, COMMAND_PENDING, "");
     assert_int_equal(core_fixture.published, 0);
-    status->read_serial = 4; /* somebody else has asked since */
+    status->read_serial = 4; /* Another client has requested a read meanwhile. */
     expect(NULL, COMMAND_PENDING, "");
     assert_int_equal(core_fixture.published, 0);
     expect(NULL, COMMAND_PENDING, "");
@@ -412,14 +416,14 @@ static void test_commands_are_counted_by_result(void **state)
     assert_int_equal(world->command_results[reload_index][WORLD_FAILED], 1);
     world->operator_unsaved = true;
     expect("ready", COMMAND_PENDING, "");
-    assert_int_equal(world->command_counts[0], 1); /* it counts when it is over */
+    assert_int_equal(world->command_counts[0], 1); /* A command is counted when it finishes. */
     expect("what", WORLD_USAGE, "unknown command \"what\"; try: help\n");
     assert_int_equal(world->command_results[WORLD_COMMANDS_MAX - 1][WORLD_USAGE], 1);
     assert_int_equal(world->command_counts[0], 1);
     assert_int_equal(world->command_counts[1], 2);
 }
 
-/* As if somebody else had taken it over, and what served here had ended. */
+/* Simulates that another node took over all routers and that the local registries exited. */
 static void simulate_drained(void)
 {
     for (size_t i = 0; i < world->router_count; i++)
@@ -456,14 +460,14 @@ static void test_drain_waits_for_handover_and_exit(void **state)
 static void test_failed_drain_restores_previous_mode(void **state)
 {
     (void)state;
-    expect("drain --force", COMMAND_PENDING, ""); /* forced: nothing to fail */
+    expect("drain --force", COMMAND_PENDING, ""); /* A forced drain checks no preconditions. */
     assert_true(world->operator_forced);
     core_fixture_make_peers_eligible();
     expect("drain", COMMAND_PENDING, "");
     fixture->routers[0].status.state = VRRP_ACTIVE;
     fixture->routers[0].handover = (struct handover){
         .phase = HANDOVER_FAILED, .since = fixture->now, .failure_reason = "it went away"};
-    /* It was drained by force before, and is so again. */
+    /* The node was force-drained before, so it returns to that mode. */
     expect(NULL, WORLD_FAILED, "it went away; this node stays as it was: drained\n");
     assert_int_equal(world->operator.mode, OPERATOR_DRAINED);
     world->operator.mode = OPERATOR_READY;
@@ -472,9 +476,10 @@ static void test_failed_drain_restores_previous_mode(void **state)
     fixture->routers[0].handover.phase = HANDOVER_FAILED;
     expect(NULL, WORLD_FAILED, "it went away; this node stays as it was: ready\n");
     assert_int_equal(world->operator.mode, OPERATOR_READY);
-    /* Before a shutdown, in maintenance already: the stronger word stays. */
+    /* A drain before shutdown keeps maintenance mode, which is the stronger override. */
     world->operator.mode = OPERATOR_MAINTENANCE;
-    fixture->routers[0].handover.phase = HANDOVER_QUIESCING; /* and what it holds is on its way */
+    /* Its handover is still in progress. */
+    fixture->routers[0].handover.phase = HANDOVER_QUIESCING;
     expect("drain --once", COMMAND_PENDING, "");
     assert_int_equal(world->operator.mode, OPERATOR_MAINTENANCE);
     simulate_drained();
@@ -511,11 +516,11 @@ static void test_maint_checks_minio_quorum_first(void **state)
     simulate_drained();
     expect_output_contains(NULL, "MinIO may do without this node (m: 200)\n");
     *minio_reply = (struct maint_result){MAINT_RESULT_NONE, ""};
-    expect("maint --force", COMMAND_PENDING, ""); /* whatever MinIO says: it is not asked */
+    expect("maint --force", COMMAND_PENDING, ""); /* With --force MinIO is not queried. */
     assert_int_equal(minio_reply->kind, MAINT_RESULT_NONE);
 }
 
-/* It goes on, but nobody says that MinIO agreed. */
+/* Maintenance proceeds, but the output must not claim that MinIO agreed. */
 static void test_maint_proceeds_without_minio(void **state)
 {
     static const struct {
@@ -545,7 +550,7 @@ static void test_ready_pause_and_resume_set_overrides(void **state)
     world->operator.mode = OPERATOR_DRAINED;
     expect("ready", COMMAND_PENDING, "");
     world->operator_unsaved = true;
-    expect(NULL, COMMAND_PENDING, ""); /* not on the disk yet */
+    expect(NULL, COMMAND_PENDING, ""); /* Not saved to disk yet. */
     world->operator_unsaved = false;
     expect(NULL, WORLD_DONE, "this node takes part again\n");
     assert_int_equal(world->operator.mode, OPERATOR_READY);
@@ -560,7 +565,7 @@ static void test_ready_pause_and_resume_set_overrides(void **state)
     expect(NULL, WORLD_FAILED,
            "paused until it is resumed: nothing changes by itself\n"
            "it is not on the disk, and would be forgotten at a restart\n");
-    world->wall_ns = INT64_MAX - NS_PER_S; /* no clock goes that far */
+    world->wall_ns = INT64_MAX - NS_PER_S; /* The end of the pause would overflow. */
     expect("pause 30m", COMMAND_PENDING, "");
     assert_int_equal(world->operator.paused_until_wall_ns, OPERATOR_FOREVER);
     expect("resume", COMMAND_PENDING, "");
@@ -584,7 +589,7 @@ static void test_registry_stop_and_readonly_overrides(void **state)
                      OPERATOR_WRITE_READONLY);
     registry->should_run = registry->readonly = true;
     registry->status.state = REGISTRY_RUNNING;
-    expect(NULL, COMMAND_PENDING, ""); /* it runs, but as before */
+    expect(NULL, COMMAND_PENDING, ""); /* Running, but not read-only yet. */
     registry->status.readonly = true;
     registry->status.started_ns = 1;
     expect(NULL, WORLD_DONE, "registry registry is running, read-only after 0 s (because)\n");
@@ -630,7 +635,8 @@ static void test_wait_returns_on_condition_or_timeout(void **state)
     fixture->routers[1].status.state = VRRP_ACTIVE;
     expect(NULL, WORLD_DONE, "virtual router storage is active after 2.0 s\n");
     registry->status.started_ns = fixture->now.ns;
-    expect("wait 10s ready registry", COMMAND_PENDING, ""); /* the probe succeeded before that */
+    /* The probe's last success predates the start. */
+    expect("wait 10s ready registry", COMMAND_PENDING, "");
     fixture->now = monotime_add(fixture->now, 10 * NS_PER_S);
     expect(NULL, WORLD_TIMEOUT,
            "not done after 10 s: registry registry is running, not ready; see show history\n");
@@ -658,7 +664,7 @@ static void test_wait_rejects_invalid_arguments(void **state)
     expect("wait 30s ready", WORLD_USAGE, "usage: wait DELAY active|backup|ready|up|heard NAME\n");
 }
 
-/* With its ready probe disabled a registry that runs is one that is ready. */
+/* If its readiness probe is disabled, a running registry counts as ready. */
 static void test_registry_is_ready_if_probe_disabled(void **state)
 {
     const struct operator_probe override = {.name = "registry-read"};
@@ -677,7 +683,7 @@ static void test_registry_is_ready_if_probe_disabled(void **state)
     expect(NULL, WORLD_DONE, "registry registry runs again as process 4300, ready after 0 s\n");
 }
 
-/* How the manual writes the arguments. */
+/* Returns the mdoc markup that the manual uses for these arguments. */
 static const char *mdoc_arguments(const char *arguments)
 {
     static const struct {
@@ -712,7 +718,7 @@ static const char *mdoc_arguments(const char *arguments)
     return NULL;
 }
 
-/* The chapter, the line and the first words of an entry, as the manual has to have them. */
+/* Formats the two lines with which the command's manual entry must begin. */
 static void format_manual_entry(const struct command_row *entry, char lines[2][256])
 {
     snprintf(lines[0], 256, ".It Ic %s%s\n", entry->name, mdoc_arguments(entry->arguments));
@@ -744,7 +750,10 @@ static enum command_level level_of(const char *title, enum command_level before)
     return before;
 }
 
-/* Every command is in reghactl(1), at its level, with its help; and no other is. */
+/*
+ * reghactl(1) must list exactly the commands of the table, each at its level and with its help
+ * text.
+ */
 static void test_manual_matches_command_table(void **state)
 {
     FILE *manual = fopen("../../../man/reghactl.1", "re");

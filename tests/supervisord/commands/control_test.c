@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The control socket for real: a server in a child, clients that behave and clients that do not. */
+/*
+ * Tests the control socket end to end: the server runs in a child process, with well-behaved and
+ * misbehaving clients.
+ */
 #include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
@@ -32,7 +35,7 @@ static char dir[] = "/tmp/regha-control-XXXXXX";
 static char path[64], other_path[64];
 static struct control *control;
 
-/* Only a test that waits to be cut has limits that a busy machine could reach. */
+/* Only tests that wait to be disconnected use timeouts that a busy machine could reach. */
 static const struct session_limits long_timeouts = {
     .line_ns = 60 * NS_PER_S,
     .prompt_ns = 60 * NS_PER_S,
@@ -46,7 +49,8 @@ static const struct session_limits short_timeouts = {
     .poll_ns = 10 * NS_PER_MS,
 };
 
-static _Atomic unsigned *configcheck_count; /* that the server has run; in memory shared with it */
+/* Number of configchecks that the server ran; in shared memory. */
+static _Atomic unsigned *configcheck_count;
 static struct core core;
 static struct command_context desk = {.core = &core};
 
@@ -54,7 +58,7 @@ REPLACE(core_reload);
 REPLACE(core_check);
 REPLACE(core_operator_restart);
 
-/* Moves the socket while the command that asked for it is still being answered. */
+/* Moves the socket while the reload command is still being handled. */
 int __wrap_core_reload(struct core *unused_core, struct monotime now, struct err *err)
 {
     (void)unused_core;
@@ -132,7 +136,7 @@ static int start_with_short_timeouts(void **state)
 static int stop_server(void **state)
 {
     (void)state;
-    kill(server, SIGKILL); /* leaves its socket behind: the next one replaces it */
+    kill(server, SIGKILL); /* Leaves a stale socket, which the next server must replace. */
     waitpid(server, NULL, 0);
     return 0;
 }
@@ -164,7 +168,7 @@ static void send_text(int fd, const char *text, size_t bytes)
     assert_int_equal(send(fd, text, bytes, MSG_NOSIGNAL), bytes);
 }
 
-/* All until the server ends; fails the test if it does not end. */
+/* Reads until the server closes the connection; fails the test on timeout. */
 static char *read_until_eof(int fd)
 {
     char *text = calloc(1, ANSWER_BYTES + 1);
@@ -183,7 +187,7 @@ static char *read_until_eof(int fd)
     return text;
 }
 
-/* How long it took is this machine's affair. */
+/* Replaces the elapsed time, which depends on the machine, with N. */
 static void mask_time(char *text)
 {
     static const char before[] = "ready after ";
@@ -211,7 +215,7 @@ static void expect(const char *line, const char *want)
     free(got);
 }
 
-/* The server answers as before, whatever the last client did. */
+/* Checks that the server still responds, whatever the last client did. */
 static void expect_server_responds(void)
 {
     const int fd = connect_client();
@@ -246,7 +250,7 @@ static void test_half_close_drops_incomplete_line(void **state)
     char *got;
 
     (void)state;
-    send_text(fd, "help x\nhel", 10); /* half a line is no command */
+    send_text(fd, "help x\nhel", 10); /* An incomplete line is not executed. */
     shutdown(fd, SHUT_WR);
     got = read_until_eof(fd);
     assert_string_equal(got, "no command begins so; try: help\n\n");
@@ -266,12 +270,12 @@ static void test_rejects_nul_byte_and_overlong_line(void **state)
 
     memset(huge, 'x', 1024 * 1024);
     fd = connect_client();
-    (void)send(fd, huge, 1024 * 1024, MSG_NOSIGNAL); /* is cut off in the middle */
+    (void)send(fd, huge, 1024 * 1024, MSG_NOSIGNAL); /* The server closes the connection midway. */
     got = read_until_eof(fd);
     assert_string_equal(got, "the line is longer than 4095 characters\n\n");
     free(got);
 
-    huge[4095] = '\n'; /* as long as it may be */
+    huge[4095] = '\n'; /* The maximum line length. */
     fd = connect_client();
     send_text(fd, huge, 4096);
     got = read_until_eof(fd);
@@ -306,7 +310,7 @@ static void test_disconnects_client_that_does_not_read(void **state)
 
     (void)state;
     send_text(fd, "configcheck\n", 12);
-    assert_int_equal(poll(&wait, 1, TIMEOUT_MS), 1); /* cut, with an answer half written */
+    assert_int_equal(poll(&wait, 1, TIMEOUT_MS), 1); /* Disconnected with the reply half written. */
     got = read_until_eof(fd);
     assert_true(strlen(got) > 0);
     assert_null(strstr(got, "line 99999"));
@@ -323,7 +327,8 @@ static void test_sends_long_reply_completely(void **state)
     send_text(fd, "configcheck\n", 12);
     got = read_until_eof(fd);
     assert_non_null(strstr(got, "line 99999\nthe configuration file is right\n\n"));
-    assert_true(strstr(got, "\n\n") - got == (ssize_t)strlen(got) - 2); /* the only empty line */
+    /* The only empty line is the terminator. */
+    assert_true(strstr(got, "\n\n") - got == (ssize_t)strlen(got) - 2);
     free(got);
 }
 
@@ -350,7 +355,7 @@ static void test_limits_number_of_clients(void **state)
     for (int i = 0; i < 100; i++) {
         char *got;
 
-        /* Those that got a place are cut for saying nothing, the others at once. */
+        /* Accepted clients are disconnected by the idle timeout, the others immediately. */
         got = read_until_eof(fds[i]);
         refused += strcmp(got, "too many connections, try again\n# rc=1\n\n") == 0;
         free(got);
@@ -359,7 +364,10 @@ static void test_limits_number_of_clients(void **state)
     expect_server_responds();
 }
 
-/* In a child without any right: so many connections that say nothing, until `release` is closed. */
+/*
+ * Forks an unprivileged child that fills all client slots with idle connections until `release` is
+ * closed.
+ */
 static pid_t fork_idle_unprivileged_clients(int release, int ready)
 {
     const pid_t child = fork();
@@ -395,7 +403,7 @@ static void test_root_can_connect_when_slots_are_full(void **state)
     close(ready[1]);
 }
 
-/* Hundreds of long answers: others have theirs in between. */
+/* One line with hundreds of expensive commands must not starve other clients. */
 static void test_long_command_list_does_not_starve_others(void **state)
 {
     static const char command[] = "configcheck;";
@@ -419,7 +427,7 @@ static void test_long_command_list_does_not_starve_others(void **state)
     wait.fd = connect_client();
     send_text(wait.fd, "show vips\n", 10);
     assert_int_equal(poll(&wait, 1, TIMEOUT_MS), 1);
-    assert_in_range(*configcheck_count, 0, 50); /* of 339 */
+    assert_in_range(*configcheck_count, 0, 50); /* Out of 339 commands. */
     close(wait.fd);
     kill(reader, SIGKILL);
     waitpid(reader, &status, 0);
@@ -457,7 +465,8 @@ static void test_socket_follows_symlink_with_mode_0660(void **state)
 
     (void)state;
     assert_int_equal(lstat(path, &status), 0);
-    assert_true(S_ISLNK(status.st_mode)); /* the link is left, the socket is behind it */
+    /* The symlink is kept, and the socket is created at its target. */
+    assert_true(S_ISLNK(status.st_mode));
     assert_int_equal(stat(path, &status), 0);
     assert_true(S_ISSOCK(status.st_mode));
     assert_int_equal(status.st_mode & 07777, 0660);
@@ -503,7 +512,10 @@ static void test_level_follows_uid_and_groups(void **state)
             rows[i].level);
 }
 
-/* A real caller without any right: the kernel's word is taken, nothing he says. */
+/*
+ * A real unprivileged client: its level comes from the kernel's peer credentials, not from its
+ * input.
+ */
 static void test_denies_unprivileged_client(void **state)
 {
     pid_t child;
@@ -586,6 +598,6 @@ int main(void)
     };
 
     if (geteuid() != 0)
-        return 77; /* skipped: its commands are root's */
+        return 77; /* Skip the test, because its commands require root. */
     return cmocka_run_group_tests(tests, make_dir, remove_dir);
 }

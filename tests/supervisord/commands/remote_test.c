@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* A command that is given at one node and done at another, over loopback; and what is not. */
+/* Tests commands that are entered on one node and executed on another, over loopback. */
 #include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -39,7 +39,7 @@ struct fixture {
     struct monotime deadline;
     struct settings_node node_settings[NODES];
     struct node nodes[NODES];
-    struct command_call call; /* of a person at the first node */
+    struct command_call call; /* The operator's command on the first node. */
     int result;
     char reply[128];
 };
@@ -93,7 +93,9 @@ static void node_init(struct fixture *fixture, int self, int port)
     assert_int_equal(remote_new(&node->desk, &node->remote, &err), 0);
 }
 
-/* Until the answer is there; without a command, until nothing is under way. */
+/*
+ * Polls until the command has finished or, without a command, until no remote command is pending.
+ */
 static void handle_step(struct loop_timer *timer, struct monotime now)
 {
     struct fixture *fixture = timer->owner;
@@ -161,7 +163,7 @@ static void run(struct fixture *fixture)
     assert_int_equal(loop_run(fixture->loop), 0);
 }
 
-/* The person at the first node gets this answer. */
+/* Runs a command on the first node and checks its result and output. */
 static void expect(struct fixture *fixture, const char *line, int result, const char *text)
 {
     assert_int_equal(start_command(fixture, &fixture->call, line), COMMAND_PENDING);
@@ -186,7 +188,7 @@ static void command_runs_on_remote_node(void **unused)
     fixture_free(fixture);
 }
 
-/* One that waits is polled there, and its answer comes when it is done. */
+/* A long-running command is polled on the remote node, which replies when it finishes. */
 static void waits_for_long_running_remote_command(void **unused)
 {
     struct fixture *fixture = fixture_new();
@@ -208,7 +210,7 @@ static void handle_reply(void *owner, const struct requests_reply *reply, struct
     loop_stop(fixture->loop, 0);
 }
 
-/* A node of another version may send any line. */
+/* Sends a raw line, as a node of another version could, and expects it to be rejected. */
 static void expect_refusal(struct fixture *fixture, const char *line, const char *text)
 {
     const struct requests_outgoing request = {.node = 1,
@@ -254,7 +256,7 @@ static void reports_why_remote_command_failed(void **unused)
     fixture_free(fixture);
 }
 
-/* Those whose person has left make room when they are answered. */
+/* A remote command whose client has disconnected frees its slot when the reply arrives. */
 static void pending_remote_commands_are_limited(void **unused)
 {
     struct fixture *fixture = fixture_new();

@@ -12,7 +12,7 @@ struct part {
     uint8_t size;
 };
 
-/* One of each kind. */
+/* A sample object with one member of each field kind. */
 struct thing {
     char name[16], digest[32];
     const char *elsewhere;
@@ -84,7 +84,7 @@ static void visit_things(struct field_walk *walk)
 static const struct field_table table = {
     .title = "Things", .empty_message = "no things", .fields = fields, .each = visit_things};
 
-/* The first one has everything, and the second one nothing. */
+/* The first object has all members set, the second almost none. */
 static int set_up(void **state)
 {
     (void)state;

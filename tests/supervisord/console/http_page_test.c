@@ -106,7 +106,7 @@ static void test_content_type_follows_path_and_accept(void **state)
     }
 }
 
-/* "registry" is Active and "storage" is Backup here. */
+/* In the fixture "registry" is Active and "storage" is Backup. */
 static void test_active_and_backup_reflect_vrrp_state(void **state)
 {
     (void)state;
@@ -164,7 +164,7 @@ static void test_status_page_matches_golden_file(void **state)
     free(response.body);
 }
 
-/* What others may choose (a probe's answer, names) is text on the page, never markup. */
+/* Untrusted strings (probe responses, names) must appear as text, never as markup. */
 static void test_escapes_html(void **state)
 {
     static const char evil[] = "<script>alert('1')</script>&\"";

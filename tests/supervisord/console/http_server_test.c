@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The HTTP server for real: a server in a child, clients that behave and clients that do not. */
+/*
+ * Tests the HTTP server end to end: it runs in a child process, with well-behaved and misbehaving
+ * clients.
+ */
 #include <errno.h>
 #include <poll.h>
 #include <setjmp.h>
@@ -30,7 +33,7 @@ static struct address parse_address(const char *text)
     return address;
 }
 
-/* A port that nobody has: asked of the kernel, given back, and used at once. */
+/* Returns a free port. The kernel picks it, and the caller must use it immediately. */
 static uint16_t find_free_port(void)
 {
     const struct address address = parse_address("127.0.0.1");
@@ -104,7 +107,10 @@ static int connect_to(const char *host)
     return fd;
 }
 
-/* All until the server ends it; heap. "" if it just ends. */
+/*
+ * Reads until the server closes the connection. Returns a heap string, which is empty if nothing
+ * was sent.
+ */
 static char *read_until_eof(int fd)
 {
     char *text = calloc(1, BIG_BYTES + 1);
@@ -215,7 +221,7 @@ static void test_rejects_bad_path_method_or_body(void **state)
            "must not have a body");
 }
 
-/* Of `bytes`, as far as the server takes them. */
+/* Sends a request of BIG_BYTES, or as much of it as the server accepts. */
 static void expect_oversized_rejected(const char *start, const char *status)
 {
     char *big = malloc(BIG_BYTES), *response;
@@ -224,10 +230,13 @@ static void expect_oversized_rejected(const char *start, const char *status)
     assert_non_null(big);
     memset(big, 'a', BIG_BYTES);
     memcpy(big, start, strlen(start));
-    (void)send(fd, big, BIG_BYTES, MSG_NOSIGNAL); /* is reset in the middle, perhaps */
+    (void)send(fd, big, BIG_BYTES, MSG_NOSIGNAL); /* The server may reset the connection midway. */
     response = read_until_eof(fd);
     print_message("%.40s... -> %.30s\n", start, response);
-    /* The reset may come before the answer is read; what counts is the end, and soon. */
+    /*
+     * The reset may arrive before the response is read; what matters is that the connection ends
+     * quickly.
+     */
     if (response[0] != '\0' && strncmp(response, status, strlen(status)) != 0)
         fail_msg("%s", response);
     free(response);
@@ -245,7 +254,7 @@ static void test_rejects_oversized_requests(void **state)
     expect_alive();
 }
 
-/* One byte now and then does not keep a connection: the request has a time as a whole. */
+/* Trickling bytes does not keep a connection open, because the timeout covers the whole request. */
 static void test_disconnects_slow_client(void **state)
 {
     static const char request[] = "GET /live HTTP/1.1\r\nX-A: ";
@@ -255,20 +264,22 @@ static void test_disconnects_slow_client(void **state)
 
     (void)state;
     while (sent < 500 && poll(&wait, 1, 20) == 0) {
-        const char byte =
-            sent < sizeof(request) - 1 ? request[sent] : 'a'; /* a header without end */
+        const char byte = sent < sizeof(request) - 1 ? request[sent] : 'a'; /* An endless header. */
 
         if (send(wait.fd, &byte, 1, MSG_NOSIGNAL) != 1)
             break;
         sent++;
     }
-    assert_true(recv(wait.fd, &response, 1, MSG_DONTWAIT) <= 0); /* ended, not answered */
+    assert_true(recv(wait.fd, &response, 1, MSG_DONTWAIT) <= 0); /* Closed without a response. */
     close(wait.fd);
     assert_true(sent > 0 && sent < 200);
     expect_alive();
 }
 
-/* More connections than one host may have, and all of them silent: they go, others are served. */
+/*
+ * Opens more idle connections than one host is allowed: all are closed, and later requests are
+ * served.
+ */
 static void test_closes_idle_connections(void **state)
 {
     int fds[100];
@@ -285,7 +296,9 @@ static void test_closes_idle_connections(void **state)
     expect_alive();
 }
 
-/* So many at once are more than one host may have; soon the server has seen that they are gone. */
+/*
+ * Retries, because the per-host limit is exceeded until the server notices the closed connections.
+ */
 static void expect_alive_soon(void)
 {
     bool alive = false;
@@ -317,7 +330,7 @@ static void test_survives_early_disconnects(void **state)
     expect_alive_soon();
 }
 
-/* A reload: what stays is not touched, what goes is closed, what cannot come changes nothing. */
+/* A reload keeps unchanged listeners, closes removed ones, and changes nothing if a bind fails. */
 static void test_reload_updates_listeners(void **state)
 {
     struct settings other;
@@ -333,7 +346,7 @@ static void test_reload_updates_listeners(void **state)
     assert_int_equal(http_server_open(loop, &fixture.world, &fixture.settings, &http, &err), 0);
     other = fixture.settings;
     assert_int_equal(http_server_apply(http, &other, &err), 0);
-    other.metrics.port = port; /* the other server's */
+    other.metrics.port = port; /* In use by the server in the child process. */
     assert_int_equal(http_server_apply(http, &other, &err), -EADDRINUSE);
     assert_non_null(strstr(err.text, "cannot bind metrics to 127.0.0.1 port"));
     other.self = SETTINGS_NO_NODE;
@@ -347,7 +360,7 @@ static void test_reload_updates_listeners(void **state)
     expect_alive();
 }
 
-/* An address of either family that this host does not have yet is bound all the same. */
+/* An IPv4 or IPv6 address that is not yet assigned to this host can still be bound. */
 static void test_binds_nonlocal_address(void **state)
 {
     static const char *const addresses[] = {"192.0.2.77", "fd00:7::77"};
@@ -359,7 +372,7 @@ static void test_binds_nonlocal_address(void **state)
         const int fd = http_server_listen(&address, port, &err);
 
         if (fd == -EAFNOSUPPORT)
-            continue; /* a kernel without IPv6 */
+            continue; /* The kernel has no IPv6. */
         if (fd < 0)
             print_error("%s\n", err.text);
         assert_true(fd >= 0);

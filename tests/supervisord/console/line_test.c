@@ -9,14 +9,14 @@
 #include "base/macro.h"
 #include "supervisord/commands/line.h"
 
-/* Commands as "word|word;word|" in order; a mistake as "!N". */
+/* Splits a line and formats the commands as "word|word|;", and error N as "!N". */
 static const char *split_and_format(const char *text, size_t length, char formatted[256])
 {
     char line[128];
     size_t offset = 0, used = 0;
 
     memcpy(line, text, length);
-    line[length] = 'X'; /* the byte of room need not be NUL */
+    line[length] = 'X'; /* The spare byte after the line need not be NUL. */
     formatted[0] = '\0';
     do {
         struct line_command command;

@@ -52,7 +52,7 @@ static void test_output_matches_golden_files(void **state)
     free(text);
 }
 
-/* Whether promtool, if it is there, finds nothing to say. */
+/* If promtool is installed, it must accept the output. */
 static void test_promtool_accepts_output(void **state)
 {
     char *text;
@@ -89,7 +89,7 @@ static void test_promtool_accepts_output(void **state)
 #define REGISTRY           fixture.registries[0]
 #define LAUNCHER           fixture.world.processes[WORLD_LAUNCHER]
 
-/* Each moves one field, as its event does. */
+/* Defines a function that changes one field, as the corresponding event would. */
 #define DEFINE_CHANGE(name, change)                                                                \
     static void change_##name(void)                                                                \
     {                                                                                              \
@@ -151,7 +151,7 @@ DEFINE_CHANGE(registry_state, REGISTRY.status.state = REGISTRY_BACKOFF)
 DEFINE_CHANGE(wanted, REGISTRY.should_run = false)
 DEFINE_CHANGE(starts, REGISTRY.status.starts++)
 
-/* Another node is not answered at the virtual address. */
+/* Another node's probe of the virtual address fails. */
 DEFINE_CHANGE(clients, world_fixture_set_vip_probe(&fixture, 0, PROBE_DOWN))
 DEFINE_CHANGE(exits, REGISTRY.status.exits[REGISTRY_CAUSE_PORT_TAKEN]++)
 DEFINE_CHANGE(ready, histogram_add(&REGISTRY.time_to_ready, 50 * NS_PER_MS))
@@ -221,9 +221,9 @@ static void change_disabled(void)
 }
 
 static const struct {
-    const char *metric; /* of the table */
+    const char *metric; /* Metric name in the field table. */
     void (*change)(void);
-    const char *before, *after; /* lines; NULL: none */
+    const char *before, *after; /* Expected output lines; NULL means none. */
 } rows[] = {
     {"regha_build_info", NULL, "regha_build_info{version=\"" REGHA_VERSION "\"} 1", NULL},
     {"regha_breaker_peers", change_breaker_peers, NULL, "regha_breaker_peers 0"},
@@ -554,7 +554,7 @@ static void test_each_metric_follows_its_field(void **state)
     }
 }
 
-/* Calls `check` for every field that has a metric; returns how many there are. */
+/* Calls `check` for every field that has a metric, and returns their number. */
 static size_t each_metric(void (*check)(const struct field *field))
 {
     const struct field_table *table;
@@ -587,7 +587,7 @@ static void check_has_row(const struct field *field)
         fail_msg("%s is moved by no row", field->metric.name);
 }
 
-/* No metric without a row above, and no row without its metric. */
+/* Every metric must have a row above, and every row a metric. */
 static void test_every_metric_has_a_test_row(void **state)
 {
     (void)state;

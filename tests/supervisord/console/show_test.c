@@ -83,7 +83,7 @@ static void test_output_matches_golden_files(void **state)
     check_golden(&show, SHOW_REGISTRIES, "registries_refused");
 }
 
-/* Before anybody has reported, and with nothing configured, there is still an answer. */
+/* The show commands work before any process has reported, and with nothing configured. */
 static void test_shows_unknown_and_empty_state(void **state)
 {
     struct show show = {.world = &fixture.world};
@@ -165,7 +165,10 @@ static void test_limits_output_to_last_events(void **state)
     free(text);
 }
 
-/* clear counters: show errors counts from there; a counter that began again counts whole. */
+/*
+ * After "clear counters", "show errors" counts from the baseline. A counter that was reset since
+ * then counts in full.
+ */
 static void test_errors_count_from_baseline(void **state)
 {
     struct show show = {.world = &fixture.world};

@@ -36,13 +36,13 @@ static void test_event_ring_overwrites_oldest(void **state)
     for (int i = 0; i < WORLD_EVENTS + 10; i++)
         (void)world_fixture_event(&fixture, WORLD_EVENT_PROBE, "p", "t");
     assert_null(world_event_at(world, 0));
-    assert_null(world_event_at(world, 10)); /* overwritten */
+    assert_null(world_event_at(world, 10)); /* Overwritten by newer events. */
     assert_int_equal(world_event_at(world, 11)->number, 11);
     assert_int_equal(world_event_at(world, WORLD_EVENTS + 10)->number, WORLD_EVENTS + 10);
     assert_int_equal(world_event_at(world, UINT64_MAX)->number, WORLD_EVENTS + 10);
 }
 
-/* A thousand changes of probes do not push out why the address moved. */
+/* A flood of probe events must not evict the router events that explain a failover. */
 static void test_router_events_survive_probe_flood(void **state)
 {
     struct world *world = &fixture.world;
@@ -117,9 +117,9 @@ static void test_health_report_matches_golden_files(void **state)
     check_health("health_down.txt", 2);
 }
 
-static char last_report[8192]; /* last */
+static char last_report[8192]; /* The most recent health report. */
 
-/* What one change makes of a world that is well; and the line that tells of it. */
+/* Checks the health level and, unless `line` is NULL, that the report contains `line`. */
 static void expect_issue(int want, const char *line)
 {
     char *text = NULL;
@@ -140,7 +140,7 @@ static void test_health_while_registry_starts(void **state)
 
     (void)state;
     world_fixture_init_healthy(&fixture);
-    registry->status.state = REGISTRY_STARTING; /* and its probe succeeded since */
+    registry->status.state = REGISTRY_STARTING; /* Its probe has succeeded since the start. */
     expect_issue(0, NULL);
     fixture.probes.states[3].success_started = (struct monotime){registry->status.started_ns - 1};
     expect_issue(2, "registry registry is to run here and is starting");
@@ -152,7 +152,7 @@ static void test_health_while_registry_starts(void **state)
     expect_issue(0, NULL);
 }
 
-/* After a move, before the first answer: neither well nor down. */
+/* After a failover and before the first probe result, the node is degraded but not down. */
 static void test_degraded_until_first_readiness_result(void **state)
 {
     struct probe_state *ready = &fixture.probes.states[3];
@@ -166,7 +166,7 @@ static void test_degraded_until_first_readiness_result(void **state)
         1, "registry registry runs here, and whether it serves is not known yet: 500 in 2 ms");
 }
 
-/* A configuration that did not serve is named on each node, until the files there are others. */
+/* Every node reports a configuration that failed its trial until its local files are changed. */
 static void test_reports_failed_bundle_trial(void **state)
 {
     struct world_bundle *bundle = &fixture.registries[0].bundle;
@@ -188,7 +188,7 @@ static void test_reports_failed_bundle_trial(void **state)
     expect_issue(0, NULL);
 }
 
-/* What would end the next failover is told before it. */
+/* A problem that would break the next failover is reported in advance. */
 static void test_reports_registry_that_could_not_start(void **state)
 {
     struct world_registry *registry = &fixture.registries[0];
@@ -211,7 +211,10 @@ static void test_reports_registry_that_could_not_start(void **state)
                     "regha-launcher may not start units");
 }
 
-/* All that a cache leaves when its remote is away is an exit status. */
+/*
+ * A pull-through cache whose upstream is down only leaves an exit status, so the report adds a
+ * hint.
+ */
 static void test_cache_exit_hints_at_upstream(void **state)
 {
     static const struct {
@@ -244,7 +247,7 @@ static void test_cache_exit_hints_at_upstream(void **state)
     }
 }
 
-/* Where it shows why, not always at the probes. */
+/* The suggested command depends on the cause; it is not always "show probes". */
 static void test_reports_ineligible_router(void **state)
 {
     struct world_router *router = &fixture.routers[1];
@@ -262,7 +265,7 @@ static void test_reports_ineligible_router(void **state)
     expect_issue(1, "look at: reghactl show registries\n");
 }
 
-/* Alive, and every pull is a 500. */
+/* The registry runs, but every pull returns 500. */
 static void test_down_if_readiness_probe_fails(void **state)
 {
     struct probe_state *ready = &fixture.probes.states[3];
@@ -278,7 +281,9 @@ static void test_down_if_readiness_probe_fails(void **state)
     expect_issue(1, "probe registry-read (registry, local) is down");
 }
 
-/* The storage's own word comes first, and as soon as a second read failed. */
+/*
+ * Failing reads are reported from the second failure on, preferably with the storage's own error.
+ */
 static void test_down_if_storage_reads_fail(void **state)
 {
     struct probe_state *ready = &fixture.probes.states[3], *store = &fixture.probes.states[2];
@@ -300,12 +305,12 @@ static void test_down_if_storage_reads_fail(void **state)
              "404 in 1 ms, NoSuchBucket: there is no such bucket");
     store->cause_offset = strlen("404 in 1 ms, ");
     expect_issue(2, "down: reads fail: NoSuchBucket: there is no such bucket; registry registry");
-    ready->health = PROBE_UNKNOWN; /* it has just been started, and one error is enough */
+    ready->health = PROBE_UNKNOWN; /* Right after a start, one error is enough. */
     ready->streak = 0;
     expect_issue(2, "down: reads fail: NoSuchBucket");
 }
 
-/* Full, or out of its quota. */
+/* The storage is full or over its quota. */
 static void test_degraded_if_storage_is_full(void **state)
 {
     struct probe_state *store = &fixture.probes.states[2];
@@ -323,7 +328,7 @@ static void test_degraded_if_storage_is_full(void **state)
                     "read the storage, and not write to it");
 }
 
-/* Without a launcher what runs goes on; what does not is started by nobody. */
+/* Without the launcher, running registries continue, but stopped ones cannot be started. */
 static void test_reports_disconnected_launcher(void **state)
 {
     struct world_process *launcher;
@@ -335,11 +340,12 @@ static void test_reports_disconnected_launcher(void **state)
     expect_issue(1, "registries run on, but are neither started nor stopped");
     fixture.registries[0].status.state = REGISTRY_STOPPED;
     expect_issue(2, "a registry that is to run here does not, and cannot be started");
-    launcher->changed = monotime_add(fixture.now, -2 * NS_PER_S); /* it may be restarted just now */
+    /* The launcher may just be restarting. */
+    launcher->changed = monotime_add(fixture.now, -2 * NS_PER_S);
     expect_issue(2, "registries run on, but are neither started nor stopped");
 }
 
-/* What fails everybody moves no address, and is no less grave for that. */
+/* A failure on all nodes causes no failover, but must still be reported as down. */
 static void test_down_if_no_node_can_read_storage(void **state)
 {
     struct probe_state *read_probe = &fixture.probes.states[2];
@@ -348,7 +354,7 @@ static void test_down_if_no_node_can_read_storage(void **state)
     (void)state;
     world_fixture_init_healthy(&fixture);
     read_probe->health = PROBE_DOWN;
-    expect_issue(1, "probe minio-read (minio, shared) is down"); /* nobody else tells of it */
+    expect_issue(1, "probe minio-read (minio, shared) is down"); /* No peer reports this probe. */
     other->status_at = fixture.now;
     other->status.probe_count = 1;
     other->status.probes[0] =
@@ -361,28 +367,29 @@ static void test_down_if_no_node_can_read_storage(void **state)
     read_probe->params.scope = PROBE_SCOPE_LOCAL;
     expect_issue(1, "probe minio-read (minio, local) is down");
     read_probe->params.scope = PROBE_SCOPE_SHARED;
-    other->status_at.ns = 1; /* of a reghad that is not there */
+    other->status_at.ns = 1; /* Stale status: the peer's reghad is not running. */
     expect_issue(1, "probe minio-read (minio, shared) is down");
-    for (size_t i = 0; i < fixture.world.node_count; i++) /* there is one to ask still */
+    for (size_t i = 0; i < fixture.world.node_count; i++) /* One peer is still reachable. */
         fixture.peers[i].reachable = i == 3;
     expect_issue(1, "probe minio-read (minio, shared) is down");
-    fixture.peers[3].settings.witness = true; /* which has no such probe, and holds no address */
+    /* A witness has no such probe and never holds the address. */
+    fixture.peers[3].settings.witness = true;
     expect_issue(2, "no node that is heard can read the storage");
     fixture.peers[3].reachable = false;
     expect_issue(2, "no node that is heard can read the storage");
-    fixture.world.node_count = 0; /* there is no other node */
+    fixture.world.node_count = 0; /* There is no other node. */
     expect_issue(2, "no node that is heard can read the storage");
     read_probe->params.type = PROBE_TYPE_S3;
-    read_probe->readable = PROBE_ABILITY_YES; /* and not writable */
+    read_probe->readable = PROBE_ABILITY_YES; /* Readable but not writable. */
     expect_issue(1, "probe minio-read (s3, shared) is down");
 }
 
-/* Only the nodes that do not hold the address see whether it answers. */
+/* Only Backup nodes can check whether the virtual address answers. */
 static void test_reports_vip_that_peers_cannot_reach(void **state)
 {
     struct world_registry *registry = &fixture.registries[0];
     static const struct {
-        enum probe_health seen[2]; /* by n1 and n3 */
+        enum probe_health seen[2]; /* Probe results of n1 and n3. */
         int want;
         const char *line;
     } rows[] = {
@@ -411,7 +418,7 @@ static void test_reports_vip_that_peers_cannot_reach(void **state)
         }
         expect_issue(rows[i].want, rows[i].line);
     }
-    fixture.peers[0].status_at.ns = 1; /* long ago, as is the other's: nobody knows */
+    fixture.peers[0].status_at.ns = 1; /* Both peer statuses are stale, so the result is unknown. */
     fixture.peers[2].status_at.ns = 1;
     expect_issue(0, NULL);
 }
@@ -438,7 +445,10 @@ static void test_reports_what_blocks_pulls(void **state)
     expect_issue(2, "registry fail at its virtual address: see its probe");
 }
 
-/* Each way in which an interface cannot carry adverts has its words; and nobody holds the address. */
+/*
+ * Each reason why an interface cannot send adverts has its own message, which also reports if no
+ * node holds the address.
+ */
 static void test_explains_why_router_cannot_advertise(void **state)
 {
     struct world_router *router = &fixture.routers[1];
@@ -466,7 +476,10 @@ static void test_explains_why_router_cannot_advertise(void **state)
     assert_null(strstr(last_report, "no node holds"));
 }
 
-/* From three weeks before; once it has ended the holder serves nobody. */
+/*
+ * Expiry is reported three weeks in advance. Once the certificate has expired, the Active node is
+ * down.
+ */
 static void test_reports_certificate_expiry(void **state)
 {
     static const struct {
@@ -502,7 +515,7 @@ static void test_reports_unreachable_or_mismatched_peers(void **state)
     fixture.settings.text_hash = 7;
     expect_issue(0, NULL);
     fixture.peers[3].reachable = false;
-    fixture.world.started = fixture.now; /* too early to say */
+    fixture.world.started = fixture.now; /* Too soon after startup to report. */
     expect_issue(0, NULL);
     world_fixture_init_healthy(&fixture);
     fixture.peers[3].reachable = false;
@@ -517,18 +530,19 @@ static void test_reports_unreachable_or_mismatched_peers(void **state)
         fixture.peers[i].last_seen.ns = 0;
     }
     expect_issue(0, "no other node has been heard");
-    fixture.peers[0].wrong_key_at = fixture.now; /* it is this node's that is wrong */
+    fixture.peers[0].wrong_key_at = fixture.now; /* It is this node's key that is wrong. */
     expect_issue(1, "node n1 (10.0.0.11) has another cluster key");
 }
 
-/* A silent node whose adverts come is not dead. */
+/* A node whose adverts arrive is alive, even if its heartbeats do not. */
 static void test_reports_blocked_heartbeats(void **state)
 {
     struct vrrp_status *status = &fixture.routers[1].status;
 
     (void)state;
     world_fixture_init_healthy(&fixture);
-    assert_true(world_node_sends_from(&fixture.peers[0], &status->active)); /* Backup of n1 */
+    /* n1 is Active, this node is Backup. */
+    assert_true(world_node_sends_from(&fixture.peers[0], &status->active));
     fixture.peers[0].reachable = false;
     expect_issue(1, "node n1 (10.0.0.11) is heard by its adverts alone: UDP 9652 does not pass, "
                     "or it has no cluster key");
@@ -551,8 +565,8 @@ static void test_reports_missing_key_and_unlisted_node(void **state)
     expect_issue(1, "registry registry is not configured identically");
     fixture.world.has_no_key = true;
     expect_issue(1, "this node has no cluster key");
-    assert_null(
-        strstr(last_report, "not configured identically")); /* its secret is made of the key */
+    /* The drift is expected, because the registry's secret is derived from the key. */
+    assert_null(strstr(last_report, "not configured identically"));
     world_fixture_init_healthy(&fixture);
     self->unlisted_sender = fixture.peers[2].settings.address;
     self->unlisted_sender_at = fixture.now;
@@ -582,12 +596,12 @@ static void test_reports_clock_skew(void **state)
     expect_issue(0, "the clock of node n1 is 31 s ahead of this node's");
     node->clock_ahead_ns = -16 * 60 * NS_PER_S;
     expect_issue(1, "the clock of node n1 is 16 m 0 s behind this node's: S3 refuses");
-    node->reachable = false; /* it may have been set since */
+    node->reachable = false; /* The peer's clock may have been corrected since. */
     expect_issue(1, "is heard by its adverts alone");
     assert_null(strstr(last_report, "clock"));
 }
 
-/* Two nodes hold one address: whatever else is well, clients are not served. */
+/* Split brain: if two nodes hold one address, the health is down regardless of anything else. */
 static void test_reports_split_brain(void **state)
 {
     struct world_router *router = &fixture.routers[0];
@@ -600,10 +614,10 @@ static void test_reports_split_brain(void **state)
     expect_issue(2, "virtual router registry is Active here and on node n1 for 1 m 0 s: both hold "
                     "its addresses, for adverts do not pass between them; look at: IP protocol "
                     "112 to 224.0.0.18 on eth0");
-    other->reachable = false; /* what it said last says nothing of now */
+    other->reachable = false; /* The last status of an unreachable node is ignored. */
     expect_issue(1, "node n1 (10.0.0.11) is heard by its adverts alone");
     other->reachable = true;
-    other->active[0].since.ns = fixture.now.ns - NS_PER_S; /* it is being handed over */
+    other->active[0].since.ns = fixture.now.ns - NS_PER_S; /* A handover may be in progress. */
     expect_issue(0, NULL);
     other->active[0].since.ns = 1;
     router->status.since_ns = fixture.now.ns - NS_PER_S;
@@ -613,7 +627,10 @@ static void test_reports_split_brain(void **state)
     expect_issue(0, NULL);
 }
 
-/* Clients are not served while it stays; one that was met once may have spoken its last words. */
+/*
+ * A persistent address conflict means down. A host seen only once may have released the address
+ * since.
+ */
 static void test_reports_address_conflict(void **state)
 {
     struct world_conflict *conflict = &fixture.routers[0].conflicts[0];
@@ -630,7 +647,8 @@ static void test_reports_address_conflict(void **state)
     expect_issue(0, "another host had 10.0.0.100");
     conflict->previous_ns = fixture.now.ns - 16 * NS_PER_S;
     expect_issue(2, "another host has 10.0.0.100, too, which is held here: clients reach it");
-    conflict->host.held = false; /* when it was met the address was nobody's of ours */
+    /* This node did not hold the address when the conflict was seen. */
+    conflict->host.held = false;
     expect_issue(0, NULL);
     conflict->host.held = true;
     conflict->host.at_ns -= 20 * NS_PER_S;

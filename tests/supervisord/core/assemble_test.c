@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What goes on across a reload, and what does not. */
+/* Tests which runtime state survives a reload. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -20,11 +20,11 @@
 struct fixture {
     struct core core;
     struct loop *loop;
-    struct settings settings[2];       /* of two readings */
-    struct settings_router routers[2]; /* the second one without a name: there is none */
+    struct settings settings[2];       /* Two alternating configurations. */
+    struct settings_router routers[2]; /* The second router exists only if it has a name. */
     struct settings_registry registries[2][REGISTRIES_MAX];
     struct settings_node nodes[2][NODES_MAX];
-    const char *node_names; /* of the next reading: a letter for each */
+    const char *node_names; /* Nodes of the next configuration, one letter per node. */
     int self;
 };
 
@@ -55,7 +55,7 @@ static int teardown(void **state)
     return 0;
 }
 
-/* `names`: a letter for each registry. */
+/* Applies a configuration; `names` has one letter per registry. */
 static void apply_settings(struct fixture *fixture, int settings_index, const char *names)
 {
     struct settings *settings = &fixture->settings[settings_index];
@@ -82,7 +82,8 @@ static void registry_state_follows_name_across_reload(void **state)
 {
     static const struct {
         const char *rule, *before, *after;
-        int old_index, expected; /* -1: it is gone */
+        /* Index of the registry before and after the reload; -1 if removed. */
+        int old_index, expected;
     } rows[] = {
         {"nothing changed", "ab", "ab", 1, 1},
         {"the one before it is gone", "ab", "b", 1, 0},
@@ -116,7 +117,7 @@ static void registry_state_follows_name_across_reload(void **state)
     }
 }
 
-/* As often as the file moves, there is room for what it says. */
+/* Unused entries are freed, so the facts table never fills up, however often the file is moved. */
 static void facts_of_unused_file_are_dropped(void **state)
 {
     struct fixture *fixture = *state;
@@ -130,7 +131,7 @@ static void facts_of_unused_file_are_dropped(void **state)
     assert_non_null(facts_find(facts, "/1.yml"));
 }
 
-/* One that is written with addresses of both families is two, and services go with the first. */
+/* A router with IPv4 and IPv6 addresses becomes two routers, of which the first is the leader. */
 static void dual_stack_router_splits_per_family(void **state)
 {
     struct fixture *fixture = *state;
@@ -150,12 +151,15 @@ static void dual_stack_router_splits_per_family(void **state)
     fixture->routers[0].params.addresses[0] = fixture->routers[0].params.addresses[1];
     apply_settings(fixture, 1, "");
     assert_int_equal(world->router_count, 1);
-    assert_true(
-        world->routers[0]->is_reported); /* the one of its family goes on, and is the first now */
+    /* The IPv6 router keeps its state and is now the leader. */
+    assert_true(world->routers[0]->is_reported);
     assert_ptr_equal(world->routers[0]->leader, world->routers[0]);
 }
 
-/* In two networks; nodes tell each other of each, and of both its families as one. */
+/*
+ * Routers with the same VRID in two networks need distinct numbers in heartbeats. Both families of
+ * a router share one number.
+ */
 static void routers_with_same_vrid_get_distinct_numbers(void **state)
 {
     static const uint8_t numbers[] = {51, 51, 255, 255};
@@ -177,7 +181,10 @@ static void routers_with_same_vrid_get_distinct_numbers(void **state)
     assert_int_equal(world->routers[3]->alias, 0);
 }
 
-/* Who leaves its group was judged until then, and goes on; who joins one leads no hand-over. */
+/*
+ * A router that leaves its group keeps the group's policy state. A router that joins a group aborts
+ * its own handover.
+ */
 static void router_leaves_and_joins_group_on_reload(void **state)
 {
     struct fixture *fixture = *state;
@@ -202,7 +209,7 @@ static void router_leaves_and_joins_group_on_reload(void **state)
     assert_int_equal(core->world.routers[1]->handover.phase, HANDOVER_FAILED);
 }
 
-/* It knows nodes by their place, so that it goes to nobody it was not meant for. */
+/* A handover refers to nodes by index, so it must be aborted lest it go to the wrong node. */
 static void node_list_change_aborts_handover(void **state)
 {
     static const struct {
@@ -224,15 +231,18 @@ static void node_list_change_aborts_handover(void **state)
         fixture->node_names = rows[i].after;
         apply_settings(fixture, 1, "");
         assert_int_equal(fixture->core.world.routers[0]->handover.phase, rows[i].expected);
+        /* Otherwise the registry would never be started again. */
         assert_int_equal(fixture->core.world.routers[0]->handover.stop_local,
-                         rows[i].expected !=
-                             HANDOVER_FAILED); /* or what serves would never come back */
-        /* Who waits for it is told why, and finds it by when it began. */
+                         rows[i].expected != HANDOVER_FAILED);
+        /* The start time is kept, because a waiting command identifies the handover by it. */
         assert_int_equal(fixture->core.world.routers[0]->handover.started_at.ns, 7);
     }
 }
 
-/* It holds nothing any more; one whose address is away for a moment goes on. */
+/*
+ * A node removed from the list releases its routers. A node whose address is only briefly missing
+ * keeps running.
+ */
 static void node_detects_its_removal_from_list(void **state)
 {
     struct fixture *fixture = *state;
@@ -256,7 +266,7 @@ static void node_detects_its_removal_from_list(void **state)
     apply_settings(fixture, 1, "");
     assert_true(fixture->core.is_removed);
     assert_int_equal(fixture->core.world.routers[0]->status.state, VRRP_INITIALIZE);
-    apply_settings(fixture, 0, ""); /* read again */
+    apply_settings(fixture, 0, ""); /* A second reload. */
     assert_true(fixture->core.is_removed);
     fixture->node_names = "abc";
     fixture->self = 2;

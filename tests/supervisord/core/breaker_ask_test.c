@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Questions to a peer on loopback that answers, refuses, accepts and is silent, or ends. */
+/*
+ * Tests the breaker's probes against a loopback peer that answers, refuses, stays silent or closes
+ * the connection.
+ */
 #include <sched.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -20,9 +23,10 @@ struct fixture {
     struct loop_timer timeout_timer, poll_timer;
     int listener;
     struct loop_io accept_io;
-    const char *answer; /* NULL: none; "": an end */
+    const char *answer; /* What the peer sends. NULL: nothing; "": it closes the connection. */
     unsigned changes, accepted;
-    int accepted_fds[4 * BREAKER_PROBE_MAX]; /* what was accepted stays open: an end is an answer */
+    /* Accepted connections stay open, because closing one counts as an answer. */
+    int accepted_fds[4 * BREAKER_PROBE_MAX];
 };
 
 static void handle_changed(void *owner, struct monotime now)
@@ -96,7 +100,7 @@ static void fixture_init(struct fixture *fixture, const char *answer)
                      0);
 }
 
-/* Let happen what is there; the caller looks whether that is what it waits for. */
+/* Runs the loop for a millisecond; the caller then checks its condition. */
 static void run_briefly(struct fixture *fixture)
 {
     assert_int_equal(loop_timer_set(fixture->loop, &fixture->poll_timer,
@@ -166,7 +170,10 @@ static void test_records_refused_connection(void **state)
     fixture_fini(&fixture);
 }
 
-/* Connections are made, and more of them than there is room for; the first unanswered one counts. */
+/*
+ * The peer accepts more connections than the prober can track. The first unanswered probe
+ * determines the timing.
+ */
 static void test_silent_peer_is_timed_from_first_probe(void **state)
 {
     struct fixture fixture;
@@ -188,7 +195,7 @@ static void test_silent_peer_is_timed_from_first_probe(void **state)
     assert_true(fixture.prober.results.second_attempt_at.ns > first.ns);
     assert_true(fixture.prober.results.connected_at.ns > 0);
     assert_int_equal(fixture.prober.results.answered_at.ns, 0);
-    /* The first of them is the one that may still be answered. */
+    /* The first probe must stay open, because it may still be answered. */
     bool first_is_open = false;
     for (size_t i = 0; i < BREAKER_PROBE_MAX; i++)
         first_is_open |= fixture.prober.attempts[i].io.fd >= 0 &&
@@ -201,7 +208,10 @@ static void test_silent_peer_is_timed_from_first_probe(void **state)
     fixture_fini(&fixture);
 }
 
-/* Where this host has no address, or port, to ask from, nothing was asked. The last test: no way back. */
+/*
+ * A probe does not count if this host has no source address or port for it. This test must run
+ * last, because it cannot leave its network namespace.
+ */
 static void test_local_error_does_not_count_against_peer(void **state)
 {
     struct fixture fixture;
@@ -215,7 +225,8 @@ static void test_local_error_does_not_count_against_peer(void **state)
         assert_int_equal(fixture.prober.results.attempt_count, 0);
         assert_int_equal(fixture.prober.last_attempt_at.ns, 0);
         fixture.prober.address = (struct address){.family = AF_INET, .bytes = {10, 0, 0, 1}};
-        breaker_probe_start(&fixture.prober, monotime_now()); /* no route: in vain */
+        /* No route: this counts as an unanswered probe. */
+        breaker_probe_start(&fixture.prober, monotime_now());
         assert_int_equal(fixture.prober.results.attempt_count, 1);
     }
     assert_int_equal(fixture.changes, 0);

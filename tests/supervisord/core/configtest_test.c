@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* reghad -t: where what is said goes, and the exit status. */
+/* Tests the output streams and the exit status of reghad -t. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -60,7 +60,10 @@ static void test_accepts_valid_config(void **state)
     free_outcome(&outcome);
 }
 
-/* While keys are being changed it must be seen what is sent, and what is understood. */
+/*
+ * During a key rotation the output must show which key is used for sending and which others are
+ * accepted.
+ */
 static void test_reports_cluster_keys_in_use(void **state)
 {
     static const char text[] = "397738f8aa6977c073b93ce22c3b9f9f"
@@ -105,7 +108,7 @@ static void test_rejects_invalid_config(void **state)
     free_outcome(&outcome);
 }
 
-/* The dump alone is on the output, so that it is a configuration again. */
+/* Only the dump goes to stdout, so that the output is itself a valid configuration. */
 static void test_dump_is_a_valid_config(void **state)
 {
     struct outcome outcome = run_configtest(VALID_CONFIG, true);

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Who is wanted rather than this node gets what it holds, by a hand-over and not before it can. */
+/*
+ * Tests preemption by handover: a node of higher priority gets the virtual router, but only once it
+ * is able to take over.
+ */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -16,13 +19,13 @@
 #define DELAY_NS  (3 * NS_PER_S)
 #define FORGET_NS (300 * NS_PER_S)
 
-/* The second node holds "registry", which is to be on the first one if that is well. */
+/* This node (n2) is Active for "registry"; n1 is preferred if it is healthy. */
 struct context {
     struct core core;
     struct world_fixture fixture;
 };
 
-/* In place of the hand-over: who could take it is said here. */
+/* The takeover candidate that the mock of core_handover_choose() returns. */
 static int candidate;
 
 REPLACE(core_handover_choose);
@@ -79,7 +82,7 @@ static int teardown(void **state)
     return 0;
 }
 
-/* Whether a hand-over to the first node is under way `after_ns`. */
+/* Evaluates preemption at `after_ns`, and returns whether a handover to n1 is in progress. */
 static bool hands_over_at(struct context *context, int64_t after_ns)
 {
     const struct monotime now = monotime_add(context->fixture.now, after_ns);
@@ -123,7 +126,7 @@ static void backs_off_after_failed_handover(void **state)
     assert_true(hands_over_at(context, FORGET_NS + DELAY_NS));
 }
 
-/* It went all the same, and is back here: that is another matter. */
+/* The router moved anyway and has returned since, so the old failure is irrelevant. */
 static void ignores_failure_from_earlier_active_period(void **state)
 {
     struct context *context = *state;
@@ -150,37 +153,44 @@ static void no_preemption_unless_all_conditions_hold(void **state)
     context->fixture.routers[0].pinned_until = monotime_add(context->fixture.now, NS_PER_S);
     assert_false(hands_over_at(context, 1));
     context->fixture.routers[0].pinned_until = (struct monotime){0};
-    context->core.world.operator.mode = OPERATOR_MAINTENANCE; /* which hands over by itself */
+    /* Maintenance mode starts its own handover. */
+    context->core.world.operator.mode = OPERATOR_MAINTENANCE;
     assert_false(hands_over_at(context, 1));
     context->core.world.operator.mode = OPERATOR_READY;
-    context->core.key_count = 0; /* then the election decides */
+    context->core.key_count = 0; /* Without a key the VRRP election decides. */
     assert_false(hands_over_at(context, 1));
     context->core.key_count = 1;
-    context->fixture.peers[0].status.settings_hash = 7; /* it may want the same of this node */
+    /* With other settings the peer might hand the router straight back. */
+    context->fixture.peers[0].status.settings_hash = 7;
     assert_false(hands_over_at(context, 1));
     context->fixture.peers[0].status.settings_hash = context->fixture.settings.text_hash;
     assert_true(hands_over_at(context, 1));
 }
 
-/* To whom nobody hands over, and where there is nothing to get ready, the election is quicker. */
+/*
+ * Plain VRRP preemption is used if no node would hand over to this one, or if there is no registry
+ * to prepare.
+ */
 static void preempts_by_election_if_no_handover_applies(void **state)
 {
     struct context *context = *state;
     struct world_router *router = &context->fixture.routers[0];
 
     assert_false(core_preempt_by_election(&context->core, router));
-    assert_true(core_preempt_by_election(&context->core,
-                                         &context->fixture.routers[1])); /* nothing follows it */
+    /* No registry follows this router. */
+    assert_true(core_preempt_by_election(&context->core, &context->fixture.routers[1]));
     router->status.state = VRRP_BACKUP;
     router->status.active = context->fixture.peers[0].settings.address;
     assert_false(core_preempt_by_election(&context->core, router));
     router->status.active.bytes[3] = 200;
     assert_true(core_preempt_by_election(&context->core, router));
-    router->eligible = false; /* nobody hands over to it, and it may be the better of two */
+    /* An ineligible node gets no handover, but it may be the better of two. */
+    router->eligible = false;
     router->status.active = context->fixture.peers[0].settings.address;
     assert_true(core_preempt_by_election(&context->core, router));
     router->eligible = true;
-    router->status.active = (struct address){0}; /* nobody is heard yet: it may be a node */
+    /* No advert received yet; the Active router may be one of our nodes. */
+    router->status.active = (struct address){0};
     assert_false(core_preempt_by_election(&context->core, router));
 }
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What is refused of a configuration is neither applied nor taken for the one that runs. */
+/* Tests that a rejected configuration is neither applied nor recorded as the running one. */
 #include "supervisord/core/core.h"
 #include "supervisord/core/operator.h"
 #include "supervisord/world/event.h"
@@ -14,7 +14,7 @@
 
 #include "base/macro.h"
 
-#define RUNNING_HASH 7 /* hash of the text that runs */
+#define RUNNING_HASH 7 /* Hash of the running configuration. */
 
 static const char nodes[] =
     "nodes = ( { name = \"n1\"; address = \"192.0.2.11\"; } );\n"
@@ -41,7 +41,7 @@ static void write_file(const char *path, const char *first, const char *second, 
     fclose(file);
 }
 
-/* Who looks for the reason finds it. */
+/* core_check() must report the reason too. */
 static void expect_check_message(struct core *core, size_t row_index)
 {
     char *message = NULL;
@@ -74,7 +74,10 @@ static void expect_reload_rejected(struct core *core, size_t row_index)
     expect_check_message(core, row_index);
 }
 
-/* The wall clock is set an hour ahead and a day back: an hour's pause ends an hour after it was said. */
+/*
+ * The wall clock jumps an hour ahead and a day back; a one-hour pause must still last one real
+ * hour.
+ */
 static void test_pause_survives_wall_clock_jumps(void **unused)
 {
     const int64_t hour_ns = 3600 * NS_PER_S, wall_ns = INT64_C(1795360800) * NS_PER_S;

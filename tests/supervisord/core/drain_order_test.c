@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Lines of /proc/PID/cgroup, as systemd, docker and podman make them. */
+/* Lines of /proc/PID/cgroup under systemd, Docker and Podman. */
 #include "supervisord/configtest/drain_order.h"
 
 #include <setjmp.h>

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What of the probes becomes evidence on the store: MinIO's checks, and a bucket's read and write. */
+/*
+ * Tests how probe results (MinIO health checks, bucket reads and writes) become evidence about the
+ * storage.
+ */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -52,7 +55,10 @@ static const struct row {
     {"nothing is written", false, PROBE_DOWN, PROBE_ABILITY_NO, 1, {{ROLE_STORE_READ, PROBE_DOWN}}},
 };
 
-/* The last probe of the fixture becomes the bucket; those before it are MinIO's. */
+/*
+ * Turns the fixture's last probe into a bucket probe and gathers the evidence. The other probes
+ * check MinIO.
+ */
 static void gather(const struct row *row, struct world_fixture *fixture, struct gather *got)
 {
     struct core core = {.world = fixture->world};
@@ -66,7 +72,7 @@ static void gather(const struct row *row, struct world_fixture *fixture, struct 
     gather_evidence(&core, &fixture->routers[0], fixture->now, got);
 }
 
-/* What is read counts from when that changed, however long the writes have failed. */
+/* The read state has its own change time, however long writes have been failing. */
 static void test_read_state_has_own_change_time(void **unused)
 {
     struct world_fixture fixture;
@@ -97,7 +103,7 @@ static void test_full_storage_is_not_write_evidence(void **unused)
     assert_int_equal(got.evidence.stores[3].uses, ROLE_STORE_READ);
 }
 
-/* A registry that has served for some time without a failure has not failed here any more. */
+/* A registry counts as recovered once it has served for some time without a failure. */
 static void test_registry_recovers_after_stable_period(void **unused)
 {
     struct world_fixture fixture;
@@ -119,7 +125,10 @@ static void test_registry_recovers_after_stable_period(void **unused)
     assert_false(got.evidence.registries[0].is_healthy);
 }
 
-/* A registry with a new configuration is not restarted just before it has the former one back. */
+/*
+ * During a bundle trial the start timeout is longer, so that the registry is not restarted just
+ * before the rollback.
+ */
 static void test_bundle_trial_extends_start_timeout(void **unused)
 {
     struct world_fixture fixture;
@@ -145,7 +154,7 @@ static void test_bucket_probe_yields_read_and_write_evidence(void **unused)
 
         world_fixture_init(&fixture);
         gather(&rows[i], &fixture, &got);
-        /* Two of MinIO's are shared: the write and the read quorum. */
+        /* Two of the MinIO probes are shared: the write quorum and the read quorum. */
         if (got.evidence.store_count != 2 + rows[i].count)
             fail_msg("%s: %zu stores", rows[i].rule, got.evidence.store_count);
         assert_int_equal(got.evidence.stores[0].uses, ROLE_STORE_WRITE);
@@ -161,7 +170,9 @@ static void test_bucket_probe_yields_read_and_write_evidence(void **unused)
     }
 }
 
-/* What one of a group requires, and what follows it, is judged for all of them, each once. */
+/*
+ * The required probes and the registries of all group members count for the whole group, each once.
+ */
 static void test_group_merges_evidence_of_members(void **unused)
 {
     struct world_fixture fixture;
@@ -191,7 +202,7 @@ static void test_group_merges_evidence_of_members(void **unused)
     assert_ptr_equal(got.registries[0], &fixture.registries[0]);
 }
 
-/* What people keep stopped here is evidence, and what they only keep from pushes is none. */
+/* An operator's stop override is evidence; a read-only override is not. */
 static void test_stop_override_is_evidence(void **unused)
 {
     struct world_fixture fixture;
@@ -221,7 +232,7 @@ static void test_stop_override_is_evidence(void **unused)
     assert_int_equal(got.evidence.peers[0].stopped_mask, 1);
 }
 
-/* Where reghad is away and no frame comes the adverts tell who holds the address. */
+/* If a peer sends no heartbeats, its adverts still show that it is Active. */
 static void test_adverts_identify_unreachable_active_peer(void **unused)
 {
     struct world_fixture fixture;
@@ -247,8 +258,10 @@ static void test_adverts_identify_unreachable_active_peer(void **unused)
     assert_false(got.evidence.peers[1].is_active);
 }
 
-/* A read fails, and the store behind it may be to blame; where people had that probe be silent
- * other nodes may know better. */
+/*
+ * A failed read may be the storage's fault. If the storage probe is disabled here, the peers'
+ * results are used.
+ */
 static void test_peers_substitute_for_disabled_storage_probe(void **unused)
 {
     struct world_fixture fixture;
@@ -270,14 +283,15 @@ static void test_peers_substitute_for_disabled_storage_probe(void **unused)
     assert_true(got.evidence.requirements[0].storage_in_doubt);
     storage_probe->health = PROBE_NOT_APPLICABLE;
     gather_evidence(&core, &fixture.routers[0], fixture.now, &got);
-    assert_true(got.evidence.requirements[0].storage_in_doubt); /* nobody knows */
+    assert_true(got.evidence.requirements[0].storage_in_doubt); /* No node has a result. */
     other->status_at = fixture.now;
     other->status.probe_count = 1;
     other->status.probes[0] = (struct peer_status_probe){
         peer_status_hash(storage_probe->params.name), PROBE_UP, 0, PEER_STATUS_NEVER, 0};
     other->contradicts_since[0] = fixture.now;
     gather_evidence(&core, &fixture.routers[0], fixture.now, &got);
-    assert_true(got.evidence.requirements[0].storage_in_doubt); /* what failed with it recovers */
+    /* Too recent: what failed together with the storage may still be recovering. */
+    assert_true(got.evidence.requirements[0].storage_in_doubt);
     other->contradicts_since[0] = monotime_add(fixture.now, -90 * NS_PER_S);
     gather_evidence(&core, &fixture.routers[0], fixture.now, &got);
     assert_false(got.evidence.requirements[0].storage_in_doubt);

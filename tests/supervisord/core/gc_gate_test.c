@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* A node says that it is closed only while nothing of it can write, and a round only if all say so. */
+/*
+ * Tests the GC write pause: a node confirms it only while its registry cannot write, and a round
+ * succeeds only if all nodes confirm.
+ */
 #include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -34,7 +37,7 @@ static struct gc_gate *gate;
 static struct gc_order order;
 static struct monotime now;
 static char last_reply[ERR_TEXT_BYTES], dir[32], marker_path[48];
-static int collectors; /* that the launcher was asked for */
+static int collectors; /* Number of collectors requested from the launcher. */
 
 int __wrap_launcher_send_with_fd(struct core *caller, const struct wire_layout *layout,
                                  const void *goal, int fd)
@@ -110,7 +113,9 @@ static int tear_down(void **state)
     return 0;
 }
 
-/* Up to the step that would find it closed. */
+/*
+ * Requests a pause and simulates the registry's exit, up to the last step before the gate confirms.
+ */
 static void pause_and_stop_registry(void)
 {
     assert_string_equal(send_order(GC_ORDER_CLOSE), PENDING);
@@ -125,7 +130,7 @@ static void pause_and_stop_registry(void)
     registry->status.pid = registry->status.code = 0;
     registry->status.cause = REGISTRY_CAUSE_ASKED;
     registry->status.exits[REGISTRY_CAUSE_ASKED]++;
-    assert_string_equal(advance_time(0), PENDING); /* that status may be an old one */
+    assert_string_equal(advance_time(0), PENDING); /* That status may be stale. */
     registry->status.read_serial = UINT32_MAX;
 }
 
@@ -244,9 +249,9 @@ static void readonly_pause_waits_for_readonly_registry(void **state)
     assert_string_equal(send_order(GC_ORDER_CLOSE), PENDING);
     assert_int_equal(world->gc_pause.effects, WORLD_GC_READONLY);
     EXPECT_WITH_VALUE(registry->status.readonly, true, advance_time(0),
-                      PENDING); /* the launcher is not told yet */
+                      PENDING); /* The goal has not been sent to the launcher yet. */
     registry->sent.readonly = true;
-    assert_string_equal(advance_time(0), PENDING); /* the process that writes still runs */
+    assert_string_equal(advance_time(0), PENDING); /* The writable process is still running. */
     registry->status.readonly = true;
     EXPECT_WITH_VALUE(registry->status.draining_pid, 1, advance_time(0), PENDING);
     assert_string_equal(advance_time(0), "");
@@ -332,7 +337,8 @@ static void only_active_node_runs_scheduled_gc(void **state)
     schedule_hourly();
     const int64_t due_ns = registry->gc.next_wall_ns;
     EXPECT_WITH_VALUE(registry->follows->leader->status.state, VRRP_BACKUP, tick_at(due_ns), "");
-    tick_at(due_ns + NS_PER_HOUR - 1); /* a node that is Active now does not make up for it */
+    /* A node that becomes Active later does not catch up on the missed run. */
+    tick_at(due_ns + NS_PER_HOUR - 1);
     assert_int_equal(collectors, 0);
     tick_at(due_ns + NS_PER_HOUR);
     tick_at(due_ns + NS_PER_HOUR + NS_PER_S);

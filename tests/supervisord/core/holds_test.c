@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * What is held while virtual routers are handed over: addresses of both families, at the ports of
- * what follows.
+ * Tests which endpoints are held during a handover: the router's addresses of both families, at the
+ * ports of its registries.
  */
 #include <netinet/in.h>
 #include <setjmp.h>
@@ -71,7 +71,7 @@ static void fixture_init(struct fixture *fixture)
     world_leader_assign(&fixture->world);
 }
 
-/* Each phase in which new connections wait, and two in which they do not. */
+/* New connections are held in two of the four phases. */
 static void holds_both_families_during_handover(void **state)
 {
     static const struct {
@@ -98,7 +98,9 @@ static void holds_both_families_during_handover(void **state)
     assert_int_equal(goal.endpoints[1].port, 5000);
 }
 
-/* As many endpoints, but another virtual router's: what is held says nothing of it. */
+/*
+ * The goals have the same number of endpoints but belong to different routers, so they must differ.
+ */
 static void goals_of_different_routers_differ(void **state)
 {
     struct kernel_hold_goal one, other;

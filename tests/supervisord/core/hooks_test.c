@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The goals from which regha-launcher calls hooks. */
+/* Tests the goals from which regha-launcher runs hooks. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

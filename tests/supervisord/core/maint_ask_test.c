@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Who cannot be asked has not agreed, and only the MinIO of this node knows what leaves with it. */
+/*
+ * Tests the maintenance query to MinIO. Only the local MinIO knows the effect of removing this
+ * node, and no answer does not mean yes.
+ */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -14,9 +17,9 @@
 #include "tests/probes/server.h"
 
 #define TIMEOUT     (60 * NS_PER_S)
-#define REMOTE_HOST "192.0.2.1" /* TEST-NET-1: nobody answers there */
+#define REMOTE_HOST "192.0.2.1" /* TEST-NET-1, where no host answers. */
 
-/* MinIO on 127.0.0.1, who says that its node is needed. */
+/* Responses of a mock MinIO on 127.0.0.1 that needs its node for the quorum. */
 static const struct page node_needed_pages[] = {
     {"/minio/health/cluster?maintenance=true ",
      "HTTP/1.1 412 Precondition Failed\r\nServer: MinIO\r\nContent-Length: 0\r\n\r\n"},
@@ -25,12 +28,12 @@ static const struct page node_needed_pages[] = {
 
 static const struct row {
     const char *rule;
-    const char *self; /* this node's address; NULL: it is not known */
+    const char *self; /* This node's address; NULL if unknown. */
     enum probe_scope scope;
-    const char *scheme, *host; /* of the probe */
-    bool is_closed;            /* nobody listens on the port */
+    const char *scheme, *host; /* Parts of the probe's URL. */
+    bool is_closed;            /* Nothing listens on the port. */
     enum maint_result_kind kind;
-    const char *text; /* a part of it */
+    const char *text; /* Expected substring of the answer. */
 } rows[] = {
     {"a far one is not asked, but this node's", "127.0.0.1", PROBE_SCOPE_SHARED, "http",
      REMOTE_HOST, false, MAINT_RESULT_QUORUM_NEEDED, "http://127.0.0.1:"},

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What an operator said is there again at the next start, or is told to be lost. */
+/* Tests that operator overrides survive a restart, and that their loss is reported. */
 #include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -111,14 +111,14 @@ static void invalid_file_is_reported_and_means_ready(void **test_state)
     static const char *const texts[] = {
         "",
         "regha-operator 2\nend\n",
-        HEADER_LINE MODE_LINE PAUSED_LINE,              /* cut short */
-        HEADER_LINE MODE_LINE "paused 0 0 0\nen",       /* cut short in the last line */
-        HEADER_LINE "mode asleep 5 0\nend\n",           /* no such mode */
-        HEADER_LINE "mode drained 5\nend\n",            /* nobody said it */
-        HEADER_LINE "mode drained -5 0\nend\n",         /* before the time */
-        HEADER_LINE "mode drained 5x 0\nend\n",         /* no number */
-        HEADER_LINE "mode drained 5 4294967296\nend\n", /* no uid */
-        HEADER_LINE "registry r 2 0 5 0\nend\n",        /* out of range */
+        HEADER_LINE MODE_LINE PAUSED_LINE,              /* Truncated. */
+        HEADER_LINE MODE_LINE "paused 0 0 0\nen",       /* Truncated in the last line. */
+        HEADER_LINE "mode asleep 5 0\nend\n",           /* Unknown mode. */
+        HEADER_LINE "mode drained 5\nend\n",            /* Missing UID. */
+        HEADER_LINE "mode drained -5 0\nend\n",         /* Negative timestamp. */
+        HEADER_LINE "mode drained 5x 0\nend\n",         /* Not a number. */
+        HEADER_LINE "mode drained 5 4294967296\nend\n", /* UID out of range. */
+        HEADER_LINE "registry r 2 0 5 0\nend\n",        /* Value out of range. */
         HEADER_LINE "registry r 1 0 5\nend\n",
         HEADER_LINE "probe p 5\nend\n",
         HEADER_LINE "probe a-name-that-is-longer-than-any-is 5 0\nend\n",
@@ -139,7 +139,7 @@ static void invalid_file_is_reported_and_means_ready(void **test_state)
     }
 }
 
-/* A byte that is no text, and a folder in its place. */
+/* A file with a NUL byte, and a directory in place of the file. */
 static void rejects_binary_file_or_directory(void **test_state)
 {
     const struct paths *paths = *test_state;
@@ -179,7 +179,7 @@ static void failed_write_keeps_previous_file(void **test_state)
     struct err err;
 
     assert_int_equal(operator_save_write(paths->path, &state, &err), 0);
-    assert_int_equal(mkdir(paths->temp_path, 0700), 0); /* in its way, even for root */
+    assert_int_equal(mkdir(paths->temp_path, 0700), 0); /* Makes the write fail, even for root. */
     state.mode = OPERATOR_READY;
     assert_true(operator_save_write(paths->path, &state, &err) < 0);
     assert_int_equal(operator_save_read(paths->path, &loaded, &err), 0);
@@ -214,7 +214,7 @@ static void tidy_frees_entries_without_override(void **unused)
     assert_non_null(operator_add_registry(&state, "one-more"));
 }
 
-/* The child. */
+/* State of a test of the asynchronous save, which runs in a child process. */
 
 struct save_context {
     struct loop *loop;
@@ -286,7 +286,7 @@ static void handle_done_and_create_dir(void *owner, int result, struct monotime 
         loop_stop(save_context->loop, 0);
         return;
     }
-    assert_int_equal(mkdir(save_context->dir, 0700), 0); /* somebody makes room */
+    assert_int_equal(mkdir(save_context->dir, 0700), 0); /* Remove the cause of the failure. */
     assert_int_equal(loop_timer_set(save_context->loop, &save_context->save->retry_timer, now), 0);
 }
 

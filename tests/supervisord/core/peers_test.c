@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What one node tells another arrives there; drift is found in both directions, and only then. */
+/* Tests the exchange of peer status between nodes, and the detection of configuration drift. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -23,7 +23,7 @@
 static const struct monotime now = {1000 * NS_PER_S};
 static const struct monotime later = {1003 * NS_PER_S};
 
-/* One node's view of a cluster of two. */
+/* One node's view of a two-node cluster. */
 struct fixture {
     struct core core;
     struct settings settings;
@@ -37,7 +37,7 @@ struct fixture {
     struct world_event events[WORLD_EVENTS];
 };
 
-/* 64 digits, all the same. */
+/* Fills a digest with 64 identical digits. */
 static void set_digest(char digest[REGISTRY_DIGEST_BYTES], char digit)
 {
     memset(digest, digit, REGISTRY_DIGEST_BYTES - 1);
@@ -75,7 +75,7 @@ static struct fixture *fixture_new(int self, char digest)
     return fixture;
 }
 
-/* As regha-vrrp would hand `from`'s news to `to`. */
+/* Delivers the heartbeat of `from` to `to`, as regha-vrrp would. */
 static void deliver_heartbeat(struct fixture *from, struct fixture *to, bool reachable)
 {
     struct vrrp_cluster_goal goal;
@@ -103,14 +103,14 @@ static void peer_status_is_received(void **unused)
     assert_int_equal(n2->nodes[0].registry_state, REGISTRY_RUNNING);
     assert_string_equal(n2->nodes[0].digest, "aaaaaaaaaaaa");
     assert_string_equal(n2->nodes[0].version, REGHA_VERSION);
-    assert_true(n2->nodes[1].reachable); /* itself */
+    assert_true(n2->nodes[1].reachable); /* The node itself. */
     assert_false(n2->registry.drifted);
-    assert_int_equal(n2->core.world.event_count, 1); /* n1 is reachable */
+    assert_int_equal(n2->core.world.event_count, 1); /* The event "n1 is reachable". */
     free(n1);
     free(n2);
 }
 
-/* By the second; a node of an older version tells no time. */
+/* Clocks are compared in whole seconds. A node of an older version sends no time. */
 static void measures_peer_clock_offset(void **unused)
 {
     struct fixture *n1 = fixture_new(0, 'a'), *n2 = fixture_new(1, 'a');
@@ -120,14 +120,17 @@ static void measures_peer_clock_offset(void **unused)
     deliver_heartbeat(n1, n2, true);
     assert_int_equal(n2->nodes[0].clock_ahead_ns, 0);
     n1->core.world.wall_ns = 5960 * NS_PER_S;
-    n1->core.status_at.ns = 0; /* a second later */
+    n1->core.status_at.ns = 0; /* Force a new status, as if a second had passed. */
     deliver_heartbeat(n1, n2, true);
     assert_int_equal(n2->nodes[0].clock_ahead_ns, 960 * NS_PER_S);
     free(n1);
     free(n2);
 }
 
-/* Since when, whatever it says again; and no longer than it says so. */
+/*
+ * The time at which a peer became Active is kept across repeated reports, and cleared when the peer
+ * stops reporting it.
+ */
 static void tracks_since_when_peer_is_active(void **unused)
 {
     struct fixture *n2 = fixture_new(1, 'a');
@@ -148,14 +151,17 @@ static void tracks_since_when_peer_is_active(void **unused)
     state.routers[0].state = VRRP_BACKUP;
     peers_handle_state(&n2->core, &state, later);
     assert_int_equal(world_node_active_since(&n2->nodes[0], params).ns, 0);
-    state.router_count = 2; /* it may be Active in the other one's network */
+    /* With a duplicate VRID, the peer may be Active in the other network. */
+    state.router_count = 2;
     state.routers[1] = (struct vrrp_peer_router){51, AF_INET, VRRP_ACTIVE, 9};
     peers_handle_state(&n2->core, &state, later);
     assert_int_equal(world_node_active_since(&n2->nodes[0], params).ns, 0);
     free(n2);
 }
 
-/* Whose frames are refused for their seal has another key, as long as they come. */
+/*
+ * Frames that fail authentication indicate a different key; the time of the latest one is recorded.
+ */
 static void records_time_of_key_mismatch(void **unused)
 {
     struct fixture *n2 = fixture_new(1, 'a');
@@ -177,12 +183,12 @@ static void differing_digest_is_drift_until_resolved(void **unused)
 
     (void)unused;
     deliver_heartbeat(n1, n2, true);
-    assert_false(n2->registry.drifted); /* one of them may have just started */
+    assert_false(n2->registry.drifted); /* One of the nodes may have just started. */
     assert_int_equal(peers_check_drift(&n2->core, now).ns, later.ns);
     assert_int_equal(peers_check_drift(&n2->core, later).ns, MONOTIME_NEVER.ns);
     assert_true(n2->registry.drifted);
     assert_string_equal(n2->registry.drift, "n1 has aaaaaaaaaaaa, here is bbbbbbbbbbbb");
-    deliver_heartbeat(n1, n2, false); /* who is silent says nothing about now */
+    deliver_heartbeat(n1, n2, false); /* The status of an unreachable node is ignored. */
     assert_false(n2->registry.drifted);
     set_digest(n2->registry.status.captured_digest, 'a');
     deliver_heartbeat(n1, n2, true);
@@ -199,12 +205,12 @@ static void files_changed_since_start_are_drift(void **unused)
     n1->registry.status.pid = 7;
     peers_check_drift(&n1->core, now);
     peers_check_drift(&n1->core, later);
-    assert_false(n1->registry.drifted); /* just spawned: it is not known yet with what */
+    assert_false(n1->registry.drifted); /* Just spawned, so its digest is not known yet. */
     set_digest(n1->registry.status.digest, 'a');
     n1->registry.status.pid = 0;
     peers_check_drift(&n1->core, now);
     peers_check_drift(&n1->core, later);
-    assert_false(n1->registry.drifted); /* nothing runs */
+    assert_false(n1->registry.drifted); /* The registry is not running. */
     n1->registry.status.pid = 7;
     peers_check_drift(&n1->core, now);
     peers_check_drift(&n1->core, later);
@@ -212,7 +218,7 @@ static void files_changed_since_start_are_drift(void **unused)
     free(n1);
 }
 
-/* An older or newer reghad, or none: the frame still says that the node is there. */
+/* With an incompatible reghad, or none, the heartbeat still shows that the node is reachable. */
 static void undecodable_status_keeps_peer_reachable(void **unused)
 {
     struct fixture *n2 = fixture_new(1, 'a');
@@ -231,7 +237,7 @@ static void undecodable_status_keeps_peer_reachable(void **unused)
     free(n2);
 }
 
-/* What a node says of itself beside its registries, and when that was. */
+/* A peer's status includes its operator mode, its eligibility and the time of reception. */
 static void peer_overrides_and_eligibility_are_received(void **unused)
 {
     struct fixture *n1 = fixture_new(0, 'a'), *n2 = fixture_new(1, 'a');
@@ -252,19 +258,20 @@ static void peer_overrides_and_eligibility_are_received(void **unused)
         world_candidate_is_ready(&n2->core.world, n2->core.world.routers[0], &n2->nodes[0]));
     const struct peer_status *status = &n2->nodes[0].status;
     assert_int_equal(status->mode, OPERATOR_DRAINED);
-    assert_int_equal(status->routers[51].flags, 0); /* it has no link */
+    assert_int_equal(status->routers[51].flags, 0); /* The router has no link yet. */
     n1->router.is_reported = n1->router.status.kernel_ready = true;
     n1->router.status.state = VRRP_BACKUP;
     deliver_heartbeat(n1, n2, true);
     assert_int_equal(status->routers[51].flags, PEER_STATUS_ELIGIBLE);
     assert_int_equal(peer_status_registry(status, "registry")->failed_age_ns, 7 * NS_PER_S);
     assert_int_equal(n2->nodes[0].status_at.ns, now.ns);
-    assert_int_equal(n2->nodes[1].status.mode, OPERATOR_READY); /* itself, in the same words */
+    /* The local node has a status in the same format. */
+    assert_int_equal(n2->nodes[1].status.mode, OPERATOR_READY);
     free(n1);
     free(n2);
 }
 
-/* As many virtual routers and registries as settings allow. */
+/* The maximum number of virtual routers and registries. */
 struct max_config {
     struct world_router routers[2 * SETTINGS_ROUTERS_MAX];
     struct world_router *router_pointers[2 * SETTINGS_ROUTERS_MAX];
@@ -272,7 +279,7 @@ struct max_config {
     struct world_registry *registry_pointers[SETTINGS_REGISTRIES_MAX];
 };
 
-/* Each virtual router of both families, each registry behind the last one of them. */
+/* Every virtual router has both families, and all registries follow the last router. */
 static struct max_config *max_config_new(struct fixture *fixture)
 {
     struct max_config *max_config = calloc(1, sizeof(*max_config));
@@ -305,7 +312,7 @@ static struct max_config *max_config_new(struct fixture *fixture)
     return max_config;
 }
 
-/* Of all of them the other node knows who could take them, and to whom they go. */
+/* For every router, the peer learns the takeover candidates and the successor. */
 static void status_covers_max_routers_and_registries(void **unused)
 {
     struct fixture *n1 = fixture_new(0, 'a'), *n2 = fixture_new(1, 'a');
@@ -345,7 +352,10 @@ static void set_advert_source(struct fixture *fixture, uint8_t host)
     fixture->router.status.source = (struct address){AF_INET, 32, {198, 51, 100, host}};
 }
 
-/* Where the configuration names no addresses, the nodes' own word does, as long as all give it. */
+/*
+ * If the configuration lacks the advert source addresses, those reported by the peers are used,
+ * provided that all peers report one.
+ */
 static void advert_sources_are_learned_from_peers(void **unused)
 {
     struct fixture *n1 = fixture_new(0, 'a'), *n2 = fixture_new(1, 'a');
@@ -356,11 +366,11 @@ static void advert_sources_are_learned_from_peers(void **unused)
     set_advert_source(n1, 11);
     deliver_heartbeat(n1, n2, true);
     sources_update_peers(&n2->core.world, &params);
-    assert_int_equal(params.peer_count, 0); /* the configuration knows all */
+    assert_int_equal(params.peer_count, 0); /* The configuration already has all addresses. */
     n1->router.status.source = (struct address){AF_INET6, 128, {0xfe, 0x80, [15] = 1}};
     deliver_heartbeat(n1, n2, true);
-    params.family =
-        AF_INET6; /* what it names is of its transport, and n1 may have another one yet */
+    /* The configured addresses are those of the transport; n1 may advertise from another one. */
+    params.family = AF_INET6;
     sources_update_peers(&n2->core.world, &params);
     assert_int_equal(params.peer_count, 1);
     set_advert_source(n1, 11);
@@ -371,14 +381,15 @@ static void advert_sources_are_learned_from_peers(void **unused)
     assert_int_equal(params.peer_count, 1);
     assert_true(address_is_same(&params.peers[0], &n1->router.status.source));
     params = unknown;
-    params.peer_count = VRRP_PARAMS_PEERS; /* no room: its adverts would be refused */
+    /* The list is full, so filtering would drop the peer's adverts. */
+    params.peer_count = VRRP_PARAMS_PEERS;
     sources_update_peers(&n2->core.world, &params);
     assert_true(params.accept_any_source);
     deliver_heartbeat(n1, n2, false);
     params = unknown;
     sources_update_peers(&n2->core.world, &params);
     assert_true(params.accept_any_source);
-    n1->router.is_reported = false; /* regha-vrrp has not told yet */
+    n1->router.is_reported = false; /* regha-vrrp has not reported yet. */
     deliver_heartbeat(n1, n2, true);
     params = unknown;
     sources_update_peers(&n2->core.world, &params);
@@ -396,7 +407,7 @@ static void handle_result(void *owner, const struct probe_state *state, bool hea
         loop_stop(owner, 0);
 }
 
-/* A read fails here, and people disabled the probe of the store behind it: n1 says that this works. */
+/* A read fails here and the storage probe is disabled, but n1 reports that the storage works. */
 static void peer_storage_success_shows_failure_is_local(void **unused)
 {
     struct fixture *n2 = fixture_new(1, 'a');
@@ -430,7 +441,7 @@ static void peer_storage_success_shows_failure_is_local(void **unused)
     free(n2);
 }
 
-/* Ages alone go out once a second, a change at once; and the serial tells which is which. */
+/* A status in which only ages changed is sent once a second; a real change is sent immediately. */
 static void age_only_updates_are_rate_limited(void **unused)
 {
     struct fixture *n1 = fixture_new(0, 'a');

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What the other processes report, and what becomes of it: counters, events, histograms. */
+/* Tests how the reports of the other processes update counters, events and histograms. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -90,7 +90,7 @@ static struct vrrp_transition became_active(int64_t at_ns, int64_t last_advert_n
     };
 }
 
-/* A new connection tells the last ones again. */
+/* After a reconnect, regha-vrrp resends its latest transitions. */
 static void resent_transition_counts_once(void **test_state)
 {
     struct fixture *fixture = *test_state;
@@ -136,7 +136,7 @@ static void records_time_of_leaving_active(void **test_state)
     assert_true(fixture->core.is_dirty);
 }
 
-/* Its addresses are gone; nobody knows who has them. */
+/* If regha-vrrp stays disconnected, its addresses are gone and the Active node is unknown. */
 static void status_of_disconnected_vrrp_expires(void **test_state)
 {
     struct fixture *fixture = *test_state;
@@ -145,17 +145,18 @@ static void status_of_disconnected_vrrp_expires(void **test_state)
     report_from_vrrp(fixture, &vrrp_message_status, &active);
     reports_handle_channel(&fixture->core, WORLD_VRRP, false, now);
     reports_expire(&fixture->core, monotime_add(now, 14 * NS_PER_S));
-    assert_int_equal(fixture->router.status.state, VRRP_ACTIVE); /* it may resume */
+    assert_int_equal(fixture->router.status.state, VRRP_ACTIVE); /* regha-vrrp may still resume. */
     assert_false(fixture->router.is_decided);
     reports_expire(&fixture->core, monotime_add(now, 15 * NS_PER_S));
     assert_int_equal(fixture->router.status.state, VRRP_INITIALIZE);
     assert_true(fixture->router.is_decided);
     assert_int_equal(fixture->router.left_active_at.ns, now.ns + 15 * NS_PER_S);
     reports_handle_channel(&fixture->core, WORLD_VRRP, true, now);
-    assert_false(fixture->router.is_decided); /* until it says whether it resumes */
+    /* Undecided until regha-vrrp reports whether it resumes. */
+    assert_false(fixture->router.is_decided);
 }
 
-/* What a regha-net that is gone said last is no news of the addresses. */
+/* The last status of a disconnected regha-net is no longer valid. */
 static void net_disconnect_invalidates_address_status(void **test_state)
 {
     struct fixture *fixture = *test_state;
@@ -178,7 +179,7 @@ static void new_start_time_counts_as_restart(void **test_state)
     report_from_vrrp(fixture, &process_state_layout, &state);
     report_from_vrrp(fixture, &process_state_layout, &state);
     assert_int_equal(fixture->core.world.processes[WORLD_VRRP].restarts, 0);
-    state.started_ns = 2; /* the same number may come again */
+    state.started_ns = 2; /* A PID can be reused. */
     report_from_vrrp(fixture, &process_state_layout, &state);
     assert_int_equal(fixture->core.world.processes[WORLD_VRRP].restarts, 1);
     assert_string_equal(last_event(fixture)->object, "regha-vrrp");
@@ -195,7 +196,10 @@ static struct probe_state success_at(int64_t started_ns, int64_t ended_ns)
     };
 }
 
-/* From the last advert of the former Active, and from the start, to the first answer; once each. */
+/*
+ * Failover time runs from the last advert of the previous Active node, and startup time from the
+ * start, both until the first successful probe. Each is recorded once.
+ */
 static void failover_is_timed_until_first_probe_success(void **test_state)
 {
     struct fixture *fixture = *test_state;
@@ -207,7 +211,7 @@ static void failover_is_timed_until_first_probe_success(void **test_state)
     report_from_vrrp(fixture, &vrrp_message_transition, &transition);
     report_from_launcher(fixture, &registry_message_status, &status);
     reports_handle_probe(&fixture->core, &state, false,
-                         now); /* asked before the start: not of it */
+                         now); /* Ignored, because the probe began before the start. */
     assert_int_equal(fixture->registry.time_to_ready.count, 0);
     state = success_at(101 * S, 102 * S);
     reports_handle_probe(&fixture->core, &state, true, now);
@@ -219,7 +223,10 @@ static void failover_is_timed_until_first_probe_success(void **test_state)
     assert_int_equal(fixture->router.failover_times.sum_ns, 3 * S);
 }
 
-/* A reghad that was restarted sees a success, but not the first one; nor is a later start its end. */
+/*
+ * A restarted reghad has missed the first successful probe, so it measures nothing. A later start
+ * does not complete that failover either.
+ */
 static void start_before_reghad_is_not_timed(void **test_state)
 {
     struct fixture *fixture = *test_state;
@@ -244,7 +251,7 @@ static void start_before_reghad_is_not_timed(void **test_state)
     assert_int_equal(fixture->router.failover_times.count, 0);
 }
 
-/* What only people can mend is told once, not at each attempt. */
+/* A problem that only an operator can fix is logged once, not at every attempt. */
 static void denied_probe_is_logged_once(void **test_state)
 {
     struct fixture *fixture = *test_state;
@@ -261,7 +268,7 @@ static void denied_probe_is_logged_once(void **test_state)
     assert_string_equal(last_event(fixture)->text, "needs attention: 403 in 3 ms, AccessDenied");
 }
 
-/* How the last one ended is the cause of its end, and of a start only if nobody had asked for it. */
+/* The last exit explains a stop. It explains a start only if the exit was not requested. */
 static void registry_events_name_their_cause(void **test_state)
 {
     struct fixture *fixture = *test_state;
@@ -311,7 +318,7 @@ static void probe_event_includes_previous_health(void **test_state)
     assert_string_equal(last_event(fixture)->to, "down");
 }
 
-/* A registry that cannot be run here is judged at once, not with the next event. */
+/* An unusable registry configuration triggers an evaluation immediately, not at the next event. */
 static void invalid_registry_config_triggers_evaluation(void **test_state)
 {
     struct fixture *fixture = *test_state;
@@ -322,7 +329,7 @@ static void invalid_registry_config_triggers_evaluation(void **test_state)
     assert_true(fixture->core.is_dirty);
 }
 
-/* It died while the launcher was away, and that is still told. */
+/* A registry exit is logged even if it happened while the launcher was disconnected. */
 static void exit_during_launcher_outage_is_logged(void **test_state)
 {
     struct fixture *fixture = *test_state;
@@ -354,7 +361,7 @@ static void restored_address_is_logged(void **test_state)
     struct kernel_status status = {
         .name = "registry", .interface = "eth0", .family = AF_INET, .restored = 3};
 
-    report_from_net(fixture, &status); /* history of before we came */
+    report_from_net(fixture, &status); /* The first report only sets the baseline. */
     assert_int_equal(fixture->core.world.event_count, 0);
     status.restored = 4;
     report_from_net(fixture, &status);
@@ -386,7 +393,7 @@ static void address_conflict_events_are_rate_limited(void **test_state)
     report_conflict(fixture, &conflict);
     assert_int_equal(fixture->core.world.event_count, 1);
     assert_non_null(strstr(last_event(fixture)->text, "02:00:00:00:00:07 on eth0"));
-    report_conflict(fixture, &conflict); /* on connect */
+    report_conflict(fixture, &conflict); /* Resent after a reconnect. */
     conflict.count = 2;
     conflict.at_ns += 10 * NS_PER_S;
     report_conflict(fixture, &conflict);

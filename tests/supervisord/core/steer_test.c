@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What goes to regha-launcher, and when: over a real channel, with a launcher that is a list. */
+/*
+ * Tests which goals are sent to regha-launcher and when, over a real channel to a mock launcher
+ * that records them.
+ */
 #include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -35,9 +38,10 @@ struct fixture {
     struct loop *loop;
     struct channel_server *server;
     struct loop_timer timeout_timer;
-    struct registry_status launcher_status; /* what the launcher runs */
+    /* The registry status that the mock launcher reports. */
+    struct registry_status launcher_status;
     size_t goal_count;
-    bool runs[GOALS_MAX]; /* as asked, one after the other */
+    bool runs[GOALS_MAX]; /* The received goals, in order. */
     bool readonly[GOALS_MAX];
     uint32_t serials[GOALS_MAX];
 };
@@ -66,7 +70,7 @@ static void handle_wanted(void *owner, struct channel_peer *peer, const struct c
     loop_stop(fixture->loop, 0);
 }
 
-/* As the core does. */
+/* Same as the core's handler. */
 static void handle_ready(void *owner, struct monotime now)
 {
     struct fixture *fixture = owner;
@@ -144,7 +148,7 @@ static void set_names(struct fixture *fixture)
     snprintf(fixture->launcher_status.name, REGISTRY_NAME_BYTES, "registry");
 }
 
-/* A reghad whose patience with those who are away is over, on a node that is Active. */
+/* Sets up a reghad on an Active node whose startup wait for the other processes has ended. */
 static int setup(void **ret_fixture)
 {
     struct fixture *fixture = calloc(1, sizeof(*fixture));
@@ -156,7 +160,7 @@ static int setup(void **ret_fixture)
     snprintf(fixture->path, sizeof(fixture->path), "%s/socket", fixture->dir);
     assert_int_equal(loop_new(NS_PER_S, &fixture->loop, &err), 0);
     set_names(fixture);
-    fixture->settings.self = SETTINGS_NO_NODE; /* no frames */
+    fixture->settings.self = SETTINGS_NO_NODE; /* No heartbeats. */
     core->world.settings = &fixture->settings;
     fixture->routers[0] = &fixture->router;
     fixture->registries[0] = &fixture->registry;
@@ -179,7 +183,7 @@ static int setup(void **ret_fixture)
     fixture->router.status.state = VRRP_ACTIVE;
     fixture->router.is_decided = true;
     open_client(fixture, WORLD_LAUNCHER, fixture->path);
-    open_client(fixture, WORLD_VRRP, "/nowhere"); /* its states are set by hand */
+    open_client(fixture, WORLD_VRRP, "/nowhere"); /* The test sets the VRRP states directly. */
     *ret_fixture = fixture;
     return 0;
 }
@@ -207,7 +211,7 @@ static void connect_launcher(struct fixture *fixture)
     assert_int_equal(loop_run(fixture->loop), 0);
 }
 
-/* Its configuration is read anew by a launcher that was restarted, which takes its time. */
+/* A restarted launcher needs some time to reread the registry's configuration. */
 static void registry_keeps_running_while_config_is_read(void **state)
 {
     struct fixture *fixture = *state;
@@ -220,12 +224,15 @@ static void registry_keeps_running_while_config_is_read(void **state)
     assert_true(fixture->runs[0]);
 }
 
-/* What was judged without the launcher's snapshot says nothing of what it found running. */
+/*
+ * A decision made without the launcher's snapshot must not stop a registry that the launcher found
+ * running.
+ */
 static void late_launcher_gets_no_stale_goal(void **state)
 {
     struct fixture *fixture = *state;
 
-    fixture->router.is_decided = false; /* regha-vrrp is away, too */
+    fixture->router.is_decided = false; /* regha-vrrp is disconnected too. */
     fixture->launcher_status.run = true;
     fixture->launcher_status.state = REGISTRY_RUNNING;
     fixture->launcher_status.pid = 7;
@@ -236,7 +243,7 @@ static void late_launcher_gets_no_stale_goal(void **state)
     assert_true(fixture->runs[0]);
 }
 
-/* regha-vrrp waits for regha-net before it knows whether it resumes. */
+/* regha-vrrp must wait for regha-net before it can decide whether to resume. */
 static void registry_keeps_running_until_vrrp_decides(void **state)
 {
     struct fixture *fixture = *state;
@@ -258,8 +265,7 @@ static void registry_keeps_running_until_vrrp_decides(void **state)
     assert_false(fixture->registry.should_run);
 }
 
-/* Of a virtual router of both families: the second election has no say, and wants what the first
- * one does. */
+/* In a dual-stack router the second family has no influence and gets the verdict of the first. */
 static void second_family_gets_verdict_of_first(void **state)
 {
     struct fixture *fixture = *state;
@@ -268,7 +274,7 @@ static void second_family_gets_verdict_of_first(void **state)
 
     routers[0].settings.params.family = AF_INET;
     routers[1].settings.params.family = AF_INET6;
-    routers[1].settings.params.priority = 33; /* what it would be by itself */
+    routers[1].settings.params.priority = 33; /* The priority that it would have on its own. */
     routers[1].status.state = VRRP_BACKUP;
     routers[1].verdict.priority = 77;
     fixture->core.world.routers = pointers;
@@ -283,7 +289,7 @@ static void second_family_gets_verdict_of_first(void **state)
     fixture->core.world.router_count = 1;
 }
 
-/* What comes of its configuration, its secret too, is missing yet. */
+/* The settings derived from its configuration, including its secret, are still missing. */
 static void registry_start_waits_for_its_config(void **state)
 {
     struct fixture *fixture = *state;
@@ -306,17 +312,20 @@ static void set_registry_running(struct fixture *fixture, bool readonly)
     fixture->launcher_status.readonly = readonly;
 }
 
-/* Another start, and one only: the launcher takes its time until it reports another process. */
+/*
+ * Exactly one restart is requested, although the launcher takes a while to report the new process.
+ */
 static void readonly_switch_restarts_registry_once(void **state)
 {
     struct fixture *fixture = *state;
 
-    fixture->router.memory.readonly = true; /* as judged: writes fail */
+    fixture->router.memory.readonly = true; /* The policy has found that writes fail. */
     set_registry_running(fixture, false);
     connect_launcher(fixture);
     assert_int_equal(fixture->goal_count, 1);
     assert_true(fixture->runs[0] && fixture->readonly[0]);
-    assert_int_equal(fixture->serials[0], 0); /* the first set of a connection restarts nothing */
+    /* The first goals on a connection never restart anything. */
+    assert_int_equal(fixture->serials[0], 0);
     fixture->core.is_dirty = true;
     assert_int_equal(loop_run(fixture->loop), 0);
     assert_int_equal(fixture->goal_count, 2);
@@ -328,10 +337,11 @@ static void readonly_switch_restarts_registry_once(void **state)
     assert_int_equal(fixture->registry.restart_serial, 1);
     fixture->router.memory.readonly = false;
     reconcile_run(&fixture->core, monotime_now());
-    assert_int_equal(fixture->registry.restart_serial, 2); /* and back */
+    /* Another restart makes it writable again. */
+    assert_int_equal(fixture->registry.restart_serial, 2);
 }
 
-/* A reghad that was restarted has not seen the store yet. */
+/* A restarted reghad has not probed the storage yet. */
 static void adopted_readonly_registry_stays_readonly(void **state)
 {
     struct fixture *fixture = *state;
@@ -343,7 +353,7 @@ static void adopted_readonly_registry_stays_readonly(void **state)
     assert_true(fixture->router.memory.readonly);
 }
 
-/* People's word goes before what is judged, either way. */
+/* An operator override takes precedence over the policy, in both directions. */
 static void operator_override_beats_policy(void **state)
 {
     struct fixture *fixture = *state;
@@ -361,13 +371,14 @@ static void operator_override_beats_policy(void **state)
     override->run = OPERATOR_RUN_STOP;
     reconcile_run(&fixture->core, monotime_now());
     assert_false(fixture->registry.should_run);
-    fixture->router.memory.readonly = false; /* the store is well: that word has had its effect */
+    /* The storage is healthy again, so the override is cleared. */
+    fixture->router.memory.readonly = false;
     reconcile_run(&fixture->core, monotime_now());
     assert_int_equal(override->write, OPERATOR_WRITE_AUTO);
     assert_int_equal(override->run, OPERATOR_RUN_STOP);
 }
 
-/* Somebody freed the port that was taken. */
+/* For example, an operator has freed the port that was in use. */
 static void clearing_failures_restores_eligibility(void **state)
 {
     struct fixture *fixture = *state;
@@ -375,7 +386,7 @@ static void clearing_failures_restores_eligibility(void **state)
 
     fixture->core.world.processes[WORLD_LAUNCHER].connected = true;
     fixture->router.status.state =
-        VRRP_BACKUP; /* an Active with nobody beside it tries by itself */
+        VRRP_BACKUP; /* An Active node without peers would retry on its own. */
     fixture->settings.policy.forget_ns = 300 * NS_PER_S;
     fixture->registry.settings.start_timeout_ns = 10 * NS_PER_S;
     fixture->registry.facts_known = fixture->registry.is_reported = true;
@@ -390,11 +401,14 @@ static void clearing_failures_restores_eligibility(void **state)
     core_operator_clear_failures(&fixture->core, NULL, 0);
     reconcile_run(&fixture->core, now);
     assert_true(fixture->router.eligible);
-    assert_int_equal(fixture->registry.failed_at.ns, 0); /* what the other nodes hear */
+    assert_int_equal(fixture->registry.failed_at.ns, 0); /* This value is sent to the peers. */
     assert_int_equal(fixture->registry.restart_serial, 1);
 }
 
-/* The word that has had its effect makes room for the next one, which is another registry's. */
+/*
+ * Removing a finished override shifts the next one, which belongs to another registry, into its
+ * slot.
+ */
 static void override_affects_only_its_registry(void **state)
 {
     struct fixture *fixture = *state;
@@ -414,7 +428,7 @@ static void override_affects_only_its_registry(void **state)
     fixture->core.world.registry_count = 0;
 }
 
-/* On the Active node and everywhere else. */
+/* This applies to the Active node as well as to all others. */
 static void storage_failure_stops_active_active_registry(void **state)
 {
     struct fixture *fixture = *state;
@@ -431,7 +445,9 @@ static void storage_failure_stops_active_active_registry(void **state)
     assert_true(fixture->registry.should_run);
 }
 
-/* It may be the next one that is asked, if the one that is named does not get ready. */
+/*
+ * A node that steps aside may be the next candidate if the chosen successor does not become ready.
+ */
 static void node_that_steps_aside_stays_eligible(void **state)
 {
     struct fixture *fixture = *state;
@@ -451,7 +467,10 @@ static void node_that_steps_aside_stays_eligible(void **state)
     fixture->core.world.node_count = 0;
 }
 
-/* It is not asked and not counted, and whoever is ready by its word is so once it runs. */
+/*
+ * A disabled probe is neither run nor counted. A registry that uses it for readiness is ready once
+ * it runs.
+ */
 static void disabled_probe_is_ignored(void **state)
 {
     struct fixture *fixture = *state;

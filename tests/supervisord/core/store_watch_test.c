@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* When another node that cannot reach the store is owed a success of ours. */
+/*
+ * Tests when a peer that cannot reach the storage needs a fresh successful probe from this node as
+ * proof.
+ */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -17,8 +20,9 @@
 static const struct row {
     const char *rule;
     enum probe_health health;
-    int64_t failure_age_ns; /* there, as told a second ago; -1: it works */
-    int64_t success_ago_ns; /* when ours began */
+    /* Age of the peer's failure, as reported a second ago; -1 if it has none. */
+    int64_t failure_age_ns;
+    int64_t success_ago_ns; /* How long ago our last successful probe began. */
     bool is_self, needs_proof;
 } rows[] = {
     {"it works there", PROBE_UP, -1, 8 * S, false, false},

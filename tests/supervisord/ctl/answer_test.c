@@ -12,7 +12,8 @@
 static void test_splits_responses_at_result_codes(void **state)
 {
     static const struct {
-        const char *description, *response, *expected; /* "text|code;" each */
+        /* `expected` has "text|code;" for each part. */
+        const char *description, *response, *expected;
     } rows[] = {
         {"nothing", "", ""},
         {"one answer", "a\nb\n# rc=0\n\n", "a\nb\n|0;"},

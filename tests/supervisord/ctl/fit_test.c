@@ -37,7 +37,7 @@ static void assert_fitted(const char *text, size_t width, const char *expected)
 static void test_drops_empty_columns_and_wraps(void **state)
 {
     (void)state;
-    assert_fitted(TABLE, 120, TABLE); /* it fits */
+    assert_fitted(TABLE, 120, TABLE); /* Unchanged, because the table fits. */
     assert_fitted(TABLE, 60,
                   "NAME  PORT  STATE    LAST RESULT\n"
                   "n1      80  running  it has ended by signal 9 (Killed) again\n"
@@ -56,7 +56,7 @@ static void test_leaves_other_text_unchanged(void **state)
     assert_fitted("[{\"name\":\"a\",  \"text\":\"0123456789012345678901234567890123456789\"}]\n",
                   50,
                   "[{\"name\":\"a\",  \"text\":\"0123456789012345678901234567890123456789\"}]\n");
-    assert_fitted(TABLE, 0, TABLE); /* the terminal does not say how wide it is */
+    assert_fitted(TABLE, 0, TABLE); /* The terminal's width is unknown. */
 }
 
 static char *read_golden(const char *name)
@@ -71,7 +71,7 @@ static char *read_golden(const char *name)
     return text;
 }
 
-/* All that is told stands there still, in lines that fit. */
+/* Every value must still be present, and every line must fit the width. */
 static void test_golden_tables_fit_without_loss(void **state)
 {
     static const char *const names[] = {

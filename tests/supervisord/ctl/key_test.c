@@ -69,7 +69,7 @@ static void test_creates_private_random_key(void **state)
     assert_non_null(fgets(digits, sizeof(digits), file));
     fclose(file);
     assert_int_equal(strspn(digits, "0123456789abcdef"), 64);
-    assert_null(strstr(create_output, digits)); /* never shown */
+    assert_null(strstr(create_output, digits)); /* The key is never printed. */
     assert_int_equal(run_command(ctl_key_check, check_output, &err), 0);
     assert_string_equal(strstr(create_output, "fingerprint"), strstr(check_output, "fingerprint"));
     assert_int_equal(run_command(ctl_key_create, create_output, &err), -EEXIST);
@@ -77,7 +77,7 @@ static void test_creates_private_random_key(void **state)
     unlink(path);
     assert_int_equal(run_command(ctl_key_create, check_output, &err), 0);
     assert_string_not_equal(strstr(create_output, "made") ? create_output : "",
-                            check_output); /* another one each time */
+                            check_output); /* Each key is different. */
     unlink(path);
 }
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The program itself against a real control socket: what is printed where, and how it ends. */
+/* Tests the reghactl program against a real control socket: its stdout, stderr and exit status. */
 #include <fcntl.h>
 #include <setjmp.h>
 #include <signal.h>
@@ -44,9 +44,11 @@ static int serve(int ready_fd)
     prctl(PR_SET_PDEATHSIG, SIGKILL);
     world_fixture_init(&fixture);
     core.world = fixture.world;
-    fixture.registries[0].status.started_ns = 1; /* before any command, however young the machine */
+    /* Earlier than any command, even just after boot. */
+    fixture.registries[0].status.started_ns = 1;
     fixture.registries[0].settings.params.drain_ns = 0;
-    fixture.registries[0].settings.start_timeout_ns = -3500 * NS_PER_MS; /* 1.5 s in all */
+    /* Makes the total timeout 1.5 s. */
+    fixture.registries[0].settings.start_timeout_ns = -3500 * NS_PER_MS;
     if (loop_new(NS_PER_S, &loop, &err) < 0 || control_open(loop, &params, &control, &err) < 0 ||
         write(ready_fd, "r", 1) != 1)
         return 1;
@@ -98,7 +100,7 @@ static void read_and_close(int fd, char text[TEXT_BYTES])
     close(fd);
 }
 
-/* reghactl -s PATH WORDS..., with `input` on standard input. */
+/* Runs "reghactl -s PATH ARGS..." with `input` on stdin. */
 static void run_reghactl(const char *input, const char *const *args)
 {
     const char *arguments[MAX_ARGS + 4] = {"reghactl", "-s", path};
@@ -185,7 +187,7 @@ static void test_reports_errors_and_usage(void **state)
     assert_result(0, "usage: reghactl", "");
 }
 
-/* It is told so even though its line is never read. */
+/* An excess client gets an error message although its command is never read. */
 static void test_reports_too_many_connections(void **state)
 {
     struct sockaddr_un address = {.sun_family = AF_UNIX};
@@ -227,7 +229,10 @@ static void test_reports_missing_daemon(void **state)
     assert_result(3, "REGHA UNKNOWN - reghad does not answer", "");
 }
 
-/* One that listens and never answers, and one that hangs up. */
+/*
+ * First a daemon that listens but never replies, then one that disconnects in the middle of its
+ * reply.
+ */
 static void test_reports_unresponsive_daemon(void **state)
 {
     struct sockaddr_un address = {.sun_family = AF_UNIX};
@@ -245,7 +250,8 @@ static void test_reports_unresponsive_daemon(void **state)
     if (child == 0) {
         static const char partial_reply[] = "node  n2\n";
 
-        (void)accept4(fd, NULL, NULL, SOCK_CLOEXEC); /* the one that gave up */
+        /* The connection of the client that timed out. */
+        (void)accept4(fd, NULL, NULL, SOCK_CLOEXEC);
         const int client = accept4(fd, NULL, NULL, SOCK_CLOEXEC);
 
         _exit(send(client, partial_reply, sizeof(partial_reply) - 1, MSG_NOSIGNAL) < 0);
@@ -261,7 +267,7 @@ static void test_reports_permission_denied(void **state)
     (void)state;
     CTL("show", "info");
     assert_result(0, "node", "");
-    /* Without the right to open the socket the kernel says no before reghad does. */
+    /* Without permission on the socket file, the kernel denies access before reghad can. */
     const pid_t child = fork();
     if (child == 0) {
         char *const args[] = {strdup("reghactl"), strdup("-s"), path, strdup("show info"), NULL};
@@ -270,7 +276,8 @@ static void test_reports_permission_denied(void **state)
             setgid(65534) < 0 || setuid(65534) < 0)
             _exit(126);
         execv(REGHACTL, args);
-        _exit(access(REGHACTL, X_OK) < 0 ? 4 : 127); /* a build folder of root's */
+        /* The build directory may be accessible only to root. */
+        _exit(access(REGHACTL, X_OK) < 0 ? 4 : 127);
     }
     int status;
     assert_int_equal(waitpid(child, &status, 0), child);
@@ -307,6 +314,6 @@ int main(void)
     };
 
     if (geteuid() != 0)
-        return 77; /* skipped: its commands are root's */
+        return 77; /* Skipped, because the commands need root. */
     return cmocka_run_group_tests(tests, make_dir, remove_dir);
 }

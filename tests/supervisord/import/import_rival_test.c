@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Another VRRP daemon on this machine: its socket, and its VRIDs. */
+/* Tests the detection of another VRRP daemon on this host: its raw socket and its VRIDs. */
 #include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -16,7 +16,7 @@
 
 #define OWN_UID 990
 
-/* As Linux 6.1 and 6.18 print them. */
+/* Socket table lines as printed by Linux 6.1 and 6.18. */
 static void test_detects_vrrp_socket_of_other_daemon(void **state)
 {
     static const struct {

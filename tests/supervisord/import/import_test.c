@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * reghad --import: what it prints of the files in tests/golden/import, and that reghad takes what
- * is complete. REGHA_WRITE_GOLDEN=1 writes the expected files anew, to be read with git diff.
+ * Tests reghad --import: its output for the files in tests/golden/import, and that reghad accepts
+ * complete results. REGHA_WRITE_GOLDEN=1 rewrites the expected files; review them with git diff.
  */
 #include <errno.h>
 #include <setjmp.h>
@@ -36,7 +36,7 @@ static int find_address(void *owner, const char *interface, struct address *ret_
                                           : -EADDRNOTAVAIL;
 }
 
-/* What -t says of it, on the node 10.0.0.11. */
+/* Writes the errors that reghad -t would report on node 10.0.0.11. */
 static void find_errors(void *owner, const char *text, FILE *out)
 {
     struct host_fixture fixture = {.dir = "../../golden/settings"};
@@ -123,7 +123,7 @@ static void compare_with_golden(const char *name, const char *text)
 static const struct row {
     const char *name;
     int status;
-    enum { ACCEPTED, REFUSED } verdict; /* of reghad -t, as it is */
+    enum { ACCEPTED, REFUSED } verdict; /* Whether reghad -t accepts the unedited output. */
     size_t count;
     const char *requests[FILES_MAX];
 } rows[] = {
@@ -149,7 +149,7 @@ static const struct row {
      ACCEPTED,
      2,
      {GOLDEN_DIR "networks/n1.conf", GOLDEN_DIR "networks/n2.conf"}},
-    {"crossed", /* whose interfaces have each other's names */
+    {"crossed", /* The two nodes have their interface names swapped. */
      IMPORT_INCOMPLETE,
      ACCEPTED,
      2,
@@ -163,7 +163,7 @@ static const struct row {
      ACCEPTED,
      2,
      {GOLDEN_DIR "scripts/n1.conf", GOLDEN_DIR "scripts/n2.conf"}},
-    /* Lines that keepalived takes otherwise than they read. */
+    /* Lines that keepalived interprets differently from how they read. */
     {"people/strict", IMPORT_DONE, ACCEPTED, 1, {"n1@10.0.0.11=" PEOPLE_DIR "strict.conf"}},
     {"people/untyped", IMPORT_DONE, ACCEPTED, 1, {"n1@10.0.0.11=" PEOPLE_DIR "untyped.conf"}},
     {"people/mixed", IMPORT_INCOMPLETE, ACCEPTED, 1, {"n1@10.0.0.11=" PEOPLE_DIR "mixed.conf"}},
@@ -243,7 +243,7 @@ static int read_text(void *owner, const char *path, struct file *ret_file, struc
 static const struct text_row {
     const char *rule, *text;
     int status;
-    const char *printed, *not_printed; /* NULL: not asked */
+    const char *printed, *not_printed; /* Substrings of the output; NULL is not checked. */
 } text_rows[] = {
     {"vrrp_strict off",
      "global_defs {\nvrrp_strict off\n}\n" FRONT_INSTANCE(AUTH("auth_type PASS\nauth_pass fern")),
@@ -305,7 +305,7 @@ static void test_imports_keepalived_edge_cases(void **state)
     }
 }
 
-/* Each line of what a terminal shows is in the file, too. */
+/* Every line on stderr also appears in the generated file. */
 static void test_notes_appear_in_output_file(void **state)
 {
     static const char *const requests[] = {GOLDEN_DIR "plain.conf"};

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What a text stands for: blocks, includes, conditions, definitions and sequences. */
+/* Tests the keepalived.conf parser: blocks, includes, conditions, definitions and sequences. */
 #include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -15,8 +15,8 @@
 #include "supervisord/import/text.h"
 
 struct mock_files {
-    const char *text;     /* of main.conf */
-    const char *included; /* of every other file */
+    const char *text;     /* Content of main.conf. */
+    const char *included; /* Content of every other file. */
 };
 
 static int read_file(void *owner, const char *path, struct file *ret_file, struct err *err)
@@ -43,7 +43,7 @@ static int find_files(void *owner, const char *pattern,
     return 0;
 }
 
-/* As "a b{c;d;}e;". */
+/* Prints a parse tree in the form "a b{c;d;}e;". */
 static void print_tree(const struct import_node *block, FILE *out)
 {
     for (const struct import_node *node = block->first; node != NULL; node = node->next) {
@@ -59,7 +59,7 @@ static void print_tree(const struct import_node *block, FILE *out)
     }
 }
 
-/* The statements of the text, and how many notes there were. */
+/* Parses the text. Returns the printed tree and the number of notes. */
 static char *parse_text(const char *text, const char *included, size_t *ret_notes)
 {
     struct mock_files mock_files = {text, included};
@@ -190,12 +190,12 @@ static void test_limits_expansion_size(void **state)
     size_t notes;
 
     (void)state;
-    /* 40,000 lines; 20,000 of them are kept, and the rest is one note. */
+    /* Expands to 40,000 lines; 20,000 are kept, and the rest yields one note. */
     char *tree = parse_text("~SEQ(A,1,200) ~SEQ(B,1,200) x\nnever read", NULL, &notes);
     assert_int_equal(strlen(tree), 2 * 20000);
     assert_int_equal(notes, 1);
     free(tree);
-    /* Each doubles what is before it. */
+    /* Each definition is four times as long as the previous one. */
     tree = parse_text("$A=aaaaaaaaaaaaaaaa\n$B=${A}${A}${A}${A}\n$C=${B}${B}${B}${B}\n"
                       "$D=${C}${C}${C}${C}\n$E=${D}${D}${D}${D}\n$F=${E}${E}${E}${E}\n"
                       "$G=${F}${F}${F}${F}\n$H=${G}${G}${G}${G}\n$H",

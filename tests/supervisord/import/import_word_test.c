@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Words, comments and numbers of keepalived.conf(5) of 2.2.7. */
+/* Tests the tokenizer against keepalived.conf(5) of version 2.2.7: words, comments and numbers. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -115,7 +115,7 @@ static void test_parses_fractional_seconds(void **state)
 {
     static const struct {
         const char *text;
-        int64_t us; /* -1: refused */
+        int64_t us; /* Microseconds; -1 if the text is invalid. */
     } rows[] = {
         {"1", 1000000},
         {"0.92", 920000},

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The local policy where reghad cannot even be started. */
+/* Tests the generation of the local policy when reghad cannot be executed. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -35,7 +35,10 @@ static void handle_stop_timer(struct loop_timer *timer, struct monotime now)
     loop_stop(fixture->loop, 0);
 }
 
-/* As two reloads in one pass would, for the first one has nothing that runs. */
+/*
+ * Simulates two reloads in one loop iteration. The first start has no running process, only a
+ * pending failure.
+ */
 static void double_start_reports_one_failure(void **unused)
 {
     static char config[] = "/nowhere/regha.conf";

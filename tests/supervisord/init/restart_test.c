@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* How long a dead program waits for its next life. */
+/* Tests the delay before a program that has exited is restarted. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -12,7 +12,7 @@
 
 struct row {
     const char *description;
-    uint32_t exits_before; /* so far */
+    uint32_t exits_before; /* Number of earlier exits. */
     int64_t uptime_ns;
     int64_t wait_ns;
     uint32_t exits_after;

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The breaker as a table, one row per rule of the model, and its promise driven by chance: a store
- * that could be read is never made unreadable, and nothing opens where no peer, host or link failed.
+ * Tests the circuit breaker with a table of one row per rule, and with a randomized simulation of
+ * two invariants: the breaker never makes readable storage unreadable, and it never opens unless a
+ * peer, host or link has failed.
  */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -28,28 +29,31 @@ static const struct breaker_params params = {
     .max_open = 1,
 };
 
-/* Times are "so long ago", 0 is never. The first of three peers is judged; the others answer. */
+/*
+ * Times are ages relative to now; 0 means never. The first of three peers is evaluated, and the
+ * others answer.
+ */
 struct row {
     const char *rule;
     enum breaker_host host;
     int64_t missed_ago, first_probe_ago, second_probe_ago, last_probe_ago, connected_ago,
         answered_ago, refused_ago;
     int probe_count;
-    int64_t others_answered; /* and the probe began 2 ms before */
+    int64_t others_answered; /* Their probes began 2 ms earlier. */
     int64_t third_probed, third_connected,
-        third_refused; /* of the last one, which then answered long ago */
+        third_refused; /* If set, they describe the third peer, whose last answer is then old. */
     bool is_excluded, is_off;
-    enum breaker_state state;           /* before */
-    int64_t since, renewed, barred_for; /* of that state */
-    int64_t late;                       /* judged so long after it was due */
-    int64_t all_silent_ago;             /* all were silent last */
-    int64_t evaluated_ago;              /* the last time, if late */
-    int64_t slow, others_slow;          /* the longest wait for an answer of late */
+    enum breaker_state state;           /* State before the evaluation. */
+    int64_t since, renewed, barred_for; /* Timing of that state. */
+    int64_t late;                       /* How late the evaluation runs. */
+    int64_t all_silent_ago;             /* When all peers were last silent at once. */
+    int64_t evaluated_ago;              /* Age of the previous evaluation, if this one is late. */
+    int64_t slow, others_slow;          /* Longest recent response time. */
     unsigned max_open, drives_per_node, drives_per_set, quorum;
-    /* wanted: */
+    /* Expected result. */
     enum breaker_state expected_state;
     enum breaker_reason reason;
-    bool is_trusted; /* not doubted */
+    bool is_trusted; /* The peer is not under suspicion. */
 };
 
 #define HEALTHY_PEER                                                                               \
@@ -66,7 +70,7 @@ struct row {
     .others_answered = 30 * MS, .max_open = 1
 #define OPEN_BREAKER SILENT_HOST, .state = BREAKER_OPEN, .since = 400 * MS
 
-/* The second initializer of a member is the row's own. */
+/* Rows deliberately override the initializers of these macros. */
 #pragma GCC diagnostic push
 #pragma GCC diagnostic ignored "-Woverride-init"
 #ifdef __clang__
@@ -308,7 +312,10 @@ static void test_state_and_reason_for_each_rule(void **unused)
     }
 }
 
-/* Open, answered, silent again: 1, 2, 4 ... 60 s from when it is let go. */
+/*
+ * A flapping peer doubles the reopen delay each time: 1, 2, 4 ... 60 s after the breaker leaves the
+ * open state.
+ */
 static void test_reopen_delay_doubles_up_to_limit(void **unused)
 {
     static const int64_t waits_s[] = {1, 2, 4, 8, 16, 32, 60, 60};
@@ -377,18 +384,18 @@ static void test_slowest_response_time_expires(void **unused)
 }
 
 /*
- * A store of NODES nodes, seen from the first. Each step of STEP things may break or heal; probes
- * are modelled as the shell does them.
+ * Simulation of a storage cluster of NODES nodes, seen from the first node. Faults may begin or end
+ * at each STEP, and probes are sent as in the real code.
  */
 #define NODES 4
 #define STEP  (5 * MS)
 
 enum fault {
     NO_FAULT,
-    REGHA_GONE,          /* killed, stopped or frozen there: the host seems silent */
-    REGHA_STOPS_CLEANLY, /* an orderly stop */
+    REGHA_GONE,          /* regha is killed, stopped or frozen there, so the host seems silent. */
+    REGHA_STOPS_CLEANLY, /* regha shuts down cleanly. */
     MINIO_RESTARTS,
-    LINK_FLAP, /* its link is away for half a second */
+    LINK_FLAP, /* The link is down for half a second. */
     POWER_OFF,
     HOST_FROZEN,
     MINIO_FROZEN,
@@ -399,7 +406,8 @@ struct node {
     enum fault fault;
     int64_t until;
     int64_t last_heartbeat;
-    int64_t first_probe, second_probe, connected; /* of the row of probes without answer */
+    /* Times of the current series of unanswered probes. */
+    int64_t first_probe, second_probe, connected;
     int64_t next_probe, last_probe;
     unsigned probe_count;
 };
@@ -420,7 +428,7 @@ static unsigned random_below(struct simulation *simulation, unsigned limit)
     return (unsigned)rand_r(&simulation->seed) % limit;
 }
 
-/* Faults that a real store suffers from, of which `real` ones count as reasons to open. */
+/* Injects random faults. Faults that justify opening the breaker occur only if `severe` is set. */
 static void inject_faults(struct simulation *simulation, bool severe)
 {
     for (size_t i = 1; i < NODES; i++) {
@@ -434,8 +442,8 @@ static void inject_faults(struct simulation *simulation, bool severe)
         node->until = simulation->now + (1 + random_below(simulation, 400)) * 10 * MS;
         if (node->fault == LINK_FLAP) {
             node->until = simulation->now + 500 * MS;
-            simulation->last_link_flap =
-                simulation->now; /* a second of two faults, one after the other, is no half */
+            /* No local outage may follow directly, or the silence would exceed half a second. */
+            simulation->last_link_flap = simulation->now;
         }
     }
     if (simulation->now >= simulation->last_link_flap + NS_PER_S &&
@@ -514,7 +522,7 @@ static bool may_be_opened(const struct node *node)
     return node->fault == POWER_OFF || node->fault == HOST_FROZEN || node->fault == MINIO_FROZEN;
 }
 
-/* What the store has lost for sure, and what is cut off, must leave a quorum. */
+/* The refusing peers plus those with an open breaker must leave a quorum. */
 static void check_readable(const struct simulation *simulation,
                            const struct breaker_verdict *verdict)
 {
@@ -563,7 +571,7 @@ static void run_simulation(struct simulation *simulation, bool severe, int steps
     for (int step = 0; step < steps; step++, simulation->now += STEP) {
         inject_faults(simulation, severe);
         if (simulation->now < simulation->stalled_until)
-            continue; /* frames pile up unread, and nothing is asked */
+            continue; /* Stalled: no heartbeats are read and no probes are sent. */
         for (size_t i = 1; i < NODES; i++) {
             simulate_heartbeats(simulation, i);
             simulate_probe(simulation, i);
@@ -602,7 +610,7 @@ static void test_never_opens_for_harmless_faults(void **unused)
             fail_msg("seed %u: opened %u times for nothing", seed, (unsigned)simulation.opened);
         doubted += simulation.doubted;
     }
-    assert_true(doubted > 10000); /* it had the occasion */
+    assert_true(doubted > 10000); /* The simulation did produce suspicious peers. */
 }
 
 static void test_never_makes_storage_unreadable(void **unused)

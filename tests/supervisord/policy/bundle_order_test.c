@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Who may acknowledge what, what is current, and with what a service starts: rows named by their
- * rule. Then clusters of two to five nodes whose messages are lost, come late, twice and in another
- * order, and whose nodes lose what is not on disk, and their disks: no generation ever has two
- * digests. The same clusters with a rule that lets a node vote too early must show two.
+ * Tests the bundle quorum protocol.
+ *
+ * Tables check which versions a node may acknowledge, which one is current, and with which one a
+ * registry starts. A simulation then runs clusters of two to five nodes with lost, delayed,
+ * duplicated and reordered messages, restarts and disk loss: no generation may ever have two
+ * digests. With rules that let a node vote too early, the simulation must find a violation.
  */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -20,11 +22,11 @@
 #define DIGEST_A "aa"
 #define DIGEST_B "bb"
 
-/* A node in few letters; generation 0: none. */
+/* Compact description of a node; generation 0 means none. */
 struct node {
     /*
-     * '-': silent, 'h': heard, 'b': heard and blank, 'w': heard, without files, 'm': heard, has met
-     * us since we are blank
+     * '-': unreachable; 'h': reachable; 'b': reachable, without vote record; 'w': reachable,
+     * without files; 'm': reachable, and has seen us since we lost our vote record.
      */
     char status;
     uint64_t acknowledged;
@@ -387,7 +389,10 @@ static void test_start_decision_follows_quorum(void **state)
     }
 }
 
-/* A node that has acknowledged something else would refuse it for ever in its own generation. */
+/*
+ * If a node acknowledged a conflicting version, it would always reject the undecided one, which
+ * therefore needs a new generation.
+ */
 static void test_generation_for_undecided_bundle(void **state)
 {
     static const struct {
@@ -557,7 +562,8 @@ static void test_ballot_needs_majority(void **state)
     bundle_order_begin_ballot(&ballot, 4, &version);
     bundle_order_record_vote(&ballot, 0, true);
     bundle_order_record_vote(&ballot, 1, true);
-    bundle_order_record_vote(&ballot, 1, false); /* it stays acknowledged: it is on its disk */
+    /* The vote stays counted, because it is on that node's disk. */
+    bundle_order_record_vote(&ballot, 1, false);
     assert_int_equal(bundle_order_outcome(&ballot), BUNDLE_ORDER_PENDING);
     bundle_order_record_vote(&ballot, 2, false);
     assert_int_equal(bundle_order_outcome(&ballot), BUNDLE_ORDER_PENDING);
@@ -568,7 +574,7 @@ static void test_ballot_needs_majority(void **state)
     assert_int_equal(bundle_order_outcome(&ballot), BUNDLE_ORDER_WON);
 }
 
-/* The simulation. */
+/* Randomized simulation. */
 
 #define NODES       5
 #define MESSAGES    64
@@ -581,18 +587,18 @@ enum message_kind { STATE, OFFER, ACKNOWLEDGEMENT, REFUSAL, COMMIT };
 struct message {
     enum message_kind kind;
     size_t from, to;
-    uint64_t number; /* a STATE that was asked for earlier is not heard after a later one */
-    unsigned disk_id, process_id; /* whose word it is, and to whom it goes */
-    unsigned seen_disk_id;        /* of a STATE: the memory of `to`, as far as known */
+    uint64_t number; /* Sequence number; a STATE older than the last one received is ignored. */
+    unsigned disk_id, process_id; /* The sender's disk ID and the receiver's process ID. */
+    unsigned seen_disk_id; /* In a STATE: the receiver's disk ID as last seen by the sender. */
     struct bundle_order_version version;
     struct bundle_order_report report;
 };
 
 struct machine {
     struct bundle_order order;
-    unsigned process_id;      /* another one after each restart: answers to a former one are lost */
-    unsigned disk_id;         /* another one after each loss of the disk */
-    unsigned disk_ids[NODES]; /* of the others, as heard; 0: not yet */
+    unsigned process_id;      /* Changes at each restart; replies to an earlier process are lost. */
+    unsigned disk_id;         /* Changes each time the disk is lost. */
+    unsigned disk_ids[NODES]; /* Last seen disk IDs of the other nodes; 0 means unknown. */
     uint64_t last_numbers[NODES];
     bool is_trying;
     struct bundle_order_ballot ballot;
@@ -600,9 +606,14 @@ struct machine {
 
 enum rule {
     RULE_CORRECT,
-    RULE_MAJORITY, /* who is blank votes for what is newer than what the heard majority knows */
-    RULE_LOSS_UNNOTICED, /* learns from all others, but not whether they know it to be blank */
-    RULE_COMMIT,         /* what is current ends blankness */
+    /*
+     * Unsafe: a node without vote record votes for any generation newer than a reachable
+     * majority's.
+     */
+    RULE_MAJORITY,
+    /* Unsafe: a node rejoins without checking that the others have noticed its disk loss. */
+    RULE_LOSS_UNNOTICED,
+    RULE_COMMIT, /* Unsafe: a commit lets a node without vote record vote again. */
     RULES,
 };
 
@@ -612,13 +623,14 @@ struct simulation {
     struct machine machines[NODES];
     size_t message_count;
     struct message messages[MESSAGES];
-    unsigned partition; /* a bit per node: only nodes of one side hear each other */
+    /* Network partition, one bit per node: only nodes on the same side can communicate. */
+    unsigned partition;
     uint64_t number;
     enum rule rule;
-    const char *violation; /* what must not be */
-    /* What was ever acknowledged, as bits of nodes, per generation and digest. */
+    const char *violation; /* The violated invariant, or NULL. */
+    /* All votes ever cast, as a node bitmask per generation and digest. */
     unsigned votes[GENERATIONS][NODES * 2];
-    /* The same of what is still on a disk. */
+    /* The votes that are still on a disk. */
     unsigned stored_votes[GENERATIONS][NODES * 2];
     size_t won, undecided, split, wiped, rejoined;
 };
@@ -645,7 +657,10 @@ static void send_message(struct simulation *simulation, const struct message *me
     copy->process_id = simulation->machines[message->to].process_id;
 }
 
-/* Of one node, in one generation: its vote is on disk, and may never be another one. */
+/*
+ * Records a vote, and checks that no node votes for two digests and no two digests win in one
+ * generation.
+ */
 static void record_vote(struct simulation *simulation, size_t node,
                         const struct bundle_order_version *version)
 {
@@ -665,7 +680,7 @@ static void record_vote(struct simulation *simulation, size_t node,
         simulation->violation = "a generation has two bundles";
 }
 
-/* What was wrong once, to see that this would be seen. */
+/* Evaluates an offer, optionally with an unsafe rule, to show that the simulation detects it. */
 static enum bundle_order_vote evaluate_offer(const struct simulation *simulation, size_t node,
                                              const struct bundle_order_version *version)
 {
@@ -706,7 +721,7 @@ static void try_rejoin(struct simulation *simulation, size_t node)
     simulation->rejoined++;
 }
 
-/* Nothing that was current once is another one later. */
+/* Applies a commit, and checks that a majority acknowledged the version. */
 static void commit(struct simulation *simulation, size_t node,
                    const struct bundle_order_version *version)
 {
@@ -788,7 +803,7 @@ static void handle_state(struct simulation *simulation, const struct message *me
     try_rejoin(simulation, message->to);
 }
 
-/* An offer of a memory that is known to be lost is none. */
+/* An offer is ignored if the sender is known to have lost its disk since. */
 static bool is_from_lost_disk(const struct simulation *simulation, const struct message *message)
 {
     const unsigned known = simulation->machines[message->to].disk_ids[message->from];
@@ -804,11 +819,11 @@ static void deliver(struct simulation *simulation)
     const struct message message = simulation->messages[message_index];
     struct message answer = message;
 
-    if (random_below(simulation, 16) != 0) /* or it comes twice */
+    if (random_below(simulation, 16) != 0) /* Otherwise it is delivered twice. */
         simulation->messages[message_index] = simulation->messages[--simulation->message_count];
     answer.from = message.to;
     answer.to = message.from;
-    /* Questions come whenever they come; an answer ends with the process that asked. */
+    /* Requests are always delivered; replies are lost if the requesting process has restarted. */
     if (message.kind != OFFER && message.kind != COMMIT &&
         message.process_id != simulation->machines[message.to].process_id)
         return;
@@ -861,7 +876,7 @@ static void restart(struct simulation *simulation, size_t node)
     try_rejoin(simulation, node);
 }
 
-/* As many as may be lost, and a majority still remembers each bundle that was ever current. */
+/* Limits disk losses so that a majority still remembers every bundle that was ever current. */
 static bool may_wipe(const struct simulation *simulation, size_t node)
 {
     size_t wiped_count = 1;
@@ -894,7 +909,7 @@ static void simulate_step(struct simulation *simulation)
         propose(simulation, node);
         break;
     case 1:
-        machine->is_trying = false; /* its deadline */
+        machine->is_trying = false; /* The attempt times out. */
         break;
     case 2:
         simulation->partition =
@@ -954,12 +969,12 @@ static void test_generation_never_has_two_digests(void **state)
     print_message("%zu published, %zu settled again, %zu refused by too many, %zu disks lost, "
                   "%zu times learnt\n",
                   won, undecided, split, wiped, rejoined);
-    /* The generator reaches what it is for. */
+    /* The simulation must actually reach the interesting cases. */
     assert_true(won > RUNS && undecided > RUNS / 10 && split > RUNS / 10);
     assert_true(wiped > RUNS && rejoined > RUNS * 3);
 }
 
-/* Each of these is unsafe, and shown to be. */
+/* The simulation must detect a violation under each unsafe rule. */
 static void test_simulation_detects_unsafe_rules(void **state)
 {
     static const char *const names[RULES] = {"", "a majority is enough", "nobody need know",

@@ -1,14 +1,16 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Four nodes, cut and joined, stopped and started, with frames that are lost: with a majority no
- * registry runs with a bundle other than the current one (P5), and a new bundle that does not serve
- * gives way to the former one, once (P9).
+ * Property test of policy/bundle_step on four nodes with partitions, restarts and lost frames. With
+ * a majority, no registry runs a bundle other than the current one (P5). A new bundle that fails is
+ * rolled back to the previous one, once (P9).
  *
- * policy/bundle_step decides for each node, and here is done what it says. A stream is a list of
- * steps, made from its number. The current bundle is known here from outside: it is the one that a
- * majority has on its disks. Nodes know of each other what was a tick ago, so a registry has a few
- * ticks to follow. A stream that breaks a promise is cut down to the steps that are needed, and
- * printed. Which states were reached is counted. With an argument: so many streams.
+ * policy/bundle_step decides for each node, and the model executes its decisions. A stream is a
+ * list of steps generated from its number. The model treats as current the bundle that a majority
+ * has on disk. Nodes see each other's state one tick late, so a registry gets a few ticks to
+ * follow.
+ *
+ * A stream that violates a property is shrunk to the necessary steps and printed. The states
+ * reached are counted. An optional argument sets the number of streams.
  */
 #include <stdbool.h>
 #include <stdio.h>
@@ -19,12 +21,14 @@
 
 #define NODES      4
 #define STEPS      24
-#define WAIT_TICKS 5 /* ticks of bundle_wait */
-/* Ticks with the same majority until a registry runs with what is current; some after an attempt. */
+#define WAIT_TICKS 5 /* bundle_wait, in ticks. */
+/*
+ * Ticks with a stable majority within which a registry must run the current bundle; includes one
+ * retry delay.
+ */
 #define FOLLOW_TICKS (4 + BUNDLE_STEP_RETRY_NS / NS_PER_S)
-#define TRIAL_TICKS                                                                                \
-    6 /* ticks, of a second each, until a bundle that does not serve is known for that */
-#define VERSIONS 256
+#define TRIAL_TICKS  6 /* Ticks (of one second) until a failing bundle is detected. */
+#define VERSIONS     256
 #ifdef __SANITIZE_ADDRESS__
 #define STREAMS 5000
 #else
@@ -59,13 +63,14 @@ struct stream {
 };
 
 struct node {
-    struct bundle_step_state state; /* its own report in the order is what is on its disk */
+    struct bundle_step_state state; /* The node's own report in state.order represents its disk. */
     bool is_up, publish_requested;
     char files[2];
-    char running[DIGEST_TEXT_BYTES]; /* by the registry, where it runs; "": it does not */
-    unsigned uptime_ticks;           /* ticks since it was started */
-    unsigned stable_ticks;           /* ticks that it has heard the same majority */
-    unsigned reachable;              /* bits of nodes */
+    /* Digest of the running registry's bundle; "" if it does not run. */
+    char running[DIGEST_TEXT_BYTES];
+    unsigned uptime_ticks; /* Ticks since the node started. */
+    unsigned stable_ticks; /* Ticks since the set of reachable nodes changed. */
+    unsigned reachable;    /* Bitmask of the reachable nodes. */
 };
 
 enum coverage_case {
@@ -77,7 +82,7 @@ enum coverage_case {
     CASE_WON,
     CASE_LOST,
     CASE_FOLLOWED,
-    CASE_RESTARTED, /* with another bundle than before */
+    CASE_RESTARTED, /* Restarted with a different bundle. */
     CASE_BACK,
     CASE_RETURNED,
     CASE_NEITHER,
@@ -87,14 +92,16 @@ enum coverage_case {
 struct model {
     uint64_t random_state;
     struct node nodes[NODES];
-    unsigned partition; /* a bit per node: only nodes of one side hear each other */
+    /* Network partition, one bit per node: only nodes on the same side can communicate. */
+    unsigned partition;
     bool is_lossy;
     struct bundle_order_version committed,
-        committed_two_ticks_ago; /* what is current, now and two ticks ago */
+        committed_two_ticks_ago; /* The committed version, now and two ticks ago. */
     struct bundle_order_version committed_last_tick;
-    unsigned committed_age;          /* ticks since it became another one */
-    unsigned broken_bundles;         /* a bit per bundle: a registry does not serve with it */
-    unsigned quiet_ticks, rollbacks; /* ticks without a step but PASS, and what came back in them */
+    unsigned committed_age;  /* Ticks since the committed version changed. */
+    unsigned broken_bundles; /* Bitmask of the bundles with which a registry fails. */
+    /* Ticks since the last step other than PASS, and rollbacks in that time. */
+    unsigned quiet_ticks, rollbacks;
     int64_t ticks;
     uint64_t *coverage;
     const char *violation;
@@ -160,8 +167,9 @@ static void record_committed(struct model *model, const struct bundle_order_vers
 }
 
 /*
- * Whoever runs, or does not: what is on a majority of the disks, or what a node has learned to be so.
- * What was so for a moment only, and no node learned it, nobody ran with.
+ * Determines the committed version: the one on a majority of the disks (including those of stopped
+ * nodes), or one that a node has recorded as current. A version that had a majority only briefly
+ * and unnoticed was never run.
  */
 static void update_committed(struct model *model)
 {
@@ -184,7 +192,7 @@ static bool can_deliver(struct model *model, size_t from, size_t to)
            (!model->is_lossy || random_below(&model->random_state, 4) != 0);
 }
 
-/* What each says reaches the others a tick later. */
+/* Each node's report reaches the others one tick later. */
 static void exchange_reports(struct model *model)
 {
     struct bundle_order_report reports[NODES];
@@ -210,7 +218,7 @@ static void exchange_reports(struct model *model)
     }
 }
 
-/* All of it is written at once. */
+/* Saves the whole state atomically. */
 static void save_state(struct model *model, size_t node_index)
 {
     *disk(model, node_index) = model->nodes[node_index].state.own_report;
@@ -242,7 +250,7 @@ static bool vote(struct model *model, size_t node_index, const struct bundle_ord
     return answer == BUNDLE_ORDER_YES || answer == BUNDLE_ORDER_DUPLICATE;
 }
 
-/* An offer or its answer may be lost; what is on a disk by then stays there. */
+/* An offer or its reply may be lost; a vote already on disk stays there. */
 static void send_offers(struct model *model, size_t node_index)
 {
     struct bundle_step_state *state = &model->nodes[node_index].state;
@@ -256,8 +264,9 @@ static void send_offers(struct model *model, size_t node_index)
         if (can_deliver(model, to, node_index))
             bundle_order_record_vote(&state->ballot, to, acknowledged);
     }
+    /* Immediately, because the next offer may come within the same tick. */
     if (bundle_order_outcome(&state->ballot) == BUNDLE_ORDER_WON)
-        update_committed(model); /* at once: the next offer may come within the same tick */
+        update_committed(model);
 }
 
 static void begin_attempt(struct model *model, size_t node_index,
@@ -279,7 +288,7 @@ static void begin_attempt(struct model *model, size_t node_index,
         state->own_report.acknowledged = *version;
 }
 
-/* A person asks for it, as bundle_publish allows. */
+/* Simulates an operator's publish command, with the preconditions of bundle/publish. */
 static void publish(struct model *model, size_t node_index)
 {
     struct node *node = &model->nodes[node_index];
@@ -299,7 +308,7 @@ static bool is_broken(const struct model *model, const char *digest)
     return digest[0] != '\0' && ((model->broken_bundles >> (digest[0] - 'a')) & 1) != 0;
 }
 
-/* The first node that is up of each side has the address. */
+/* On each side of a partition, the first running node is Active. */
 static bool is_active(const struct model *model, size_t node_index)
 {
     for (size_t other = 0; other < node_index; other++)
@@ -328,7 +337,7 @@ static struct bundle_step_evidence gather_evidence(const struct model *model, si
     };
 }
 
-/* The registry runs where the address is, from the start with what is in force. */
+/* The registry runs on the Active node and starts with the bundle in force. */
 static void run_registry(struct model *model, size_t node_index)
 {
     struct node *node = &model->nodes[node_index];
@@ -380,8 +389,8 @@ static void execute_step(struct model *model, size_t node_index, enum bundle_ste
         node->state.restarted_version = node->state.active;
         memcpy(node->running, node->state.active.digest, sizeof(node->running));
         break;
-    case BUNDLE_STEP_REPLY:  /* a vote is given and written at once */
-    case BUNDLE_STEP_REJOIN: /* no disk is lost here: see bundle_order_test */
+    case BUNDLE_STEP_REPLY:  /* Votes are cast and saved synchronously in this model. */
+    case BUNDLE_STEP_REJOIN: /* This model loses no disks; see bundle_order_test. */
     case BUNDLE_STEP_NONE:
         break;
     }
@@ -404,7 +413,8 @@ static void evaluate_node(struct model *model, size_t node_index)
                            bundle_order_undecided(&state->order).generation == 0,
                        "P5: a start is not confirmed while another bundle may be current");
         execute_step(model, node_index, step);
-        done |= step == BUNDLE_STEP_SAVE ? 0 : 1u << step; /* it is judged again after each */
+        /* Saving may be repeated; the other steps run once. */
+        done |= step == BUNDLE_STEP_SAVE ? 0 : 1u << step;
     }
     run_registry(model, node_index);
     model->coverage[!state->is_ready                ? CASE_WAITS
@@ -459,7 +469,7 @@ static void tick(struct model *model)
     check_property(model, model->rollbacks <= 2 || model->is_lossy, "P9: nothing alternates");
 }
 
-/* A node that starts has its disk, and knows nothing of the others. */
+/* A starting node has its disk but no information about the others. */
 static void start_node(struct model *model, size_t node_index)
 {
     struct node *node = &model->nodes[node_index];
@@ -489,7 +499,7 @@ static void set_files(struct model *model, size_t node_index, unsigned value)
     memcpy(disk(model, node_index)->files_digest, node->files, sizeof(node->files));
 }
 
-/* One in sixteen is long enough for what alternates to do so. */
+/* One PASS in sixteen is long enough to reveal a rollback loop. */
 static unsigned ticks_of(const struct step *step)
 {
     return step->value == 15 ? 8 * TRIAL_TICKS : step->value;

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Three nodes run generation 1, and this is the first of them. Each row changes that, and names the next step. */
+/*
+ * Tests the next step of the first of three nodes that run generation 1. Each row modifies this
+ * state and gives the expected step.
+ */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -236,7 +239,7 @@ static void outdated_registry_without_quorum(struct fixture *fixture)
     fixture->evidence.wait_expired = true;
 }
 
-/* Generation 2, "b", runs and is on trial; "a" comes back. */
+/* Generation 2 ("b") runs and is on trial; "a" is the rollback target. */
 static void trial_running(struct fixture *fixture)
 {
     const struct bundle_order_trial trial = {2, BUNDLE_ORDER_TRIAL_NEW, {1, "a"}, ""};
@@ -300,7 +303,7 @@ static void trial_passed_on_peer(struct fixture *fixture)
     fixture->done = 1u << BUNDLE_STEP_SAVE;
 }
 
-/* Its turn would come after the time that the first node has for its trial. */
+/* This node's turn to restart comes only after the first node's trial period. */
 static void trial_before_turn(struct fixture *fixture)
 {
     trial_running(fixture);
@@ -310,7 +313,7 @@ static void trial_before_turn(struct fixture *fixture)
     fixture->state.restart_due_since = monotime_add(now, -1);
 }
 
-/* All have files that did not serve, and "a" is back. */
+/* All nodes have the files that failed their trial, and "a" has been restored. */
 static void new_files_failed_trial(struct fixture *fixture)
 {
     const struct bundle_order_trial trial = {1, BUNDLE_ORDER_TRIAL_ROLLED_BACK, {9, "b"}, ""};
@@ -324,7 +327,7 @@ static void test_next_step_for_each_state(void **state)
     static const struct {
         void (*change)(struct fixture *fixture);
         enum bundle_step step;
-        const char *wait_reason; /* a part of it; NULL: nothing is held back */
+        const char *wait_reason; /* Substring of the reason for waiting; NULL if there is none. */
     } rows[] = {
         {change_nothing, BUNDLE_STEP_NONE, NULL},
         {cast_vote, BUNDLE_STEP_SAVE, NULL},
@@ -391,7 +394,7 @@ static void test_next_step_for_each_state(void **state)
     }
 }
 
-/* A start waits for a majority, and uses the last bundle known here if there is none. */
+/* A start waits for a majority. Without one it uses the last bundle known locally. */
 static void test_start_waits_for_quorum_then_falls_back(void **state)
 {
     struct fixture fixture = make_fixture();
@@ -410,7 +413,7 @@ static void test_start_waits_for_quorum_then_falls_back(void **state)
     assert_true(fixture.state.is_confirmed);
 }
 
-/* One that does not serve when a new one replaces it is nothing to come back to. */
+/* A bundle that was already failing when it was replaced is not a rollback target. */
 static void test_failing_bundle_is_no_rollback_target(void **state)
 {
     (void)state;
@@ -427,7 +430,7 @@ static void test_failing_bundle_is_no_rollback_target(void **state)
     }
 }
 
-/* The bundle that comes back is the one that is named, and not the files that all have. */
+/* A rollback publishes the trial's rollback target, not the files that all nodes have. */
 static void test_rollback_publishes_previous_bundle(void **state)
 {
     struct fixture fixture = make_fixture();

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Which bundle follows another, by whom it is published; and when one counts as not serving. */
+/*
+ * Tests bundle trials: the trial state of a new bundle, depending on how it is published, and when
+ * a bundle counts as failed.
+ */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -22,7 +25,7 @@
 #define BY_PUBLISH   BUNDLE_TRIAL_BY_PUBLISH
 #define BY_ROLLBACK  BUNDLE_TRIAL_BY_ROLLBACK
 
-/* Generation 5, "b", is current; `other` of its trial is "a". */
+/* Generation 5 ("b") is current, and the `other` bundle of its trial is "a". */
 static struct bundle_order_report make_report(enum bundle_order_trial_state state)
 {
     return (struct bundle_order_report){
@@ -38,18 +41,27 @@ static void test_initial_trial_state_and_rollback_target(void **state)
         enum bundle_trial_cause by;
         const char *next;
         enum bundle_order_trial_state state;
-        const char *other; /* that comes if it does not serve; "": none does */
+        const char *other; /* Expected rollback target; "" means none. */
     } rows[] = {
-        {NONE, BY_AUTOMATIC, "c", NEW, "b"},    {STAYS, BY_AUTOMATIC, "c", NEW, "b"},
-        {STAYS, BY_AUTOMATIC, "a", NEW, "b"}, /* the former files once more */
-        {NEW, BY_AUTOMATIC, "c", NEW, "a"},   /* "b" has never served */
-        {BACK, BY_AUTOMATIC, "c", NEW, "b"},    {RETURNED, BY_AUTOMATIC, "c", NEW, "b"},
-        {NEW, BY_AUTOMATIC, "a", BACK, "b"},    {BACK, BY_AUTOMATIC, "a", NEITHER, "b"},
-        {NONE, BY_PUBLISH, "c", NEW, "b"}, /* people mistype, too */
-        {NEW, BY_PUBLISH, "c", NEW, "a"},       {NEW, BY_PUBLISH, "b", STAYS, ""}, /* they insist */
-        {NEW, BY_PUBLISH, "a", STAYS, ""},      {BACK, BY_PUBLISH, "a", STAYS, ""},
-        {RETURNED, BY_PUBLISH, "a", STAYS, ""}, {NEITHER, BY_PUBLISH, "a", STAYS, ""},
-        {NONE, BY_ROLLBACK, "c", STAYS, ""},    {NEW, BY_ROLLBACK, "a", STAYS, ""},
+        {NONE, BY_AUTOMATIC, "c", NEW, "b"},
+        {STAYS, BY_AUTOMATIC, "c", NEW, "b"},
+        {STAYS, BY_AUTOMATIC, "a", NEW, "b"}, /* The previous files are published again. */
+        {NEW, BY_AUTOMATIC, "c", NEW, "a"},   /* "b" has never served. */
+        {BACK, BY_AUTOMATIC, "c", NEW, "b"},
+        {RETURNED, BY_AUTOMATIC, "c", NEW, "b"},
+        {NEW, BY_AUTOMATIC, "a", BACK, "b"},
+        {BACK, BY_AUTOMATIC, "a", NEITHER, "b"},
+        /* Manual publishing gets a trial too, because operators make typos. */
+        {NONE, BY_PUBLISH, "c", NEW, "b"},
+        /* The operator confirms the bundle. */
+        {NEW, BY_PUBLISH, "c", NEW, "a"},
+        {NEW, BY_PUBLISH, "b", STAYS, ""},
+        {NEW, BY_PUBLISH, "a", STAYS, ""},
+        {BACK, BY_PUBLISH, "a", STAYS, ""},
+        {RETURNED, BY_PUBLISH, "a", STAYS, ""},
+        {NEITHER, BY_PUBLISH, "a", STAYS, ""},
+        {NONE, BY_ROLLBACK, "c", STAYS, ""},
+        {NEW, BY_ROLLBACK, "a", STAYS, ""},
     };
 
     (void)state;
@@ -66,7 +78,7 @@ static void test_initial_trial_state_and_rollback_target(void **state)
     }
 }
 
-/* The first bundle has nothing before it, and a trial of another generation says nothing. */
+/* The first bundle has no rollback target, and a trial of another generation is ignored. */
 static void test_no_trial_for_first_or_other_generation(void **state)
 {
     struct bundle_order_report report = {.current = {0, ""}};
@@ -79,11 +91,14 @@ static void test_no_trial_for_first_or_other_generation(void **state)
     report.trial.generation = 4;
     assert_int_equal(bundle_trial_state(&report), NONE);
     report.trial.generation = 5;
-    report.trial.state = BUNDLE_ORDER_TRIAL_STATES; /* of a later version */
+    report.trial.state = BUNDLE_ORDER_TRIAL_STATES; /* An unknown state from a newer version. */
     assert_int_equal(bundle_trial_state(&report), NONE);
 }
 
-/* Only a bundle that is quite new is taken for one on trial: of others their publisher must speak. */
+/*
+ * A trial is assumed only for an entirely new bundle. For any other, the publisher must report the
+ * state.
+ */
 static void test_infers_trial_only_for_new_bundle(void **state)
 {
     static const struct {
@@ -116,8 +131,8 @@ static void test_trial_failure_deadline_per_symptom(void **state)
     static const struct {
         const char *name;
         struct bundle_trial_evidence evidence;
-        int64_t fails_ns;                    /* from when on; -1: never */
-        enum bundle_order_trial_state state; /* in the end, of NEW */
+        int64_t fails_ns;                    /* When the trial fails; -1 means never. */
+        enum bundle_order_trial_state state; /* Final state, starting from NEW. */
     } rows[] = {
         {"serves", {.serves = true}, -1, STAYS},
         {"silent", {.is_down = true}, 10 * S, NEW},
@@ -133,7 +148,7 @@ static void test_trial_failure_deadline_per_symptom(void **state)
         struct bundle_trial_evidence evidence = rows[i].evidence;
         struct bundle_trial_watch watch = {.since = {0}};
 
-        const uint32_t starts = evidence.starts; /* each second */
+        const uint32_t starts = evidence.starts; /* Restarts per second. */
 
         evidence.start_timeout_ns = 10 * S;
         for (int64_t ns = 0; ns <= 20 * S; ns += S) {
@@ -148,7 +163,10 @@ static void test_trial_failure_deadline_per_symptom(void **state)
     }
 }
 
-/* Errors that end in between begin anew; and what came back has returned once it serves. */
+/*
+ * The error timer restarts when errors stop in between. A rollback is complete once the restored
+ * bundle serves.
+ */
 static void test_error_timer_resets_and_rollback_completes(void **state)
 {
     struct bundle_order_report own = make_report(BACK);
@@ -170,7 +188,7 @@ static void test_error_timer_resets_and_rollback_completes(void **state)
     assert_false(bundle_trial_has_failed(&own, "b"));
 }
 
-/* The further state counts, of nodes that are heard and have the same bundle. */
+/* The most advanced trial state is adopted from reachable nodes with the same bundle. */
 static void test_adopts_trial_state_from_peers(void **state)
 {
     struct bundle_order order = {.count = 4, .self = 0};
@@ -179,17 +197,19 @@ static void test_adopts_trial_state_from_peers(void **state)
     (void)state;
     for (size_t i = 0; i < 4; i++)
         order.reports[i] = make_report(NEW);
-    order.reports[0].trial.state = STAYS; /* our own on the disk is no news */
+    order.reports[0].trial.state = STAYS; /* Our own stored report is ignored. */
     order.reports[1].trial.state = STAYS;
     order.reports[1].is_reachable = false;
     order.reports[2].trial.state = STAYS;
     order.reports[2].current.digest[0] = 'x';
-    memset(&order.reports[3].trial, 0, sizeof(order.reports[3].trial)); /* it knows no trials */
+    /* A node without trial support. */
+    memset(&order.reports[3].trial, 0, sizeof(order.reports[3].trial));
     bundle_trial_merge(&order, &own);
     assert_int_equal(own.trial.state, NEW);
     order.reports[1].is_reachable = true;
     order.reports[1].trial.state = NEW;
-    order.reports[1].trial.other.generation = 3; /* it was away when 4 was current */
+    /* This node was down while generation 4 was current. */
+    order.reports[1].trial.other.generation = 3;
     bundle_trial_merge(&order, &own);
     assert_int_equal(own.trial.other.generation, 4);
     own.trial.other.generation = 3;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* A hand-over in its order; and each way in which it does not come about ends as it was before. */
+/* Tests the phases of a handover, and that every kind of failure restores the previous state. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -53,7 +53,7 @@ static void runs_through_phases_in_order(void **unused)
 
     (void)unused;
     assert_int_equal(step_at(&handover, &evidence, 0), HANDOVER_PREPARING);
-    assert_int_equal(handover.successor, 2); /* the best one that could take it */
+    assert_int_equal(handover.successor, 2); /* The eligible peer with the highest priority. */
     evidence.peers[1].is_ready = true;
     assert_int_equal(step_at(&handover, &evidence, HANDOVER_ANNOUNCE_NS - 1), HANDOVER_PREPARING);
     assert_int_equal(next_deadline(&handover, HANDOVER_ANNOUNCE_NS - 1), HANDOVER_ANNOUNCE_NS);
@@ -63,7 +63,7 @@ static void runs_through_phases_in_order(void **unused)
     assert_int_equal(step_at(&handover, &evidence, NS_PER_S), HANDOVER_VERIFYING);
     evidence.is_other_active = true;
     assert_int_equal(step_at(&handover, &evidence, NS_PER_S),
-                     HANDOVER_DRAINING); /* nothing to read */
+                     HANDOVER_DRAINING); /* There is no read probe to verify with. */
     assert_false(handover.is_verified);
     assert_int_equal(step_at(&handover, &evidence, 2 * NS_PER_S), HANDOVER_DRAINING);
     evidence.is_drained = true;
@@ -100,11 +100,14 @@ static void unfit_successor_is_replaced_while_preparing(void **unused)
     assert_int_equal(handover.successor, 0);
     assert_int_equal(step_at(&handover, &evidence, NS_PER_S + HANDOVER_ANNOUNCE_NS),
                      HANDOVER_RELEASING);
-    evidence.peers[0].can_take_over = false; /* too late for another one */
+    evidence.peers[0].can_take_over = false; /* Too late to choose another successor. */
     assert_int_equal(step_at(&handover, &evidence, 2 * NS_PER_S), HANDOVER_FAILED);
 }
 
-/* Each has its time, and is named once; the next attempt begins with whoever was not. */
+/*
+ * Each candidate is tried once, with its own timeout. The next handover starts with one that was
+ * not tried.
+ */
 static void tries_next_candidate_after_prepare_timeout(void **unused)
 {
     struct handover_evidence evidence = healthy_evidence();
@@ -133,7 +136,7 @@ static void tries_next_candidate_after_prepare_timeout(void **unused)
     handover = begin_handover(3);
     (void)step_at(&handover, &evidence, 0);
     assert_int_equal(step_at(&handover, &evidence, PREPARE_TIMEOUT_NS),
-                     HANDOVER_FAILED); /* nobody else */
+                     HANDOVER_FAILED); /* No fallback for an explicitly requested node. */
     handover_begin(&handover, HANDOVER_ANY_NODE, PREPARE_TIMEOUT_NS, DRAIN_TIMEOUT_NS,
                    (struct monotime){START_NS});
     (void)step_at(&handover, &evidence, 0);
@@ -165,7 +168,7 @@ static void every_phase_has_a_timeout(void **unused)
     (void)step_at(&handover, &evidence, 0);
     assert_int_equal(step_at(&handover, &evidence, HANDOVER_ANNOUNCE_NS), HANDOVER_PREPARING);
     assert_int_equal(next_deadline(&handover, HANDOVER_ANNOUNCE_NS),
-                     PREPARE_TIMEOUT_NS); /* not at once, and on and on */
+                     PREPARE_TIMEOUT_NS); /* Waits for the timeout instead of busy-looping. */
     assert_int_equal(step_at(&handover, &evidence, PREPARE_TIMEOUT_NS - 1), HANDOVER_PREPARING);
     assert_int_equal(step_at(&handover, &evidence, PREPARE_TIMEOUT_NS), HANDOVER_FAILED);
 
@@ -178,7 +181,7 @@ static void every_phase_has_a_timeout(void **unused)
                      HANDOVER_FAILED);
 
     handover = begin_handover(HANDOVER_ANY_NODE);
-    evidence.is_active = false; /* it went by itself meanwhile */
+    evidence.is_active = false; /* The router failed over in the meantime. */
     assert_int_equal(step_at(&handover, &evidence, 0), HANDOVER_VERIFYING);
     evidence.is_other_active = true;
     assert_int_equal(step_at(&handover, &evidence, 0), HANDOVER_DRAINING);
@@ -200,7 +203,10 @@ static void fails_if_router_returns(void **unused)
     assert_int_equal(step_at(&handover, &evidence, NS_PER_S), HANDOVER_FAILED);
 }
 
-/* Up to where this node is not Active any more; a read through the address worked before. */
+/*
+ * Runs a handover until this node is no longer Active. A read through the address worked
+ * beforehand.
+ */
 static struct handover run_until_verifying(struct handover_evidence *evidence)
 {
     struct handover handover = begin_handover(HANDOVER_ANY_NODE);
@@ -225,10 +231,10 @@ static void verification_needs_read_through_vip(void **unused)
     assert_int_equal(next_deadline(&handover, NS_PER_S), NS_PER_S + HANDOVER_VERIFY_NS);
     evidence.is_other_active = true;
     assert_int_equal(step_at(&handover, &evidence, 2 * NS_PER_S), HANDOVER_VERIFYING);
-    evidence.read = HANDOVER_READ_BAD; /* not the last word: it is read again and again */
+    evidence.read = HANDOVER_READ_BAD; /* Not final, because the read is retried. */
     assert_int_equal(step_at(&handover, &evidence, 3 * NS_PER_S), HANDOVER_VERIFYING);
     evidence.read = HANDOVER_READ_GOOD;
-    evidence.is_other_active = false; /* whoever answers, it is not a node of ours */
+    evidence.is_other_active = false; /* The address answers, but none of our nodes is Active. */
     assert_int_equal(step_at(&handover, &evidence, 3 * NS_PER_S), HANDOVER_VERIFYING);
     evidence.is_other_active = true;
     assert_int_equal(step_at(&handover, &evidence, 4 * NS_PER_S), HANDOVER_DRAINING);
@@ -250,7 +256,7 @@ static void rolls_back_if_verification_read_fails(void **unused)
     assert_string_equal(handover.failure_reason,
                         "no read through the address worked: connection refused");
     assert_int_equal(step_at(&handover, &evidence, verify_deadline_ns), HANDOVER_REVERTING);
-    assert_false(handover.requests_return); /* not before what serves here is ready for it */
+    assert_false(handover.requests_return); /* Not before the local registry is ready. */
     evidence.is_ready_here = true;
     assert_int_equal(step_at(&handover, &evidence, verify_deadline_ns), HANDOVER_REVERTING);
     assert_true(handover.requests_return);
@@ -258,13 +264,14 @@ static void rolls_back_if_verification_read_fails(void **unused)
     assert_int_equal(step_at(&handover, &evidence, verify_deadline_ns + 1), HANDOVER_FAILED);
     assert_false(handover.requests_return);
 
-    handover = run_until_verifying(&evidence); /* and nobody gives it back */
+    handover = run_until_verifying(&evidence); /* This time the router is not handed back. */
     evidence.is_other_active = true;
     evidence.read_text = "a sentence that is longer than there is room for it, which is cut, and "
                          "no byte behind its end is written, however long it may be";
     (void)step_at(&handover, &evidence, verify_deadline_ns);
+    /* The local registry needs time to start again. */
     assert_int_equal(next_deadline(&handover, verify_deadline_ns),
-                     verify_deadline_ns + PREPARE_TIMEOUT_NS); /* what served here starts anew */
+                     verify_deadline_ns + PREPARE_TIMEOUT_NS);
     assert_int_equal(step_at(&handover, &evidence, verify_deadline_ns + PREPARE_TIMEOUT_NS - 1),
                      HANDOVER_REVERTING);
     assert_int_equal(step_at(&handover, &evidence, verify_deadline_ns + PREPARE_TIMEOUT_NS),
@@ -272,14 +279,16 @@ static void rolls_back_if_verification_read_fails(void **unused)
     assert_int_equal(strlen(handover.failure_reason), HANDOVER_REASON_BYTES - 1);
 }
 
-/* A node that is drained is no candidate: the addresses would be nowhere, for good. */
+/*
+ * A drained node is not a candidate, so without the rollback no node would ever hold the addresses.
+ */
 static void rolls_back_if_no_node_takes_over(void **unused)
 {
     struct handover_evidence evidence = healthy_evidence();
     struct handover handover = begin_handover(HANDOVER_ANY_NODE);
 
     (void)unused;
-    evidence.peers[1].is_ready = true; /* and there is nothing to read */
+    evidence.peers[1].is_ready = true; /* There is no read probe. */
     (void)step_at(&handover, &evidence, 0);
     (void)step_at(&handover, &evidence, NS_PER_S);
     evidence.is_active = false;
@@ -289,7 +298,8 @@ static void rolls_back_if_no_node_takes_over(void **unused)
                      HANDOVER_REVERTING);
     assert_string_equal(handover.failure_reason, "no other node is Active");
     assert_int_equal(handover.revert_count, 1);
-    evidence.is_other_active = evidence.is_ready_here = true; /* late, and rather than this node */
+    /* The successor took over late and may keep the router. */
+    evidence.is_other_active = evidence.is_ready_here = true;
     assert_int_equal(step_at(&handover, &evidence, 8 * NS_PER_S), HANDOVER_DRAINING);
     assert_false(handover.requests_return);
     assert_string_equal(handover.failure_reason, "");
@@ -301,7 +311,7 @@ static void begin_again(struct handover *handover, int requested_node, int64_t a
                    (struct monotime){START_NS + after_ns});
 }
 
-/* Back from where it went to, it goes elsewhere, and later each time. */
+/* After a rollback, the next attempt prefers another node and is delayed longer. */
 static void failed_successor_is_chosen_last(void **unused)
 {
     struct handover_evidence evidence;
@@ -313,7 +323,7 @@ static void failed_successor_is_chosen_last(void **unused)
     assert_int_equal(handover_retry_time(&handover).ns - START_NS,
                      2 * NS_PER_S + 2 * HANDOVER_RETRY_NS);
 
-    begin_again(&handover, 2, 30 * NS_PER_S); /* but who is asked for is asked for */
+    begin_again(&handover, 2, 30 * NS_PER_S); /* An explicitly requested node is still used. */
     (void)step_at(&handover, &evidence, 30 * NS_PER_S);
     assert_int_equal(handover.successor, 2);
     evidence.peers[1].can_take_over = false;
@@ -322,7 +332,7 @@ static void failed_successor_is_chosen_last(void **unused)
     begin_again(&handover, HANDOVER_ANY_NODE, 60 * NS_PER_S);
     (void)step_at(&handover, &evidence, 60 * NS_PER_S);
     assert_int_equal(handover.successor, 0);
-    evidence.peers[0].can_take_over = false; /* better than nobody */
+    evidence.peers[0].can_take_over = false; /* The node that failed is better than none. */
     (void)step_at(&handover, &evidence, 61 * NS_PER_S);
     assert_int_equal(handover.successor, 2);
 }
@@ -333,7 +343,7 @@ static void retry_delay_grows_with_each_rollback(void **unused)
 
     (void)unused;
     assert_int_equal(handover_retry_time(&handover).ns - START_NS,
-                     HANDOVER_RETRY_NS); /* never left */
+                     HANDOVER_RETRY_NS); /* The router never left this node. */
     handover.revert_count = 3;
     assert_int_equal(handover_retry_time(&handover).ns - START_NS, 8 * HANDOVER_RETRY_NS);
     handover.revert_count = UINT32_MAX;
@@ -345,7 +355,9 @@ static void retry_delay_grows_with_each_rollback(void **unused)
     assert_int_equal(handover.revert_count, 0);
 }
 
-/* Up to where new connections are to wait; the kernel has not said yet that they do. */
+/*
+ * Runs a handover until new connections are to be held; the kernel has not confirmed the hold yet.
+ */
 static struct handover run_until_emptying(struct handover_evidence *evidence, bool can_end)
 {
     struct handover handover = begin_handover(HANDOVER_ANY_NODE);
@@ -380,18 +392,19 @@ static void requests_in_flight_finish_before_release(void **unused)
     (void)step_at(&handover, &evidence, held_ns);
     assert_int_equal(next_deadline(&handover, held_ns), stop_ns);
     (void)step_at(&handover, &evidence, stop_ns - 1);
-    assert_false(handover.stop_local); /* who is connected already is accepted first */
+    assert_false(handover.stop_local); /* Established connections are accepted first. */
     (void)step_at(&handover, &evidence, stop_ns);
     assert_true(handover.stop_local);
     evidence.is_drained = true;
     assert_int_equal(step_at(&handover, &evidence, stop_ns + 10),
-                     HANDOVER_QUIESCING); /* asked before */
+                     HANDOVER_QUIESCING); /* The hold status predates the exit. */
     report_hold(&evidence, stop_ns + 11, true);
     assert_int_equal(step_at(&handover, &evidence, stop_ns + 12),
-                     HANDOVER_QUIESCING); /* not all is sent */
+                     HANDOVER_QUIESCING); /* Some data is still unsent. */
     report_hold(&evidence, stop_ns + 13, false);
     assert_int_equal(step_at(&handover, &evidence, stop_ns + 14), HANDOVER_RELEASING);
-    assert_true(handover.stop_local); /* and is not started again for the last moment */
+    /* The registry is not restarted just before the router leaves. */
+    assert_true(handover.stop_local);
     assert_false(handover.was_interrupted);
     evidence.is_active = false;
     (void)step_at(&handover, &evidence, 2 * NS_PER_S);
@@ -409,8 +422,10 @@ static void connections_are_cut_after_hold_timeout(void **unused)
     assert_int_equal(step_at(&handover, &evidence, 2 * NS_PER_S), HANDOVER_RELEASING);
     assert_true(handover.was_interrupted);
 
-    handover = run_until_emptying(&evidence,
-                                  true); /* nobody holds anything: as without, and nothing ends */
+    /*
+     * The hold is never confirmed: the handover proceeds without it and does not stop the registry.
+     */
+    handover = run_until_emptying(&evidence, true);
     (void)step_at(&handover, &evidence, NS_PER_S + HANDOVER_HOLD_SET_NS);
     assert_int_equal(handover.phase, HANDOVER_RELEASING);
     assert_true(handover.was_interrupted);
@@ -458,7 +473,7 @@ static void forced_handover_is_not_rolled_back(void **unused)
     assert_false(handover.is_verified);
 }
 
-/* Whether or not it is well and ready; but it must be heard. */
+/* A forced successor need not be healthy or ready, but it must be reachable. */
 static void forced_handover_only_needs_reachable_peer(void **unused)
 {
     struct handover_evidence evidence = healthy_evidence();

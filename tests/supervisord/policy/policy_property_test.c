@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Three nodes under random evidence: what the policy promises holds in each stream of it.
+ * Property test of the role policy on three nodes with random evidence.
  *
- * A stream is a list of steps, made by a generator from its number, so that each can be had again.
- * The election is what vrrp/fsm does with priorities, in a few lines. A stream that breaks a promise
- * is cut down to the steps that are needed for it, and printed. Which rows of the model were reached
- * is counted: a generator that misses one proves nothing of it. With an argument: so many streams.
+ * A stream is a list of steps, generated reproducibly from its number. The election is a simplified
+ * model of vrrp/protocol/fsm. A stream that violates a property is shrunk to the necessary steps
+ * and printed. The test counts which cases were reached, because it proves nothing about a case
+ * that the generator misses. An optional argument sets the number of streams.
  */
 #include <assert.h>
 #include <stdbool.h>
@@ -20,46 +20,49 @@
 #define NODES 3
 #define STEPS 24
 #ifdef __SANITIZE_ADDRESS__
-#define STREAMS 10000 /* they take five times as long */
+#define STREAMS 10000 /* Streams run five times slower under ASan. */
 #else
 #define STREAMS 100000
 #endif
 #define FORGET_NS        (60 * NS_PER_S)
 #define STARTUP_HOLD_NS  (2 * NS_PER_S)
 #define READONLY_HOLD_NS (10 * NS_PER_S)
-#define INTERVAL_NS      (15 * NS_PER_S) /* of the probes of the store */
+#define INTERVAL_NS      (15 * NS_PER_S) /* Interval of the storage probes. */
 #define TIMEOUT_NS       (12 * NS_PER_S)
 #define RECOVER_NS       (7 * NS_PER_S)
 #define START_TIMEOUT_NS (10 * NS_PER_S)
 #define TICK_NS          (1 * NS_PER_S)
-/* All are there again within this, less than role_store waits for one that stays away. */
+/*
+ * All nodes recover within this time, which is shorter than role_store waits before it blames a
+ * single node.
+ */
 #define RECOVERY_TICKS 4
 #define START_NS       (1000 * NS_PER_S)
 
-/* Streams. */
+/* Generation of streams. */
 
 enum action {
-    /* What all share: */
-    PASS,   /* time */
-    WRITES, /* the store takes them, or no longer */
+    /* Events that affect all nodes. */
+    PASS,   /* Time passes. */
+    WRITES, /* Storage writes start or stop failing. */
     READS,
-    STALL, /* a storage peer is silent: reads stall, and the probes of the store say nothing */
+    STALL, /* A storage peer is silent: reads stall, and the storage probes are inconclusive. */
     SHARED_ACTION_COUNT,
-    /* And what is one node's: */
-    STORAGE_CUT_OFF = SHARED_ACTION_COUNT, /* it alone cannot reach the store */
-    OTHER_PROBE,                           /* a required probe that is no service's */
-    DISK_PROBE,                            /* a required probe of its own part of the store */
-    BROKEN,                                /* its registry starts and does not serve */
-    CRASH,                                 /* its registry dies until the launcher gives up */
+    /* Events that affect one node. */
+    STORAGE_CUT_OFF = SHARED_ACTION_COUNT, /* Only this node cannot reach the storage. */
+    OTHER_PROBE,                           /* A required probe that belongs to no registry. */
+    DISK_PROBE,                            /* A required probe of the node's own storage server. */
+    BROKEN,                                /* The node's registry starts but does not serve. */
+    CRASH, /* The node's registry crashes until the launcher gives up. */
     MODE,
     FORCE,
     PAUSE,
-    ISOLATE, /* nobody hears it, it hears nobody */
+    ISOLATE, /* The node is isolated from all others. */
     GATEWAY,
     HANDOVER,
     LAUNCHER,
     UNREADABLE,
-    OPERATOR_STOP, /* by people, to keep its registry stopped */
+    OPERATOR_STOP, /* An operator keeps the node's registry stopped. */
     ACTION_COUNT,
 };
 
@@ -74,13 +77,13 @@ struct step {
 
 struct stream {
     uint64_t seed;
-    bool is_shared; /* only what all share happens: nothing may move */
+    bool is_shared; /* Only events that affect all nodes occur, so there must be no failover. */
     struct role_policy policy;
     size_t count;
     struct step steps[STEPS];
 };
 
-/* splitmix64: small, and good enough for this. */
+/* The splitmix64 generator. */
 static uint64_t next_random(uint64_t *state)
 {
     uint64_t z = (*state += UINT64_C(0x9e3779b97f4a7c15));
@@ -95,7 +98,10 @@ static unsigned random_below(uint64_t *state, unsigned limit)
     return (unsigned)(next_random(state) % limit);
 }
 
-/* Half of them let time pass; where all is shared, reads that fail and heal are what is hardest. */
+/*
+ * Half of the steps let time pass. Streams of shared events favor read failures and recoveries,
+ * which are the hardest case.
+ */
 static struct step make_step(uint64_t *state, bool is_shared)
 {
     const unsigned action_count = is_shared ? SHARED_ACTION_COUNT + 3 : ACTION_COUNT;
@@ -127,13 +133,13 @@ static struct stream make_stream(uint64_t number)
     return stream;
 }
 
-/* The model of the nodes. */
+/* Model of the nodes. */
 
 struct probe {
     enum probe_health health;
     struct monotime changed, success_started, failure_started;
     struct monotime failed;
-    unsigned streak; /* of what contradicts its health */
+    unsigned streak; /* Consecutive results that contradict the current health. */
 };
 
 struct node {
@@ -142,17 +148,19 @@ struct node {
     struct role_verdict verdict;
     enum vrrp_state state;
     struct probe write, read, registry_probe, other, disk;
-    struct monotime started; /* its registry */
+    struct monotime started; /* When the registry started. */
     struct monotime failed, store_failed;
     enum registry_state registry;
-    struct monotime proved[2][NODES]; /* of writes and reads */
-    struct monotime recovers_at; /* its own server of the store is there again a little later */
+    /* Since when each peer succeeds while this node fails, for writes [0] and reads [1]. */
+    struct monotime proved[2][NODES];
+    /* When the node's own storage server recovers, slightly after the outage ends. */
+    struct monotime recovers_at;
     bool is_cut, other_fails, disk_fails, is_broken, crashes, is_silent, launcher_is_down,
         is_unreadable, stopped_by_operator, is_paused, is_forced, is_imposed;
     enum role_mode mode;
     enum probe_health gateway;
     enum role_handover handover;
-    /* For the promises: */
+    /* State for the property checks. */
     struct monotime yielded;
     bool was_readonly, was_yielding;
     struct role_verdict previous_verdict;
@@ -161,27 +169,28 @@ struct node {
 enum coverage_case {
     CASE_RESTART = ROLE_CAUSES,
     CASE_RETRY,
-    CASE_DOUBT,              /* a failing read that is not held against the node */
-    CASE_UNSETTLED,          /* the same, because a storage peer is silent */
-    CASE_YIELD_RATE_LIMITED, /* it may not yield again yet */
-    CASE_YIELD_PENDING,      /* it would yield, but an attempt elsewhere may still be on its way */
+    CASE_DOUBT,              /* A failing read that is not blamed on the node. */
+    CASE_UNSETTLED,          /* A failing read that is excused by a silent storage peer. */
+    CASE_YIELD_RATE_LIMITED, /* The node may not yield again yet. */
+    /* The node would yield, but another node's probe may still be in progress. */
+    CASE_YIELD_PENDING,
     CASE_READONLY,
-    CASE_READWRITE,  /* back */
-    CASE_STORE_STOP, /* services do not run because of the store */
+    CASE_READWRITE,  /* Back from read-only. */
+    CASE_STORE_STOP, /* Registries are stopped because of the storage. */
     CASE_STORE_RUN,
     CASE_PAUSED,
-    CASE_UNKNOWN,      /* a probe that says nothing, on the Active */
-    CASE_JUST_STARTED, /* a service that fails within its start_timeout */
-    CASE_ALONE_HOLDS,  /* isolated, and holds */
+    CASE_UNKNOWN,      /* An inconclusive probe on the Active node. */
+    CASE_JUST_STARTED, /* A registry fails within its start_timeout. */
+    CASE_ALONE_HOLDS,  /* An isolated node stays Active. */
     CASE_SUCCESSOR,
     CASE_FORCED,
-    CASE_IMPOSED,       /* not well, and stays where it was forced */
-    CASE_NONE_ELIGIBLE, /* no node is eligible, and the Active stays */
-    CASE_FAILOVER,      /* one node took over from another */
-    CASE_SPARES_NONE,   /* the store can do without no storage peer, */
-    CASE_SPARES_MORE,   /* without more than one, */
-    CASE_SEVERAL_OPEN,  /* more than one is cut off */
-    CASE_BREAKER,       /* and the states and reasons of the breaker */
+    CASE_IMPOSED,       /* An unhealthy node stays Active after a forced failover. */
+    CASE_NONE_ELIGIBLE, /* No node is eligible, so the Active node stays. */
+    CASE_FAILOVER,      /* A failover between two nodes. */
+    CASE_SPARES_NONE,   /* The storage cannot spare any peer. */
+    CASE_SPARES_MORE,   /* The storage can spare more than one peer. */
+    CASE_SEVERAL_OPEN,  /* More than one breaker is open. */
+    CASE_BREAKER,       /* First of the breaker's states and reasons. */
     CASE_COUNT = CASE_BREAKER + BREAKER_STATES + BREAKER_REASONS,
 };
 
@@ -191,10 +200,10 @@ struct model {
     struct monotime now;
     struct node nodes[NODES];
     bool writes_fail, reads_fail, stalls;
-    bool failed[3]; /* whether reads did, or stalled, in the last seconds */
+    bool failed[3]; /* Whether reads failed or stalled in each of the last seconds. */
     unsigned failovers;
     uint64_t *coverage;
-    const char *violation; /* the promise that was not kept; NULL: none */
+    const char *violation; /* The violated property, or NULL. */
 };
 
 static void check_property(struct model *model, bool holds, const char *text)
@@ -203,7 +212,7 @@ static void check_property(struct model *model, bool holds, const char *text)
         model->violation = text;
 }
 
-/* rise 2, fall 3, as configured by default. */
+/* Records a probe result with the default thresholds: rise 2, fall 3. */
 static void record_probe_result(struct probe *probe, enum probe_outcome outcome,
                                 struct monotime now)
 {
@@ -234,7 +243,7 @@ static enum probe_outcome outcome_of(bool fails)
     return fails ? PROBE_OUTCOME_FAILURE : PROBE_OUTCOME_SUCCESS;
 }
 
-/* What is asked each second is; what is asked seldom is asked when something hints at a change. */
+/* Whether storage reads fail for this node. */
 static bool cannot_read(const struct model *model, const struct node *node)
 {
     return model->reads_fail || node->is_cut || !monotime_reached(node->recovers_at, model->now);
@@ -250,7 +259,7 @@ static void probe_store(struct model *model, struct node *node)
     if (!due && !hinted && random_below(&model->random_state, 2) == 0)
         return;
     if (model->stalls && !node->is_cut)
-        return; /* it waits, and that is no failure */
+        return; /* The probe hangs, which is not a failure. */
     if (cannot_read(model, node))
         node->store_failed = model->now;
     record_probe_result(&node->read, outcome_of(cannot_read(model, node)), model->now);
@@ -265,7 +274,7 @@ static bool registry_runs(const struct node *node)
 
 static void probe_registry(struct model *model, struct node *node)
 {
-    /* An attempt takes up to its timeout, and says how the store was when it began. */
+    /* A probe may take up to its timeout, so it reflects the storage's state when it began. */
     const bool failed_at_start = model->failed[random_below(&model->random_state, 3)];
     const bool fails =
         node->is_broken || failed_at_start || cannot_read(model, node) || model->stalls;
@@ -279,7 +288,7 @@ static void probe_registry(struct model *model, struct node *node)
     record_probe_result(&node->registry_probe, outcome_of(fails), model->now);
 }
 
-/* Since when another node contradicts this one's failure: the model's eye on all of them. */
+/* Tracks since when each other node succeeds while this node fails. */
 static void track_peer_successes(struct model *model, size_t self, enum role_store_use use)
 {
     struct node *node = &model->nodes[self];
@@ -399,7 +408,7 @@ static struct role_evidence make_evidence(struct model *model, size_t self)
     return evidence;
 }
 
-/* The promises of one judgement. */
+/* Property checks for one verdict. */
 
 static bool is_degraded(const struct role_verdict *verdict)
 {
@@ -432,7 +441,7 @@ static void check_readonly(struct model *model, struct node *node)
     const bool is_readonly = node->verdict.readonly;
     const struct monotime failing = node->write.failure_started.ns != 0
                                         ? node->write.failure_started
-                                        : node->write.changed; /* it has succeeded once */
+                                        : node->write.changed; /* The probe has succeeded once. */
     const struct monotime since = failing.ns > node->read.changed.ns ? failing : node->read.changed;
 
     if (is_readonly && !node->was_readonly)
@@ -446,10 +455,13 @@ static void check_readonly(struct model *model, struct node *node)
                            (node->write.health == PROBE_UP &&
                             monotime_since(node->write.changed, model->now) >= READONLY_HOLD_NS),
                        "back only when writes have worked for readonly_hold");
-    /* It is not forgotten: a second later than promised at most, for that is how often we look. */
+    /*
+     * The switch must also happen in time: at most one tick late, because the model evaluates once
+     * per tick.
+     */
     const bool waits =
         model->stalls && node->registry == REGISTRY_RUNNING &&
-        node->registry_probe.health == PROBE_DOWN; /* a restart would cut who waits */
+        node->registry_probe.health == PROBE_DOWN; /* A restart would interrupt waiting requests. */
     if (!node->is_paused && node->memory.startup_hold_over && !waits &&
         model->stream->policy.on_store_readonly == ROLE_ON_STORE_READONLY &&
         node->write.health == PROBE_DOWN && node->read.health == PROBE_UP)
@@ -505,7 +517,7 @@ static void check_verdict(struct model *model, size_t self)
     check_readonly(model, node);
 }
 
-/* Which rows of the model this was about. */
+/* Counts the cases that this evaluation covered. */
 static void count_coverage(struct model *model, const struct node *node,
                            const struct role_evidence *evidence)
 {
@@ -536,7 +548,7 @@ static void count_coverage(struct model *model, const struct node *node,
     coverage[CASE_FORCED] += active && node->is_forced && node->mode != ROLE_MODE_READY;
 }
 
-/* The launcher does as it is told, at once; one that crashes is given up. */
+/* Simulates the launcher, which applies goals immediately and gives up on a crashing registry. */
 static void simulate_launcher(struct model *model, struct node *node)
 {
     const bool was_running = registry_runs(node);
@@ -566,7 +578,7 @@ static void evaluate_node(struct model *model, size_t self)
     simulate_launcher(model, node);
 }
 
-/* As vrrp/fsm elects, without its milliseconds; who is silent takes part in no election. */
+/* The election works like vrrp/protocol/fsm without timers. Isolated nodes do not take part. */
 
 static int find_active(const struct model *model)
 {
@@ -605,7 +617,7 @@ static void elect(struct model *model)
     model->coverage[CASE_NONE_ELIGIBLE] += wants_takeover && next < 0;
     if (resigns)
         model->nodes[active].state = VRRP_BACKUP;
-    for (int i = 0; i < NODES; i++) /* one that is alone gives up what it may not keep, too */
+    for (int i = 0; i < NODES; i++) /* An isolated node that is not a candidate also steps down. */
         if (model->nodes[i].is_silent && !model->nodes[i].verdict.candidate)
             model->nodes[i].state = VRRP_BACKUP;
     if (next < 0)
@@ -617,7 +629,7 @@ static void elect(struct model *model)
     model->coverage[CASE_FAILOVER] += active >= 0;
 }
 
-/* Steps. */
+/* Execution of steps. */
 
 static void tick(struct model *model)
 {
@@ -651,8 +663,9 @@ static void pass_time(struct model *model, unsigned value)
 }
 
 /*
- * Who heals last is seen to before something else fails: what is promised is that one outage moves
- * nothing, and two within seconds may look, to who has not healed in between, like his own.
+ * Waits until all nodes have recovered before the next fault. The property is that one outage
+ * causes no failover; two outages within seconds may look like a local fault to a node that did not
+ * recover in between.
  */
 static void wait_for_recovery(struct model *model)
 {
@@ -747,10 +760,10 @@ static void model_init(struct model *model, const struct stream *stream, uint64_
         model->nodes[i].other.health = PROBE_UNKNOWN;
     model->nodes[stream->seed % NODES].other_fails = !stream->is_shared && stream->seed % 5 == 0;
     for (int i = 0; i < 6; i++)
-        tick(model); /* until somebody is Active, and its registry serves */
+        tick(model); /* Until a node is Active and its registry serves. */
 }
 
-/* The promise that the stream breaks, or NULL. */
+/* Runs a stream and returns the violated property, or NULL. */
 static const char *run_stream(const struct stream *stream, uint64_t *coverage)
 {
     struct model model;
@@ -770,7 +783,7 @@ static const char *run_stream(const struct stream *stream, uint64_t *coverage)
     return model.violation;
 }
 
-/* The same promise is broken by fewer steps? Then those are told. */
+/* Removes the steps that are not needed to violate a property. */
 static void shrink(struct stream *stream)
 {
     uint64_t coverage[CASE_COUNT];
@@ -800,15 +813,15 @@ static void print_stream(const struct stream *stream, uint64_t number, const cha
                stream->steps[i].node + 1, stream->steps[i].value);
 }
 
-/* The breaker: P8 says that it makes nothing worse. */
+/* Model of the breaker. Property P8: the breaker never makes things worse. */
 
 #define PEERS 4
 
 enum behavior {
     ANSWERS,
-    DEAD,   /* its host, too */
-    FROZEN, /* its host is silent, its kernel still takes connections */
-    HANGS,  /* only the server */
+    DEAD,   /* The whole host is down. */
+    FROZEN, /* The host is silent, but its kernel still accepts connections. */
+    HANGS,  /* Only the storage server hangs. */
     BEHAVIOR_COUNT,
 };
 
@@ -845,7 +858,7 @@ static void simulate_silence(struct breaker_peer *peer, enum behavior behavior, 
         peer->connected_at = now;
 }
 
-/* What each of them does, and now and then something else. */
+/* Simulates each peer's behavior, and occasionally changes it. */
 static void advance_peers(struct breaker_model *breaker_model)
 {
     for (size_t i = 0; i < PEERS; i++) {
@@ -863,7 +876,10 @@ static void advance_peers(struct breaker_model *breaker_model)
     }
 }
 
-/* Another one answered what was asked no earlier: so it is not us, and not everything. */
+/*
+ * Whether another peer answered a probe that began no earlier, which rules out a local or total
+ * failure.
+ */
 static bool other_peer_answered(const struct breaker_evidence *evidence, size_t opened)
 {
     for (size_t i = 0; i < PEERS; i++)
@@ -873,7 +889,10 @@ static bool other_peer_answered(const struct breaker_evidence *evidence, size_t 
     return false;
 }
 
-/* Each set has its read quorum without the drives of what is cut off; unknown drives allow one cut. */
+/*
+ * Whether each erasure set keeps its read quorum without the peers whose breaker is open. If the
+ * drive layout is unknown, one breaker may be open.
+ */
 static bool stays_readable(const struct breaker_params *params, unsigned open)
 {
     if (params->drives_per_node == 0 || params->drives_per_set == 0 || params->read_quorum == 0)
@@ -910,8 +929,8 @@ static void check_breaker_properties(struct breaker_model *breaker_model,
 }
 
 /*
- * A store of MinIO, whose parity is half of a set at most. Now and then one of the figures is not
- * known, as before the first answer of the store, or the set was configured too small.
+ * Generates a MinIO layout whose parity is at most half of a set. Sometimes a value is unknown, as
+ * before the storage's first answer, or the set is configured too small.
  */
 static void random_drive_layout(uint64_t *random_state, struct breaker_params *params)
 {
@@ -1013,9 +1032,8 @@ static void coverage_case_name(size_t coverage_case, char text[64])
 }
 
 /*
- * A witness holds nothing and judges nothing, nor does a node that has a rival or not the network of
- * the addresses: their rows are role_test's. The registries here do not say what is behind a failure:
- * that is role_tried_test's.
+ * Causes for witnesses, other VRRP daemons and nodes outside the addresses' network are covered by
+ * role_test. The simulated registries do not report why they fail; role_tried_test covers that.
  */
 static int check_coverage(const uint64_t *coverage)
 {

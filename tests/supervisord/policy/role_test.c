@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The policy as a table: one row per rule of the model. */
+/* Tests the role policy, mainly with a table of one row per rule. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -18,11 +18,11 @@
 #define STARTUP_HOLD_NS  (2 * NS_PER_S)
 #define START_TIMEOUT_NS (10 * NS_PER_S)
 #define READONLY_HOLD_NS (10 * NS_PER_S)
-#define INTERVAL_NS      (15 * NS_PER_S) /* of a probe of the store */
+#define INTERVAL_NS      (15 * NS_PER_S) /* Interval of a storage probe. */
 #define TIMEOUT_NS       (12 * NS_PER_S)
 #define NOW              (1000 * NS_PER_S)
 
-/* What the band makes of the second best node. */
+/* The degraded priorities of the second-best node. */
 #define PRIORITY_DEGRADED     7
 #define PRIORITY_STORAGE_DOWN 4
 #define PRIORITY_FAILED       2
@@ -30,43 +30,46 @@
 struct row {
     const char *rule;
     enum vrrp_state state;
-    enum probe_health other_probe;    /* a required local probe that is no service's */
-    enum probe_health storage_probe;  /* a required local probe of the store */
-    enum probe_health shared_probe;   /* a required shared probe */
-    enum probe_health registry_probe; /* the service's own probe */
-    bool in_doubt;                    /* the storage read behind it is not UP */
-    enum probe_fault fault;           /* of the service */
+    enum probe_health other_probe;    /* A required local probe that belongs to no registry. */
+    enum probe_health storage_probe;  /* A required local probe of the storage. */
+    enum probe_health shared_probe;   /* A required shared probe. */
+    enum probe_health registry_probe; /* The registry's own probe. */
+    bool in_doubt;                    /* The storage probe that it depends on is not UP. */
+    enum probe_fault fault;           /* Kind of the registry's failure. */
     bool launcher_down, lost;
     bool unreadable;
-    bool stopped_by_operator; /* by people */
+    bool stopped_by_operator; /* Stopped by an operator. */
     enum registry_state registry_state;
-    int64_t age_ns;       /* since the service started */
-    int64_t uptime_ns;    /* since reghad began */
-    int64_t restarted_ns; /* since we restarted it; 0: never */
-    int64_t failed_ns;    /* until a failure is forgotten; 0: none */
-    /* The store: */
-    enum probe_health write_probe, read_probe; /* probes of it that are not required */
-    int64_t store_ns;                          /* since their first failure, or since they are UP */
-    int64_t reads_ns;                          /* since reads are UP; 0: as store_ns */
-    int64_t proved_ns; /* since another node contradicts it; 0: nobody does */
-    int64_t tried_ns;  /* since the last attempt here began; 0: just now */
-    bool refused;      /* nobody listens here */
-    bool hanging;      /* no answer comes here */
+    int64_t age_ns;       /* Time since the registry started. */
+    int64_t uptime_ns;    /* Time since reghad started. */
+    int64_t restarted_ns; /* Time since the policy restarted the registry; 0 means never. */
+    int64_t failed_ns;    /* Time until a failure is forgotten; 0 means no failure. */
+    /* The storage. */
+    enum probe_health write_probe, read_probe; /* Storage probes that are not required. */
+    int64_t store_ns;  /* Time since their first failure, or since they came UP. */
+    int64_t reads_ns;  /* Time since reads came UP; 0 means the same as store_ns. */
+    int64_t proved_ns; /* Time since a peer succeeds while this node fails; 0 means no peer does. */
+    int64_t tried_ns;  /* Time since the last local attempt began; 0 means just now. */
+    bool refused;      /* The local connection is refused. */
+    bool hanging;      /* The local probe gets no answer. */
     bool unsettled;
     bool was_readonly, was_stopped;
     enum role_on_store on_readonly, on_down;
-    /* The other nodes, people: */
-    const char *peers; /* a letter each: w well, o out, s silent, g gone; the same way as here:
-                          f failed, t told to stop */
+    /* Peers and operator overrides. */
+    /*
+     * One letter per peer: w healthy, o drained or in maintenance, s unreachable, a unreachable but
+     * Active, f failed like this node, t stopped by an operator, g stopped and unreachable.
+     */
+    const char *peers;
     bool alone;
     enum probe_health gateway;
     enum role_on_isolated on_isolated;
     enum role_mode mode;
     bool forced;
     enum role_handover handover;
-    bool imposed;       /* by force, to here */
-    int64_t yielded_ns; /* since it last yielded; 0: never */
-    /* wanted: */
+    bool imposed;       /* The router was forced onto this node. */
+    int64_t yielded_ns; /* Time since the node last yielded; 0 means never. */
+    /* Expected verdict. */
     bool candidate;
     uint8_t priority;
     enum role_cause cause;
@@ -88,7 +91,7 @@ struct row {
     .run = true, .write_probe = PROBE_UP, .read_probe = PROBE_UP, .store_ns = 60 * NS_PER_S,       \
     .peers = "www"
 
-/* The second initializer of a member is the row's own. */
+/* Rows deliberately override the initializers of these macros. */
 #pragma GCC diagnostic push
 #pragma GCC diagnostic ignored "-Woverride-init"
 #ifdef __clang__
@@ -370,10 +373,10 @@ static void add_peers(struct role_evidence *evidence, const char *letters)
         };
 }
 
-/* The service's, of the row that is judged. */
+/* Failure history of the registry in the current row. */
 static struct role_recovery past;
 
-/* The memory of a node that has just begun. */
+/* Returns the policy memory of a node that has just started. */
 static struct role_memory fresh_memory(void)
 {
     past = (struct role_recovery){.retried_at = {0}};
@@ -471,7 +474,7 @@ static void verdict_matches_each_rule(void **unused)
         check_row(&rows[i]);
 }
 
-/* A crash loop from its first failure until the node is eligible again, and again. */
+/* Follows a crash loop from the first failure through the retry to the next failure. */
 static void failed_registry_is_retried_after_forget_time(void **unused)
 {
     const struct row *crash_loop = NULL;
@@ -493,7 +496,7 @@ static void failed_registry_is_retried_after_forget_time(void **unused)
     verdict = role_evaluate(&evidence, &memory, (struct monotime){NOW + FORGET_NS});
     assert_int_equal(verdict.priority, PRIORITY);
     assert_int_equal(verdict.retry_mask, 1);
-    /* The launcher has not answered yet: its old report is no new failure. */
+    /* The launcher has not responded yet, so its old report is not a new failure. */
     verdict = role_evaluate(&evidence, &memory, (struct monotime){NOW + FORGET_NS + 1});
     assert_int_equal(verdict.priority, PRIORITY);
     assert_int_equal(verdict.retry_mask, 0);
@@ -503,7 +506,7 @@ static void failed_registry_is_retried_after_forget_time(void **unused)
     assert_int_equal(verdict.next_check.ns, NOW + FORGET_NS + START_TIMEOUT_NS + FORGET_NS);
 }
 
-/* It is as if it had never failed, and what the launcher still reports is no new failure. */
+/* A cleared failure is forgotten, and the launcher's old report is not a new failure. */
 static void operator_can_clear_a_failure(void **unused)
 {
     struct row row = rows[1];
@@ -515,7 +518,7 @@ static void operator_can_clear_a_failure(void **unused)
     const struct role_evidence evidence = make_evidence(&row);
     assert_int_equal(role_evaluate(&evidence, &memory, (struct monotime){NOW}).priority,
                      PRIORITY_FAILED);
-    role_clear_failure(&memory, &another, (struct monotime){NOW + 1}); /* another one */
+    role_clear_failure(&memory, &another, (struct monotime){NOW + 1}); /* A different registry. */
     assert_int_equal(role_evaluate(&evidence, &memory, (struct monotime){NOW + 1}).priority,
                      PRIORITY_FAILED);
     role_clear_failure(&memory, &past, (struct monotime){NOW + 1});
@@ -529,7 +532,7 @@ static void operator_can_clear_a_failure(void **unused)
         PRIORITY_FAILED);
 }
 
-/* Of two that follow, the second one failed, and it is the one that is named. */
+/* If the second of two registries fails, the verdict identifies it. */
 static void verdict_identifies_failed_registry(void **unused)
 {
     struct role_evidence evidence = make_evidence(&rows[0]);
@@ -546,7 +549,7 @@ static void verdict_identifies_failed_registry(void **unused)
     assert_int_equal(verdict.cause_index, 1);
 }
 
-/* Whoever failed while a storage peer was silent has its time to be seen to work again. */
+/* A registry that failed while a storage peer was silent gets time to recover. */
 static void restart_waits_until_storage_has_settled(void **unused)
 {
     struct row row = rows[1];
@@ -593,10 +596,13 @@ static void storage_is_suspected_unless_seen_working(void **unused)
             fail_msg("%s", cases[i].rule);
 }
 
-/* Degraded nodes keep their order, the three best ones apart, and never leave the band. */
+/*
+ * Degraded nodes keep their relative order, the best three have distinct priorities, and all stay
+ * in the degraded range.
+ */
 static void degraded_priorities_keep_node_order(void **unused)
 {
-    const struct row row = rows[2]; /* a required local probe DOWN */
+    const struct row row = rows[2]; /* A required local probe is DOWN. */
     uint8_t last = VRRP_PRIORITY_DEGRADED_MAX + 1;
 
     (void)unused;
@@ -637,13 +643,16 @@ static void other_vrrp_daemon_blocks_candidacy(void **unused)
     assert_false(verdict.candidate);
     assert_false(verdict.run);
     assert_int_equal(verdict.cause, ROLE_VRID_IN_USE);
-    /* Once it has gone all is as before. */
+    /* Once the other daemon is gone, the node is a candidate again. */
     evidence.vrid_in_use = false;
     verdict = role_evaluate(&evidence, &memory, (struct monotime){NOW});
     assert_true(verdict.candidate);
 }
 
-/* One success is none yet for a probe that is DOWN; nor has the outage lasted for ever then. */
+/*
+ * A first success clears failure_started while the probe is still DOWN. That must not look like an
+ * endless outage.
+ */
 static void first_write_success_does_not_skip_readonly_hold(void **unused)
 {
     struct role_evidence evidence = make_evidence(&rows[1]);
@@ -656,7 +665,10 @@ static void first_write_success_does_not_skip_readonly_hold(void **unused)
     assert_true(role_evaluate(&evidence, &memory, (struct monotime){NOW + 1}).readonly);
 }
 
-/* No network of this host holds the addresses: another holder, in that network, would not be heard. */
+/*
+ * If no local network contains the addresses, the interface is a guess, and the adverts of an
+ * Active node in the real network would not arrive.
+ */
 static void guessed_interface_causes_no_split_brain(void **unused)
 {
     struct role_evidence evidence = make_evidence(&rows[1]);
@@ -676,17 +688,21 @@ static void guessed_interface_causes_no_split_brain(void **unused)
     const struct role_verdict verdict = role_evaluate(&evidence, &memory, (struct monotime){NOW});
     assert_int_equal(verdict.cause, ROLE_WRONG_NETWORK);
     assert_false(verdict.candidate);
-    evidence.receives_adverts = true; /* its adverts come here: the guess was right */
+    /* The Active node's adverts arrive, so the guess was right. */
+    evidence.receives_adverts = true;
     assert_int_equal(role_evaluate(&evidence, &memory, (struct monotime){NOW}).cause, ROLE_HEALTHY);
     evidence.receives_adverts = false;
-    evidence.state = VRRP_ACTIVE; /* adverts do not pass: not both are to give it up */
+    evidence.state = VRRP_ACTIVE; /* Split brain: the two nodes must not both step down. */
     assert_int_equal(role_evaluate(&evidence, &memory, (struct monotime){NOW}).cause, ROLE_HEALTHY);
     evidence.state = VRRP_BACKUP;
     evidence.interface_guessed = false;
     assert_int_equal(role_evaluate(&evidence, &memory, (struct monotime){NOW}).cause, ROLE_HEALTHY);
 }
 
-/* Nothing changes by itself; but where it runs is the election's to say, and people's word counts. */
+/*
+ * A pause freezes the verdict, but the election still decides where the registry runs, and operator
+ * overrides still apply.
+ */
 static void pause_freezes_verdict(void **unused)
 {
     struct role_evidence evidence = make_evidence(&rows[1]);
@@ -722,7 +738,7 @@ static void pause_freezes_verdict(void **unused)
     assert_int_equal(role_evaluate(&evidence, &memory, now).cause, ROLE_ISOLATED);
 }
 
-/* What is down in the first seconds after a boot must not last as long as the pause does. */
+/* A probe that is down just after boot must not stay frozen as down for the whole pause. */
 static void pause_at_startup_freezes_only_once_healthy(void **unused)
 {
     struct role_evidence evidence = make_evidence(&rows[1]);
@@ -746,10 +762,10 @@ static void pause_at_startup_freezes_only_once_healthy(void **unused)
     evidence.requirements[0].health = PROBE_UP;
     evidence.is_paused = false;
     assert_int_equal(role_evaluate(&evidence, &memory, now).restart_mask,
-                     1); /* it was not tried yet */
+                     1); /* The restart was deferred during the pause. */
 }
 
-/* What was down when people paused stays as it was: nothing moves because it heals. */
+/* A failure from before the pause stays in the verdict, so that a recovery causes no failover. */
 static void pause_freezes_earlier_failure(void **unused)
 {
     struct role_evidence evidence = make_evidence(&rows[1]);
@@ -764,7 +780,10 @@ static void pause_freezes_earlier_failure(void **unused)
     assert_int_equal(role_evaluate(&evidence, &memory, now).cause, ROLE_REQUIREMENT_DOWN);
 }
 
-/* It stays until it has worked; what it tried once is not tried again while it is away. */
+/*
+ * A node keeps yielding while the storage is unreachable, but it does not yield again if the router
+ * returns.
+ */
 static void yields_once_while_storage_is_unreachable(void **unused)
 {
     struct row row = rows[1];
@@ -781,12 +800,12 @@ static void yields_once_while_storage_is_unreachable(void **unused)
     evidence.state = VRRP_BACKUP;
     assert_int_equal(role_evaluate(&evidence, &memory, (struct monotime){NOW + 2}).cause,
                      ROLE_STORAGE_LOST);
-    evidence.state = VRRP_ACTIVE; /* the others were worse */
+    evidence.state = VRRP_ACTIVE; /* The other nodes were worse. */
     assert_int_equal(role_evaluate(&evidence, &memory, (struct monotime){NOW + 3}).cause,
                      ROLE_HEALTHY);
 }
 
-/* It is looked at again when a wait is over, though nothing happens then. */
+/* The verdict schedules a reevaluation for the end of each wait, even if no event occurs. */
 static void schedules_reevaluation_when_wait_ends(void **unused)
 {
     struct row row = rows[1];
@@ -805,7 +824,7 @@ static void schedules_reevaluation_when_wait_ends(void **unused)
                      NOW - row.proved_ns + INTERVAL_NS + TIMEOUT_NS);
 }
 
-/* What others say is dated when it is heard: it may be older by that. */
+/* A peer's report is timestamped on reception, so the comparison allows for the delivery delay. */
 static void only_later_peer_success_contradicts_failure(void **unused)
 {
     const struct monotime failed = {NOW};
@@ -817,7 +836,7 @@ static void only_later_peer_success_contradicts_failure(void **unused)
     assert_false(role_store_contradicts((struct monotime){NOW}, (struct monotime){0}));
 }
 
-/* Somebody may be repairing what fails on every node. */
+/* A registry that fails on every node is retried, because the cause may be getting fixed. */
 static void registry_failing_everywhere_is_retried(void **unused)
 {
     struct row row = rows[1];
@@ -838,7 +857,10 @@ static void registry_failing_everywhere_is_retried(void **unused)
     assert_int_equal(verdict.priority, PRIORITY);
 }
 
-/* Once it has served for some time again, and not only when the failure is forgotten. */
+/*
+ * A failure is cleared once the registry has served for some time, without waiting until it is
+ * forgotten.
+ */
 static void recovery_clears_failure(void **unused)
 {
     struct row row = rows[1];
@@ -855,7 +877,7 @@ static void recovery_clears_failure(void **unused)
     assert_int_equal(verdict.priority, PRIORITY);
 }
 
-/* There is nobody to take over from the last node, or from the only one. */
+/* The last or only node retries, because no other node can take over. */
 static void last_node_retries_failed_registry(void **unused)
 {
     static const char *const others[] = {"", "sso"};

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Four nodes whose registries fail by what they share, from the fault to the cure and on. */
+/*
+ * Simulates four nodes whose registries fail for a common cause, from the fault until after its
+ * repair.
+ */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -19,17 +22,17 @@
 #define FAULT_NS         (START_NS + 60 * S)
 #define REPAIR_NS        (FAULT_NS + 3000 * S)
 #define END_NS           (REPAIR_NS + 600 * S)
-#define FALL_S           3 /* seconds until the registry's probe is DOWN, or UP again */
+#define FALL_S           3 /* Seconds until the registry's probe goes DOWN, or UP again. */
 
 struct row {
     const char *rule;
-    enum probe_fault fault; /* UNKNOWN: the registry does not even start */
-    bool has_store;         /* a probe of the store is behind it, and UP */
-    bool is_local;          /* the first node alone has the fault */
+    enum probe_fault fault; /* UNKNOWN means that the registry does not even start. */
+    bool has_store;         /* The registry's probe depends on a storage probe that is UP. */
+    bool is_local;          /* Only the first node has the fault. */
     bool is_cache;
-    bool has_second; /* another registry, which serves, follows the address */
+    bool has_second; /* A second, healthy registry follows the same router. */
     bool preempt;
-    bool active_dies; /* the second holder, while the fault lasts */
+    bool active_dies; /* The second Active node dies during the fault. */
     unsigned failovers;
 };
 
@@ -57,9 +60,9 @@ struct node {
     struct role_verdict verdict;
     enum vrrp_state state;
     enum registry_state registry;
-    struct monotime started, failed; /* its registry, as it tells others */
-    struct monotime since;           /* what the probe sees now has been so */
-    bool probe_fails;                /* to fail */
+    struct monotime started, failed; /* Times of the node's registry, as reported to the peers. */
+    struct monotime since;           /* When the probe's result last changed. */
+    bool probe_fails;                /* Whether the last probe failed. */
     enum probe_health health;
     bool is_dead, was_ready;
 };
@@ -89,7 +92,7 @@ static void run_registry(struct model *model, size_t node_index)
         node->health = PROBE_NOT_APPLICABLE;
         return;
     }
-    /* It runs on if it ran before the fault: only a start needs what the cache asks. */
+    /* A cache that already runs is unaffected, because only its start needs the upstream. */
     if (node->registry == REGISTRY_STOPPED || (node->registry == REGISTRY_FAILED && !gives_up)) {
         node->registry = gives_up ? REGISTRY_FAILED : REGISTRY_RUNNING;
         node->started = node->since = model->now;
@@ -164,7 +167,10 @@ static void evaluate_node(struct model *model, size_t node_index)
         node->failed = model->now;
 }
 
-/* As vrrp/fsm does: a healthy Backup takes over from a degraded Active, a better one if it preempts. */
+/*
+ * Like vrrp/protocol/fsm: a healthy Backup takes over from a degraded Active node, and with
+ * preemption a better one always does.
+ */
 static void elect(struct model *model)
 {
     int active = -1, best = -1;
@@ -183,7 +189,8 @@ static void elect(struct model *model)
         return;
     for (int i = 0; i < NODES; i++)
         model->nodes[i].state = i == best ? VRRP_ACTIVE : VRRP_BACKUP;
-    model->failovers += model->now.ns < REPAIR_NS; /* with preemption it comes back then */
+    /* A failback by preemption after the repair is not counted. */
+    model->failovers += model->now.ns < REPAIR_NS;
 }
 
 static void check_recovery(const struct model *model)
@@ -223,7 +230,7 @@ static void common_fault_causes_only_one_failover(void **unused)
         for (size_t node = 0; node < NODES; node++)
             model.nodes[node].state = node == 0 ? VRRP_ACTIVE : VRRP_BACKUP;
         for (; model.now.ns < END_NS; model.now.ns += S) {
-            /* A cache that runs goes on: it is looked at when it has to start. */
+            /* A running cache is unaffected, so force it to start. */
             if (rows[i].is_cache && model.now.ns == FAULT_NS)
                 model.nodes[0].registry = REGISTRY_STOPPED;
             tick(&model);

@@ -152,7 +152,7 @@ static void decides_whether_registry_runs(void **state)
 static const struct {
     const char *rule;
     struct run_policy_purging purging;
-    int64_t after_ns; /* since the router is in its state */
+    int64_t after_ns; /* Time since the router entered its state. */
     bool moves;
     bool is_reevaluated;
 } purging_rows[] = {

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * A node's part in a shared port, and when a node that leaves is done.
+ * Tests a node's state in a shared port, and when a leaving node has finished draining.
  */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -83,12 +83,13 @@ static void test_unanswered_syns_cause_backoff(void **state)
     (void)state;
     assert_false(share_syn_backoff_update(&backoff, 2, first));
     assert_true(share_syn_backoff_update(&backoff, 3, first));
-    assert_false(share_syn_backoff_update(&backoff, 9, first)); /* these were under way */
+    /* These SYNs were already in flight. */
+    assert_false(share_syn_backoff_update(&backoff, 9, first));
     assert_int_equal(backoff.until.ns, second.ns);
     assert_false(share_syn_backoff_update(&backoff, 9, second));
     assert_true(share_syn_backoff_update(&backoff, 12, second));
     assert_int_equal(backoff.until.ns, second.ns + 2 * SHARE_SYN_BACKOFF_NS);
-    assert_false(share_syn_backoff_update(&backoff, 0, second)); /* one was answered */
+    assert_false(share_syn_backoff_update(&backoff, 0, second)); /* A SYN was answered. */
     assert_int_equal(backoff.until.ns, 0);
 }
 

@@ -17,14 +17,15 @@ struct step {
     int64_t since_ns;
 };
 
-/* One after the other; each step is at its place in the list, from 1. */
+/* Consecutive steps. The time of each step is its position in the list, counted from 1. */
 static const struct step steps[] = {
     {VRRP_INITIALIZE, false, REGISTRY_HOOK_NONE, REGISTRY_HOOK_NONE, 0},
     {VRRP_BACKUP, true, REGISTRY_HOOK_BACKUP, REGISTRY_HOOK_NONE, 2},
     {VRRP_ACTIVE, true, REGISTRY_HOOK_MASTER, REGISTRY_HOOK_BACKUP, 3},
-    {VRRP_INITIALIZE, false, REGISTRY_HOOK_MASTER, REGISTRY_HOOK_BACKUP, 3}, /* it was restarted */
-    {VRRP_ACTIVE, true, REGISTRY_HOOK_MASTER, REGISTRY_HOOK_BACKUP, 3},      /* and resumes */
-    {VRRP_INITIALIZE, true, REGISTRY_HOOK_FAULT, REGISTRY_HOOK_MASTER, 6},   /* its link is gone */
+    /* regha-vrrp was restarted. */
+    {VRRP_INITIALIZE, false, REGISTRY_HOOK_MASTER, REGISTRY_HOOK_BACKUP, 3},
+    {VRRP_ACTIVE, true, REGISTRY_HOOK_MASTER, REGISTRY_HOOK_BACKUP, 3},    /* regha-vrrp resumes. */
+    {VRRP_INITIALIZE, true, REGISTRY_HOOK_FAULT, REGISTRY_HOOK_MASTER, 6}, /* The link is down. */
     {VRRP_BACKUP, true, REGISTRY_HOOK_BACKUP, REGISTRY_HOOK_FAULT, 7},
 };
 
@@ -55,9 +56,9 @@ static const struct registry_step registry_steps[] = {
     {REGISTRY_STARTING, 5, REGISTRY_STARTING, 5, true},
     {REGISTRY_RUNNING, 5, REGISTRY_RUNNING, 5, true},
     {REGISTRY_RUNNING, 5, REGISTRY_RUNNING, 5, false},
-    {REGISTRY_RUNNING, 7, REGISTRY_RUNNING, 7, true}, /* another process, whose start was missed */
+    {REGISTRY_RUNNING, 7, REGISTRY_RUNNING, 7, true}, /* A new process whose start was missed. */
     {REGISTRY_STOPPED, 7, REGISTRY_STOPPED, 7, true},
-    {REGISTRY_STOPPED, 0, REGISTRY_STOPPED, 7, false}, /* a launcher that is new */
+    {REGISTRY_STOPPED, 0, REGISTRY_STOPPED, 7, false}, /* The launcher was restarted. */
     {REGISTRY_FAILED, 0, REGISTRY_FAILED, 0, true},
 };
 

@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What root has allowed, and what a reload would need. */
+/*
+ * Tests whether the launcher policy written by root allows the registries that a reload would need.
+ */
 #include "supervisord/settings/allowlist.h"
 
 #include <setjmp.h>
@@ -62,7 +64,7 @@ static void policy_must_match_name_user_and_binary(void **state)
     }
 }
 
-/* The launcher refuses all, before and after. */
+/* Without a policy file the launcher refuses everything anyway, so the reload is not blocked. */
 static void missing_policy_does_not_block_reload(void **state)
 {
     const struct settings settings = {0};

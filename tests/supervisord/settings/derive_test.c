@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What nobody writes: rules of the defaults, a row each, on a host that is the same everywhere. */
+/* Tests the derived defaults of the settings on a simulated host. */
 #include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -24,7 +24,7 @@
 
 static FILE *warnings; /* NULL: they are discarded */
 
-/* NULL if it is refused; the caller frees it. */
+/* Parses a configuration. Returns NULL if it is rejected; the caller frees the result. */
 static struct settings *parse_settings(const char *text, struct host_fixture *fixture)
 {
     const struct settings_host host = host_fixture_settings(fixture);
@@ -91,8 +91,9 @@ static void test_registry_defaults_of_minimal_config(void **state)
     assert_string_equal(registry->ready, "registry-read");
     assert_int_equal(registry->params.argv_bytes, sizeof(argv));
     assert_memory_equal(registry->params.argv, argv, sizeof(argv));
-    assert_int_equal(registry->params.drain_ns, 25 * NS_PER_S); /* draintimeout 20s and 5s */
-    assert_true(registry->params.handover); /* it drains, and its command is the usual one */
+    /* The draintimeout of 20 s plus 5 s. */
+    assert_int_equal(registry->params.drain_ns, 25 * NS_PER_S);
+    assert_true(registry->params.handover); /* The registry drains and uses the default command. */
     assert_true(registry->facts_known && registry->secret_derived);
     settings_free(settings);
 }
@@ -113,7 +114,10 @@ static void test_vip_probe_ignores_unverified_server_name(void **state)
     settings_free(settings);
 }
 
-/* A command of one's own may have more to give back than a port, unless people say otherwise. */
+/*
+ * A custom command may hold more resources than a port, so handover is off unless it is enabled
+ * explicitly.
+ */
 static void test_custom_command_disables_handover_default(void **state)
 {
     static const struct {
@@ -175,7 +179,10 @@ static void test_probes_derived_from_minimal_config(void **state)
     settings_free(settings);
 }
 
-/* The daemon starts before the launcher has read the registry's file, and reads again after. */
+/*
+ * reghad starts before the launcher has read the registry's file, and rereads its settings
+ * afterwards.
+ */
 static void test_probes_are_derived_once_facts_are_known(void **state)
 {
     static const char text[] =
@@ -207,7 +214,7 @@ static void test_probes_are_derived_once_facts_are_known(void **state)
     settings_free(settings);
 }
 
-/* A name that no registry could bring is a mistake, facts or not. */
+/* A probe name that no registry could derive is an error even before the facts are known. */
 static void test_rejects_unknown_probe_without_facts(void **state)
 {
     struct host_fixture fixture = {.dir = ".", .facts_are_unknown = true};
@@ -219,12 +226,15 @@ static void test_rejects_unknown_probe_without_facts(void **state)
                                &fixture));
 }
 
-/* The same secret on each node, another one for another key, none where the registry has its own. */
+/* The secret is derived from the cluster key, unless the registry has its own. */
 static void test_http_secret_is_derived_from_cluster_key(void **state)
 {
     struct host_fixture fixture = {.dir = "."};
     struct settings *settings = parse_settings(NODES ROUTER REGISTRY, &fixture);
-    /* crypto_kdf, subkey 1, context "registry", of 32 bytes 5a: must never change. */
+    /*
+     * crypto_kdf of 32 bytes 0x5a with subkey 1 and context "registry". This value must never
+     * change.
+     */
     static const char want[] = "REGISTRY_HTTP_SECRET="
                                "bd0965544c11079cd8d670b7b1f5f53fdfc638ac5b0cfa303c11835e56a317b6";
 
@@ -278,7 +288,10 @@ static void test_router_inherits_interface_of_node(void **state)
     settings_free(settings);
 }
 
-/* Adverts, addresses and messages of the kernel all go by the name that it shows. */
+/*
+ * An alternative name is resolved to the primary name, which adverts, addresses and kernel messages
+ * use.
+ */
 static void test_resolves_alternative_interface_name(void **state)
 {
     struct host_fixture fixture = {.dir = "."};
@@ -305,7 +318,7 @@ static void test_accepts_host_that_is_not_a_node(void **state)
     settings_free(settings);
 }
 
-/* A probe of MinIO says nothing of the bucket, so the registry's own reads of it stay derived. */
+/* A configured MinIO probe does not check the bucket, so the bucket probes are still derived. */
 static void test_configured_probes_replace_derived_ones(void **state)
 {
     struct host_fixture fixture = {.dir = "."};
@@ -330,11 +343,12 @@ static void test_configured_probes_replace_derived_ones(void **state)
     settings_free(settings);
 }
 
-/* Each store is asked as its registry asks it. */
+/* Each storage is probed the way its registry accesses it. */
 static void test_derives_probe_for_each_storage_type(void **state)
 {
     static const struct {
-        const char *config, *name; /* of the probe; NULL: none, for it has no keys */
+        /* Name of the probe; NULL if there is none because the registry has no keys. */
+        const char *config, *name;
         const char *url, *read_key, *write_key;
     } rows[] = {
         {"config.yml", "bucket", "http://127.0.0.1:9000",
@@ -383,7 +397,9 @@ static void test_local_minio_is_probed_at_node_address(void **state)
 
     (void)state;
     assert_int_equal(settings_read("storage.conf", &host, stderr, NULL, &settings), 0);
-    /* MinIO here is asked at this node's address, the cluster where the registry asks it. */
+    /*
+     * The local MinIO is probed at this node's address, and the cluster at the registry's endpoint.
+     */
     assert_string_equal(find_probe(settings, "minio")->url, "http://10.0.0.11:9000");
     assert_int_equal(find_probe(settings, "minio")->scope, PROBE_SCOPE_LOCAL);
     assert_string_equal(find_probe(settings, "cluster")->url, "http://10.0.0.101:9000");
@@ -394,7 +410,7 @@ static void test_local_minio_is_probed_at_node_address(void **state)
     settings_free(settings);
 }
 
-/* The same where the nodes know each other by IPv6. */
+/* Like the previous test, with IPv6 node addresses. */
 static void test_local_minio_is_probed_at_ipv6_address(void **state)
 {
     struct host_fixture fixture = {.dir = "."};
@@ -432,7 +448,10 @@ static void check_watched(const char *text, size_t count, const char *first, uin
     settings_free(settings);
 }
 
-/* Never this host; a witness stores nothing; of a store elsewhere nobody knows the peers. */
+/*
+ * The breaker watches neither this host, nor witnesses, nor the unknown peers of an external
+ * storage.
+ */
 static void test_derives_peers_that_breaker_watches(void **state)
 {
     (void)state;
@@ -461,7 +480,7 @@ static int enter_golden_dir(void **state)
     return chdir(GOLDEN_DIR);
 }
 
-/* By which nodes tell whether they have the same file: what is only for people does not count. */
+/* Nodes compare their configurations by this hash, which ignores comments and whitespace. */
 static void test_config_hash_ignores_comments(void **state)
 {
     static const struct {

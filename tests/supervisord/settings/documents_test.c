@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Every configuration that is printed anywhere is one that works, and the mistakes that the manual
- * shows are those that are made.
+ * Tests that every configuration in the documentation is valid, and that the error messages in the
+ * manual match the real ones.
  *
- * In a manual page: the block after a line .\" configuration. In a .md file: an indented block that
- * names virtual_routers. In etc: all of each *.conf.
+ * A configuration is the block after a line .\" configuration in a manual page, an indented block
+ * that contains virtual_routers in a .md file, or a whole .conf file in etc.
  */
 #include <glob.h>
 #include <setjmp.h>
@@ -57,7 +57,7 @@ static void check_configuration(const char *where, const char *text)
     settings_free(settings);
 }
 
-/* The next line of `at`; NULL at the end. */
+/* Returns the line after `line`, or NULL at the end. */
 static const char *next_line(const char *line)
 {
     line = strchr(line, '\n');
@@ -72,7 +72,7 @@ static void add_line(char block[BLOCK_BYTES], const char *line)
     snprintf(block + used, BLOCK_BYTES - used, "%.*s\n", (int)strcspn(line, "\n"), line);
 }
 
-/* The block of a manual page from the marker at `line` on, as a reader sees it. */
+/* Extracts the literal block that follows the marker at `line` in a manual page. */
 static void extract_block(const char *line, char block[BLOCK_BYTES])
 {
     block[0] = '\0';
@@ -163,7 +163,7 @@ static void test_sample_configs_are_valid(void **state)
     assert_true(check_all("etc/*.conf", check_whole_file) >= 1);
 }
 
-/* A long line is continued in the next one, four blanks from the margin. */
+/* Joins continuation lines, which are indented by four spaces. */
 static void unfold(char *text)
 {
     char *fold;
@@ -172,7 +172,7 @@ static void unfold(char *text)
         memmove(fold + 1, fold + 5, strlen(fold + 5) + 1), *fold = ' ';
 }
 
-/* Above the empty line the file, below it what is said of it. */
+/* The block holds a configuration, an empty line, and the expected error messages. */
 static void check_documented_errors(char *block)
 {
     struct host_fixture fixture = {.dir = YAML_DIR};
@@ -222,8 +222,8 @@ int main(void)
         cmocka_unit_test(test_configs_in_man_pages_are_valid),
         cmocka_unit_test(test_configs_in_markdown_are_valid),
         cmocka_unit_test(test_sample_configs_are_valid),
-        cmocka_unit_test(
-            test_documented_errors_match_real_ones), /* the last one: it goes elsewhere */
+        /* Must run last, because it changes the directory. */
+        cmocka_unit_test(test_documented_errors_match_real_ones),
     };
 
     return cmocka_run_group_tests(tests, enter_root, NULL);

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The real host: keys that are too open, files that are none, addresses that are there. */
+/*
+ * Tests the queries of the real host: key files and their permissions, users, binaries and
+ * addresses.
+ */
 #include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -46,7 +49,7 @@ static int tear_down(void **state)
 
 static void write_key(const struct fixture *fixture, const char *text, mode_t mode)
 {
-    (void)unlink(fixture->path); /* only root could write to a former one of mode 0400 */
+    (void)unlink(fixture->path); /* Only root could overwrite an existing file of mode 0400. */
     FILE *out = fopen(fixture->path, "w");
 
     assert_non_null(out);
@@ -102,7 +105,7 @@ static void test_rejects_key_that_is_not_a_regular_file(void **state)
     unlink(fixture->path);
 }
 
-/* systemd hands a copy over to a user who may not read the file itself. */
+/* systemd passes a copy of the key as a credential to a user who cannot read the original. */
 static void test_reads_key_from_systemd_credential(void **state)
 {
     const struct fixture *fixture = *state;
@@ -113,12 +116,12 @@ static void test_reads_key_from_systemd_credential(void **state)
     assert_int_equal(host_read_key("/nowhere/cluster.key", key), 0);
     assert_int_equal(key[1], 0x11);
     assert_int_equal(host_read_key("/nowhere/other.key", key), -ENOENT);
-    /* By an access list: its mask is where the group's bits are. */
+    /* With an ACL, the group bits show the ACL mask. */
     assert_int_equal(chmod(fixture->path, 0440), 0);
     assert_int_equal(host_read_key("/nowhere/cluster.key", key), 0);
     assert_int_equal(chmod(fixture->path, 0444), 0);
     assert_int_equal(host_read_key("/nowhere/cluster.key", key), -EPERM);
-    /* Older ones hand this over where there is no key. */
+    /* With older systemd versions this placeholder is passed if there is no key. */
     unlink(fixture->path);
     write_key(fixture, "none", 0400);
     assert_int_equal(host_read_key("/nowhere/cluster.key", key), -ENOENT);
@@ -195,7 +198,7 @@ static void test_validates_password_file(void **state)
     host_free(host);
 }
 
-/* A program that only its owner may run, or reach, is never run by the hook's user. */
+/* The hook's user cannot run a program that only its owner may execute or reach. */
 static void test_checks_execute_permission_of_user(void **state)
 {
     const struct fixture *fixture = *state;
@@ -255,7 +258,7 @@ static void test_finds_users_binaries_and_sysctls(void **state)
     host_free(host);
 }
 
-/* As another user finds them; without root nobody can tell. */
+/* Checking a file as another user requires root. */
 static void test_inspects_files_and_registry_binaries(void **state)
 {
     const struct fixture *fixture = *state;
@@ -276,7 +279,7 @@ static void test_inspects_files_and_registry_binaries(void **state)
     assert_true(left_s == INT64_MAX);
     assert_int_equal(
         queries.check_file_as_user(queries.owner, "no such user", fixture->path, &left_s), -ENOSYS);
-    /* This program is none of Go's, and the other one no program. */
+    /* This program is not a Go binary, and the other file is not a binary at all. */
     assert_int_equal(queries.find_release(queries.owner, "/proc/self/exe"), 0);
     assert_int_equal(queries.find_release(queries.owner, fixture->path), 0);
     write_key(fixture, "x registry/storage/driver/s3-aws.New x", 0600);

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* In which network an address belongs; and that what regha puts on a host changes nothing of it. */
+/*
+ * Tests which network an address belongs to, and that regha's own virtual addresses do not affect
+ * the result.
+ */
 #include <errno.h>
 #include <ifaddrs.h>
 #include <setjmp.h>
@@ -22,11 +25,16 @@ static const struct row {
     unsigned prefix_bits;
     bool is_virtual;
 } rows[] = {
-    {"lo", "127.0.0.1", 8, false},        {"eth0", "10.0.0.11", 24, false},
-    {"eth0:1", "10.0.0.12", 32, false},   {"eth1", "10.1.0.11", 16, false},
-    {"eth0", "fd00::11", 64, false},      {"eth0", "fe80::11", 64, false},
-    {"eth0", "10.1.0.100", 24, true}, /* by the former configuration, on the wrong interface */
-    {"rg4-51-2", "10.7.0.100", 24, true}, {"lo", "10.0.0.100", 32, true},
+    {"lo", "127.0.0.1", 8, false},
+    {"eth0", "10.0.0.11", 24, false},
+    {"eth0:1", "10.0.0.12", 32, false},
+    {"eth1", "10.1.0.11", 16, false},
+    {"eth0", "fd00::11", 64, false},
+    {"eth0", "fe80::11", 64, false},
+    /* Left on the wrong interface by the previous configuration. */
+    {"eth0", "10.1.0.100", 24, true},
+    {"rg4-51-2", "10.7.0.100", 24, true},
+    {"lo", "10.0.0.100", 32, true},
 };
 #define ROWS ARRAY_SIZE(rows)
 
@@ -64,7 +72,7 @@ void __wrap_freeifaddrs(struct ifaddrs *list)
     (void)list;
 }
 
-/* With the virtual addresses of two routers. */
+/* Reads the mocked networks, excluding the virtual addresses of two routers. */
 static struct networks *read_networks(bool with_virtual)
 {
     struct settings_router routers[2] = {{.params.address_count = 1}, {.params.address_count = 1}};
@@ -83,7 +91,7 @@ static struct networks *read_networks(bool with_virtual)
 static void finds_interface_for_address(void **unused)
 {
     static const struct {
-        const char *address, *interface; /* NULL: none holds it */
+        const char *address, *interface; /* NULL if no network contains the address. */
     } wanted[] = {
         {"10.0.0.200", "eth0"}, {"10.1.0.100", "eth1"}, {"10.1.9.9", "eth1"}, {"10.7.0.100", NULL},
         {"192.0.2.1", NULL},    {"fd00::100", "eth0"},  {"fd01::100", NULL},  {"127.9.9.9", "lo"},
@@ -116,7 +124,7 @@ static void virtual_addresses_do_not_change_hash(void **unused)
     assert_int_equal(networks_hash(without_vips), networks_hash(with_vips));
     assert_int_equal(address_parse("10.0.0.100", &address), 0);
     assert_int_equal(networks_find_address(with_vips, &address, interface),
-                     0); /* it is here, though */
+                     0); /* The address itself is still found. */
     assert_int_equal(networks_find_address(without_vips, &address, interface), -ENOENT);
     assert_int_equal(address_parse("10.0.0.12", &address), 0);
     assert_int_equal(networks_find_address(with_vips, &address, interface), 0);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What is read through an address: what the ready probe reads, there and nowhere else. */
+/* Tests how the readiness probe is redirected to another address. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -18,7 +18,7 @@ static const struct row {
     enum probe_type type;
     const char *url;
     const char *address;
-    const char *expected_url; /* NULL: it cannot be asked there */
+    const char *expected_url; /* Expected URL; NULL if the probe cannot be redirected. */
     const char *server_name;
 } rows[] = {
     {"the port stays", PROBE_TYPE_REGISTRY, "http://127.0.0.1:5000", "192.0.2.100",

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * A configuration is accepted or refused as registries do it: by the table that forms_test.py has
- * made with them.
+ * Tests that configurations are accepted or rejected as real registries do, according to the table
+ * that forms_test.py generated.
  */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -21,7 +21,7 @@
 #define LINE_BYTES 1024
 #define DIR        "/files"
 
-/* The keys that a form may leave out. */
+/* Defaults for the keys that a table entry may omit. */
 static const struct {
     const char *key, *line;
 } default_keys[] = {{"version:", "version: 0.1\n"},
@@ -56,7 +56,9 @@ static void write_full_config(const char *form, FILE *out)
     }
 }
 
-/* "refused" or "accepted" by the version; `err` has the reason of the last one that refuses. */
+/*
+ * Returns "refused" or "accepted" for a registry version; `err` receives the reason for a refusal.
+ */
 static const char *verdict_for_version(const char *form, int version, struct err *err)
 {
     struct registry_facts facts = {.rejected_by = 0};
@@ -110,7 +112,7 @@ static void test_verdicts_match_real_registries(void **state)
                    &mismatches);
         count++;
     }
-    (void)fclose(table); /* only read */
+    (void)fclose(table); /* Read-only stream: a close error loses nothing. */
     assert_int_equal(mismatches, 0);
     assert_true(count > 150);
 }

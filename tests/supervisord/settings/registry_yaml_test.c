@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What a registry's own configuration says, in the forms of 2.8 and 3, and what is refused. */
+/*
+ * Tests the parsing of a registry's configuration in the formats of versions 2.8 and 3, and the
+ * rejection of invalid ones.
+ */
 #include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -126,7 +129,7 @@ static void test_limits_size_depth_and_alias_expansion(void **state)
         memcpy(text + i, "1,", 2);
     memcpy(text, "a: [1", 5);
     check_refused("too many", text, size_bytes - 1, "has more than 20000 values");
-    /* Each alias is ten of those before it: a few lines are a milliard of values. */
+    /* Each line expands the previous one tenfold ("billion laughs"). */
     check_refused("a bomb", bomb, strlen(bomb), "line 5: has more than 20000 values");
     check_refused("NUL", "version: \"a\\0b\"", 15, "holds a NUL character");
     free(text);
@@ -176,7 +179,7 @@ static void test_parses_distribution_2_config(void **state)
     assert_memory_equal(facts.files, files, sizeof(files));
 }
 
-/* Somebody's own build may have a driver that no release has. */
+/* A custom build may have a storage driver that no release has. */
 static void test_flags_unknown_storage_driver(void **state)
 {
     const struct registry_facts facts =
@@ -190,7 +193,7 @@ static void test_flags_unknown_storage_driver(void **state)
     assert_string_equal(facts.storage, "s4");
 }
 
-/* As a person spares himself the second copy: an alias, a merge key, and what stands beside it. */
+/* YAML aliases, merge keys, and keys that override merged ones. */
 static void test_resolves_aliases_and_merge_keys(void **state)
 {
     struct registry_facts facts = parse_valid(
@@ -204,13 +207,13 @@ static void test_resolves_aliases_and_merge_keys(void **state)
     assert_int_equal(facts.port, 1);
     assert_true(facts.has_secret);
     assert_int_equal(facts.drain_ns, 0);
-    /* "<<" in quotes is a name. */
+    /* A quoted "<<" is an ordinary key. */
     facts = parse_valid(VERSION_LINE S3_LINE "http: {'<<': {addr: ':1'}, addr: ':https'}\n");
     assert_int_equal(facts.port, 443);
     assert_string_equal(facts.addr, ":443");
 }
 
-/* Who has a certificate for some names answers only who asks for one of them. */
+/* A server with a certificate for specific names answers only clients that request one of them. */
 static void test_derives_tls_server_name(void **state)
 {
     static const struct {
@@ -259,7 +262,7 @@ static void test_parses_distribution_3_config(void **state)
     assert_true(facts.s3_tls_verify);
     assert_string_equal(facts.auth, "token");
     assert_string_equal(facts.files, "/root.pem");
-    /* Its tag section is a second driver to docker-registry 2.8. */
+    /* docker-registry 2.8 treats the tag section as a second driver. */
     assert_int_equal(facts.rejected_by, REGISTRY_2);
     assert_string_equal(facts.reject_reason,
                         "line 5: storage.tag: is a second driver to this version");
@@ -281,7 +284,7 @@ static void test_accepts_alternative_notations(void **state)
     assert_string_equal(facts.host, "");
     facts = parse_valid(VERSION_LINE S3_LINE HTTP_LINE "auth: {none: {}}\n");
     assert_string_equal(facts.auth, "");
-    /* Without a scheme it is https unless told otherwise, as the driver has it. */
+    /* Without a scheme the endpoint defaults to https, as in the driver. */
     assert_string_equal(facts.s3_url, "https://127.0.0.1:9000");
     facts = parse_valid(
         VERSION_LINE
@@ -289,11 +292,11 @@ static void test_accepts_alternative_notations(void **state)
         "tls: {certificate: , key: null}}\n");
     assert_string_equal(facts.s3_url, "");
     assert_false(facts.has_secret || facts.tls);
-    /* The first document is the registry's. */
+    /* Only the first YAML document is used. */
     facts =
         parse_valid(VERSION_LINE S3_LINE HTTP_LINE "---\nversion: 0.2\nhttp: {addr: nonsense}\n");
     assert_int_equal(facts.port, 5000);
-    /* The parser ends at the length, not at a NUL. */
+    /* This configuration refers to no files. */
     assert_int_equal(facts.files_bytes, 0);
 }
 

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* A virtual router as it is written, and the elections that come of it; and its password. */
+/*
+ * Tests how a configured virtual router is split into one election per address family, and its
+ * password.
+ */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -133,7 +136,10 @@ static void test_one_family_is_one_election(void **state)
     free_parsed(&parsed);
 }
 
-/* In multicast somebody unknown would be refused, in unicast he would not be told. */
+/*
+ * If a node's link-local address is unknown, multicast must not filter by sender, and unicast
+ * cannot reach that node.
+ */
 static void test_missing_link_local_warns_or_fails(void **state)
 {
     struct parsed parsed = parse_settings(NODES_WITHOUT_LINK_LOCAL ROUTER(DUAL_STACK));
@@ -156,7 +162,7 @@ static void test_missing_link_local_warns_or_fails(void **state)
     free_parsed(&parsed);
 }
 
-/* Of the address that each node has in another network; of one more, whose it is nobody says. */
+/* Nodes with additional addresses in another network; `second` holds those of n2. */
 #define NODES_IN_TWO_NETWORKS(second)                                                              \
     "nodes = ( { name = \"n1\"; address = \"10.0.0.11\"; addresses = ( \"10.1.0.11\" ); }, "       \
     "{ name = \"n2\"; address = \"10.0.0.12\"; " second "}, "                                      \
@@ -176,13 +182,16 @@ static void test_uses_node_addresses_of_router_network(void **state)
         router_family_extract(parsed.settings, &parsed.settings->routers[0], AF_INET, &router));
     assert_string_equal(router.params.interface, "eth1");
     assert_address(&router.params.source, "10.1.0.11");
-    assert_int_equal(router.params.peer_count, 1); /* a witness sends none */
+    assert_int_equal(router.params.peer_count, 1); /* A witness sends no adverts. */
     assert_address(&router.params.peers[0], "10.1.0.12");
     assert_false(router.params.accept_any_source);
     free_parsed(&parsed);
 }
 
-/* Who is refused becomes Active beside us, so that nobody is. */
+/*
+ * A node whose adverts are dropped would become Active too, so adverts from any sender are
+ * accepted.
+ */
 static void test_accepts_any_sender_if_address_unknown(void **state)
 {
     struct parsed parsed = parse_settings(NODES_IN_TWO_NETWORKS("") ROUTER(WAN));
@@ -201,7 +210,10 @@ static void test_accepts_any_sender_if_address_unknown(void **state)
     assert_true(parsed.settings && parsed.settings->awaits_address);
     assert_non_null(strstr(parsed.warnings, "addresses[0]: is not on this host (yet)"));
     free_parsed(&parsed);
-    /* In unicast somebody must be told: where that can be reached the kernels know. */
+    /*
+     * Unicast needs a destination, so the node's main address is used and routing is left to the
+     * kernel.
+     */
     parsed = parse_settings(NODES_IN_TWO_NETWORKS("") ROUTER(WAN "transport = \"unicast\";"));
     assert_non_null(parsed.settings);
     assert_non_null(strstr(parsed.warnings, "is eth1, where not every node's address is known"));
@@ -212,7 +224,7 @@ static void test_accepts_any_sender_if_address_unknown(void **state)
     assert_address(&router.params.peers[0], "10.0.0.12");
     assert_true(router.params.accept_any_source);
     free_parsed(&parsed);
-    /* And who is known there, there. */
+    /* A node with a known address in that network is addressed there. */
     parsed = parse_settings(
         "nodes = ( { name = \"n1\"; address = \"10.0.0.11\"; addresses = ( "
         "\"10.1.0.11\" ); }, { name = \"n2\"; address = \"10.0.0.12\"; addresses = ( "
@@ -247,7 +259,7 @@ static void test_version_2_uses_whole_seconds(void **state)
 
 #define V2_WITH(rest) NODES ROUTER("version = 2; addresses = ( \"10.0.0.100\" ); " rest)
 
-/* Whoever reads what we print does not read it. */
+/* The password must not appear in any output. */
 static void test_password_is_parsed_and_never_printed(void **state)
 {
     struct parsed parsed = parse_settings(V2_WITH("legacy_password = \"s3cr\";"));

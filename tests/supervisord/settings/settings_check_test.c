@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* One row per fault that only settings as a whole can have, and one without: none is forgotten. */
+/*
+ * Tests the checks that span several settings. Every fault must have a row; some rows show valid
+ * variants.
+ */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -31,7 +34,7 @@ static struct address ipv4(uint8_t last)
     return (struct address){.family = AF_INET, .prefix_bits = 32, .bytes = {10, 0, 0, last}};
 }
 
-/* Settings without any fault. */
+/* Initializes valid settings. */
 static void init_valid_settings(struct fixture *fixture)
 {
     *fixture = (struct fixture){
@@ -126,7 +129,7 @@ static void vrid_in_two_networks(struct fixture *fixture)
     SET(fixture->routers[1].params.interface, "eth1");
 }
 
-/* As on a host that is no node. */
+/* The interfaces are unknown, as on a host that is not a node. */
 static void same_vrid_without_interfaces(struct fixture *fixture)
 {
     fixture->routers[1].params.vrid = fixture->routers[0].params.vrid;
@@ -198,7 +201,7 @@ static void version_2_fractional_interval(struct fixture *fixture)
     fixture->routers[0].params.advert_interval_ns = 1500 * NS_PER_MS;
 }
 
-/* In a virtual router of IPv6 alone, the nodes' link-local addresses being known. */
+/* An IPv6-only virtual router whose link-local address is not the first. */
 static void link_local_last(struct fixture *fixture)
 {
     fixture->routers[0].params.address_count = 2;
@@ -226,7 +229,10 @@ static void group_of_two_intervals(struct fixture *fixture)
 #define MANY_ROUTERS (SETTINGS_GROUP_REQUIRES_MAX / SETTINGS_REQUIRES_MAX + 2)
 #define MANY_PROBES  (SETTINGS_GROUP_REQUIRES_MAX + 1)
 
-/* `count` probes, which the virtual routers of one group require in turn; the last one, the first too. */
+/*
+ * Spreads `count` required probes over the routers of one group. The last router requires the first
+ * probe again.
+ */
 static void require_many(struct fixture *fixture, size_t count)
 {
     static struct settings_router routers[MANY_ROUTERS];
@@ -484,7 +490,7 @@ static void arguments_on_non_exec_probe(struct fixture *fixture)
     fixture->probes[0].arguments_bytes = sizeof("-v");
 }
 
-/* Behind the usual ones so many more, which differ in their names alone. */
+/* Appends `count` copies of a probe that differ only in their names. */
 static void add_probes(struct fixture *fixture, const struct probe_params *model, size_t count)
 {
     static struct probe_params probes[PROBES + REGISTRY_EXECS_MAX + 1];
@@ -525,7 +531,7 @@ static void valid_file_probe(struct fixture *fixture)
     fixture->probes[0].file.max_age_ns = NS_PER_S;
 }
 
-/* A second has a byte of 0 first. */
+/* The low byte of NS_PER_S is 0, so a check of only the first byte would miss it. */
 static void max_age_on_non_file_probe(struct fixture *fixture)
 {
     fixture->probes[0].file.max_age_ns = NS_PER_S;
@@ -1011,7 +1017,7 @@ static void test_every_fault_has_a_row(void **state)
             fail_msg("fault %zu has no row", fault);
 }
 
-/* More findings than room: all are counted, only the room is written. */
+/* All findings are counted, but only as many as fit are stored. */
 static void test_counts_findings_beyond_capacity(void **state)
 {
     struct fixture *fixture = malloc(sizeof(*fixture));

@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * What people read when their file is wrong, to the letter, and what a right one becomes.
+ * Tests the exact error messages for invalid configurations, and the effective settings of valid
+ * ones.
  *
- * Each tests/golden/settings/NAME.conf is read; NAME.expected holds the mistakes, or the warnings
- * and the dump. REGHA_WRITE_GOLDEN=1 writes them anew, to be read with git diff.
+ * Each tests/golden/settings/NAME.conf is read; NAME.expected holds the errors, or the warnings and
+ * the dump. REGHA_WRITE_GOLDEN=1 rewrites those files; review them with git diff.
  */
 #include <errno.h>
 #include <glob.h>
@@ -29,7 +30,7 @@
 #define FILE_MAX_BYTES (1024 * 1024)
 #define PATH_BYTES     256
 
-/* What a reading says, all of it: mistakes, or warnings and the dump. */
+/* Reads a configuration and returns all output: the errors, or the warnings and the dump. */
 static char *read_and_capture_output(const char *path, struct host_fixture *fixture,
                                      struct settings **ret_settings)
 {
@@ -75,7 +76,7 @@ static void check_golden(const char *path, const char *output)
     file_free(&file);
 }
 
-/* The fixture is told by the file's name what to be. */
+/* The file name selects the behavior of the simulated host. */
 static struct host_fixture fixture_for(const char *path)
 {
     return (struct host_fixture){.dir = ".",
@@ -120,7 +121,10 @@ static void test_output_matches_golden_files(void **state)
     assert_true(for_each_golden_config(check_golden_config) >= 10);
 }
 
-/* But for where its list lies, and that an interface which is written is no guess. */
+/*
+ * Compares two routers, ignoring the addresses of their lists and whether the interface was
+ * guessed.
+ */
 static void check_same_router(const struct settings_router *a, const struct settings_router *b)
 {
     struct settings_router one, other;
@@ -154,7 +158,7 @@ static void check_same(const struct settings *a, const struct settings *b)
     assert_memory_equal(a->registries, b->registries, a->registry_count * sizeof(*a->registries));
 }
 
-/* What is dumped reads back to the same settings, and is dumped the same but for the origins. */
+/* A dump must parse back to the same settings. */
 static void check_dump_round_trip(const char *path)
 {
     struct host_fixture fixture = fixture_for(path);
@@ -201,7 +205,7 @@ static void test_key_descriptions_match_golden_file(void **state)
     free(output);
 }
 
-/* A default is text, too: each must be one that its key allows. */
+/* Defaults are strings too, so each must be a valid value of its key. */
 static void check_defaults(const struct key *keys)
 {
     static union {
@@ -271,13 +275,13 @@ static void expect_output_contains(const char *path, const char *want)
     struct host_fixture fixture = {.dir = "."};
     char *output = read_and_capture_output(path, &fixture, NULL);
 
-    /* The temporary folder's name is not known beforehand. */
+    /* Only a substring is compared, because the temporary directory's name varies. */
     if (!strstr(output, want))
         fail_msg("%s: got %s, want %s", path, output, want);
     free(output);
 }
 
-/* Files that cannot be kept in a repository. */
+/* Special files that cannot be stored in the repository. */
 static void test_rejects_special_or_oversized_files(void **state)
 {
     char dir[] = "/tmp/regha-settings-XXXXXX", path[PATH_BYTES], other[PATH_BYTES];
@@ -318,7 +322,7 @@ static void add_text(char *text, size_t size_bytes, const char *more)
     snprintf(text + used, size_bytes - used, "%s", more);
 }
 
-/* As many includes as are allowed, one more, and more text in them than one file may have. */
+/* Tests the maximum number of includes, one more than that, and the limit on their total size. */
 static void test_limits_number_and_size_of_includes(void **state)
 {
     char dir[] = "/tmp/regha-settings-XXXXXX", path[PATH_BYTES], part[PATH_BYTES];
@@ -348,8 +352,7 @@ static void test_limits_number_and_size_of_includes(void **state)
     free(big);
 }
 
-/* The kinds of mistakes do not end with the first hundred. */
-/* No limit that the manual does not name refuses a configuration that it allows. */
+/* The documented maximum number of probes must not hit an undocumented limit. */
 static void test_accepts_max_number_of_probes(void **state)
 {
     char path[] = "/tmp/regha-settings-XXXXXX";
@@ -389,7 +392,7 @@ static void test_truncates_long_error_list(void **state)
     char *output = read_and_capture_output(path, &fixture, NULL);
     assert_non_null(strstr(output, ":1: x0: unknown"));
     assert_non_null(strstr(output, ":499: x498: unknown"));
-    /* The others, and nodes and virtual_routers missing. */
+    /* The remaining unknown keys, plus the missing nodes and virtual_routers. */
     assert_non_null(strstr(output, "... and 9502 more\n"));
     free(output);
     out = fopen(path, "a");
@@ -399,7 +402,7 @@ static void test_truncates_long_error_list(void **state)
     unlink(path);
 }
 
-/* The derived secret is in the environment, and nowhere people look. */
+/* The derived secret is in the registry's environment, but not in the dump. */
 static void test_derived_secret_is_not_printed(void **state)
 {
     struct host_fixture fixture = {.dir = "."};
@@ -439,7 +442,7 @@ static void test_writes_launcher_policy_and_port_list(void **state)
     settings_free(settings);
 }
 
-/* Mistakes of a text that is in no file are told by its lines, or as a whole. */
+/* Errors in a string are reported with a line number, if any, and without a file name. */
 static void test_validates_config_string(void **state)
 {
     struct host_fixture fixture = {.dir = "."};

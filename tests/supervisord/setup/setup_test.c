@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* regha-setup makes files of answers, which reghad and the registry read, and words. */
+/* Tests how regha-setup turns its answers into configuration files and instructions. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -37,7 +37,7 @@ static const char *render_registry_config(const struct setup_answers *answers)
     return output;
 }
 
-/* The example and the manual show what is written. */
+/* The example file and the manual must contain exactly the generated configuration. */
 static void test_docs_match_generated_config(void **state)
 {
     static const char *const pages[] = {EXAMPLE, MANUAL};
@@ -77,7 +77,7 @@ static void test_generated_registry_config_parses_back(void **state)
     assert_string_equal(found, "");
 }
 
-/* With a certificate it speaks TLS, and the next run finds it there. */
+/* A certificate enables TLS, and a later run finds the certificate in the file. */
 static void test_certificate_enables_tls(void **state)
 {
     struct setup_answers answers = sample_answers;
@@ -120,7 +120,7 @@ static void test_prints_join_and_client_instructions(void **state)
 
     (void)state;
     setup_config_join_instructions(&answers, 2, "/run/join", "",
-                                   &text); /* this machine is no node */
+                                   &text); /* This host is not a node. */
     assert_string_equal(output, "");
     setup_config_join_instructions(&answers, 0, "/run/join", "sudo ", &text);
     assert_non_null(
@@ -145,7 +145,8 @@ static void test_completes_and_validates_answers(void **state)
     (void)state;
     setup_answers_complete(&answers, &sample_answers);
     assert_string_equal(answers.port, "5001");
-    assert_string_equal(answers.secret_key, ""); /* it belongs to the other access key */
+    /* Not inherited, because it belongs to the other access key. */
+    assert_string_equal(answers.secret_key, "");
     assert_true(setup_answers_same_cluster(&answers, &sample_answers));
     assert_false(setup_answers_same_store(&answers, &sample_answers));
     assert_null(setup_answers_validate_bucket("registry"));

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The log's line of an event: each value whole, so that each is a field of the journal. */
+/* Values with spaces are quoted in an event's log line, so that each becomes one journal field. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

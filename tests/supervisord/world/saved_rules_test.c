@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Files of rules as nft lists them, with our tables and with others that are named alike. */
+/* Rule files as nft lists them, with regha's tables or with similarly named ones. */
 #include "supervisord/world/saved_rules.h"
 
 #include <setjmp.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Who leads whom, and what follows. */
+/* Tests which router leads a group, and which router a registry follows. */
 #include "supervisord/world/leader.h"
 #include "tests/supervisord/pointers.h"
 
@@ -67,7 +67,7 @@ static void first_router_of_group_is_leader(void **unused)
     }
 }
 
-/* What follows any of a group follows the one that leads it, and no other one. */
+/* A registry that follows any member of a group follows only the group's leader. */
 static void registry_follows_group_leader(void **unused)
 {
     (void)unused;

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* How many addresses are announced at once: it is the wire that has a limit, not the device. */
+/*
+ * Tests how many addresses are announced in one burst. The limit applies per physical interface,
+ * not per macvlan device.
+ */
 #include "vrrp/kernel/address/announce.h"
 
 #include <linux/if_link.h>
@@ -14,7 +17,7 @@
 #include "vrrp/kernel/vmac/device.h"
 
 #define ROUTERS            120
-#define FIRST_DEVICE_INDEX 100 /* the number of the first device of a virtual MAC address */
+#define FIRST_DEVICE_INDEX 100 /* Interface index of the first virtual MAC device. */
 #define INTERFACES         2
 #define TOTAL_ADDRESSES    (ROUTERS * KERNEL_ADDRESSES)
 #define MAX_BURST          (KERNEL_PACE_FIRST_BURST + 1)
@@ -68,7 +71,7 @@ static void write_goal(struct kernel_goal *goal, const struct row *row, uint8_t 
         goal->addresses[i] = (struct address){AF_INET, 32, {10, 0, vrid, i}};
 }
 
-/* All addresses are wanted, and there. */
+/* Sets up a state in which all addresses are wanted and present. */
 static void set_up(struct kernel_state *state, const struct row *row)
 {
     static struct kernel_goal goals[ROUTERS];
@@ -105,7 +108,8 @@ static void test_burst_limit_is_per_interface(void **unused)
 {
     (void)unused;
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
-        struct kernel_announce announce = {.fd = -1}; /* what cannot be sent counts as well */
+        /* Announcements count even if sending fails. */
+        struct kernel_announce announce = {.fd = -1};
         struct kernel_state state = {0};
         size_t sent = 0;
 

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The breaker's text, and what it reads of nft's. The kernel's view is in breaker_test.py. */
+/*
+ * Tests the breaker's nftables rules and the parsing of nft's output. breaker_test.py tests them
+ * against the kernel.
+ */
 #include "vrrp/kernel/breaker/rules.h"
 
 #include <setjmp.h>
@@ -157,7 +160,7 @@ static void blocks_only_routable_unicast_peers(void **state)
     assert_false(kernel_breaker_rules_may_cut(&no_address));
 }
 
-/* An address that may not be cut is in no set, whatever the goal says. */
+/* An address that must not be blocked is never added to a set, regardless of the goal. */
 static void loopback_is_never_written(void **state)
 {
     struct kernel_breaker_goal goal = {.peer_count = 1};

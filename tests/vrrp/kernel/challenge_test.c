@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The bytes of a segment, compared with ones whose checksums were computed apart. */
+/*
+ * Compares the encoded challenge segments with reference packets whose checksums were computed
+ * independently.
+ */
 #include "vrrp/kernel/clients/challenge.h"
 
 #include <setjmp.h>

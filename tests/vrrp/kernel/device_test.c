@@ -31,7 +31,7 @@ static void test_builds_device_names(void **state)
     static const struct {
         uint8_t family, vrid;
         uint32_t parent;
-        const char *name; /* NULL: none */
+        const char *name; /* NULL if no name fits. */
     } rows[] = {
         {AF_INET, 51, 2, "rg4-51-2"},
         {AF_INET6, 255, 0x1fffff, "rg6-255-1fffff"},
@@ -51,7 +51,7 @@ static void test_builds_device_names(void **state)
     }
 }
 
-/* Name, kind and MAC address together; nobody else's device is ever removed. */
+/* Name, device type and MAC address must all match, so that a foreign device is never removed. */
 static void test_recognizes_only_own_devices(void **state)
 {
     struct kernel_observe_link link = make_own_device();

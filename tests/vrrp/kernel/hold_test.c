@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What the kernel is told of connections that wait: only beginnings, only to these, only for a second. */
+/*
+ * Tests the rules that delay new connections: they drop only SYNs, only to the held endpoints, and
+ * only for one second.
+ */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -26,7 +29,7 @@ static void drops_only_syns_to_held_ports(void **unused)
         strstr(text, "add element inet regha_hold held_4 { 192.0.2.100 . 5000 timeout 1000ms }\n"));
     assert_non_null(
         strstr(text, "add element inet regha_hold held_6 { 2001:db8::64 . 443 timeout 1000ms }\n"));
-    /* The third one has no address and no port. */
+    /* The third endpoint is skipped because it has no address and no port. */
     size_t elements = 0;
     for (const char *cursor = text; (cursor = strstr(cursor, "add element")); cursor++)
         elements++;

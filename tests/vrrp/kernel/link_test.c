@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Which address an interface calls its own, and when announcements begin anew. */
+/*
+ * Tests the selection of an interface's primary address, and which link changes restart
+ * announcements.
+ */
 #include "vrrp/kernel/address/link.h"
 
 #include <linux/rtnetlink.h>
@@ -15,7 +18,7 @@
 struct row {
     const char *description;
     struct kernel_observed_entry entries[3];
-    const char *ipv4; /* "": none */
+    const char *ipv4; /* Expected address; "" for none. */
     const char *ipv6;
 };
 
@@ -107,28 +110,31 @@ static void unknown_interface_has_no_index(void **state)
     assert_false(link.up);
 }
 
-/* Whoever listens there may have learnt something else meanwhile. */
+/* After these changes, neighbors may have stale cache entries, so announcements restart. */
 static void link_changes_restart_announcements(void **state)
 {
     struct kernel_links links = {0};
     struct kernel_observe_link link = {.ifindex = IFINDEX, .name = "eth0"};
 
     (void)state;
-    assert_int_equal(kernel_link_put(&links, &link, 0), 0); /* down */
+    assert_int_equal(kernel_link_put(&links, &link, 0), 0); /* The link is down. */
     link.up = true;
-    assert_int_equal(kernel_link_put(&links, &link, 0), 1); /* came up */
+    assert_int_equal(kernel_link_put(&links, &link, 0), 1); /* The link came up. */
     link.mtu = 9000;
     assert_int_equal(kernel_link_put(&links, &link, 0), 0);
     link.mac[5] = 1;
-    assert_int_equal(kernel_link_put(&links, &link, 0), 1); /* another device behind it */
+    assert_int_equal(kernel_link_put(&links, &link, 0), 1); /* The MAC address changed. */
     link.is_router = true;
-    assert_int_equal(kernel_link_put(&links, &link, 0), 1); /* neighbours keep what an NA says */
+    /* Neighbors cache the router flag of an NA. */
+    assert_int_equal(kernel_link_put(&links, &link, 0), 1);
     assert_int_equal(kernel_link_put(&links, &link, 0), 0);
     assert_int_equal(links.count, 1);
     kernel_link_fini(&links);
 }
 
-/* The kernel drops the routes of what goes down, and what happened before a full list is not known. */
+/*
+ * The kernel deletes the routes of a link that goes down, and a full dump may hide such an event.
+ */
 static void forgets_routes_after_link_down(void **state)
 {
     struct kernel_links links = {0};
@@ -169,7 +175,10 @@ static void full_dump_removes_stale_links(void **state)
     kernel_link_fini(&links);
 }
 
-/* The guard's rules name whoever may answer for another one: not written anew at each event. */
+/*
+ * The guard's rules list the interfaces that can answer ARP, so they are rewritten only if that set
+ * changes.
+ */
 static void only_topology_changes_rebuild_guard(void **state)
 {
     struct kernel_links links = {0};
@@ -187,7 +196,7 @@ static void only_topology_changes_rebuild_guard(void **state)
     link.mtu = 9000;
     assert_int_equal(kernel_link_put(&links, &link, 1), 0);
     assert_int_equal(links.generation, 0);
-    link.arp = false; /* a port of another one */
+    link.arp = false; /* The link became a port of another device. */
     assert_int_equal(kernel_link_put(&links, &link, 1), 0);
     assert_int_equal(links.generation, 1);
     memcpy(link.name, "eth1", 4);

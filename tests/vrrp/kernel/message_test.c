@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What one process writes the other one reads; what breaks a limit is refused. */
+/*
+ * Tests the round trip of regha-net's messages, and the rejection of messages that exceed a limit.
+ */
 #include "vrrp/kernel/message.h"
 
 #include <errno.h>
@@ -111,7 +113,7 @@ static void link_survives_round_trip(void **state)
     assert_int_equal(decoded.ipv6.family, 0);
 }
 
-/* Every length but the right one is refused, and nothing beyond the bytes is read (ASan). */
+/* Every truncated message is rejected without over-reading (checked by ASan). */
 static void rejects_truncated_message(void **state)
 {
     const struct kernel_goal goal = full_goal();
@@ -142,7 +144,9 @@ static void rejects_out_of_range_values(void **state)
     assert_int_equal(wire_encode(&kernel_message_goal, &goal, bytes, sizeof(bytes)), -EINVAL);
 }
 
-/* `addresses` and `present` share their count: a message that gives them two is nonsense. */
+/*
+ * `addresses` and `present` share one count, so a message with two different counts is malformed.
+ */
 static void rejects_mismatched_array_counts(void **state)
 {
     const size_t second_count_offset = WIRE_HEADER_BYTES + 2 + 1 + 2 + 1 + 3 + 1 + 3 * 18;
@@ -153,7 +157,7 @@ static void rejects_mismatched_array_counts(void **state)
     (void)state;
     assert_int_equal(bytes[second_count_offset], 3);
     memmove(bytes + second_count_offset + 1, bytes + second_count_offset + 2,
-            (size_t)length - second_count_offset - 2); /* one truth less */
+            (size_t)length - second_count_offset - 2); /* Remove one element of `present`. */
     length--;
     bytes[second_count_offset] = 2;
     bytes[2]--;

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What goes to the kernel, byte by byte as nft sends it; that it is taken is for the breaker's test. */
+/*
+ * Compares the netlink messages for set elements byte for byte with those of nft. The breaker's
+ * test checks that the kernel accepts them.
+ */
 #include "vrrp/kernel/netlink/nft_elements.h"
 
 #include <linux/netfilter.h>
@@ -11,17 +14,17 @@
 
 #include <cmocka.h>
 
-/* Numbers of a word, as this machine has them; the rest in network order. */
+/* Netlink headers are in host byte order; the values are in network byte order. */
 static void test_ipv4_batch_matches_nft(void **state)
 {
     static const char *const sets[] = {"cut_4"};
     static const uint8_t expected[] = {
-        /* NFNL_MSG_BATCH_BEGIN for nftables */
+        /* NFNL_MSG_BATCH_BEGIN for nftables. */
         20, 0, 0, 0, 0x10, 0, 1, 0, 7, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 10,
-        /* NFT_MSG_DELSETELEM: table "t", set "cut_4", no element: all of them */
+        /* NFT_MSG_DELSETELEM for table "t", set "cut_4". Without elements, it flushes the set. */
         40, 0, 0, 0, 14, 10, 5, 0, 8, 0, 0, 0, 0, 0, 0, 0, 1, 0, 0, 0, 6, 0, 1, 0, 't', 0, 0, 0, 10,
         0, 2, 0, 'c', 'u', 't', '_', '4', 0, 0, 0,
-        /* NFT_MSG_NEWSETELEM: 192.0.2.11 . 9000, for 900 ms */
+        /* NFT_MSG_NEWSETELEM: 192.0.2.11 . 9000 with a timeout of 900 ms. */
         76, 0, 0, 0, 12, 10, 5, 4, 9, 0, 0, 0, 0, 0, 0, 0, 1, 0, 0, 0, 6, 0, 1, 0, 't', 0, 0, 0, 10,
         0, 2, 0, 'c', 'u', 't', '_', '4', 0, 0, 0, 36, 0, 3, 0x80, 32, 0, 1, 0x80, 16, 0, 1, 0x80,
         12, 0, 1, 0, 192, 0, 2, 11, 0x23, 0x28, 0, 0, 12, 0, 4, 0, 0, 0, 0, 0, 0, 0, 3, 0x84,
@@ -37,7 +40,7 @@ static void test_ipv4_batch_matches_nft(void **state)
     uint8_t *bytes = kernel_nft_elements_encode(&change, 7, &length);
     assert_non_null(bytes);
     assert_int_equal(length, 20 + 40 + 76 + 20);
-    /* The port of the sender is the kernel's matter. */
+    /* Ignore the sender's netlink port ID, which the kernel assigns. */
     for (size_t i = 0; i < length; i += ((struct nlmsghdr *)(void *)(bytes + i))->nlmsg_len)
         ((struct nlmsghdr *)(void *)(bytes + i))->nlmsg_pid = 0;
     assert_memory_equal(bytes, expected, sizeof(expected));

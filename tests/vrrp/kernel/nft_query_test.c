@@ -14,7 +14,7 @@
 #define QUERY_SEQ 7
 
 #define NFGENMSG 5, 0, 0, 0 /* struct nfgenmsg */
-/* An element of the set: the index of an interface, the ms it had and those that are left. */
+/* A set element: an interface index, its timeout, and the remaining time in ms. */
 #define ELEMENT(index, ms)                                                                         \
     40, 0, 1, 0x80, 12, 0, 1, 0x80, 8, 0, 1, 0, index, 0, 0, 0, 12, 0, 4, 0, 0, 0, 0, 0, 0, 0,     \
         0x0b, 0xb8, 12, 0, 5, 0, 0, 0, 0, 0, 0, 0, (ms) >> 8, (ms)&0xff
@@ -119,7 +119,7 @@ static uint64_t fingerprint_of(uint8_t table, uint8_t first, uint8_t second)
     feed_message(&search, MSG_NEWRULE, QUERY_SEQ, BYTES_AND_SIZE(first_rule_message));
     feed_message(&search, MSG_NEWRULE, QUERY_SEQ, BYTES_AND_SIZE(second_rule_message));
     feed_message(&search, MSG_NEWRULE, QUERY_SEQ - 1,
-                 BYTES_AND_SIZE(first_rule_message)); /* for a former question */
+                 BYTES_AND_SIZE(first_rule_message)); /* A reply to an earlier query is ignored. */
     return search.fingerprint;
 }
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* A packet filter that refuses the same again and again is said once, until it has accepted something. */
+/* Tests that a repeated nftables error is logged only once, until a command succeeds. */
 #include <sched.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -48,7 +48,7 @@ static void logs_repeated_error_once(void **state)
 
     (void)state;
     if (unshare(CLONE_NEWUSER | CLONE_NEWNET) < 0)
-        skip(); /* a container that may not */
+        skip(); /* The container may forbid new namespaces. */
     FILE *log = tmpfile();
     const int saved_stderr = dup(STDERR_FILENO);
     assert_non_null(log);

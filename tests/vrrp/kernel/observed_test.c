@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The table against a list that is too simple to be wrong. */
+/* Tests the hash table of observed addresses against a trivial reference model. */
 #include "vrrp/kernel/address/observed.h"
 
 #include <setjmp.h>
@@ -35,7 +35,7 @@ static void put_find_remove(void **state)
     assert_non_null(kernel_observed_put(&observed, &elsewhere));
     assert_int_equal(observed.count, 3);
 
-    /* Both prefix lengths of the host, and not the one of another interface. */
+    /* Finds both prefix lengths of the address, but not the entry of another interface. */
     struct kernel_observed_entry *found = kernel_observed_next(&observed, 1, &one.address, NULL);
     assert_non_null(found);
     found = kernel_observed_next(&observed, 1, &one.address, found);
@@ -104,7 +104,10 @@ static void assert_matches_model(struct kernel_observed *observed, bool is_prese
     assert_int_equal(observed->count, count);
 }
 
-/* Chains wrap around the end of the table, and gaps close; a fixed sequence of pseudo-randoms. */
+/*
+ * Uses a fixed pseudo-random sequence, so that probe chains wrap around the table and deletions
+ * close gaps.
+ */
 static void matches_model_under_random_changes(void **state)
 {
     static struct kernel_observed_entry memory[256];

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Which announcement goes when. Time is a loop variable. */
+/* Tests the schedule and rate limits of announcements, with a simulated clock. */
 #include "vrrp/kernel/address/pace.h"
 
 #include <setjmp.h>
@@ -13,7 +13,7 @@
 #define SENT_MAX   64
 #define START_TIME ((struct monotime){1000 * NS_PER_S})
 
-/* When one address is announced during `span_ns`, in ms after its start. */
+/* Simulates `duration_ns` and records when one address is announced, in ms after the start. */
 static size_t simulate(struct kernel_pace *pace, int64_t duration_ns, int64_t sent_ms[SENT_MAX])
 {
     struct kernel_pace_limits limits = {0};
@@ -46,7 +46,8 @@ static void stops_without_refresh_interval(void **state)
     struct kernel_pace pace = {0};
 
     (void)state;
-    kernel_pace_start(&pace, 0, 0, START_TIME); /* no repeat is still one announcement */
+    /* A repeat count of 0 still sends one announcement per round. */
+    kernel_pace_start(&pace, 0, 0, START_TIME);
     assert_int_equal(simulate(&pace, 3600 * NS_PER_S, sent_ms), ARRAY_SIZE(expected_ms));
     assert_memory_equal(sent_ms, expected_ms, sizeof(expected_ms));
 }
@@ -64,7 +65,10 @@ static void sends_nothing_after_stop(void **state)
     assert_true(kernel_pace_next(&pace, &limits).ns == MONOTIME_NEVER.ns);
 }
 
-/* 255 virtual routers: every first announcement at once, whatever the repeats of others used. */
+/*
+ * With 255 virtual routers, every first announcement goes out immediately, even if repeats have
+ * used up their limit.
+ */
 static void first_announcements_bypass_repeat_limit(void **state)
 {
     static struct kernel_pace firsts[255];
@@ -87,7 +91,7 @@ static void first_announcements_bypass_repeat_limit(void **state)
     }
 }
 
-/* 255 x 20 addresses: no millisecond has more frames than the rates and bursts allow. */
+/* With 255 x 20 addresses, the number of frames never exceeds the rate and burst limits. */
 static void rate_is_bounded(void **state)
 {
     static struct kernel_pace schedules[5100];
@@ -113,7 +117,7 @@ static void rate_is_bounded(void **state)
         }
         assert_true(sent <= allowed);
     }
-    assert_int_equal(sent, 5100 * 15); /* nobody starves */
+    assert_int_equal(sent, 5100 * 15); /* No address starves. */
     assert_true(last_first_ms <=
                 (5100 - KERNEL_PACE_FIRST_BURST) * 1000 / KERNEL_PACE_FIRST_RATE + 1);
     assert_true(last_ms <= 5100 * 14 * INT64_C(1000) / KERNEL_PACE_REPEAT_RATE + 1000);

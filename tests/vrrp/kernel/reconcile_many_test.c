@@ -1,11 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Many addresses that move at once answer by routes until they are there, and all are renewed. */
+/*
+ * Tests the failover of many addresses at once: local routes stand in until the addresses are
+ * added, and all lifetimes are renewed.
+ */
 #include <errno.h>
 
 #include "base/macro.h"
 #include "tests/vrrp/kernel/story.h"
 
-/* Three wants of which one change fits each time. */
+/* Three addresses are wanted, and each pass has capacity for one change. */
 static void adds_all_routes_before_addresses(void **state)
 {
     static const unsigned steps[] = {KERNEL_CHANGE_ROUTE, KERNEL_CHANGE_ROUTE, KERNEL_CHANGE_ROUTE,
@@ -50,8 +53,8 @@ static void removes_route_of_unwanted_address(void **state)
     scenario.want.hold = false;
     assert_int_equal(next_change(&scenario, NOW), KERNEL_CHANGE_REMOVE);
     assert_true(scenario.change.has_placeholder);
-    assert_int_equal(report_result(&scenario, ESRCH, NOW),
-                     KERNEL_OUTCOME_REMOVED); /* its link went down */
+    /* The route is already gone because its link went down. */
+    assert_int_equal(report_result(&scenario, ESRCH, NOW), KERNEL_OUTCOME_REMOVED);
     assert_int_equal(next_change(&scenario, NOW), NO_CHANGE);
 
     begin_with_route(&scenario);
@@ -61,7 +64,7 @@ static void removes_route_of_unwanted_address(void **state)
     assert_int_equal(next_change(&scenario, NOW), NO_CHANGE);
 }
 
-/* The request removed the route all the same. */
+/* The failed request has removed the route anyway. */
 static void failed_add_also_loses_route(void **state)
 {
     struct scenario scenario;
@@ -89,7 +92,10 @@ static void foreign_address_is_never_routed(void **state)
 
 #define MANY_ADDRESSES 200
 
-/* Addresses that were renewed at NOW; routes stand in for those from `routed_from` on. */
+/*
+ * Sets up addresses that were renewed at NOW. From index `routed_from` on, routes stand in for
+ * them.
+ */
 static void begin_with_many_addresses(struct scenario *scenario, size_t routed_from)
 {
     static struct kernel_observed_entry entries[512];
@@ -113,7 +119,10 @@ static void begin_with_many_addresses(struct scenario *scenario, size_t routed_f
     scenario->reconcile.want_count = MANY_ADDRESSES;
 }
 
-/* For a minute the kernel takes 8 ms for a change: 1.6 s for all, longer than a renewal's period. */
+/*
+ * Simulates one minute in which each change takes 8 ms. That is 1.6 s for all addresses, longer
+ * than the renewal period.
+ */
 static void run_slowly(struct scenario *scenario)
 {
     struct kernel_change changes[40];

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What is wanted, what is there, what is done: one row, one rule. */
+/* Tests which change follows from the desired and the observed state of an address. */
 #include <errno.h>
 #include <stdio.h>
 
@@ -9,11 +9,11 @@
 struct row {
     const char *description;
     enum presence presence;
-    bool wanted; /* by any goal */
+    bool wanted; /* Some goal lists the address. */
     bool hold;
     bool goals_known;
     bool orphaned;
-    unsigned change; /* enum kernel_change_kind or NOTHING */
+    unsigned change; /* An enum kernel_change_kind, or NOTHING. */
 };
 
 static const struct row rows[] = {
@@ -81,7 +81,7 @@ static void removed_by_others_is_restored(void **state)
     assert_int_equal(report_result(&scenario, 0, NOW), KERNEL_OUTCOME_RESTORED);
 }
 
-/* Also one that was found running when we started. */
+/* An address that was adopted at startup is restored as well. */
 static void adopted_is_restored(void **state)
 {
     struct scenario scenario;
@@ -195,7 +195,7 @@ static void skips_diff_when_nothing_changed(void **state)
     assert_int_equal(step_unchanged(&scenario, scenario.next), KERNEL_CHANGE_RENEW);
     assert_int_equal(scenario.reconcile.round, round);
     kernel_observed_find(&scenario.observed, IFINDEX, &vip)->want_index = 7;
-    observe_address(&scenario.observed, TAGGED, NOW); /* the event of a renewal */
+    observe_address(&scenario.observed, TAGGED, NOW); /* The kernel's event for a renewal. */
     assert_int_equal(kernel_observed_find(&scenario.observed, IFINDEX, &vip)->want_index, 7);
     kernel_observed_remove(&scenario.observed, IFINDEX, &vip);
     assert_int_equal(next_change(&scenario, NOW), KERNEL_CHANGE_ADD);
@@ -216,7 +216,9 @@ static void retries_failed_renewal_soon(void **state)
     assert_int_equal(next_change(&scenario, scenario.next), KERNEL_CHANGE_RENEW);
 }
 
-/* The guard comes, and the lifetime grows; it is lost, and the long lifetime must not stay. */
+/*
+ * The lifetime is extended while the guard is active, and shortened again when the guard is lost.
+ */
 static void lifetime_follows_the_guard(void **state)
 {
     struct scenario scenario;
@@ -254,8 +256,8 @@ static void many_addresses_are_renewed_less_often(void **state)
     scenario.reconcile.wants = wants;
     scenario.reconcile.want_count = ARRAY_SIZE(wants);
     assert_int_equal(next_change(&scenario, NOW), KERNEL_CHANGE_ADD);
-    assert_int_equal(scenario.change.valid_s,
-                     KERNEL_RECONCILE_VALID_S); /* nothing else silences it */
+    /* Without a guard, only the short lifetime fences the address. */
+    assert_int_equal(scenario.change.valid_s, KERNEL_RECONCILE_VALID_S);
     observe_address(&scenario.observed, TAGGED, NOW);
     wants[0].guarded = true;
     assert_int_equal(next_change(&scenario, now), KERNEL_CHANGE_RENEW);
@@ -265,7 +267,10 @@ static void many_addresses_are_renewed_less_often(void **state)
     assert_int_equal(next_change(&scenario, monotime_add(now, 15 * NS_PER_S)), KERNEL_CHANGE_RENEW);
 }
 
-/* Before any goal, and after the last word of regha-vrrp: kept alive for a while, then no more. */
+/*
+ * Before the first goal, and after regha-vrrp disconnects, addresses are renewed only for a grace
+ * period.
+ */
 static void renews_orphans_only_during_grace_period(void **state)
 {
     struct scenario scenario;
@@ -277,7 +282,7 @@ static void renews_orphans_only_during_grace_period(void **state)
     scenario.reconcile.want_count = 0;
     scenario.reconcile.goals_known = false;
     scenario.reconcile.orphaned_at = end;
-    observe_address(&scenario.observed, TAGGED, (struct monotime){0}); /* found at start */
+    observe_address(&scenario.observed, TAGGED, (struct monotime){0}); /* Found at startup. */
     for (struct monotime now = NOW; now.ns != MONOTIME_NEVER.ns; now = scenario.next)
         if (next_change(&scenario, now) == KERNEL_CHANGE_RENEW) {
             assert_false(monotime_reached(end, now));
@@ -304,7 +309,7 @@ static void expired_orphan_counts_as_new_add(void **state)
     assert_int_equal(report_result(&scenario, 0, NOW), KERNEL_OUTCOME_ADDED);
 }
 
-/* Two goals name the same address: whoever holds it wins. */
+/* If two goals list the same address, the one that holds it wins. */
 static void holding_goal_wins_shared_address(void **state)
 {
     struct scenario scenario;
@@ -364,7 +369,10 @@ static struct kernel_reconcile make_reconcile(struct kernel_wanted_address *want
                                      .orphaned_at = MONOTIME_NEVER};
 }
 
-/* The kernel would keep what is wrong with it, and remove ours along with the stray. */
+/*
+ * Otherwise the kernel would keep the wrong attributes, and removing the stale address would remove
+ * the new one too.
+ */
 static void removes_mismatched_ipv6_address_first(void **state)
 {
     static const struct {
@@ -408,14 +416,15 @@ static void removes_mismatched_ipv6_address_first(void **state)
             continue;
         assert_int_equal(changes[0].address.prefix_bits, cases[i].prefix_bits);
         kernel_reconcile_result(&reconcile, &changes[0], 0, NOW);
-        kernel_observed_remove(&observed, IFINDEX, &existing.address); /* its event */
+        /* The kernel's event for the removal. */
+        kernel_observed_remove(&observed, IFINDEX, &existing.address);
         assert_int_equal(kernel_reconcile_diff(&reconcile, NOW, changes, CHANGES_MAX, &next), 1);
         assert_int_equal(changes[0].kind, KERNEL_CHANGE_ADD);
         assert_int_equal(changes[0].address.prefix_bits, 128);
     }
 }
 
-/* Its event comes later than the answer, and may come very late. */
+/* The kernel's event follows the acknowledgement, sometimes much later. */
 static void ipv6_address_is_present_on_ack(void **state)
 {
     static struct kernel_observed_entry entries[8];

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * refusing - a kernel that lacks what REGHA_REFUSE names, for a program that has this before its libraries
- * (LD_PRELOAD): "egress", "dup", "destroy" or "pidfd". Everything else passes.
+ * refusing - LD_PRELOAD library that simulates a kernel without the feature named in REGHA_REFUSE:
+ * "egress", "dup", "destroy" or "pidfd". All other calls pass through.
  *
- * The answers are those of a kernel without it: of one before 5.16, of one built without
- * CONFIG_NFT_DUP_IPV4 or CONFIG_INET_DIAG_DESTROY, and of one before 5.3.
+ * The errors are those of, respectively, a kernel before 5.16, one without CONFIG_NFT_DUP_IPV4, one
+ * without CONFIG_INET_DIAG_DESTROY, and one before 5.3.
  */
 #include <arpa/inet.h>
 #include <dlfcn.h>
@@ -36,7 +36,7 @@ static bool is_refused(const char *feature)
     return refused != NULL && strcmp(refused, feature) == 0;
 }
 
-/* The next function of this name, which is the C library's. */
+/* Returns the C library's implementation of the function. */
 static void *find_real_function(const char *name)
 {
     void *found = dlsym(RTLD_NEXT, name);
@@ -46,7 +46,10 @@ static void *find_real_function(const char *name)
     return found;
 }
 
-/* A hook that no kernel has: the answer is the one for a hook that this kernel does not have. */
+/*
+ * Replaces the egress hook with a number that no kernel supports, which causes the same error as a
+ * missing egress hook.
+ */
 static void break_egress_hook(struct nlmsghdr *message)
 {
     const int header_bytes = sizeof(struct nfgenmsg);
@@ -62,7 +65,7 @@ static void break_egress_hook(struct nlmsghdr *message)
         memcpy(nla_data(number), &(uint32_t){htonl(INVALID_HOOK)}, sizeof(uint32_t));
 }
 
-/* libnftables sends a transaction by it, with whole messages in each part. */
+/* libnftables sends transactions with sendmsg(), with complete messages in each iovec. */
 ssize_t sendmsg(int fd, const struct msghdr *header, int flags)
 {
     ssize_t (*real)(int, const struct msghdr *, int);
@@ -73,7 +76,7 @@ ssize_t sendmsg(int fd, const struct msghdr *header, int flags)
             memmem(header->msg_iov[part].iov_base, header->msg_iov[part].iov_len, "dup", 4);
 
         if (name != NULL)
-            name[0] = 'x'; /* an expression that no kernel has */
+            name[0] = 'x'; /* Turns it into an expression that no kernel supports. */
     }
     for (size_t part = 0; is_refused("egress") && part < header->msg_iovlen; part++) {
         struct nlmsghdr *message = header->msg_iov[part].iov_base;
@@ -85,7 +88,7 @@ ssize_t sendmsg(int fd, const struct msghdr *header, int flags)
     return real(fd, header, flags);
 }
 
-/* Requests of other protocols have the same numbers. */
+/* Checks the protocol, because other netlink protocols use the same message types. */
 static bool is_refused_sock_diag(int fd)
 {
     int protocol;
@@ -96,7 +99,10 @@ static bool is_refused_sock_diag(int fd)
            protocol == NETLINK_SOCK_DIAG;
 }
 
-/* A request to destroy a socket names none here; the answer is changed below. */
+/*
+ * Clears the socket ID of a SOCK_DESTROY request, so that it has no effect. recvfrom() below
+ * changes the reply.
+ */
 ssize_t send(int fd, const void *bytes, size_t length, int flags)
 {
     ssize_t (*real)(int, const void *, size_t, int);

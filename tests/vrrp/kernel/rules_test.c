@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The guard's text: whole for one virtual router, and what varies. The kernel's view is in namespaces_test.py. */
+/*
+ * Tests the guard's nftables rules: the full text for one virtual router, then the variations.
+ * namespaces_test.py tests them against the kernel.
+ */
 #include "vrrp/kernel/guard/rules.h"
 
 #include <linux/if_link.h>
@@ -129,7 +132,7 @@ static void generates_table_for_one_router(void **state)
     assert_string_equal(text,
                         "add element netdev regha alive_4_51 { 4 timeout 300ms expires 120ms }\n");
     free(text);
-    remaining_ms = 0; /* whoever is silent stays so */
+    remaining_ms = 0; /* A router that is already fenced stays fenced. */
     text = kernel_guard_rules_grace(&fixture.wanted, &fixture.links, &lifetimes);
     assert_string_equal(text, "");
     free(text);
@@ -148,7 +151,8 @@ static void generates_table_for_one_router(void **state)
     fixture.wanted.want_count = 5100;
     assert_int_equal(kernel_guard_rules_refresh_elements(&fixture.wanted, &fixture.links, &element),
                      1);
-    assert_int_equal(element.timeout_ms, 70000); /* their lifetime is 45 s */
+    /* With this many addresses, their lifetime is 45 s. */
+    assert_int_equal(element.timeout_ms, 70000);
     fixture_fini(&fixture);
 }
 
@@ -158,9 +162,9 @@ static void omits_table_if_nothing_to_guard(void **state)
         const char *interface;
         int64_t guard_ns;
     } rows[] = {
-        {"eth0", 0},          /* no guard wanted */
-        {"eth9", 300 * MS},   /* no such interface */
-        {"eth\"1", 300 * MS}, /* a name that would end its quotation */
+        {"eth0", 0},          /* The guard is disabled. */
+        {"eth9", 300 * MS},   /* The interface does not exist. */
+        {"eth\"1", 300 * MS}, /* The name would break out of its quotes. */
     };
     struct fixture fixture;
 
@@ -178,7 +182,7 @@ static void omits_table_if_nothing_to_guard(void **state)
     }
 }
 
-/* Two goals with one address: it is written once, or nft refuses all of it. */
+/* An address that two goals share is written once, or nft would reject the whole table. */
 static void shared_address_is_written_once(void **state)
 {
     const struct kernel_goal first_goal = goal("a", "eth0", "10.0.0.100", 300 * MS);
@@ -196,7 +200,7 @@ static void shared_address_is_written_once(void **state)
     fixture_fini(&fixture);
 }
 
-/* Two families of one VRID are two virtual routers. */
+/* The two address families of one VRID are separate virtual routers. */
 static void guards_each_family_separately(void **state)
 {
     const struct kernel_goal ipv4_goal = goal("a", "eth0", "10.0.0.100", 300 * MS);
@@ -216,7 +220,7 @@ static void guards_each_family_separately(void **state)
     fixture_fini(&fixture);
 }
 
-/* One VRID on two interfaces, and a link-local address, which is another one on each. */
+/* The same VRID and link-local address on two interfaces belong to separate routers. */
 static void guards_each_interface_separately(void **state)
 {
     const struct kernel_goal eth0_goal = goal("a", "eth0", "fe80::100", 300 * MS);
@@ -241,7 +245,10 @@ static void guards_each_interface_separately(void **state)
     fixture_fini(&fixture);
 }
 
-/* Who may be asked for the address by another interface says nothing there but what passes here. */
+/*
+ * Other interfaces can also answer ARP for the address, so their ARP replies pass through the same
+ * check.
+ */
 static void filters_arp_on_other_interfaces(void **state)
 {
     const struct kernel_goal first_goal = goal("a", "eth0", "10.0.0.100", 300 * MS);
@@ -268,7 +275,10 @@ static void filters_arp_on_other_interfaces(void **state)
     fixture_fini(&fixture);
 }
 
-/* A device of its own hears nothing while its router is silent; what it sends passes the interface. */
+/*
+ * A fenced router's macvlan device must not receive anything. Its outgoing traffic passes the
+ * parent interface's filter.
+ */
 static void filters_ingress_of_macvlan_device(void **state)
 {
     struct kernel_goal first_goal = goal("a", "eth0", "fd00::100", 300 * MS);
@@ -280,7 +290,8 @@ static void filters_ingress_of_macvlan_device(void **state)
     first_goal.virtual_mac = true;
     fixture_init(&fixture, &first_goal, NULL);
     char *text = kernel_guard_rules_table(&fixture.wanted, &fixture.links);
-    assert_int_equal(count_occurrences(text, "hook ingress"), 0); /* it is not there yet */
+    /* The device does not exist yet. */
+    assert_int_equal(count_occurrences(text, "hook ingress"), 0);
     free(text);
     assert_true(kernel_device_name(AF_INET6, 51, 4, link.name));
     kernel_message_virtual_mac(AF_INET6, 51, link.mac);
@@ -293,7 +304,7 @@ static void filters_ingress_of_macvlan_device(void **state)
     fixture_fini(&fixture);
 }
 
-/* Who holds what changes each time a router moves; the table does not. */
+/* The table does not change on failover. */
 static void table_is_independent_of_active_state(void **state)
 {
     struct kernel_goal first_goal = goal("a", "eth0", "10.0.0.100", 300 * MS);

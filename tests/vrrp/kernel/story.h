@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* One want and its kernel, for stories told by several tests of reconcile. */
+/* Fixture for the reconcile tests: one desired address and a simulated kernel state. */
 #ifndef TESTS_VRRP_KERNEL_STORY_H
 #define TESTS_VRRP_KERNEL_STORY_H
 
@@ -23,10 +23,10 @@
 enum presence {
     ABSENT,
     TAGGED,
-    FOREIGN,              /* the same address without our tag */
-    TAGGED_OTHER_PREFIX,  /* ours with another prefix length */
-    FOREIGN_OTHER_PREFIX, /* somebody's with another prefix length */
-    TAGGED_ELSEWHERE,     /* on another interface */
+    FOREIGN,              /* The same address without regha's tag. */
+    TAGGED_OTHER_PREFIX,  /* Tagged, with a different prefix length. */
+    FOREIGN_OTHER_PREFIX, /* Untagged, with a different prefix length. */
+    TAGGED_ELSEWHERE,     /* Tagged, on another interface. */
 };
 
 static struct kernel_observed_entry observed_storage[64];

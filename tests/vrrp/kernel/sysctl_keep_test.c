@@ -16,7 +16,8 @@ static void test_tightens_and_restores_arp_sysctls(void **state)
 {
     static const struct {
         const char *description;
-        uint32_t before[2], required[2], current[2], restored[2]; /* arp_ignore, arp_announce */
+        /* Each pair is arp_ignore, arp_announce. */
+        uint32_t before[2], required[2], current[2], restored[2];
     } rows[] = {
         {"defaults", {0, 0}, {1, 2}, {1, 2}, {0, 0}},
         {"scope host is not strict enough", {3, 1}, {1, 2}, {1, 2}, {3, 1}},
@@ -66,7 +67,8 @@ static void test_saved_sysctls_survive_round_trip(void **state)
     link = make_link(1, "eth0");
     assert_false(kernel_sysctl_keep_save(saved, &link));
     link = make_link(UINT32_MAX - 1, "renamed");
-    assert_true(kernel_sysctl_keep_save(saved, &link)); /* what was noted first stays */
+    /* The first record of an interface is kept. */
+    assert_true(kernel_sysctl_keep_save(saved, &link));
     assert_string_equal(kernel_sysctl_keep_find(saved, UINT32_MAX - 1)->name, "abcdefghijklmno");
     assert_true(kernel_sysctl_keep_write(saved, BOOT_ID, text) < KERNEL_SYSCTL_KEEP_BYTES);
     assert_true(kernel_sysctl_keep_read(loaded, BOOT_ID, text));

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Sets of goals: what is replaced, what keeps its history, what is refused. */
+/*
+ * Tests the application of goal sets: what is replaced, which state is preserved, and which sets
+ * are rejected.
+ */
 #include "vrrp/kernel/address/wanted.h"
 
 #include <errno.h>
@@ -85,7 +88,7 @@ static void unchanged_addresses_keep_their_state(void **state)
     wanted.wants[1].ifindex = 4;
     wanted.paces[1].active = true;
     a.address_count = 1;
-    a.addresses[0] = a.addresses[1]; /* the first is gone, the second stays */
+    a.addresses[0] = a.addresses[1]; /* Remove the first address and keep the second. */
     a.announce_serial++;
     apply_goals(&wanted, &b, &a, false);
     assert_int_equal(wanted.goals[1].restored, 7);
@@ -113,7 +116,9 @@ static void interface_change_resets_address_state(void **state)
     kernel_wanted_fini(&wanted);
 }
 
-/* Answers of the kernel and timers speak of a want by its place. */
+/*
+ * Kernel replies and timers refer to an address by its index, so a failover must not move entries.
+ */
 static void failover_updates_entries_in_place(void **state)
 {
     struct kernel_goal a = goal("a", "eth0", 2), b = goal("b", "eth0", 1);
@@ -139,12 +144,12 @@ static void failover_updates_entries_in_place(void **state)
     assert_int_equal(wanted.wants[2].ifindex, 4);
     a.hold = false;
     apply_goals(&wanted, &a, &b, true);
-    assert_false(wanted.goals[1].announce_again); /* asked for once */
+    assert_false(wanted.goals[1].announce_again); /* The request to announce applies only once. */
     assert_false(wanted.wants[1].hold);
     kernel_wanted_fini(&wanted);
 }
 
-/* The guard is made anew only when more changed than who holds what. */
+/* The guard is rebuilt only if more than the hold flags changed. */
 static void hold_change_does_not_rebuild_guard(void **state)
 {
     struct kernel_goal a = goal("a", "eth0", 2);
@@ -167,7 +172,7 @@ static void hold_change_does_not_rebuild_guard(void **state)
     kernel_wanted_fini(&wanted);
 }
 
-/* One family of a router does not stand for the other. */
+/* The two address families of a router are separate goals. */
 static void families_are_separate_goals(void **state)
 {
     const struct kernel_goal ipv4_goal = goal("a", "eth0", 1);
@@ -203,7 +208,7 @@ static void interfaces_are_resolved(void **state)
     assert_true(wanted.wants[0].was_present);
     assert_int_equal(wanted.generation, shape);
     kernel_link_remove(&links, 4);
-    eth0.ifindex = 5; /* made again */
+    eth0.ifindex = 5; /* The interface was recreated. */
     assert_int_equal(kernel_link_put(&links, &eth0, 0), 0);
     kernel_wanted_resolve(&wanted, &links);
     assert_int_equal(wanted.wants[0].ifindex, 5);
