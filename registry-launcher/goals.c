@@ -116,8 +116,9 @@ static void apply_hook_and_probe_goals(struct registry_goals *goals,
     const size_t probe_count = filter_messages(received, &registry_message_exec_goal,
                                                (const void **)probes, REGISTRY_EXECS_MAX);
 
-    registry_hooks_set_goals(goals->hooks, hooks, hook_count, received->partial, now);
-    registry_exec_probes_set_goals(goals->exec_probes, probes, probe_count, received->partial, now);
+    registry_hooks_set_goals(goals->hooks, hooks, hook_count, received->is_partial, now);
+    registry_exec_probes_set_goals(goals->exec_probes, probes, probe_count, received->is_partial,
+                                   now);
 }
 
 static void handle_goals(void *owner, struct channel_peer *peer,
@@ -127,7 +128,7 @@ static void handle_goals(void *owner, struct channel_peer *peer,
     struct peer *slot = find_peer(goals, peer);
     const struct registry_goal *wanted[REGISTRY_STATE_FILES_MAX];
     struct registry_supervise_set set = {.goals = wanted,
-                                         .partial = received->partial,
+                                         .partial = received->is_partial,
                                          .is_first = slot == NULL || !slot->has_sent_goals};
 
     set.count = filter_messages(received, &registry_message_goal, (const void **)wanted,
@@ -184,10 +185,10 @@ int registry_goals_open(struct loop *loop, const struct registry_goals_params *p
         .users = {params->user},
         .user_count = 1,
         .group = params->group,
-        .goals = layouts,
+        .goal_layouts = layouts,
         .owner = goals,
-        .connected = handle_connected,
-        .goals_received = handle_goals,
+        .on_connected = handle_connected,
+        .on_goals_received = handle_goals,
         .closed = handle_closed,
     };
     const int r = channel_server_open(loop, &server, &goals->server, err);

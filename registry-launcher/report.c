@@ -23,7 +23,7 @@ static void describe_signal(int signal_number, char text[PART_BYTES])
 static void describe_exit(const struct registry_backend_exit *exit_info,
                           const struct registry_fsm *fsm, char text[PART_BYTES])
 {
-    const struct duration drain = duration_of(fsm->drain_ns);
+    const struct duration drain = duration_from_ns(fsm->drain_ns);
 
     switch (exit_info->cause) {
     case REGISTRY_CAUSE_ASKED:
@@ -68,7 +68,7 @@ void registry_report_format_exit(const struct registry_backend_exit *exit_info,
         fsm->state == REGISTRY_FAILED && fsm->deadline.ns == MONOTIME_NEVER.ns;
     const bool crashed =
         exit_info->cause == REGISTRY_CAUSE_EXITED || exit_info->cause == REGISTRY_CAUSE_SIGNALLED;
-    const struct duration window = duration_of(fsm->restart.window_ns);
+    const struct duration window = duration_from_ns(fsm->restart.window_ns);
     char description[PART_BYTES], budget[64] = "";
 
     describe_exit(exit_info, fsm, description);

@@ -18,7 +18,7 @@
 
 static bool is_free(const struct vrrp_discards_source *slot, struct monotime now)
 {
-    return slot->drop == VRRP_ACCEPTED || monotime_reached(slot->limit.next, now);
+    return slot->drop == VRRP_ACCEPTED || monotime_reached(slot->limit.next_allowed_at, now);
 }
 
 /* Returns the slot for this source and reason, else an empty or expired slot, else NULL. */
@@ -48,7 +48,7 @@ static enum log_level choose_log_level(const struct vrrp_discards_source *slot)
 {
     if (slot->drop != VRRP_DROP_VRID)
         return LOG_LEVEL_WARNING;
-    return slot->limit.next.ns == 0 ? LOG_LEVEL_INFO : LOG_LEVEL_DEBUG;
+    return slot->limit.next_allowed_at.ns == 0 ? LOG_LEVEL_INFO : LOG_LEVEL_DEBUG;
 }
 
 static void vrrp_discards_log(struct vrrp_discards *discards, const char *interface,
@@ -65,7 +65,7 @@ static void vrrp_discards_log(struct vrrp_discards *discards, const char *interf
         return;
     }
     const enum log_level level = choose_log_level(slot);
-    if (!log_limit_pass(&slot->limit, DISCARD_LOG_EVERY_NS, now, &suppressed))
+    if (!log_limit_allows(&slot->limit, DISCARD_LOG_EVERY_NS, now, &suppressed))
         return;
     log_write(level, "packet discarded",
               "reason=%s interface=%s source=%s vrid=%u ttl=%u length=%zu suppressed=%llu "
@@ -329,7 +329,7 @@ static void log_listen_failure(struct vrrp_rx *rx, const struct err *err, struct
 {
     uint64_t suppressed;
 
-    if (log_limit_pass(&rx->failure_log, LOG_INTERVAL_NS, now, &suppressed))
+    if (log_limit_allows(&rx->failure_log, LOG_INTERVAL_NS, now, &suppressed))
         log_warning("cannot listen for adverts", "interface=%s reason=\"%s\"",
                     rx->dispatch->interface, err->text);
 }

@@ -154,8 +154,8 @@ static void handle_goals(void *owner, struct channel_peer *peer, const struct ch
             router_goals[count++] = set->messages[i].value;
     }
     goals->reghad = peer;
-    vrrp_routers_set_goals(goals->routers, router_goals, count, set->partial, now);
-    apply_cluster_goal(goals, cluster, set->partial, now);
+    vrrp_routers_set_goals(goals->routers, router_goals, count, set->is_partial, now);
+    apply_cluster_goal(goals, cluster, set->is_partial, now);
     goals->applied(goals->owner, now);
 }
 
@@ -194,10 +194,10 @@ int vrrp_goals_open(struct vrrp_goals *goals, const struct vrrp_goals_access *ac
         .users = {access->user},
         .user_count = 1,
         .group = access->group,
-        .goals = layouts,
+        .goal_layouts = layouts,
         .owner = goals,
-        .connected = handle_connected,
-        .goals_received = handle_goals,
+        .on_connected = handle_connected,
+        .on_goals_received = handle_goals,
         .closed = handle_closed,
     };
 

@@ -118,7 +118,7 @@ static void log_gap(struct vrrp_router *router, struct monotime now)
 {
     uint64_t suppressed;
 
-    if (log_limit_pass(&router->log_limits.gap, VRRP_ROUTER_LOG_INTERVAL_NS, now, &suppressed))
+    if (log_limit_allows(&router->log_limits.gap, VRRP_ROUTER_LOG_INTERVAL_NS, now, &suppressed))
         log_warning("no adverts for this virtual router, while another one of its group has an "
                     "Active: its segment may be cut" LOG_ID(
                         "nobody is heard for this virtual router, while another one of its group "
@@ -153,8 +153,8 @@ static void log_second_active(struct vrrp_router *router, const struct vrrp_adve
     char text[ADDRESS_TEXT_BYTES];
     uint64_t suppressed;
 
-    if (log_limit_pass(&router->log_limits.second_active, VRRP_ROUTER_LOG_INTERVAL_NS, now,
-                       &suppressed))
+    if (log_limit_allows(&router->log_limits.second_active, VRRP_ROUTER_LOG_INTERVAL_NS, now,
+                         &suppressed))
         log_warning("a router of lower rank is Active at the same time as this one" LOG_ID(
                         "a lesser router advertises while we are active"),
                     "vrouter=%s vrid=%u source=%s priority=%u suppressed=%llu", router->params.name,
@@ -411,8 +411,8 @@ static void log_not_ready(struct vrrp_router *router, struct monotime now)
     const struct vrrp_params *params = &router->params;
     uint64_t suppressed;
 
-    if (log_limit_pass(&router->log_limits.not_ready, VRRP_ROUTER_LOG_INTERVAL_NS, now,
-                       &suppressed))
+    if (log_limit_allows(&router->log_limits.not_ready, VRRP_ROUTER_LOG_INTERVAL_NS, now,
+                         &suppressed))
         log_warning("virtual router cannot run with its group yet",
                     "vrouter=%s vrid=%u interface=%s family=%s missing=\"%s\"", params->name,
                     params->vrid, params->interface, params->family == AF_INET6 ? "IPv6" : "IPv4",

@@ -153,7 +153,7 @@ static int drop_privileges(struct err *err)
         .capabilities = {CAP_NET_RAW},
         .capability_count = 1,
         /* Effective only while the advert interval is short; see realtime.h. */
-        .optional = {CAP_SYS_NICE, CAP_IPC_LOCK},
+        .optional_capabilities = {CAP_SYS_NICE, CAP_IPC_LOCK},
         .optional_count = 2,
         .group = PROCESS_GROUP,
     };

@@ -81,7 +81,7 @@ int vrrp_net_client_open(struct vrrp_net_client *client, struct vrrp_routers *ro
     const struct channel_client_params params = {
         .path = path,
         .server_user = server_user,
-        .states = states,
+        .state_layouts = states,
         .owner = client,
         .received = handle_state,
         .ready = handle_ready,

@@ -73,8 +73,8 @@ static void handle_send_error(void *owner, int error)
 
     router->counters.send_errors++;
     router->shared->send_failed = true;
-    if (log_limit_pass(&router->log_limits.send, VRRP_ROUTER_LOG_INTERVAL_NS, monotime_now(),
-                       &suppressed))
+    if (log_limit_allows(&router->log_limits.send, VRRP_ROUTER_LOG_INTERVAL_NS, monotime_now(),
+                         &suppressed))
         log_warning("an advert could not be sent",
                     "vrouter=%s vrid=%u interface=%s error=\"%s\" suppressed=%llu", params->name,
                     params->vrid, params->interface, strerror(error),
@@ -196,7 +196,7 @@ static void log_differences(struct vrrp_router *router, const struct vrrp_advert
         if (!differences[i].seen)
             continue;
         ++*differences[i].counter;
-        if (log_limit_pass(differences[i].limit, VRRP_ROUTER_LOG_INTERVAL_NS, now, &suppressed))
+        if (log_limit_allows(differences[i].limit, VRRP_ROUTER_LOG_INTERVAL_NS, now, &suppressed))
             log_warning(differences[i].message, "vrouter=%s vrid=%u source=%s suppressed=%llu",
                         router->params.name, router->params.vrid,
                         address_format_host(&advert->sender, text), (unsigned long long)suppressed);
@@ -379,8 +379,8 @@ static bool open_send_sockets(struct vrrp_router *router, const struct kernel_li
                       ? vrrp_sender_configure(&router->sender, &router->params, iface, wanted, &err)
                       : fail_missing_source(router, wanted, &err);
     if (r < 0) {
-        if (log_limit_pass(&router->log_limits.socket, VRRP_ROUTER_LOG_INTERVAL_NS, now,
-                           &suppressed))
+        if (log_limit_allows(&router->log_limits.socket, VRRP_ROUTER_LOG_INTERVAL_NS, now,
+                             &suppressed))
             log_warning("virtual router cannot send", "vrouter=%s vrid=%u reason=\"%s\"",
                         router->params.name, router->params.vrid, err.text);
         return false;

@@ -109,7 +109,7 @@ int registry_state_file_write(const char *dir, struct registry_state_file *state
     const char *name = goal->params.name;
     struct state_buffer file = {.length_bytes = 0};
     char path[PATH_MAX] = "", temp_path[PATH_MAX] = "";
-    const struct file_target target = {.path = path, .temporary = temp_path, .mode = 0600};
+    const struct file_target target = {.path = path, .temporary_path = temp_path, .mode = 0600};
     int r = read_boot_id(state->boot_id);
 
     if (r == 0)

@@ -157,7 +157,7 @@ static int capture_bundle(const struct registry_capture *capture,
     uint8_t *bytes = malloc(size_bytes);
     if (bytes == NULL || bundle_encode(&bundle, bytes, size_bytes) < 0)
         return err_set(err, EINVAL, "a file or a variable of the registry is named twice");
-    digest_of(bytes, size_bytes, result->digest);
+    digest_compute(bytes, size_bytes, result->digest);
     result->bundle_bytes = (uint32_t)size_bytes;
     const int sealed_fd = sealed_new(bytes, size_bytes);
     return sealed_fd < 0
@@ -178,7 +178,7 @@ static void digest_file(int fd, struct registry_binary *binary)
 
     if (bytes == MAP_FAILED)
         return;
-    digest_of(bytes, length_bytes, binary->digest);
+    digest_compute(bytes, length_bytes, binary->digest);
     (void)munmap(bytes, length_bytes);
 }
 

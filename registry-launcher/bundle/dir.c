@@ -209,7 +209,7 @@ static int install_bundle(const struct registry_bundle_dir_job *job, struct err 
         return 0;
     if (job->bytes == NULL)
         return err_set(err, ENOENT, "the bundle %.12s has not come yet", job->digest);
-    digest_of(job->bytes, job->length_bytes, digest);
+    digest_compute(job->bytes, job->length_bytes, digest);
     if (strcmp(digest, job->digest) != 0 ||
         bundle_decode(job->bytes, job->length_bytes, &bundle) < 0)
         return err_set(err, EPROTO, "what came is not the bundle %.12s", job->digest);
@@ -315,7 +315,7 @@ static int make_program(const struct file *file, const char *path, const char *d
     char actual_digest[DIGEST_TEXT_BYTES];
     struct bundle bundle;
 
-    digest_of(file->bytes, file->length_bytes, actual_digest);
+    digest_compute(file->bytes, file->length_bytes, actual_digest);
     if (strcmp(actual_digest, digest) != 0 ||
         bundle_decode((const uint8_t *)file->bytes, file->length_bytes, &bundle) < 0)
         return err_set(err, EPROTO, "what is in %.150s is another bundle", path);

@@ -54,20 +54,20 @@ static struct block *add_block(struct arena *arena, size_t min_bytes)
 void *arena_allocate(struct arena *arena, size_t count, size_t size_bytes)
 {
     const size_t alignment = alignof(max_align_t);
-    size_t wanted_bytes;
+    size_t needed_bytes;
 
-    if (__builtin_mul_overflow(count, size_bytes, &wanted_bytes) ||
-        wanted_bytes > SIZE_MAX / 2 - alignment)
+    if (__builtin_mul_overflow(count, size_bytes, &needed_bytes) ||
+        needed_bytes > SIZE_MAX / 2 - alignment)
         return NULL;
-    wanted_bytes = (wanted_bytes + alignment - 1) / alignment * alignment;
+    needed_bytes = (needed_bytes + alignment - 1) / alignment * alignment;
 
     struct block *block = arena->blocks;
-    if (!block || block->size_bytes - block->used_bytes < wanted_bytes)
-        block = add_block(arena, wanted_bytes);
+    if (!block || block->size_bytes - block->used_bytes < needed_bytes)
+        block = add_block(arena, needed_bytes);
     if (!block)
         return NULL;
     void *memory = block->bytes + block->used_bytes;
-    block->used_bytes += wanted_bytes;
+    block->used_bytes += needed_bytes;
     return memory;
 }
 

@@ -10,10 +10,10 @@
  * Format, little endian: "RGHA", the version and a 16-bit item count. Each item has its kind, a
  * 16-bit name length, a 32-bit data length, the name with a NUL and the data with a NUL.
  */
-#define VERSION           1
-#define HEADER_BYTES      7
-#define ITEM_HEADER_BYTES 7
-#define DATA_OFFSET       3
+#define VERSION            1
+#define HEADER_BYTES       7
+#define ITEM_HEADER_BYTES  7
+#define DATA_LENGTH_OFFSET 3
 
 static const uint8_t magic[] = {'R', 'G', 'H', 'A', VERSION};
 
@@ -56,7 +56,7 @@ void bundle_sort(struct bundle *bundle)
     }
 }
 
-static bool is_text(const struct bundle_item *item)
+static bool has_no_nul_bytes(const struct bundle_item *item)
 {
     for (size_t i = 0; i < item->data_bytes; i++)
         if (item->data[i] == '\0')
@@ -89,16 +89,16 @@ static bool is_valid_item(const struct bundle_item *item)
     case BUNDLE_DIR:
         return item->name[0] == '/' && item->data_bytes == 0;
     case BUNDLE_ARGUMENT:
-        return name_bytes == 0 && is_text(item);
+        return name_bytes == 0 && has_no_nul_bytes(item);
     case BUNDLE_ENVIRONMENT:
-        return is_variable_name(item->name) && is_text(item);
+        return is_variable_name(item->name) && has_no_nul_bytes(item);
     }
     return false;
 }
 
 bool bundle_is_canonical(const struct bundle *bundle)
 {
-    size_t arguments = 0;
+    size_t argument_count = 0;
 
     if (bundle->count == 0 || bundle->items[0].kind != BUNDLE_CONFIG)
         return false;
@@ -110,9 +110,9 @@ bool bundle_is_canonical(const struct bundle *bundle)
             return false;
         if (i > 0 && compare_items(item - 1, item) > (is_argument ? 0 : -1))
             return false;
-        arguments += is_argument;
+        argument_count += is_argument;
     }
-    return arguments > 0;
+    return argument_count > 0;
 }
 
 size_t bundle_encoded_bytes(const struct bundle *bundle)
@@ -131,7 +131,7 @@ static uint8_t *encode_item(uint8_t *bytes, const struct bundle_item *item)
 
     bytes[0] = (uint8_t)item->kind;
     integer_put_le(bytes + 1, 2, name_bytes);
-    integer_put_le(bytes + DATA_OFFSET, 4, item->data_bytes);
+    integer_put_le(bytes + DATA_LENGTH_OFFSET, 4, item->data_bytes);
     bytes += ITEM_HEADER_BYTES;
     memcpy(bytes, item->name, name_bytes + 1);
     bytes += name_bytes + 1;
@@ -158,14 +158,15 @@ int64_t bundle_encode(const struct bundle *bundle, uint8_t *bytes, size_t size_b
 }
 
 /* Returns the number of bytes consumed, or 0 if the item is malformed. */
-static size_t decode_item(const uint8_t *bytes, size_t left_bytes, struct bundle_item *ret_item)
+static size_t decode_item(const uint8_t *bytes, size_t remaining_bytes,
+                          struct bundle_item *ret_item)
 {
-    if (left_bytes < ITEM_HEADER_BYTES + 2)
+    if (remaining_bytes < ITEM_HEADER_BYTES + 2)
         return 0;
     const size_t name_bytes = (size_t)integer_get_le(bytes + 1, 2);
-    const size_t data_bytes = (size_t)integer_get_le(bytes + DATA_OFFSET, 4);
-    if (name_bytes > left_bytes || data_bytes > left_bytes ||
-        ITEM_HEADER_BYTES + name_bytes + 1 + data_bytes + 1 > left_bytes)
+    const size_t data_bytes = (size_t)integer_get_le(bytes + DATA_LENGTH_OFFSET, 4);
+    if (name_bytes > remaining_bytes || data_bytes > remaining_bytes ||
+        ITEM_HEADER_BYTES + name_bytes + 1 + data_bytes + 1 > remaining_bytes)
         return 0;
     const char *name = (const char *)bytes + ITEM_HEADER_BYTES;
     const char *data = name + name_bytes + 1;
@@ -186,11 +187,11 @@ static bool decode_items(const uint8_t *bytes, size_t length_bytes, struct bundl
     if (count > BUNDLE_ITEMS_MAX)
         return false;
     for (; bundle->count < count; bundle->count++) {
-        const size_t consumed =
+        const size_t consumed_bytes =
             decode_item(bytes + offset, length_bytes - offset, &bundle->items[bundle->count]);
-        if (consumed == 0)
+        if (consumed_bytes == 0)
             return false;
-        offset += consumed;
+        offset += consumed_bytes;
     }
     return offset == length_bytes;
 }

@@ -16,9 +16,9 @@ static inline void cleanup_close(const int *fd)
 /* Transfers ownership of the descriptor, so that the local variable no longer closes it. */
 static inline int cleanup_take_fd(int *fd)
 {
-    int taken = *fd;
+    int owned_fd = *fd;
     *fd = -1;
-    return taken;
+    return owned_fd;
 }
 
 #endif

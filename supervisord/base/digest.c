@@ -5,7 +5,7 @@
 
 #include <sodium.h>
 
-void digest_of(const void *bytes, size_t length_bytes, char ret_text[DIGEST_TEXT_BYTES])
+void digest_compute(const void *bytes, size_t length_bytes, char ret_text[DIGEST_TEXT_BYTES])
 {
     unsigned char hash[crypto_hash_sha256_BYTES];
 

@@ -10,7 +10,7 @@
 
 #define DIGEST_TEXT_BYTES 65 /* 64 hexadecimal digits and NUL */
 
-void digest_of(const void *bytes, size_t length_bytes, char ret_text[DIGEST_TEXT_BYTES]);
+void digest_compute(const void *bytes, size_t length_bytes, char ret_text[DIGEST_TEXT_BYTES]);
 
 /* Whether `text` is exactly 64 lower-case hexadecimal digits, and thus safe as a file name. */
 bool digest_is_valid(const char *text);

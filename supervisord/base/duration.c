@@ -51,7 +51,7 @@ int duration_parse(const char *text, int64_t *ret_ns)
     return 0;
 }
 
-struct duration duration_of(int64_t duration_ns)
+struct duration duration_from_ns(int64_t duration_ns)
 {
     size_t i = 0;
 

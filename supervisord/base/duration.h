@@ -21,6 +21,6 @@ int duration_parse(const char *text, int64_t *ret_ns);
  * Expresses `duration_ns` in the largest unit that leaves no remainder; print the count followed by
  * the unit.
  */
-struct duration duration_of(int64_t duration_ns);
+struct duration duration_from_ns(int64_t duration_ns);
 
 #endif

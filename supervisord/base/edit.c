@@ -21,17 +21,17 @@ size_t edit_distance(const char *from, const char *to)
         size_t diagonal = costs[0];
         costs[0] = i;
         for (size_t j = 1; j <= to_bytes; j++) {
-            const size_t replaced = diagonal + (from[i - 1] != to[j - 1]);
+            const size_t substitution_cost = diagonal + (from[i - 1] != to[j - 1]);
             diagonal = costs[j];
-            costs[j] = MIN(replaced, 1 + MIN(costs[j - 1], costs[j]));
+            costs[j] = MIN(substitution_cost, 1 + MIN(costs[j - 1], costs[j]));
         }
     }
     return costs[to_bytes];
 }
 
-const char *edit_nearer(const char *wanted, const char *best, const char *name)
+const char *edit_pick_closer(const char *input, const char *best, const char *name)
 {
-    const size_t limit = best ? edit_distance(wanted, best) : 4;
+    const size_t limit = best ? edit_distance(input, best) : 4;
 
-    return edit_distance(wanted, name) < limit ? name : best;
+    return edit_distance(input, name) < limit ? name : best;
 }

@@ -21,6 +21,6 @@ size_t edit_distance(const char *from, const char *to);
  * Returns whichever of `best` (the best match so far, or NULL) and `name` is closer to `wanted`, or
  * NULL if neither is within three edits.
  */
-const char *edit_nearer(const char *wanted, const char *best, const char *name);
+const char *edit_pick_closer(const char *input, const char *best, const char *name);
 
 #endif

@@ -25,7 +25,7 @@ int err_errno(struct err *err, const char *format, ...)
     vsnprintf(err->text, sizeof(err->text), format, args);
     va_end(args);
 
-    size_t used = strlen(err->text);
-    snprintf(err->text + used, sizeof(err->text) - used, ": %s", strerror(code));
+    size_t used_bytes = strlen(err->text);
+    snprintf(err->text + used_bytes, sizeof(err->text) - used_bytes, ": %s", strerror(code));
     return -code;
 }

@@ -4,9 +4,9 @@
 #include <stddef.h>
 #include <string.h>
 
-#define PREFIX       "REGHA_"
-#define PREFIX_BYTES (sizeof(PREFIX) - 1)
-#define NAME_MAX     (64 - PREFIX_BYTES) /* The journal drops longer names. */
+#define PREFIX         "REGHA_"
+#define PREFIX_BYTES   (sizeof(PREFIX) - 1)
+#define FIELD_NAME_MAX (64 - PREFIX_BYTES) /* The journal drops longer names. */
 
 static bool is_name_byte(char byte)
 {
@@ -29,11 +29,11 @@ static size_t name_length(const char *name)
 }
 
 /* Returns the length up to the first unescaped `end`. */
-static size_t value_length(const char *value, char end)
+static size_t value_length(const char *value, char terminator)
 {
     size_t length = 0;
 
-    for (; value[length] != '\0' && value[length] != end; length++)
+    for (; value[length] != '\0' && value[length] != terminator; length++)
         if (value[length] == '\\' && value[length + 1] != '\0')
             length++;
     return length;
@@ -43,17 +43,17 @@ static void format_field(const char *name, size_t name_bytes, const char *value,
                          char text[FIELD_BYTES])
 {
     const size_t value_max = FIELD_BYTES - PREFIX_BYTES - name_bytes - sizeof("=\n");
-    char *to = text;
+    char *out = text;
 
-    memcpy(to, PREFIX, PREFIX_BYTES);
-    to += PREFIX_BYTES;
+    memcpy(out, PREFIX, PREFIX_BYTES);
+    out += PREFIX_BYTES;
     for (size_t i = 0; i < name_bytes; i++)
-        *to++ = ascii_upper(name[i]);
-    *to++ = '=';
+        *out++ = ascii_upper(name[i]);
+    *out++ = '=';
     if (value_bytes > value_max)
         value_bytes = value_max;
-    memcpy(to, value, value_bytes);
-    memcpy(to + value_bytes, "\n", sizeof("\n"));
+    memcpy(out, value, value_bytes);
+    memcpy(out + value_bytes, "\n", sizeof("\n"));
 }
 
 bool field_next(const char **pairs, char text[FIELD_BYTES])
@@ -63,7 +63,7 @@ bool field_next(const char **pairs, char text[FIELD_BYTES])
     while (*name == ' ')
         name++;
     const size_t name_bytes = name_length(name);
-    if (name_bytes == 0 || name_bytes > NAME_MAX || name[name_bytes] != '=')
+    if (name_bytes == 0 || name_bytes > FIELD_NAME_MAX || name[name_bytes] != '=')
         return false;
 
     const char *value = name + name_bytes + 1;

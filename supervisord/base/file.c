@@ -30,14 +30,14 @@ static ssize_t read_all(int fd, char *bytes, size_t capacity_bytes)
     size_t used_bytes = 0;
 
     while (used_bytes < capacity_bytes) {
-        const ssize_t got = read(fd, bytes + used_bytes, capacity_bytes - used_bytes);
-        if (got < 0 && errno == EINTR)
+        const ssize_t read_bytes = read(fd, bytes + used_bytes, capacity_bytes - used_bytes);
+        if (read_bytes < 0 && errno == EINTR)
             continue;
-        if (got < 0)
+        if (read_bytes < 0)
             return -1;
-        if (got == 0)
+        if (read_bytes == 0)
             break;
-        used_bytes += (size_t)got;
+        used_bytes += (size_t)read_bytes;
     }
     return (ssize_t)used_bytes;
 }
@@ -52,13 +52,13 @@ static int read_contents(int fd, size_t max_bytes, struct file *file, struct err
     file->bytes = malloc(capacity_bytes + 1);
     if (!file->bytes)
         return err_set(err, ENOMEM, "cannot be read: no memory");
-    const ssize_t got = read_all(fd, file->bytes, capacity_bytes);
-    if (got < 0)
+    const ssize_t read_bytes = read_all(fd, file->bytes, capacity_bytes);
+    if (read_bytes < 0)
         return err_errno(err, "cannot be read");
-    if ((size_t)got >= capacity_bytes)
+    if ((size_t)read_bytes >= capacity_bytes)
         return err_set(err, EBUSY, "grew while it was read");
-    file->length_bytes = (size_t)got;
-    file->bytes[got] = '\0';
+    file->length_bytes = (size_t)read_bytes;
+    file->bytes[read_bytes] = '\0';
     return 0;
 }
 
@@ -132,22 +132,22 @@ int file_replace(int directory, const struct file_target *target, const void *by
     /* Until the owner is set, the group bits would apply to the wrong group. */
     const mode_t mode = target->flags & FILE_SET_OWNER ? target->mode & S_IRWXU : target->mode;
     char name[PATH_MAX];
-    const char *const temporary = target->temporary ? target->temporary : name;
+    const char *const temporary_path = target->temporary_path ? target->temporary_path : name;
 
     if ((size_t)snprintf(name, sizeof(name), "%s.new", target->path) >= sizeof(name))
         return -ENAMETOOLONG;
-    if (unlinkat(directory, temporary, 0) < 0 && errno != ENOENT)
+    if (unlinkat(directory, temporary_path, 0) < 0 && errno != ENOENT)
         return -errno;
     CLEANUP(cleanup_close)
-    int fd =
-        openat(directory, temporary, O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, mode);
+    int fd = openat(directory, temporary_path, O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC,
+                    mode);
     if (fd < 0)
         return -errno;
     int r = write_contents(fd, target, bytes, length);
-    if (r == 0 && renameat(directory, temporary, directory, target->path) < 0)
+    if (r == 0 && renameat(directory, temporary_path, directory, target->path) < 0)
         r = -errno;
     if (r < 0) {
-        (void)unlinkat(directory, temporary, 0);
+        (void)unlinkat(directory, temporary_path, 0);
         return r;
     }
     return target->flags & FILE_SYNC_DIRECTORY ? sync_parent(directory, target->path) : 0;

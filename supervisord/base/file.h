@@ -35,7 +35,7 @@ enum file_flag {
 
 struct file_target {
     const char *path;
-    const char *temporary; /* NULL: `path` with ".new" appended */
+    const char *temporary_path; /* NULL: `path` with ".new" appended */
     mode_t mode;
     unsigned flags; /* enum file_flag */
     uid_t owner;    /* with FILE_SET_OWNER */

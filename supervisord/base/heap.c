@@ -43,7 +43,7 @@ static void reposition(struct heap *heap, struct heap_entry entry, size_t slot)
     set_slot(heap, entry, sift_down(heap, &entry, sift_up(heap, &entry, slot)));
 }
 
-void heap_put(struct heap *heap, struct loop_timer *timer)
+void heap_insert_or_update(struct heap *heap, struct loop_timer *timer)
 {
     const struct heap_entry entry = {timer->deadline, timer};
 

@@ -39,7 +39,7 @@ struct heap {
  * Inserts the timer, or moves it to match its deadline. The heap must have capacity for a new
  * timer.
  */
-void heap_put(struct heap *heap, struct loop_timer *timer);
+void heap_insert_or_update(struct heap *heap, struct loop_timer *timer);
 
 /* The timer must be in this heap. */
 void heap_remove(struct heap *heap, struct loop_timer *timer);

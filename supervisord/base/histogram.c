@@ -23,14 +23,14 @@ void histogram_add(struct histogram *histogram, int64_t duration_ns)
 
 int64_t histogram_quantile_ns(const struct histogram *histogram, int percent)
 {
-    const uint64_t wanted = (histogram->count * (uint64_t)percent + 99) / 100;
-    uint64_t seen = 0;
+    const uint64_t target_count = (histogram->count * (uint64_t)percent + 99) / 100;
+    uint64_t cumulative_count = 0;
 
     if (histogram->count == 0)
         return 0;
     for (int i = 0; i < HISTOGRAM_BUCKETS; i++) {
-        seen += histogram->counts[i];
-        if (seen >= wanted)
+        cumulative_count += histogram->counts[i];
+        if (cumulative_count >= target_count)
             return histogram_bounds_ns[i];
     }
     return INT64_MAX;

@@ -30,9 +30,9 @@
 #define MESSAGE_BYTES 1024
 
 enum sink {
-    SINK_LINES_SOCKET, /* stderr is a socket; lines are sent with MSG_DONTWAIT. */
-    SINK_LINES_OWN,    /* stderr's pipe or terminal, reopened in non-blocking mode. */
-    SINK_LINES_SHARED, /* stderr as inherited; polled before each line. */
+    SINK_LINES_SOCKET,    /* stderr is a socket; lines are sent with MSG_DONTWAIT. */
+    SINK_LINES_REOPENED,  /* stderr's pipe or terminal, reopened in non-blocking mode. */
+    SINK_LINES_INHERITED, /* stderr as inherited; polled before each line. */
     SINK_JOURNAL,
 };
 
@@ -45,7 +45,7 @@ static struct {
     int fd;
     uint64_t dropped;
     uint64_t reported; /* Dropped lines that have already been reported. */
-} log_state = {.max_level = LOG_LEVEL_INFO, .sink = SINK_LINES_SHARED, .fd = STDERR_FILENO};
+} log_state = {.max_level = LOG_LEVEL_INFO, .sink = SINK_LINES_INHERITED, .fd = STDERR_FILENO};
 
 /* A line being built; it is truncated if too long. */
 struct line {
@@ -90,7 +90,7 @@ static void choose_sink(void)
     struct stat stat;
     int fd;
 
-    set_sink(SINK_LINES_SHARED, STDERR_FILENO);
+    set_sink(SINK_LINES_INHERITED, STDERR_FILENO);
     if (fstat(STDERR_FILENO, &stat) < 0)
         return;
     if (is_journal(&stat) && (fd = open_journal()) >= 0)
@@ -98,7 +98,7 @@ static void choose_sink(void)
     else if (S_ISSOCK(stat.st_mode))
         set_sink(SINK_LINES_SOCKET, STDERR_FILENO);
     else if ((S_ISFIFO(stat.st_mode) || S_ISCHR(stat.st_mode)) && (fd = reopen_stderr()) >= 0)
-        set_sink(SINK_LINES_OWN, fd);
+        set_sink(SINK_LINES_REOPENED, fd);
 }
 
 void log_open(const char *program, enum log_level max_level)
@@ -143,11 +143,12 @@ __attribute__((format(printf, 2, 3))) static void append(struct line *line, cons
     va_list args;
 
     va_start(args, format);
-    int wanted = vsnprintf(line->text + line->length_bytes, left_bytes, format, args);
+    int formatted_bytes = vsnprintf(line->text + line->length_bytes, left_bytes, format, args);
     va_end(args);
     /* Do not count the NUL. */
-    if (wanted > 0)
-        line->length_bytes += (size_t)wanted < left_bytes ? (size_t)wanted : left_bytes - 1;
+    if (formatted_bytes > 0)
+        line->length_bytes +=
+            (size_t)formatted_bytes < left_bytes ? (size_t)formatted_bytes : left_bytes - 1;
 }
 
 /* A line break in a field would let a peer inject log lines. */
@@ -158,7 +159,7 @@ static void replace_control_chars(char *text)
             *text = ' ';
 }
 
-static struct iovec text_vector(char *text)
+static struct iovec string_to_iovec(char *text)
 {
     return (struct iovec){text, strlen(text)};
 }
@@ -180,7 +181,7 @@ static bool send_journal(enum log_level level, const char *message, const char *
     head.text[head.length_bytes - 1] = '\n'; /* Terminate the line even if it was truncated. */
     parts[0] = (struct iovec){head.text, head.length_bytes};
     while (count < FIELDS_MAX && field_next(&pairs, fields[count])) {
-        parts[count + 1] = text_vector(fields[count]);
+        parts[count + 1] = string_to_iovec(fields[count]);
         count++;
     }
 
@@ -215,7 +216,7 @@ static bool write_line(enum log_level level, const char *message, const char *pa
         return send(log_state.fd, line.text, line.length_bytes, MSG_DONTWAIT | MSG_NOSIGNAL) >= 0;
     /* A writable pipe accepts PIPE_BUF bytes without blocking; see pipe(7). */
     const int fd = sink == SINK_JOURNAL ? STDERR_FILENO : log_state.fd;
-    if (sink != SINK_LINES_OWN && !is_writable(fd))
+    if (sink != SINK_LINES_REOPENED && !is_writable(fd))
         return false;
     return write(fd, line.text, line.length_bytes) >= 0;
 }
@@ -286,35 +287,35 @@ int log_level_parse(const char *text, enum log_level *ret_level)
 
 const char *log_quote(const char *text, char *quoted, size_t size_bytes)
 {
-    size_t used = 0;
+    size_t used_bytes = 0;
 
     for (; *text != '\0' && size_bytes > 0; text++) {
         char escaped[5];
         const size_t length = escape((unsigned char)*text, escaped);
-        if (used + length >= size_bytes)
+        if (used_bytes + length >= size_bytes)
             break;
-        memcpy(quoted + used, escaped, length);
-        used += length;
+        memcpy(quoted + used_bytes, escaped, length);
+        used_bytes += length;
     }
     if (size_bytes > 0)
-        quoted[used] = '\0';
+        quoted[used_bytes] = '\0';
     return quoted;
 }
 
-uint64_t log_dropped(void)
+uint64_t log_dropped_count(void)
 {
     return log_state.dropped;
 }
 
-bool log_limit_pass(struct log_limit *limit, int64_t interval_ns, struct monotime now,
-                    uint64_t *ret_suppressed)
+bool log_limit_allows(struct log_limit *limit, int64_t interval_ns, struct monotime now,
+                      uint64_t *ret_suppressed)
 {
-    if (!monotime_reached(limit->next, now)) {
+    if (!monotime_reached(limit->next_allowed_at, now)) {
         limit->suppressed++;
         return false;
     }
     *ret_suppressed = limit->suppressed;
     limit->suppressed = 0;
-    limit->next = monotime_add(now, interval_ns);
+    limit->next_allowed_at = monotime_add(now, interval_ns);
     return true;
 }

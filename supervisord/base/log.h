@@ -58,11 +58,11 @@ __attribute__((format(printf, 3, 4))) void log_write(enum log_level level, const
 const char *log_quote(const char *text, char *quoted, size_t size_bytes);
 
 /* Returns the number of lines dropped because stderr was full. */
-uint64_t log_dropped(void);
+uint64_t log_dropped_count(void);
 
 /* Rate limiter that allows one line per `interval_ns`. */
 struct log_limit {
-    struct monotime next;
+    struct monotime next_allowed_at;
     uint64_t suppressed;
 };
 
@@ -70,7 +70,7 @@ struct log_limit {
  * Whether to log now. If so, `*ret_suppressed` is the number of lines suppressed since the last
  * one.
  */
-bool log_limit_pass(struct log_limit *limit, int64_t interval_ns, struct monotime now,
-                    uint64_t *ret_suppressed);
+bool log_limit_allows(struct log_limit *limit, int64_t interval_ns, struct monotime now,
+                      uint64_t *ret_suppressed);
 
 #endif

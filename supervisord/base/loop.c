@@ -25,7 +25,7 @@ struct loop_watch {
 };
 
 /* Earlier than every deadline. */
-#define NO_PASS ((struct monotime){INT64_MIN})
+#define NO_CUTOFF ((struct monotime){INT64_MIN})
 
 struct loop {
     struct ev_loop *ev;
@@ -33,9 +33,9 @@ struct loop {
     struct heap deadlines;
     int timer_fd;
     struct loop_io timer_io;
-    struct monotime armed;
+    struct monotime armed_deadline;
     /* Deadlines up to this time had expired when the descriptors were polled. */
-    struct monotime due;
+    struct monotime expired_up_to;
     /* While timers run: those with deadlines up to this time are run. */
     struct monotime pass_cutoff;
     int status;
@@ -49,7 +49,7 @@ struct loop {
     void *signal_owner;
 };
 
-static void count_name(struct loop_stalls *stalls, const char *name)
+static void count_stall_by_name(struct loop_stalls *stalls, const char *name)
 {
     uint8_t i = 0;
 
@@ -69,7 +69,7 @@ static void count_stall(struct loop *loop, const char *name, struct monotime sta
     if (elapsed_ns <= loop->stall_ns)
         return;
     loop->stalls.count++;
-    count_name(&loop->stalls, name);
+    count_stall_by_name(&loop->stalls, name);
     if (elapsed_ns > loop->stalls.worst_ns) {
         loop->stalls.worst_ns = elapsed_ns;
         loop->stalls.worst_name = name;
@@ -82,7 +82,7 @@ static void arm_timerfd(struct loop *loop)
     const struct loop_timer *first = heap_first(&loop->deadlines);
     struct monotime deadline = first ? first->deadline : MONOTIME_NEVER;
     const struct monotime now = monotime_now();
-    struct itimerspec when = {0};
+    struct itimerspec timer_spec = {0};
 
     if (monotime_reached(deadline, now))
         deadline = now;
@@ -90,18 +90,18 @@ static void arm_timerfd(struct loop *loop)
      * Deadlines are postponed far more often than they expire, so one early wake-up is cheaper than
      * rearming.
      */
-    if (loop->armed.ns <= deadline.ns)
+    if (loop->armed_deadline.ns <= deadline.ns)
         return;
     if (first) {
         /* Zero would disarm the timerfd. */
         const int64_t ns = deadline.ns > 0 ? deadline.ns : 1;
-        when.it_value.tv_sec = ns / NS_PER_S;
-        when.it_value.tv_nsec = ns % NS_PER_S;
+        timer_spec.it_value.tv_sec = ns / NS_PER_S;
+        timer_spec.it_value.tv_nsec = ns % NS_PER_S;
     }
-    const int r = timerfd_settime(loop->timer_fd, TFD_TIMER_ABSTIME, &when, NULL);
+    const int r = timerfd_settime(loop->timer_fd, TFD_TIMER_ABSTIME, &timer_spec, NULL);
     assert(r == 0);
     (void)r;
-    loop->armed = deadline;
+    loop->armed_deadline = deadline;
 }
 
 /*
@@ -110,12 +110,12 @@ static void arm_timerfd(struct loop *loop)
  * may be stopped between the poll and this point, and a wait interrupted by SIGCONT has polled
  * nothing. Handlers that set deadlines in the past cannot prolong the pass.
  */
-static void run_deadlines(struct loop *loop)
+static void run_expired_timers(struct loop *loop)
 {
     struct loop_timer *timer;
 
-    loop->pass_cutoff = loop->due;
-    loop->due = NO_PASS;
+    loop->pass_cutoff = loop->expired_up_to;
+    loop->expired_up_to = NO_CUTOFF;
     while ((timer = heap_first(&loop->deadlines)) &&
            monotime_reached(timer->deadline, loop->pass_cutoff)) {
         const struct monotime now = monotime_now();
@@ -127,7 +127,7 @@ static void run_deadlines(struct loop *loop)
         timer->handle(timer, now);
         count_stall(loop, name, now);
     }
-    loop->pass_cutoff = NO_PASS;
+    loop->pass_cutoff = NO_CUTOFF;
 }
 
 /* Runs before the loop blocks again, after all of the pass's descriptors were handled. */
@@ -136,7 +136,7 @@ static void handle_prepare(struct ev_loop *ev, ev_prepare *prepare, int events)
     struct loop *loop = prepare->data;
 
     (void)events;
-    run_deadlines(loop);
+    run_expired_timers(loop);
     if (loop->pass_end) {
         const struct monotime now = monotime_now();
         loop->pass_end(loop->pass_end_owner, now);
@@ -157,8 +157,8 @@ static void handle_timer_fd(struct loop_io *io, unsigned events, struct monotime
     (void)now;
     if (read(io->fd, &expirations, sizeof(expirations)) <= 0)
         return;
-    loop->due = loop->armed;
-    loop->armed = MONOTIME_NEVER;
+    loop->expired_up_to = loop->armed_deadline;
+    loop->armed_deadline = MONOTIME_NEVER;
 }
 
 static void handle_watch(struct ev_loop *ev, ev_io *watcher, int revents)
@@ -184,9 +184,9 @@ int loop_new(int64_t stall_ns, struct loop **ret_loop, struct err *err)
         return err_set(err, ENOMEM, "no memory for the event loop");
     *loop = (struct loop){
         .timer_fd = timerfd_create(CLOCK_MONOTONIC, TFD_CLOEXEC | TFD_NONBLOCK),
-        .armed = MONOTIME_NEVER,
-        .due = NO_PASS,
-        .pass_cutoff = NO_PASS,
+        .armed_deadline = MONOTIME_NEVER,
+        .expired_up_to = NO_CUTOFF,
+        .pass_cutoff = NO_CUTOFF,
         .status = -1,
         .stall_ns = stall_ns,
         .signal_io.fd = -1,
@@ -248,7 +248,7 @@ void loop_stop(struct loop *loop, int status)
 
 int loop_io_start(struct loop *loop, struct loop_io *io, unsigned events)
 {
-    const int wanted = (events & LOOP_READ ? EV_READ : 0) | (events & LOOP_WRITE ? EV_WRITE : 0);
+    const int ev_events = (events & LOOP_READ ? EV_READ : 0) | (events & LOOP_WRITE ? EV_WRITE : 0);
 
     if (!io->watch) {
         io->watch = calloc(1, sizeof(*io->watch));
@@ -260,8 +260,8 @@ int loop_io_start(struct loop *loop, struct loop_io *io, unsigned events)
     } else {
         ev_io_stop(loop->ev, &io->watch->watcher);
     }
-    ev_io_set(&io->watch->watcher, io->fd, wanted);
-    if (wanted != 0)
+    ev_io_set(&io->watch->watcher, io->fd, ev_events);
+    if (ev_events != 0)
         ev_io_start(loop->ev, &io->watch->watcher);
     return 0;
 }
@@ -310,7 +310,7 @@ int loop_timer_set(struct loop *loop, struct loop_timer *timer, struct monotime 
         return -ENOMEM;
     timer->deadline =
         deadline.ns > loop->pass_cutoff.ns ? deadline : monotime_add(loop->pass_cutoff, 1);
-    heap_put(&loop->deadlines, timer);
+    heap_insert_or_update(&loop->deadlines, timer);
     return 0;
 }
 
@@ -362,13 +362,13 @@ int loop_signals(struct loop *loop, const int *signals, loop_signal_handler *han
 void loop_signals_reset(void)
 {
     const struct sigaction default_action = {.sa_handler = SIG_DFL};
-    sigset_t none;
+    sigset_t empty_set;
 
     /* Signals that cannot be set fail, which is harmless. */
     for (int signo = 1; signo < SIGRTMAX; signo++)
         (void)sigaction(signo, &default_action, NULL);
-    sigemptyset(&none);
-    (void)sigprocmask(SIG_SETMASK, &none, NULL);
+    sigemptyset(&empty_set);
+    (void)sigprocmask(SIG_SETMASK, &empty_set, NULL);
 }
 
 const struct histogram *loop_lag(const struct loop *loop)

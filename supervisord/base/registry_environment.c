@@ -66,23 +66,25 @@ enum registry_environment_result registry_environment_add(struct registry_enviro
 /* The registry also accepts the key in lower case. */
 static bool is_cache_variable(const char *text)
 {
-    static const char upper[] = "REGISTRY_STORAGE_CACHE", mixed[] = "REGISTRY_STORAGE_cache";
+    static const char upper_case_prefix[] = "REGISTRY_STORAGE_CACHE",
+                      mixed_case_prefix[] = "REGISTRY_STORAGE_cache";
     size_t i = 0;
 
-    while (upper[i] != '\0' && (text[i] == upper[i] || text[i] == mixed[i]))
+    while (upper_case_prefix[i] != '\0' &&
+           (text[i] == upper_case_prefix[i] || text[i] == mixed_case_prefix[i]))
         i++;
-    return upper[i] == '\0';
+    return upper_case_prefix[i] == '\0';
 }
 
 enum registry_environment_result
 registry_environment_disable_cache(struct registry_environment *environment)
 {
-    size_t kept = 0;
+    size_t kept_count = 0;
 
     for (size_t i = 0; i < environment->count; i++)
         if (!is_cache_variable(environment->variables[i]))
-            environment->variables[kept++] = environment->variables[i];
-    environment->count = kept;
+            environment->variables[kept_count++] = environment->variables[i];
+    environment->count = kept_count;
     return registry_environment_add(environment, "REGISTRY_STORAGE_CACHE={}");
 }
 
@@ -105,7 +107,7 @@ static bool terminate_line(char *line, char *end, char **ret_next)
 }
 
 static enum registry_environment_result add_line(struct registry_environment *environment,
-                                                 const char *text, const char *file)
+                                                 const char *text, const char *file_start)
 {
     static const char prefix[] = REGISTRY_ENVIRONMENT_RESERVED_PREFIX;
     const size_t i = registry_environment_is_valid(text) ? find_variable(environment, text) : 0;
@@ -116,7 +118,7 @@ static enum registry_environment_result add_line(struct registry_environment *en
         return REGISTRY_ENVIRONMENT_RESERVED;
     if (i == environment->count)
         return registry_environment_add(environment, text);
-    if (environment->variables[i] >= file && environment->variables[i] < text)
+    if (environment->variables[i] >= file_start && environment->variables[i] < text)
         return REGISTRY_ENVIRONMENT_DUPLICATE;
     environment->variables[i] = text;
     return REGISTRY_ENVIRONMENT_OK;

@@ -14,13 +14,13 @@ struct strbuf strbuf_from(char *data, size_t size)
 /* Accounts for `length` more bytes and returns how many of them fit. */
 static size_t advance(struct strbuf *buf, size_t length)
 {
-    const size_t room = buf->size - 1 - buf->length;
-    const size_t taken = MIN(length, room);
+    const size_t free_bytes = buf->size - 1 - buf->length;
+    const size_t added_bytes = MIN(length, free_bytes);
 
-    buf->truncated |= taken < length;
-    buf->length += taken;
+    buf->truncated |= added_bytes < length;
+    buf->length += added_bytes;
     buf->data[buf->length] = '\0';
-    return taken;
+    return added_bytes;
 }
 
 void strbuf_add_bytes(struct strbuf *buf, const char *bytes, size_t length)
@@ -59,13 +59,14 @@ void strbuf_format(struct strbuf *buf, const char *format, ...)
     va_end(arguments);
 }
 
-void strbuf_add_encoded(struct strbuf *buf, const char *bytes, size_t length, const char *keep)
+void strbuf_add_encoded(struct strbuf *buf, const char *bytes, size_t length,
+                        const char *safe_chars)
 {
     for (size_t i = 0; i < length; i++) {
         const char c = bytes[i];
 
         if ((c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
-            (c != '\0' && (strchr("-._~", c) || strchr(keep, c))))
+            (c != '\0' && (strchr("-._~", c) || strchr(safe_chars, c))))
             strbuf_add_bytes(buf, &c, 1);
         else
             strbuf_format(buf, "%%%02X", (unsigned char)c);

@@ -33,7 +33,8 @@ __attribute__((format(printf, 2, 0))) void strbuf_vformat(struct strbuf *buf, co
 void strbuf_add_array(struct strbuf *buf, const char *const *strings);
 
 /* Percent-encodes all but the unreserved characters (RFC 3986 section 2.3) and those in `keep`. */
-void strbuf_add_encoded(struct strbuf *buf, const char *bytes, size_t length, const char *keep);
+void strbuf_add_encoded(struct strbuf *buf, const char *bytes, size_t length,
+                        const char *safe_chars);
 
 static inline bool string_has_prefix(const char *string, const char *prefix)
 {

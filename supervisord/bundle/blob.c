@@ -13,7 +13,7 @@ struct blob *blob_new(const void *bytes, size_t length_bytes)
     blob->refcount = 1;
     blob->length_bytes = length_bytes;
     memcpy(blob->bytes, bytes, length_bytes);
-    digest_of(blob->bytes, length_bytes, blob->digest);
+    digest_compute(blob->bytes, length_bytes, blob->digest);
     return blob;
 }
 

@@ -609,7 +609,7 @@ static void digest_nodes(const struct settings_node *const *nodes, size_t count,
     for (size_t i = 0; i < count; i++)
         bytes += (size_t)snprintf(text + bytes, sizeof(text) - bytes, "%s %s\n", nodes[i]->name,
                                   address_format_host(&nodes[i]->address, address));
-    digest_of(text, bytes, ret_digest);
+    digest_compute(text, bytes, ret_digest);
 }
 
 /* Recomputes the node list digests. Returns whether the nodes or their order have changed. */

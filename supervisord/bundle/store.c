@@ -64,7 +64,7 @@ static bool parse_state(const struct file *file, struct bundle_store_state *ret_
     if (file->length_bytes < DIGEST_TEXT_BYTES)
         return false;
     const size_t length_bytes = file->length_bytes - DIGEST_TEXT_BYTES;
-    digest_of(file->bytes, length_bytes, digest);
+    digest_compute(file->bytes, length_bytes, digest);
     if (memcmp(digest, file->bytes + length_bytes, sizeof(digest)) != 0 ||
         wire_decode(&state_layout, (const uint8_t *)file->bytes, length_bytes, &state,
                     sizeof(state)) < 0 ||
@@ -135,7 +135,7 @@ struct blob *bundle_store_read_bundle(const char *dir, const char *digest, struc
 static int write_file(int dir, const char *name, const void *bytes, size_t length_bytes)
 {
     const struct file_target target = {
-        .path = name, .temporary = TEMP_FILE, .mode = 0600, .flags = FILE_SYNC};
+        .path = name, .temporary_path = TEMP_FILE, .mode = 0600, .flags = FILE_SYNC};
 
     return file_replace(dir, &target, bytes, length_bytes);
 }
@@ -147,7 +147,7 @@ static int write_state(int dir, const struct bundle_store_state *state)
 
     if (length < 0)
         return length;
-    digest_of(bytes, (size_t)length, (char *)bytes + length);
+    digest_compute(bytes, (size_t)length, (char *)bytes + length);
     /* Keep the previous state as a fallback in case the new one gets damaged. */
     (void)unlinkat(dir, STATE_FILE_OLD, 0);
     if (linkat(dir, STATE_FILE, dir, STATE_FILE_OLD, 0) < 0 && errno != ENOENT)

@@ -177,7 +177,7 @@ static void record_rejection(struct request_server *server, enum request_frame_d
     uint64_t suppressed;
 
     server->context->counters.rejected[drop]++;
-    if (log_limit_pass(&server->rejected[drop], LOG_EVERY_NS, monotime_now(), &suppressed))
+    if (log_limit_allows(&server->rejected[drop], LOG_EVERY_NS, monotime_now(), &suppressed))
         log_warning("a request was rejected", "reason=%s source=%s suppressed=%llu",
                     request_frame_drop_name(drop), address_format_host(source, text),
                     (unsigned long long)suppressed);

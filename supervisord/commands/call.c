@@ -45,7 +45,7 @@ struct world_registry *command_call_find_registry(struct command_call *call, con
     if (found)
         return found;
     for (size_t i = 0; name && i < world->registry_count; i++)
-        nearest = edit_nearer(name, nearest, world->registries[i]->settings.params.name);
+        nearest = edit_pick_closer(name, nearest, world->registries[i]->settings.params.name);
     if (!name)
         fputs("which registry? see show registries\n", call->out);
     else

@@ -227,7 +227,7 @@ static void log_command(struct command_call *call, int result)
 
     log_quote(call->line_text, quoted, sizeof(quoted));
     if (result == WORLD_DENIED &&
-        log_limit_pass(&call->context->denials, NS_PER_S, call->now, &suppressed))
+        log_limit_allows(&call->context->denials, NS_PER_S, call->now, &suppressed))
         log_warning("a command was denied", "uid=%u command=\"%s\" suppressed=%llu",
                     (unsigned)call->uid, quoted, (unsigned long long)suppressed);
     if (result != WORLD_DENIED && call->row->is_mutating)

@@ -247,7 +247,7 @@ static void refuse_client(struct control *control, int fd, struct monotime now)
 
     (void)send(fd, message, sizeof(message) - 1, MSG_NOSIGNAL | MSG_DONTWAIT);
     close(fd);
-    if (log_limit_pass(&control->refusals, NS_PER_S, now, &suppressed))
+    if (log_limit_allows(&control->refusals, NS_PER_S, now, &suppressed))
         log_warning("the control socket has too many connections", "most=%d suppressed=%llu",
                     CONTROL_CLIENTS, (unsigned long long)suppressed);
 }

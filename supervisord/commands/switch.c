@@ -86,7 +86,7 @@ static int report_no_router(struct command_call *call, const char *name)
     const char *nearest = NULL;
 
     for (size_t i = 0; i < world->router_count; i++)
-        nearest = edit_nearer(name, nearest, world->routers[i]->settings.params.name);
+        nearest = edit_pick_closer(name, nearest, world->routers[i]->settings.params.name);
     return command_call_end(call, WORLD_USAGE, "there is no virtual router \"%.40s\"%s%s", name,
                             nearest ? ", the nearest name is " : "; see show routers",
                             nearest ? nearest : "");

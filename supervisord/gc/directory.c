@@ -204,7 +204,7 @@ static int run(struct gc_store *store, const struct gc_store_handlers *handlers)
 static int write_file(struct gc_store *store, const char *key, const char *content)
 {
     const struct file_target target = {
-        .path = key, .temporary = TEMPORARY, .mode = 0644, .flags = FILE_SYNC};
+        .path = key, .temporary_path = TEMPORARY, .mode = 0644, .flags = FILE_SYNC};
     const int r = file_replace(AT_FDCWD, &target, content, strlen(content));
 
     return r < 0 ? err_set(store->err, -r, "%s cannot be written: %s", key, strerror(-r)) : 0;

@@ -554,7 +554,7 @@ static bool matches_digest(const struct gc_blob *blob, const char *bytes, size_t
 {
     char hex[DIGEST_TEXT_BYTES];
 
-    digest_of(bytes, length, hex);
+    digest_compute(bytes, length, hex);
     return !gc_key_is_sha256(blob->digest) ||
            strcmp(hex, blob->digest + strlen(GC_KEY_SHA256)) == 0;
 }

@@ -59,7 +59,7 @@ const char *import_model_quote(struct arena *arena, const char *text)
 
 const char *import_model_duration(struct arena *arena, int64_t duration_us)
 {
-    const struct duration duration = duration_of(duration_us * NANOS_PER_US);
+    const struct duration duration = duration_from_ns(duration_us * NANOS_PER_US);
 
     return import_model_format(arena, "\"%" PRId64 "%s\"", duration.count, duration.unit);
 }

@@ -22,8 +22,10 @@
 static int replace_file(const struct init_policy *policy, struct err *err)
 {
     char temp_path[PATH_MAX];
-    const struct file_target target = {
-        .path = policy->path, .temporary = temp_path, .mode = 0644, .flags = FILE_IGNORE_UMASK};
+    const struct file_target target = {.path = policy->path,
+                                       .temporary_path = temp_path,
+                                       .mode = 0644,
+                                       .flags = FILE_IGNORE_UMASK};
 
     /* Units that start concurrently each write their own temporary file. */
     snprintf(temp_path, sizeof(temp_path), "%s.%d", policy->path, (int)getpid());

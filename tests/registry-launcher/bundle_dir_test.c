@@ -56,7 +56,7 @@ static struct sample make_sample(const char *config)
     const int64_t length = bundle_encode(&bundle, sample.bytes, sizeof(sample.bytes));
     assert_true(length > 0);
     sample.length_bytes = (size_t)length;
-    digest_of(sample.bytes, sample.length_bytes, sample.digest);
+    digest_compute(sample.bytes, sample.length_bytes, sample.digest);
     return sample;
 }
 

@@ -270,9 +270,9 @@ static void handle_received(void *owner, struct channel_message *state, struct m
     else
         printf("process\tpid=%lld\tstalls=%llu\tworst=%s\tworst_ns=%lld\n",
                (long long)((const struct process_state *)state->value)->pid,
-               (unsigned long long)((const struct process_state *)state->value)->stalls,
-               ((const struct process_state *)state->value)->worst_name,
-               (long long)((const struct process_state *)state->value)->worst_ns);
+               (unsigned long long)((const struct process_state *)state->value)->stall_count,
+               ((const struct process_state *)state->value)->worst_stall_name,
+               (long long)((const struct process_state *)state->value)->worst_stall_ns);
 }
 
 static void handle_ready(void *owner, struct monotime now)
@@ -302,7 +302,7 @@ int main(void)
     const struct channel_client_params params = {
         .path = PROCESS_LAUNCHER_SOCKET,
         .server_user = server != NULL ? server->pw_uid : 0,
-        .states = states,
+        .state_layouts = states,
         .owner = &program,
         .received = handle_received,
         .ready = handle_ready,

@@ -391,11 +391,11 @@ void world_fixture_init(struct world_fixture *fixture)
     init_process(fixture, WORLD_NET, 103);
     init_process(fixture, WORLD_LAUNCHER, 104);
     world->processes[WORLD_LAUNCHER].restarts = 2;
-    world->processes[WORLD_NET].state.stalls = 1;
-    world->processes[WORLD_NET].state.stalled_count = 1;
-    world->processes[WORLD_NET].state.stalled[0] = (struct process_stalled){"netlink", 1};
-    world->processes[WORLD_NET].state.worst_ns = 63 * NS_PER_MS;
-    SET_TEXT(world->processes[WORLD_NET].state.worst_name, "netlink");
+    world->processes[WORLD_NET].state.stall_count = 1;
+    world->processes[WORLD_NET].state.stalled_callback_count = 1;
+    world->processes[WORLD_NET].state.stalled_callbacks[0] = (struct process_stall){"netlink", 1};
+    world->processes[WORLD_NET].state.worst_stall_ns = 63 * NS_PER_MS;
+    SET_TEXT(world->processes[WORLD_NET].state.worst_stall_name, "netlink");
     init_routers(fixture);
     init_probes(fixture);
     init_registry(fixture);

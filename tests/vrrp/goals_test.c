@@ -59,7 +59,7 @@ static void net_handle_goals(void *owner, struct channel_peer *peer,
     (void)peer;
     (void)now;
     assert_true(fixture->set_count < MAX_SETS);
-    goal_set->partial = goals->partial;
+    goal_set->partial = goals->is_partial;
     goal_set->count = goals->count;
     for (size_t i = 0; i < goals->count && i < 4; i++)
         memcpy(&goal_set->goals[i], goals->messages[i].value, sizeof(goal_set->goals[i]));
@@ -137,10 +137,10 @@ static void open_net(struct fixture *fixture)
     const struct channel_server_params params = {
         .path = fixture->path[1],
         .group = (gid_t)-1,
-        .goals = goals,
+        .goal_layouts = goals,
         .owner = fixture,
-        .connected = net_handle_connected,
-        .goals_received = net_handle_goals,
+        .on_connected = net_handle_connected,
+        .on_goals_received = net_handle_goals,
     };
     struct err err;
 
@@ -161,7 +161,7 @@ static void open_reghad(struct fixture *fixture)
     const struct channel_client_params params = {
         .path = fixture->path[0],
         .server_user = geteuid(),
-        .states = states,
+        .state_layouts = states,
         .owner = fixture,
         .received = reghad_handle_state,
         .ready = reghad_handle_ready,

@@ -49,7 +49,7 @@ static void test_answers_orphans_with_fin_or_rst(void **state)
 
         segment.from_port = steps[i].port;
         segment.flags = steps[i].flags;
-        segment.acknowledged = steps[i].ack_number;
+        segment.ack_number = steps[i].ack_number;
         segment.data_bytes = steps[i].data_bytes;
         if (vrrp_orphan_build_reply(&orphans, &segment, &reply) != steps[i].verdict ||
             reply.flags != steps[i].reply)
@@ -58,7 +58,7 @@ static void test_answers_orphans_with_fin_or_rst(void **state)
             continue;
         assert_true(address_is_same(&reply.to, &segment.from) && reply.to_port == steps[i].port);
         assert_int_equal(reply.sequence, steps[i].ack_number);
-        assert_int_equal(reply.acknowledged, reply.flags == FIN ? 90 + steps[i].data_bytes : 0);
+        assert_int_equal(reply.ack_number, reply.flags == FIN ? 90 + steps[i].data_bytes : 0);
     }
 }
 
@@ -69,9 +69,8 @@ static void test_stops_replying_to_repeated_acks(void **state)
 {
     static struct vrrp_orphans orphans;
     static bool is_ignored[2 * VRRP_ORPHANS];
-    struct segment reply, segment = {.from = {AF_INET, 32, {192, 0, 2, 1}},
-                                     .flags = SEGMENT_ACK,
-                                     .acknowledged = 700};
+    struct segment reply,
+        segment = {.from = {AF_INET, 32, {192, 0, 2, 1}}, .flags = SEGMENT_ACK, .ack_number = 700};
 
     (void)state;
     for (int round = 0; round < 100; round++)

@@ -160,7 +160,7 @@ static void log_conflict(struct vrrp_conflicts *conflicts, const struct vrrp_rou
     char address[ADDRESS_TEXT_BYTES], source[ADDRESS_TEXT_BYTES] = "none";
     uint64_t suppressed;
 
-    if (!log_limit_pass(&conflicts->conflict_log, LOG_INTERVAL_NS, now, &suppressed))
+    if (!log_limit_allows(&conflicts->conflict_log, LOG_INTERVAL_NS, now, &suppressed))
         return;
     if (claim->source.family != 0)
         (void)address_format_host(&claim->source, source);
@@ -282,7 +282,7 @@ static void update_filter(struct vrrp_conflicts *conflicts, struct monotime now)
     conflicts->is_watching = count > 0;
     free(addresses);
     if (conflicts->filter_outdated &&
-        log_limit_pass(&conflicts->failure_log, FAILURE_LOG_INTERVAL_NS, now, &suppressed))
+        log_limit_allows(&conflicts->failure_log, FAILURE_LOG_INTERVAL_NS, now, &suppressed))
         log_warning("whether other hosts have an address of ours is not watched, trying again",
                     "addresses=%zu suppressed=%llu", count, (unsigned long long)suppressed);
 }

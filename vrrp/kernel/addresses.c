@@ -158,7 +158,7 @@ static void kernel_report_untagged(struct kernel_report *report, const struct ke
     uint64_t suppressed;
 
     if (uname(&kernel) < 0 ||
-        !log_limit_pass(&report->untagged_log, UNTAGGED_LOG_INTERVAL_NS, now, &suppressed))
+        !log_limit_allows(&report->untagged_log, UNTAGGED_LOG_INTERVAL_NS, now, &suppressed))
         return;
     log_err("an address does not keep the mark of regha: another program sets it, too, or this "
             "kernel is too old" LOG_ID("this kernel is too old to hold virtual addresses"),
@@ -175,19 +175,19 @@ static void kernel_report_change(struct kernel_report *report, const struct kern
 
     (void)address_format(&change->address, text);
     if (outcome == KERNEL_OUTCOME_FAILED &&
-        log_limit_pass(&report->failure_log, REPORT_LOG_EVERY_NS, now, &suppressed))
+        log_limit_allows(&report->failure_log, REPORT_LOG_EVERY_NS, now, &suppressed))
         log_err("the kernel refused to change an address",
                 "address=%s index=%u change=%s error=\"%s\" suppressed=%llu", text, change->ifindex,
                 change->kind == KERNEL_CHANGE_REMOVE ? "remove" : "add", strerror(error),
                 (unsigned long long)suppressed);
     if (outcome == KERNEL_OUTCOME_RESTORED &&
-        log_limit_pass(&report->restored_log, REPORT_LOG_EVERY_NS, now, &suppressed))
+        log_limit_allows(&report->restored_log, REPORT_LOG_EVERY_NS, now, &suppressed))
         log_warning("another program removed an address that is held here, it is restored" LOG_ID(
                         "somebody removed an address that is held here, it was put back"),
                     "address=%s index=%u suppressed=%llu", text, change->ifindex,
                     (unsigned long long)suppressed);
     if (outcome == KERNEL_OUTCOME_REMOVED_STRAY &&
-        log_limit_pass(&report->stray_log, REPORT_LOG_EVERY_NS, now, &suppressed))
+        log_limit_allows(&report->stray_log, REPORT_LOG_EVERY_NS, now, &suppressed))
         log_info("a leftover address was removed", "address=%s index=%u suppressed=%llu", text,
                  change->ifindex, (unsigned long long)suppressed);
 }
@@ -197,7 +197,7 @@ static void kernel_report_send_error(struct kernel_report *report, int error, st
 {
     uint64_t suppressed;
 
-    if (log_limit_pass(&report->send_error_log, REPORT_LOG_EVERY_NS, now, &suppressed))
+    if (log_limit_allows(&report->send_error_log, REPORT_LOG_EVERY_NS, now, &suppressed))
         log_err("a request to the kernel cannot be sent, trying again" LOG_ID(
                     "the kernel cannot be asked, trying again"),
                 "error=\"%s\" suppressed=%llu", strerror(error), (unsigned long long)suppressed);
@@ -276,7 +276,7 @@ static void handle_address(void *owner, const struct kernel_observed_entry *even
         entry.valid_s = known != NULL ? known->valid_s : event->valid_s;
     }
     if (!kernel_state_reserve_address(&addresses->state) &&
-        log_limit_pass(&addresses->memory_limit, LOG_INTERVAL_NS, addresses->now, &suppressed))
+        log_limit_allows(&addresses->memory_limit, LOG_INTERVAL_NS, addresses->now, &suppressed))
         log_err("no memory for the kernel's addresses, some are not seen", "known=%zu",
                 addresses->state.observed.count);
     (void)kernel_observed_put(&addresses->state.observed, &entry); /* A failure was logged above. */

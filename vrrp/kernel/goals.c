@@ -105,7 +105,7 @@ static void reject_goals(struct kernel_goals *goals, const struct channel_peer *
     char quoted[ERR_TEXT_BYTES];
     uint64_t suppressed;
 
-    if (log_limit_pass(&goals->refused_limit, NS_PER_S, now, &suppressed))
+    if (log_limit_allows(&goals->refused_limit, NS_PER_S, now, &suppressed))
         log_err("goals were refused, the former ones stay", "user=%u reason=\"%s\" suppressed=%llu",
                 (unsigned)channel_peer_user(peer), log_quote(reason, quoted, sizeof(quoted)),
                 (unsigned long long)suppressed);
@@ -176,7 +176,7 @@ static void handle_goals(void *owner, struct channel_peer *peer,
 {
     struct kernel_goals *goals = owner;
     const struct kernel_goal *wanted[GOALS_MAX];
-    const struct kernel_wanted_set set = {wanted, received->count, received->partial};
+    const struct kernel_wanted_set set = {wanted, received->count, received->is_partial};
     struct kernel_share_goals shares;
     struct err err;
 
@@ -196,7 +196,7 @@ static void handle_goals(void *owner, struct channel_peer *peer,
         reject_goals(goals, peer, "this user only listens", now);
         return;
     }
-    if (received->count == 0 && received->partial) {
+    if (received->count == 0 && received->is_partial) {
         kernel_addresses_keepalive(goals->addresses, now);
         return;
     }
@@ -278,10 +278,10 @@ static int open_server(struct kernel_goals *goals, struct err *err)
         .users = {goals->params.vrrp_user, goals->params.reghad_user},
         .user_count = 2,
         .group = goals->params.group,
-        .goals = layouts,
+        .goal_layouts = layouts,
         .owner = goals,
-        .connected = handle_connected,
-        .goals_received = handle_goals,
+        .on_connected = handle_connected,
+        .on_goals_received = handle_goals,
         .closed = handle_closed,
     };
 

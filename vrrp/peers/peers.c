@@ -320,7 +320,7 @@ static void reject_frame(struct vrrp_peers *peers, size_t node_index, enum vrrp_
     uint64_t suppressed;
 
     node->peer.rejected[drop]++;
-    if (log_limit_pass(&node->reject_log, LOG_INTERVAL_NS, now, &suppressed))
+    if (log_limit_allows(&node->reject_log, LOG_INTERVAL_NS, now, &suppressed))
         log_warning("peer frame rejected", "reason=%s source=%s suppressed=%llu",
                     vrrp_message_frame_drop_name(drop), address_format_host(source, text),
                     (unsigned long long)suppressed);
@@ -533,7 +533,7 @@ static void open_socket(struct vrrp_peers *peers, struct monotime now)
     uint64_t suppressed;
 
     if (fd < 0) {
-        if (log_limit_pass(&peers->failure_log, LOG_INTERVAL_NS, now, &suppressed))
+        if (log_limit_allows(&peers->failure_log, LOG_INTERVAL_NS, now, &suppressed))
             log_warning("peer frames cannot be exchanged", "port=%u error=\"%s\"", peers->goal.port,
                         strerror(-fd));
         return;

@@ -34,7 +34,7 @@ enum vrrp_orphan_verdict vrrp_orphan_build_reply(struct vrrp_orphans *orphans,
                       segment->to_port);
     struct vrrp_orphan *entry = &orphans->all[(hash ^ hash >> 16) % VRRP_ORPHANS];
     const bool is_known = entry->hash == hash, client_closes = segment->flags & SEGMENT_FIN;
-    const bool fin_acked = is_known && segment->acknowledged == entry->sequence + 1;
+    const bool fin_acked = is_known && segment->ack_number == entry->sequence + 1;
     const bool send_fin =
         !fin_acked && !client_closes && segment->data_bytes <= RECEIVER_DATA_BYTES_MAX;
 
@@ -50,12 +50,12 @@ enum vrrp_orphan_verdict vrrp_orphan_build_reply(struct vrrp_orphans *orphans,
         .to = segment->from,
         .from_port = segment->to_port,
         .to_port = segment->from_port,
-        .sequence = segment->acknowledged,
+        .sequence = segment->ack_number,
         .flags = SEGMENT_RST,
     };
     if (send_fin) {
         ret_reply->flags = SEGMENT_FIN | SEGMENT_ACK;
-        ret_reply->acknowledged = segment->sequence + segment->data_bytes;
+        ret_reply->ack_number = segment->sequence + segment->data_bytes;
         ret_reply->window = WINDOW;
     }
     if (!fin_acked)

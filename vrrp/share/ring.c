@@ -50,8 +50,7 @@ static void handle_test_reply(struct vrrp_ring *ring, struct vrrp_ring_port *por
     const struct kernel_share_goal *goal = &port->goal;
 
     for (size_t i = 0; i < goal->node_count; i++) {
-        if (reply->sequence != goal->nodes[goal->self].id ||
-            reply->acknowledged != goal->nodes[i].id)
+        if (reply->sequence != goal->nodes[goal->self].id || reply->ack_number != goal->nodes[i].id)
             continue;
         port->unanswered[i] = 0;
         set_path(ring, port, i, VRRP_RING_REACHABLE);
@@ -72,7 +71,7 @@ static void terminate_orphan(struct vrrp_ring *ring, struct vrrp_ring_port *port
     if (verdict != VRRP_ORPHAN_FIRST)
         return;
     port->state.ended++;
-    if (log_limit_pass(&ring->orphan_log, NS_PER_S, now, &suppressed))
+    if (log_limit_allows(&ring->orphan_log, NS_PER_S, now, &suppressed))
         log_info("a connection that no node has is ended",
                  "client=%s port=%u by=%s suppressed=%llu",
                  address_format_host(&segment->from, client), segment->to_port,
@@ -181,7 +180,7 @@ static void open_sockets(struct vrrp_ring *ring, struct monotime now)
     if (result == 0)
         return;
     close_sockets(ring);
-    if (log_limit_pass(&ring->failure_log, LOG_INTERVAL_NS, now, &suppressed))
+    if (log_limit_allows(&ring->failure_log, LOG_INTERVAL_NS, now, &suppressed))
         log_err("the way to other nodes cannot be tested, they get no connections", "error=\"%s\"",
                 strerror(-result));
 }
@@ -198,7 +197,7 @@ static void test_node(struct vrrp_ring *ring, struct vrrp_ring_port *port, size_
         .from_port = KERNEL_SHARE_TEST_REQUEST,
         .to_port = goal->port,
         .sequence = goal->nodes[goal->self].id,
-        .acknowledged = goal->nodes[node_index].id,
+        .ack_number = goal->nodes[node_index].id,
         .flags = SEGMENT_RST, /* A host without the rules does not reply to a RST. */
     };
     const bool is_broken = port->unanswered[node_index] >= BROKEN_TICKS;

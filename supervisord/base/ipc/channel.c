@@ -36,8 +36,8 @@ struct connection {
     struct loop *loop;
     struct loop_io io; /* fd is -1 while closed. */
     struct loop_timer break_timer;
-    struct queued_message *first;
-    struct queued_message **last;
+    struct queued_message *queue_head;
+    struct queued_message **queue_tail;
     size_t queued_bytes;
     bool is_broken;
     bool *closed_in_callback;
@@ -67,7 +67,7 @@ union fd_control {
 };
 
 /* Returns 0, or -ENAMETOOLONG. */
-static int connection_address(struct sockaddr_un *ret_address, const char *path)
+static int make_socket_address(struct sockaddr_un *ret_address, const char *path)
 {
     const size_t length = strlen(path);
 
@@ -79,13 +79,13 @@ static int connection_address(struct sockaddr_un *ret_address, const char *path)
 }
 
 /* Creates a suitable socket. Returns it, or -1 with errno set. */
-static int connection_socket(void)
+static int create_socket(void)
 {
     return socket(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
 }
 
 /* Gets the user of the process at the other end. Returns 0 or a negative errno. */
-static int connection_peer_user(int fd, uid_t *ret_user)
+static int get_peer_uid(int fd, uid_t *ret_user)
 {
     struct ucred credentials;
     socklen_t length = sizeof(credentials);
@@ -139,9 +139,9 @@ static void connection_close(struct connection *connection)
     loop_timer_cancel(connection->loop, &connection->break_timer);
     close(connection->io.fd);
     connection->io.fd = -1;
-    while (connection->first) {
-        struct queued_message *message = connection->first;
-        connection->first = message->next;
+    while (connection->queue_head) {
+        struct queued_message *message = connection->queue_head;
+        connection->queue_head = message->next;
         free_queued_message(message);
     }
     if (connection->closed_in_callback)
@@ -181,8 +181,8 @@ static int enqueue(struct connection *connection, const uint8_t *bytes, size_t l
             return r;
         }
     }
-    *connection->last = message;
-    connection->last = &message->next;
+    *connection->queue_tail = message;
+    connection->queue_tail = &message->next;
     connection->queued_bytes += length_bytes;
     return loop_io_start(connection->loop, &connection->io, LOOP_READ | LOOP_WRITE);
 }
@@ -198,9 +198,9 @@ static int connection_send(struct connection *connection, const uint8_t *bytes, 
 
     if (connection->io.fd < 0 || connection->is_broken)
         return -ENOTCONN;
-    if (!connection->first && send_now(connection->io.fd, bytes, length_bytes, fd) >= 0)
+    if (!connection->queue_head && send_now(connection->io.fd, bytes, length_bytes, fd) >= 0)
         return 0;
-    if (connection->first || errno == EAGAIN || errno == ENOBUFS)
+    if (connection->queue_head || errno == EAGAIN || errno == ENOBUFS)
         r = enqueue(connection, bytes, length_bytes, fd);
     else
         r = -errno;
@@ -211,18 +211,18 @@ static int connection_send(struct connection *connection, const uint8_t *bytes, 
 
 static void flush_queue(struct connection *connection)
 {
-    while (connection->first) {
-        struct queued_message *message = connection->first;
+    while (connection->queue_head) {
+        struct queued_message *message = connection->queue_head;
         if (send_now(connection->io.fd, message->bytes, message->length_bytes, message->fd) < 0) {
             if (errno != EAGAIN && errno != ENOBUFS)
                 connection_break(connection);
             return;
         }
-        connection->first = message->next;
+        connection->queue_head = message->next;
         connection->queued_bytes -= message->length_bytes;
         free_queued_message(message);
     }
-    connection->last = &connection->first;
+    connection->queue_tail = &connection->queue_head;
     if (loop_io_start(connection->loop, &connection->io, LOOP_READ) < 0)
         connection_break(connection);
 }
@@ -300,8 +300,8 @@ static int connection_open(struct connection *connection, struct loop *loop, int
     connection->loop = loop;
     connection->io =
         (struct loop_io){.name = "channel", .fd = fd, .handle = handle_io, .owner = connection};
-    connection->first = NULL;
-    connection->last = &connection->first;
+    connection->queue_head = NULL;
+    connection->queue_tail = &connection->queue_head;
     connection->queued_bytes = 0;
     connection->is_broken = false;
     connection->closed_in_callback = NULL;
@@ -323,24 +323,24 @@ static int connection_open(struct connection *connection, struct loop *loop, int
 /* Size limit for a decoded message. */
 #define VALUE_BYTES_MAX 8192
 
-struct channel_end {
+struct end_marker {
     uint32_t generation;
     uint16_t count;
-    bool partial;
+    bool is_partial;
 };
 
 static const struct wire_field end_fields[] = {
-    WIRE_INT(channel_end, generation),
-    WIRE_INT(channel_end, count),
-    WIRE_BOOL(channel_end, partial),
+    WIRE_INT(end_marker, generation),
+    WIRE_INT(end_marker, count),
+    WIRE_BOOL(end_marker, is_partial),
     WIRE_END,
 };
 
 /* Types below 16 are reserved for the channel. */
-static const struct wire_layout goal_end = {1, 1, sizeof(struct channel_end), end_fields,
-                                            "goal end"};
-static const struct wire_layout snapshot_end = {2, 1, sizeof(struct channel_end), end_fields,
-                                                "snapshot end"};
+static const struct wire_layout goal_end_layout = {1, 1, sizeof(struct end_marker), end_fields,
+                                                   "goal end"};
+static const struct wire_layout snapshot_end_layout = {2, 1, sizeof(struct end_marker), end_fields,
+                                                       "snapshot end"};
 
 struct channel_peer {
     struct channel_server *server;
@@ -355,7 +355,7 @@ struct channel_peer {
 struct channel_server {
     struct channel_server_params params;
     struct loop *loop;
-    struct loop_io listen;
+    struct loop_io listen_io;
     struct loop_timer
         accept_timer; /* Suspends accept() while descriptors or memory are exhausted. */
     struct channel_peer *peers;
@@ -366,8 +366,8 @@ struct channel_client {
     struct channel_client_params params;
     struct loop *loop;
     struct connection connection;
-    struct loop_timer reconnect;
-    int64_t wait_ns;
+    struct loop_timer reconnect_timer;
+    int64_t reconnect_delay_ns;
     bool ready;
     struct monotime ready_since;
     uint32_t generation;
@@ -401,7 +401,7 @@ static int send_message(struct connection *connection, const struct wire_layout 
 
 /* The server. */
 
-static void forget_goals(struct channel_peer *peer)
+static void free_pending_goals(struct channel_peer *peer)
 {
     for (size_t i = 0; i < peer->goal_count; i++) {
         void *value;
@@ -425,7 +425,7 @@ static void peer_free(struct channel_peer *peer, struct monotime now)
     if (server->params.closed)
         server->params.closed(server->params.owner, peer, now);
     connection_close(&peer->connection);
-    forget_goals(peer);
+    free_pending_goals(peer);
     free(peer);
 }
 
@@ -437,7 +437,7 @@ static void handle_peer_broken(void *owner, struct monotime now)
 static int collect_goal(struct channel_peer *peer, const uint8_t *bytes, size_t length_bytes,
                         int *fd)
 {
-    const struct wire_layout *layout = find_layout(peer->server->params.goals, bytes[0]);
+    const struct wire_layout *layout = find_layout(peer->server->params.goal_layouts, bytes[0]);
     void *value;
 
     if (!layout || peer->goal_count == GOALS_MAX)
@@ -458,17 +458,17 @@ static int apply_goals(struct channel_peer *peer, const uint8_t *bytes, size_t l
                        struct monotime now)
 {
     struct channel_server *server = peer->server;
-    struct channel_end end;
-    const int r = wire_decode(&goal_end, bytes, length_bytes, &end, sizeof(end));
+    struct end_marker end;
+    const int r = wire_decode(&goal_end_layout, bytes, length_bytes, &end, sizeof(end));
 
     if (r < 0)
         return r;
     if (end.count != peer->goal_count || end.generation <= peer->generation)
         return -EPROTO;
     peer->generation = end.generation;
-    const struct channel_goals goals = {peer->goals, peer->goal_count, end.partial};
-    server->params.goals_received(server->params.owner, peer, &goals, now);
-    forget_goals(peer);
+    const struct channel_goals goals = {peer->goals, peer->goal_count, end.is_partial};
+    server->params.on_goals_received(server->params.owner, peer, &goals, now);
+    free_pending_goals(peer);
     return 0;
 }
 
@@ -476,8 +476,8 @@ static void handle_peer_message(void *owner, const uint8_t *bytes, size_t length
                                 struct monotime now)
 {
     struct channel_peer *peer = owner;
-    const int r = bytes[0] == goal_end.type ? apply_goals(peer, bytes, length_bytes, now)
-                                            : collect_goal(peer, bytes, length_bytes, fd);
+    const int r = bytes[0] == goal_end_layout.type ? apply_goals(peer, bytes, length_bytes, now)
+                                                   : collect_goal(peer, bytes, length_bytes, fd);
 
     if (r < 0)
         connection_break(&peer->connection);
@@ -511,7 +511,7 @@ static void accept_peer(struct channel_server *server, int fd, struct monotime n
     struct channel_peer *peer;
     uid_t user = (uid_t)-1;
 
-    if (connection_peer_user(fd, &user) < 0 || !may_connect(server, user) ||
+    if (get_peer_uid(fd, &user) < 0 || !may_connect(server, user) ||
         !(peer = calloc(1, sizeof(*peer)))) {
         close(fd);
         return;
@@ -528,9 +528,9 @@ static void accept_peer(struct channel_server *server, int fd, struct monotime n
     }
     peer->next = server->peers;
     server->peers = peer;
-    if (server->params.connected)
-        server->params.connected(server->params.owner, peer);
-    (void)channel_send(peer, &snapshot_end, &(struct channel_end){0}, -1);
+    if (server->params.on_connected)
+        server->params.on_connected(server->params.owner, peer);
+    (void)channel_send(peer, &snapshot_end_layout, &(struct end_marker){0}, -1);
 }
 
 static void handle_listen(struct loop_io *io, unsigned events, struct monotime now)
@@ -553,13 +553,13 @@ static void resume_accepting(struct loop_timer *timer, struct monotime now)
     struct channel_server *server = timer->owner;
 
     (void)now;
-    (void)loop_io_start(server->loop, &server->listen, LOOP_READ);
+    (void)loop_io_start(server->loop, &server->listen_io, LOOP_READ);
 }
 
 /* Removes the socket of a server that has exited. Fails if a server is still running. */
 static int remove_stale_socket(const struct sockaddr_un *address, struct err *err)
 {
-    CLEANUP(cleanup_close) int fd = connection_socket();
+    CLEANUP(cleanup_close) int fd = create_socket();
 
     if (fd < 0)
         return err_errno(err, "cannot make a socket");
@@ -570,7 +570,7 @@ static int remove_stale_socket(const struct sockaddr_un *address, struct err *er
     return 0;
 }
 
-static int listen_at(struct channel_server *server, struct err *err)
+static int start_listening(struct channel_server *server, struct err *err)
 {
     const char *path = server->address.sun_path;
     CLEANUP(cleanup_close) int fd = -1;
@@ -578,7 +578,7 @@ static int listen_at(struct channel_server *server, struct err *err)
 
     if (r < 0)
         return r;
-    fd = connection_socket();
+    fd = create_socket();
     if (fd < 0)
         return err_errno(err, "cannot make a socket");
     if (bind(fd, (const struct sockaddr *)&server->address, sizeof(server->address)) < 0)
@@ -588,9 +588,9 @@ static int listen_at(struct channel_server *server, struct err *err)
         return err_errno(err, "cannot hand %s to its group", path);
     if (listen(fd, BACKLOG) < 0)
         return err_errno(err, "cannot listen on %s", path);
-    server->listen = (struct loop_io){
+    server->listen_io = (struct loop_io){
         .name = "channel listen", .fd = fd, .handle = handle_listen, .owner = server};
-    r = loop_io_start(server->loop, &server->listen, LOOP_READ);
+    r = loop_io_start(server->loop, &server->listen_io, LOOP_READ);
     if (r < 0)
         return err_set(err, -r, "no memory to listen on %s", path);
     (void)cleanup_take_fd(&fd);
@@ -607,11 +607,11 @@ int channel_server_open(struct loop *loop, const struct channel_server_params *p
     server->params = *params;
     server->loop = loop;
     loop_timer_init(&server->accept_timer, "channel pause", resume_accepting, server);
-    int r = connection_address(&server->address, params->path);
+    int r = make_socket_address(&server->address, params->path);
     if (r < 0)
         r = err_set(err, -r, "the path %s is too long for a socket", params->path);
     else
-        r = listen_at(server, err);
+        r = start_listening(server, err);
     if (r < 0) {
         free(server);
         return r;
@@ -625,8 +625,8 @@ void channel_server_close(struct channel_server *server)
     if (!server)
         return;
     loop_timer_cancel(server->loop, &server->accept_timer);
-    loop_io_stop(server->loop, &server->listen);
-    close(server->listen.fd);
+    loop_io_stop(server->loop, &server->listen_io);
+    close(server->listen_io.fd);
     (void)unlink(server->address.sun_path); /* A leftover socket is harmless. */
     while (server->peers)
         peer_free(server->peers, monotime_now());
@@ -665,10 +665,11 @@ void channel_broadcast(struct channel_server *server, const struct wire_layout *
 
 static void schedule_reconnect(struct channel_client *client, struct monotime now)
 {
-    (void)loop_timer_set(client->loop, &client->reconnect, monotime_add(now, client->wait_ns));
+    (void)loop_timer_set(client->loop, &client->reconnect_timer,
+                         monotime_add(now, client->reconnect_delay_ns));
     /* Back off slowly, because a server that died restarts soon. */
-    if (client->wait_ns < RECONNECT_MAX_NS)
-        client->wait_ns += client->wait_ns / 8;
+    if (client->reconnect_delay_ns < RECONNECT_MAX_NS)
+        client->reconnect_delay_ns += client->reconnect_delay_ns / 8;
 }
 
 static void handle_client_broken(void *owner, struct monotime now)
@@ -680,7 +681,7 @@ static void handle_client_broken(void *owner, struct monotime now)
     client->ready = false;
     /* A server of another version drops every connection, so the backoff must keep growing. */
     if (was_ready && monotime_since(client->ready_since, now) >= RECONNECT_MAX_NS)
-        client->wait_ns = RECONNECT_FIRST_NS;
+        client->reconnect_delay_ns = RECONNECT_FIRST_NS;
     schedule_reconnect(client, now);
     if (was_ready && client->params.lost)
         client->params.lost(client->params.owner, now);
@@ -690,11 +691,11 @@ static void handle_client_message(void *owner, const uint8_t *bytes, size_t leng
                                   struct monotime now)
 {
     struct channel_client *client = owner;
-    const struct wire_layout *layout = find_layout(client->params.states, bytes[0]);
+    const struct wire_layout *layout = find_layout(client->params.state_layouts, bytes[0]);
     _Alignas(max_align_t) uint8_t value[VALUE_BYTES_MAX];
     struct channel_message message = {layout, value, -1};
 
-    if (bytes[0] == snapshot_end.type) {
+    if (bytes[0] == snapshot_end_layout.type) {
         client->ready = true;
         client->ready_since = now;
         if (client->params.ready)
@@ -713,14 +714,14 @@ static void handle_client_message(void *owner, const uint8_t *bytes, size_t leng
 
 static int try_connect(struct channel_client *client)
 {
-    CLEANUP(cleanup_close) int fd = connection_socket();
+    CLEANUP(cleanup_close) int fd = create_socket();
     uid_t user = (uid_t)-1;
 
     if (fd < 0)
         return -errno;
     if (connect(fd, (const struct sockaddr *)&client->address, sizeof(client->address)) < 0)
         return -errno;
-    if (connection_peer_user(fd, &user) < 0)
+    if (get_peer_uid(fd, &user) < 0)
         return -errno;
     if (user != client->params.server_user && user != 0)
         return -EPERM;
@@ -749,17 +750,17 @@ int channel_client_open(struct loop *loop, const struct channel_client_params *p
         return err_set(err, ENOMEM, "no memory for %s", params->path);
     client->params = *params;
     client->loop = loop;
-    client->wait_ns = RECONNECT_FIRST_NS;
+    client->reconnect_delay_ns = RECONNECT_FIRST_NS;
     client->connection.io.fd = -1;
-    loop_timer_init(&client->reconnect, "channel connect", handle_reconnect, client);
-    int r = connection_address(&client->address, params->path);
+    loop_timer_init(&client->reconnect_timer, "channel connect", handle_reconnect, client);
+    int r = make_socket_address(&client->address, params->path);
     if (r >= 0)
-        r = loop_timer_set(loop, &client->reconnect, monotime_now());
+        r = loop_timer_set(loop, &client->reconnect_timer, monotime_now());
     if (r < 0) {
         free(client);
         return err_set(err, -r, "cannot prepare to connect to %s", params->path);
     }
-    for (const struct wire_layout *const *layout = params->states; *layout; layout++)
+    for (const struct wire_layout *const *layout = params->state_layouts; *layout; layout++)
         assert((*layout)->struct_bytes <= VALUE_BYTES_MAX);
     *ret_client = client;
     return 0;
@@ -769,7 +770,7 @@ void channel_client_close(struct channel_client *client)
 {
     if (!client)
         return;
-    loop_timer_cancel(client->loop, &client->reconnect);
+    loop_timer_cancel(client->loop, &client->reconnect_timer);
     connection_close(&client->connection);
     free(client);
 }
@@ -790,13 +791,13 @@ int channel_client_send_goal_fd(struct channel_client *client, const struct wire
     return r;
 }
 
-int channel_client_commit(struct channel_client *client, bool partial)
+int channel_client_commit(struct channel_client *client, bool is_partial)
 {
-    const struct channel_end end = {client->generation + 1, client->goal_count, partial};
+    const struct end_marker end = {client->generation + 1, client->goal_count, is_partial};
 
     if (!channel_client_is_ready(client))
         return -ENOTCONN;
     client->generation++;
     client->goal_count = 0;
-    return send_message(&client->connection, &goal_end, &end, -1);
+    return send_message(&client->connection, &goal_end_layout, &end, -1);
 }

@@ -46,7 +46,7 @@ int channel_take_fd(struct channel_message *message);
 struct channel_goals {
     struct channel_message *messages;
     size_t count;
-    bool partial;
+    bool is_partial;
 };
 
 struct channel_server;
@@ -59,16 +59,16 @@ struct channel_server_params {
     size_t user_count;
     gid_t group; /* Group of the socket, whose mode is 0660; (gid_t)-1 means our own. */
     /* NULL-terminated list of the messages that a peer may send. */
-    const struct wire_layout *const *goals;
+    const struct wire_layout *const *goal_layouts;
     void *owner;
     /* Must send the snapshot with channel_send(); the channel sends the end marker. */
-    void (*connected)(void *owner, struct channel_peer *peer);
+    void (*on_connected)(void *owner, struct channel_peer *peer);
     /*
      * Receives a complete set of goals. An invalid set is never delivered; its peer is
      * disconnected.
      */
-    void (*goals_received)(void *owner, struct channel_peer *peer,
-                           const struct channel_goals *goals, struct monotime now);
+    void (*on_goals_received)(void *owner, struct channel_peer *peer,
+                              const struct channel_goals *goals, struct monotime now);
     void (*closed)(void *owner, struct channel_peer *peer, struct monotime now);
 };
 
@@ -95,7 +95,7 @@ struct channel_client_params {
     const char *path;
     uid_t server_user; /* The server must run as this user or as root. */
     /* NULL-terminated list of the messages that the server may send. */
-    const struct wire_layout *const *states;
+    const struct wire_layout *const *state_layouts;
     void *owner;
     void (*received)(void *owner, struct channel_message *state, struct monotime now);
     /* Called when the snapshot is complete; goals may be sent from then on. */
@@ -124,6 +124,6 @@ static inline int channel_client_send_goal(struct channel_client *client,
 {
     return channel_client_send_goal_fd(client, layout, goal, -1);
 }
-int channel_client_commit(struct channel_client *client, bool partial);
+int channel_client_commit(struct channel_client *client, bool is_partial);
 
 #endif

@@ -17,67 +17,68 @@ const struct wire_field wire_address_fields[] = {
 
 /* Position in a message being encoded or decoded; `error` is sticky. */
 struct cursor {
-    uint8_t *to;         /* Used for encoding. */
-    const uint8_t *from; /* Used for decoding. */
-    size_t left_bytes;
+    uint8_t *write_pos;      /* Used for encoding. */
+    const uint8_t *read_pos; /* Used for decoding. */
+    size_t remaining_bytes;
     int error; /* 0 or a negative errno */
 };
 
-static void put_bytes(struct cursor *cursor, const void *bytes, size_t length_bytes)
+static void encode_bytes(struct cursor *cursor, const void *bytes, size_t length_bytes)
 {
-    if (cursor->error == 0 && length_bytes > cursor->left_bytes)
+    if (cursor->error == 0 && length_bytes > cursor->remaining_bytes)
         cursor->error = -EMSGSIZE;
     if (cursor->error != 0)
         return;
-    memcpy(cursor->to, bytes, length_bytes);
-    cursor->to += length_bytes;
-    cursor->left_bytes -= length_bytes;
+    memcpy(cursor->write_pos, bytes, length_bytes);
+    cursor->write_pos += length_bytes;
+    cursor->remaining_bytes -= length_bytes;
 }
 
-static void get_bytes(struct cursor *cursor, void *ret_bytes, size_t length_bytes)
+static void decode_bytes(struct cursor *cursor, void *ret_bytes, size_t length_bytes)
 {
-    if (cursor->error == 0 && length_bytes > cursor->left_bytes)
+    if (cursor->error == 0 && length_bytes > cursor->remaining_bytes)
         cursor->error = -EPROTO;
     if (cursor->error != 0)
         return;
-    memcpy(ret_bytes, cursor->from, length_bytes);
-    cursor->from += length_bytes;
-    cursor->left_bytes -= length_bytes;
+    memcpy(ret_bytes, cursor->read_pos, length_bytes);
+    cursor->read_pos += length_bytes;
+    cursor->remaining_bytes -= length_bytes;
 }
 
-static void put_number(struct cursor *cursor, uint64_t number, size_t length_bytes)
+static void encode_number(struct cursor *cursor, uint64_t number, size_t length_bytes)
 {
     uint8_t bytes[sizeof(number)];
 
     integer_put_le(bytes, sizeof(bytes), number);
-    put_bytes(cursor, bytes, length_bytes);
+    encode_bytes(cursor, bytes, length_bytes);
 }
 
-static uint64_t get_number(struct cursor *cursor, size_t length_bytes)
+static uint64_t decode_number(struct cursor *cursor, size_t length_bytes)
 {
     uint8_t bytes[sizeof(uint64_t)] = {0};
 
-    get_bytes(cursor, bytes, length_bytes);
+    decode_bytes(cursor, bytes, length_bytes);
     return integer_get_le(bytes, sizeof(bytes));
 }
 
-static void put_fields(struct cursor *cursor, const struct wire_field *fields, const void *value);
+static void encode_fields(struct cursor *cursor, const struct wire_field *fields,
+                          const void *value);
 
-static void put_block(struct cursor *cursor, const struct wire_field *field, const void *value)
+static void encode_block(struct cursor *cursor, const struct wire_field *field, const void *value)
 {
     const char *source = (const char *)value + field->offset;
-    uint16_t used;
+    uint16_t used_bytes;
 
-    memcpy(&used, (const char *)value + field->count_offset, sizeof(used));
-    if (used > field->size) {
+    memcpy(&used_bytes, (const char *)value + field->count_offset, sizeof(used_bytes));
+    if (used_bytes > field->size) {
         cursor->error = -EINVAL;
         return;
     }
-    put_number(cursor, used, sizeof(used));
-    put_bytes(cursor, source, used);
+    encode_number(cursor, used_bytes, sizeof(used_bytes));
+    encode_bytes(cursor, source, used_bytes);
 }
 
-static void put_array(struct cursor *cursor, const struct wire_field *field, const void *value)
+static void encode_array(struct cursor *cursor, const struct wire_field *field, const void *value)
 {
     const uint8_t count = *((const uint8_t *)value + field->count_offset);
 
@@ -85,13 +86,14 @@ static void put_array(struct cursor *cursor, const struct wire_field *field, con
         cursor->error = -EINVAL;
         return;
     }
-    put_number(cursor, count, sizeof(count));
+    encode_number(cursor, count, sizeof(count));
     for (size_t i = 0; i < count; i++)
-        put_fields(cursor, field->members, (const char *)value + field->offset + i * field->size);
+        encode_fields(cursor, field->members,
+                      (const char *)value + field->offset + i * field->size);
 }
 
 /* A string is encoded as its length followed by its characters. */
-static void put_text(struct cursor *cursor, const struct wire_field *field, const void *value)
+static void encode_text(struct cursor *cursor, const struct wire_field *field, const void *value)
 {
     const char *text = (const char *)value + field->offset;
     size_t length = 0;
@@ -102,11 +104,11 @@ static void put_text(struct cursor *cursor, const struct wire_field *field, cons
         cursor->error = -EINVAL;
         return;
     }
-    put_number(cursor, length, sizeof(uint16_t));
-    put_bytes(cursor, text, length);
+    encode_number(cursor, length, sizeof(uint16_t));
+    encode_bytes(cursor, text, length);
 }
 
-static void put_field(struct cursor *cursor, const struct wire_field *field, const void *value)
+static void encode_field(struct cursor *cursor, const struct wire_field *field, const void *value)
 {
     const char *source = (const char *)value + field->offset;
     uint64_t number;
@@ -117,46 +119,46 @@ static void put_field(struct cursor *cursor, const struct wire_field *field, con
         number = integer_load(source, field->size);
         if (number > field->max)
             cursor->error = -EINVAL;
-        put_number(cursor, number, field->size);
+        encode_number(cursor, number, field->size);
         break;
     case WIRE_KIND_TEXT:
-        put_text(cursor, field, value);
+        encode_text(cursor, field, value);
         break;
     case WIRE_KIND_BYTES:
-        put_bytes(cursor, source, field->size);
+        encode_bytes(cursor, source, field->size);
         break;
     case WIRE_KIND_ARRAY:
-        put_array(cursor, field, value);
+        encode_array(cursor, field, value);
         break;
     case WIRE_KIND_BLOCK:
-        put_block(cursor, field, value);
+        encode_block(cursor, field, value);
         break;
     }
 }
 
-static void put_fields(struct cursor *cursor, const struct wire_field *fields, const void *value)
+static void encode_fields(struct cursor *cursor, const struct wire_field *fields, const void *value)
 {
     for (const struct wire_field *field = fields; field->size > 0 && cursor->error == 0; field++)
-        put_field(cursor, field, value);
+        encode_field(cursor, field, value);
 }
 
-static void get_fields(struct cursor *cursor, const struct wire_field *fields, void *value);
+static void decode_fields(struct cursor *cursor, const struct wire_field *fields, void *value);
 
-static void get_block(struct cursor *cursor, const struct wire_field *field, void *value)
+static void decode_block(struct cursor *cursor, const struct wire_field *field, void *value)
 {
-    const uint16_t used = (uint16_t)get_number(cursor, sizeof(used));
+    const uint16_t used_bytes = (uint16_t)decode_number(cursor, sizeof(used_bytes));
 
-    if (cursor->error == 0 && used > field->size)
+    if (cursor->error == 0 && used_bytes > field->size)
         cursor->error = -EPROTO;
     if (cursor->error != 0)
         return;
-    memcpy((char *)value + field->count_offset, &used, sizeof(used));
-    get_bytes(cursor, (char *)value + field->offset, used);
+    memcpy((char *)value + field->count_offset, &used_bytes, sizeof(used_bytes));
+    decode_bytes(cursor, (char *)value + field->offset, used_bytes);
 }
 
-static void get_array(struct cursor *cursor, const struct wire_field *field, void *value)
+static void decode_array(struct cursor *cursor, const struct wire_field *field, void *value)
 {
-    const uint8_t count = (uint8_t)get_number(cursor, sizeof(count));
+    const uint8_t count = (uint8_t)decode_number(cursor, sizeof(count));
 
     uint8_t *const stored_count = (uint8_t *)value + field->count_offset;
 
@@ -168,25 +170,25 @@ static void get_array(struct cursor *cursor, const struct wire_field *field, voi
         return;
     *stored_count = count;
     for (size_t i = 0; i < count; i++)
-        get_fields(cursor, field->members, (char *)value + field->offset + i * field->size);
+        decode_fields(cursor, field->members, (char *)value + field->offset + i * field->size);
 }
 
-static void get_text(struct cursor *cursor, const struct wire_field *field, void *value)
+static void decode_text(struct cursor *cursor, const struct wire_field *field, void *value)
 {
     char *text = (char *)value + field->offset;
-    const size_t length = (size_t)get_number(cursor, sizeof(uint16_t));
+    const size_t length = (size_t)decode_number(cursor, sizeof(uint16_t));
 
     if (cursor->error == 0 && length >= field->size)
         cursor->error = -EPROTO;
     if (cursor->error != 0)
         return;
-    get_bytes(cursor, text, length);
+    decode_bytes(cursor, text, length);
     for (size_t i = 0; i < length; i++)
         if (text[i] == '\0')
             cursor->error = -EPROTO;
 }
 
-static void get_field(struct cursor *cursor, const struct wire_field *field, void *value)
+static void decode_field(struct cursor *cursor, const struct wire_field *field, void *value)
 {
     char *target = (char *)value + field->offset;
     uint64_t number;
@@ -194,31 +196,31 @@ static void get_field(struct cursor *cursor, const struct wire_field *field, voi
     switch (field->kind) {
     case WIRE_KIND_BOOL:
     case WIRE_KIND_INT:
-        number = get_number(cursor, field->size);
+        number = decode_number(cursor, field->size);
         if (cursor->error == 0 && number > field->max)
             cursor->error = -EPROTO;
         if (cursor->error == 0)
             integer_store(target, field->size, number);
         break;
     case WIRE_KIND_TEXT:
-        get_text(cursor, field, value);
+        decode_text(cursor, field, value);
         break;
     case WIRE_KIND_BYTES:
-        get_bytes(cursor, target, field->size);
+        decode_bytes(cursor, target, field->size);
         break;
     case WIRE_KIND_ARRAY:
-        get_array(cursor, field, value);
+        decode_array(cursor, field, value);
         break;
     case WIRE_KIND_BLOCK:
-        get_block(cursor, field, value);
+        decode_block(cursor, field, value);
         break;
     }
 }
 
-static void get_fields(struct cursor *cursor, const struct wire_field *fields, void *value)
+static void decode_fields(struct cursor *cursor, const struct wire_field *fields, void *value)
 {
     for (const struct wire_field *field = fields; field->size > 0 && cursor->error == 0; field++)
-        get_field(cursor, field, value);
+        decode_field(cursor, field, value);
 }
 
 static bool is_extensible(const struct wire_field *fields)
@@ -232,55 +234,55 @@ static bool is_extensible(const struct wire_field *fields)
  * An extensible message may end after any field if its writer is older, or have extra data if it is
  * newer.
  */
-static void get_body(struct cursor *cursor, const struct wire_field *fields, void *value)
+static void decode_body(struct cursor *cursor, const struct wire_field *fields, void *value)
 {
     const bool extensible = is_extensible(fields);
 
     for (const struct wire_field *field = fields; field->size > 0 && cursor->error == 0; field++) {
-        if (extensible && cursor->left_bytes == 0)
+        if (extensible && cursor->remaining_bytes == 0)
             return;
-        get_field(cursor, field, value);
+        decode_field(cursor, field, value);
     }
-    if (!extensible && cursor->error == 0 && cursor->left_bytes > 0)
+    if (!extensible && cursor->error == 0 && cursor->remaining_bytes > 0)
         cursor->error = -EPROTO;
 }
 
 int wire_encode(const struct wire_layout *layout, const void *value, uint8_t *bytes,
                 size_t size_bytes)
 {
-    struct cursor cursor = {.to = bytes, .left_bytes = size_bytes};
-    struct cursor header = {.to = bytes, .left_bytes = WIRE_HEADER_BYTES};
+    struct cursor cursor = {.write_pos = bytes, .remaining_bytes = size_bytes};
+    struct cursor header = {.write_pos = bytes, .remaining_bytes = WIRE_HEADER_BYTES};
 
     if (size_bytes < WIRE_HEADER_BYTES)
         return -EMSGSIZE;
-    cursor.to += WIRE_HEADER_BYTES;
-    cursor.left_bytes -= WIRE_HEADER_BYTES;
-    put_fields(&cursor, layout->fields, value);
+    cursor.write_pos += WIRE_HEADER_BYTES;
+    cursor.remaining_bytes -= WIRE_HEADER_BYTES;
+    encode_fields(&cursor, layout->fields, value);
     if (cursor.error != 0)
         return cursor.error;
 
-    const size_t length_bytes = size_bytes - cursor.left_bytes;
-    put_number(&header, layout->type, sizeof(uint8_t));
-    put_number(&header, layout->version, sizeof(uint8_t));
-    put_number(&header, length_bytes - WIRE_HEADER_BYTES, sizeof(uint16_t));
+    const size_t length_bytes = size_bytes - cursor.remaining_bytes;
+    encode_number(&header, layout->type, sizeof(uint8_t));
+    encode_number(&header, layout->version, sizeof(uint8_t));
+    encode_number(&header, length_bytes - WIRE_HEADER_BYTES, sizeof(uint16_t));
     return (int)length_bytes;
 }
 
 int wire_decode(const struct wire_layout *layout, const uint8_t *bytes, size_t length_bytes,
                 void *value, size_t value_bytes)
 {
-    struct cursor cursor = {.from = bytes, .left_bytes = length_bytes};
-    const uint64_t type = get_number(&cursor, sizeof(uint8_t));
-    const uint64_t version = get_number(&cursor, sizeof(uint8_t));
-    const uint64_t body_bytes = get_number(&cursor, sizeof(uint16_t));
+    struct cursor cursor = {.read_pos = bytes, .remaining_bytes = length_bytes};
+    const uint64_t type = decode_number(&cursor, sizeof(uint8_t));
+    const uint64_t version = decode_number(&cursor, sizeof(uint8_t));
+    const uint64_t body_bytes = decode_number(&cursor, sizeof(uint16_t));
 
     memset(value, 0, value_bytes);
-    if (cursor.error != 0 || type != layout->type || body_bytes != cursor.left_bytes ||
+    if (cursor.error != 0 || type != layout->type || body_bytes != cursor.remaining_bytes ||
         value_bytes != layout->struct_bytes)
         return -EPROTO;
     if (version != layout->version)
         return -EPROTONOSUPPORT;
-    get_body(&cursor, layout->fields, value);
+    decode_body(&cursor, layout->fields, value);
     if (cursor.error != 0)
         memset(value, 0, value_bytes);
     return cursor.error;

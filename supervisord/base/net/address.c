@@ -64,8 +64,8 @@ const char *address_format(const struct address *address, char text[ADDRESS_TEXT
 {
     address_format_host(address, text);
     if (address->family != 0 && address->prefix_bits != family_bits(address->family)) {
-        const size_t used = strlen(text);
-        snprintf(text + used, ADDRESS_TEXT_BYTES - used, "/%u", address->prefix_bits);
+        const size_t used_bytes = strlen(text);
+        snprintf(text + used_bytes, ADDRESS_TEXT_BYTES - used_bytes, "/%u", address->prefix_bits);
     }
     return text;
 }

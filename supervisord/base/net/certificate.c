@@ -53,17 +53,17 @@ static unsigned base64_value(char byte)
 static size_t decode_base64(const char *text, const char *end, uint8_t der[DER_BYTES])
 {
     uint32_t bits = 0;
-    size_t count = 0, length = 0;
+    size_t bit_count = 0, length = 0;
 
     for (; text < end && *text != '-' && length < DER_BYTES; text++) {
         const unsigned digit = base64_value(*text);
         if (digit == 64)
             continue;
         bits = bits << 6 | digit;
-        count += 6;
-        if (count >= 8) {
-            count -= 8;
-            der[length++] = (uint8_t)(bits >> count);
+        bit_count += 6;
+        if (bit_count >= 8) {
+            bit_count -= 8;
+            der[length++] = (uint8_t)(bits >> bit_count);
         }
     }
     return length;
@@ -97,22 +97,22 @@ static bool der_read(struct der *from, uint8_t tag, struct der *ret_value)
 }
 
 /* Parses YYMMDDhhmmssZ, or the same with a four-digit year. */
-static int64_t read_time(const struct der *time, bool is_general)
+static int64_t read_time(const struct der *time, bool is_generalized_time)
 {
     int64_t fields[7];
-    const size_t pairs = is_general ? 7 : 6;
+    const size_t digit_pairs = is_generalized_time ? 7 : 6;
 
-    if ((size_t)(time->end - time->pos) < 2 * pairs)
+    if ((size_t)(time->end - time->pos) < 2 * digit_pairs)
         return 0;
-    for (size_t i = 0; i < pairs; i++) {
+    for (size_t i = 0; i < digit_pairs; i++) {
         const uint8_t tens = time->pos[2 * i], ones = time->pos[2 * i + 1];
         if (tens < '0' || tens > '9' || ones < '0' || ones > '9')
             return 0;
         fields[i] = (tens - '0') * 10 + (ones - '0');
     }
-    const int64_t *rest = fields + (is_general ? 2 : 1);
-    const int64_t year =
-        is_general ? fields[0] * 100 + fields[1] : fields[0] + (fields[0] < 50 ? 2000 : 1900);
+    const int64_t *rest = fields + (is_generalized_time ? 2 : 1);
+    const int64_t year = is_generalized_time ? fields[0] * 100 + fields[1]
+                                             : fields[0] + (fields[0] < 50 ? 2000 : 1900);
     struct tm utc = {.tm_year = (int)year - 1900,
                      .tm_mon = (int)rest[0] - 1,
                      .tm_mday = (int)rest[1],
@@ -129,12 +129,12 @@ int64_t certificate_expiry(const char *bytes, size_t length_bytes)
 {
     const char *text = find_after(bytes, length_bytes, PEM_BEGIN);
     uint8_t decoded[DER_BYTES];
-    struct der all, certificate, signed_part, validity, value;
+    struct der document, certificate, signed_part, validity, value;
 
     if (!text)
         return 0;
-    all = (struct der){decoded, decoded + decode_base64(text, bytes + length_bytes, decoded)};
-    if (!der_read(&all, TAG_SEQUENCE, &certificate) ||
+    document = (struct der){decoded, decoded + decode_base64(text, bytes + length_bytes, decoded)};
+    if (!der_read(&document, TAG_SEQUENCE, &certificate) ||
         !der_read(&certificate, TAG_SEQUENCE, &signed_part))
         return 0;
     if (signed_part.pos < signed_part.end && *signed_part.pos == TAG_VERSION)
@@ -169,19 +169,19 @@ static bool der_equals(struct der value, const void *bytes, size_t length_bytes)
            memcmp(value.pos, bytes, length_bytes) == 0;
 }
 
-static bool find_names(struct der signed_part, struct der *ret_names)
+static bool find_alt_names(struct der signed_part, struct der *ret_names)
 {
     static const uint8_t subject_alt_name[] = {0x55, 0x1d, 0x11};
-    struct der wrapped, extensions, extension, id;
+    struct der wrapper, extensions, extension, id;
 
-    if (!der_seek(&signed_part, TAG_EXTENSIONS, &wrapped) ||
-        !der_read(&wrapped, TAG_SEQUENCE, &extensions))
+    if (!der_seek(&signed_part, TAG_EXTENSIONS, &wrapper) ||
+        !der_read(&wrapper, TAG_SEQUENCE, &extensions))
         return false;
     while (der_read(&extensions, TAG_SEQUENCE, &extension))
         if (der_read(&extension, TAG_OBJECT, &id) &&
             der_equals(id, subject_alt_name, sizeof(subject_alt_name)))
-            return der_seek(&extension, TAG_OCTETS, &wrapped) &&
-                   der_read(&wrapped, TAG_SEQUENCE, ret_names);
+            return der_seek(&extension, TAG_OCTETS, &wrapper) &&
+                   der_read(&wrapper, TAG_SEQUENCE, ret_names);
     return false;
 }
 
@@ -217,14 +217,14 @@ bool certificate_lacks_host(const char *bytes, size_t length_bytes,
 {
     const char *text = find_after(bytes, length_bytes, PEM_BEGIN);
     uint8_t decoded[DER_BYTES];
-    struct der all, certificate, signed_part, names;
+    struct der document, certificate, signed_part, names;
 
     if (!text)
         return false;
-    all = (struct der){decoded, decoded + decode_base64(text, bytes + length_bytes, decoded)};
+    document = (struct der){decoded, decoded + decode_base64(text, bytes + length_bytes, decoded)};
     /* If no signature follows, the signed part may be truncated. */
-    if (!der_read(&all, TAG_SEQUENCE, &certificate) ||
+    if (!der_read(&document, TAG_SEQUENCE, &certificate) ||
         !der_read(&certificate, TAG_SEQUENCE, &signed_part) || certificate.pos == certificate.end)
         return false;
-    return !find_names(signed_part, &names) || !has_host(names, host);
+    return !find_alt_names(signed_part, &names) || !has_host(names, host);
 }

@@ -12,8 +12,9 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#define CERTIFICATE_SOON_S (21 * 24 * 3600) /* Automatic renewal should have happened by then. */
-#define CERTIFICATE_LATE_S (7 * 24 * 3600)
+#define CERTIFICATE_EXPIRES_SOON_S                                                                 \
+    (21 * 24 * 3600) /* Automatic renewal should have happened by then. */
+#define CERTIFICATE_EXPIRES_VERY_SOON_S (7 * 24 * 3600)
 
 /*
  * Returns the expiry in seconds since 1970, or 0 if there is no certificate or it cannot be parsed.

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "base/net/checksum.h"
 
-#define IPV6_BYTES            40
+#define IPV6_HEADER_BYTES     40
 #define IPV6_ADDRESSES_OFFSET 8
 #define ICMPV6                58
 
@@ -25,10 +25,10 @@ uint16_t checksum_fold(uint32_t sum)
  */
 void checksum_write_icmpv6(uint8_t *packet, uint8_t message_bytes)
 {
-    const size_t summed_bytes = IPV6_BYTES - IPV6_ADDRESSES_OFFSET + (size_t)message_bytes;
+    const size_t summed_bytes = IPV6_HEADER_BYTES - IPV6_ADDRESSES_OFFSET + (size_t)message_bytes;
     const uint16_t checksum = checksum_fold(checksum_add(
         (uint32_t)message_bytes + ICMPV6, packet + IPV6_ADDRESSES_OFFSET, summed_bytes));
 
-    packet[IPV6_BYTES + 2] = (uint8_t)(checksum >> 8);
-    packet[IPV6_BYTES + 3] = (uint8_t)checksum;
+    packet[IPV6_HEADER_BYTES + 2] = (uint8_t)(checksum >> 8);
+    packet[IPV6_HEADER_BYTES + 3] = (uint8_t)checksum;
 }

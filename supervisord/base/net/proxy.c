@@ -14,13 +14,13 @@
 static bool parse_address(const char *host, struct in6_addr *ret_address)
 {
     const bool has_brackets = host[0] == '[';
-    char bare[ENTRY_BYTES];
+    char bare_host[ENTRY_BYTES];
 
-    snprintf(bare, sizeof(bare), "%.*s", (int)strcspn(host + has_brackets, "]"),
+    snprintf(bare_host, sizeof(bare_host), "%.*s", (int)strcspn(host + has_brackets, "]"),
              host + has_brackets);
     *ret_address = (struct in6_addr){.s6_addr = {[10] = 0xff, [11] = 0xff}};
-    return inet_pton(AF_INET, bare, &ret_address->s6_addr[12]) == 1 ||
-           inet_pton(AF_INET6, bare, ret_address) == 1;
+    return inet_pton(AF_INET, bare_host, &ret_address->s6_addr[12]) == 1 ||
+           inet_pton(AF_INET6, bare_host, ret_address) == 1;
 }
 
 static bool range_matches(char *entry, const char *host)
@@ -54,7 +54,7 @@ static bool domain_matches(const char *entry, const char *host)
 static bool entry_matches(char *entry, const char *host, const char *port)
 {
     char *const colon = strrchr(entry, ':');
-    struct in6_addr listed, address;
+    struct in6_addr entry_address, address;
 
     if (strcmp(entry, "*") == 0)
         return true;
@@ -67,7 +67,7 @@ static bool entry_matches(char *entry, const char *host, const char *port)
         *colon = '\0';
     }
     if (parse_address(host, &address))
-        return parse_address(entry, &listed) && IN6_ARE_ADDR_EQUAL(&listed, &address);
+        return parse_address(entry, &entry_address) && IN6_ARE_ADDR_EQUAL(&entry_address, &address);
     return domain_matches(entry, host);
 }
 

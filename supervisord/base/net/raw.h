@@ -21,6 +21,6 @@ void raw_close(struct raw *raw);
  * Sends the segment, routed as if addressed to `via`, which may be its destination. Returns 0 or a
  * negative errno.
  */
-int raw_send(const struct raw *raw, const struct segment *segment, const struct address *via);
+int raw_send(const struct raw *raw, const struct segment *segment, const struct address *next_hop);
 
 #endif

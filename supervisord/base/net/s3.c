@@ -52,7 +52,7 @@ struct message {
     char expires[16];
     char payload_hash[DIGEST_TEXT_BYTES];
     char content_md5[sodium_base64_ENCODED_LEN(MD5_DIGEST_LENGTH, sodium_base64_VARIANT_ORIGINAL)];
-    char extra_name[64];
+    char extra_header_name[64];
     char signed_headers[512];
     char signature[DIGEST_TEXT_BYTES];
     char text[TEXT_BYTES]; /* in turn the canonical request, the URL and each header line */
@@ -98,7 +98,7 @@ static bool is_ipv4_form(const char *name)
 }
 
 /* The SDK falls back to path style for other names. A dot would not match a wildcard certificate. */
-static bool fits_in_host(const char *bucket, bool is_tls)
+static bool is_dns_compatible_bucket(const char *bucket, bool is_tls)
 {
     const size_t length = strlen(bucket);
 
@@ -108,7 +108,7 @@ static bool fits_in_host(const char *bucket, bool is_tls)
            !strstr(bucket, is_tls ? "." : "..") && !is_ipv4_form(bucket);
 }
 
-static bool get_part(CURLU *url, CURLUPart part, unsigned flags, char *ret_value, size_t size)
+static bool get_url_part(CURLU *url, CURLUPart part, unsigned flags, char *ret_value, size_t size)
 {
     char *value = NULL;
     const bool fits = curl_url_get(url, part, &value, flags) == CURLUE_OK &&
@@ -124,10 +124,10 @@ static bool parse_endpoint(const char *text, struct target *target)
     char scheme[8];
     const bool is_valid =
         url && curl_url_set(url, CURLUPART_URL, text, 0) == CURLUE_OK &&
-        get_part(url, CURLUPART_SCHEME, 0, scheme, sizeof(scheme)) &&
-        get_part(url, CURLUPART_HOST, 0, target->host, S3_URL_BYTES) &&
-        get_part(url, CURLUPART_PORT, CURLU_DEFAULT_PORT, target->port, sizeof(target->port)) &&
-        get_part(url, CURLUPART_PATH, CURLU_URLDECODE, target->path, sizeof(target->path));
+        get_url_part(url, CURLUPART_SCHEME, 0, scheme, sizeof(scheme)) &&
+        get_url_part(url, CURLUPART_HOST, 0, target->host, S3_URL_BYTES) &&
+        get_url_part(url, CURLUPART_PORT, CURLU_DEFAULT_PORT, target->port, sizeof(target->port)) &&
+        get_url_part(url, CURLUPART_PATH, CURLU_URLDECODE, target->path, sizeof(target->path));
 
     curl_url_cleanup(url);
     if (!is_valid)
@@ -152,7 +152,7 @@ static int find_target(const struct s3_config *config, struct target *target, st
     if (!parse_endpoint(text, target))
         return err_set(err, EINVAL, "the S3 endpoint is not a valid http or https URL");
     target->has_bucket_in_host = (config->virtual_host || config->accelerate) &&
-                                 fits_in_host(config->bucket, target->is_tls);
+                                 is_dns_compatible_bucket(config->bucket, target->is_tls);
     if (!target->has_bucket_in_host)
         return 0;
     /* The SDK has no fallback here: the registry looks up BUCKET.ADDRESS and fails, too. */
@@ -166,7 +166,7 @@ static int find_target(const struct s3_config *config, struct target *target, st
     return 0;
 }
 
-static const char *proxy_of(const struct s3_config *config, const struct target *target)
+static const char *select_proxy(const struct s3_config *config, const struct target *target)
 {
     const char *const proxy = target->is_tls ? config->https_proxy : config->http_proxy;
 
@@ -180,7 +180,7 @@ bool s3_uses_proxy(const struct s3_config *config)
     struct err unused;
 
     return (config->http_proxy[0] || config->https_proxy[0]) &&
-           find_target(config, &target, &unused) == 0 && proxy_of(config, &target)[0];
+           find_target(config, &target, &unused) == 0 && select_proxy(config, &target)[0];
 }
 
 /* Headers and query parameters. */
@@ -199,7 +199,7 @@ static void add_field(struct fields *fields, const char *name, const char *value
     fields->count++;
 }
 
-static const char *if_set(const char *setting)
+static const char *null_if_empty(const char *setting)
 {
     return setting[0] ? setting : NULL;
 }
@@ -223,23 +223,24 @@ static void add_write_headers(struct message *message)
     add_field(headers, "content-type", "application/octet-stream");
     if (!message->request->key)
         return;
-    add_field(headers, "x-amz-acl", if_set(config->object_acl));
+    add_field(headers, "x-amz-acl", null_if_empty(config->object_acl));
     if (config->encrypt)
         add_field(headers, "x-amz-server-side-encryption",
                   config->kms_key_id[0] ? "aws:kms" : "AES256");
-    add_field(headers, "x-amz-server-side-encryption-aws-kms-key-id", if_set(config->kms_key_id));
+    add_field(headers, "x-amz-server-side-encryption-aws-kms-key-id",
+              null_if_empty(config->kms_key_id));
     if (strcmp(config->storage_class, "NONE") != 0)
-        add_field(headers, "x-amz-storage-class", if_set(config->storage_class));
+        add_field(headers, "x-amz-storage-class", null_if_empty(config->storage_class));
 }
 
 static void add_extra_header(struct message *message, const char *line)
 {
     const size_t length = strcspn(line, ":");
 
-    assert(line[length] == ':' && length < sizeof(message->extra_name));
+    assert(line[length] == ':' && length < sizeof(message->extra_header_name));
     for (size_t i = 0; i < length; i++)
-        message->extra_name[i] = (char)tolower((unsigned char)line[i]);
-    add_field(&message->headers, message->extra_name, line + length + 1);
+        message->extra_header_name[i] = (char)tolower((unsigned char)line[i]);
+    add_field(&message->headers, message->extra_header_name, line + length + 1);
 }
 
 static bool has_body(const struct s3_request *request)
@@ -277,10 +278,10 @@ static void collect_headers(struct message *message)
     if (request->header && request->header[0])
         add_extra_header(message, request->header);
     if (request->expires_s == 0) {
-        digest_of(body, strlen(body), message->payload_hash);
+        digest_compute(body, strlen(body), message->payload_hash);
         add_field(headers, "x-amz-content-sha256", message->payload_hash);
         add_field(headers, "x-amz-date", message->timestamp);
-        add_field(headers, "x-amz-security-token", if_set(message->config->session_token));
+        add_field(headers, "x-amz-security-token", null_if_empty(message->config->session_token));
     }
     buf = strbuf_from(message->signed_headers, sizeof(message->signed_headers));
     for (size_t i = 0; i < headers->count; i++)
@@ -301,7 +302,7 @@ static void collect_query(struct message *message)
     add_field(query, "X-Amz-Credential", message->credential);
     add_field(query, "X-Amz-Date", message->timestamp);
     add_field(query, "X-Amz-Expires", message->expires);
-    add_field(query, "X-Amz-Security-Token", if_set(message->config->session_token));
+    add_field(query, "X-Amz-Security-Token", null_if_empty(message->config->session_token));
     add_field(query, "X-Amz-SignedHeaders", message->signed_headers);
 }
 
@@ -319,9 +320,9 @@ static int validate_headers(const struct message *message, struct err *err)
 
 /* The canonical forms. The request is sent in the same forms. */
 
-static void add_encoded(struct strbuf *buf, const char *string, const char *keep)
+static void add_encoded(struct strbuf *buf, const char *string, const char *safe_chars)
 {
-    strbuf_add_encoded(buf, string, strlen(string), keep);
+    strbuf_add_encoded(buf, string, strlen(string), safe_chars);
 }
 
 static void add_path(struct strbuf *buf, const struct message *message)
@@ -409,7 +410,7 @@ static int sign(struct message *message, struct err *err)
     /* The URL and each header line are parts of this string plus at most the signature. */
     if (buf.length + sizeof(message->signature) + sizeof("https://?&X-Amz-Signature=") > buf.size)
         return err_set(err, E2BIG, "the S3 request is too long");
-    digest_of(buf.data, buf.length, hash);
+    digest_compute(buf.data, buf.length, hash);
     sign_hash(message, hash);
     return 0;
 }
@@ -432,11 +433,11 @@ static bool set_url(CURL *easy, struct message *message)
 
 static bool append_line(struct curl_slist **headers, const char *line)
 {
-    struct curl_slist *const longer = curl_slist_append(*headers, line);
+    struct curl_slist *const new_list = curl_slist_append(*headers, line);
 
-    if (longer)
-        *headers = longer;
-    return longer;
+    if (new_list)
+        *headers = new_list;
+    return new_list;
 }
 
 static bool set_headers(CURL *easy, struct message *message, struct curl_slist **headers)
@@ -539,7 +540,7 @@ static void set_ca_directory(CURL *easy, const struct s3_config *config)
     curl_easy_setopt(easy, CURLOPT_PROXY_CAPATH, directories);
 }
 
-static void set_trust(CURL *easy, const struct s3_config *config)
+static void set_tls_trust(CURL *easy, const struct s3_config *config)
 {
     curl_easy_setopt(easy, CURLOPT_SSL_VERIFYPEER, config->skip_verify ? 0L : 1L);
     curl_easy_setopt(easy, CURLOPT_SSL_VERIFYHOST, config->skip_verify ? 0L : 2L);
@@ -571,14 +572,14 @@ int s3_prepare(void *easy, const struct s3_config *config, const struct s3_reque
     collect_query(&message);
     r = validate_headers(&message, err);
     if (r == 0)
-        r = validate_proxy(proxy_of(config, &message.target), err);
+        r = validate_proxy(select_proxy(config, &message.target), err);
     if (r == 0)
         r = sign(&message, err);
     if (r < 0)
         return r;
-    set_trust(easy, config);
+    set_tls_trust(easy, config);
     if (!set_url(easy, &message) || !set_headers(easy, &message, headers) ||
-        !set_method(easy, request) || !set_proxy(easy, proxy_of(config, &message.target)))
+        !set_method(easy, request) || !set_proxy(easy, select_proxy(config, &message.target)))
         return err_set(err, ENOMEM, "out of memory");
     return 0;
 }

@@ -3,11 +3,11 @@
 
 #include "base/net/checksum.h"
 
-#define IPV4_BYTES    20U
-#define IPV6_BYTES    40U
-#define TCP_BYTES     20U
-#define HOPS          64
-#define FRAGMENT_BITS 0x3fff /* The More Fragments flag and the fragment offset. */
+#define IPV4_HEADER_BYTES 20U
+#define IPV6_HEADER_BYTES 40U
+#define TCP_HEADER_BYTES  20U
+#define HOP_LIMIT         64
+#define FRAGMENT_BITS     0x3fff /* The More Fragments flag and the fragment offset. */
 
 static void put_be(uint8_t *out, size_t count, uint32_t value)
 {
@@ -27,12 +27,13 @@ static uint32_t get_be(const uint8_t *in, size_t count)
 /* Both headers end with the addresses. The IPv4 header has 5 words and sets Don't Fragment. */
 static size_t write_ip_header(const struct segment *segment, uint8_t *bytes)
 {
-    static const uint8_t ipv4[IPV4_BYTES] = {
-        0x45, 0, 0, IPV4_BYTES + TCP_BYTES, 0, 0, 0x40, 0, HOPS, IPPROTO_TCP,
+    static const uint8_t ipv4[IPV4_HEADER_BYTES] = {
+        0x45, 0, 0, IPV4_HEADER_BYTES + TCP_HEADER_BYTES, 0, 0, 0x40, 0, HOP_LIMIT, IPPROTO_TCP,
     };
-    static const uint8_t ipv6[IPV6_BYTES] = {0x60, 0, 0, 0, 0, TCP_BYTES, IPPROTO_TCP, HOPS};
+    static const uint8_t ipv6[IPV6_HEADER_BYTES] = {
+        0x60, 0, 0, 0, 0, TCP_HEADER_BYTES, IPPROTO_TCP, HOP_LIMIT};
     const bool is_ipv6 = segment->from.family == AF_INET6;
-    const size_t length = is_ipv6 ? IPV6_BYTES : IPV4_BYTES,
+    const size_t length = is_ipv6 ? IPV6_HEADER_BYTES : IPV4_HEADER_BYTES,
                  address_size = address_bytes(&segment->from);
 
     memcpy(bytes, is_ipv6 ? ipv6 : ipv4, length);
@@ -49,19 +50,19 @@ size_t segment_write(const struct segment *segment, uint8_t bytes[SEGMENT_BYTES]
     const size_t addresses_bytes = 2 * address_bytes(&segment->from);
     uint8_t *const tcp = bytes + ip_header_bytes;
 
-    memset(tcp, 0, TCP_BYTES);
+    memset(tcp, 0, TCP_HEADER_BYTES);
     put_be(tcp, 2, segment->from_port);
     put_be(tcp + 2, 2, segment->to_port);
     put_be(tcp + 4, 4, segment->sequence);
-    put_be(tcp + 8, 4, segment->acknowledged);
-    tcp[12] = TCP_BYTES / 4 << 4;
+    put_be(tcp + 8, 4, segment->ack_number);
+    tcp[12] = TCP_HEADER_BYTES / 4 << 4;
     tcp[13] = segment->flags;
     put_be(tcp + 14, 2, segment->window);
     /* The pseudo-header: both addresses, protocol and length. */
     put_be(tcp + 16, 2,
-           checksum_fold(checksum_add(IPPROTO_TCP + TCP_BYTES, tcp - addresses_bytes,
-                                      addresses_bytes + TCP_BYTES)));
-    return ip_header_bytes + TCP_BYTES;
+           checksum_fold(checksum_add(IPPROTO_TCP + TCP_HEADER_BYTES, tcp - addresses_bytes,
+                                      addresses_bytes + TCP_HEADER_BYTES)));
+    return ip_header_bytes + TCP_HEADER_BYTES;
 }
 
 /*
@@ -72,8 +73,8 @@ static size_t read_ip_header(const uint8_t *bytes, struct segment *segment, size
     if (bytes[0] >> 4 == 6) {
         segment->from = address_from_bytes(AF_INET6, bytes + 8);
         segment->to = address_from_bytes(AF_INET6, bytes + 24);
-        *ret_total_bytes = IPV6_BYTES + get_be(bytes + 4, 2);
-        return bytes[6] == IPPROTO_TCP ? IPV6_BYTES : 0;
+        *ret_total_bytes = IPV6_HEADER_BYTES + get_be(bytes + 4, 2);
+        return bytes[6] == IPPROTO_TCP ? IPV6_HEADER_BYTES : 0;
     }
     segment->from = address_from_bytes(AF_INET, bytes + 12);
     segment->to = address_from_bytes(AF_INET, bytes + 16);
@@ -88,19 +89,19 @@ bool segment_read(const uint8_t *bytes, size_t length_bytes, struct segment *ret
 {
     size_t total_bytes;
 
-    if (length_bytes < IPV4_BYTES + TCP_BYTES)
+    if (length_bytes < IPV4_HEADER_BYTES + TCP_HEADER_BYTES)
         return false;
     const size_t ip_header_bytes = read_ip_header(bytes, ret_segment, &total_bytes);
-    if (ip_header_bytes < IPV4_BYTES || ip_header_bytes + TCP_BYTES > length_bytes)
+    if (ip_header_bytes < IPV4_HEADER_BYTES || ip_header_bytes + TCP_HEADER_BYTES > length_bytes)
         return false;
     const uint8_t *const tcp = bytes + ip_header_bytes;
     const size_t tcp_bytes = 4 * (size_t)(tcp[12] >> 4);
-    if (tcp_bytes < TCP_BYTES || ip_header_bytes + tcp_bytes > total_bytes)
+    if (tcp_bytes < TCP_HEADER_BYTES || ip_header_bytes + tcp_bytes > total_bytes)
         return false;
     ret_segment->from_port = (uint16_t)get_be(tcp, 2);
     ret_segment->to_port = (uint16_t)get_be(tcp + 2, 2);
     ret_segment->sequence = get_be(tcp + 4, 4);
-    ret_segment->acknowledged = get_be(tcp + 8, 4);
+    ret_segment->ack_number = get_be(tcp + 8, 4);
     ret_segment->flags = tcp[13];
     ret_segment->window = (uint16_t)get_be(tcp + 14, 2);
     ret_segment->data_bytes = (uint16_t)(total_bytes - ip_header_bytes - tcp_bytes);

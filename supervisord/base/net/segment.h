@@ -24,7 +24,7 @@ enum segment_flag {
 struct segment {
     struct address from, to; /* Both have the same family. */
     uint16_t from_port, to_port;
-    uint32_t sequence, acknowledged;
+    uint32_t sequence, ack_number;
     uint8_t flags;
     uint16_t window;
     /* Payload length according to the parsed headers; segments are built without payload. */

@@ -14,7 +14,7 @@ static const struct scheme {
 
 #define SCHEME_COUNT ARRAY_SIZE(schemes)
 
-static struct url_span span_of(const char *start, const char *end)
+static struct url_span make_span(const char *start, const char *end)
 {
     return (struct url_span){start, (size_t)(end - start)};
 }
@@ -28,21 +28,21 @@ struct url_parts url_split(const char *text)
     const char *const user_end = memrchr(authority, '@', (size_t)(end - authority));
     const char *const host = user_end ? user_end + 1 : authority;
     const char *const bracket = *host == '[' ? memchr(host, ']', (size_t)(end - host)) : NULL;
-    const char *const from = bracket ? bracket : host;
-    const char *const colon = memchr(from, ':', (size_t)(end - from));
+    const char *const port_search_start = bracket ? bracket : host;
+    const char *const colon = memchr(port_search_start, ':', (size_t)(end - port_search_start));
     struct url_parts parts = {
-        .authority = span_of(authority, end),
+        .authority = make_span(authority, end),
         .has_user = user_end != NULL,
-        .host = span_of(host, colon ? colon : end),
+        .host = make_span(host, colon ? colon : end),
         .has_brackets = bracket != NULL,
         .rest = end,
     };
 
-    parts.name = bracket ? span_of(host + 1, bracket) : parts.host;
+    parts.name = bracket ? make_span(host + 1, bracket) : parts.host;
     if (has_scheme)
-        parts.scheme = span_of(text, separator);
+        parts.scheme = make_span(text, separator);
     if (colon)
-        parts.port = span_of(colon + 1, end);
+        parts.port = make_span(colon + 1, end);
     return parts;
 }
 

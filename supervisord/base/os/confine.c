@@ -71,7 +71,7 @@ static int choose_capabilities(const struct confine_params *params, struct err *
             return err_set(err, EPERM, "the capability %s is missing: start as root or by the unit",
                            capng_capability_to_name((unsigned)params->capabilities[i]));
     for (size_t i = 0; i < params->optional_count; i++)
-        has_optional[i] = is_permitted(params->optional[i]);
+        has_optional[i] = is_permitted(params->optional_capabilities[i]);
 
     capng_clear(SELECT_ALL);
     for (size_t i = 0; i < params->capability_count; i++)
@@ -80,7 +80,7 @@ static int choose_capabilities(const struct confine_params *params, struct err *
     for (size_t i = 0; i < params->optional_count; i++)
         if (has_optional[i])
             capng_update(CAPNG_ADD, CAPNG_EFFECTIVE | CAPNG_PERMITTED,
-                         (unsigned)params->optional[i]);
+                         (unsigned)params->optional_capabilities[i]);
     return 0;
 }
 
@@ -101,10 +101,10 @@ static int switch_user(const struct confine_params *params, struct err *err)
         return r;
     if (setgroups(group_count, &group) < 0)
         return err_errno(err, "cannot change the supplementary groups");
-    const int changed = capng_change_id((int)uid, (int)gid, CAPNG_CLEAR_BOUNDING);
-    if (changed < 0)
+    const int change_result = capng_change_id((int)uid, (int)gid, CAPNG_CLEAR_BOUNDING);
+    if (change_result < 0)
         return err_set(err, EPERM, "cannot become the user %s: libcap-ng step %d", params->user,
-                       -changed);
+                       -change_result);
     return 0;
 }
 
@@ -129,12 +129,12 @@ static int drop_capabilities(const struct capability_state *capability_state, st
 
 static int apply_restrictions(const struct confine_params *params, struct err *err)
 {
-    const struct rlimit none = {0, 0};
+    const struct rlimit zero_limit = {0, 0};
 
-    if (!params->keep_new_privileges && prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) < 0)
+    if (!params->allow_new_privileges && prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) < 0)
         return err_errno(err, "cannot set no_new_privs");
     /* A core dump, or a debugger of the same user, would expose the cluster key. */
-    if (setrlimit(RLIMIT_CORE, &none) < 0 || prctl(PR_SET_DUMPABLE, 0, 0, 0, 0) < 0)
+    if (setrlimit(RLIMIT_CORE, &zero_limit) < 0 || prctl(PR_SET_DUMPABLE, 0, 0, 0, 0) < 0)
         return err_errno(err, "cannot forbid core dumps");
     umask(0077);
     return 0;

@@ -20,11 +20,12 @@ struct confine_params {
     const char *user;                           /* User to switch to if running as root. */
     int capabilities[CONFINE_CAPABILITIES_MAX]; /* Required capabilities (CAP_*). */
     size_t capability_count;
-    int optional[CONFINE_CAPABILITIES_MAX]; /* Capabilities to keep if they are available. */
+    int optional_capabilities
+        [CONFINE_CAPABILITIES_MAX]; /* Capabilities to keep if they are available. */
     size_t optional_count;
     const char *group; /* A supplementary group to keep, or NULL. */
     /* Do not set no_new_privs. Only the launcher needs this, because its children change user. */
-    bool keep_new_privileges;
+    bool allow_new_privileges;
 };
 
 /*

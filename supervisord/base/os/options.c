@@ -30,7 +30,7 @@ static int parse_level(const char *program, enum log_level *ret_level)
 int options_parse(int argc, char **argv, const char *program, const char *purpose,
                   enum log_level *ret_level)
 {
-    static const struct option names[] = {
+    static const struct option long_options[] = {
         {"log-level", required_argument, NULL, OPTION_LOG_LEVEL},
         {"help", no_argument, NULL, 'h'},
         {"version", no_argument, NULL, 'V'},
@@ -39,7 +39,7 @@ int options_parse(int argc, char **argv, const char *program, const char *purpos
     int option, r = 0;
 
     *ret_level = LOG_LEVEL_INFO;
-    while (r == 0 && (option = getopt_long(argc, argv, "hV", names, NULL)) != -1) {
+    while (r == 0 && (option = getopt_long(argc, argv, "hV", long_options, NULL)) != -1) {
         if (option == OPTION_LOG_LEVEL) {
             r = parse_level(program, ret_level);
         } else if (option == 'h') {

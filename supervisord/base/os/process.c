@@ -18,9 +18,9 @@
 #include "base/macro.h"
 #include "base/os/system.h"
 
-static const struct wire_field process_stalled_fields[] = {
-    WIRE_TEXT(process_stalled, name),
-    WIRE_INT(process_stalled, count),
+static const struct wire_field process_stall_fields[] = {
+    WIRE_TEXT(process_stall, name),
+    WIRE_INT(process_stall, count),
     WIRE_END,
 };
 
@@ -30,10 +30,10 @@ static const struct wire_field process_state_fields[] = {
     WIRE_BYTES(process_state, lag_counts),
     WIRE_INT(process_state, lag_count),
     WIRE_INT(process_state, lag_sum_ns),
-    WIRE_INT(process_state, stalls),
-    WIRE_ARRAY(process_state, stalled, stalled_count, process_stalled_fields),
-    WIRE_TEXT(process_state, worst_name),
-    WIRE_INT(process_state, worst_ns),
+    WIRE_INT(process_state, stall_count),
+    WIRE_ARRAY(process_state, stalled_callbacks, stalled_callback_count, process_stall_fields),
+    WIRE_TEXT(process_state, worst_stall_name),
+    WIRE_INT(process_state, worst_stall_ns),
     WIRE_INT(process_state, cpu_ns),
     WIRE_INT(process_state, resident_bytes),
     WIRE_TEXT(process_state, version),
@@ -57,10 +57,10 @@ static bool read_text(const char *path, char text[FILE_BYTES])
 {
     CLEANUP(cleanup_close)
     int fd = open(path, O_RDONLY | O_CLOEXEC);
-    const ssize_t used = fd >= 0 ? read(fd, text, FILE_BYTES - 1) : 0;
+    const ssize_t read_bytes = fd >= 0 ? read(fd, text, FILE_BYTES - 1) : 0;
 
-    text[used > 0 ? used : 0] = '\0';
-    return used > 0;
+    text[read_bytes > 0 ? read_bytes : 0] = '\0';
+    return read_bytes > 0;
 }
 
 static int64_t clock_ns(clockid_t clock)
@@ -147,21 +147,22 @@ void process_state_read(const struct loop *loop, struct process_state *ret_state
         .started_ns = started_ns(),
         .lag_count = lag->count,
         .lag_sum_ns = lag->sum_ns,
-        .stalls = stalls->count,
-        .worst_ns = stalls->worst_ns,
+        .stall_count = stalls->count,
+        .worst_stall_ns = stalls->worst_ns,
         .cpu_ns = cpu_ns(),
         .resident_bytes = resident_bytes(),
         .version = REGHA_VERSION,
     };
     memcpy(ret_state->lag_counts, lag->counts, sizeof(ret_state->lag_counts));
-    ret_state->stalled_count = stalls->name_count;
+    ret_state->stalled_callback_count = stalls->name_count;
     for (uint8_t i = 0; i < stalls->name_count; i++) {
-        struct process_stalled *stalled = &ret_state->stalled[i];
-        snprintf(stalled->name, sizeof(stalled->name), "%s", stalls->by_name[i].name);
-        stalled->count = stalls->by_name[i].count;
+        struct process_stall *stall = &ret_state->stalled_callbacks[i];
+        snprintf(stall->name, sizeof(stall->name), "%s", stalls->by_name[i].name);
+        stall->count = stalls->by_name[i].count;
     }
     if (stalls->worst_name != NULL)
-        snprintf(ret_state->worst_name, sizeof(ret_state->worst_name), "%s", stalls->worst_name);
+        snprintf(ret_state->worst_stall_name, sizeof(ret_state->worst_stall_name), "%s",
+                 stalls->worst_name);
 }
 
 /* An upgrade may have replaced the executable, but its directory is unchanged. */
@@ -180,12 +181,12 @@ int process_find_program(const char *dir, const char *name, char ret_path[PATH_M
                          struct err *err)
 {
     static const char *const subdirs[] = {"", "/../lib/regha", "/../../sbin", "/../../bin"};
-    char own[PATH_MAX], path[PATH_MAX];
-    const int r = dir[0] == '\0' ? find_own_dir(own, err) : 0;
+    char own_dir[PATH_MAX], path[PATH_MAX];
+    const int r = dir[0] == '\0' ? find_own_dir(own_dir, err) : 0;
 
     if (r < 0)
         return r;
-    dir = dir[0] == '\0' ? own : dir;
+    dir = dir[0] == '\0' ? own_dir : dir;
     for (size_t i = 0; i < ARRAY_SIZE(subdirs); i++) {
         const int length = snprintf(path, sizeof(path), "%s%s/%s", dir, subdirs[i], name);
         if (length > 0 && length < PATH_MAX && access(path, X_OK) == 0) {
@@ -217,13 +218,13 @@ void process_exit_on_signal(int signal)
 
 void process_raise_file_limit(void)
 {
-    struct rlimit files;
+    struct rlimit file_limit;
 
-    if (getrlimit(RLIMIT_NOFILE, &files) < 0)
+    if (getrlimit(RLIMIT_NOFILE, &file_limit) < 0)
         return;
-    files.rlim_cur = MIN(files.rlim_max, FILES_MAX);
+    file_limit.rlim_cur = MIN(file_limit.rlim_max, FILES_MAX);
     /* With a lower limit, callers report their own failures to open files. */
-    (void)setrlimit(RLIMIT_NOFILE, &files);
+    (void)setrlimit(RLIMIT_NOFILE, &file_limit);
 }
 
 bool process_has_pidfd(void)
@@ -248,20 +249,20 @@ static void close_other_fds(int fd)
     if (dup2(fd, STDIN_FILENO) < 0)
         _exit(1);
     if (close_range(STDIN_FILENO + 1, UINT_MAX, 0) < 0) /* Fallback for Linux before 5.9. */
-        for (int other = STDIN_FILENO + 1; other < FILES_MAX; other++)
-            (void)close(other);
+        for (int other_fd = STDIN_FILENO + 1; other_fd < FILES_MAX; other_fd++)
+            (void)close(other_fd);
 }
 
 /* Writes the PID to `fd` when that process has exited. Exits as soon as the reader is gone. */
 static void run_watcher(int fd, pid_t pid, int64_t start_ticks)
 {
-    static const int ignored[] = {SIGHUP, SIGINT, SIGQUIT, SIGTERM, SIGUSR1, SIGUSR2};
+    static const int ignored_signals[] = {SIGHUP, SIGINT, SIGQUIT, SIGTERM, SIGUSR1, SIGUSR2};
     const struct sigaction ignore = {.sa_handler = SIG_IGN};
     struct pollfd reader = {.fd = STDIN_FILENO};
 
     /* Systemd sends these signals to a whole unit. */
-    for (size_t i = 0; i < ARRAY_SIZE(ignored); i++)
-        (void)sigaction(ignored[i], &ignore, NULL);
+    for (size_t i = 0; i < ARRAY_SIZE(ignored_signals); i++)
+        (void)sigaction(ignored_signals[i], &ignore, NULL);
     close_other_fds(fd);
     while (!has_exited(pid, start_ticks))
         if (poll(&reader, 1, POLL_INTERVAL_MS) > 0)

@@ -38,14 +38,14 @@ struct process_state {
     uint64_t lag_counts[HISTOGRAM_BUCKETS + 1];
     uint64_t lag_count;
     int64_t lag_sum_ns;
-    uint64_t stalls;
-    uint8_t stalled_count;
-    struct process_stalled {
+    uint64_t stall_count;
+    uint8_t stalled_callback_count;
+    struct process_stall {
         char name[32]; /* Name of the callback. */
         uint64_t count;
-    } stalled[LOOP_STALL_NAMES];
-    char worst_name[32];
-    int64_t worst_ns;
+    } stalled_callbacks[LOOP_STALL_NAMES];
+    char worst_stall_name[32];
+    int64_t worst_stall_ns;
     uint64_t cpu_ns; /* User and system time used. */
     uint64_t resident_bytes;
     char version[32];

@@ -58,10 +58,10 @@ static int notify(const char *state)
 /* A new state change replaces one that is still unsent. */
 static void notify_state_change(struct service *service, const char *state)
 {
-    service->pending[0] = '\0';
+    service->pending_notification[0] = '\0';
     if (notify(state) == 0)
         return;
-    snprintf(service->pending, sizeof(service->pending), "%s", state);
+    snprintf(service->pending_notification, sizeof(service->pending_notification), "%s", state);
     (void)loop_timer_set(service->loop, &service->watchdog, monotime_add(monotime_now(), RETRY_NS));
 }
 
@@ -69,13 +69,13 @@ static void feed_watchdog(struct loop_timer *timer, struct monotime now)
 {
     struct service *service = timer->owner;
 
-    if (service->pending[0] != '\0' && notify(service->pending) == 0)
-        service->pending[0] = '\0';
+    if (service->pending_notification[0] != '\0' && notify(service->pending_notification) == 0)
+        service->pending_notification[0] = '\0';
     if (service->watchdog_ns > 0)
         (void)notify("WATCHDOG=1");
 
     int64_t wait_ns = service->watchdog_ns / 3;
-    if (service->pending[0] != '\0' && (wait_ns == 0 || wait_ns > RETRY_NS))
+    if (service->pending_notification[0] != '\0' && (wait_ns == 0 || wait_ns > RETRY_NS))
         wait_ns = RETRY_NS;
     /* If there is no memory for the timer, the watchdog kills this process, as intended. */
     if (wait_ns > 0)
@@ -117,7 +117,7 @@ void service_status(struct service *service, const char *format, ...)
 
 void service_reloading(struct service *service, struct monotime now)
 {
-    char state[sizeof(service->pending)];
+    char state[sizeof(service->pending_notification)];
 
     snprintf(state, sizeof(state), "RELOADING=1\nMONOTONIC_USEC=%lld",
              (long long)(now.ns / NS_PER_US));

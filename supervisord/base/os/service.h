@@ -16,7 +16,7 @@ struct service {
     int64_t watchdog_ns; /* 0 if no watchdog was requested. */
     char status[160];
     /* A state change that is not sent yet because the manager's queue was full. */
-    char pending[96];
+    char pending_notification[96];
 };
 
 void service_start(struct service *service, struct loop *loop);

@@ -18,7 +18,7 @@ static int reap_child(struct work *work)
     return process_child_reap(fd);
 }
 
-static void handle_child(struct loop_io *io, unsigned events, struct monotime now)
+static void handle_child_exit(struct loop_io *io, unsigned events, struct monotime now)
 {
     struct work *work = io->owner;
     const int status = reap_child(work);
@@ -27,7 +27,7 @@ static void handle_child(struct loop_io *io, unsigned events, struct monotime no
     work->done(work->argument, status, now);
 }
 
-static void handle_limit(struct loop_timer *timer, struct monotime now)
+static void handle_time_limit(struct loop_timer *timer, struct monotime now)
 {
     const struct work *work = timer->owner;
 
@@ -39,8 +39,9 @@ static void handle_limit(struct loop_timer *timer, struct monotime now)
 void work_init(struct work *work, struct loop *loop, const char *name)
 {
     *work = (struct work){.loop = loop};
-    work->child = (struct loop_io){.name = name, .fd = -1, .handle = handle_child, .owner = work};
-    loop_timer_init(&work->limit_timer, name, handle_limit, work);
+    work->child =
+        (struct loop_io){.name = name, .fd = -1, .handle = handle_child_exit, .owner = work};
+    loop_timer_init(&work->limit_timer, name, handle_time_limit, work);
 }
 
 void work_fini(struct work *work)

@@ -79,7 +79,7 @@ static const struct source {
                                                    VRRP_FRAME_INCARNATION + 1, VRRP_FRAME_DROPS)}}},
     {"process", &fields_process,
      .counters = {{"restarted", FIELD_VALUE(NUMBER, world_process, restarts)},
-                  {"stalled", FIELD_VALUE(NUMBER, world_process, state.stalls)}}},
+                  {"stalled", FIELD_VALUE(NUMBER, world_process, state.stall_count)}}},
     {"reload", &fields_info, write_nothing,
      .counters = {{"refused", FIELD_VALUE(NUMBER, world, reload.failures)}}},
     {"command", &fields_info, write_nothing,

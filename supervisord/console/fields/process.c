@@ -54,9 +54,10 @@ static void emit_stalled(const struct metric *metric, struct metric_labels *labe
 {
     const struct world_process *process = ctx->object;
 
-    for (int i = 0; i < process->state.stalled_count; i++)
-        metric_count_with_label(metric, labels, "callback", process->state.stalled[i].name,
-                                process->state.stalled[i].count);
+    for (int i = 0; i < process->state.stalled_callback_count; i++)
+        metric_count_with_label(metric, labels, "callback",
+                                process->state.stalled_callbacks[i].name,
+                                process->state.stalled_callbacks[i].count);
 }
 
 static const struct field fields[] = {
@@ -78,14 +79,14 @@ static const struct field fields[] = {
     {"lag_p99_seconds", "LAG 99 %", FIELD_GET(DURATION, lag_p99_ns),
      FIELD_HISTOGRAM("regha_loop_lag_seconds", .emit = emit_lag),
      .help = "Delay of timers in the event loop of the process."},
-    {"stalls", "STALLS", FIELD_VALUE(NUMBER, world_process, state.stalls),
+    {"stalls", "STALLS", FIELD_VALUE(NUMBER, world_process, state.stall_count),
      FIELD_COUNTER("regha_loop_stalls_total"),
      .help = "Callbacks that blocked the event loop for too long."},
     {FIELD_COUNTER("regha_loop_stalled_callbacks_total", "callback", .emit = emit_stalled),
      .help = "Blocking callbacks by name, for the first eight of each process."},
-    {"worst_stall_seconds", "WORST", FIELD_VALUE(DURATION, world_process, state.worst_ns),
+    {"worst_stall_seconds", "WORST", FIELD_VALUE(DURATION, world_process, state.worst_stall_ns),
      .help = "Duration of the longest blocking callback."},
-    {"worst_stall", "IN", FIELD_VALUE(TEXT, world_process, state.worst_name),
+    {"worst_stall", "IN", FIELD_VALUE(TEXT, world_process, state.worst_stall_name),
      .help = "Name of the longest blocking callback."},
     {"version", "VERSION", FIELD_VALUE(TEXT, world_process, state.version),
      .help = "Version of the program."},

@@ -347,7 +347,7 @@ static void check_certificate(struct health_report *report, const struct world_r
     const char *name = registry->settings.params.name;
     char duration[DISPLAY_DURATION_BYTES];
 
-    if (expiry_s == 0 || remaining_s >= CERTIFICATE_SOON_S)
+    if (expiry_s == 0 || remaining_s >= CERTIFICATE_EXPIRES_SOON_S)
         return;
     if (remaining_s < 0)
         health_report_add(report, registry->should_run ? HEALTH_DOWN : HEALTH_DEGRADED,
@@ -355,10 +355,10 @@ static void check_certificate(struct health_report *report, const struct world_r
                           "the certificate of registry %s ended %s ago: clients refuse it", name,
                           display_duration(-remaining_s * NS_PER_S, duration));
     else
-        health_report_add(report, remaining_s < CERTIFICATE_LATE_S ? HEALTH_DEGRADED : HEALTH_NOTE,
-                          registry->settings.params.config,
-                          "the certificate of registry %s ends in %s", name,
-                          display_duration(remaining_s * NS_PER_S, duration));
+        health_report_add(
+            report, remaining_s < CERTIFICATE_EXPIRES_VERY_SOON_S ? HEALTH_DEGRADED : HEALTH_NOTE,
+            registry->settings.params.config, "the certificate of registry %s ends in %s", name,
+            display_duration(remaining_s * NS_PER_S, duration));
 }
 
 static void check_registry(struct health_report *report, const struct world_registry *registry)

@@ -23,7 +23,7 @@ static void digest_nodes(const struct world *world, char ret_digest[DIGEST_TEXT_
     text[0] = '\0';
     for (size_t i = 0; i < count; i++)
         used += (size_t)snprintf(text + used, sizeof(text) - used, "%s\n", addresses[i]);
-    digest_of(text, used, ret_digest);
+    digest_compute(text, used, ret_digest);
 }
 
 void gc_precondition_fill_order(const struct world *world, const struct world_registry *registry,

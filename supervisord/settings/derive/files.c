@@ -17,7 +17,7 @@ static void warn_cert_expiry(struct derive *derive, const struct settings_regist
     if (remaining_s < 0)
         derive_warn(derive, config, "the certificate %s has ended %lld days ago: clients refuse it",
                     path, (long long)(-remaining_s / DAY_S));
-    else if (remaining_s < CERTIFICATE_SOON_S)
+    else if (remaining_s < CERTIFICATE_EXPIRES_SOON_S)
         derive_warn(derive, config, "the certificate %s ends in %lld days", path,
                     (long long)(remaining_s / DAY_S));
 }

@@ -211,7 +211,7 @@ static void write_quoted(const struct key *key, const void *field, FILE *out)
 
 static void write_number(const struct key *key, int64_t value, FILE *out)
 {
-    const struct duration duration = duration_of(value);
+    const struct duration duration = duration_from_ns(value);
 
     if (key->kind == KEY_KIND_DURATION && value == 0)
         fputs("\"0s\"", out);

@@ -172,7 +172,7 @@ static void test_digest_is_sha256_hex(void **state)
     char text[DIGEST_TEXT_BYTES];
 
     (void)state;
-    digest_of("abc", 3, text); /* Test vector from FIPS 180-2, appendix B.1. */
+    digest_compute("abc", 3, text); /* Test vector from FIPS 180-2, appendix B.1. */
     assert_string_equal(text, "ba7816bf8f01cfea414140de5dae2223b00361a396177a9cb410ff61f20015ad");
     assert_true(digest_is_valid(text));
     text[3] = 'G';

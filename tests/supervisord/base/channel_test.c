@@ -85,7 +85,7 @@ static void handle_goals(void *owner, struct channel_peer *peer, const struct ch
     (void)now;
     fixture->goal_set_count++;
     fixture->goals = goals->count;
-    fixture->partial = goals->partial;
+    fixture->partial = goals->is_partial;
     fixture->sum = 0;
     for (size_t i = 0; i < goals->count; i++)
         fixture->sum += ((const struct payload *)goals->messages[i].value)->number;
@@ -153,10 +153,10 @@ static void open_server(struct fixture *fixture)
     const struct channel_server_params params = {
         .path = fixture->path,
         .group = (gid_t)-1,
-        .goals = goal_layouts,
+        .goal_layouts = goal_layouts,
         .owner = fixture,
-        .connected = handle_connected,
-        .goals_received = handle_goals,
+        .on_connected = handle_connected,
+        .on_goals_received = handle_goals,
         .closed = handle_closed,
     };
     struct err err;
@@ -170,7 +170,7 @@ static void open_client(struct fixture *fixture, uid_t server_user)
     const struct channel_client_params params = {
         .path = fixture->path,
         .server_user = server_user,
-        .states = state_layouts,
+        .state_layouts = state_layouts,
         .owner = fixture,
         .received = handle_state,
         .ready = handle_ready,
@@ -339,10 +339,10 @@ static void passes_file_descriptor(void **state)
     const struct channel_server_params params = {
         .path = fixture->path,
         .group = (gid_t)-1,
-        .goals = goal_layouts,
+        .goal_layouts = goal_layouts,
         .owner = fixture,
-        .connected = handle_connected_with_descriptor,
-        .goals_received = handle_goals,
+        .on_connected = handle_connected_with_descriptor,
+        .on_goals_received = handle_goals,
     };
     struct err err;
 
@@ -446,8 +446,8 @@ static void rejects_second_server_on_same_path(void **state)
     struct fixture *fixture = *state;
     const struct channel_server_params params = {.path = fixture->path,
                                                  .group = (gid_t)-1,
-                                                 .goals = goal_layouts,
-                                                 .goals_received = handle_goals};
+                                                 .goal_layouts = goal_layouts,
+                                                 .on_goals_received = handle_goals};
     struct channel_server *second;
     struct err err;
 

@@ -136,7 +136,7 @@ static void root_drops_to_user_with_listed_caps(void **state)
         .params = {.user = USER,
                    .capabilities = {CAP_NET_RAW},
                    .capability_count = 1,
-                   .optional = {CAP_SYS_NICE},
+                   .optional_capabilities = {CAP_SYS_NICE},
                    .optional_count = 1,
                    .group = GROUP},
     };
@@ -170,7 +170,7 @@ static void drops_all_capabilities_by_default(void **state)
 
 static void no_new_privs_can_be_left_unset(void **state)
 {
-    const struct scenario scenario = {.params = {.user = USER, .keep_new_privileges = true}};
+    const struct scenario scenario = {.params = {.user = USER, .allow_new_privileges = true}};
     struct child_state child_state;
 
     (void)state;
@@ -202,7 +202,7 @@ static void non_root_keeps_ambient_capabilities(void **state)
         .params = {.user = USER,
                    .capabilities = {CAP_NET_RAW},
                    .capability_count = 1,
-                   .optional = {CAP_SYS_NICE},
+                   .optional_capabilities = {CAP_SYS_NICE},
                    .optional_count = 1},
     };
     struct child_state child_state;

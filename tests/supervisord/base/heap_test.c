@@ -42,7 +42,7 @@ static void earliest_deadline_is_always_first(void **unused)
             heap_remove(&heap, timer);
         } else {
             timer->deadline = (struct monotime){rand() % DEADLINE_RANGE};
-            heap_put(&heap, timer);
+            heap_insert_or_update(&heap, timer);
         }
         const struct loop_timer *first = heap_first(&heap);
         assert_int_equal(first ? first->deadline.ns : MONOTIME_NEVER.ns, earliest_of(timers).ns);

@@ -122,11 +122,11 @@ static void truncated_line_keeps_its_newline(void **state)
 
 static void fill_until_dropped(int lines)
 {
-    const uint64_t before = log_dropped();
+    const uint64_t before = log_dropped_count();
 
-    for (int i = 0; i < 100000 && log_dropped() < before + (uint64_t)lines; i++)
+    for (int i = 0; i < 100000 && log_dropped_count() < before + (uint64_t)lines; i++)
         log_info("nobody reads this", "at=%d", i);
-    assert_int_equal(log_dropped(), before + (uint64_t)lines);
+    assert_int_equal(log_dropped_count(), before + (uint64_t)lines);
 }
 
 static void capture_drain(struct capture *capture)
@@ -237,13 +237,13 @@ static void rate_limit_counts_suppressed_lines(void **state)
     uint64_t suppressed = 99;
 
     (void)state;
-    assert_true(log_limit_pass(&limit, 10, start, &suppressed));
+    assert_true(log_limit_allows(&limit, 10, start, &suppressed));
     assert_int_equal(suppressed, 0);
-    assert_false(log_limit_pass(&limit, 10, start, &suppressed));
-    assert_false(log_limit_pass(&limit, 10, monotime_add(start, 9), &suppressed));
-    assert_true(log_limit_pass(&limit, 10, monotime_add(start, 10), &suppressed));
+    assert_false(log_limit_allows(&limit, 10, start, &suppressed));
+    assert_false(log_limit_allows(&limit, 10, monotime_add(start, 9), &suppressed));
+    assert_true(log_limit_allows(&limit, 10, monotime_add(start, 10), &suppressed));
     assert_int_equal(suppressed, 2);
-    assert_true(log_limit_pass(&limit, 10, monotime_add(start, 50), &suppressed));
+    assert_true(log_limit_allows(&limit, 10, monotime_add(start, 50), &suppressed));
     assert_int_equal(suppressed, 0);
 }
 

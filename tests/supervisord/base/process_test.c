@@ -31,7 +31,7 @@ static void reports_own_process_statistics(void **state)
     assert_int_equal(current.pid, getpid());
     assert_in_range(current.resident_bytes, 256 * 1024, INT64_C(4) << 30);
     assert_string_equal(current.version, REGHA_VERSION);
-    assert_string_equal(current.worst_name, "");
+    assert_string_equal(current.worst_stall_name, "");
     /* The start time is in the past, but not by more than the test's maximum run time. */
     const int64_t age_ns = monotime_now().ns - current.started_ns;
     assert_in_range(age_ns + NS_PER_S, 0, 120 * NS_PER_S);
@@ -77,10 +77,10 @@ static void state_survives_round_trip(void **state)
         .started_ns = INT64_C(1) << 40,
         .lag_counts = {1, 2, 3},
         .lag_count = 6,
-        .stalls = 2,
-        .stalled_count = 1,
-        .stalled = {{"netlink", 2}},
-        .worst_name = "watchdog",
+        .stall_count = 2,
+        .stalled_callback_count = 1,
+        .stalled_callbacks = {{"netlink", 2}},
+        .worst_stall_name = "watchdog",
         .version = "1.2.3",
     };
     struct process_state received;

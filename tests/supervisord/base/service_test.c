@@ -157,17 +157,17 @@ static void retries_later_if_socket_is_full(void **state)
     (void)state;
     fixture_open(&fixture, NULL);
     service_start(&fixture.service, fixture.loop);
-    for (int i = 0; i < 100000 && fixture.service.pending[0] == '\0'; i++)
+    for (int i = 0; i < 100000 && fixture.service.pending_notification[0] == '\0'; i++)
         service_ready(&fixture.service);
     service_stopping(&fixture.service);
-    assert_string_equal(fixture.service.pending, "STOPPING=1");
+    assert_string_equal(fixture.service.pending_notification, "STOPPING=1");
     while (*receive_notification(&fixture) != '\0')
         ;
     run_for(&fixture, 300 * NS_PER_MS);
     while (*(message = receive_notification(&fixture)) != '\0')
         snprintf(last_received, sizeof(last_received), "%s", message);
     assert_string_equal(last_received, "STOPPING=1");
-    assert_string_equal(fixture.service.pending, "");
+    assert_string_equal(fixture.service.pending_notification, "");
     fixture_close(&fixture);
 }
 
@@ -185,7 +185,7 @@ static void works_without_service_manager(void **state)
     service_stopping(&fixture.service);
     setenv("NOTIFY_SOCKET", "no path", 1);
     service_stopping(&fixture.service);
-    assert_string_equal(fixture.service.pending, "");
+    assert_string_equal(fixture.service.pending_notification, "");
     fixture_close(&fixture);
 }
 

@@ -22,7 +22,7 @@ static struct bundle_message_state make_state(size_t count)
     struct bundle_message_state state = {.count = (uint8_t)count};
     char digest[DIGEST_TEXT_BYTES];
 
-    digest_of("a", 1, digest);
+    digest_compute("a", 1, digest);
     memcpy(state.node_list_digest, digest, sizeof(digest));
     for (size_t i = 0; i < count; i++) {
         struct bundle_message_registry *registry = &state.registries[i];

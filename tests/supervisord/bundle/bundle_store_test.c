@@ -136,7 +136,7 @@ static void test_reads_state_of_older_version(void **test_state)
     write_generation(fixture, 1);
     const int length = wire_encode(&layout, &fixture->job.state, bytes, sizeof(bytes));
     assert_true(length > 0);
-    digest_of(bytes, (size_t)length, (char *)bytes + length);
+    digest_compute(bytes, (size_t)length, (char *)bytes + length);
     snprintf(path, sizeof(path), "%s/state", fixture->job.dir);
     FILE *file = fopen(path, "w");
     assert_non_null(file);
@@ -154,8 +154,8 @@ static void test_keeps_last_three_bundles(void **test_state)
     struct err err;
     char first[DIGEST_TEXT_BYTES], second[DIGEST_TEXT_BYTES];
 
-    digest_of("bundle 1", 8, first);
-    digest_of("bundle 2", 8, second);
+    digest_compute("bundle 1", 8, first);
+    digest_compute("bundle 2", 8, second);
     for (uint64_t generation = 1; generation <= 4; generation++)
         write_generation(fixture, generation);
     assert_null(bundle_store_read_bundle(fixture->job.dir, first, &err));

@@ -630,7 +630,7 @@ static void corrupt_offer_is_rejected(void **state)
     char other[DIGEST_TEXT_BYTES];
 
     publish_first_generation(fixture);
-    digest_of("others", 6, other);
+    digest_compute("others", 6, other);
     const char *node_list_digest = fixture->nodes[0].bundles->node_list_digest;
     send_bundle_request(fixture, REQUESTS_BUNDLE_OFFER, 0, node_list_digest, -EPROTO);
     send_bundle_request(fixture, REQUESTS_BUNDLE_OFFER, 3, node_list_digest, -EPROTO);
@@ -648,7 +648,7 @@ static void commit_with_other_node_list_is_rejected(void **state)
     char other[DIGEST_TEXT_BYTES];
 
     publish_first_generation(fixture);
-    digest_of("others", 6, other);
+    digest_compute("others", 6, other);
     send_bundle_request(fixture, REQUESTS_BUNDLE_COMMIT, 0, other, BUNDLE_ORDER_NODES_DIFFER);
     assert_int_equal(agreement_of(fixture, 1)->state.own_report.current.generation, 1);
     send_bundle_request(fixture, REQUESTS_BUNDLE_COMMIT, 0,

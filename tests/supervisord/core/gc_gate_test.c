@@ -198,7 +198,7 @@ static void run_on_bucket(const char *config, const char *bucket, const char *ov
     const int64_t encoded = bundle_encode(&bundle, bytes, sizeof(bytes));
 
     assert_true(encoded > 0);
-    digest_of(bytes, (size_t)encoded, digest);
+    digest_compute(bytes, (size_t)encoded, digest);
     assert_true(facts_set_running(&core->facts, config, digest, bytes, (size_t)encoded));
     /* A known digest is not parsed again: these bytes would fail and change the facts. */
     assert_false(facts_set_running(&core->facts, config, digest, bytes, 1));

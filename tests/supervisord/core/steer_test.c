@@ -114,10 +114,10 @@ static void open_server(struct fixture *fixture)
     const struct channel_server_params params = {
         .path = fixture->path,
         .group = (gid_t)-1,
-        .goals = goals,
+        .goal_layouts = goals,
         .owner = fixture,
-        .connected = handle_connected,
-        .goals_received = handle_wanted,
+        .on_connected = handle_connected,
+        .on_goals_received = handle_wanted,
     };
     struct err err;
 
@@ -129,7 +129,7 @@ static void open_client(struct fixture *fixture, enum world_process_kind kind, c
     const struct channel_client_params params = {
         .path = path,
         .server_user = geteuid(),
-        .states = reports_launcher_states,
+        .state_layouts = reports_launcher_states,
         .owner = fixture,
         .received = handle_received,
         .ready = handle_ready,

@@ -116,7 +116,7 @@ static void send_batch(struct batch *batch)
     }
     batch->count = 0;
     if (error != 0 &&
-        log_limit_pass(&batch->announce->failure_log, LOG_INTERVAL_NS, batch->now, &suppressed))
+        log_limit_allows(&batch->announce->failure_log, LOG_INTERVAL_NS, batch->now, &suppressed))
         log_warning("an announcement could not be sent", "error=\"%s\" suppressed=%llu",
                     strerror(error), (unsigned long long)suppressed);
 }

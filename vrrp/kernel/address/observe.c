@@ -289,7 +289,7 @@ void kernel_observe_resync(struct kernel_observe *observe, struct monotime now)
         return;
 
     uint64_t suppressed;
-    if (log_limit_pass(&observe->failure_log, NS_PER_S, now, &suppressed))
+    if (log_limit_allows(&observe->failure_log, NS_PER_S, now, &suppressed))
         log_warning("the kernel's addresses could not be listed, trying again",
                     "error=\"%s\" suppressed=%llu", strerror(-r), (unsigned long long)suppressed);
     /* On -ENOMEM, the next event triggers another attempt. */

@@ -141,7 +141,7 @@ static void warn_if_unmarked(struct kernel_guard *guard, struct monotime now)
     uint64_t suppressed;
 
     if (kernel_nft_query_left_ms(guard->queries, &set, KERNEL_NFT_QUERY_ANY, NULL) > 0 &&
-        log_limit_pass(&guard->unmarked_log, LOG_INTERVAL_NS, now, &suppressed))
+        log_limit_allows(&guard->unmarked_log, LOG_INTERVAL_NS, now, &suppressed))
         log_warning("adverts leave without their mark, a rule of the packet filter takes it away",
                     "look_at=\"nft list ruleset\" suppressed=%llu", (unsigned long long)suppressed);
 }
@@ -349,7 +349,7 @@ static bool is_intact_after_overrun(struct kernel_guard *guard, struct monotime 
     uint64_t suppressed;
     const bool intact = is_table_intact(guard);
 
-    if (intact && log_limit_pass(&guard->overrun_log, LOG_INTERVAL_NS, now, &suppressed))
+    if (intact && log_limit_allows(&guard->overrun_log, LOG_INTERVAL_NS, now, &suppressed))
         log_info("events of the packet filter were lost, the guard's rules are complete" LOG_ID(
                      "news of the packet filter were lost, the guard's rules are all there"),
                  "suppressed=%llu", (unsigned long long)suppressed);

@@ -135,7 +135,7 @@ static void log_rejection(struct kernel_nft *nft, struct monotime now)
 
     snprintf(first_line, sizeof(first_line), "%.*s", (int)strcspn(error_text, "\n"), error_text);
     if (nft->rejection_logged ||
-        !log_limit_pass(&nft->failure_log, LOG_INTERVAL_NS, now, &suppressed))
+        !log_limit_allows(&nft->failure_log, LOG_INTERVAL_NS, now, &suppressed))
         return;
     nft->rejection_logged = true;
     log_err(nft->params.rejection_message, "reason=\"%s\" suppressed=%llu",

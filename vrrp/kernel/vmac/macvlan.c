@@ -366,7 +366,7 @@ static void warn_sysctl(struct kernel_macvlan *macvlan, const char *path)
 {
     uint64_t suppressed;
 
-    if (log_limit_pass(&macvlan->sysctl_failure_log, NS_PER_S, macvlan->now, &suppressed))
+    if (log_limit_allows(&macvlan->sysctl_failure_log, NS_PER_S, macvlan->now, &suppressed))
         log_warning("a sysctl of the virtual MAC address's device cannot be set",
                     "sysctl=%s error=\"%s\" suppressed=%llu", path, strerror(errno),
                     (unsigned long long)suppressed);
@@ -578,7 +578,7 @@ static void report_failure(struct kernel_macvlan *macvlan, const struct err *err
 {
     uint64_t suppressed;
 
-    if (log_limit_pass(&macvlan->failure_log, NS_PER_S, macvlan->now, &suppressed))
+    if (log_limit_allows(&macvlan->failure_log, NS_PER_S, macvlan->now, &suppressed))
         log_err("a virtual MAC address is not as wanted, trying again",
                 "reason=\"%s\" suppressed=%llu", err->text, (unsigned long long)suppressed);
 }
