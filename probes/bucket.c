@@ -11,7 +11,7 @@
 #include "probes/http/tls.h"
 #include "probes/request.h"
 
-#define CANARY "regha canary\n"
+#define CANARY_CONTENT "regha canary\n"
 
 static size_t length_without_slashes(const char *string)
 {
@@ -48,7 +48,7 @@ static void clear_write_options(struct s3_config *config)
 /* Path style without a proxy, at the probe's own URL. */
 static void set_own_endpoint(struct s3_config *config, const struct probe_params *params)
 {
-    char url[PROBE_REQUEST_BYTES];
+    char url[PROBE_REQUEST_URL_BYTES];
 
     probe_request_url(params, PROBE_REQUEST_PING, url);
     (void)snprintf(config->endpoint, sizeof(config->endpoint), "%.1000s", url);
@@ -73,15 +73,16 @@ static int read_credentials(struct s3_config *config, const char *name, struct e
 }
 
 int probe_bucket_load(struct probe_bucket_state *state, const struct probe_params *params,
-                      const struct probe_key_source *keys, struct err *err)
+                      const struct probe_key_source *key_source, struct err *err)
 {
     struct s3_config config = {.endpoint = ""};
     int r = 0;
 
-    if (params->keys_of[0] == '\0')
+    if (params->registry_config_path[0] == '\0')
         r = read_credentials(&config, params->credentials, err);
-    else if (keys->find == NULL || keys->find(keys->owner, params->keys_of, &config) < 0)
-        r = err_set(err, ENOENT, "%.80s names no keys of the store", params->keys_of);
+    else if (key_source->find == NULL ||
+             key_source->find(key_source->owner, params->registry_config_path, &config) < 0)
+        r = err_set(err, ENOENT, "%.80s names no keys of the store", params->registry_config_path);
     if (strcmp(params->bucket.name, config.bucket) != 0)
         clear_write_options(&config);
     if (!has_registry_endpoint(params, &config))
@@ -97,13 +98,14 @@ int probe_bucket_load(struct probe_bucket_state *state, const struct probe_param
     return r;
 }
 
-struct s3_request probe_bucket_request(const struct probe_bucket_state *state,
-                                       const struct probe_params *params, unsigned step)
+struct s3_request probe_bucket_build_request(const struct probe_bucket_state *state,
+                                             const struct probe_params *params, unsigned step)
 {
-    const char *const version = state->version[0] != '\0' ? state->version : NULL;
+    const char *const version =
+        state->undeleted_version[0] != '\0' ? state->undeleted_version : NULL;
 
     if (step == PROBE_REQUEST_WRITE)
-        return (struct s3_request){"PUT", params->bucket.write_key, .body = CANARY,
+        return (struct s3_request){"PUT", params->bucket.write_key, .body = CANARY_CONTENT,
                                    .is_dry_run = version != NULL};
     if (step == PROBE_REQUEST_DELETE)
         return (struct s3_request){"DELETE", params->bucket.write_key,
@@ -112,16 +114,16 @@ struct s3_request probe_bucket_request(const struct probe_bucket_state *state,
                                .key = params->bucket.read_key};
 }
 
-void probe_bucket_note_write(struct probe_bucket_state *state, const struct probe_reply *reply)
+void probe_bucket_record_write(struct probe_bucket_state *state, const struct probe_reply *reply)
 {
     if (reply->status == 200)
-        memcpy(state->version, reply->version, sizeof(state->version));
+        memcpy(state->undeleted_version, reply->version_id, sizeof(state->undeleted_version));
 }
 
-void probe_bucket_note_delete(struct probe_bucket_state *state, const struct probe_reply *reply)
+void probe_bucket_record_delete(struct probe_bucket_state *state, const struct probe_reply *reply)
 {
     if (reply->status / 100 == 2 || reply->status == 404)
-        state->version[0] = '\0';
+        state->undeleted_version[0] = '\0';
 }
 
 void probe_bucket_free(struct probe_bucket_state *state)

@@ -15,19 +15,19 @@
 
 struct probe_bucket_state {
     struct s3_config config;
-    char version[PROBE_REPLY_VERSION_BYTES]; /* written and not deleted yet; "": none */
+    char undeleted_version[PROBE_REPLY_VERSION_BYTES]; /* written and not deleted yet; "": none */
 };
 
 /* Reads the keys and settings. On failure the previous ones stay. Returns 0 or a negative errno. */
 int probe_bucket_load(struct probe_bucket_state *state, const struct probe_params *params,
-                      const struct probe_key_source *keys, struct err *err);
+                      const struct probe_key_source *key_source, struct err *err);
 
 /* The request for a step of enum probe_request_step. It points into both arguments. */
-struct s3_request probe_bucket_request(const struct probe_bucket_state *state,
-                                       const struct probe_params *params, unsigned step);
+struct s3_request probe_bucket_build_request(const struct probe_bucket_state *state,
+                                             const struct probe_params *params, unsigned step);
 
-void probe_bucket_note_write(struct probe_bucket_state *state, const struct probe_reply *reply);
-void probe_bucket_note_delete(struct probe_bucket_state *state, const struct probe_reply *reply);
+void probe_bucket_record_write(struct probe_bucket_state *state, const struct probe_reply *reply);
+void probe_bucket_record_delete(struct probe_bucket_state *state, const struct probe_reply *reply);
 
 /* Wipes and frees the state. Accepts NULL. */
 void probe_bucket_free(struct probe_bucket_state *state);

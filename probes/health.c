@@ -24,7 +24,7 @@ void probe_health_reset(struct probe_state *state, bool applicable, struct monot
     state->fault = PROBE_FAULT_UNKNOWN;
     state->readable = state->writable = PROBE_ABILITY_UNKNOWN;
     /* Results from before the probe was stopped do not count. */
-    state->success_started = state->failure_started = (struct monotime){0};
+    state->success_started_at = state->failure_started_at = (struct monotime){0};
     set_health(state, applicable ? PROBE_UNKNOWN : PROBE_NOT_APPLICABLE, now);
 }
 
@@ -48,10 +48,10 @@ static void store_result(struct probe_state *state, const struct probe_verdict *
     state->cause_offset = verdict->cause_offset;
     if (verdict->outcome == PROBE_OUTCOME_FAILURE) {
         state->fault = verdict->fault;
-        state->is_full = verdict->is_full;
+        state->is_storage_full = verdict->is_storage_full;
     }
-    state->started = started;
-    state->ended = ended;
+    state->started_at = started;
+    state->ended_at = ended;
     state->duration_ns = monotime_since(started, ended);
     state->attempts++;
     state->misconfigured_streak = is_misconfigured(verdict) ? state->misconfigured_streak + 1 : 0;
@@ -59,18 +59,18 @@ static void store_result(struct probe_state *state, const struct probe_verdict *
         state->failures[verdict->reason]++;
     histogram_add(&state->durations, state->duration_ns);
     state->history[state->history_next] = (uint8_t)verdict->outcome;
-    state->history_next = (state->history_next + 1) % PROBE_HISTORY;
-    if (state->history_count < PROBE_HISTORY)
+    state->history_next = (state->history_next + 1) % PROBE_HISTORY_LENGTH;
+    if (state->history_count < PROBE_HISTORY_LENGTH)
         state->history_count++;
     if (verdict->readable != PROBE_ABILITY_UNKNOWN && verdict->readable != state->readable) {
         state->readable = verdict->readable;
-        state->readable_changed = ended;
+        state->readable_changed_at = ended;
     }
     if (verdict->writable != PROBE_ABILITY_UNKNOWN)
         state->writable = verdict->writable;
-    if (!verdict->responded)
+    if (!verdict->server_responded)
         return;
-    state->shallow = verdict->shallow;
+    state->storage_untested = verdict->storage_untested;
     state->write_quorum = verdict->write_quorum;
     state->read_quorum = verdict->read_quorum;
     state->healing_drives = verdict->healing_drives;
@@ -88,8 +88,8 @@ static void record_blocker(struct probe_state *state, const struct probe_verdict
 static void record_success(struct probe_state *state, struct monotime started,
                            struct monotime ended)
 {
-    state->success_started = started;
-    state->failure_started = (struct monotime){0};
+    state->success_started_at = started;
+    state->failure_started_at = (struct monotime){0};
     if (state->health == PROBE_UNKNOWN || state->streak >= state->params.rise)
         set_health(state, PROBE_UP, ended);
 }
@@ -97,8 +97,8 @@ static void record_success(struct probe_state *state, struct monotime started,
 static void record_failure(struct probe_state *state, struct monotime started,
                            struct monotime ended)
 {
-    if (state->failure_started.ns == 0)
-        state->failure_started = started;
+    if (state->failure_started_at.ns == 0)
+        state->failure_started_at = started;
     if (state->streak >= state->params.fall)
         set_health(state, PROBE_DOWN, ended);
 }
@@ -112,7 +112,7 @@ static void record_inconclusive(struct probe_state *state, struct monotime ended
     if (state->health != PROBE_DOWN || state->reason == PROBE_REASON_OTHER ||
         state->misconfigured_streak < state->params.fall)
         return;
-    state->failure_started = (struct monotime){0};
+    state->failure_started_at = (struct monotime){0};
     state->streak = 0;
     state->streak_outcome = PROBE_OUTCOME_UNKNOWN;
     set_health(state, PROBE_UNKNOWN, ended);

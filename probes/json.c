@@ -23,17 +23,18 @@ static json_object *parse_body(const char *body, size_t bytes)
 {
     json_tokener *const tokener = json_tokener_new_ex(DEPTH_MAX);
     json_object *json = NULL;
-    size_t used;
+    size_t used_bytes;
 
     if (tokener == NULL || bytes > PROBE_JSON_INPUT_BYTES) {
         json_tokener_free(tokener);
         return NULL;
     }
     json = json_tokener_parse_ex(tokener, body, (int)bytes);
-    used = json_tokener_get_parse_end(tokener);
-    while (used < bytes && strchr(" \t\r\n", body[used]) != NULL && body[used] != '\0')
-        used++;
-    if (json_tokener_get_error(tokener) != json_tokener_success || used < bytes) {
+    used_bytes = json_tokener_get_parse_end(tokener);
+    while (used_bytes < bytes && strchr(" \t\r\n", body[used_bytes]) != NULL &&
+           body[used_bytes] != '\0')
+        used_bytes++;
+    if (json_tokener_get_error(tokener) != json_tokener_success || used_bytes < bytes) {
         json_object_put(json);
         json = NULL;
     }
@@ -50,16 +51,16 @@ static void copy_printable(const char *text, char dest[PROBE_JSON_TEXT_BYTES])
     dest[length_bytes] = '\0';
 }
 
-static const char *text_of(json_object *json)
+static const char *get_value_text(json_object *json)
 {
     if (json_object_is_type(json, json_type_string))
         return json_object_get_string(json);
     return json_object_to_json_string_ext(json, JSON_C_TO_STRING_PLAIN);
 }
 
-enum probe_json probe_json_find(const char *body, size_t bytes,
-                                const struct probe_expectation *expected,
-                                char ret_found[PROBE_JSON_TEXT_BYTES])
+enum probe_json_result probe_json_find(const char *body, size_t bytes,
+                                       const struct probe_expectation *expected,
+                                       char ret_found[PROBE_JSON_TEXT_BYTES])
 {
     json_object *found = NULL;
     const char *text;
@@ -71,7 +72,7 @@ enum probe_json probe_json_find(const char *body, size_t bytes,
         return PROBE_JSON_INVALID;
     if (json_pointer_get(json, expected->json, &found) < 0)
         return PROBE_JSON_MISSING;
-    text = text_of(found);
+    text = get_value_text(found);
     copy_printable(text, ret_found);
     return expected->json_value[0] == '\0' || strcmp(text, expected->json_value) == 0
                ? PROBE_JSON_MATCH
@@ -79,7 +80,7 @@ enum probe_json probe_json_find(const char *body, size_t bytes,
 }
 
 /* Returns the value of a string member, or "" if it is missing or not a string. */
-static const char *member_text(json_object *json, const char *name)
+static const char *get_string_member(json_object *json, const char *name)
 {
     json_object *member = NULL;
 
@@ -103,13 +104,13 @@ static bool has_component(json_object *list, const char *name)
     const size_t count = json_object_array_length(list);
 
     for (size_t i = 0; i < count && i < COMPONENTS_MAX; i++)
-        if (strcmp(member_text(json_object_array_get_idx(list, i), "name"), name) == 0)
+        if (strcmp(get_string_member(json_object_array_get_idx(list, i), "name"), name) == 0)
             return true;
     return false;
 }
 
 /* Returns the first selected component that is not in the list, or NULL. */
-static const char *missing_component(json_object *list, const struct probe_params *params)
+static const char *find_missing_component(json_object *list, const struct probe_params *params)
 {
     for (size_t i = 0; i < params->components_bytes; i += strlen(params->components + i) + 1)
         if (!has_component(list, params->components + i))
@@ -123,20 +124,22 @@ static const char *missing_component(json_object *list, const struct probe_param
  */
 static void append_unhealthy(char *text, json_object *component)
 {
-    const char *const error = member_text(component, "error");
-    const char *const raw_name = member_text(component, "name");
+    const char *const error = get_string_member(component, "error");
+    const char *const raw_name = get_string_member(component, "name");
     const char *const name = raw_name[0] != '\0' ? raw_name : "?";
-    const size_t used = strlen(text), free_bytes = PROBE_JSON_TEXT_BYTES - used;
+    const size_t used_bytes = strlen(text), free_bytes = PROBE_JSON_TEXT_BYTES - used_bytes;
     const int name_max = 24;
 
-    if (used > 0 || error[0] == '\0')
-        (void)snprintf(text + used, free_bytes, "%s%.*s", used > 0 ? ", " : "", name_max, name);
+    if (used_bytes > 0 || error[0] == '\0')
+        (void)snprintf(text + used_bytes, free_bytes, "%s%.*s", used_bytes > 0 ? ", " : "",
+                       name_max, name);
     else
         (void)snprintf(text, free_bytes, "%.*s (%.40s)", name_max, name, error);
 }
 
-enum probe_json probe_json_harbor(const char *body, size_t bytes, const struct probe_params *params,
-                                  char ret_unhealthy[PROBE_JSON_TEXT_BYTES])
+enum probe_json_result probe_json_check_harbor_health(const char *body, size_t bytes,
+                                                      const struct probe_params *params,
+                                                      char ret_unhealthy[PROBE_JSON_TEXT_BYTES])
 {
     char unhealthy[PROBE_JSON_TEXT_BYTES] = "";
     json_object *list = NULL;
@@ -151,15 +154,15 @@ enum probe_json probe_json_harbor(const char *body, size_t bytes, const struct p
         !json_object_object_get_ex(json, "components", &list) ||
         !json_object_is_type(list, json_type_array) || json_object_array_length(list) == 0)
         return PROBE_JSON_MISSING;
-    missing = missing_component(list, params);
+    missing = find_missing_component(list, params);
     copy_printable(missing != NULL ? missing : "", ret_unhealthy);
     if (missing != NULL)
         return PROBE_JSON_MISSING;
     for (size_t i = 0; i < json_object_array_length(list) && i < COMPONENTS_MAX; i++) {
         json_object *const component = json_object_array_get_idx(list, i);
 
-        if (is_selected_component(params, member_text(component, "name")) &&
-            strcmp(member_text(component, "status"), "healthy") != 0)
+        if (is_selected_component(params, get_string_member(component, "name")) &&
+            strcmp(get_string_member(component, "status"), "healthy") != 0)
             append_unhealthy(unhealthy, component);
     }
     copy_printable(unhealthy, ret_unhealthy);
@@ -192,8 +195,8 @@ static int token_lifetime_s(json_object *json)
  * json-c's copy of the token cannot be wiped, unlike our own copies. This is acceptable because a
  * token is short-lived.
  */
-bool probe_json_token(const char *body, size_t bytes, char ret_token[PROBE_JSON_TOKEN_BYTES],
-                      int *ret_lifetime_s)
+bool probe_json_parse_token(const char *body, size_t bytes, char ret_token[PROBE_JSON_TOKEN_BYTES],
+                            int *ret_lifetime_s)
 {
     const char *token;
 
@@ -201,9 +204,9 @@ bool probe_json_token(const char *body, size_t bytes, char ret_token[PROBE_JSON_
     json_object *json = parse_body(body, bytes);
     if (json == NULL || !json_object_is_type(json, json_type_object))
         return false;
-    token = member_text(json, "token");
+    token = get_string_member(json, "token");
     if (token[0] == '\0') /* Fall back to the OAuth 2.0 name. */
-        token = member_text(json, "access_token");
+        token = get_string_member(json, "access_token");
     if (!is_token(token))
         return false;
     memcpy(ret_token, token, strlen(token) + 1);
@@ -219,7 +222,7 @@ static bool read_digest(json_object *json, const char *pointer,
 
     if (json_pointer_get(json, pointer, &descriptor) < 0)
         return false;
-    const char *const text = member_text(descriptor, "digest");
+    const char *const text = get_string_member(descriptor, "digest");
     const size_t prefix_bytes = strlen("sha256:");
     const size_t digits = strncmp(text, "sha256:", prefix_bytes) == 0   ? 64
                           : strncmp(text, "sha512:", prefix_bytes) == 0 ? 128
@@ -231,8 +234,8 @@ static bool read_digest(json_object *json, const char *pointer,
     return true;
 }
 
-enum probe_json_part probe_json_manifest(const char *body, size_t bytes,
-                                         char ret_digest[PROBE_JSON_DIGEST_BYTES])
+enum probe_json_part probe_json_find_next_part(const char *body, size_t bytes,
+                                               char ret_digest[PROBE_JSON_DIGEST_BYTES])
 {
     ret_digest[0] = '\0';
     CLEANUP(cleanup_json)

@@ -19,7 +19,7 @@
 #define PROBE_JSON_INPUT_BYTES  65536 /* Longer input is not parsed. */
 
 /* Result of looking up a JSON pointer (RFC 6901). */
-enum probe_json {
+enum probe_json_result {
     PROBE_JSON_MATCH,
     PROBE_JSON_INVALID, /* Not valid JSON, or nested too deeply. */
     PROBE_JSON_MISSING, /* The pointer refers to nothing. */
@@ -31,9 +31,9 @@ enum probe_json {
  * string is compared as is, any other value in serialized form; "" matches everything. `ret_found`
  * receives the value, truncated and without control characters, or "" if there is none.
  */
-enum probe_json probe_json_find(const char *body, size_t bytes,
-                                const struct probe_expectation *expected,
-                                char ret_found[PROBE_JSON_TEXT_BYTES]);
+enum probe_json_result probe_json_find(const char *body, size_t bytes,
+                                       const struct probe_expectation *expected,
+                                       char ret_found[PROBE_JSON_TEXT_BYTES]);
 
 /*
  * Evaluates Harbor's health response. Returns:
@@ -43,15 +43,16 @@ enum probe_json probe_json_find(const char *body, size_t bytes,
  * - PROBE_JSON_MISSING if a component is not listed; `ret_unhealthy` names it, or is "" if there is
  *   no list.
  */
-enum probe_json probe_json_harbor(const char *body, size_t bytes, const struct probe_params *params,
-                                  char ret_unhealthy[PROBE_JSON_TEXT_BYTES]);
+enum probe_json_result probe_json_check_harbor_health(const char *body, size_t bytes,
+                                                      const struct probe_params *params,
+                                                      char ret_unhealthy[PROBE_JSON_TEXT_BYTES]);
 
 /*
  * Extracts the token and its lifetime in seconds (default 60) from a token server's response.
  * Returns false if the token is missing, too long, or unsafe in a header line.
  */
-bool probe_json_token(const char *body, size_t bytes, char ret_token[PROBE_JSON_TOKEN_BYTES],
-                      int *ret_lifetime_s);
+bool probe_json_parse_token(const char *body, size_t bytes, char ret_token[PROBE_JSON_TOKEN_BYTES],
+                            int *ret_lifetime_s);
 
 enum probe_json_part {
     PROBE_JSON_NO_PART,
@@ -63,7 +64,7 @@ enum probe_json_part {
  * Returns the part of a manifest that a client would fetch next. `ret_digest` is safe to use in a
  * URL, or "" if there is no such part.
  */
-enum probe_json_part probe_json_manifest(const char *body, size_t bytes,
-                                         char ret_digest[PROBE_JSON_DIGEST_BYTES]);
+enum probe_json_part probe_json_find_next_part(const char *body, size_t bytes,
+                                               char ret_digest[PROBE_JSON_DIGEST_BYTES]);
 
 #endif

@@ -18,7 +18,7 @@ static bool is_address_byte(char byte)
 }
 
 /* Returns the address without its brackets, or NULL if they are unbalanced. */
-static const char *address_of(const char *host, size_t *ret_bytes)
+static const char *strip_brackets(const char *host, size_t *ret_bytes)
 {
     const size_t bytes = strlen(host);
 
@@ -67,7 +67,7 @@ static const char *validate_ping_url(const char *url)
     if (!string_has_prefix(url, PING_SCHEME))
         return "its url does not begin with ping://";
     host = url + strlen(PING_SCHEME);
-    address = address_of(host, &bytes);
+    address = strip_brackets(host, &bytes);
     if (address == NULL || !is_address(address, bytes, host[0] == '['))
         return "its url names no address, as in ping://10.0.0.1 or ping://[fd00::1]";
     if (bytes >= PROBE_LOCATOR_HOST_BYTES)
@@ -98,7 +98,7 @@ const char *probe_locator_validate(const struct probe_params *params)
 void probe_locator_host(const struct probe_params *params, char ret_host[PROBE_LOCATOR_HOST_BYTES])
 {
     size_t bytes = 0;
-    const char *const address = address_of(params->url + strlen(PING_SCHEME), &bytes);
+    const char *const address = strip_brackets(params->url + strlen(PING_SCHEME), &bytes);
 
     memset(ret_host, 0, PROBE_LOCATOR_HOST_BYTES);
     if (address != NULL && bytes < PROBE_LOCATOR_HOST_BYTES)

@@ -76,8 +76,8 @@ enum probe_blocker {
     PROBE_BLOCKER_BLOB,     /* The registry does not serve the blob. */
     PROBE_BLOCKER_REDIRECT, /* The server that the registry redirects to does not serve the blob. */
     PROBE_BLOCKER_LOOPBACK, /* The registry redirects clients to a loopback address. */
-    PROBE_BLOCKER_NAME,  /* The registry's certificate does not match the name that clients use. */
-    PROBE_BLOCKER_TOKEN, /* The token server is unreachable or fails. */
+    PROBE_BLOCKER_CERT_NAME, /* The registry's certificate does not match the name that clients use. */
+    PROBE_BLOCKER_TOKEN_SERVER, /* The token server is unreachable or fails. */
     PROBE_BLOCKER_COUNT,
 };
 
@@ -92,7 +92,7 @@ enum probe_ability {
 
 #define PROBE_TEXT_BYTES 128
 
-#define PROBE_HISTORY 32
+#define PROBE_HISTORY_LENGTH 32
 
 struct probe_state {
     struct probe_params params;
@@ -109,7 +109,7 @@ struct probe_state {
      */
     enum probe_blocker blocker;
     unsigned blocked_streak; /* Consecutive attempts that hit a blocker. */
-    bool shallow;            /* The registry required credentials, so its storage was not tested. */
+    bool storage_untested;   /* The registry required credentials, so its storage was not tested. */
     bool applicable;
     /* Consecutive equal outcomes. Unknown outcomes neither extend nor break the streak. */
     unsigned streak;
@@ -118,15 +118,15 @@ struct probe_state {
     /* Consecutive attempts with a problem that only an operator can fix. */
     unsigned misconfigured_streak;
     struct monotime health_changed_at; /* When the health last changed; 0 if never. */
-    struct monotime started;           /* Start of the last completed attempt. */
-    struct monotime ended;
-    struct monotime success_started; /* Start of the last successful attempt; 0 if none. */
+    struct monotime started_at;        /* Start of the last completed attempt. */
+    struct monotime ended_at;
+    struct monotime success_started_at; /* Start of the last successful attempt; 0 if none. */
     /* Start of the first failed attempt since the last success; 0 if none. */
-    struct monotime failure_started;
+    struct monotime failure_started_at;
     /* End of the startup grace period; see probe_set_grace_period(). */
     struct monotime grace_until;
     int64_t duration_ns;
-    int64_t late_ns; /* How late the last attempt started, relative to its schedule. */
+    int64_t start_delay_ns; /* How late the last attempt started, relative to its schedule. */
     uint64_t attempts;
     uint64_t failures[PROBE_REASON_COUNT];
     struct histogram durations;
@@ -140,11 +140,11 @@ struct probe_state {
      */
     enum probe_ability readable, writable;
     /* When `readable` last changed; meaningless while it is UNKNOWN. */
-    struct monotime readable_changed;
+    struct monotime readable_changed_at;
     /* The last failure was due to lack of space in a registry's own bucket or directory. */
-    bool is_full;
+    bool is_storage_full;
     /* Ring buffer of recent outcomes. The latest is at history_next - 1 (modulo PROBE_HISTORY). */
-    uint8_t history[PROBE_HISTORY];
+    uint8_t history[PROBE_HISTORY_LENGTH];
     unsigned history_next, history_count;
 };
 

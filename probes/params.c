@@ -27,7 +27,7 @@ static const size_t string_offsets[] = {
     OFFSET(bucket.read_key),
     OFFSET(bucket.write_key),
     OFFSET(credentials),
-    OFFSET(keys_of),
+    OFFSET(registry_config_path),
     OFFSET(ca_file),
     OFFSET(cert_file),
     OFFSET(key_file),
@@ -37,7 +37,7 @@ static const size_t string_offsets[] = {
 
 static const struct {
     size_t offset, size_bytes;
-} scalars[] = {
+} scalar_members[] = {
     SCALAR(type),
     SCALAR(scope),
     SCALAR(check),
@@ -64,15 +64,16 @@ bool probe_params_are_equal(const struct probe_params *a, const struct probe_par
     for (size_t i = 0; i < ARRAY_SIZE(string_offsets); i++)
         if (strcmp(left + string_offsets[i], right + string_offsets[i]) != 0)
             return false;
-    for (size_t i = 0; i < ARRAY_SIZE(scalars); i++)
-        if (memcmp(left + scalars[i].offset, right + scalars[i].offset, scalars[i].size_bytes) != 0)
+    for (size_t i = 0; i < ARRAY_SIZE(scalar_members); i++)
+        if (memcmp(left + scalar_members[i].offset, right + scalar_members[i].offset,
+                   scalar_members[i].size_bytes) != 0)
             return false;
     return memcmp(a->status, b->status, a->status_count * sizeof(a->status[0])) == 0 &&
            memcmp(a->components, b->components, a->components_bytes) == 0 &&
            memcmp(a->arguments, b->arguments, a->arguments_bytes) == 0;
 }
 
-bool probe_params_are_storage(const struct probe_params *params)
+bool probe_params_is_storage_probe(const struct probe_params *params)
 {
     return params->type == PROBE_TYPE_MINIO || params->type == PROBE_TYPE_S3 ||
            (params->type == PROBE_TYPE_FILE && params->file.require_space);
@@ -80,7 +81,7 @@ bool probe_params_are_storage(const struct probe_params *params)
 
 const char *probe_params_type_name(enum probe_type type)
 {
-    static const char *const names[PROBE_TYPES] = {
+    static const char *const names[PROBE_TYPE_COUNT] = {
         [PROBE_TYPE_EXEC] = "exec",     [PROBE_TYPE_FILE] = "file",
         [PROBE_TYPE_HARBOR] = "harbor", [PROBE_TYPE_HTTP] = "http",
         [PROBE_TYPE_MINIO] = "minio",   [PROBE_TYPE_PING] = "ping",
@@ -88,7 +89,7 @@ const char *probe_params_type_name(enum probe_type type)
         [PROBE_TYPE_S3] = "s3",         [PROBE_TYPE_TCP] = "tcp",
     };
 
-    return (unsigned)type < PROBE_TYPES ? names[type] : "unknown";
+    return (unsigned)type < PROBE_TYPE_COUNT ? names[type] : "unknown";
 }
 
 const char *probe_params_scope_name(enum probe_scope scope)

@@ -33,7 +33,7 @@ enum probe_type {
     PROBE_TYPE_REGISTRY,
     PROBE_TYPE_S3,
     PROBE_TYPE_TCP,
-    PROBE_TYPES,
+    PROBE_TYPE_COUNT,
 };
 
 /*
@@ -45,7 +45,7 @@ enum probe_scope {
     PROBE_SCOPE_SHARED,
 };
 
-enum probe_check {
+enum probe_minio_check {
     PROBE_CHECK_LIVE,
     PROBE_CHECK_READY,
     PROBE_CHECK_CLUSTER,
@@ -119,7 +119,7 @@ struct probe_params {
     char components[PROBE_PATH_BYTES];  /* Consecutive NUL-terminated names. */
     char credentials[PROBE_NAME_BYTES]; /* Name of a secret file, or "". */
     /* s3 probes: configuration file of the registry whose keys to use; "" to use `credentials`. */
-    char keys_of[PROBE_PATH_BYTES];
+    char registry_config_path[PROBE_PATH_BYTES];
     char ca_file[PROBE_PATH_BYTES];   /* "" selects the system's CAs. */
     char cert_file[PROBE_PATH_BYTES]; /* TLS client certificate, or "". */
     char key_file[PROBE_PATH_BYTES];  /* "" if the key is in cert_file. */
@@ -160,7 +160,7 @@ int64_t probe_schedule_worst_case_ns(const struct probe_params *params, unsigned
 
 const char *probe_params_type_name(enum probe_type type);
 /* True if the probe checks a registry's storage. */
-bool probe_params_are_storage(const struct probe_params *params);
+bool probe_params_is_storage_probe(const struct probe_params *params);
 const char *probe_params_scope_name(enum probe_scope scope);
 
 #endif

@@ -131,7 +131,7 @@ static const char *validate_bucket(const struct probe_params *params)
     /* A hanging write locks its object, and the read would wait for that lock. */
     if (strcmp(bucket->read_key, bucket->write_key) == 0)
         return "its write_key is its read_key";
-    if (params->credentials[0] == '\0' && params->keys_of[0] == '\0')
+    if (params->credentials[0] == '\0' && params->registry_config_path[0] == '\0')
         return "it has no credentials";
     return NULL;
 }
@@ -164,7 +164,7 @@ const char *probe_request_validate(const struct probe_params *params)
 {
     if (params->name[0] == '\0')
         return "it has no name";
-    if (params->type >= PROBE_TYPES)
+    if (params->type >= PROBE_TYPE_COUNT)
         return "its type is unknown";
     if (params->interval_ns <= 0 || params->timeout_ns <= 0)
         return "its interval or timeout is not greater than 0";
@@ -181,12 +181,12 @@ bool probe_request_is_blob(const struct probe_params *params)
 }
 
 /* Adds `name`, or `host` if that is "". */
-static void add_host(struct strbuf *to, struct url_span host, const char *name)
+static void add_host(struct strbuf *out, struct url_span host, const char *name)
 {
     if (name[0] != '\0')
-        strbuf_add(to, name);
+        strbuf_add(out, name);
     else
-        strbuf_add_bytes(to, host.start, host.length);
+        strbuf_add_bytes(out, host.start, host.length);
 }
 
 void probe_request_host(const struct probe_params *params, char host[PROBE_HOST_BYTES])
@@ -226,9 +226,9 @@ static void add_server(struct strbuf *out, const char *url, const char *name)
         strbuf_add(out, string_has_prefix(url, "https") ? ":443" : ":80");
 }
 
-void probe_request_connect_to(const struct probe_params *params, char text[PROBE_REQUEST_BYTES])
+void probe_request_connect_to(const struct probe_params *params, char text[PROBE_REQUEST_URL_BYTES])
 {
-    struct strbuf out = strbuf_from(text, PROBE_REQUEST_BYTES);
+    struct strbuf out = strbuf_from(text, PROBE_REQUEST_URL_BYTES);
 
     if (params->server_name[0] == '\0')
         return;
@@ -239,7 +239,7 @@ void probe_request_connect_to(const struct probe_params *params, char text[PROBE
 
 bool probe_request_is_same_server(const struct probe_params *params, const char *url)
 {
-    char own_server[PROBE_REQUEST_BYTES], other_server[PROBE_REQUEST_BYTES];
+    char own_server[PROBE_REQUEST_URL_BYTES], other_server[PROBE_REQUEST_URL_BYTES];
     struct strbuf out = strbuf_from(own_server, sizeof(own_server));
 
     add_server(&out, params->url, params->server_name);
@@ -258,10 +258,11 @@ const char *probe_request_reference(const struct probe_params *params)
 }
 
 bool probe_request_token_url(const struct probe_params *params,
-                             const struct probe_challenge *challenge, char url[PROBE_REQUEST_BYTES])
+                             const struct probe_challenge *challenge,
+                             char url[PROBE_REQUEST_URL_BYTES])
 {
     const char *const reference = probe_request_reference(params);
-    struct strbuf out = strbuf_from(url, PROBE_REQUEST_BYTES);
+    struct strbuf out = strbuf_from(url, PROBE_REQUEST_URL_BYTES);
 
     strbuf_format(&out, "%s%s", challenge->realm,
                   strchr(challenge->realm, '?') != NULL ? "&" : "?");
@@ -293,10 +294,10 @@ bool probe_request_is_pull(unsigned step)
 }
 
 void probe_request_part_url(const struct probe_params *params, unsigned step, const char *digest,
-                            char url[PROBE_REQUEST_BYTES])
+                            char url[PROBE_REQUEST_URL_BYTES])
 {
     const char *const reference = probe_request_reference(params);
-    struct strbuf out = strbuf_from(url, PROBE_REQUEST_BYTES);
+    struct strbuf out = strbuf_from(url, PROBE_REQUEST_URL_BYTES);
 
     add_url(&out, params);
     add_path(&out, "/v2/");
@@ -325,7 +326,7 @@ static void add_registry_url(struct strbuf *out, const struct probe_params *para
 }
 
 void probe_request_url(const struct probe_params *params, unsigned step,
-                       char url[PROBE_REQUEST_BYTES])
+                       char url[PROBE_REQUEST_URL_BYTES])
 {
     static const char *const minio_paths[] = {
         [PROBE_CHECK_LIVE] = "/minio/health/live",
@@ -334,7 +335,7 @@ void probe_request_url(const struct probe_params *params, unsigned step,
         [PROBE_CHECK_CLUSTER_READ] = "/minio/health/cluster/read",
         [PROBE_CHECK_MAINTENANCE] = "/minio/health/cluster?maintenance=true",
     };
-    struct strbuf out = strbuf_from(url, PROBE_REQUEST_BYTES);
+    struct strbuf out = strbuf_from(url, PROBE_REQUEST_URL_BYTES);
 
     if (params->type == PROBE_TYPE_REGISTRY) {
         add_registry_url(&out, params, step);

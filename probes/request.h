@@ -16,7 +16,7 @@
 #include "probes/params.h"
 
 /* Fits a token URL: a realm plus a percent-encoded service and scope. */
-#define PROBE_REQUEST_BYTES 1408
+#define PROBE_REQUEST_URL_BYTES 1408
 
 /* The steps of an attempt. Every probe type starts with step 0, and most have no other step. */
 enum probe_request_step {
@@ -30,7 +30,7 @@ enum probe_request_step {
     PROBE_REQUEST_IMAGE,    /* Pull: fetch a manifest that an index refers to. */
     PROBE_REQUEST_BLOB,     /* Pull: fetch a blob. */
     PROBE_REQUEST_REDIRECT, /* Pull: follow the redirect to the blob. */
-    PROBE_REQUEST_STEPS,
+    PROBE_REQUEST_STEP_COUNT,
 };
 
 bool probe_request_is_pull(unsigned step);
@@ -43,7 +43,7 @@ void probe_request_host(const struct probe_params *params, char host[PROBE_HOST_
 
 /* Builds the URL for the IMAGE or BLOB step with this digest, in the probed repository. */
 void probe_request_part_url(const struct probe_params *params, unsigned step, const char *digest,
-                            char url[PROBE_REQUEST_BYTES]);
+                            char url[PROBE_REQUEST_URL_BYTES]);
 
 /*
  * Returns true if `read` names a digest. The probe then checks a blob without fetching its content.
@@ -51,7 +51,8 @@ void probe_request_part_url(const struct probe_params *params, unsigned step, co
 bool probe_request_is_blob(const struct probe_params *params);
 
 /* Builds the CURLOPT_CONNECT_TO entry "NAME:PORT:HOST:PORT" if server_name is set, otherwise "". */
-void probe_request_connect_to(const struct probe_params *params, char text[PROBE_REQUEST_BYTES]);
+void probe_request_connect_to(const struct probe_params *params,
+                              char text[PROBE_REQUEST_URL_BYTES]);
 
 /*
  * Builds the URL to request a pull token from, given a valid challenge. Returns false if it is too
@@ -59,7 +60,7 @@ void probe_request_connect_to(const struct probe_params *params, char text[PROBE
  */
 bool probe_request_token_url(const struct probe_params *params,
                              const struct probe_challenge *challenge,
-                             char url[PROBE_REQUEST_BYTES]);
+                             char url[PROBE_REQUEST_URL_BYTES]);
 
 /* Returns true if an http(s) URL has the same host and port as the probe's server. */
 bool probe_request_is_same_server(const struct probe_params *params, const char *url);
@@ -69,6 +70,6 @@ bool probe_request_is_same_server(const struct probe_params *params, const char 
  * host is server_name, if there is one. For an s3 probe it is the endpoint.
  */
 void probe_request_url(const struct probe_params *params, unsigned step,
-                       char url[PROBE_REQUEST_BYTES]);
+                       char url[PROBE_REQUEST_URL_BYTES]);
 
 #endif

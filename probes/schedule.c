@@ -32,19 +32,21 @@ uint64_t probe_schedule_seed(uint64_t run_seed, const char *name)
  * Multiplies `duration_ns` by a random factor between `from` and `to`, in units of
  * 1/FRACTION_SCALE.
  */
-static int64_t scale_randomly(int64_t duration_ns, int64_t from, int64_t to, uint64_t random_bits)
+static int64_t scale_randomly(int64_t duration_ns, int64_t min_fraction, int64_t max_fraction,
+                              uint64_t random_bits)
 {
-    const int64_t fraction = from + (int64_t)(random_bits % (uint64_t)(to - from + 1));
+    const int64_t fraction =
+        min_fraction + (int64_t)(random_bits % (uint64_t)(max_fraction - min_fraction + 1));
 
     return duration_ns / FRACTION_SCALE * fraction;
 }
 
-static int64_t period_ns(const struct probe_params *params, bool pending)
+static int64_t period_ns(const struct probe_params *params, bool is_change_pending)
 {
     const int64_t half_ns = params->interval_ns / 2;
     int64_t min_ns = params->timeout_ns;
 
-    if (!pending)
+    if (!is_change_pending)
         return params->interval_ns;
     if (min_ns > params->interval_ns)
         min_ns = params->interval_ns;
@@ -60,28 +62,30 @@ static struct monotime align_to_grid(struct monotime when)
 struct monotime probe_schedule_next(const struct probe_params *params, uint64_t seed,
                                     const struct probe_schedule_last *last)
 {
-    const uint64_t random_bits = splitmix64(seed ^ last->number);
-    const int64_t nominal_ns = period_ns(params, last->pending);
-    const struct monotime earliest = monotime_add(last->ended, params->interval_ns / PAUSE_DIVISOR);
+    const uint64_t random_bits = splitmix64(seed ^ last->attempt_number);
+    const int64_t nominal_ns = period_ns(params, last->is_change_pending);
+    const struct monotime earliest =
+        monotime_add(last->ended_at, params->interval_ns / PAUSE_DIVISOR);
     int64_t duration_ns;
 
-    if (last->number == 1 && !last->pending)
+    if (last->attempt_number == 1 && !last->is_change_pending)
         duration_ns = scale_randomly(nominal_ns, FRACTION_SCALE / 2, FRACTION_SCALE, random_bits);
     else
         duration_ns = scale_randomly(nominal_ns, FRACTION_SCALE - JITTER_FRACTION,
                                      FRACTION_SCALE + JITTER_FRACTION, random_bits);
-    return monotime_later(align_to_grid(monotime_add(last->started, duration_ns)), earliest);
+    return monotime_later(align_to_grid(monotime_add(last->started_at, duration_ns)), earliest);
 }
 
 /* All attempts but the first run at the faster rate of a pending health change. */
 int64_t probe_schedule_worst_case_ns(const struct probe_params *params, unsigned attempts)
 {
-    const int64_t after_slow_ns = params->timeout_ns + params->interval_ns / PAUSE_DIVISOR;
+    const int64_t period_after_timeout_ns =
+        params->timeout_ns + params->interval_ns / PAUSE_DIVISOR;
     const int64_t max_fraction = FRACTION_SCALE + JITTER_FRACTION;
     const int64_t normal_ns =
-        MAX(period_ns(params, false) / FRACTION_SCALE * max_fraction, after_slow_ns);
+        MAX(period_ns(params, false) / FRACTION_SCALE * max_fraction, period_after_timeout_ns);
     const int64_t pending_ns =
-        MAX(period_ns(params, true) / FRACTION_SCALE * max_fraction, after_slow_ns);
+        MAX(period_ns(params, true) / FRACTION_SCALE * max_fraction, period_after_timeout_ns);
 
     return normal_ns + (int64_t)(attempts - 1) * pending_ns + params->timeout_ns;
 }

@@ -21,10 +21,10 @@
 
 /* Describes the attempt that has just completed. */
 struct probe_schedule_last {
-    uint64_t number; /* Attempt number, starting at 1. */
-    struct monotime started;
-    struct monotime ended;
-    bool pending; /* A health change is pending. */
+    uint64_t attempt_number; /* Attempt number, starting at 1. */
+    struct monotime started_at;
+    struct monotime ended_at;
+    bool is_change_pending; /* A health change is pending. */
 };
 
 /*

@@ -25,8 +25,8 @@ struct probe {
     bool running;
     bool rerun_requested; /* Run another attempt right after the current one. */
     unsigned step;
-    struct monotime started;
-    struct monotime due; /* Time that the timer was last set to. */
+    struct monotime started_at;
+    struct monotime due_at; /* Time that the timer was last set to. */
 };
 
 struct probe_set {
@@ -44,31 +44,32 @@ struct probe_set {
 
 static void set_timer(struct probe *probe, struct monotime deadline)
 {
-    probe->due = deadline;
+    probe->due_at = deadline;
     /* Cannot fail: start_probe() has already reserved the timer's slot in the loop. */
     (void)loop_timer_set(probe->set->loop, &probe->timer, deadline);
 }
 
-static struct monotime next_start(const struct probe *probe, struct monotime now)
+static struct monotime next_start_time(const struct probe *probe, struct monotime now)
 {
     const struct probe_schedule_last last = {
-        .number = probe->attempt_count,
-        .started = probe->started,
-        .ended = now,
-        .pending = probe_health_change_is_pending(&probe->state),
+        .attempt_number = probe->attempt_count,
+        .started_at = probe->started_at,
+        .ended_at = now,
+        .is_change_pending = probe_health_change_is_pending(&probe->state),
     };
-    const struct monotime planned = probe_schedule_next(&probe->state.params, probe->seed, &last);
+    const struct monotime planned_start =
+        probe_schedule_next(&probe->state.params, probe->seed, &last);
 
     if (!probe->rerun_requested)
-        return planned;
-    return monotime_earlier(planned, probe_schedule_earliest(&probe->state.params, now, now));
+        return planned_start;
+    return monotime_earlier(planned_start, probe_schedule_earliest(&probe->state.params, now, now));
 }
 
 /* Evaluates the result of a step. Returns true if the attempt is finished. */
 static bool end_step(struct probe *probe, enum probe_transfer transfer, struct monotime now)
 {
     struct probe_set *const set = probe->set;
-    const int64_t elapsed_ns = monotime_since(probe->started, now);
+    const int64_t elapsed_ns = monotime_since(probe->started_at, now);
     struct probe_facts facts = {
         .params = &probe->state.params,
         .step = probe->step,
@@ -85,8 +86,8 @@ static bool end_step(struct probe *probe, enum probe_transfer transfer, struct m
     }
     probe->prober->ops->stop(probe->prober, now);
     probe->running = false;
-    const bool has_changed = probe_health_record(&probe->state, &verdict, probe->started, now);
-    set_timer(probe, next_start(probe, now));
+    const bool has_changed = probe_health_record(&probe->state, &verdict, probe->started_at, now);
+    set_timer(probe, next_start_time(probe, now));
     set->changed(set->owner, &probe->state, has_changed, now);
     return true; /* The callback may have freed `probe`. */
 }
@@ -104,9 +105,9 @@ static void begin_attempt(struct probe *probe, struct monotime now)
     probe->running = true;
     probe->rerun_requested = false;
     probe->step = 0;
-    probe->started = now;
-    probe->state.late_ns = monotime_since(probe->due, now);
-    histogram_add(&probe->set->lateness, probe->state.late_ns);
+    probe->started_at = now;
+    probe->state.start_delay_ns = monotime_since(probe->due_at, now);
+    histogram_add(&probe->set->lateness, probe->state.start_delay_ns);
     set_timer(probe, monotime_add(now, probe->state.params.timeout_ns));
     begin_step(probe, now);
 }
@@ -143,7 +144,7 @@ static void free_probe(struct probe *probe, struct monotime now)
 
 static int create_prober(struct probe *probe)
 {
-    static const struct probe_prober_ops *const ops_by_type[PROBE_TYPES] = {
+    static const struct probe_prober_ops *const ops_by_type[PROBE_TYPE_COUNT] = {
         [PROBE_TYPE_EXEC] = &probe_exec_ops,   [PROBE_TYPE_FILE] = &probe_file_ops,
         [PROBE_TYPE_HARBOR] = &probe_web_ops,  [PROBE_TYPE_HTTP] = &probe_web_ops,
         [PROBE_TYPE_MINIO] = &probe_web_ops,   [PROBE_TYPE_PING] = &probe_ping_ops,
@@ -170,7 +171,7 @@ static int create_prober(struct probe *probe)
 static int start_probe(struct probe *probe, struct monotime first_due)
 {
     probe->attempt_count = 0;
-    probe->due = first_due;
+    probe->due_at = first_due;
     probe_health_reset(&probe->state, true, first_due);
     return loop_timer_set(probe->set->loop, &probe->timer, first_due);
 }
@@ -233,7 +234,7 @@ void probe_set_free(struct probe_set *set)
 }
 
 /* Returns the index of the named probe, or set->count if there is none. */
-static size_t index_of(const struct probe_set *set, const char *name)
+static size_t find_probe_index(const struct probe_set *set, const char *name)
 {
     size_t i = 0;
 
@@ -244,7 +245,7 @@ static size_t index_of(const struct probe_set *set, const char *name)
 
 static struct probe *find_probe(const struct probe_set *set, const char *name)
 {
-    const size_t i = index_of(set, name);
+    const size_t i = find_probe_index(set, name);
 
     return i < set->count ? set->probes[i] : NULL;
 }
@@ -268,14 +269,15 @@ static void move_unchanged_probes(struct probe_set *set, struct probe **probes,
                                   const struct probe_params *params, size_t count)
 {
     for (size_t i = 0; i < count; i++) {
-        const size_t old = probes[i] == NULL ? index_of(set, params[i].name) : set->count;
+        const size_t old_index =
+            probes[i] == NULL ? find_probe_index(set, params[i].name) : set->count;
 
-        if (old == set->count)
+        if (old_index == set->count)
             continue;
-        probes[i] = set->probes[old];
+        probes[i] = set->probes[old_index];
         if (probes[i]->prober->ops->reload != NULL)
             probes[i]->prober->ops->reload(probes[i]->prober);
-        set->probes[old] = set->probes[--set->count];
+        set->probes[old_index] = set->probes[--set->count];
     }
 }
 
@@ -290,9 +292,9 @@ static int create_probes(struct probe_set *set, const struct probe_params *param
     struct monotime first_due = monotime_now();
 
     for (size_t i = 0; i < count; i++) {
-        const struct probe *const old = find_probe(set, params[i].name);
+        const struct probe *const old_probe = find_probe(set, params[i].name);
 
-        if (old != NULL && probe_params_are_equal(&old->state.params, &params[i]))
+        if (old_probe != NULL && probe_params_are_equal(&old_probe->state.params, &params[i]))
             continue;
         if (new_probe(set, &params[i], first_due, &probes[i]) < 0)
             return -ENOMEM;
@@ -357,7 +359,7 @@ void probe_set_run_now(struct probe_set *set, const char *name, struct monotime 
     else
         set_timer(probe, monotime_earlier(probe->timer.deadline,
                                           probe_schedule_earliest(&probe->state.params,
-                                                                  probe->state.ended, now)));
+                                                                  probe->state.ended_at, now)));
 }
 
 size_t probe_set_count(const struct probe_set *set)

@@ -66,19 +66,19 @@ static const char *read_quoted(const char *text, struct item *item)
  */
 static const char *read_item(const char *text, struct item *item)
 {
-    const char *after;
+    const char *after_name;
 
     *item = (struct item){.name = text};
     while (is_token_char(*text))
         text++;
     item->name_bytes = (size_t)(text - item->name);
-    after = skip_blanks(text);
+    after_name = skip_blanks(text);
     if (item->name_bytes == 0)
         return NULL;
-    if (*after != '=')
+    if (*after_name != '=')
         return text;
     item->has_value = true;
-    text = skip_blanks(after + 1);
+    text = skip_blanks(after_name + 1);
     if (*text == '"')
         return read_quoted(text + 1, item);
     item->value = text;
@@ -112,7 +112,7 @@ static void copy_value(const struct item *item, char *dest, size_t capacity_byte
     dest[0] = '\0';
 }
 
-static enum probe_auth_scheme scheme_of(const struct item *item)
+static enum probe_auth_scheme parse_scheme(const struct item *item)
 {
     if (is_named(item, "bearer"))
         return PROBE_SCHEME_BEARER;
@@ -127,10 +127,11 @@ static void apply_parameter(const struct item *item, struct probe_challenge *cha
         copy_value(item, challenge->service, sizeof(challenge->service));
 }
 
-static void keep_preferred_scheme(const struct probe_challenge *found, struct probe_challenge *best)
+static void keep_preferred_scheme(const struct probe_challenge *candidate,
+                                  struct probe_challenge *best)
 {
-    if (found->scheme > best->scheme)
-        *best = *found;
+    if (candidate->scheme > best->scheme)
+        *best = *candidate;
 }
 
 /*
@@ -139,7 +140,7 @@ static void keep_preferred_scheme(const struct probe_challenge *found, struct pr
  */
 void probe_challenge_decode(const char *text, struct probe_challenge *ret_challenge)
 {
-    struct probe_challenge found = {.scheme = PROBE_SCHEME_NONE};
+    struct probe_challenge candidate = {.scheme = PROBE_SCHEME_NONE};
 
     memset(ret_challenge, 0, sizeof(*ret_challenge));
     while (text != NULL) {
@@ -151,13 +152,13 @@ void probe_challenge_decode(const char *text, struct probe_challenge *ret_challe
         if (text == NULL)
             break;
         if (item.has_value) {
-            apply_parameter(&item, &found);
+            apply_parameter(&item, &candidate);
             continue;
         }
-        keep_preferred_scheme(&found, ret_challenge);
-        found = (struct probe_challenge){.scheme = scheme_of(&item)};
+        keep_preferred_scheme(&candidate, ret_challenge);
+        candidate = (struct probe_challenge){.scheme = parse_scheme(&item)};
     }
-    keep_preferred_scheme(&found, ret_challenge);
+    keep_preferred_scheme(&candidate, ret_challenge);
 }
 
 const char *probe_challenge_validate_realm(const struct probe_challenge *challenge,

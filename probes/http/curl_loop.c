@@ -84,11 +84,11 @@ static void run_socket_action(struct shard *shard, curl_socket_t fd, int events,
                               struct monotime now)
 {
     struct probe_curl_loop *const curl = shard->curl;
-    int running;
+    int running_count;
 
     curl->now = now;
     /* Errors are reported per transfer, so the return value is not needed. */
-    (void)curl_multi_socket_action(shard->multi, fd, events, &running);
+    (void)curl_multi_socket_action(shard->multi, fd, events, &running_count);
     /* A fast server can respond within the call above, so `now` is too old to time the response. */
     curl->now = monotime_now();
     report_completed(shard);
@@ -172,14 +172,14 @@ static void wipe_and_free(void *memory)
 static void *wipe_and_realloc(void *memory, size_t bytes)
 {
     const size_t old_bytes = memory != NULL ? malloc_usable_size(memory) : 0;
-    void *const resized = old_bytes < bytes ? malloc(bytes) : memory;
+    void *const new_memory = old_bytes < bytes ? malloc(bytes) : memory;
 
-    if (resized == NULL || resized == memory)
-        return resized;
+    if (new_memory == NULL || new_memory == memory)
+        return new_memory;
     if (old_bytes > 0)
-        memcpy(resized, memory, old_bytes);
+        memcpy(new_memory, memory, old_bytes);
     wipe_and_free(memory);
-    return resized;
+    return new_memory;
 }
 
 int probe_curl_loop_new(struct loop *loop, struct probe_curl_loop **ret_curl, struct err *err)
@@ -225,7 +225,7 @@ void probe_curl_loop_free(struct probe_curl_loop *curl)
  * Maps a handle to a fixed shard by Fibonacci hashing: the multiplier is 2^64 divided by the golden
  * ratio.
  */
-static struct shard *shard_of(struct probe_curl_loop *curl, const void *easy)
+static struct shard *get_shard(struct probe_curl_loop *curl, const void *easy)
 {
     const uint64_t hash = (uint64_t)(uintptr_t)easy * UINT64_C(0x9e3779b97f4a7c15);
 
@@ -252,17 +252,17 @@ static int open_shard(struct shard *shard)
  */
 static void start_immediately(struct shard *shard, struct monotime now)
 {
-    int running = 0;
+    int running_count = 0;
 
-    (void)curl_multi_socket_action(shard->multi, CURL_SOCKET_TIMEOUT, 0, &running);
+    (void)curl_multi_socket_action(shard->multi, CURL_SOCKET_TIMEOUT, 0, &running_count);
     /* Cannot fail: the loop already has capacity for this timer. */
-    if (running < shard->transfer_count)
+    if (running_count < shard->transfer_count)
         (void)loop_timer_set(shard->curl->loop, &shard->timer, now);
 }
 
 int probe_curl_loop_add(struct probe_curl_loop *curl, void *easy, struct monotime now)
 {
-    struct shard *const shard = shard_of(curl, easy);
+    struct shard *const shard = get_shard(curl, easy);
 
     if (shard->multi == NULL && open_shard(shard) < 0)
         return -ENOMEM;
@@ -276,7 +276,7 @@ int probe_curl_loop_add(struct probe_curl_loop *curl, void *easy, struct monotim
 
 void probe_curl_loop_remove(struct probe_curl_loop *curl, void *easy, struct monotime now)
 {
-    struct shard *const shard = shard_of(curl, easy);
+    struct shard *const shard = get_shard(curl, easy);
 
     curl->now = now;
     shard->transfer_count -= curl_multi_remove_handle(shard->multi, easy) == CURLM_OK;
@@ -291,18 +291,19 @@ int probe_curl_loop_socket(void *easy)
 
 int probe_curl_loop_send(void *easy, const char *bytes, size_t size)
 {
-    size_t sent = 0;
+    size_t sent_bytes = 0;
 
-    return curl_easy_send(easy, bytes, size, &sent) == CURLE_OK && sent == size ? 0 : -EIO;
+    return curl_easy_send(easy, bytes, size, &sent_bytes) == CURLE_OK && sent_bytes == size ? 0
+                                                                                            : -EIO;
 }
 
 ssize_t probe_curl_loop_receive(void *easy, char *bytes, size_t size)
 {
-    size_t received = 0;
+    size_t received_bytes = 0;
 
-    switch ((int)curl_easy_recv(easy, bytes, size, &received)) {
+    switch ((int)curl_easy_recv(easy, bytes, size, &received_bytes)) {
     case CURLE_OK:
-        return (ssize_t)received;
+        return (ssize_t)received_bytes;
     case CURLE_AGAIN:
         return -EAGAIN;
     default:

@@ -32,17 +32,17 @@ struct probe_http {
     bool has_s3_ca; /* the last S3 request replaced the trusted CAs */
     /* The last request was an anonymous GET, and libcurl's options are still set for that. */
     bool last_was_plain_get;
-    bool is_added;         /* The handle is added to the curl loop. */
-    bool lookup_lingering; /* The request was stopped, but its name lookup is still running. */
-    bool request_queued;   /* A new request is waiting for the lingering lookup to finish. */
-    bool looking_up;       /* A name lookup is in progress. */
-    bool new_connection;   /* This request opened a new connection instead of reusing one. */
-    int fd;                /* Most recently opened socket; owned by libcurl. */
-    bool body_truncated;   /* We stopped reading the body on purpose. */
-    bool headers_too_long; /* The headers exceeded the size limit. */
-    bool out_of_sockets;   /* This process could not open a socket. */
+    bool is_in_curl_loop;      /* The handle is added to the curl loop. */
+    bool has_abandoned_lookup; /* The request was stopped, but its name lookup is still running. */
+    bool request_queued;       /* A new request is waiting for the lingering lookup to finish. */
+    bool is_resolving;         /* A name lookup is in progress. */
+    bool is_new_connection;    /* This request opened a new connection instead of reusing one. */
+    int fd;                    /* Most recently opened socket; owned by libcurl. */
+    bool body_truncated;       /* We stopped reading the body on purpose. */
+    bool headers_too_long;     /* The headers exceeded the size limit. */
+    bool out_of_sockets;       /* This process could not open a socket. */
     struct probe_reply reply;
-    char detail[CURL_ERROR_SIZE];
+    char error_detail[CURL_ERROR_SIZE];
 };
 
 static size_t receive_header(char *line, size_t item_size, size_t bytes, void *owner)
@@ -69,7 +69,7 @@ static int begin_lookup(void *resolver, void *reserved, void *owner)
 
     (void)resolver;
     (void)reserved;
-    http->looking_up = true;
+    http->is_resolving = true;
     return 0;
 }
 
@@ -79,10 +79,10 @@ static curl_socket_t open_socket(void *owner, curlsocktype purpose, struct curl_
     struct probe_http *const http = owner;
 
     (void)purpose;
-    http->looking_up = false;
-    http->new_connection = true;
+    http->is_resolving = false;
+    http->is_new_connection = true;
     /* Do not connect. Only the lookup was needed, and libcurl caches its result. */
-    if (http->lookup_lingering)
+    if (http->has_abandoned_lookup)
         return CURL_SOCKET_BAD;
     http->fd = socket(address->family, address->socktype | SOCK_CLOEXEC, address->protocol);
     http->out_of_sockets = http->fd < 0 && errno != EAFNOSUPPORT;
@@ -97,7 +97,7 @@ static enum probe_transfer classify_result(const struct probe_http *http, int co
     return probe_http_result_classify(&(struct probe_http_result){
         .code = code,
         .error = (int)error,
-        .detail = http->detail,
+        .detail = http->error_detail,
         .has_headers = http->reply.header_bytes > 0,
         .headers_too_long = http->headers_too_long,
         .body_truncated = http->body_truncated,
@@ -108,11 +108,11 @@ static enum probe_transfer classify_result(const struct probe_http *http, int co
 /* Returns 0, or -ENOMEM with the list unchanged. */
 static int add_header(struct curl_slist **headers, const char *line)
 {
-    struct curl_slist *const extended = curl_slist_append(*headers, line);
+    struct curl_slist *const new_list = curl_slist_append(*headers, line);
 
-    if (extended == NULL)
+    if (new_list == NULL)
         return -ENOMEM;
-    *headers = extended;
+    *headers = new_list;
     return 0;
 }
 
@@ -149,7 +149,7 @@ static CURLcode set_auth(struct probe_http *http)
 
 static void set_tls_verification(struct probe_http *http)
 {
-    const bool verify = http->prober->params->tls_verify || http->request.verify;
+    const bool verify = http->prober->params->tls_verify || http->request.force_tls_verify;
 
     curl_easy_setopt(http->easy, CURLOPT_SSL_VERIFYPEER, verify ? 1L : 0L);
     curl_easy_setopt(http->easy, CURLOPT_SSL_VERIFYHOST,
@@ -164,7 +164,7 @@ static int set_request_options(struct probe_http *http)
 {
     const struct probe_http_request *const request = &http->request;
     const bool is_plain = request->auth == PROBE_HTTP_ANONYMOUS &&
-                          request->method == PROBE_HTTP_GET && !request->verify &&
+                          request->method == PROBE_HTTP_GET && !request->force_tls_verify &&
                           !request->is_third_party;
 
     if (http->connect_only || (is_plain && http->last_was_plain_get))
@@ -191,7 +191,7 @@ static int set_s3_request(struct probe_http *http)
     const int r =
         s3_prepare(http->easy, config, &http->request.s3_request, &http->s3_headers, &err);
     if (r < 0)
-        (void)snprintf(http->detail, sizeof(http->detail), "%s", err.text);
+        (void)snprintf(http->error_detail, sizeof(http->error_detail), "%s", err.text);
     return r;
 }
 
@@ -209,13 +209,13 @@ static int start_transfer(struct probe_http *http, struct monotime now)
 {
     int r;
 
-    http->looking_up = http->new_connection = http->body_truncated = http->headers_too_long =
+    http->is_resolving = http->is_new_connection = http->body_truncated = http->headers_too_long =
         http->out_of_sockets = false;
-    http->detail[0] = '\0';
+    http->error_detail[0] = '\0';
     r = set_request(http);
     if (r == 0)
         r = probe_curl_loop_add(http->prober->curl, http->easy, now);
-    http->is_added = r == 0;
+    http->is_in_curl_loop = r == 0;
     return r;
 }
 
@@ -223,21 +223,21 @@ static void handle_transfer_done(struct probe_curl_transfer *transfer, int code,
                                  struct monotime now)
 {
     struct probe_http *const http = (struct probe_http *)transfer;
-    const bool was_lingering = http->lookup_lingering, was_queued = http->request_queued;
+    const bool was_abandoned = http->has_abandoned_lookup, was_queued = http->request_queued;
     enum probe_transfer result = classify_result(http, code);
 
     /*
      * A successful connect-only transfer stays added until it is stopped, so that its connection
      * can be used.
      */
-    if (!http->connect_only || was_lingering || result != PROBE_TRANSFER_DONE) {
+    if (!http->connect_only || was_abandoned || result != PROBE_TRANSFER_DONE) {
         probe_curl_loop_remove(http->prober->curl, http->easy, now);
-        http->is_added = false;
+        http->is_in_curl_loop = false;
     }
-    http->lookup_lingering = http->request_queued = false;
-    if (was_lingering && !was_queued)
+    http->has_abandoned_lookup = http->request_queued = false;
+    if (was_abandoned && !was_queued)
         return;
-    if (was_lingering && result != PROBE_TRANSFER_RESOLVE) {
+    if (was_abandoned && result != PROBE_TRANSFER_RESOLVE) {
         if (start_transfer(http, now) == 0)
             return;
         result = PROBE_TRANSFER_LOCAL_ERROR;
@@ -282,7 +282,7 @@ static void set_options(struct probe_http *http)
     CURL *const easy = http->easy;
 
     curl_easy_setopt(easy, CURLOPT_PRIVATE, &http->transfer);
-    curl_easy_setopt(easy, CURLOPT_ERRORBUFFER, http->detail);
+    curl_easy_setopt(easy, CURLOPT_ERRORBUFFER, http->error_detail);
     /* A renewed ca_file takes effect immediately. */
     curl_easy_setopt(easy, CURLOPT_CA_CACHE_TIMEOUT, 0L);
     /* Otherwise stopping a request blocks on the resolver (9.5 s observed). */
@@ -310,7 +310,7 @@ static void set_options(struct probe_http *http)
 
 static int set_connect_to(struct probe_http *http, const struct probe_params *params)
 {
-    char text[PROBE_REQUEST_BYTES] = "";
+    char text[PROBE_REQUEST_URL_BYTES] = "";
 
     if (params->type != PROBE_TYPE_TCP)
         probe_request_connect_to(params, text);
@@ -373,7 +373,7 @@ void probe_http_free(struct probe_http *http, struct monotime now)
 {
     if (http == NULL)
         return;
-    if (http->is_added)
+    if (http->is_in_curl_loop)
         probe_curl_loop_remove(http->prober->curl, http->easy, now);
     curl_easy_cleanup(http->easy);
     curl_slist_free_all(http->headers);
@@ -388,7 +388,7 @@ int probe_http_start(struct probe_http *http, const struct probe_http_request *r
 {
     http->request = *request;
     probe_reply_clear(&http->reply);
-    if (!http->lookup_lingering)
+    if (!http->has_abandoned_lookup)
         return start_transfer(http, now);
     http->request_queued = true;
     return 0;
@@ -397,14 +397,14 @@ int probe_http_start(struct probe_http *http, const struct probe_http_request *r
 void probe_http_stop(struct probe_http *http, struct monotime now)
 {
     http->request_queued = false;
-    if (!http->is_added)
+    if (!http->is_in_curl_loop)
         return;
-    if (http->looking_up) {
-        http->lookup_lingering = true;
+    if (http->is_resolving) {
+        http->has_abandoned_lookup = true;
         return;
     }
     probe_curl_loop_remove(http->prober->curl, http->easy, now);
-    http->is_added = false;
+    http->is_in_curl_loop = false;
 }
 
 /* Checks the socket directly, because libcurl reports a connection only after the TLS handshake. */
@@ -420,12 +420,13 @@ enum probe_stage probe_http_stage(const struct probe_http *http)
 {
     curl_off_t handshake_us = 0;
 
-    if (http->looking_up)
+    if (http->is_resolving)
         return PROBE_STAGE_LOOKUP;
     curl_easy_getinfo(http->easy, CURLINFO_APPCONNECT_TIME_T, &handshake_us);
-    if (http->new_connection && !is_connected(http))
+    if (http->is_new_connection && !is_connected(http))
         return PROBE_STAGE_CONNECT;
-    if (http->new_connection && handshake_us == 0 && strncmp(http->request.url, "https:", 6) == 0)
+    if (http->is_new_connection && handshake_us == 0 &&
+        strncmp(http->request.url, "https:", 6) == 0)
         return PROBE_STAGE_HANDSHAKE;
     return http->reply.status >= 200 ? PROBE_STAGE_BODY : PROBE_STAGE_RESPONSE;
 }
@@ -454,11 +455,11 @@ void probe_http_wipe_body(struct probe_http *http)
     explicit_bzero(http->reply.full_body, http->reply.full_body_bytes);
 }
 
-const char *probe_http_detail(const struct probe_http *http)
+const char *probe_http_error_detail(const struct probe_http *http)
 {
-    const char *const marker = strstr(http->detail, "SSL routines::");
+    const char *const marker = strstr(http->error_detail, "SSL routines::");
 
-    return marker != NULL ? strstr(marker, "::") + 2 : http->detail;
+    return marker != NULL ? strstr(marker, "::") + 2 : http->error_detail;
 }
 
 void *probe_http_connection(struct probe_http *http)

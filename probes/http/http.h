@@ -32,7 +32,7 @@ struct probe_http_request {
         PROBE_HTTP_HEAD,
     } method;
     enum probe_http_auth auth;
-    bool verify; /* Verify the server certificate regardless of tls_verify. */
+    bool force_tls_verify; /* Verify the server certificate regardless of tls_verify. */
     /* Third-party server: send no client certificate, and always check the host name. */
     bool is_third_party;
     const char *user, *password; /* of BASIC */
@@ -78,6 +78,6 @@ void probe_http_wipe_body(struct probe_http *http);
 void *probe_http_connection(struct probe_http *http);
 
 /* Returns libcurl's error message for a failed request, or "". */
-const char *probe_http_detail(const struct probe_http *http);
+const char *probe_http_error_detail(const struct probe_http *http);
 
 #endif

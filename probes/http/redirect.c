@@ -9,7 +9,7 @@
 #include "base/strbuf.h"
 #include "probes/request.h"
 
-#define SERVER_BYTES "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789:.-_[]"
+#define HOST_PORT_CHARS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789:.-_[]"
 
 static bool is_http(const char *url)
 {
@@ -34,7 +34,7 @@ struct probe_redirect probe_redirect_classify(const struct probe_params *params,
     struct probe_redirect target = {.kind = PROBE_REDIRECT_INVALID};
 
     if (!is_http(url) || server.length == 0 ||
-        strspn(server.start, SERVER_BYTES) != server.length ||
+        strspn(server.start, HOST_PORT_CHARS) != server.length ||
         strlen(url) >= PROBE_REDIRECT_URL_BYTES)
         return target;
     snprintf(target.server, sizeof(target.server), "%.*s", (int)server.length, server.start);

@@ -33,7 +33,7 @@ static bool starts_with(struct slice slice, const char *text)
     return slice.bytes >= strlen(text) && strncasecmp(slice.data, text, strlen(text)) == 0;
 }
 
-static struct slice skip(struct slice slice, size_t bytes)
+static struct slice skip_bytes(struct slice slice, size_t bytes)
 {
     return (struct slice){slice.data + bytes, slice.bytes - bytes};
 }
@@ -41,7 +41,7 @@ static struct slice skip(struct slice slice, size_t bytes)
 static struct slice skip_spaces(struct slice slice)
 {
     while (slice.bytes > 0 && is_space(*slice.data))
-        slice = skip(slice, 1);
+        slice = skip_bytes(slice, 1);
     return slice;
 }
 
@@ -91,10 +91,10 @@ static void parse_status_line(struct probe_reply *reply, struct slice line)
     probe_reply_clear(reply);
     reply->header_bytes = header_bytes;
     while (line.bytes > 0 && !is_space(*line.data))
-        line = skip(line, 1);
+        line = skip_bytes(line, 1);
     status = skip_spaces(line);
     for (line = status; line.bytes > 0 && is_digit(*line.data);)
-        line = skip(line, 1);
+        line = skip_bytes(line, 1);
     reply->status = parse_number((struct slice){status.data, status.bytes - line.bytes});
 }
 
@@ -102,22 +102,23 @@ static void parse_status_line(struct probe_reply *reply, struct slice line)
 static void add_challenge(struct probe_reply *reply, struct slice value)
 {
     const size_t used = strlen(reply->challenge);
-    const size_t comma = used > 0 ? 2 : 0;
+    const size_t separator_bytes = used > 0 ? 2 : 0;
 
-    if (used + comma + value.bytes >= sizeof(reply->challenge))
+    if (used + separator_bytes + value.bytes >= sizeof(reply->challenge))
         return;
-    memcpy(reply->challenge + used, ", ", comma);
-    memcpy(reply->challenge + used + comma, value.data, value.bytes);
-    reply->challenge[used + comma + value.bytes] = '\0';
+    memcpy(reply->challenge + used, ", ", separator_bytes);
+    memcpy(reply->challenge + used + separator_bytes, value.data, value.bytes);
+    reply->challenge[used + separator_bytes + value.bytes] = '\0';
 }
 
 /* Ignores the version "null", which the next write overwrites. */
 static void store_version(struct probe_reply *reply, struct slice value)
 {
-    if (value.bytes >= sizeof(reply->version) || (value.bytes == 4 && starts_with(value, "null")))
+    if (value.bytes >= sizeof(reply->version_id) ||
+        (value.bytes == 4 && starts_with(value, "null")))
         return;
-    memcpy(reply->version, value.data, value.bytes);
-    reply->version[value.bytes] = '\0';
+    memcpy(reply->version_id, value.data, value.bytes);
+    reply->version_id[value.bytes] = '\0';
 }
 
 static bool is_same_name(struct slice a, struct slice b)
@@ -125,7 +126,7 @@ static bool is_same_name(struct slice a, struct slice b)
     return a.bytes == b.bytes && strncasecmp(a.data, b.data, a.bytes) == 0;
 }
 
-static struct slice name_of(struct slice line)
+static struct slice get_header_name(struct slice line)
 {
     size_t colon = 0;
 
@@ -138,19 +139,20 @@ static struct slice name_of(struct slice line)
 static void match_expected_header(struct probe_reply *reply, struct slice line)
 {
     const struct slice expected = {reply->expected_header, strlen(reply->expected_header)};
-    const struct slice name = name_of(expected), actual_name = name_of(line);
-    struct slice value, actual;
+    const struct slice name = get_header_name(expected), actual_name = get_header_name(line);
+    struct slice value, actual_value;
 
     if (!is_same_name(name, actual_name))
         return;
-    reply->has_header = true;
+    reply->has_expected_header = true;
     if (name.bytes == expected.bytes) {
         reply->header_matches = true;
         return;
     }
-    value = trim(skip(expected, name.bytes + 1));
-    actual = trim(skip(line, actual_name.bytes + 1));
-    if (actual.bytes == value.bytes && memcmp(actual.data, value.data, value.bytes) == 0)
+    value = trim(skip_bytes(expected, name.bytes + 1));
+    actual_value = trim(skip_bytes(line, actual_name.bytes + 1));
+    if (actual_value.bytes == value.bytes &&
+        memcmp(actual_value.data, value.data, value.bytes) == 0)
         reply->header_matches = true;
 }
 
@@ -164,8 +166,8 @@ static void store_header(struct probe_reply *reply, struct slice line, struct sl
         size_t offset;
         const char *prefix; /* For a FLAG: the prefix that the value must have. */
     } fields[] = {
-        {"docker-distribution-api-version:", FLAG, OFFSET(registry_api), "registry/2."},
-        {"docker-content-digest:", FLAG, OFFSET(content_digest), ""},
+        {"docker-distribution-api-version:", FLAG, OFFSET(has_registry_api_header), "registry/2."},
+        {"docker-content-digest:", FLAG, OFFSET(has_content_digest), ""},
         {"content-type:", FLAG, OFFSET(is_html), "text/html"},
         {"x-minio-write-quorum:", NUMBER, OFFSET(write_quorum), ""},
         {"x-minio-read-quorum:", NUMBER, OFFSET(read_quorum), ""},
@@ -174,7 +176,7 @@ static void store_header(struct probe_reply *reply, struct slice line, struct sl
         {"x-minio-error-code:", STRING, OFFSET(error_code), ""},
         {"server:", STRING, OFFSET(server), ""},
         {"www-authenticate:", CHALLENGE, OFFSET(challenge), ""},
-        {"x-amz-version-id:", VERSION, OFFSET(version), ""},
+        {"x-amz-version-id:", VERSION, OFFSET(version_id), ""},
     };
     size_t i = 0;
 
@@ -219,7 +221,7 @@ bool probe_reply_add_header(struct probe_reply *reply, const char *line, size_t 
     if (colon < bytes && reply->expected_header != NULL)
         match_expected_header(reply, header);
     if (colon < bytes)
-        store_header(reply, header, trim(skip(header, colon + 1)));
+        store_header(reply, header, trim(skip_bytes(header, colon + 1)));
     return true;
 }
 
@@ -261,15 +263,15 @@ static struct slice parse_code_member(struct slice body)
 
     if (!starts_with(body, "\"code\""))
         return (struct slice){NULL, 0};
-    body = skip_spaces(skip(body, strlen("\"code\"")));
+    body = skip_spaces(skip_bytes(body, strlen("\"code\"")));
     if (!starts_with(body, ":"))
         return (struct slice){NULL, 0};
-    body = skip_spaces(skip(body, 1));
+    body = skip_spaces(skip_bytes(body, 1));
     if (!starts_with(body, "\""))
         return (struct slice){NULL, 0};
-    code = body = skip(body, 1);
+    code = body = skip_bytes(body, 1);
     while (body.bytes > 0 && *body.data != '"')
-        body = skip(body, 1);
+        body = skip_bytes(body, 1);
     return (struct slice){code.data, body.bytes > 0 ? code.bytes - body.bytes : 0};
 }
 
@@ -281,8 +283,8 @@ bool probe_reply_error_code(const struct probe_reply *reply, char ret_code[PROBE
     if (!starts_with(body, "{"))
         return false;
     while (body.bytes > 0 && !starts_with(body, "\"errors\""))
-        body = skip(body, 1);
-    for (; body.bytes > 0; body = skip(body, 1)) {
+        body = skip_bytes(body, 1);
+    for (; body.bytes > 0; body = skip_bytes(body, 1)) {
         const struct slice code = parse_code_member(body);
 
         if (code.bytes == 0)
@@ -306,12 +308,12 @@ bool probe_reply_s3_code(const struct probe_reply *reply, char ret_code[PROBE_RE
 
     ret_code[0] = '\0';
     while (body.bytes > 0 && !starts_with(body, "<code>"))
-        body = skip(body, 1);
+        body = skip_bytes(body, 1);
     if (body.bytes == 0)
         return false;
-    code = body = skip(body, strlen("<code>"));
+    code = body = skip_bytes(body, strlen("<code>"));
     while (body.bytes > 0 && *body.data != '<')
-        body = skip(body, 1);
+        body = skip_bytes(body, 1);
     copy_value((struct slice){code.data, body.bytes > 0 ? code.bytes - body.bytes : 0}, ret_code);
     return ret_code[0] != '\0';
 }

@@ -22,13 +22,13 @@
 #define PROBE_REPLY_VERSION_BYTES 128
 
 struct probe_reply {
-    int status;          /* HTTP status code; 0 if none was received yet. */
-    bool registry_api;   /* Has "Docker-Distribution-Api-Version: registry/2.0". */
-    bool content_digest; /* Has Docker-Content-Digest, which indicates a manifest. */
-    bool is_html;        /* Has "Content-Type: text/html". */
-    int write_quorum;    /* X-Minio-Write-Quorum; 0 if absent. */
-    int read_quorum;     /* X-Minio-Read-Quorum; 0 if absent. */
-    int healing_drives;  /* X-Minio-Healing-Drives; 0 if absent. */
+    int status;                   /* HTTP status code; 0 if none was received yet. */
+    bool has_registry_api_header; /* Has "Docker-Distribution-Api-Version: registry/2.0". */
+    bool has_content_digest;      /* Has Docker-Content-Digest, which indicates a manifest. */
+    bool is_html;                 /* Has "Content-Type: text/html". */
+    int write_quorum;             /* X-Minio-Write-Quorum; 0 if absent. */
+    int read_quorum;              /* X-Minio-Read-Quorum; 0 if absent. */
+    int healing_drives;           /* X-Minio-Healing-Drives; 0 if absent. */
     char server_status[PROBE_REPLY_VALUE_BYTES]; /* The X-Minio-Server-Status header. */
     char server[PROBE_REPLY_VALUE_BYTES];        /* The Server header. */
     char error_code[PROBE_REPLY_VALUE_BYTES]; /* X-Minio-Error-Code, sent in responses to HEAD. */
@@ -36,11 +36,11 @@ struct probe_reply {
      * X-Amz-Version-Id, set if the bucket keeps old versions. "" if it does not, or if the ID is
      * too long.
      */
-    char version[PROBE_REPLY_VERSION_BYTES];
+    char version_id[PROBE_REPLY_VERSION_BYTES];
     /* All WWW-Authenticate values, joined by commas. A value that does not fit is omitted. */
     char challenge[PROBE_REPLY_LINE_BYTES];
-    bool has_header;     /* The header named in `expected_header` is present. */
-    bool header_matches; /* That header also has the expected value, if one is specified. */
+    bool has_expected_header; /* The header named in `expected_header` is present. */
+    bool header_matches;      /* That header also has the expected value, if one is specified. */
     size_t header_bytes;
     size_t body_bytes; /* Body bytes received so far. */
     size_t body_prefix_bytes;

@@ -6,7 +6,8 @@
 #include "base/net/curl_options.h"
 #include "probes/transfer.h"
 
-#define TOO_LARGE 100 /* CURLE_TOO_LARGE of libcurl 8.6, which older headers do not define. */
+#define CURL_CODE_TOO_LARGE                                                                        \
+    100 /* CURLE_TOO_LARGE of libcurl 8.6, which older headers do not define. */
 
 /*
  * TLS 1.3 rejects a client certificate with an alert only after the handshake (RFC 8446 section
@@ -51,7 +52,7 @@ enum probe_transfer probe_http_result_classify(const struct probe_http_result *r
     case CURLE_BAD_CONTENT_ENCODING:
         return PROBE_TRANSFER_BAD_PROTOCOL;
     case CURLE_OUT_OF_MEMORY: /* libcurl 7 returns this for a header line of 100 KB. */
-    case TOO_LARGE:           /* libcurl 8 returns this for such a header line. */
+    case CURL_CODE_TOO_LARGE: /* libcurl 8 returns this for such a header line. */
         return result->has_headers ? PROBE_TRANSFER_HEADERS_TOO_LONG : PROBE_TRANSFER_LOCAL_ERROR;
     case CURLE_FAILED_INIT:
     case CURLE_SSL_CERTPROBLEM: /* Our own certificate files are unreadable or invalid. */

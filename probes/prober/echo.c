@@ -13,7 +13,7 @@
 #define HEADER_BYTES    8
 #define TOKEN_BYTES     8
 
-static void put_token(const struct probe_echo *echo, uint8_t token[TOKEN_BYTES])
+static void encode_token(const struct probe_echo *echo, uint8_t token[TOKEN_BYTES])
 {
     for (int i = 0; i < TOKEN_BYTES; i++)
         token[i] = (uint8_t)(echo->token >> (8 * (TOKEN_BYTES - 1 - i)));
@@ -25,14 +25,14 @@ void probe_echo_encode(const struct probe_echo *echo, uint8_t ret_request[PROBE_
     ret_request[0] = echo->is_ipv6 ? IPV6_REQUEST : IPV4_REQUEST;
     ret_request[SEQUENCE_OFFSET] = (uint8_t)(echo->sequence >> 8);
     ret_request[SEQUENCE_OFFSET + 1] = (uint8_t)echo->sequence;
-    put_token(echo, ret_request + HEADER_BYTES);
+    encode_token(echo, ret_request + HEADER_BYTES);
 }
 
 bool probe_echo_is_reply(const struct probe_echo *echo, const uint8_t *bytes, size_t size)
 {
     uint8_t token[TOKEN_BYTES];
 
-    put_token(echo, token);
+    encode_token(echo, token);
     return size >= HEADER_BYTES + TOKEN_BYTES &&
            bytes[0] == (echo->is_ipv6 ? IPV6_REPLY : IPV4_REPLY) && bytes[1] == 0 &&
            bytes[SEQUENCE_OFFSET] == (uint8_t)(echo->sequence >> 8) &&

@@ -184,7 +184,7 @@ static int start_helper(void)
     return r < 0 ? r : -EAGAIN;
 }
 
-static void drop_helper(struct file *file)
+static void disconnect_helper(struct file *file)
 {
     if (file->io.fd < 0)
         return;
@@ -210,7 +210,7 @@ static void finish_step(struct file *file, enum probe_transfer transfer, struct 
 
 static void handle_helper_lost(struct file *file, struct monotime now)
 {
-    drop_helper(file);
+    disconnect_helper(file);
     if (!file->is_waiting)
         return;
     snprintf(file->detail, sizeof(file->detail), "the process that looks at files ended");
@@ -253,7 +253,7 @@ static int attach_helper(struct file *file)
     file->io.fd = fd;
     r = loop_io_start(file->prober.loop, &file->io, LOOP_READ);
     if (r < 0)
-        drop_helper(file);
+        disconnect_helper(file);
     return r;
 }
 
@@ -271,7 +271,7 @@ static int file_start(struct probe_prober *prober, unsigned step, struct monotim
     if (r == 0 && !file->helper_busy)
         r = send_request(file);
     if (r < 0) {
-        drop_helper(file);
+        disconnect_helper(file);
         snprintf(file->detail, sizeof(file->detail), "no process to look at files: %s",
                  strerror(-r));
         return r;
@@ -298,7 +298,7 @@ static void file_stop(struct probe_prober *prober, struct monotime now)
 static void file_close(struct probe_prober *prober, struct monotime now)
 {
     (void)now;
-    drop_helper((struct file *)prober);
+    disconnect_helper((struct file *)prober);
 }
 
 static int file_open(struct probe_prober *prober)

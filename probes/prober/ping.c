@@ -39,14 +39,14 @@
 #define ECHO_EXPECTED_NS (60 * NS_PER_S)
 
 /* Not /proc/net, because a sandboxed service may see only the process directories in /proc. */
-#define ARP_TABLE "/proc/self/net/arp"
+#define ARP_TABLE_PATH "/proc/self/net/arp"
 
 struct ping {
     struct probe_prober prober;
-    struct in_addr target;      /* Set for IPv4 only. */
-    struct monotime started;    /* Start of this attempt. */
-    struct monotime last_reply; /* Time of the last echo reply; 0 if none. */
-    struct loop_io io;          /* The ping socket; fd < 0 if closed. */
+    struct in_addr target;         /* Set for IPv4 only. */
+    struct monotime started_at;    /* Start of this attempt. */
+    struct monotime last_reply_at; /* Time of the last echo reply; 0 if none. */
+    struct loop_io io;             /* The ping socket; fd < 0 if closed. */
     struct probe_echo echo;
     enum probe_transfer start_error; /* Result to report if the attempt could not be started. */
     char detail[128];
@@ -83,7 +83,7 @@ static void handle_socket(struct loop_io *io, unsigned events, struct monotime n
             return;
         }
         if (probe_echo_is_reply(&ping->echo, datagram, (size_t)bytes)) {
-            ping->last_reply = now;
+            ping->last_reply_at = now;
             close_socket(ping);
             ping->prober.on_step_done(ping->prober.owner, PROBE_TRANSFER_DONE, now);
             return;
@@ -97,14 +97,14 @@ static int parse_address(const struct probe_params *params, struct sockaddr_stor
 {
     const struct addrinfo hints = {.ai_flags = AI_NUMERICHOST, .ai_socktype = SOCK_DGRAM};
     char host[PROBE_LOCATOR_HOST_BYTES];
-    struct addrinfo *found = NULL;
+    struct addrinfo *addresses = NULL;
 
     probe_locator_host(params, host);
-    if (getaddrinfo(host, NULL, &hints, &found) != 0)
+    if (getaddrinfo(host, NULL, &hints, &addresses) != 0)
         return -ENODEV; /* The address was validated, so most likely its interface is missing. */
-    memcpy(ret_address, found->ai_addr, found->ai_addrlen);
-    *ret_bytes = found->ai_addrlen;
-    freeaddrinfo(found);
+    memcpy(ret_address, addresses->ai_addr, addresses->ai_addrlen);
+    *ret_bytes = addresses->ai_addrlen;
+    freeaddrinfo(addresses);
     return 0;
 }
 
@@ -166,7 +166,7 @@ static int ping_start(struct probe_prober *prober, unsigned step, struct monotim
     int r = parse_address(prober->params, &address, &bytes);
 
     (void)step;
-    ping->started = now;
+    ping->started_at = now;
     ping->detail[0] = '\0';
     ping->start_error = PROBE_TRANSFER_LOCAL_ERROR;
     if (r < 0)
@@ -204,15 +204,15 @@ static bool has_arp_entry(struct in_addr address)
 {
     char text[INET_ADDRSTRLEN], line[256];
     bool is_known = false;
-    FILE *const table = fopen(ARP_TABLE, "re");
+    FILE *const table = fopen(ARP_TABLE_PATH, "re");
 
     while (table != NULL && !is_known && fgets(line, sizeof(line), table) != NULL) {
-        struct in_addr found;
+        struct in_addr entry_address;
         unsigned flags;
 
         is_known = sscanf(line, "%15s %*s %x", text, &flags) == 2 &&
-                   inet_pton(AF_INET, text, &found) == 1 && found.s_addr == address.s_addr &&
-                   flags == ATF_COM;
+                   inet_pton(AF_INET, text, &entry_address) == 1 &&
+                   entry_address.s_addr == address.s_addr && flags == ATF_COM;
     }
     if (table != NULL)
         (void)fclose(table); /* Read-only stream: a close error loses nothing. */
@@ -222,8 +222,9 @@ static bool has_arp_entry(struct in_addr address)
 static void ping_report(const struct probe_prober *prober, struct probe_facts *facts)
 {
     const struct ping *const ping = (const struct ping *)prober;
-    const bool reply_expected = ping->last_reply.ns != 0 &&
-                                monotime_since(ping->last_reply, ping->started) < ECHO_EXPECTED_NS;
+    const bool reply_expected =
+        ping->last_reply_at.ns != 0 &&
+        monotime_since(ping->last_reply_at, ping->started_at) < ECHO_EXPECTED_NS;
 
     facts->stage = PROBE_STAGE_ECHO;
     /*

@@ -29,7 +29,7 @@ struct redis {
     struct probe_credential credential;
     struct probe_redis_reply reply;
     char credential_error[PROBE_TEXT_BYTES]; /* Why the credentials could not be read, or "". */
-    char url[PROBE_REQUEST_BYTES];
+    char url[PROBE_REQUEST_URL_BYTES];
 };
 
 static void finish_step(struct redis *redis, enum probe_transfer transfer, struct monotime now)
@@ -134,7 +134,7 @@ static void redis_report(const struct probe_prober *prober, struct probe_facts *
 
     facts->stage = redis->request_sent ? PROBE_STAGE_RESPONSE : probe_http_stage(redis->http);
     facts->detail = redis->credential_error[0] != '\0' ? redis->credential_error
-                                                       : probe_http_detail(redis->http);
+                                                       : probe_http_error_detail(redis->http);
     facts->redis = &redis->reply;
 }
 

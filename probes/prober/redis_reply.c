@@ -42,7 +42,7 @@ static bool append_byte(struct probe_redis_reply *reply, char byte)
     return true;
 }
 
-bool probe_redis_reply_is(const struct probe_redis_reply *reply, const char *word)
+bool probe_redis_reply_starts_with_word(const struct probe_redis_reply *reply, const char *word)
 {
     const size_t bytes = strlen(word);
 
@@ -53,7 +53,8 @@ bool probe_redis_reply_is(const struct probe_redis_reply *reply, const char *wor
 static enum probe_redis_progress end_line(struct probe_redis_reply *reply)
 {
     reply->lines_left--;
-    if (reply->lines_left == 0 || reply->is_error || !probe_redis_reply_is(reply, "OK"))
+    if (reply->lines_left == 0 || reply->is_error ||
+        !probe_redis_reply_starts_with_word(reply, "OK"))
         return PROBE_REDIS_DONE;
     begin_line(reply, false);
     return PROBE_REDIS_NEED_MORE;

@@ -40,6 +40,6 @@ enum probe_redis_progress probe_redis_reply_feed(struct probe_redis_reply *reply
                                                  size_t size);
 
 /* Returns true if the line equals `word` or has it as its first word. */
-bool probe_redis_reply_is(const struct probe_redis_reply *reply, const char *word);
+bool probe_redis_reply_starts_with_word(const struct probe_redis_reply *reply, const char *word);
 
 #endif

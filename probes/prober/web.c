@@ -36,7 +36,7 @@ struct web {
     struct probe_http *aux_http;
     struct probe_http *http; /* The client used by the current step. */
     unsigned step;
-    struct monotime attempt_started;
+    struct monotime attempt_started_at;
     struct probe_web_facts facts;
     /* Valid if facts.credentials is PROBE_WEB_CREDENTIALS_LOADED. */
     struct probe_credential credential;
@@ -46,7 +46,7 @@ struct web {
     bool has_pattern;
     regex_t pattern;
     char setup_error[PROBE_TEXT_BYTES]; /* Why the probe cannot run, or "". */
-    char url[PROBE_REQUEST_BYTES];
+    char url[PROBE_REQUEST_URL_BYTES];
 };
 
 static void wipe_token(struct token *token)
@@ -69,7 +69,7 @@ static void parse_token(struct web *web, const struct probe_reply *reply)
     int lifetime_s = 0;
 
     if (reply->status != 200 || probe_reply_is_truncated(reply) ||
-        !probe_json_token(reply->full_body, reply->full_body_bytes, token->text, &lifetime_s))
+        !probe_json_parse_token(reply->full_body, reply->full_body_bytes, token->text, &lifetime_s))
         return;
     /* Count from the time of the request to be safe; the server counts from its response. */
     token->expires_at = monotime_add(token->requested_at, lifetime_s * NS_PER_S);
@@ -93,7 +93,7 @@ static enum probe_web_body match_pattern(const struct web *web, const struct pro
     }
 }
 
-static enum probe_web_body body_result_of(enum probe_json json)
+static enum probe_web_body json_to_body_result(enum probe_json_result json)
 {
     static const enum probe_web_body results[] = {
         [PROBE_JSON_MATCH] = PROBE_WEB_BODY_MATCHES,
@@ -105,7 +105,7 @@ static enum probe_web_body body_result_of(enum probe_json json)
     return results[json];
 }
 
-static enum probe_web_body check_page_body(struct web *web, const struct probe_reply *reply)
+static enum probe_web_body check_http_body(struct web *web, const struct probe_reply *reply)
 {
     const struct probe_expectation *const expected = &web->prober.params->expected;
     const bool is_truncated = probe_reply_is_truncated(reply);
@@ -118,16 +118,16 @@ static enum probe_web_body check_page_body(struct web *web, const struct probe_r
         return PROBE_WEB_BODY_TOO_LONG;
     if (body != PROBE_WEB_BODY_MATCHES || expected->json[0] == '\0')
         return body;
-    return body_result_of(
-        probe_json_find(reply->full_body, reply->full_body_bytes, expected, web->facts.found));
+    return json_to_body_result(probe_json_find(reply->full_body, reply->full_body_bytes, expected,
+                                               web->facts.found_value));
 }
 
 static enum probe_web_body check_harbor_body(struct web *web, const struct probe_reply *reply)
 {
     if (probe_reply_is_truncated(reply))
         return PROBE_WEB_BODY_TOO_LONG;
-    return body_result_of(probe_json_harbor(reply->full_body, reply->full_body_bytes,
-                                            web->prober.params, web->facts.found));
+    return json_to_body_result(probe_json_check_harbor_health(
+        reply->full_body, reply->full_body_bytes, web->prober.params, web->facts.found_value));
 }
 
 /*
@@ -155,13 +155,13 @@ static void select_next_part(struct web *web, const struct probe_reply *reply)
     const char *const digest_separator = strchr(web->prober.params->read, '@');
     struct probe_web_facts *const web_facts = &web->facts;
 
-    web_facts->part = PROBE_JSON_NO_PART;
+    web_facts->next_part = PROBE_JSON_NO_PART;
     if (digest_separator != NULL && reply->status < 400) {
-        web_facts->part = PROBE_JSON_BLOB;
+        web_facts->next_part = PROBE_JSON_BLOB;
         (void)snprintf(web_facts->digest, sizeof(web_facts->digest), "%s", digest_separator + 1);
     } else if (reply->status == 200) {
-        web_facts->part =
-            probe_json_manifest(reply->full_body, reply->full_body_bytes, web_facts->digest);
+        web_facts->next_part =
+            probe_json_find_next_part(reply->full_body, reply->full_body_bytes, web_facts->digest);
     }
 }
 
@@ -194,7 +194,7 @@ static void inspect_response(struct web *web, struct monotime now)
     if (params->type == PROBE_TYPE_HARBOR && reply->status == 200)
         web->facts.body = check_harbor_body(web, reply);
     if (params->type == PROBE_TYPE_HTTP && reply->full_body != NULL)
-        web->facts.body = check_page_body(web, reply);
+        web->facts.body = check_http_body(web, reply);
     if (params->type == PROBE_TYPE_REGISTRY && web->step == PROBE_REQUEST_PING)
         probe_challenge_decode(reply->challenge, &web->facts.challenge);
     if (web->step == PROBE_REQUEST_TOKEN) {
@@ -202,15 +202,15 @@ static void inspect_response(struct web *web, struct monotime now)
         probe_http_wipe_body(web->http);
     }
     if (params->type == PROBE_TYPE_S3 && web->step == PROBE_REQUEST_WRITE) {
-        web->facts.write_ns = monotime_since(web->attempt_started, now) - web->facts.read_ns;
-        probe_bucket_note_write(web->s3, reply);
-        memcpy(web->facts.version, web->s3->version, sizeof(web->facts.version));
+        web->facts.write_ns = monotime_since(web->attempt_started_at, now) - web->facts.read_ns;
+        probe_bucket_record_write(web->s3, reply);
+        memcpy(web->facts.version, web->s3->undeleted_version, sizeof(web->facts.version));
     }
     if (web->step == PROBE_REQUEST_DELETE)
-        probe_bucket_note_delete(web->s3, reply);
+        probe_bucket_record_delete(web->s3, reply);
     if (params->type == PROBE_TYPE_S3 && web->step == PROBE_REQUEST_PING) {
         web->facts.read_status = reply->status;
-        web->facts.read_ns = monotime_since(web->attempt_started, now);
+        web->facts.read_ns = monotime_since(web->attempt_started_at, now);
         if (reply->status != 200 && !probe_reply_s3_code(reply, web->facts.read_code))
             memcpy(web->facts.read_code, reply->error_code, sizeof(web->facts.read_code));
     }
@@ -239,7 +239,7 @@ static void prepare_token_request(struct web *web, bool was_rejected, struct mon
  * /v2/ is requested anonymously, because with htpasswd each authentication costs the registry a
  * bcrypt computation.
  */
-static enum probe_http_auth auth_of(const struct web *web)
+static enum probe_http_auth select_auth(const struct web *web)
 {
     const uint8_t type = web->prober.params->type;
     const enum probe_auth_scheme scheme = web->facts.challenge.scheme;
@@ -256,7 +256,7 @@ static enum probe_http_auth auth_of(const struct web *web)
     return scheme == PROBE_SCHEME_BASIC ? PROBE_HTTP_BASIC : PROBE_HTTP_BEARER;
 }
 
-static enum probe_http_method method_of(const struct web *web)
+static enum probe_http_method select_method(const struct web *web)
 {
     const struct probe_params *const params = web->prober.params;
 
@@ -287,7 +287,7 @@ static void web_reload(struct probe_prober *prober)
     struct err err = {.text = ""};
 
     wipe_token(web->token);
-    if (params->credentials[0] == '\0' && params->keys_of[0] == '\0')
+    if (params->credentials[0] == '\0' && params->registry_config_path[0] == '\0')
         return;
     if (read_secret(web, &err) == 0)
         web->facts.credentials = PROBE_WEB_CREDENTIALS_LOADED;
@@ -314,13 +314,13 @@ static int web_start(struct probe_prober *prober, unsigned step, struct monotime
      * Look up the keys at each attempt: a new bundle can change them even while no settings can be
      * applied.
      */
-    if (step == PROBE_REQUEST_PING && prober->params->keys_of[0] != '\0')
+    if (step == PROBE_REQUEST_PING && prober->params->registry_config_path[0] != '\0')
         web_reload(prober);
     if (step == PROBE_REQUEST_PING) {
         web->facts = (struct probe_web_facts){.credentials = web->facts.credentials,
                                               .token = token_state(web->token, now),
                                               .cert_name_mismatch = web->facts.cert_name_mismatch};
-        web->attempt_started = now;
+        web->attempt_started_at = now;
     }
     if (web->setup_error[0] != '\0')
         return -EACCES;
@@ -332,7 +332,7 @@ static int web_start(struct probe_prober *prober, unsigned step, struct monotime
          * Turning tls_verify off applies only to the registry itself, not to other servers that it
          * names.
          */
-        request.verify = !probe_request_is_same_server(prober->params, web->url);
+        request.force_tls_verify = !probe_request_is_same_server(prober->params, web->url);
     } else if (step == PROBE_REQUEST_REDIRECT) {
         web->facts.redirect_count++;
         request.url = web->location;
@@ -342,13 +342,13 @@ static int web_start(struct probe_prober *prober, unsigned step, struct monotime
     } else if (web->s3 != NULL) {
         request.url = prober->params->url;
         request.s3 = &web->s3->config;
-        request.s3_request = probe_bucket_request(web->s3, prober->params, step);
+        request.s3_request = probe_bucket_build_request(web->s3, prober->params, step);
         web->facts.is_dry_write |= request.s3_request.is_dry_run;
     } else {
         probe_request_url(prober->params, step, web->url);
     }
-    request.method = method_of(web);
-    request.auth = request.is_third_party ? PROBE_HTTP_ANONYMOUS : auth_of(web);
+    request.method = select_method(web);
+    request.auth = request.is_third_party ? PROBE_HTTP_ANONYMOUS : select_auth(web);
     return probe_http_start(web->http, &request, now);
 }
 
@@ -357,7 +357,8 @@ static void web_report(const struct probe_prober *prober, struct probe_facts *fa
     const struct web *const web = (const struct web *)prober;
 
     facts->stage = probe_http_stage(web->http);
-    facts->detail = web->setup_error[0] != '\0' ? web->setup_error : probe_http_detail(web->http);
+    facts->detail =
+        web->setup_error[0] != '\0' ? web->setup_error : probe_http_error_detail(web->http);
     facts->reply = probe_http_reply(web->http);
     facts->web = &web->facts;
 }

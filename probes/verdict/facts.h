@@ -83,7 +83,7 @@ struct probe_web_facts {
     char version[PROBE_REPLY_VERSION_BYTES];
     bool is_dry_write; /* `version` is from an earlier attempt: see probes/bucket.h */
     /* State of a pull. */
-    enum probe_json_part part;            /* What to fetch next. */
+    enum probe_json_part next_part;       /* What to fetch next. */
     char digest[PROBE_JSON_DIGEST_BYTES]; /* Digest of `part`. */
     struct probe_redirect redirect;       /* Target of the last redirect. */
     unsigned redirect_count;              /* Number of redirects followed. */
@@ -94,7 +94,7 @@ struct probe_web_facts {
     bool cert_name_mismatch;
     /* Result of checking the body of this step. */
     enum probe_web_body body;
-    char found[PROBE_JSON_TEXT_BYTES];
+    char found_value[PROBE_JSON_TEXT_BYTES];
 };
 
 struct probe_file_facts {
@@ -132,13 +132,13 @@ struct probe_verdict {
     enum probe_fault fault;
     enum probe_blocker blocker;
     /* A server responded, so the values below that come from the server are valid. */
-    bool responded;
-    bool shallow;
+    bool server_responded;
+    bool storage_untested;
     unsigned next_step; /* Step to run next, if the verdict is not final yet. */
     int write_quorum, read_quorum, healing_drives;
     char server_status[PROBE_REPLY_VALUE_BYTES];
     enum probe_ability readable, writable; /* UNKNOWN if this attempt did not test it. */
-    bool is_full;                          /* See `is_full` in struct probe_state. */
+    bool is_storage_full;                  /* See `is_full` in struct probe_state. */
 };
 
 /*

@@ -8,7 +8,7 @@
 #include "base/macro.h"
 #include "base/strbuf.h"
 
-struct probe_outcome_string probe_outcome_duration(int64_t duration_ns)
+struct probe_outcome_string probe_outcome_format_duration(int64_t duration_ns)
 {
     const int64_t ns = MAX(duration_ns, 0), unit_ns = ns >= NS_PER_S ? NS_PER_S : NS_PER_MS;
     const char *const unit = unit_ns == NS_PER_S ? "s" : "ms";
@@ -51,7 +51,7 @@ __attribute__((format(printf, 2, 0))) static void append_message(struct probe_ve
         va_end(args);                                                                              \
     } while (0)
 
-void probe_outcome_add(struct probe_verdict *verdict, const char *format, ...)
+void probe_outcome_append(struct probe_verdict *verdict, const char *format, ...)
 {
     APPEND_VARARGS(verdict, format);
 }
@@ -81,23 +81,23 @@ bool probe_outcome_unknown(struct probe_verdict *verdict, enum probe_reason reas
     return true;
 }
 
-void probe_outcome_add_wrong_server(struct probe_verdict *verdict, const struct probe_reply *reply,
-                                    const char *expected)
+void probe_outcome_append_wrong_server(struct probe_verdict *verdict,
+                                       const struct probe_reply *reply, const char *expected)
 {
-    probe_outcome_add(verdict, "%d", reply->status);
+    probe_outcome_append(verdict, "%d", reply->status);
     if (reply->server[0] != '\0')
-        probe_outcome_add(verdict, " from \"%s\"", probe_outcome_sanitize(reply->server).text);
+        probe_outcome_append(verdict, " from \"%s\"", probe_outcome_sanitize(reply->server).text);
     if (reply->is_html)
-        probe_outcome_add(verdict, " with a web page");
+        probe_outcome_append(verdict, " with a web page");
     /* This message comes from Go's net/http, which MinIO and registries use. */
     if (probe_reply_starts_with(reply, "Client sent an HTTP request to an HTTPS server"))
-        probe_outcome_add(verdict, ", which wants https");
-    probe_outcome_add(verdict, ", not %s", expected);
+        probe_outcome_append(verdict, ", which wants https");
+    probe_outcome_append(verdict, ", not %s", expected);
 }
 
-bool probe_outcome_wrong_server(struct probe_verdict *verdict, const struct probe_reply *reply,
-                                const char *expected)
+bool probe_outcome_fail_wrong_server(struct probe_verdict *verdict, const struct probe_reply *reply,
+                                     const char *expected)
 {
-    probe_outcome_add_wrong_server(verdict, reply, expected);
+    probe_outcome_append_wrong_server(verdict, reply, expected);
     return probe_outcome_failure(verdict, PROBE_REASON_CONTENT, "");
 }

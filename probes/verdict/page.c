@@ -32,9 +32,9 @@ static bool fail_with_status(const struct probe_facts *facts, struct probe_verdi
     const struct probe_status_range *const ranges = accepted_ranges(params, &count);
 
     for (size_t i = 0; i < count; i++) {
-        probe_outcome_add(verdict, "%s%d", i > 0 ? " or " : ", wanted ", ranges[i].min);
+        probe_outcome_append(verdict, "%s%d", i > 0 ? " or " : ", wanted ", ranges[i].min);
         if (ranges[i].max != ranges[i].min)
-            probe_outcome_add(verdict, " to %d", ranges[i].max);
+            probe_outcome_append(verdict, " to %d", ranges[i].max);
     }
     return probe_outcome_failure(verdict, is_denied ? PROBE_REASON_DENIED : PROBE_REASON_STATUS,
                                  "");
@@ -61,7 +61,7 @@ static bool evaluate_body(const struct probe_facts *facts, struct probe_verdict 
     case PROBE_WEB_BODY_OTHER_VALUE:
         return probe_outcome_failure(verdict, PROBE_REASON_CONTENT, ", but %s is \"%s\"",
                                      probe_outcome_sanitize(json_path).text,
-                                     probe_outcome_sanitize(facts->web->found).text);
+                                     probe_outcome_sanitize(facts->web->found_value).text);
     case PROBE_WEB_BODY_UNCHECKED:
         return probe_outcome_unknown(verdict, PROBE_REASON_OTHER,
                                      ", but regha had no memory to look at the body");
@@ -74,14 +74,15 @@ bool probe_verdict_page_http(const struct probe_facts *facts, struct probe_verdi
     const struct probe_params *const params = facts->params;
     const struct probe_reply *const reply = facts->reply;
 
-    probe_outcome_add(verdict, "%d in %s", reply->status,
-                      probe_outcome_duration(facts->elapsed_ns).text);
+    probe_outcome_append(verdict, "%d in %s", reply->status,
+                         probe_outcome_format_duration(facts->elapsed_ns).text);
     if (!is_status_accepted(params, reply->status))
         return fail_with_status(facts, verdict);
     if (params->expected.header[0] != '\0' && !reply->header_matches)
         return probe_outcome_failure(verdict, PROBE_REASON_CONTENT, "%s%s",
-                                     reply->has_header ? ", but the header has another value than "
-                                                       : ", but without the header ",
+                                     reply->has_expected_header
+                                         ? ", but the header has another value than "
+                                         : ", but without the header ",
                                      probe_outcome_sanitize(params->expected.header).text);
     return evaluate_body(facts, verdict);
 }
@@ -93,18 +94,18 @@ bool probe_verdict_page_harbor(const struct probe_facts *facts, struct probe_ver
     const bool is_ok = facts->reply->status == 200;
 
     if (is_ok && (body == PROBE_WEB_BODY_NO_JSON ||
-                  (body == PROBE_WEB_BODY_NO_MEMBER && facts->web->found[0] == '\0')))
-        return probe_outcome_wrong_server(verdict, facts->reply, "the health of a Harbor");
-    probe_outcome_add(verdict, "%d in %s", facts->reply->status,
-                      probe_outcome_duration(facts->elapsed_ns).text);
+                  (body == PROBE_WEB_BODY_NO_MEMBER && facts->web->found_value[0] == '\0')))
+        return probe_outcome_fail_wrong_server(verdict, facts->reply, "the health of a Harbor");
+    probe_outcome_append(verdict, "%d in %s", facts->reply->status,
+                         probe_outcome_format_duration(facts->elapsed_ns).text);
     if (!is_ok)
         return probe_outcome_failure(verdict, PROBE_REASON_STATUS, "");
     if (body == PROBE_WEB_BODY_OTHER_VALUE)
         return probe_outcome_failure(verdict, PROBE_REASON_CONTENT, ", unhealthy: %s",
-                                     probe_outcome_sanitize(facts->web->found).text);
+                                     probe_outcome_sanitize(facts->web->found_value).text);
     if (body == PROBE_WEB_BODY_NO_MEMBER)
         return probe_outcome_failure(verdict, PROBE_REASON_CONTENT,
                                      ", but it has no component \"%s\"",
-                                     probe_outcome_sanitize(facts->web->found).text);
+                                     probe_outcome_sanitize(facts->web->found_value).text);
     return evaluate_body(facts, verdict);
 }

@@ -9,7 +9,7 @@
 bool probe_verdict_plain_tcp(const struct probe_facts *facts, struct probe_verdict *verdict)
 {
     return probe_outcome_success(verdict, "connected in %s",
-                                 probe_outcome_duration(facts->elapsed_ns).text);
+                                 probe_outcome_format_duration(facts->elapsed_ns).text);
 }
 
 bool probe_verdict_plain_ping(const struct probe_facts *facts, struct probe_verdict *verdict)
@@ -17,7 +17,7 @@ bool probe_verdict_plain_ping(const struct probe_facts *facts, struct probe_verd
     if (facts->answers_arp)
         return probe_outcome_success(verdict, "no echo, but it answers ARP");
     return probe_outcome_success(verdict, "echo in %s",
-                                 probe_outcome_duration(facts->elapsed_ns).text);
+                                 probe_outcome_format_duration(facts->elapsed_ns).text);
 }
 
 /*
@@ -33,7 +33,7 @@ static void add_redis_reply(const struct probe_redis_reply *reply, struct probe_
          bytes++)
         name[bytes] = reply->text[bytes];
     name[bytes] = '\0';
-    probe_outcome_add(verdict, "\"%s\"", probe_outcome_sanitize(name).text);
+    probe_outcome_append(verdict, "\"%s\"", probe_outcome_sanitize(name).text);
 }
 
 /*
@@ -43,23 +43,24 @@ static void add_redis_reply(const struct probe_redis_reply *reply, struct probe_
 bool probe_verdict_plain_redis(const struct probe_facts *facts, struct probe_verdict *verdict)
 {
     const struct probe_redis_reply *const reply = facts->redis;
-    const bool needs_auth = reply->is_error && probe_redis_reply_is(reply, "NOAUTH");
+    const bool needs_auth = reply->is_error && probe_redis_reply_starts_with_word(reply, "NOAUTH");
 
-    if (!reply->is_error && !reply->is_auth_reply && probe_redis_reply_is(reply, "PONG"))
+    if (!reply->is_error && !reply->is_auth_reply &&
+        probe_redis_reply_starts_with_word(reply, "PONG"))
         return probe_outcome_success(verdict, "PONG in %s",
-                                     probe_outcome_duration(facts->elapsed_ns).text);
+                                     probe_outcome_format_duration(facts->elapsed_ns).text);
     if (needs_auth || reply->is_auth_reply)
-        probe_outcome_add(verdict,
-                          needs_auth ? "asks for credentials: " : "refuses the credentials: ");
+        probe_outcome_append(verdict,
+                             needs_auth ? "asks for credentials: " : "refuses the credentials: ");
     add_redis_reply(reply, verdict);
     /*
      * Our credentials are missing, wrong or lack permissions. Clients with the right ones may still
      * be served.
      */
-    if (needs_auth ||
-        (reply->is_error &&
-         (probe_redis_reply_is(reply, "WRONGPASS") || probe_redis_reply_is(reply, "NOPERM") ||
-          (reply->is_auth_reply && probe_redis_reply_is(reply, "ERR")))))
+    if (needs_auth || (reply->is_error && (probe_redis_reply_starts_with_word(reply, "WRONGPASS") ||
+                                           probe_redis_reply_starts_with_word(reply, "NOPERM") ||
+                                           (reply->is_auth_reply &&
+                                            probe_redis_reply_starts_with_word(reply, "ERR")))))
         return probe_outcome_unknown(verdict, PROBE_REASON_DENIED, "");
     return probe_outcome_failure(verdict,
                                  reply->is_error ? PROBE_REASON_STATUS : PROBE_REASON_CONTENT, "");
@@ -98,9 +99,9 @@ static bool evaluate_file_error(const struct probe_facts *facts, struct probe_ve
     const char *const text = error_text(error);
 
     if (text != NULL)
-        probe_outcome_add(verdict, "%s", text);
+        probe_outcome_append(verdict, "%s", text);
     else
-        probe_outcome_add(verdict, "it cannot be looked at, error %d", error);
+        probe_outcome_append(verdict, "it cannot be looked at, error %d", error);
     if (error == EACCES || error == EPERM)
         return probe_outcome_unknown(verdict, PROBE_REASON_OTHER, "");
     if (facts->params->file.require_space)
@@ -117,14 +118,14 @@ static bool evaluate_free_space(const struct probe_facts *facts, struct probe_ve
 
     verdict->readable = PROBE_ABILITY_YES;
     verdict->writable = file->is_full || file->is_readonly ? PROBE_ABILITY_NO : PROBE_ABILITY_YES;
-    verdict->is_full = file->is_full;
+    verdict->is_storage_full = file->is_full;
     if (file->is_full)
         return probe_outcome_failure(verdict, PROBE_REASON_CONTENT, "its file system is full");
     if (file->is_readonly)
         return probe_outcome_failure(verdict, PROBE_REASON_CONTENT,
                                      "its file system is mounted read-only");
     return probe_outcome_success(verdict, "there, with room, seen in %s",
-                                 probe_outcome_duration(facts->elapsed_ns).text);
+                                 probe_outcome_format_duration(facts->elapsed_ns).text);
 }
 
 bool probe_verdict_plain_file(const struct probe_facts *facts, struct probe_verdict *verdict)
@@ -138,21 +139,22 @@ bool probe_verdict_plain_file(const struct probe_facts *facts, struct probe_verd
         return probe_outcome_failure(verdict, PROBE_REASON_CONTENT, "nothing is mounted there");
     if (conditions->require_space)
         return evaluate_free_space(facts, verdict);
-    probe_outcome_add(verdict, "%s", conditions->require_mount ? "mounted" : "there");
+    probe_outcome_append(verdict, "%s", conditions->require_mount ? "mounted" : "there");
     if (conditions->max_age_ns == 0)
         return probe_outcome_success(verdict, ", seen in %s",
-                                     probe_outcome_duration(facts->elapsed_ns).text);
-    probe_outcome_add(verdict, ", changed %s ago", probe_outcome_duration(file->age_ns).text);
+                                     probe_outcome_format_duration(facts->elapsed_ns).text);
+    probe_outcome_append(verdict, ", changed %s ago",
+                         probe_outcome_format_duration(file->age_ns).text);
     if (file->age_ns <= conditions->max_age_ns)
         return probe_outcome_success(verdict, "");
     return probe_outcome_failure(verdict, PROBE_REASON_CONTENT, ", wanted at most %s",
-                                 probe_outcome_duration(conditions->max_age_ns).text);
+                                 probe_outcome_format_duration(conditions->max_age_ns).text);
 }
 
 static void add_output(const struct probe_exec_result *result, struct probe_verdict *verdict)
 {
     if (result->output[0] != '\0')
-        probe_outcome_add(verdict, ", \"%s\"", probe_outcome_sanitize(result->output).text);
+        probe_outcome_append(verdict, ", \"%s\"", probe_outcome_sanitize(result->output).text);
 }
 
 /*
@@ -163,8 +165,8 @@ static bool evaluate_exit_status(const struct probe_facts *facts, struct probe_v
 {
     const int code = facts->exec->code;
 
-    probe_outcome_add(verdict, "status %d in %s", code,
-                      probe_outcome_duration(facts->elapsed_ns).text);
+    probe_outcome_append(verdict, "status %d in %s", code,
+                         probe_outcome_format_duration(facts->elapsed_ns).text);
     add_output(facts->exec, verdict);
     if (code == 0)
         return probe_outcome_success(verdict, "");
@@ -181,7 +183,7 @@ bool probe_verdict_plain_exec(const struct probe_facts *facts, struct probe_verd
     case PROBE_EXEC_TIMEOUT:
         return probe_outcome_failure(verdict, PROBE_REASON_TIMEOUT,
                                      "the command was killed after %s",
-                                     probe_outcome_duration(facts->params->timeout_ns).text);
+                                     probe_outcome_format_duration(facts->params->timeout_ns).text);
     case PROBE_EXEC_SIGNAL:
         return probe_outcome_unknown(verdict, PROBE_REASON_OTHER,
                                      "the command was killed by signal %d", facts->exec->code);
@@ -189,7 +191,7 @@ bool probe_verdict_plain_exec(const struct probe_facts *facts, struct probe_verd
     case PROBE_EXEC_NONE:
         break;
     }
-    probe_outcome_add(verdict, "the command was not run");
+    probe_outcome_append(verdict, "the command was not run");
     add_output(facts->exec, verdict);
     return probe_outcome_unknown(verdict, PROBE_REASON_OTHER, "");
 }

@@ -33,13 +33,13 @@ static void add_blocker(const struct probe_facts *facts, struct probe_verdict *v
 {
     if (facts->web->redirect.server[0] != '\0') {
         verdict->blocker = PROBE_BLOCKER_REDIRECT;
-        probe_outcome_add(verdict, "blobs are redirected to %s: ",
-                          probe_outcome_sanitize(facts->web->redirect.server).text);
+        probe_outcome_append(verdict, "blobs are redirected to %s: ",
+                             probe_outcome_sanitize(facts->web->redirect.server).text);
         return;
     }
     verdict->blocker = PROBE_BLOCKER_BLOB;
-    probe_outcome_add(verdict, "the manifest is read, but not its %s: ",
-                      facts->step == PROBE_REQUEST_IMAGE ? "first image" : "blob");
+    probe_outcome_append(verdict, "the manifest is read, but not its %s: ",
+                         facts->step == PROBE_REQUEST_IMAGE ? "first image" : "blob");
 }
 
 static bool evaluate_redirect(const struct probe_facts *facts, struct probe_verdict *verdict)
@@ -72,10 +72,10 @@ static bool evaluate_error_response(const struct probe_facts *facts, struct prob
                                      strcmp(code, "NoSuchKey") != 0;
 
     add_blocker(facts, verdict);
-    probe_outcome_add(verdict, "%d%s", facts->reply->status,
-                      facts->reply->is_html ? " with a web page" : "");
+    probe_outcome_append(verdict, "%d%s", facts->reply->status,
+                         facts->reply->is_html ? " with a web page" : "");
     if (code[0] != '\0' || probe_reply_error_code(facts->reply, code))
-        probe_outcome_add(verdict, ", %s", probe_outcome_sanitize(code).text);
+        probe_outcome_append(verdict, ", %s", probe_outcome_sanitize(code).text);
     return affects_all_clients || facts->reply->status >= 500
                ? probe_outcome_failure(verdict, PROBE_REASON_STATUS, "")
                : probe_outcome_success(verdict, "");
@@ -86,7 +86,7 @@ static bool evaluate_no_response(const struct probe_facts *facts, struct probe_v
     add_blocker(facts, verdict);
     if (facts->transfer == PROBE_TRANSFER_TIMEOUT)
         return probe_outcome_success(verdict, "no answer in %s",
-                                     probe_outcome_duration(facts->params->timeout_ns).text);
+                                     probe_outcome_format_duration(facts->params->timeout_ns).text);
     if (facts->transfer == PROBE_TRANSFER_REFUSED)
         return probe_outcome_success(verdict, "connection refused");
     return probe_outcome_success(
@@ -97,21 +97,21 @@ static bool evaluate_no_response(const struct probe_facts *facts, struct probe_v
  * For a registry probe with `pull`: called after the read, after each further step, and on the
  * final verdict.
  */
-static bool probe_verdict_pull_begin(const struct probe_facts *facts, struct probe_verdict *verdict)
+static bool select_pull_step(const struct probe_facts *facts, struct probe_verdict *verdict)
 {
-    const enum probe_json_part part = facts->web->part;
+    const enum probe_json_part part = facts->web->next_part;
 
     if (part == PROBE_JSON_NO_PART ||
         (part == PROBE_JSON_IMAGE && facts->step == PROBE_REQUEST_IMAGE))
-        return probe_outcome_success(
-            verdict, "%d in %s, no blob of %s to pull", facts->reply->status,
-            probe_outcome_duration(facts->elapsed_ns).text, probe_request_reference(facts->params));
+        return probe_outcome_success(verdict, "%d in %s, no blob of %s to pull",
+                                     facts->reply->status,
+                                     probe_outcome_format_duration(facts->elapsed_ns).text,
+                                     probe_request_reference(facts->params));
     verdict->next_step = part == PROBE_JSON_IMAGE ? PROBE_REQUEST_IMAGE : PROBE_REQUEST_BLOB;
     return false;
 }
 
-static bool probe_verdict_pull_evaluate(const struct probe_facts *facts,
-                                        struct probe_verdict *verdict)
+static bool evaluate_pull_step(const struct probe_facts *facts, struct probe_verdict *verdict)
 {
     const char *const server = facts->web->redirect.server;
 
@@ -123,14 +123,14 @@ static bool probe_verdict_pull_evaluate(const struct probe_facts *facts,
     if (facts->reply->status != 200 || facts->reply->is_html)
         return evaluate_error_response(facts, verdict);
     if (facts->step == PROBE_REQUEST_IMAGE)
-        return probe_verdict_pull_begin(facts, verdict);
-    return probe_outcome_success(
-        verdict, "200 in %s, with a blob%s%s", probe_outcome_duration(facts->elapsed_ns).text,
-        server[0] != '\0' ? " from " : "", probe_outcome_sanitize(server).text);
+        return select_pull_step(facts, verdict);
+    return probe_outcome_success(verdict, "200 in %s, with a blob%s%s",
+                                 probe_outcome_format_duration(facts->elapsed_ns).text,
+                                 server[0] != '\0' ? " from " : "",
+                                 probe_outcome_sanitize(server).text);
 }
 
-static void probe_verdict_pull_check_cert_name(const struct probe_facts *facts,
-                                               struct probe_verdict *verdict)
+static void check_certificate_name(const struct probe_facts *facts, struct probe_verdict *verdict)
 {
     char host[PROBE_HOST_BYTES];
 
@@ -138,15 +138,15 @@ static void probe_verdict_pull_check_cert_name(const struct probe_facts *facts,
         !facts->web->cert_name_mismatch)
         return;
     probe_request_host(facts->params, host);
-    verdict->blocker = PROBE_BLOCKER_NAME;
+    verdict->blocker = PROBE_BLOCKER_CERT_NAME;
     verdict->text[0] = '\0';
-    probe_outcome_add(verdict, "its certificate has no subjectAltName for %s",
-                      probe_outcome_sanitize(host).text);
+    probe_outcome_append(verdict, "its certificate has no subjectAltName for %s",
+                         probe_outcome_sanitize(host).text);
 }
 
 /* The API check, the token and the first read. */
 
-static const struct probe_web_facts *web_facts_of(const struct probe_facts *facts)
+static const struct probe_web_facts *get_web_facts(const struct probe_facts *facts)
 {
     static const struct probe_web_facts no_facts = {.credentials = PROBE_WEB_ANONYMOUS};
 
@@ -154,13 +154,13 @@ static const struct probe_web_facts *web_facts_of(const struct probe_facts *fact
 }
 
 /* Finishes with a shallow success: the registry responds, but its storage was not tested. */
-static bool succeed_shallow(struct probe_verdict *verdict, const char *reason)
+static bool succeed_without_storage_test(struct probe_verdict *verdict, const char *reason)
 {
-    verdict->shallow = true;
+    verdict->storage_untested = true;
     return probe_outcome_success(verdict, "%s: nothing was read", reason);
 }
 
-static bool continue_with(struct probe_verdict *verdict, enum probe_request_step next)
+static bool continue_with_step(struct probe_verdict *verdict, enum probe_request_step next)
 {
     verdict->next_step = next;
     return false;
@@ -171,10 +171,10 @@ static void add_response(const struct probe_facts *facts, struct probe_verdict *
 {
     char code[PROBE_REPLY_VALUE_BYTES];
 
-    probe_outcome_add(verdict, "%d in %s", facts->reply->status,
-                      probe_outcome_duration(facts->elapsed_ns).text);
+    probe_outcome_append(verdict, "%d in %s", facts->reply->status,
+                         probe_outcome_format_duration(facts->elapsed_ns).text);
     if (facts->reply->status >= 400 && probe_reply_error_code(facts->reply, code))
-        probe_outcome_add(verdict, ", %s", probe_outcome_sanitize(code).text);
+        probe_outcome_append(verdict, ", %s", probe_outcome_sanitize(code).text);
 }
 
 /*
@@ -196,17 +196,17 @@ static bool fail_with_status(const struct probe_facts *facts, struct probe_verdi
 static bool evaluate_bearer_challenge(const struct probe_facts *facts,
                                       struct probe_verdict *verdict)
 {
-    const struct probe_web_facts *const web = web_facts_of(facts);
+    const struct probe_web_facts *const web = get_web_facts(facts);
     const char *const error = probe_challenge_validate_realm(&web->challenge, facts->params->url);
 
     if (web->token == PROBE_WEB_TOKEN_VALID)
-        return continue_with(verdict, PROBE_REQUEST_READ);
+        return continue_with_step(verdict, PROBE_REQUEST_READ);
     if (error == NULL)
-        return continue_with(verdict, PROBE_REQUEST_TOKEN);
-    probe_outcome_add(verdict, "%d in %s, but its realm \"%s\" ", facts->reply->status,
-                      probe_outcome_duration(facts->elapsed_ns).text,
-                      probe_outcome_sanitize(web->challenge.realm).text);
-    return succeed_shallow(verdict, error);
+        return continue_with_step(verdict, PROBE_REQUEST_TOKEN);
+    probe_outcome_append(verdict, "%d in %s, but its realm \"%s\" ", facts->reply->status,
+                         probe_outcome_format_duration(facts->elapsed_ns).text,
+                         probe_outcome_sanitize(web->challenge.realm).text);
+    return succeed_without_storage_test(verdict, error);
 }
 
 /*
@@ -215,35 +215,36 @@ static bool evaluate_bearer_challenge(const struct probe_facts *facts,
  */
 static bool evaluate_challenge(const struct probe_facts *facts, struct probe_verdict *verdict)
 {
-    const struct probe_web_facts *const web = web_facts_of(facts);
+    const struct probe_web_facts *const web = get_web_facts(facts);
 
     if (web->credentials == PROBE_WEB_CREDENTIALS_LOADED &&
         web->challenge.scheme == PROBE_SCHEME_BEARER)
         return evaluate_bearer_challenge(facts, verdict);
     if (web->credentials == PROBE_WEB_CREDENTIALS_LOADED &&
         web->challenge.scheme == PROBE_SCHEME_BASIC)
-        return continue_with(verdict, PROBE_REQUEST_READ);
-    probe_outcome_add(verdict, "%d in %s", facts->reply->status,
-                      probe_outcome_duration(facts->elapsed_ns).text);
+        return continue_with_step(verdict, PROBE_REQUEST_READ);
+    probe_outcome_append(verdict, "%d in %s", facts->reply->status,
+                         probe_outcome_format_duration(facts->elapsed_ns).text);
     switch (web->credentials) {
     case PROBE_WEB_ANONYMOUS:
-        return succeed_shallow(verdict, ", asks for credentials");
+        return succeed_without_storage_test(verdict, ", asks for credentials");
     case PROBE_WEB_CREDENTIALS_UNREADABLE:
-        return succeed_shallow(verdict, ", asks for credentials, which regha cannot read");
+        return succeed_without_storage_test(verdict,
+                                            ", asks for credentials, which regha cannot read");
     case PROBE_WEB_CREDENTIALS_LOADED:
         break;
     }
-    return succeed_shallow(verdict, ", asks for neither Basic nor Bearer");
+    return succeed_without_storage_test(verdict, ", asks for neither Basic nor Bearer");
 }
 
 static bool evaluate_version_check(const struct probe_facts *facts, struct probe_verdict *verdict)
 {
     const struct probe_reply *const reply = facts->reply;
 
-    if ((reply->status < 500 && !reply->registry_api) || reply->status == 404)
-        return probe_outcome_wrong_server(verdict, reply, "the /v2/ of a registry");
+    if ((reply->status < 500 && !reply->has_registry_api_header) || reply->status == 404)
+        return probe_outcome_fail_wrong_server(verdict, reply, "the /v2/ of a registry");
     if (reply->status == 200)
-        return continue_with(verdict, PROBE_REQUEST_READ);
+        return continue_with_step(verdict, PROBE_REQUEST_READ);
     return reply->status == 401 ? evaluate_challenge(facts, verdict)
                                 : fail_with_status(facts, verdict);
 }
@@ -253,13 +254,15 @@ static bool evaluate_failed_token_request(const struct probe_facts *facts,
                                           struct probe_verdict *verdict)
 {
     if (facts->transfer == PROBE_TRANSFER_TIMEOUT)
-        return succeed_shallow(verdict, "/v2/ is well, the token server does not answer in time");
+        return succeed_without_storage_test(
+            verdict, "/v2/ is well, the token server does not answer in time");
     if (facts->transfer != PROBE_TRANSFER_TLS &&
         (facts->transfer != PROBE_TRANSFER_LOCAL_ERROR || facts->detail[0] == '\0'))
-        return succeed_shallow(verdict, "/v2/ is well, the token server cannot be asked");
-    probe_outcome_add(verdict, "/v2/ is well, the token server: %s",
-                      probe_outcome_sanitize(facts->detail).text);
-    return succeed_shallow(verdict, "");
+        return succeed_without_storage_test(verdict,
+                                            "/v2/ is well, the token server cannot be asked");
+    probe_outcome_append(verdict, "/v2/ is well, the token server: %s",
+                         probe_outcome_sanitize(facts->detail).text);
+    return succeed_without_storage_test(verdict, "");
 }
 
 /*
@@ -268,12 +271,12 @@ static bool evaluate_failed_token_request(const struct probe_facts *facts,
  */
 static bool evaluate_token(const struct probe_facts *facts, struct probe_verdict *verdict)
 {
-    const struct probe_web_facts *const web = web_facts_of(facts);
+    const struct probe_web_facts *const web = get_web_facts(facts);
     const int status = facts->reply->status;
 
-    verdict->responded = true; /* The registry itself has responded. */
+    verdict->server_responded = true; /* The registry itself has responded. */
     if (facts->transfer != PROBE_TRANSFER_TIMEOUT && web->token != PROBE_WEB_TOKEN_NONE)
-        return continue_with(verdict, PROBE_REQUEST_READ);
+        return continue_with_step(verdict, PROBE_REQUEST_READ);
     /*
      * TLS errors and rejected credentials are not blockers, because clients have their own CAs and
      * passwords.
@@ -281,18 +284,18 @@ static bool evaluate_token(const struct probe_facts *facts, struct probe_verdict
     if (facts->params->pull && facts->transfer != PROBE_TRANSFER_TLS &&
         facts->transfer != PROBE_TRANSFER_LOCAL_ERROR &&
         (facts->transfer != PROBE_TRANSFER_DONE || status >= 500))
-        verdict->blocker = PROBE_BLOCKER_TOKEN;
+        verdict->blocker = PROBE_BLOCKER_TOKEN_SERVER;
     if (facts->transfer != PROBE_TRANSFER_DONE)
         return evaluate_failed_token_request(facts, verdict);
-    probe_outcome_add(verdict, "/v2/ is well, the token server answers %d", status);
+    probe_outcome_append(verdict, "/v2/ is well, the token server answers %d", status);
     if (status == 401 || status == 403)
-        return succeed_shallow(verdict, ", the credentials are refused");
-    return succeed_shallow(verdict, status == 200 ? " without a token" : "");
+        return succeed_without_storage_test(verdict, ", the credentials are refused");
+    return succeed_without_storage_test(verdict, status == 200 ? " without a token" : "");
 }
 
 static bool evaluate_auth_failure(const struct probe_facts *facts, struct probe_verdict *verdict)
 {
-    const struct probe_web_facts *const web = web_facts_of(facts);
+    const struct probe_web_facts *const web = get_web_facts(facts);
 
     /*
      * Get a new token: the cached one may have been revoked, or the registry's keys may have
@@ -300,12 +303,12 @@ static bool evaluate_auth_failure(const struct probe_facts *facts, struct probe_
      */
     if (web->credentials == PROBE_WEB_CREDENTIALS_LOADED &&
         web->challenge.scheme == PROBE_SCHEME_BEARER && !web->token_requested)
-        return continue_with(verdict, PROBE_REQUEST_TOKEN);
-    probe_outcome_add(verdict, "%d in %s", facts->reply->status,
-                      probe_outcome_duration(facts->elapsed_ns).text);
-    return succeed_shallow(verdict, web->credentials == PROBE_WEB_CREDENTIALS_LOADED
-                                        ? ", refuses the credentials"
-                                        : ", asks for credentials");
+        return continue_with_step(verdict, PROBE_REQUEST_TOKEN);
+    probe_outcome_append(verdict, "%d in %s", facts->reply->status,
+                         probe_outcome_format_duration(facts->elapsed_ns).text);
+    return succeed_without_storage_test(verdict, web->credentials == PROBE_WEB_CREDENTIALS_LOADED
+                                                     ? ", refuses the credentials"
+                                                     : ", asks for credentials");
 }
 
 /*
@@ -321,9 +324,9 @@ static bool storage_was_queried(const struct probe_facts *facts)
     char code[PROBE_REPLY_VALUE_BYTES];
 
     if (reply->status == 200 || (reply->status == 307 && is_blob))
-        return reply->registry_api || reply->content_digest;
+        return reply->has_registry_api_header || reply->has_content_digest;
     if (reply->status != 404 || is_blob)
-        return reply->status == 404 && reply->registry_api;
+        return reply->status == 404 && reply->has_registry_api_header;
     /* NOT_FOUND comes from Harbor, after it has looked up the project in its database. */
     return probe_reply_error_code(reply, code) &&
            (strcmp(code, "MANIFEST_UNKNOWN") == 0 || strcmp(code, "NAME_UNKNOWN") == 0 ||
@@ -333,12 +336,12 @@ static bool storage_was_queried(const struct probe_facts *facts)
 static bool evaluate_read(const struct probe_facts *facts, struct probe_verdict *verdict)
 {
     const struct probe_reply *const reply = facts->reply;
-    const struct probe_web_facts *const web = web_facts_of(facts);
+    const struct probe_web_facts *const web = get_web_facts(facts);
 
     if (storage_was_queried(facts) && facts->params->debug_url[0] != '\0')
-        return continue_with(verdict, PROBE_REQUEST_HEALTH);
+        return continue_with_step(verdict, PROBE_REQUEST_HEALTH);
     if (storage_was_queried(facts) && facts->params->pull)
-        return probe_verdict_pull_begin(facts, verdict);
+        return select_pull_step(facts, verdict);
     if (storage_was_queried(facts)) {
         add_response(facts, verdict);
         return probe_outcome_success(verdict, "");
@@ -348,7 +351,7 @@ static bool evaluate_read(const struct probe_facts *facts, struct probe_verdict 
          web->challenge.scheme != PROBE_SCHEME_NONE))
         return evaluate_auth_failure(facts, verdict);
     if (reply->status == 200 || reply->status == 404)
-        return probe_outcome_wrong_server(verdict, reply, "a registry's answer to a read");
+        return probe_outcome_fail_wrong_server(verdict, reply, "a registry's answer to a read");
     return fail_with_status(facts, verdict);
 }
 
@@ -356,10 +359,10 @@ static bool evaluate_read(const struct probe_facts *facts, struct probe_verdict 
 static bool evaluate_debug_health(const struct probe_facts *facts, struct probe_verdict *verdict)
 {
     if (facts->reply->status == 200 && facts->params->pull)
-        return probe_verdict_pull_begin(facts, verdict);
+        return select_pull_step(facts, verdict);
     if (facts->reply->status == 200)
         return probe_outcome_success(verdict, "200 in %s, read and /debug/health",
-                                     probe_outcome_duration(facts->elapsed_ns).text);
+                                     probe_outcome_format_duration(facts->elapsed_ns).text);
     verdict->fault = PROBE_FAULT_READ_FAILS;
     return probe_outcome_failure(verdict, PROBE_REASON_STATUS,
                                  "the read is well, /debug/health says %d", facts->reply->status);
@@ -368,7 +371,7 @@ static bool evaluate_debug_health(const struct probe_facts *facts, struct probe_
 static bool evaluate_step(const struct probe_facts *facts, struct probe_verdict *verdict)
 {
     if (probe_request_is_pull(facts->step))
-        return probe_verdict_pull_evaluate(facts, verdict);
+        return evaluate_pull_step(facts, verdict);
     switch (facts->step) {
     case PROBE_REQUEST_PING:
         return evaluate_version_check(facts, verdict);
@@ -386,6 +389,6 @@ bool probe_verdict_registry_evaluate(const struct probe_facts *facts, struct pro
     if (!evaluate_step(facts, verdict))
         return false;
     if (facts->params->pull)
-        probe_verdict_pull_check_cert_name(facts, verdict);
+        check_certificate_name(facts, verdict);
     return true;
 }

@@ -18,7 +18,7 @@
 /* Explanations of S3 error codes. */
 static const struct {
     const char *code, *description;
-} meanings[] = {
+} error_descriptions[] = {
     {"NoSuchKey", ""},
     {"NoSuchBucket", "there is no such bucket"},
     {"SlowDown", "the store asks for patience, or has lost its quorum"},
@@ -43,32 +43,33 @@ static const struct {
 };
 
 /* A code that fills its buffer may be truncated, so it is also matched as a prefix. */
-static const char *meaning_of(const char *code)
+static const char *describe_error_code(const char *code)
 {
-    for (size_t i = 0; i < ARRAY_SIZE(meanings); i++)
-        if (strcmp(meanings[i].code, code) == 0 || (strlen(code) == PROBE_REPLY_VALUE_BYTES - 1 &&
-                                                    string_has_prefix(meanings[i].code, code)))
-            return meanings[i].description;
+    for (size_t i = 0; i < ARRAY_SIZE(error_descriptions); i++)
+        if (strcmp(error_descriptions[i].code, code) == 0 ||
+            (strlen(code) == PROBE_REPLY_VALUE_BYTES - 1 &&
+             string_has_prefix(error_descriptions[i].code, code)))
+            return error_descriptions[i].description;
     return "";
 }
 
 /* The error code is in the body or, in MinIO's response to HEAD, in a header. */
-static const char *error_code_of(const struct probe_reply *reply,
-                                 char code[PROBE_REPLY_VALUE_BYTES])
+static const char *get_error_code(const struct probe_reply *reply,
+                                  char code[PROBE_REPLY_VALUE_BYTES])
 {
     return probe_reply_s3_code(reply, code) ? code : reply->error_code;
 }
 
-static void add_code(struct probe_verdict *verdict, const char *code)
+static void add_error_code(struct probe_verdict *verdict, const char *code)
 {
-    const char *const meaning = meaning_of(code);
+    const char *const meaning = describe_error_code(code);
 
     if (code[0] != '\0') {
         verdict->cause_offset = strlen(verdict->text) + strlen(", ");
-        probe_outcome_add(verdict, ", %s", probe_outcome_sanitize(code).text);
+        probe_outcome_append(verdict, ", %s", probe_outcome_sanitize(code).text);
     }
     if (meaning[0] != '\0')
-        probe_outcome_add(verdict, ": %s", meaning);
+        probe_outcome_append(verdict, ": %s", meaning);
 }
 
 /*
@@ -94,7 +95,7 @@ static enum probe_ability evaluate_error_response(const struct probe_facts *fact
                                                   struct probe_verdict *verdict)
 {
     const struct probe_reply *const reply = facts->reply;
-    const bool uses_registry_keys = facts->params->keys_of[0] != '\0';
+    const bool uses_registry_keys = facts->params->registry_config_path[0] != '\0';
     const bool is_denied = reply->status == 401 || reply->status == 403 ||
                            strcmp(code, "AuthorizationHeaderMalformed") == 0 ||
                            strcmp(code, "PermanentRedirect") == 0;
@@ -117,7 +118,7 @@ static bool evaluate_read(const struct probe_facts *facts, struct probe_verdict 
 {
     const struct probe_params *const params = facts->params;
     char code_buffer[PROBE_REPLY_VALUE_BYTES];
-    const char *const code = error_code_of(facts->reply, code_buffer);
+    const char *const code = get_error_code(facts->reply, code_buffer);
     const bool is_ok = read_succeeded(params, facts->reply, code);
 
     if (is_ok && params->bucket.write_key[0] != '\0') {
@@ -125,10 +126,10 @@ static bool evaluate_read(const struct probe_facts *facts, struct probe_verdict 
         return false;
     }
     if (!is_ok && params->method == PROBE_METHOD_GET && is_wrong_server(facts->reply, code))
-        return probe_outcome_wrong_server(verdict, facts->reply, "the answer of an S3 store");
-    probe_outcome_add(verdict, "%d in %s", facts->reply->status,
-                      probe_outcome_duration(facts->elapsed_ns).text);
-    add_code(verdict, code);
+        return probe_outcome_fail_wrong_server(verdict, facts->reply, "the answer of an S3 store");
+    probe_outcome_append(verdict, "%d in %s", facts->reply->status,
+                         probe_outcome_format_duration(facts->elapsed_ns).text);
+    add_error_code(verdict, code);
     verdict->readable = is_ok ? PROBE_ABILITY_YES : evaluate_error_response(facts, code, verdict);
     return is_ok ? probe_outcome_success(verdict, "") : true;
 }
@@ -139,14 +140,14 @@ static void add_read_result(const struct probe_facts *facts, struct probe_verdic
     const struct probe_web_facts *const web = facts->web;
 
     verdict->readable = PROBE_ABILITY_YES;
-    probe_outcome_add(verdict, "read %d in %s", web->read_status,
-                      probe_outcome_duration(web->read_ns).text);
+    probe_outcome_append(verdict, "read %d in %s", web->read_status,
+                         probe_outcome_format_duration(web->read_ns).text);
     if (web->read_code[0] != '\0')
-        probe_outcome_add(verdict, " (%s)", probe_outcome_sanitize(web->read_code).text);
-    probe_outcome_add(verdict, ", ");
+        probe_outcome_append(verdict, " (%s)", probe_outcome_sanitize(web->read_code).text);
+    probe_outcome_append(verdict, ", ");
 }
 
-static bool is_full(const struct probe_reply *reply, const char *code)
+static bool is_storage_full(const struct probe_reply *reply, const char *code)
 {
     return reply->status == 507 || strcmp(code, "QuotaExceeded") == 0 ||
            strcmp(code, "XMinioAdminBucketQuotaExceeded") == 0;
@@ -157,10 +158,10 @@ static bool evaluate_write(const struct probe_facts *facts, struct probe_verdict
     const struct probe_reply *const reply = facts->reply;
     const int64_t elapsed_ns = facts->elapsed_ns - facts->web->read_ns;
     char code_buffer[PROBE_REPLY_VALUE_BYTES];
-    const char *const code = error_code_of(reply, code_buffer);
+    const char *const code = get_error_code(reply, code_buffer);
 
     /* Stores differ in the error code for a wrong digest: BadDigest or InvalidDigest. */
-    if (facts->web->is_dry_write && reply->status == 400 && !is_full(reply, code)) {
+    if (facts->web->is_dry_write && reply->status == 400 && !is_storage_full(reply, code)) {
         verdict->next_step = PROBE_REQUEST_DELETE;
         return false;
     }
@@ -169,7 +170,7 @@ static bool evaluate_write(const struct probe_facts *facts, struct probe_verdict
      * versions. In that case it stays for others to see.
      */
     if (reply->status == 200 &&
-        (facts->web->version[0] != '\0' || facts->params->keys_of[0] != '\0')) {
+        (facts->web->version[0] != '\0' || facts->params->registry_config_path[0] != '\0')) {
         verdict->next_step = PROBE_REQUEST_DELETE;
         return false;
     }
@@ -177,13 +178,14 @@ static bool evaluate_write(const struct probe_facts *facts, struct probe_verdict
     if (reply->status == 200) {
         verdict->writable = PROBE_ABILITY_YES;
         return probe_outcome_success(verdict, "write 200 in %s",
-                                     probe_outcome_duration(elapsed_ns).text);
+                                     probe_outcome_format_duration(elapsed_ns).text);
     }
-    probe_outcome_add(verdict, "but write %d in %s", reply->status,
-                      probe_outcome_duration(elapsed_ns).text);
-    add_code(verdict, code);
+    probe_outcome_append(verdict, "but write %d in %s", reply->status,
+                         probe_outcome_format_duration(elapsed_ns).text);
+    add_error_code(verdict, code);
     verdict->writable = evaluate_error_response(facts, code, verdict);
-    verdict->is_full = facts->params->keys_of[0] != '\0' && is_full(reply, code);
+    verdict->is_storage_full =
+        facts->params->registry_config_path[0] != '\0' && is_storage_full(reply, code);
     return true;
 }
 
@@ -212,15 +214,15 @@ static bool evaluate_delete(const struct probe_facts *facts, struct probe_verdic
     verdict->writable = PROBE_ABILITY_YES;
     (void)probe_outcome_success(verdict, "%s in %s",
                                 facts->web->is_dry_write ? "dry write" : "write 200",
-                                probe_outcome_duration(facts->web->write_ns).text);
+                                probe_outcome_format_duration(facts->web->write_ns).text);
     if (has_response && (reply->status / 100 == 2 || reply->status == 404))
         return true;
-    probe_outcome_add(verdict, facts->web->version[0] != '\0' ? ", but its version stays"
-                                                              : ", but it cannot be deleted");
+    probe_outcome_append(verdict, facts->web->version[0] != '\0' ? ", but its version stays"
+                                                                 : ", but it cannot be deleted");
     if (!has_response)
         return true;
-    probe_outcome_add(verdict, ": %d", reply->status);
-    add_code(verdict, error_code_of(reply, code_buffer));
+    probe_outcome_append(verdict, ": %d", reply->status);
+    add_error_code(verdict, get_error_code(reply, code_buffer));
     if (reply->status < 500)
         verdict->reason = PROBE_REASON_DENIED;
     return true;
@@ -247,7 +249,7 @@ static bool is_minio(const struct probe_reply *reply)
  * no health endpoints and respond with a denial or a missing bucket, and proxies may block the
  * endpoints. Some servers return 200 for everything, but only MinIO reports a quorum.
  */
-static bool is_minio_health_response(const struct probe_reply *reply, enum probe_check check)
+static bool is_minio_health_response(const struct probe_reply *reply, enum probe_minio_check check)
 {
     if (reply->status >= 500)
         return true; /* Whatever the server is, it serves no clients. */
@@ -262,20 +264,20 @@ static bool is_minio_health_response(const struct probe_reply *reply, enum probe
 static void add_quorum(const struct probe_reply *reply, struct probe_verdict *verdict)
 {
     if (reply->write_quorum > 0)
-        probe_outcome_add(verdict, ", write quorum %d", reply->write_quorum);
+        probe_outcome_append(verdict, ", write quorum %d", reply->write_quorum);
     if (reply->read_quorum > 0)
-        probe_outcome_add(verdict, ", read quorum %d", reply->read_quorum);
+        probe_outcome_append(verdict, ", read quorum %d", reply->read_quorum);
 }
 
-static void add_reason(const struct probe_reply *reply, enum probe_check check,
+static void add_reason(const struct probe_reply *reply, enum probe_minio_check check,
                        struct probe_verdict *verdict)
 {
     if (reply->healing_drives > 0)
-        probe_outcome_add(verdict, ", %d drives heal", reply->healing_drives);
+        probe_outcome_append(verdict, ", %d drives heal", reply->healing_drives);
     if (reply->status == 412 && check == PROBE_CHECK_MAINTENANCE)
-        probe_outcome_add(verdict, ", this node may not leave now");
+        probe_outcome_append(verdict, ", this node may not leave now");
     else if (reply->status != 200 && check != PROBE_CHECK_LIVE && check != PROBE_CHECK_READY)
-        probe_outcome_add(verdict, ", not enough drives");
+        probe_outcome_append(verdict, ", not enough drives");
 }
 
 /*
@@ -285,22 +287,22 @@ static void add_reason(const struct probe_reply *reply, enum probe_check check,
 bool probe_verdict_store_minio(const struct probe_facts *facts, struct probe_verdict *verdict)
 {
     const struct probe_reply *const reply = facts->reply;
-    const enum probe_check check = (enum probe_check)facts->params->check;
+    const enum probe_minio_check check = (enum probe_minio_check)facts->params->check;
     const bool is_ready =
         reply->server_status[0] == '\0' || strcmp(reply->server_status, "online") == 0;
     const bool is_ok = reply->status == 200;
     const enum probe_ability ability = is_ok && is_ready ? PROBE_ABILITY_YES : PROBE_ABILITY_NO;
 
     if (!is_minio_health_response(reply, check)) {
-        probe_outcome_add_wrong_server(verdict, reply, "the health answer of MinIO");
+        probe_outcome_append_wrong_server(verdict, reply, "the health answer of MinIO");
         return probe_outcome_unknown(verdict, PROBE_REASON_CONTENT, "");
     }
     if (check == PROBE_CHECK_CLUSTER)
         verdict->writable = ability;
     if (check == PROBE_CHECK_CLUSTER_READ)
         verdict->readable = ability;
-    probe_outcome_add(verdict, "%d in %s", reply->status,
-                      probe_outcome_duration(facts->elapsed_ns).text);
+    probe_outcome_append(verdict, "%d in %s", reply->status,
+                         probe_outcome_format_duration(facts->elapsed_ns).text);
     if (!is_ready)
         return probe_outcome_failure(verdict, is_ok ? PROBE_REASON_CONTENT : PROBE_REASON_STATUS,
                                      ", but the server says \"%s\"",

@@ -34,19 +34,19 @@ static bool evaluate_timeout(const struct probe_facts *facts, struct probe_verdi
     const struct probe_params *const params = facts->params;
 
     if (facts->stage == PROBE_STAGE_BODY)
-        probe_outcome_add(verdict, "%d", facts->reply->status);
+        probe_outcome_append(verdict, "%d", facts->reply->status);
     if (params->type == PROBE_TYPE_REGISTRY && facts->step == PROBE_REQUEST_READ) {
-        probe_outcome_add(verdict, "/v2/ is well, ");
+        probe_outcome_append(verdict, "/v2/ is well, ");
         verdict->cause_offset = strlen(verdict->text);
-        probe_outcome_add(verdict, "the read hangs: ");
+        probe_outcome_append(verdict, "the read hangs: ");
         verdict->fault = PROBE_FAULT_READ_HANGS;
     }
-    probe_outcome_add(verdict, "%s in %s", stage_messages[facts->stage],
-                      probe_outcome_duration(params->timeout_ns).text);
+    probe_outcome_append(verdict, "%s in %s", stage_messages[facts->stage],
+                         probe_outcome_format_duration(params->timeout_ns).text);
     if (facts->stall_ns > params->timeout_ns / STALL_DIVISOR)
         return probe_outcome_unknown(verdict, PROBE_REASON_TIMEOUT,
                                      ", but regha itself was late by %s",
-                                     probe_outcome_duration(facts->stall_ns).text);
+                                     probe_outcome_format_duration(facts->stall_ns).text);
     if (is_cluster_check(params))
         return probe_outcome_unknown(verdict, PROBE_REASON_TIMEOUT,
                                      "; a silent peer delays this check");
@@ -85,16 +85,16 @@ static bool evaluate_failed_transfer(const struct probe_facts *facts, struct pro
     if (params->type == PROBE_TYPE_REGISTRY && facts->step != PROBE_REQUEST_HEALTH)
         verdict->fault = PROBE_FAULT_SERVER;
     if (params->type == PROBE_TYPE_REGISTRY && facts->step == PROBE_REQUEST_HEALTH)
-        probe_outcome_add(verdict, "the read is well, the debug server: ");
+        probe_outcome_append(verdict, "the read is well, the debug server: ");
     if (facts->transfer == PROBE_TRANSFER_TIMEOUT)
         return evaluate_timeout(facts, verdict);
-    probe_outcome_add(verdict, "%s",
-                      facts->transfer == PROBE_TRANSFER_BAD_PROTOCOL &&
-                              params->type == PROBE_TYPE_REDIS
-                          ? "what answers is not Redis"
-                          : transfer_errors[facts->transfer].text);
+    probe_outcome_append(verdict, "%s",
+                         facts->transfer == PROBE_TRANSFER_BAD_PROTOCOL &&
+                                 params->type == PROBE_TYPE_REDIS
+                             ? "what answers is not Redis"
+                             : transfer_errors[facts->transfer].text);
     if (facts->detail[0] != '\0' && facts->transfer != PROBE_TRANSFER_REFUSED)
-        probe_outcome_add(verdict, ": %s", probe_outcome_sanitize(facts->detail).text);
+        probe_outcome_append(verdict, ": %s", probe_outcome_sanitize(facts->detail).text);
     /* A local error, such as a lack of descriptors or memory, proves nothing about the server. */
     return is_local_error ? probe_outcome_unknown(verdict, reason, "")
                           : probe_outcome_failure(verdict, reason, "");
@@ -120,7 +120,7 @@ static bool is_evaluated_by_type(const struct probe_facts *facts)
 
 bool probe_verdict_evaluate(const struct probe_facts *facts, struct probe_verdict *ret_verdict)
 {
-    static probe_verdict_evaluator *const evaluators[PROBE_TYPES] = {
+    static probe_verdict_evaluator *const evaluators[PROBE_TYPE_COUNT] = {
         [PROBE_TYPE_EXEC] = probe_verdict_plain_exec,
         [PROBE_TYPE_FILE] = probe_verdict_plain_file,
         [PROBE_TYPE_HARBOR] = probe_verdict_page_harbor,
@@ -136,8 +136,8 @@ bool probe_verdict_evaluate(const struct probe_facts *facts, struct probe_verdic
     memset(ret_verdict, 0, sizeof(*ret_verdict));
     if (!is_evaluated_by_type(facts))
         return evaluate_failed_transfer(facts, ret_verdict);
-    ret_verdict->responded = facts->transfer == PROBE_TRANSFER_DONE;
-    if (ret_verdict->responded && facts->reply != NULL) {
+    ret_verdict->server_responded = facts->transfer == PROBE_TRANSFER_DONE;
+    if (ret_verdict->server_responded && facts->reply != NULL) {
         ret_verdict->write_quorum = facts->reply->write_quorum;
         ret_verdict->read_quorum = facts->reply->read_quorum;
         ret_verdict->healing_drives = facts->reply->healing_drives;

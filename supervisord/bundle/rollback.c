@@ -35,7 +35,7 @@ static bool is_down(const struct world *world, const struct world_registry *regi
 {
     const struct monotime started = {registry->status.started_ns};
 
-    return probe->health == PROBE_DOWN && probe->failure_started.ns != 0 &&
+    return probe->health == PROBE_DOWN && probe->failure_started_at.ns != 0 &&
            (world_ready_serves(world, registry) ||
             monotime_since(started, now) >= registry->settings.start_timeout_ns);
 }
@@ -50,9 +50,9 @@ static void add_bucket_evidence(const struct probe_state *bucket,
                                 struct bundle_trial_evidence *evidence)
 {
     const bool fails =
-        bucket->started.ns > status->started_ns && bucket->outcome == PROBE_OUTCOME_FAILURE;
+        bucket->started_at.ns > status->started_ns && bucket->outcome == PROBE_OUTCOME_FAILURE;
 
-    evidence->serves = bucket->success_started.ns > status->started_ns;
+    evidence->serves = bucket->success_started_at.ns > status->started_ns;
     evidence->has_errors |= fails && has_errors(bucket);
     evidence->is_unproven = !evidence->serves && !fails;
     evidence->is_down |= fails && bucket->health == PROBE_DOWN;
@@ -65,7 +65,7 @@ struct bundle_trial_evidence bundle_rollback_gather(const struct agreement *agre
     const struct world_registry *registry = agreement->registry;
     const struct registry_status *status = &registry->status;
     const struct probe_state *probe = world_ready_probe(world, registry);
-    const bool was_probed = probe && probe->started.ns > status->started_ns;
+    const bool was_probed = probe && probe->started_at.ns > status->started_ns;
     const struct probe_state *bucket = world_ready_bucket_probe(world, registry);
     struct bundle_trial_evidence evidence = {
         .is_known = registry->is_reported && world->processes[WORLD_LAUNCHER].connected,

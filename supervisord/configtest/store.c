@@ -39,7 +39,8 @@ static void try_bucket(const struct probe_params *probe, struct s3_config *s3, F
         fprintf(err, "warning: bucket %s is not tried: %s\n", probe->bucket.name, cause.text);
     else if (loop_run(loop) == 0 && probe_set_state(set, 0)->outcome == PROBE_OUTCOME_FAILURE)
         fprintf(err, "warning: bucket %s at %s cannot be read with the keys of %s: %s\n",
-                probe->bucket.name, probe->url, probe->keys_of, probe_set_state(set, 0)->text);
+                probe->bucket.name, probe->url, probe->registry_config_path,
+                probe_set_state(set, 0)->text);
     probe_set_free(set);
     loop_free(loop);
 }
@@ -57,7 +58,7 @@ static void warn_of_bucket(const struct settings *settings,
     for (size_t i = 0; i < settings->probe_count; i++) {
         const struct probe_params *probe = &settings->probes[i];
 
-        if (strcmp(probe->keys_of, registry->params.config) == 0 &&
+        if (strcmp(probe->registry_config_path, registry->params.config) == 0 &&
             probe->bucket.write_key[0] == '\0')
             try_bucket(probe, &storage.s3, err);
     }

@@ -119,8 +119,8 @@ static void collect_probes(const struct probe_set *probes, struct peer_status *s
         status->probes[status->probe_count++] = (struct peer_status_probe){
             .name_hash = peer_status_hash(state->params.name),
             .health = (uint8_t)state->health,
-            .success_age_ns = age_ns(state->success_started, now),
-            .failure_age_ns = age_ns(state->failure_started, now),
+            .success_age_ns = age_ns(state->success_started_at, now),
+            .failure_age_ns = age_ns(state->failure_started_at, now),
             .blocker = (uint8_t)state->blocker,
         };
     }
@@ -207,10 +207,10 @@ static struct monotime local_failure_start(const struct probe_set *probes, uint3
 
         if (peer_status_hash(state->params.name) == name_hash &&
             state->health != PROBE_NOT_APPLICABLE)
-            return state->failure_started;
-        if (state->failure_started.ns > dependent_failure.ns &&
+            return state->failure_started_at;
+        if (state->failure_started_at.ns > dependent_failure.ns &&
             peer_status_hash(state->params.depends) == name_hash)
-            dependent_failure = state->failure_started;
+            dependent_failure = state->failure_started_at;
     }
     return dependent_failure;
 }

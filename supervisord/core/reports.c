@@ -409,7 +409,7 @@ static void record_ready(struct core *core, struct world_registry *registry,
 {
     if (strcmp(registry->settings.ready, state->params.name) != 0 ||
         state->outcome != PROBE_OUTCOME_SUCCESS || registry->status.pid == 0 ||
-        state->started.ns < registry->status.started_ns)
+        state->started_at.ns < registry->status.started_ns)
         return;
     /*
      * The time to readiness is unknown for a registry that ran before the failover or before this
@@ -418,11 +418,11 @@ static void record_ready(struct core *core, struct world_registry *registry,
     const bool is_measurable = registry->ready_pid != registry->status.pid &&
                                registry->status.started_ns >= core->world.started.ns;
     if (registry->ready_pid != registry->status.pid)
-        store_watch_handle_ready(core, registry, state->ended);
+        store_watch_handle_ready(core, registry, state->ended_at);
     registry->ready_pid = registry->status.pid;
     if (is_measurable)
-        histogram_add(&registry->time_to_ready, state->ended.ns - registry->status.started_ns);
-    end_failovers(core, registry->settings.follows, state->ended, is_measurable);
+        histogram_add(&registry->time_to_ready, state->ended_at.ns - registry->status.started_ns);
+    end_failovers(core, registry->settings.follows, state->ended_at, is_measurable);
 }
 
 /*

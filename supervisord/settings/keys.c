@@ -10,7 +10,7 @@
 
 /* Keys of a probe. */
 
-static const char *const probe_types[PROBE_TYPES] = {
+static const char *const probe_types[PROBE_TYPE_COUNT] = {
     [PROBE_TYPE_EXEC] = "exec",     [PROBE_TYPE_FILE] = "file",
     [PROBE_TYPE_HARBOR] = "harbor", [PROBE_TYPE_HTTP] = "http",
     [PROBE_TYPE_MINIO] = "minio",   [PROBE_TYPE_PING] = "ping",
@@ -97,7 +97,7 @@ const struct key settings_keys_probe[] = {
     {"credentials", KEY_NAME(probe_params, credentials), KEY_DEFAULT_RULE("none"), KEY_QUIET,
      KEY_HELP(
          "name of the secret file with user:password, of an http, redis, registry or s3 probe")},
-    {"keys_of", KEY_PATH(probe_params, keys_of), KEY_DEFAULT_RULE("none"), KEY_QUIET,
+    {"keys_of", KEY_PATH(probe_params, registry_config_path), KEY_DEFAULT_RULE("none"), KEY_QUIET,
      KEY_HELP("in place of credentials: the config of the registry whose keys are shown, of an s3 "
               "probe only")},
     {"arguments", KEY_PACKED(KEY_KIND_TEXT, probe_params, arguments, arguments_bytes),

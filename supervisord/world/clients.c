@@ -48,8 +48,8 @@ const struct world_node *world_clients_find_blocked(const struct world *world,
         [PROBE_BLOCKER_BLOB] = "a manifest is read, but not its blob",
         [PROBE_BLOCKER_REDIRECT] = "blobs are redirected to a server that does not hand them out",
         [PROBE_BLOCKER_LOOPBACK] = "blobs are redirected to the loopback, the client itself",
-        [PROBE_BLOCKER_NAME] = "its certificate lacks the name or address that clients use",
-        [PROBE_BLOCKER_TOKEN] = "its token server is away, or fails",
+        [PROBE_BLOCKER_CERT_NAME] = "its certificate lacks the name or address that clients use",
+        [PROBE_BLOCKER_TOKEN_SERVER] = "its token server is away, or fails",
     };
 
     for (size_t i = 0; i < world->node_count; i++) {

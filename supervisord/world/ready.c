@@ -31,10 +31,11 @@ bool world_ready_should_run_probe(const struct world *world, const char *probe)
 
 bool world_ready_may_write(const struct world *world, const struct probe_params *params)
 {
-    if (params->keys_of[0] == '\0' || params->bucket.write_key[0] == '\0')
+    if (params->registry_config_path[0] == '\0' || params->bucket.write_key[0] == '\0')
         return true;
     for (size_t i = 0; i < world->registry_count; i++)
-        if (strcmp(world->registries[i]->settings.params.config, params->keys_of) == 0 &&
+        if (strcmp(world->registries[i]->settings.params.config, params->registry_config_path) ==
+                0 &&
             world->registries[i]->should_run)
             return true;
     return false;
@@ -61,13 +62,13 @@ const struct probe_state *world_ready_bucket_probe(const struct world *world,
 {
     const struct probe_state *ready = world_ready_probe(world, registry);
 
-    if (!ready || (ready->params.type == PROBE_TYPE_REGISTRY && !ready->shallow))
+    if (!ready || (ready->params.type == PROBE_TYPE_REGISTRY && !ready->storage_untested))
         return NULL;
     for (size_t i = 0; i < probe_set_count(world->probes); i++) {
         const struct probe_state *probe = probe_set_state(world->probes, i);
 
         if (probe->params.type == PROBE_TYPE_S3 && probe->params.bucket.write_key[0] == '\0' &&
-            strcmp(probe->params.keys_of, registry->settings.params.config) == 0 &&
+            strcmp(probe->params.registry_config_path, registry->settings.params.config) == 0 &&
             !operator_probe(&world->operator, probe->params.name))
             return probe;
     }
@@ -78,7 +79,7 @@ bool world_ready_serves(const struct world *world, const struct world_registry *
 {
     const struct probe_state *probe = world_ready_probe(world, registry);
 
-    return probe ? probe->success_started.ns > registry->status.started_ns
+    return probe ? probe->success_started_at.ns > registry->status.started_ns
                  : registry->status.state == REGISTRY_RUNNING;
 }
 

@@ -14,7 +14,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size);
 static void check_token_url(const struct probe_challenge *challenge, const char *registry_url)
 {
     struct probe_params params = {.type = PROBE_TYPE_REGISTRY, .read = "a/b:c"};
-    char url[PROBE_REQUEST_BYTES];
+    char url[PROBE_REQUEST_URL_BYTES];
 
     memcpy(params.url, registry_url, strlen(registry_url) + 1);
     if (probe_challenge_validate_realm(challenge, registry_url) != NULL)

@@ -30,13 +30,13 @@ static void check_lookups(const char *body, size_t bytes, struct probe_params *p
 
     (void)probe_json_find(body, bytes, &params->expected, display_text);
     check_printable(display_text);
-    (void)probe_json_harbor(body, bytes, params, display_text);
+    (void)probe_json_check_harbor_health(body, bytes, params, display_text);
     check_printable(display_text);
     params->components_bytes = sizeof("core");
     memcpy(params->components, "core", sizeof("core"));
-    (void)probe_json_harbor(body, bytes, params, display_text);
+    (void)probe_json_check_harbor_health(body, bytes, params, display_text);
     check_printable(display_text);
-    if (!probe_json_token(body, bytes, token, &lifetime_s))
+    if (!probe_json_parse_token(body, bytes, token, &lifetime_s))
         return;
     assert(strlen(token) > 0 && strpbrk(token, " \r\n\t\"") == NULL);
     assert(lifetime_s >= 0 && lifetime_s <= 86400);

@@ -57,7 +57,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
         .rise = 1,
         .fall = 1,
     };
-    char url[PROBE_REQUEST_BYTES], connect_to[PROBE_REQUEST_BYTES];
+    char url[PROBE_REQUEST_URL_BYTES], connect_to[PROBE_REQUEST_URL_BYTES];
 
     copy_truncated(params.url, sizeof(params.url), bytes + HEAD_BYTES, url_bytes);
     if (separator != NULL)
@@ -74,7 +74,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
     memcpy(params.debug_url, "http://h:1/", sizeof("http://h:1/"));
     if (params.type != PROBE_TYPE_TCP)
         probe_request_connect_to(&params, connect_to);
-    probe_request_url(&params, bytes[2] % PROBE_REQUEST_STEPS, url);
+    probe_request_url(&params, bytes[2] % PROBE_REQUEST_STEP_COUNT, url);
     assert(strncmp(url, "http", 4) == 0 && strstr(url, "://") != NULL);
     assert(strlen(url) < sizeof(url) - 1); /* Not truncated. */
     for (const char *cursor = url; *cursor != '\0'; cursor++)

@@ -69,7 +69,7 @@ static void check_verdict(const struct probe_facts *facts, const struct probe_ve
      * Exceptions: a registry counts as up even if its token server fails, and a write counts even
      * if its cleanup fails.
      */
-    assert(verdict->outcome != PROBE_OUTCOME_SUCCESS || verdict->shallow ||
+    assert(verdict->outcome != PROBE_OUTCOME_SUCCESS || verdict->storage_untested ||
            verdict->blocker != PROBE_BLOCKER_NONE || facts->step == PROBE_REQUEST_DELETE ||
            (verdict->reason == PROBE_REASON_NONE && facts->transfer == PROBE_TRANSFER_DONE));
     assert(memchr(verdict->server_status, '\0', sizeof(verdict->server_status)) != NULL);
@@ -102,8 +102,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
         .read_status = 404,
         .read_code = "NoSuchKey",
         .version = {(char)(bytes[4] & 1)},
-        .found = "found",
-        .part = bytes[0] / 8 % (PROBE_JSON_BLOB + 1),
+        .found_value = "found",
+        .next_part = bytes[0] / 8 % (PROBE_JSON_BLOB + 1),
         .redirect = {bytes[0] / 64, {(char)bytes[4]}},
         .redirect_count = bytes[2] / 16,
     };
@@ -119,7 +119,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
     const struct probe_facts facts = {
         .params = &params,
         .step = params.type == PROBE_TYPE_REGISTRY
-                    ? bytes[1] % (params.pull ? PROBE_REQUEST_STEPS : PROBE_REQUEST_WRITE)
+                    ? bytes[1] % (params.pull ? PROBE_REQUEST_STEP_COUNT : PROBE_REQUEST_WRITE)
                 : params.type == PROBE_TYPE_S3 ? steps[bytes[1] % sizeof(steps)]
                                                : 0,
         .transfer = bytes[2] % (PROBE_TRANSFER_OTHER + 1),

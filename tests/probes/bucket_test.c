@@ -27,7 +27,7 @@ static int find_settings(void *owner, const char *config, struct s3_config *ret_
 static const struct s3_config *load(const char *url, const char *bucket)
 {
     static struct probe_bucket_state state;
-    struct probe_params params = {.type = PROBE_TYPE_S3, .keys_of = "/config.yml"};
+    struct probe_params params = {.type = PROBE_TYPE_S3, .registry_config_path = "/config.yml"};
     const struct probe_key_source keys = {.find = find_settings};
     struct err err;
 

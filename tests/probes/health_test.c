@@ -112,20 +112,20 @@ static void test_records_success_and_failure_times(void **unused)
 
     (void)unused;
     record_result(&state, 'S', 0);
-    assert_int_equal(state.success_started.ns, time_at(0, 0).ns);
-    assert_int_equal(state.failure_started.ns, 0);
+    assert_int_equal(state.success_started_at.ns, time_at(0, 0).ns);
+    assert_int_equal(state.failure_started_at.ns, 0);
     record_result(&state, '?', 1);
     record_result(&state, 'F', 2);
     record_result(&state, 'F', 3);
-    assert_int_equal(state.success_started.ns, time_at(0, 0).ns);
-    assert_int_equal(state.failure_started.ns, time_at(2, 0).ns);
+    assert_int_equal(state.success_started_at.ns, time_at(0, 0).ns);
+    assert_int_equal(state.failure_started_at.ns, time_at(2, 0).ns);
     assert_int_equal(state.failures[PROBE_REASON_TIMEOUT], 3);
     assert_int_equal(state.duration_ns, DURATION_NS);
     assert_int_equal(state.streak, 2);
     record_result(&state, 'S', 4);
-    assert_int_equal(state.success_started.ns, time_at(4, 0).ns);
-    assert_int_equal(state.failure_started.ns, 0);
-    assert_int_equal(state.ended.ns, time_at(4, DURATION_NS).ns);
+    assert_int_equal(state.success_started_at.ns, time_at(4, 0).ns);
+    assert_int_equal(state.failure_started_at.ns, 0);
+    assert_int_equal(state.ended_at.ns, time_at(4, DURATION_NS).ns);
 }
 
 static void test_pending_while_health_may_change(void **unused)
@@ -161,7 +161,7 @@ static void test_inapplicable_probe_ignores_results(void **unused)
     assert_int_equal(state.attempts, 1);
     probe_health_reset(&state, true, time_at(3, 0));
     assert_int_equal(state.health, PROBE_UNKNOWN);
-    assert_int_equal(state.success_started.ns, 0);
+    assert_int_equal(state.success_started_at.ns, 0);
     /* Failures from before the restart do not count. */
     record_result(&state, 'F', 4);
     record_result(&state, 'F', 5);
@@ -200,21 +200,21 @@ static void test_keeps_last_server_report(void **unused)
     struct probe_verdict verdict = verdict_of('S');
 
     (void)unused;
-    verdict.responded = true;
+    verdict.server_responded = true;
     verdict.write_quorum = 3;
-    verdict.shallow = true;
+    verdict.storage_untested = true;
     memcpy(verdict.server_status, "offline", sizeof("offline"));
     probe_health_record(&state, &verdict, time_at(0, 0), time_at(0, DURATION_NS));
     /* Without a response, the values that the server last reported are kept. */
     record_result(&state, '?', 1);
     assert_int_equal(state.write_quorum, 3);
-    assert_true(state.shallow);
+    assert_true(state.storage_untested);
     assert_string_equal(state.server_status, "offline");
     verdict = verdict_of('S');
-    verdict.responded = true;
+    verdict.server_responded = true;
     probe_health_record(&state, &verdict, time_at(2, 0), time_at(2, DURATION_NS));
     assert_int_equal(state.write_quorum, 0);
-    assert_false(state.shallow);
+    assert_false(state.storage_untested);
     assert_string_equal(state.server_status, "");
 }
 
@@ -243,23 +243,23 @@ static void test_history_wraps_and_keeps_abilities(void **unused)
 
     (void)unused;
     probe_health_reset(&state, true, (struct monotime){1});
-    for (unsigned i = 0; i < PROBE_HISTORY + 2; i++) {
-        verdict.outcome = i == PROBE_HISTORY ? PROBE_OUTCOME_FAILURE : PROBE_OUTCOME_SUCCESS;
-        verdict.reason = i == PROBE_HISTORY ? PROBE_REASON_STATUS : PROBE_REASON_NONE;
+    for (unsigned i = 0; i < PROBE_HISTORY_LENGTH + 2; i++) {
+        verdict.outcome = i == PROBE_HISTORY_LENGTH ? PROBE_OUTCOME_FAILURE : PROBE_OUTCOME_SUCCESS;
+        verdict.reason = i == PROBE_HISTORY_LENGTH ? PROBE_REASON_STATUS : PROBE_REASON_NONE;
         (void)probe_health_record(&state, &verdict, (struct monotime){i + 2},
                                   (struct monotime){i + 3});
         verdict.readable = verdict.writable = PROBE_ABILITY_UNKNOWN;
     }
-    assert_int_equal(state.history_count, PROBE_HISTORY);
+    assert_int_equal(state.history_count, PROBE_HISTORY_LENGTH);
     assert_int_equal(state.history_next, 2);
     assert_int_equal(state.history[0], PROBE_OUTCOME_FAILURE);
     assert_int_equal(state.history[1], PROBE_OUTCOME_SUCCESS);
     assert_int_equal(state.readable, PROBE_ABILITY_YES);
     assert_int_equal(state.writable, PROBE_ABILITY_NO);
-    assert_int_equal(state.readable_changed.ns, 3);
+    assert_int_equal(state.readable_changed_at.ns, 3);
     verdict.readable = PROBE_ABILITY_NO;
     (void)probe_health_record(&state, &verdict, (struct monotime){98}, (struct monotime){99});
-    assert_int_equal(state.readable_changed.ns, 99);
+    assert_int_equal(state.readable_changed_at.ns, 99);
     probe_health_reset(&state, true, (struct monotime){100});
     assert_int_equal(state.writable, PROBE_ABILITY_UNKNOWN);
 }

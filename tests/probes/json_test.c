@@ -20,7 +20,7 @@
 
 static const struct {
     const char *description, *body, *pointer, *value;
-    enum probe_json expected;
+    enum probe_json_result expected;
     const char *found;
 } pointer_cases[] = {
     {"a text", "{\"status\":\"up\"}", "/status", "up", MATCHES, "up"},
@@ -49,7 +49,7 @@ static void test_matches_json_pointer_values(void **unused)
     for (size_t i = 0; i < ARRAY_SIZE(pointer_cases); i++) {
         struct probe_expectation criteria = {.header = ""};
         char found[PROBE_JSON_TEXT_BYTES];
-        enum probe_json got;
+        enum probe_json_result got;
 
         memcpy(criteria.json, pointer_cases[i].pointer, strlen(pointer_cases[i].pointer) + 1);
         memcpy(criteria.json_value, pointer_cases[i].value, strlen(pointer_cases[i].value) + 1);
@@ -66,7 +66,7 @@ static void test_matches_json_pointer_values(void **unused)
 
 static const struct {
     const char *description, *body, *component;
-    enum probe_json expected;
+    enum probe_json_result expected;
     const char *unhealthy;
 } harbor_cases[] = {
     {"all are well", HARBOR_PREFIX HEALTHY("core") "," HEALTHY("redis") "]}", "", MATCHES, ""},
@@ -91,14 +91,14 @@ static void test_lists_unhealthy_harbor_components(void **unused)
     for (size_t i = 0; i < ARRAY_SIZE(harbor_cases); i++) {
         struct probe_params params = {.type = PROBE_TYPE_HARBOR};
         char unhealthy[PROBE_JSON_TEXT_BYTES];
-        enum probe_json got;
+        enum probe_json_result got;
 
         if (harbor_cases[i].component[0] != '\0') {
             params.components_bytes = strlen(harbor_cases[i].component) + 1;
             memcpy(params.components, harbor_cases[i].component, params.components_bytes);
         }
-        got = probe_json_harbor(harbor_cases[i].body, strlen(harbor_cases[i].body), &params,
-                                unhealthy);
+        got = probe_json_check_harbor_health(harbor_cases[i].body, strlen(harbor_cases[i].body),
+                                             &params, unhealthy);
         if (got != harbor_cases[i].expected || strcmp(unhealthy, harbor_cases[i].unhealthy) != 0)
             fail_msg("%s: %d, \"%s\"", harbor_cases[i].description, (int)got, unhealthy);
     }
@@ -129,8 +129,8 @@ static void test_parses_token_and_lifetime(void **unused)
     for (size_t i = 0; i < ARRAY_SIZE(token_cases); i++) {
         char token[PROBE_JSON_TOKEN_BYTES];
         int lifetime_s = 0;
-        const bool got =
-            probe_json_token(token_cases[i].body, strlen(token_cases[i].body), token, &lifetime_s);
+        const bool got = probe_json_parse_token(token_cases[i].body, strlen(token_cases[i].body),
+                                                token, &lifetime_s);
 
         if (got != (token_cases[i].token != NULL) || lifetime_s != token_cases[i].lifetime_s ||
             (got && strcmp(token, token_cases[i].token) != 0))

@@ -34,7 +34,8 @@ static void test_formats_durations(void **unused)
 
     (void)unused;
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++)
-        assert_string_equal(probe_outcome_duration(rows[i].duration_ns).text, rows[i].expected);
+        assert_string_equal(probe_outcome_format_duration(rows[i].duration_ns).text,
+                            rows[i].expected);
 }
 
 static void test_truncates_long_messages(void **unused)
@@ -42,10 +43,10 @@ static void test_truncates_long_messages(void **unused)
     struct probe_verdict verdict = {.text = "status"};
 
     (void)unused;
-    probe_outcome_add(&verdict, " %d", 200);
+    probe_outcome_append(&verdict, " %d", 200);
     assert_string_equal(verdict.text, "status 200");
-    probe_outcome_add(&verdict, "%*s", PROBE_TEXT_BYTES, "");
-    probe_outcome_add(&verdict, "more");
+    probe_outcome_append(&verdict, "%*s", PROBE_TEXT_BYTES, "");
+    probe_outcome_append(&verdict, "more");
     assert_int_equal(strlen(verdict.text), PROBE_TEXT_BYTES - 1);
 }
 

@@ -37,7 +37,7 @@ static int index_of(const char *const *names, const char *name, uint8_t *ret_ind
 
 static int parse_type(const char *name, uint8_t *ret_type)
 {
-    for (uint8_t type = 0; type < PROBE_TYPES; type++) {
+    for (uint8_t type = 0; type < PROBE_TYPE_COUNT; type++) {
         if (strcmp(probe_params_type_name((enum probe_type)type), name) != 0)
             continue;
         *ret_type = type;
@@ -162,8 +162,8 @@ static void print_state(void *owner, const struct probe_state *state, bool healt
     (void)now;
     printf("%s %s %s %s %s %lld %s\n", state->params.name, probe_health_name(state->health),
            outcomes[state->outcome], probe_verdict_reason_name(state->reason),
-           state->shallow ? "shallow" : "deep", (long long)(state->duration_ns / NS_PER_US),
-           state->text);
+           state->storage_untested ? "shallow" : "deep",
+           (long long)(state->duration_ns / NS_PER_US), state->text);
     fflush(stdout);
 }
 

@@ -97,9 +97,9 @@ static void test_matches_whole_error_codes(void **unused)
     probe_redis_reply_clear(&reply, false);
     assert_int_equal(probe_redis_reply_feed(&reply, "-NOAUTH Authentication required.\r\n", 34),
                      DONE);
-    assert_true(probe_redis_reply_is(&reply, "NOAUTH"));
-    assert_false(probe_redis_reply_is(&reply, "NO"));
-    assert_false(probe_redis_reply_is(&reply, "NOAUTH Authentication required. And"));
+    assert_true(probe_redis_reply_starts_with_word(&reply, "NOAUTH"));
+    assert_false(probe_redis_reply_starts_with_word(&reply, "NO"));
+    assert_false(probe_redis_reply_starts_with_word(&reply, "NOAUTH Authentication required. And"));
 }
 
 int main(void)

@@ -37,13 +37,13 @@ static void test_extracts_known_headers(void **unused)
     assert_string_equal(reply.server_status, "iam-offline");
     assert_int_equal(reply.write_quorum, 3);
     assert_int_equal(reply.read_quorum, 2);
-    assert_true(reply.registry_api);
-    assert_true(reply.content_digest);
+    assert_true(reply.has_registry_api_header);
+    assert_true(reply.has_content_digest);
     assert_true(reply.is_html);
-    assert_string_equal(reply.version, "3HL4kqtJvjVBH40Nrjfkd-x");
+    assert_string_equal(reply.version_id, "3HL4kqtJvjVBH40Nrjfkd-x");
     assert_true(feed_header(&reply, "HTTP/1.1 200 OK\r\n"));
     assert_true(feed_header(&reply, "x-amz-version-id: null\r\n"));
-    assert_string_equal(reply.version, "");
+    assert_string_equal(reply.version_id, "");
 }
 
 static void test_discards_headers_of_1xx_responses(void **unused)

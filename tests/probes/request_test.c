@@ -35,7 +35,7 @@ static struct probe_params make_params(enum probe_type type, const char *url, co
 
 static const struct {
     enum probe_type type;
-    enum probe_check check;
+    enum probe_minio_check check;
     unsigned step;
     const char *url, *read, *expected;
 } urls[] = {
@@ -64,7 +64,7 @@ static void test_builds_request_urls(void **unused)
     (void)unused;
     for (size_t i = 0; i < ARRAY_SIZE(urls); i++) {
         struct probe_params params = make_params(urls[i].type, urls[i].url, urls[i].read);
-        char url[PROBE_REQUEST_BYTES];
+        char url[PROBE_REQUEST_URL_BYTES];
 
         params.check = (uint8_t)urls[i].check;
         assert_null(probe_request_validate(&params));
@@ -146,7 +146,7 @@ static void test_rejects_out_of_range_numbers(void **unused)
     params.status[0].min = 400;
     assert_non_null(probe_request_validate(&params));
     params = make_params(HTTP, "http://h", "");
-    params.type = PROBE_TYPES;
+    params.type = PROBE_TYPE_COUNT;
     assert_non_null(probe_request_validate(&params));
     params = make_params(MINIO, "http://h", "");
     params.check = PROBE_CHECK_MAINTENANCE + 1;
@@ -165,7 +165,7 @@ static struct probe_params make_s3_params(void)
 static void test_builds_and_validates_s3_requests(void **unused)
 {
     struct probe_params params = make_s3_params();
-    char url[PROBE_REQUEST_BYTES];
+    char url[PROBE_REQUEST_URL_BYTES];
 
     (void)unused;
     assert_null(probe_request_validate(&params));
@@ -209,7 +209,7 @@ static void test_server_name_replaces_url_host(void **unused)
     for (size_t i = 0; i < ARRAY_SIZE(server_name_cases); i++) {
         struct probe_params params =
             make_params(server_name_cases[i].type, server_name_cases[i].url, "");
-        char text[PROBE_REQUEST_BYTES];
+        char text[PROBE_REQUEST_URL_BYTES];
 
         memcpy(params.server_name, server_name_cases[i].name,
                strlen(server_name_cases[i].name) + 1);
@@ -224,7 +224,7 @@ static void test_builds_escaped_token_urls(void **unused)
 {
     struct probe_params params = make_params(REGISTRY, "http://h", "lib.rary/a_b-c:1.0");
     struct probe_challenge challenge = {PROBE_SCHEME_BEARER, "https://auth/t", "a registry&x=1"};
-    char url[PROBE_REQUEST_BYTES];
+    char url[PROBE_REQUEST_URL_BYTES];
 
     (void)unused;
     assert_true(probe_request_token_url(&params, &challenge, url));
@@ -275,7 +275,7 @@ static void test_recognizes_same_origin(void **unused)
 static void test_builds_debug_health_url(void **unused)
 {
     struct probe_params params = make_params(REGISTRY, "http://h", "");
-    char url[PROBE_REQUEST_BYTES];
+    char url[PROBE_REQUEST_URL_BYTES];
 
     (void)unused;
     memcpy(params.debug_url, "http://127.0.0.1:5001/", sizeof("http://127.0.0.1:5001/"));

@@ -45,16 +45,16 @@ static void test_next_start_is_within_jitter_bounds(void **unused)
         const struct probe_params params = {.interval_ns = rows[row].interval_ms * NS_PER_MS,
                                             .timeout_ns = rows[row].timeout_ms * NS_PER_MS};
         const struct probe_schedule_last last = {
-            .number = rows[row].number,
-            .started = {NOW},
-            .ended = {NOW + rows[row].duration_ms * NS_PER_MS},
-            .pending = rows[row].pending,
+            .attempt_number = rows[row].number,
+            .started_at = {NOW},
+            .ended_at = {NOW + rows[row].duration_ms * NS_PER_MS},
+            .is_change_pending = rows[row].pending,
         };
         int64_t min_ns = INT64_MAX, max_ns = 0;
 
         for (uint64_t seed = 0; seed < SEEDS; seed++) {
             const struct monotime next = probe_schedule_next(&params, seed, &last);
-            const int64_t delay_ns = monotime_since(last.started, next);
+            const int64_t delay_ns = monotime_since(last.started_at, next);
 
             min_ns = MIN(delay_ns, min_ns);
             max_ns = MAX(delay_ns, max_ns);
@@ -75,25 +75,26 @@ static void test_starts_are_aligned_to_grid(void **unused)
 {
     const struct probe_params params = {.interval_ns = NS_PER_S, .timeout_ns = NS_PER_S};
     struct probe_schedule_last last = {
-        .number = 7, .started = {NOW + 12345}, .ended = {NOW + NS_PER_MS}};
+        .attempt_number = 7, .started_at = {NOW + 12345}, .ended_at = {NOW + NS_PER_MS}};
 
     (void)unused;
     for (uint64_t seed = 0; seed < SEEDS; seed++)
         assert_int_equal(probe_schedule_next(&params, seed, &last).ns % GRID_NS, 0);
-    last.ended.ns = NOW + 2 * NS_PER_S + 1;
-    assert_int_equal(probe_schedule_next(&params, 1, &last).ns, last.ended.ns + NS_PER_S / 20);
+    last.ended_at.ns = NOW + 2 * NS_PER_S + 1;
+    assert_int_equal(probe_schedule_next(&params, 1, &last).ns, last.ended_at.ns + NS_PER_S / 20);
 }
 
 static void test_same_seed_same_time(void **unused)
 {
     const struct probe_params params = {.interval_ns = NS_PER_S, .timeout_ns = NS_PER_S};
-    struct probe_schedule_last last = {.number = 3, .started = {NOW}, .ended = {NOW + 1}};
+    struct probe_schedule_last last = {
+        .attempt_number = 3, .started_at = {NOW}, .ended_at = {NOW + 1}};
     const struct monotime first_result = probe_schedule_next(&params, 42, &last);
 
     (void)unused;
     assert_int_equal(first_result.ns, probe_schedule_next(&params, 42, &last).ns);
     assert_int_not_equal(first_result.ns, probe_schedule_next(&params, 43, &last).ns);
-    last.number = 4;
+    last.attempt_number = 4;
     assert_int_not_equal(first_result.ns, probe_schedule_next(&params, 42, &last).ns);
     assert_int_not_equal(probe_schedule_seed(1, "a"), probe_schedule_seed(1, "b"));
     assert_int_not_equal(probe_schedule_seed(1, "a"), probe_schedule_seed(2, "a"));
@@ -135,13 +136,13 @@ static void test_worst_case_bound_holds(void **unused)
              */
             struct probe_schedule_last last = {7, {NOW}, {NOW + params.timeout_ns}, false};
             for (unsigned attempt = 0; attempt < cases[i].attempts; attempt++) {
-                last.started = probe_schedule_next(&params, seed, &last);
-                last.ended = monotime_add(last.started, params.timeout_ns);
-                last.pending = true;
-                last.number++;
+                last.started_at = probe_schedule_next(&params, seed, &last);
+                last.ended_at = monotime_add(last.started_at, params.timeout_ns);
+                last.is_change_pending = true;
+                last.attempt_number++;
             }
-            if (last.ended.ns - NOW > longest_ns)
-                longest_ns = last.ended.ns - NOW;
+            if (last.ended_at.ns - NOW > longest_ns)
+                longest_ns = last.ended_at.ns - NOW;
         }
         assert_true(longest_ns <= bound_ns);
         assert_true(longest_ns >= bound_ns / 100 * 90);

@@ -150,7 +150,7 @@ static const struct {
     enum behavior behavior;
     const struct page *pages;
     enum probe_type type;
-    enum probe_check check;
+    enum probe_minio_check check;
     const char *scheme;
     enum probe_outcome outcome;
     enum probe_reason reason;
@@ -319,8 +319,8 @@ static void test_staggers_initial_attempts(void **unused)
     fixture_run(&fixture, have_three_ended);
     for (size_t i = 0; i < 3; i++) {
         const struct probe_state *const state = probe_set_find(fixture.set, params[i].name);
-        assert_true(state->late_ns >= 0);
-        due[i] = monotime_add(state->started, -state->late_ns);
+        assert_true(state->start_delay_ns >= 0);
+        due[i] = monotime_add(state->started_at, -state->start_delay_ns);
     }
     assert_int_equal(monotime_since(due[0], due[1]), 200 * NS_PER_US);
     assert_int_equal(monotime_since(due[1], due[2]), 200 * NS_PER_US);
@@ -433,8 +433,8 @@ static void test_down_and_up_again(void **unused)
     server.behavior = BEHAVIOR_RESET;
     fixture_run(&fixture, is_down);
     assert_int_equal(state->streak, params.fall);
-    assert_true(state->failure_started.ns > state->success_started.ns);
-    assert_int_equal(state->health_changed_at.ns, state->ended.ns);
+    assert_true(state->failure_started_at.ns > state->success_started_at.ns);
+    assert_int_equal(state->health_changed_at.ns, state->ended_at.ns);
     server.behavior = BEHAVIOR_RESPOND;
     fixture_run(&fixture, is_up);
     assert_int_equal(state->streak, params.rise);
@@ -577,8 +577,8 @@ static void test_probe_now_shortens_interval(void **unused)
     fixture_run(&fixture, have_ten_ended);
     state = probe_set_state(fixture.set, 0);
     /* Nine pauses of 1/20 of the interval, instead of nine full intervals. */
-    assert_true(monotime_since(state->health_changed_at, state->ended) >= 9 * 50 * NS_PER_MS);
-    assert_true(monotime_since(state->health_changed_at, state->ended) < 4 * NS_PER_S);
+    assert_true(monotime_since(state->health_changed_at, state->ended_at) >= 9 * 50 * NS_PER_MS);
+    assert_true(monotime_since(state->health_changed_at, state->ended_at) < 4 * NS_PER_S);
     assert_int_equal(server.max_open, 1);
     server_close(&server);
     fixture_close(&fixture);
@@ -620,8 +620,8 @@ static void test_probe_now_during_attempt_runs_again(void **unused)
     slow = probe_set_find(fixture.set, "slow");
     assert_int_equal(slow->streak, 2);
     /* The first attempt ran to its timeout, followed by a pause of 1/20 of the interval. */
-    assert_true(monotime_since(slow->failure_started, slow->started) >= 800 * NS_PER_MS);
-    assert_true(monotime_since(slow->failure_started, slow->started) < 4 * NS_PER_S);
+    assert_true(monotime_since(slow->failure_started_at, slow->started_at) >= 800 * NS_PER_MS);
+    assert_true(monotime_since(slow->failure_started_at, slow->started_at) < 4 * NS_PER_S);
     assert_int_equal(servers[0].max_open, 1);
     server_close(&servers[0]);
     server_close(&servers[1]);

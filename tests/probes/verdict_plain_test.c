@@ -177,7 +177,7 @@ static void test_full_file_system_is_not_writable(void **unused)
         assert_string_equal(verdict.text, cases[i].text);
         assert_int_equal(verdict.readable, cases[i].readable);
         assert_int_equal(verdict.writable, cases[i].writable);
-        assert_int_equal(verdict.is_full, cases[i].file.is_full);
+        assert_int_equal(verdict.is_storage_full, cases[i].file.is_full);
     }
 }
 

@@ -43,7 +43,7 @@ static void test_finds_next_digest_in_manifest(void **unused)
 
     (void)unused;
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++)
-        if (probe_json_manifest(rows[i].body, strlen(rows[i].body), digest) != rows[i].part)
+        if (probe_json_find_next_part(rows[i].body, strlen(rows[i].body), digest) != rows[i].part)
             fail_msg("%s", rows[i].body);
 }
 
@@ -124,7 +124,7 @@ static void test_redirect_verdicts(void **unused)
 
 static void test_nested_index_ends_the_pull(void **unused)
 {
-    const struct probe_web_facts web = {.part = PROBE_JSON_IMAGE};
+    const struct probe_web_facts web = {.next_part = PROBE_JSON_IMAGE};
     const struct probe_reply reply = {.status = 200};
     const struct probe_facts facts = {
         .params = &params, .step = PROBE_REQUEST_IMAGE, .reply = &reply, .web = &web};
@@ -145,11 +145,11 @@ static void test_blocker_is_reported_only_if_repeated(void **unused)
     probe_health_reset(&state, true, now);
     for (size_t i = 0; i < ARRAY_SIZE(occurred); i++) {
         const struct probe_verdict verdict = {.outcome = PROBE_OUTCOME_SUCCESS,
-                                              .blocker = occurred[i] ? PROBE_BLOCKER_NAME
+                                              .blocker = occurred[i] ? PROBE_BLOCKER_CERT_NAME
                                                                      : PROBE_BLOCKER_NONE};
 
         probe_health_record(&state, &verdict, now, now);
-        assert_int_equal(state.blocker == PROBE_BLOCKER_NAME, reported[i]);
+        assert_int_equal(state.blocker == PROBE_BLOCKER_CERT_NAME, reported[i]);
         assert_int_equal(state.health, PROBE_UP);
     }
 }
@@ -161,9 +161,9 @@ static void test_token_server_outage_is_a_blocker(void **unused)
         int status;
         enum probe_blocker blocker;
     } rows[] = {
-        {PROBE_TRANSFER_REFUSED, 0, PROBE_BLOCKER_TOKEN},
-        {PROBE_TRANSFER_TIMEOUT, 0, PROBE_BLOCKER_TOKEN},
-        {DONE, 503, PROBE_BLOCKER_TOKEN},
+        {PROBE_TRANSFER_REFUSED, 0, PROBE_BLOCKER_TOKEN_SERVER},
+        {PROBE_TRANSFER_TIMEOUT, 0, PROBE_BLOCKER_TOKEN_SERVER},
+        {DONE, 503, PROBE_BLOCKER_TOKEN_SERVER},
         {DONE, 401, PROBE_BLOCKER_NONE},
         {PROBE_TRANSFER_TLS, 0, PROBE_BLOCKER_NONE},
     };

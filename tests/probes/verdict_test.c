@@ -168,11 +168,12 @@ static void check_response(const struct response_case *row, const struct probe_f
         fail_msg("%s: %s", row->description, is_final ? verdict.text : "goes on");
     if (!is_final)
         return;
-    if (verdict.outcome != row->outcome || verdict.reason != row->reason || !verdict.responded)
+    if (verdict.outcome != row->outcome || verdict.reason != row->reason ||
+        !verdict.server_responded)
         fail_msg("%s: outcome %d, reason %s: %s", row->description, (int)verdict.outcome,
                  probe_verdict_reason_name(verdict.reason), verdict.text);
     assert_string_equal(verdict.text, row->text);
-    assert_int_equal(verdict.shallow,
+    assert_int_equal(verdict.storage_untested,
                      facts->reply->status == 401 && verdict.outcome == PROBE_OUTCOME_SUCCESS);
     assert_int_equal(verdict.write_quorum, facts->reply->write_quorum);
     assert_string_equal(verdict.server_status, facts->reply->server_status);
@@ -304,7 +305,8 @@ static void test_failed_transfer_verdicts(void **unused)
         assert_string_equal(verdict.text, transfer_cases[i].text);
         assert_int_equal(verdict.outcome, transfer_cases[i].outcome);
         assert_int_equal(verdict.reason, transfer_cases[i].reason);
-        assert_int_equal(verdict.responded, transfer_cases[i].transfer == PROBE_TRANSFER_DONE);
+        assert_int_equal(verdict.server_responded,
+                         transfer_cases[i].transfer == PROBE_TRANSFER_DONE);
     }
 }
 

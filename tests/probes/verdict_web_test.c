@@ -488,7 +488,7 @@ static const struct verdict_case harbor_cases[] = {
     {"200, and ill",
      PING,
      0,
-     {.body = PROBE_WEB_BODY_OTHER_VALUE, .found = "redis"},
+     {.body = PROBE_WEB_BODY_OTHER_VALUE, .found_value = "redis"},
      "HTTP/1.1 200 OK\n",
      FAILURE,
      CONTENT,
@@ -500,7 +500,7 @@ static const struct verdict_case harbor_cases[] = {
     {"without one that is wanted",
      PING,
      0,
-     {.body = PROBE_WEB_BODY_NO_MEMBER, .found = "trivy"},
+     {.body = PROBE_WEB_BODY_NO_MEMBER, .found_value = "trivy"},
      "HTTP/1.1 200 OK\n",
      FAILURE,
      CONTENT,
@@ -600,7 +600,7 @@ static const struct verdict_case http_cases[] = {
     {"another value in it",
      PING,
      0,
-     {.body = PROBE_WEB_BODY_OTHER_VALUE, .found = "down"},
+     {.body = PROBE_WEB_BODY_OTHER_VALUE, .found_value = "down"},
      "HTTP/1.1 200 No\nX-Role: primary\n",
      FAILURE,
      CONTENT,
@@ -664,10 +664,11 @@ static void check_case(const struct verdict_case *row, const struct probe_params
         fail_msg("%s: goes on with %u", row->description, got.next_step);
     if (row->text == NULL)
         return;
-    if (got.outcome != row->outcome || got.reason != row->reason || got.shallow != row->shallow ||
-        got.readable != row->readable || got.writable != row->writable)
+    if (got.outcome != row->outcome || got.reason != row->reason ||
+        got.storage_untested != row->shallow || got.readable != row->readable ||
+        got.writable != row->writable)
         fail_msg("%s: %d %s %d, readable %d, writable %d: %s", row->description, (int)got.outcome,
-                 probe_verdict_reason_name(got.reason), got.shallow, (int)got.readable,
+                 probe_verdict_reason_name(got.reason), got.storage_untested, (int)got.readable,
                  (int)got.writable, got.text);
     if (strcmp(got.text, row->text) != 0)
         fail_msg("%s: %s", row->description, got.text);
@@ -714,7 +715,7 @@ static void test_s3_verdicts_with_registry_keys(void **unused)
     };
     const struct probe_params params = {.type = PROBE_TYPE_S3,
                                         .bucket = {"b", "r", "read", "write"},
-                                        .keys_of = "/etc/docker/registry/config.yml"};
+                                        .registry_config_path = "/etc/docker/registry/config.yml"};
 
     (void)unused;
     CHECK_CASES(cases, &params);

@@ -182,15 +182,15 @@ static struct probe_state *init_probe(struct world_fixture *fixture, const char 
     probe->applicable = true;
     probe->streak = 899;
     probe->health_changed_at = AGO(899);
-    probe->started = AGO(0.4);
-    probe->ended = AGO(0.398);
-    probe->success_started = AGO(0.4);
+    probe->started_at = AGO(0.4);
+    probe->ended_at = AGO(0.398);
+    probe->success_started_at = AGO(0.4);
     probe->duration_ns = 2 * NS_PER_MS;
     probe->attempts = 900;
     SET_TEXT(probe->text, "200 in 2 ms");
     histogram_add(&probe->durations, 2 * NS_PER_MS);
     memset(probe->history, PROBE_OUTCOME_SUCCESS, sizeof(probe->history));
-    probe->history_count = PROBE_HISTORY;
+    probe->history_count = PROBE_HISTORY_LENGTH;
     return probe;
 }
 
@@ -207,7 +207,7 @@ static void init_probes(struct world_fixture *fixture)
     probe->reason = PROBE_REASON_STATUS;
     probe->failures[PROBE_REASON_STATUS] = 4;
     probe->failures[PROBE_REASON_TIMEOUT] = 1;
-    probe->failure_started = AGO(75);
+    probe->failure_started_at = AGO(75);
     probe->health_changed_at = AGO(60);
     probe->write_quorum = 9;
     probe->writable = PROBE_ABILITY_NO;
@@ -466,7 +466,7 @@ void world_fixture_init_down(struct world_fixture *fixture)
     SET_TEXT(fixture->registries[0].drift, "n1 runs 9c1b, this node 3f2a");
     fixture->probes.states[2].health = PROBE_UNKNOWN;
     SET_TEXT(fixture->probes.states[2].text, "no answer\033[2J in 12 s");
-    fixture->probes.states[3].shallow = true;
+    fixture->probes.states[3].storage_untested = true;
     world->operator.probes[0] =(struct operator_probe){"minio-read",
                                                        world->wall_ns - 300 * NS_PER_S, 1000};
     world->operator.probe_count = 1;

@@ -51,9 +51,9 @@ static void write_history(const struct field_context *ctx, FILE *out)
     const struct probe_state *probe = ctx->object;
 
     for (unsigned i = 0; i < probe->history_count; i++) {
-        const unsigned slot = probe->history_next + PROBE_HISTORY - probe->history_count + i;
+        const unsigned slot = probe->history_next + PROBE_HISTORY_LENGTH - probe->history_count + i;
 
-        fputc(marks[probe->history[slot % PROBE_HISTORY]], out);
+        fputc(marks[probe->history[slot % PROBE_HISTORY_LENGTH]], out);
     }
 }
 
@@ -123,7 +123,7 @@ FIELD_DEFINE_NUMBER(is_readable, probe_state, ability_flag(object->readable))
 FIELD_DEFINE_NUMBER(is_writable, probe_state, ability_flag(object->writable))
 
 /* An s3 or file probe has tested reads and writes itself; a MinIO probe reports the quorum. */
-static int64_t storage_flag(const struct field_context *ctx, enum probe_check check,
+static int64_t storage_flag(const struct field_context *ctx, enum probe_minio_check check,
                             int64_t observed)
 {
     const struct probe_state *probe = ctx->object;
@@ -162,11 +162,12 @@ static const struct field fields[] = {
      FIELD_GAUGE("regha_probe_state", "state"), .help = "Health of the probe."},
     {"health_seconds", "FOR", "for", VALUE(AGO, health_changed_at),
      .help = "Time since the health last changed."},
-    {"age_seconds", "ASKED", "asked, ago", VALUE(AGO, ended),
+    {"age_seconds", "ASKED", "asked, ago", VALUE(AGO, ended_at),
      .help = "Time since the last attempt ended."},
     {"duration_seconds", "TOOK", "took", VALUE(DURATION, duration_ns),
      .known = FIELD_IF_SET(probe_state, attempts), .help = "Duration of the last attempt."},
-    {"shallow", "SHALLOW", "shallow", VALUE(FLAG, shallow), FIELD_GAUGE("regha_probe_shallow"),
+    {"shallow", "SHALLOW", "shallow", VALUE(FLAG, storage_untested),
+     FIELD_GAUGE("regha_probe_shallow"),
      .help = "Whether the registry demanded credentials, so that nothing was read."},
     {"url", NULL, "url", VALUE(NAME, params.url), .help = "URL that the probe asks."},
     {"read", NULL, "reads", FIELD_WRITE(TEXT, write_read_target),
@@ -211,12 +212,12 @@ static const struct field fields[] = {
      .help = "Duration that 99 of 100 attempts did not exceed."},
     {"history", "HISTORY", "history", FIELD_WRITE(TEXT, write_history),
      .help = "Last attempts, the newest at the right: + passed, ! failed, ? unclear."},
-    {"late_seconds", NULL, "asked late by", VALUE(DURATION, late_ns),
+    {"late_seconds", NULL, "asked late by", VALUE(DURATION, start_delay_ns),
      .known = FIELD_IF_SET(probe_state, attempts),
      .help = "Delay of the last attempt after the time it was due."},
-    {"last_success_seconds", NULL, "last success, ago", VALUE(AGO, success_started),
+    {"last_success_seconds", NULL, "last success, ago", VALUE(AGO, success_started_at),
      .help = "Time since the last successful attempt."},
-    {"first_failure_seconds", NULL, "failing for", VALUE(AGO, failure_started),
+    {"first_failure_seconds", NULL, "failing for", VALUE(AGO, failure_started_at),
      .help = "Time since the first failure after that attempt."},
     {"readable", NULL, "readable", FIELD_GET(FLAG, is_readable),
      .help = "Whether the last attempt could read the storage, if the probe tests that."},

@@ -101,7 +101,7 @@ static void check_probe(struct health_report *report, const struct probe_state *
              !is_non_minio_storage(report, probe))
         health_report_add(report, HEALTH_NOTE, hint, "probe %s has no clear result: %s",
                           probe->params.name, probe->text);
-    if (probe->shallow && probe->health != PROBE_NOT_APPLICABLE)
+    if (probe->storage_untested && probe->health != PROBE_NOT_APPLICABLE)
         health_report_add(
             report, HEALTH_NOTE, hint,
             "probe %s is shallow: the registry asks for credentials, so nothing is read from "
@@ -202,8 +202,8 @@ static void check_wanted_registry(struct health_report *report,
             report, HEALTH_DOWN, hint,
             "reads fail: %s; registry %s answers, and its storage does not serve it %s",
             cause_of(report, ready_probe), name,
-            health_report_since(ready_probe->failure_started.ns != 0
-                                    ? ready_probe->failure_started.ns
+            health_report_since(ready_probe->failure_started_at.ns != 0
+                                    ? ready_probe->failure_started_at.ns
                                     : registry->status.started_ns,
                                 report->now, ago));
     else if (is_running(report->world, registry) && ready_probe &&

@@ -57,8 +57,9 @@ static struct role_shared_probe shared_of(const struct core *core, const struct 
     struct role_shared_probe shared = {
         .health = state->health,
         .changed = state->health_changed_at,
-        .failure_started = state->failure_started,
-        .failed_attempt_start = {state->outcome == PROBE_OUTCOME_FAILURE ? state->started.ns : 0},
+        .failure_started = state->failure_started_at,
+        .failed_attempt_start = {state->outcome == PROBE_OUTCOME_FAILURE ? state->started_at.ns
+                                                                         : 0},
         .interval_ns = state->params.interval_ns,
         .timeout_ns = state->params.timeout_ns,
         .is_refused =
@@ -80,7 +81,7 @@ static bool is_healthy(const struct world *world, const struct world_registry *r
 {
     const struct probe_state *ready = world_ready_probe(world, registry);
     const struct monotime started = {registry->status.started_ns};
-    const bool is_up = !ready || (ready->health == PROBE_UP && ready->failure_started.ns == 0);
+    const bool is_up = !ready || (ready->health == PROBE_UP && ready->failure_started_at.ns == 0);
 
     return is_up && world_ready_is_alive(registry) && world_ready_serves(world, registry) &&
            monotime_since(started, now) >= RECOVERED_NS &&
@@ -143,7 +144,7 @@ static int registry_index_of(const struct gather *gather, const char *probe)
 static void use_peer_results(const struct core *core, const struct probe_state *state,
                              struct monotime now, struct role_store_backend *backend)
 {
-    struct role_shared_probe shared = {.failure_started = state->failure_started};
+    struct role_shared_probe shared = {.failure_started = state->failure_started_at};
 
     add_peer_successes(&shared, &core->world, state->params.depends, now);
     backend->health = shared.contradicted_since.ns != 0 ? PROBE_UP : PROBE_UNKNOWN;
@@ -161,12 +162,12 @@ static bool is_storage_in_doubt(const struct core *core, const struct probe_stat
     if (!backend)
         return false;
     struct role_store_backend store = {backend->health, backend->health_changed_at,
-                                       backend->success_started, core->store_failed_at};
+                                       backend->success_started_at, core->store_failed_at};
     if (backend->health == PROBE_NOT_APPLICABLE)
         use_peer_results(core, state, now, &store);
     const int64_t recover_ns =
         params->interval_ns * (params->rise + params->fall) + params->timeout_ns;
-    return role_store_in_doubt(&store, state->failure_started, recover_ns, now);
+    return role_store_in_doubt(&store, state->failure_started_at, recover_ns, now);
 }
 
 static bool is_required(const struct gather *gather, const char *name)
@@ -192,7 +193,7 @@ static void gather_requirements(const struct core *core, const struct world_rout
         evidence->requirements[evidence->requirement_count++] = (struct role_requirement){
             .health = state->health,
             .scope = state->params.scope,
-            .is_storage = probe_params_are_storage(&state->params),
+            .is_storage = probe_params_is_storage_probe(&state->params),
             .reads_storage = state->params.depends[0] != '\0',
             .storage_in_doubt = is_storage_in_doubt(core, state, now),
             .registry = registry_index_of(gather, name),
@@ -242,9 +243,9 @@ static void gather_store(const struct core *core, struct gather *gather,
         add_store(gather, state->params.name, uses, &shared);
         return;
     }
-    add_store(gather, state->params.name, state->is_full ? 0 : ROLE_STORE_WRITE, &shared);
+    add_store(gather, state->params.name, state->is_storage_full ? 0 : ROLE_STORE_WRITE, &shared);
     shared.health = PROBE_DOWN;
-    shared.changed = shared.failure_started = state->readable_changed;
+    shared.changed = shared.failure_started = state->readable_changed_at;
     if (state->readable == PROBE_ABILITY_YES) {
         shared.health = PROBE_UP;
         shared.failure_started = (struct monotime){0};
@@ -259,7 +260,8 @@ static void gather_stores(const struct core *core, struct gather *gather, struct
     for (size_t i = 0; i < probe_set_count(probes); i++) {
         const struct probe_state *state = probe_set_state(probes, i);
 
-        if (state->params.scope == PROBE_SCOPE_SHARED && probe_params_are_storage(&state->params))
+        if (state->params.scope == PROBE_SCOPE_SHARED &&
+            probe_params_is_storage_probe(&state->params))
             gather_store(core, gather, state, now);
     }
 }

@@ -8,7 +8,8 @@
 
 static bool is_store(const struct probe_state *state)
 {
-    return state->params.scope == PROBE_SCOPE_SHARED && probe_params_are_storage(&state->params);
+    return state->params.scope == PROBE_SCOPE_SHARED &&
+           probe_params_is_storage_probe(&state->params);
 }
 
 static int find_keys(void *owner, const char *config, struct s3_config *ret_s3)
@@ -76,7 +77,7 @@ void store_watch_handle_result(struct core *core, const struct probe_state *stat
         core->store_failed_at = now;
     if (state->outcome == PROBE_OUTCOME_UNKNOWN || state->streak != 1 || is_store(state))
         return;
-    if (probe_params_are_storage(&state->params) || state->params.depends[0] != '\0')
+    if (probe_params_is_storage_probe(&state->params) || state->params.depends[0] != '\0')
         store_watch_probe_now(core, now);
 }
 
@@ -84,7 +85,7 @@ void store_watch_handle_result(struct core *core, const struct probe_state *stat
 static bool is_due(const struct probe_state *state, struct monotime now)
 {
     return state->health == PROBE_DOWN && state->params.type == PROBE_TYPE_S3 &&
-           monotime_since(state->started, now) >= DOWN_INTERVAL_NS;
+           monotime_since(state->started_at, now) >= DOWN_INTERVAL_NS;
 }
 
 bool store_watch_peer_needs_proof(const struct world *world, const struct probe_state *state,
@@ -103,7 +104,7 @@ bool store_watch_peer_needs_proof(const struct world *world, const struct probe_
             continue;
         const struct monotime proof =
             monotime_add(node->status_at, ROLE_STATUS_DELAY_NS - theirs->failure_age_ns);
-        needs_probe |= monotime_since(proof, now) > 0 && state->success_started.ns <= proof.ns;
+        needs_probe |= monotime_since(proof, now) > 0 && state->success_started_at.ns <= proof.ns;
     }
     return needs_probe;
 }

@@ -73,7 +73,8 @@ static int check_storage(const struct world *world, struct err *err)
         if (probe->healing_drives > 0)
             return err_set(err, EAGAIN, "the storage is healing, says probe %s",
                            probe->params.name);
-        if (probe_params_are_storage(&probe->params) && probe->health == PROBE_DOWN && !may_be_full)
+        if (probe_params_is_storage_probe(&probe->params) && probe->health == PROBE_DOWN &&
+            !may_be_full)
             return err_set(err, EAGAIN, "the storage's probe %s is down: %s", probe->params.name,
                            probe->text);
     }

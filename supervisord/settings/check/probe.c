@@ -35,7 +35,7 @@ static const struct {
     {FIELD_OFFSET(bucket.region), TYPE_BIT(S3), SETTINGS_FAULT_ONLY_S3},
     {FIELD_OFFSET(bucket.read_key), TYPE_BIT(S3), SETTINGS_FAULT_ONLY_S3},
     {FIELD_OFFSET(bucket.write_key), TYPE_BIT(S3), SETTINGS_FAULT_ONLY_S3},
-    {FIELD_OFFSET(keys_of), TYPE_BIT(S3), SETTINGS_FAULT_ONLY_S3},
+    {FIELD_OFFSET(registry_config_path), TYPE_BIT(S3), SETTINGS_FAULT_ONLY_S3},
     {FIELD_OFFSET(components), TYPE_BIT(HARBOR), SETTINGS_FAULT_ONLY_HARBOR},
     {FIELD_OFFSET(arguments), TYPE_BIT(EXEC), SETTINGS_FAULT_ONLY_EXEC},
     {FIELD_OFFSET(file.require_mount), TYPE_BIT(FILE), SETTINGS_FAULT_ONLY_FILE},
@@ -130,10 +130,12 @@ static void check_s3(struct settings_check *check, const struct probe_params *pr
 {
     const struct probe_bucket *bucket = &probe->bucket;
 
-    if (probe->keys_of[0] && !is_registry_config(check->settings, probe->keys_of))
-        settings_check_add_finding(check, SETTINGS_FAULT_NO_CONFIG, probe->keys_of, NULL);
+    if (probe->registry_config_path[0] &&
+        !is_registry_config(check->settings, probe->registry_config_path))
+        settings_check_add_finding(check, SETTINGS_FAULT_NO_CONFIG, probe->registry_config_path,
+                                   NULL);
     if (bucket->name[0] == '\0' || bucket->read_key[0] == '\0' ||
-        (probe->credentials[0] == '\0' && probe->keys_of[0] == '\0'))
+        (probe->credentials[0] == '\0' && probe->registry_config_path[0] == '\0'))
         settings_check_add_finding(check, SETTINGS_FAULT_S3_INCOMPLETE, &probe->type, NULL);
     if (!is_object_name(bucket->name, false))
         settings_check_add_finding(check, SETTINGS_FAULT_OBJECT_FORM, bucket->name, NULL);

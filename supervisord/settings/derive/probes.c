@@ -252,7 +252,8 @@ static void add_live(const struct context *context, const struct url *endpoint)
         require_probe(derive, router, added->name);
 }
 
-static void add_cluster(const struct context *context, enum probe_check check, const char *name)
+static void add_cluster(const struct context *context, enum probe_minio_check check,
+                        const char *name)
 {
     struct probe_params probe = {.type = PROBE_TYPE_MINIO,
                                  .check = (uint8_t)check,
@@ -330,7 +331,7 @@ static void add_redis_probes(const struct context *context)
 
 /* Returns a minio probe with this check and URL. A NULL `url` matches any. */
 static const struct probe_params *find_minio(const struct settings *settings,
-                                             enum probe_check check, const char *url)
+                                             enum probe_minio_check check, const char *url)
 {
     for (size_t i = 0; i < settings->probe_count; i++) {
         const struct probe_params *probe = &settings->probes[i];

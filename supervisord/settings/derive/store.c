@@ -102,7 +102,8 @@ static bool make_bucket_probe(const struct settings_registry *registry,
     snprintf(probe.bucket.region, sizeof(probe.bucket.region), "%.*s",
              (int)sizeof(probe.bucket.region) - 1,
              is_region_name(facts->region) ? facts->region : "us-east-1");
-    snprintf(probe.keys_of, sizeof(probe.keys_of), "%s", registry->params.config);
+    snprintf(probe.registry_config_path, sizeof(probe.registry_config_path), "%s",
+             registry->params.config);
     if (!facts->is_accessible || !format_storage_url(facts, probe.url) ||
         !format_object_key(facts->root, READ_KEY, probe.bucket.read_key) || !is_valid_probe(&probe))
         return false;

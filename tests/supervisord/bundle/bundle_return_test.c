@@ -52,13 +52,13 @@ static void set_bucket_probe(enum bucket bucket)
     struct probe_state *probe = &fixture.probes.states[2];
 
     probe->params = (struct probe_params){.name = "bucket", .type = PROBE_TYPE_S3};
-    strcpy(probe->params.keys_of,
+    strcpy(probe->params.registry_config_path,
            bucket == BUCKET_OF_OTHER_REGISTRY ? "/other.yml" : registry->settings.params.config);
     if (bucket == BUCKET_OK)
         return;
-    probe->success_started.ns = registry->status.started_ns - 2;
+    probe->success_started_at.ns = registry->status.started_ns - 2;
     if (bucket == BUCKET_OK_BEFORE_START || bucket == BUCKET_DENIED_BEFORE_START)
-        probe->started.ns = registry->status.started_ns - 1;
+        probe->started_at.ns = registry->status.started_ns - 1;
     if (bucket == BUCKET_INCONCLUSIVE)
         probe->outcome = PROBE_OUTCOME_UNKNOWN;
     if (bucket == BUCKET_OK_BEFORE_START || bucket == BUCKET_INCONCLUSIVE)
@@ -66,7 +66,7 @@ static void set_bucket_probe(enum bucket bucket)
     probe->health = PROBE_DOWN;
     probe->outcome = PROBE_OUTCOME_FAILURE;
     probe->reason = bucket == BUCKET_TIMEOUT ? PROBE_REASON_TIMEOUT : PROBE_REASON_DENIED;
-    probe->failure_started = probe->started;
+    probe->failure_started_at = probe->started_at;
     fixture.world.operator.probes[0] =(struct operator_probe){"bucket", 1, 1000};
     fixture.world.operator.probe_count = bucket == BUCKET_PROBE_DISABLED;
 }
@@ -80,7 +80,7 @@ static void test_bucket_probe_is_trial_evidence(void **state)
     (void)state;
     for (const struct row *row = rows; row < rows + ARRAY_SIZE(rows); row++) {
         world_fixture_init_healthy(&fixture);
-        ready_probe->shallow = row->ready_probe == READY_SHALLOW;
+        ready_probe->storage_untested = row->ready_probe == READY_SHALLOW;
         ready_probe->params.type = row->ready_probe == READY_CACHE          ? PROBE_TYPE_HTTP
                                    : row->ready_probe == READY_CONNECT_ONLY ? PROBE_TYPE_TCP
                                                                             : PROBE_TYPE_REGISTRY;

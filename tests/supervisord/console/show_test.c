@@ -96,7 +96,7 @@ static void test_shows_unknown_and_empty_state(void **state)
     fixture.registries[0].is_reported = false;
     fixture.probes.states[0].attempts = 0;
     fixture.probes.states[0].health = PROBE_UNKNOWN;
-    fixture.probes.states[0].health_changed_at = fixture.probes.states[0].ended =
+    fixture.probes.states[0].health_changed_at = fixture.probes.states[0].ended_at =
         (struct monotime){0};
     fixture.peers[0].last_seen.ns = 0;
     fixture.peers[0].reachable = false;

@@ -142,7 +142,8 @@ static void test_health_while_registry_starts(void **state)
     world_fixture_init_healthy(&fixture);
     registry->status.state = REGISTRY_STARTING; /* Its probe has succeeded since the start. */
     expect_issue(0, NULL);
-    fixture.probes.states[3].success_started = (struct monotime){registry->status.started_ns - 1};
+    fixture.probes.states[3].success_started_at =
+        (struct monotime){registry->status.started_ns - 1};
     expect_issue(2, "registry registry is to run here and is starting");
     registry->status.started_ns = fixture.now.ns - 50 * NS_PER_MS;
     expect_issue(1, "registry registry has been started and does not serve yet");
@@ -159,7 +160,7 @@ static void test_degraded_until_first_readiness_result(void **state)
 
     (void)state;
     world_fixture_init_healthy(&fixture);
-    ready->success_started = (struct monotime){0};
+    ready->success_started_at = (struct monotime){0};
     ready->health = PROBE_UNKNOWN;
     snprintf(ready->text, sizeof(ready->text), "500 in 2 ms");
     expect_issue(
@@ -293,7 +294,7 @@ static void test_down_if_storage_reads_fail(void **state)
     ready->outcome = PROBE_OUTCOME_FAILURE;
     ready->fault = PROBE_FAULT_READ_FAILS;
     ready->streak = 1;
-    ready->failure_started.ns = fixture.now.ns - 2 * NS_PER_S;
+    ready->failure_started_at.ns = fixture.now.ns - 2 * NS_PER_S;
     snprintf(ready->text, sizeof(ready->text), "500 in 2 ms, UNKNOWN");
     expect_issue(0, NULL);
     ready->streak = 2;
@@ -429,7 +430,7 @@ static void test_reports_what_blocks_pulls(void **state)
 
     (void)state;
     world_fixture_init_healthy(&fixture);
-    local_probe->blocker = PROBE_BLOCKER_NAME;
+    local_probe->blocker = PROBE_BLOCKER_CERT_NAME;
     snprintf(local_probe->text, sizeof(local_probe->text), "the cause");
     expect_issue(1, "pulls may fail: probe minio-read: the cause");
     memcpy(fixture.registries[0].settings.vip_probe, local_probe->params.name, PROBE_NAME_BYTES);

@@ -82,12 +82,13 @@ static void test_read_state_has_own_change_time(void **unused)
     world_fixture_init(&fixture);
     struct probe_state *bucket = &fixture.probes.states[fixture.probes.count - 1];
     bucket->health_changed_at.ns = fixture.now.ns - 300 * NS_PER_S;
-    bucket->readable_changed.ns = fixture.now.ns - NS_PER_S;
+    bucket->readable_changed_at.ns = fixture.now.ns - NS_PER_S;
     gather(&rows[1], &fixture, &got);
     assert_int_equal(got.evidence.stores[2].shared.changed.ns, bucket->health_changed_at.ns);
-    assert_int_equal(got.evidence.stores[3].shared.changed.ns, bucket->readable_changed.ns);
+    assert_int_equal(got.evidence.stores[3].shared.changed.ns, bucket->readable_changed_at.ns);
     gather(&rows[2], &fixture, &got);
-    assert_int_equal(got.evidence.stores[3].shared.failure_started.ns, bucket->readable_changed.ns);
+    assert_int_equal(got.evidence.stores[3].shared.failure_started.ns,
+                     bucket->readable_changed_at.ns);
 }
 
 static void test_full_storage_is_not_write_evidence(void **unused)
@@ -97,7 +98,7 @@ static void test_full_storage_is_not_write_evidence(void **unused)
 
     (void)unused;
     world_fixture_init(&fixture);
-    fixture.probes.states[fixture.probes.count - 1].is_full = true;
+    fixture.probes.states[fixture.probes.count - 1].is_storage_full = true;
     gather(&rows[1], &fixture, &got);
     assert_int_equal(got.evidence.stores[2].uses, 0);
     assert_int_equal(got.evidence.stores[3].uses, ROLE_STORE_READ);
@@ -120,7 +121,7 @@ static void test_registry_recovers_after_stable_period(void **unused)
     gather_evidence(&core, &fixture.routers[0], fixture.now, &got);
     assert_false(got.evidence.registries[0].is_healthy);
     ready->health_changed_at = monotime_add(fixture.now, -5 * NS_PER_S);
-    ready->failure_started = fixture.now;
+    ready->failure_started_at = fixture.now;
     gather_evidence(&core, &fixture.routers[0], fixture.now, &got);
     assert_false(got.evidence.registries[0].is_healthy);
 }
@@ -277,7 +278,7 @@ static void test_peers_substitute_for_disabled_storage_probe(void **unused)
     assert_string_equal(fixture.routers[0].settings.requires[0], read_probe -> params.name);
     snprintf(read_probe->params.depends, sizeof(read_probe->params.depends), "%s",
              storage_probe->params.name);
-    read_probe->failure_started = monotime_add(fixture.now, -100 * NS_PER_S);
+    read_probe->failure_started_at = monotime_add(fixture.now, -100 * NS_PER_S);
     storage_probe->health = PROBE_UNKNOWN;
     gather_evidence(&core, &fixture.routers[0], fixture.now, &got);
     assert_true(got.evidence.requirements[0].storage_in_doubt);

@@ -191,8 +191,8 @@ static struct probe_state success_at(int64_t started_ns, int64_t ended_ns)
         .params = {.name = "registry-read"},
         .health = PROBE_UP,
         .outcome = PROBE_OUTCOME_SUCCESS,
-        .started = {started_ns},
-        .ended = {ended_ns},
+        .started_at = {started_ns},
+        .ended_at = {ended_ns},
     };
 }
 

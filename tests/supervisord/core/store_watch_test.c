@@ -43,7 +43,7 @@ static void test_failing_peer_needs_newer_success(void **unused)
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
         const struct row *row = &rows[i];
         struct probe_state state = {.health = row->health,
-                                    .success_started = {now.ns - row->success_ago_ns}};
+                                    .success_started_at = {now.ns - row->success_ago_ns}};
         struct world_node node = {
             .self = row->is_self, .reachable = true, .status_at = {now.ns - S}};
         struct world_node *pointer = &node;

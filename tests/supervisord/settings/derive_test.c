@@ -518,7 +518,8 @@ static void test_registry_ca_file(void **state)
     assert_false(find_probe(settings, "minio")->tls_verify);
     for (size_t i = 0; i < settings->probe_count; i++)
         if (strstr(settings->probes[i].url, "10.0.0.50"))
-            assert_true(!settings->probes[i].keys_of[0] && !settings->probes[i].credentials[0]);
+            assert_true(!settings->probes[i].registry_config_path[0] &&
+                        !settings->probes[i].credentials[0]);
     settings_free(settings);
 }
 

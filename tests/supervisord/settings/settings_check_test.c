@@ -657,7 +657,7 @@ static void s3_probe_without_credentials(struct fixture *fixture)
 static void keys_of_unknown_config(struct fixture *fixture)
 {
     set_s3_probe(fixture);
-    SET(fixture->probes[0].keys_of, "/etc/other.yml");
+    SET(fixture->probes[0].registry_config_path, "/etc/other.yml");
 }
 
 static void invalid_object_key(struct fixture *fixture)
