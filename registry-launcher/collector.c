@@ -10,7 +10,7 @@
 #include "base/os/process.h"
 #include "registry-launcher/spawn/allowlist.h"
 
-#define TIMEOUT_NS (7 * 24 * NS_PER_HOUR)
+#define COLLECTOR_TIMEOUT_NS (7 * 24 * NS_PER_HOUR)
 
 struct start {
     struct registry_backend_start registry;
@@ -27,12 +27,12 @@ static void exec_collector(const void *argument)
     if (dup2(start->socket, STDIN_FILENO) < 0)
         (void)err_errno(&err, "cannot pass the socket on");
     else
-        registry_program_exec_other(&start->registry, start->program, &err);
+        registry_program_exec_tool(&start->registry, start->program, &err);
     dprintf(STDERR_FILENO, "%s\n", err.text);
 }
 
-static void handle_done(void *owner, const struct registry_runner_exit *exit_info,
-                        struct monotime now)
+static void handle_collector_exit(void *owner, const struct registry_runner_exit *exit_info,
+                                  struct monotime now)
 {
     const struct registry_collector *collector = owner;
     char quoted[2 * ERR_TEXT_BYTES];
@@ -49,16 +49,16 @@ static int start_collector(struct registry_collector *collector, struct registry
 {
     const struct registry_context *context = instance->context;
     char digest[REGISTRY_DIGEST_BYTES];
-    struct registry_allowlist_entry allowed;
+    struct registry_allowlist_entry allowlist_entry;
     struct start start = {.registry = {.params = &instance->goal.params,
-                                       .allowed = &allowed,
+                                       .allowlist_entry = &allowlist_entry,
                                        .bundle_dir = context->bundle_dir,
                                        .digest = digest},
                           .socket = socket};
     const char *const argv[] = {start.program, NULL};
-    const struct registry_runner_job job = {.user = allowed.user,
+    const struct registry_runner_job job = {.user = allowlist_entry.user,
                                             .argv = argv,
-                                            .timeout_ns = TIMEOUT_NS,
+                                            .timeout_ns = COLLECTOR_TIMEOUT_NS,
                                             .execute = exec_collector,
                                             .argument = &start};
 
@@ -72,8 +72,8 @@ static int start_collector(struct registry_collector *collector, struct registry
     if (registry_bundle_choice_select(&instance->bundle, now, digest) != REGISTRY_BUNDLE_READY)
         return err_set(err, ENOENT, "the registry's bundle is not in its folder");
     memcpy(collector->name, instance->status.name, sizeof(collector->name));
-    int r =
-        registry_allowlist_lookup(context->allowlist_path, collector->name, NULL, &allowed, err);
+    int r = registry_allowlist_lookup(context->allowlist_path, collector->name, NULL,
+                                      &allowlist_entry, err);
     if (r == 0)
         r = process_find_program("", "regha-gc", start.program, err);
     return r < 0 ? r : registry_runner_start(runner, &job, now, err);
@@ -93,7 +93,7 @@ void registry_collector_init(struct registry_collector *collector, struct loop *
 {
     for (size_t i = 0; i < 2; i++) {
         registry_runner_init(&collector->runners[i], loop, "collector", collector);
-        collector->runners[i].done = handle_done;
+        collector->runners[i].done = handle_collector_exit;
     }
 }
 

@@ -10,9 +10,9 @@ static unsigned begin_attempt(struct registry_fsm *fsm, struct monotime now)
 {
     fsm->spawning = true;
     fsm->killed = false;
-    fsm->port_is_held = false;
+    fsm->waits_for_port = false;
     fsm->deadline = monotime_add(now, REGISTRY_FSM_SPAWN_TIMEOUT_NS);
-    return REGISTRY_FSM_CAPTURE | REGISTRY_FSM_SPAWN;
+    return REGISTRY_FSM_CAPTURE_FILES | REGISTRY_FSM_SPAWN;
 }
 
 static unsigned enter_starting(struct registry_fsm *fsm, struct monotime now)
@@ -61,7 +61,7 @@ static void enter_stopped(struct registry_fsm *fsm)
 {
     fsm->state = REGISTRY_STOPPED;
     fsm->spawning = false;
-    fsm->port_is_held = false;
+    fsm->waits_for_port = false;
     fsm->deadline = MONOTIME_NEVER;
 }
 
@@ -117,7 +117,7 @@ static unsigned handle_goal_while_up(struct registry_fsm *fsm, const struct regi
 {
     if (fsm->should_run && !restart)
         return 0; /* Changed parameters are shown as drift and do not cause a restart. */
-    if (fsm->port_is_held) {
+    if (fsm->waits_for_port) {
         if (!fsm->should_run)
             enter_stopped(fsm); /* There is no process yet. */
         return 0;
@@ -142,14 +142,14 @@ static unsigned handle_goal(struct registry_fsm *fsm, const struct registry_fsm_
                             struct monotime now)
 {
     const bool restart = !goal->is_first && goal->restart_serial != fsm->restart_serial;
-    const bool wanted_again = goal->should_run && !fsm->should_run;
-    const unsigned actions = goal->changed ? REGISTRY_FSM_CAPTURE : 0;
+    const bool is_requested_again = goal->should_run && !fsm->should_run;
+    const unsigned actions = goal->config_changed ? REGISTRY_FSM_CAPTURE_FILES : 0;
 
     fsm->should_run = goal->should_run;
     fsm->restart_serial = goal->restart_serial;
     fsm->drain_ns = goal->drain_ns;
     fsm->restart = goal->restart;
-    if (restart || goal->changed)
+    if (restart || goal->config_changed)
         registry_restart_reset(&fsm->history);
 
     switch (fsm->state) {
@@ -161,9 +161,9 @@ static unsigned handle_goal(struct registry_fsm *fsm, const struct registry_fsm_
         return actions | handle_goal_while_up(fsm, goal, restart, now);
     case REGISTRY_BACKOFF:
     case REGISTRY_FAILED:
-        return actions | handle_goal_while_down(fsm, restart || goal->changed, now);
+        return actions | handle_goal_while_down(fsm, restart || goal->config_changed, now);
     case REGISTRY_STOPPING:
-        return actions | (wanted_again ? handle_goal_while_stopping(fsm, goal, now) : 0);
+        return actions | (is_requested_again ? handle_goal_while_stopping(fsm, goal, now) : 0);
     case REGISTRY_STATES:
         return actions;
     }
@@ -184,7 +184,7 @@ static unsigned handle_timer(struct registry_fsm *fsm, struct monotime now)
 {
     if (!monotime_reached(fsm->deadline, now))
         return 0;
-    if (fsm->port_is_held)
+    if (fsm->waits_for_port)
         return begin_attempt(fsm, now);
     if (fsm->spawning || fsm->state == REGISTRY_STOPPING)
         return kill_with_retry(fsm, now);
@@ -225,7 +225,7 @@ static unsigned handle_exited(struct registry_fsm *fsm, enum registry_cause caus
 {
     fsm->cause = cause;
     if (fsm->state == REGISTRY_STOPPING) {
-        fsm->cause = fsm->killed ? REGISTRY_CAUSE_KILLED : REGISTRY_CAUSE_ASKED;
+        fsm->cause = fsm->killed ? REGISTRY_CAUSE_KILLED : REGISTRY_CAUSE_STOP_REQUESTED;
         return handle_stopped(fsm, now);
     }
     if (never_ran(fsm, cause)) {
@@ -266,7 +266,7 @@ static void handle_port_held(struct registry_fsm *fsm, struct monotime now)
     if (!fsm->spawning || fsm->state == REGISTRY_STOPPING)
         return;
     fsm->spawning = false;
-    fsm->port_is_held = true;
+    fsm->waits_for_port = true;
     fsm->deadline =
         monotime_add(now, poll_fast ? REGISTRY_FSM_PORT_POLL_NS : REGISTRY_FSM_PORT_SLOW_POLL_NS);
 }
@@ -274,7 +274,7 @@ static void handle_port_held(struct registry_fsm *fsm, struct monotime now)
 static unsigned handle_drained(struct registry_fsm *fsm, struct monotime now)
 {
     fsm->is_draining = false;
-    return fsm->port_is_held ? begin_attempt(fsm, now) : 0;
+    return fsm->waits_for_port ? begin_attempt(fsm, now) : 0;
 }
 
 struct monotime registry_fsm_deadline(const struct registry_fsm *fsm)

@@ -63,7 +63,7 @@ enum registry_fsm_event_kind {
 
 struct registry_fsm_goal {
     bool should_run;
-    bool changed;  /* The parameters or the bundle differ from the previous goal. */
+    bool config_changed; /* The parameters or the bundle differ from the previous goal. */
     bool is_first; /* First goal from this sender: its serial is recorded but causes no restart. */
     bool can_hand_over; /* The serving process may drain while its successor starts. */
     uint32_t restart_serial;
@@ -80,7 +80,7 @@ struct registry_fsm_event {
 
 /* Actions that the caller performs, lowest bit first. */
 enum registry_fsm_action {
-    REGISTRY_FSM_CAPTURE = 1 << 0, /* Capture the registry's files again. */
+    REGISTRY_FSM_CAPTURE_FILES = 1 << 0, /* Capture the registry's files again. */
     REGISTRY_FSM_KILL_DRAINING = 1 << 1,
     /* The caller reports EXITED afterward, even if there was no process yet. */
     REGISTRY_FSM_TERM = 1 << 2,
@@ -92,10 +92,10 @@ enum registry_fsm_action {
 
 struct registry_fsm {
     enum registry_state state;
-    bool should_run;   /* The goal is to run the registry. */
-    bool spawning;     /* A start attempt is in progress. */
-    bool killed;       /* The launcher has sent SIGKILL. */
-    bool port_is_held; /* The next attempt waits for the draining process to release the port. */
+    bool should_run;     /* The goal is to run the registry. */
+    bool spawning;       /* A start attempt is in progress. */
+    bool killed;         /* The launcher has sent SIGKILL. */
+    bool waits_for_port; /* The next attempt waits for the draining process to release the port. */
     struct monotime handover_time;
     bool is_draining; /* A previous process is still draining. */
     bool draining_killed;

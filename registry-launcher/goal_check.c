@@ -17,7 +17,7 @@ static bool is_letter_or_digit(char byte)
            (byte >= '0' && byte <= '9');
 }
 
-bool registry_goal_check_name(const char *name)
+bool registry_goal_check_is_valid_name(const char *name)
 {
     if (!is_letter_or_digit(name[0]))
         return false;
@@ -102,15 +102,15 @@ bool registry_goal_check_is_path_list(const char *list, size_t list_bytes, size_
 
 static bool is_valid_restart(const struct registry_restart *restart)
 {
-    return restart->window_ns >= 0 && restart->first_ns >= 0 &&
-           restart->max_ns >= restart->first_ns;
+    return restart->window_ns >= 0 && restart->first_delay_ns >= 0 &&
+           restart->max_delay_ns >= restart->first_delay_ns;
 }
 
 const char *registry_goal_check_registry(const struct registry_goal *goal)
 {
     const struct registry_params *params = &goal->params;
 
-    if (!registry_goal_check_name(params->name))
+    if (!registry_goal_check_is_valid_name(params->name))
         return "its name must have letters, digits, '.', '_' and '-' only";
     if (params->config[0] != '/')
         return "the path of its configuration is not absolute";
@@ -151,7 +151,7 @@ static bool is_valid_state(const struct registry_hook_goal *goal, unsigned state
 {
     const bool is_common = state == REGISTRY_HOOK_NONE || state == REGISTRY_HOOK_STOP;
 
-    return is_common || goal->is_registry == (state >= REGISTRY_HOOK_REGISTRY);
+    return is_common || goal->is_registry == (state >= REGISTRY_HOOK_FIRST_REGISTRY_STATE);
 }
 
 static bool is_valid_timeout(int64_t timeout_ns)
@@ -161,7 +161,7 @@ static bool is_valid_timeout(int64_t timeout_ns)
 
 const char *registry_goal_check_hook(const struct registry_hook_goal *goal)
 {
-    if (!registry_goal_check_name(goal->name))
+    if (!registry_goal_check_is_valid_name(goal->name))
         return "its name must have letters, digits, '.', '_' and '-' only";
     if (!is_valid_state(goal, goal->state) || !is_valid_state(goal, goal->previous_state))
         return "its states are of something else";
@@ -178,7 +178,7 @@ const char *registry_goal_check_hook(const struct registry_hook_goal *goal)
 
 const char *registry_goal_check_exec(const struct registry_exec_goal *goal)
 {
-    if (!registry_goal_check_name(goal->name))
+    if (!registry_goal_check_is_valid_name(goal->name))
         return "its name must have letters, digits, '.', '_' and '-' only";
     if (goal->argv[0] != '/' ||
         !registry_goal_check_is_list(goal->argv, goal->argv_bytes, REGISTRY_GOAL_STRINGS_MAX))

@@ -24,7 +24,7 @@ const char *registry_goal_check_exec(const struct registry_exec_goal *goal);
  * Returns true if `name` is safe as a file and unit name: letters, digits, '.', '_' and '-',
  * starting with a letter or digit.
  */
-bool registry_goal_check_name(const char *name);
+bool registry_goal_check_is_valid_name(const char *name);
 
 /*
  * Fills `strings` with pointers to the entries of `list`, followed by NULL. Returns the number of

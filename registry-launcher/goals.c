@@ -7,8 +7,8 @@
 #include "base/os/process.h"
 #include "registry-launcher/collector.h"
 
-#define PEERS_MAX         8 /* Maximum connections: reghad and diagnostic clients. */
-#define STATE_INTERVAL_NS (1 * NS_PER_S)
+#define PEERS_MAX                8 /* Maximum connections: reghad and diagnostic clients. */
+#define STATE_REPORT_INTERVAL_NS (1 * NS_PER_S)
 
 struct peer {
     struct channel_peer *peer; /* NULL if the slot is free. */
@@ -54,7 +54,7 @@ static void handle_connected(void *owner, struct channel_peer *peer)
 
         (void)channel_send(peer, &registry_message_status, &instance->status, -1);
         if (capture->bundle_fd >= 0)
-            (void)channel_send(peer, &registry_message_bundle, &capture->captured,
+            (void)channel_send(peer, &registry_message_bundle, &capture->captured_bundle,
                                capture->bundle_fd);
     }
     const struct registry_hook_status *hook = registry_hooks_status(goals->hooks, 0);
@@ -81,7 +81,7 @@ static void start_collector(struct registry_goals *goals, const struct channel_m
     const struct registry_collect_goal *goal = message->value;
     struct registry_instance *instance = registry_supervise_find(goals->supervise, goal->name);
 
-    if (instance != NULL && instance->wanted && message->fd >= 0)
+    if (instance != NULL && instance->is_configured && message->fd >= 0)
         registry_collector_start(&goals->collector, instance, message->fd, now);
 }
 
@@ -102,7 +102,7 @@ static void handle_one_shot(struct registry_goals *goals, struct channel_message
     if (message->layout != &registry_message_read_goal)
         return;
     instance = registry_supervise_find(goals->supervise, read_goal->name);
-    if (instance != NULL && instance->wanted)
+    if (instance != NULL && instance->is_configured)
         registry_capture_request(&instance->capture, read_goal->serial, now);
 }
 
@@ -126,12 +126,12 @@ static void handle_goals(void *owner, struct channel_peer *peer,
 {
     struct registry_goals *goals = owner;
     struct peer *slot = find_peer(goals, peer);
-    const struct registry_goal *wanted[REGISTRY_STATE_FILES_MAX];
-    struct registry_supervise_set set = {.goals = wanted,
+    const struct registry_goal *desired_registries[REGISTRY_STATE_FILES_MAX];
+    struct registry_supervise_set set = {.goals = desired_registries,
                                          .partial = received->is_partial,
                                          .is_first = slot == NULL || !slot->has_sent_goals};
 
-    set.count = filter_messages(received, &registry_message_goal, (const void **)wanted,
+    set.count = filter_messages(received, &registry_message_goal, (const void **)desired_registries,
                                 REGISTRY_STATE_FILES_MAX);
     if (slot != NULL)
         slot->has_sent_goals = true;
@@ -157,7 +157,7 @@ static void handle_timer(struct loop_timer *timer, struct monotime now)
 
     process_state_read(goals->loop, &state);
     channel_broadcast(goals->server, &process_state_layout, &state);
-    (void)loop_timer_set(goals->loop, timer, monotime_add(now, STATE_INTERVAL_NS));
+    (void)loop_timer_set(goals->loop, timer, monotime_add(now, STATE_REPORT_INTERVAL_NS));
 }
 
 int registry_goals_open(struct loop *loop, const struct registry_goals_params *params,

@@ -91,7 +91,7 @@ static bool choose_bundle(struct registry_instance *instance, struct monotime no
     memcpy(instance->saved.digest, digest, sizeof(digest));
     snprintf(instance->saved.bundle, sizeof(instance->saved.bundle), "%s",
              state == REGISTRY_BUNDLE_READY ? digest : "");
-    registry_bundle_choice_keep(&instance->bundle, instance->saved.bundle);
+    registry_bundle_choice_mark_in_use(&instance->bundle, instance->saved.bundle);
     return true;
 }
 
@@ -101,12 +101,12 @@ static bool choose_bundle(struct registry_instance *instance, struct monotime no
  */
 static bool is_port_free(struct registry_instance *instance, struct monotime now)
 {
-    static const struct registry_fsm_event held = {.kind = REGISTRY_FSM_PORT_HELD};
+    static const struct registry_fsm_event port_held_event = {.kind = REGISTRY_FSM_PORT_HELD};
 
     if (!registry_port_is_taken(&instance->port))
         return true;
     if (instance->fsm.is_draining)
-        dispatch_event(instance, &held, NULL, now);
+        dispatch_event(instance, &port_held_event, NULL, now);
     else
         fail_start(instance, REGISTRY_CAUSE_PORT_TAKEN,
                    registry_port_describe_owner(&instance->port, now), now);
@@ -134,9 +134,9 @@ static int start_backend(struct registry_instance *instance,
 
 static void spawn(struct registry_instance *instance, struct monotime now)
 {
-    struct registry_allowlist_entry allowed;
+    struct registry_allowlist_entry allowlist_entry;
     const struct registry_backend_start start = {.params = &instance->goal.params,
-                                                 .allowed = &allowed,
+                                                 .allowlist_entry = &allowlist_entry,
                                                  .bundle_dir = instance->context->bundle_dir,
                                                  .digest = instance->saved.bundle,
                                                  .readonly = instance->goal.readonly,
@@ -147,7 +147,7 @@ static void spawn(struct registry_instance *instance, struct monotime now)
 
     instance->waits_for_bundle = false; /* This attempt replaces any that was waiting. */
     if (registry_allowlist_lookup(instance->context->allowlist_path, instance->status.name, NULL,
-                                  &allowed, &err) < 0)
+                                  &allowlist_entry, &err) < 0)
         fail_start(instance, REGISTRY_CAUSE_REFUSED, err.text, now);
     else if (!registry_program_is_allowed(&start, &failure))
         fail_start(instance, failure.cause, failure.detail, now);
@@ -174,11 +174,11 @@ static void resume_unit_start(struct registry_instance *instance, struct monotim
 static void handle_drained(void *owner, const struct registry_backend_exit *exit_info,
                            struct monotime now)
 {
-    static const struct registry_fsm_event drained = {.kind = REGISTRY_FSM_DRAINED};
+    static const struct registry_fsm_event drained_event = {.kind = REGISTRY_FSM_DRAINED};
     struct registry_instance *instance = owner;
     const bool is_killed = instance->fsm.draining_killed;
 
-    instance->status.exits[is_killed ? REGISTRY_CAUSE_KILLED : REGISTRY_CAUSE_ASKED]++;
+    instance->status.exits[is_killed ? REGISTRY_CAUSE_KILLED : REGISTRY_CAUSE_STOP_REQUESTED]++;
     log_info(is_killed ? "the registry that drained was killed at the end of its time"
                        : "the registry that drained has ended",
              "registry=%s pid=%lld code=%d", instance->status.name,
@@ -186,7 +186,7 @@ static void handle_drained(void *owner, const struct registry_backend_exit *exit
     memset(&instance->saved.draining, 0, sizeof(instance->saved.draining));
     instance->pair.draining = NULL;
     try_save_state(instance);
-    dispatch_event(instance, &drained, NULL, now);
+    dispatch_event(instance, &drained_event, NULL, now);
 }
 
 /* Lets the serving process drain until its deadline, making way for the next process. */
@@ -222,7 +222,7 @@ static void perform_actions(struct registry_instance *instance, unsigned actions
     struct registry_exec *const serving = instance->pair.serving;
     bool has_process = true;
 
-    if (actions & REGISTRY_FSM_CAPTURE)
+    if (actions & REGISTRY_FSM_CAPTURE_FILES)
         registry_capture_refresh(&instance->capture, now);
     if ((actions & REGISTRY_FSM_KILL_DRAINING) && instance->pair.draining != NULL)
         (void)registry_exec_kill(instance->pair.draining);
@@ -291,15 +291,15 @@ static void handle_exited(void *owner, const struct registry_backend_exit *exit_
                           struct monotime now)
 {
     struct registry_instance *instance = owner;
-    struct registry_backend_exit adjusted = *exit_info;
+    struct registry_backend_exit adjusted_exit = *exit_info;
 
     /* Another program bound the port between the launcher's check and the registry's bind. */
     if (exit_info->cause == REGISTRY_CAUSE_EXITED && instance->fsm.state == REGISTRY_STARTING &&
         registry_port_is_taken(&instance->port)) {
-        adjusted.cause = REGISTRY_CAUSE_PORT_TAKEN;
-        adjusted.detail = registry_port_describe_owner(&instance->port, now);
+        adjusted_exit.cause = REGISTRY_CAUSE_PORT_TAKEN;
+        adjusted_exit.detail = registry_port_describe_owner(&instance->port, now);
     }
-    dispatch_exit(instance, &adjusted, now);
+    dispatch_exit(instance, &adjusted_exit, now);
 }
 
 static const struct registry_backend_events draining_events = {.exited = handle_drained};
@@ -336,12 +336,12 @@ static void handle_capture(void *owner, bool is_fresh, struct monotime now)
     const struct registry_context *context = instance->context;
     const struct registry_capture *capture = &instance->capture;
 
-    if (capture->last.error[0] != '\0' &&
-        strcmp(instance->status.capture_error, capture->last.error) != 0)
+    if (capture->last_result.error[0] != '\0' &&
+        strcmp(instance->status.capture_error, capture->last_result.error) != 0)
         log_warning("the files of the registry cannot be read", "registry=%s reason=\"%s\"",
-                    instance->status.name, capture->last.error);
+                    instance->status.name, capture->last_result.error);
     if (capture->bundle_changed)
-        context->report(context->owner, &registry_message_bundle, &capture->captured,
+        context->report(context->owner, &registry_message_bundle, &capture->captured_bundle,
                         capture->bundle_fd);
     if (is_fresh)
         continue_start(instance, now);
@@ -364,7 +364,7 @@ void registry_instance_init(struct registry_instance *instance,
                                 instance);
     instance->bundle.done = continue_start;
     registry_port_init(&instance->port, context, instance->status.name, instance);
-    instance->port.found = registry_report_port_owner;
+    instance->port.owner_found = registry_report_port_owner;
     loop_timer_init(&instance->timer, "registry", handle_timer, instance);
 }
 
@@ -374,10 +374,10 @@ void registry_instance_init(struct registry_instance *instance,
  */
 static int encode_for_compare(const struct registry_goal *goal, uint8_t bytes[WIRE_MESSAGE_BYTES])
 {
-    struct registry_goal relevant = {.params = goal->params};
+    struct registry_goal relevant_part = {.params = goal->params};
 
-    memcpy(relevant.bundle, goal->bundle, sizeof(relevant.bundle));
-    return wire_encode(&registry_message_goal, &relevant, bytes, WIRE_MESSAGE_BYTES);
+    memcpy(relevant_part.bundle, goal->bundle, sizeof(relevant_part.bundle));
+    return wire_encode(&registry_message_goal, &relevant_part, bytes, WIRE_MESSAGE_BYTES);
 }
 
 static bool is_same_config(const struct registry_goal *a, const struct registry_goal *b)
@@ -396,10 +396,10 @@ static void apply_goal(struct registry_instance *instance, const struct registry
     const struct registry_fsm_event event = {
         .kind = REGISTRY_FSM_GOAL,
         .goal = {.should_run = goal->run,
-                 .changed = !instance->has_goal || !is_same_config(&instance->goal, goal),
+                 .config_changed = !instance->has_goal || !is_same_config(&instance->goal, goal),
                  .is_first = is_first,
                  .can_hand_over = goal->params.handover && instance->saved.pid != 0 &&
-                                  instance->port.listens[0].port != 0,
+                                  instance->port.listen_addresses[0].port != 0,
                  .restart_serial = goal->restart_serial,
                  .drain_ns = goal->params.drain_ns,
                  .restart = goal->params.restart},
@@ -417,7 +417,7 @@ void registry_instance_set_goal(struct registry_instance *instance,
                                 const struct registry_goal *goal, bool is_first,
                                 struct monotime now)
 {
-    instance->wanted = true;
+    instance->is_configured = true;
     apply_goal(instance, goal, is_first, now);
 }
 
@@ -426,7 +426,7 @@ void registry_instance_drop(struct registry_instance *instance, struct monotime 
     struct registry_goal goal = instance->goal;
 
     goal.run = false;
-    instance->wanted = false;
+    instance->is_configured = false;
     apply_goal(instance, &goal, false, now);
     registry_capture_stop(&instance->capture);
     instance->has_goal = false; /* If the registry is added again, its files are captured again. */
@@ -453,11 +453,11 @@ static int adopt_process(struct registry_instance *instance)
 static void adopt_draining(struct registry_instance *instance, struct monotime now)
 {
     struct registry_draining *draining = &instance->saved.draining;
-    const struct registry_fsm_event found = {.kind = REGISTRY_FSM_DRAINING_FOUND,
-                                             .deadline = {draining->deadline_ns}};
+    const struct registry_fsm_event found_event = {.kind = REGISTRY_FSM_DRAINING_FOUND,
+                                                   .deadline = {draining->deadline_ns}};
 
     if (draining->pid != 0 && registry_process_pair_adopt(&instance->pair, draining) == 0)
-        dispatch_event(instance, &found, NULL, now);
+        dispatch_event(instance, &found_event, NULL, now);
     else
         memset(draining, 0, sizeof(*draining));
 }
@@ -465,22 +465,22 @@ static void adopt_draining(struct registry_instance *instance, struct monotime n
 void registry_instance_adopt(struct registry_instance *instance,
                              const struct registry_state_file *saved, struct monotime now)
 {
-    static const struct registry_fsm_event adopted = {.kind = REGISTRY_FSM_ADOPTED};
+    static const struct registry_fsm_event adopted_event = {.kind = REGISTRY_FSM_ADOPTED};
     const struct registry_goal goal = instance->goal;
 
-    instance->wanted = true;
+    instance->is_configured = true;
     instance->has_goal = saved->has_goal;
     instance->was_starting =
         goal.run && saved->pid == 0 && saved->backend == REGISTRY_BACKEND_SYSTEMD;
     instance->saved = *saved;
     instance->unit.is_second = saved->second_unit;
-    registry_bundle_choice_keep(&instance->bundle, saved->bundle);
+    registry_bundle_choice_mark_in_use(&instance->bundle, saved->bundle);
     adopt_draining(instance, now);
     if (saved->pid != 0 && adopt_process(instance) == 0) {
         log_info("the running registry is adopted" LOG_ID(
                      "the registry of a launcher before is adopted"),
                  "registry=%s pid=%lld", instance->status.name, (long long)saved->pid);
-        dispatch_event(instance, &adopted, NULL, now);
+        dispatch_event(instance, &adopted_event, NULL, now);
     } else if (saved->pid != 0) {
         clear_process(instance);
         if (goal.run) { /* It exited while no launcher was running; the saved goal restarts it. */

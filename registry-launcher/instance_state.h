@@ -15,7 +15,7 @@
 struct registry_instance {
     const struct registry_context *context;
     struct registry_goal goal;
-    bool wanted;           /* The registry is in the current set of goals. */
+    bool is_configured;    /* The registry is in the current set of goals. */
     bool has_goal;         /* A goal has been received. */
     bool was_starting;     /* The previous launcher exited while it was starting the unit. */
     bool waits_for_bundle; /* A start is waiting for its bundle to be written. */

@@ -29,9 +29,9 @@
 #include "registry-launcher/spawn/allowlist.h"
 #include "registry-launcher/supervise.h"
 
-#define PROGRAM   "regha-launcher"
-#define STATE_DIR PROCESS_RUNTIME_DIR "/launcher"
-#define STALL_NS  (20 * NS_PER_MS)
+#define PROGRAM                 "regha-launcher"
+#define STATE_DIR               PROCESS_RUNTIME_DIR "/launcher"
+#define LOOP_STALL_THRESHOLD_NS (20 * NS_PER_MS)
 /* Timeout for the query whether systemd is restarting this unit. */
 #define RESTART_QUERY_TIMEOUT_NS (1 * NS_PER_S)
 
@@ -141,7 +141,7 @@ static void handle_signal(void *owner, int signal_number, struct monotime now)
     }
 }
 
-static int confine(struct err *err)
+static int drop_privileges(struct err *err)
 {
     const struct confine_params params = {
         .user = PROCESS_LAUNCHER_USER,
@@ -174,7 +174,7 @@ static int start_launcher(struct launcher *launcher, struct err *err)
 {
     static const int signals[] = {SIGTERM, SIGINT, SIGUSR2, 0};
     struct registry_context *context = &launcher->context;
-    int r = loop_new(STALL_NS, &context->loop, err);
+    int r = loop_new(LOOP_STALL_THRESHOLD_NS, &context->loop, err);
 
     if (r == 0 && loop_signals(context->loop, signals, handle_signal, launcher) < 0)
         r = err_set(err, ENOMEM, "cannot wait for signals");
@@ -226,7 +226,7 @@ static int run(void)
     }
     /* Each running program needs two descriptors, and a failover runs many. */
     process_raise_file_limit();
-    if (confine(&err) < 0 || start_launcher(&launcher, &err) < 0) {
+    if (drop_privileges(&err) < 0 || start_launcher(&launcher, &err) < 0) {
         log_err("cannot start", "reason=\"%s\"", err.text);
     } else {
         service_ready(&launcher.service);
@@ -244,7 +244,7 @@ static int exec_registry(const char *instance)
     bool is_second;
     struct registry_state_file state;
     struct registry_goal goal;
-    struct registry_allowlist_entry allowed;
+    struct registry_allowlist_entry allowlist_entry;
     struct registry_program_failure failure = {.cause = REGISTRY_CAUSE_REFUSED};
     struct err err;
 
@@ -255,14 +255,15 @@ static int exec_registry(const char *instance)
     CLEANUP(cleanup_close)
     int report_fd = registry_unit_open_report(STATE_DIR, name);
     if (registry_state_file_read(STATE_DIR, name, &state, &goal, &err) < 0 ||
-        registry_allowlist_lookup(REGISTRY_ALLOWLIST_PATH, name, NULL, &allowed, &err) < 0) {
+        registry_allowlist_lookup(REGISTRY_ALLOWLIST_PATH, name, NULL, &allowlist_entry, &err) <
+            0) {
         snprintf(failure.detail, sizeof(failure.detail), "%.180s", err.text);
     } else if (!state.has_goal) {
         snprintf(failure.detail, sizeof(failure.detail),
                  "its goal was saved by another version of %s, which must be restarted", PROGRAM);
     } else {
         const struct registry_backend_start start = {.params = &goal.params,
-                                                     .allowed = &allowed,
+                                                     .allowlist_entry = &allowlist_entry,
                                                      .bundle_dir = PROCESS_BUNDLE_DIR,
                                                      .digest = state.bundle,
                                                      .readonly = goal.readonly,

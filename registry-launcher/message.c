@@ -11,23 +11,23 @@
     }
 
 /* Wire fields for members of goal.params, with offsets relative to the goal. */
-#define PARAMS_INT(name)  WIRE_INT(registry_goal, params.name)
-#define PARAMS_LIST(name) WIRE_BLOCK(registry_goal, params.name, params.name##_bytes)
+#define PARAMS_INT_FIELD(name)  WIRE_INT(registry_goal, params.name)
+#define PARAMS_LIST_FIELD(name) WIRE_BLOCK(registry_goal, params.name, params.name##_bytes)
 
 static const struct wire_field goal_fields[] = {
     WIRE_TEXT(registry_goal, params.name),
     WIRE_TEXT(registry_goal, params.config),
-    PARAMS_LIST(files),
-    PARAMS_LIST(argv),
-    PARAMS_LIST(environment),
+    PARAMS_LIST_FIELD(files),
+    PARAMS_LIST_FIELD(argv),
+    PARAMS_LIST_FIELD(environment),
     WIRE_TEXT(registry_goal, params.environment_file),
     WIRE_UPTO(registry_goal, params.backend, REGISTRY_BACKEND_SYSTEMD),
     WIRE_UPTO(registry_goal, params.drain_ns, INT64_MAX),
     WIRE_BOOL(registry_goal, params.handover),
-    PARAMS_INT(restart.budget),
+    PARAMS_INT_FIELD(restart.budget),
     WIRE_UPTO(registry_goal, params.restart.window_ns, INT64_MAX),
-    WIRE_UPTO(registry_goal, params.restart.first_ns, INT64_MAX),
-    WIRE_UPTO(registry_goal, params.restart.max_ns, INT64_MAX),
+    WIRE_UPTO(registry_goal, params.restart.first_delay_ns, INT64_MAX),
+    WIRE_UPTO(registry_goal, params.restart.max_delay_ns, INT64_MAX),
     WIRE_TEXT(registry_goal, params.listen),
     WIRE_BOOL(registry_goal, run),
     WIRE_INT(registry_goal, restart_serial),
@@ -47,7 +47,7 @@ const struct wire_layout registry_message_goal =
 /*
  * One wire field per counter, because wire layouts support arrays of structs but not of integers.
  */
-#define EXITS(cause) WIRE_INT(registry_status, exits[cause])
+#define EXIT_COUNT_FIELD(cause) WIRE_INT(registry_status, exits[cause])
 
 static const struct wire_field status_fields[] = {
     WIRE_TEXT(registry_status, name),
@@ -61,16 +61,16 @@ static const struct wire_field status_fields[] = {
     WIRE_UPTO(registry_status, draining_pid, INT64_MAX),
     WIRE_UPTO(registry_status, started_ns, INT64_MAX),
     WIRE_INT(registry_status, starts),
-    EXITS(REGISTRY_CAUSE_NONE),
-    EXITS(REGISTRY_CAUSE_ASKED),
-    EXITS(REGISTRY_CAUSE_KILLED),
-    EXITS(REGISTRY_CAUSE_EXITED),
-    EXITS(REGISTRY_CAUSE_SIGNALLED),
-    EXITS(REGISTRY_CAUSE_OOM),
-    EXITS(REGISTRY_CAUSE_NO_BINARY),
-    EXITS(REGISTRY_CAUSE_PORT_TAKEN),
-    EXITS(REGISTRY_CAUSE_REFUSED),
-    EXITS(REGISTRY_CAUSE_UNKNOWN),
+    EXIT_COUNT_FIELD(REGISTRY_CAUSE_NONE),
+    EXIT_COUNT_FIELD(REGISTRY_CAUSE_STOP_REQUESTED),
+    EXIT_COUNT_FIELD(REGISTRY_CAUSE_KILLED),
+    EXIT_COUNT_FIELD(REGISTRY_CAUSE_EXITED),
+    EXIT_COUNT_FIELD(REGISTRY_CAUSE_SIGNALLED),
+    EXIT_COUNT_FIELD(REGISTRY_CAUSE_OOM),
+    EXIT_COUNT_FIELD(REGISTRY_CAUSE_NO_BINARY),
+    EXIT_COUNT_FIELD(REGISTRY_CAUSE_PORT_TAKEN),
+    EXIT_COUNT_FIELD(REGISTRY_CAUSE_REFUSED),
+    EXIT_COUNT_FIELD(REGISTRY_CAUSE_UNKNOWN),
     WIRE_UPTO(registry_status, cause, REGISTRY_CAUSES - 1),
     WIRE_INT(registry_status, code),
     WIRE_TEXT(registry_status, detail),
@@ -99,20 +99,20 @@ static const struct wire_field bundle_fields[] = {
 const struct wire_layout registry_message_bundle =
     LAYOUT(registry_bundle, REGISTRY_MESSAGE_BUNDLE, 2, bundle_fields, "registry bundle");
 
-static const struct wire_field read_fields[] = {
+static const struct wire_field read_goal_wire_fields[] = {
     WIRE_TEXT(registry_read_goal, name),
     WIRE_INT(registry_read_goal, serial),
     WIRE_END,
 };
 
-const struct wire_layout registry_message_read_goal =
-    LAYOUT(registry_read_goal, REGISTRY_MESSAGE_READ_GOAL, 1, read_fields, "registry read goal");
+const struct wire_layout registry_message_read_goal = LAYOUT(
+    registry_read_goal, REGISTRY_MESSAGE_READ_GOAL, 1, read_goal_wire_fields, "registry read goal");
 
-static const struct wire_field collect_fields[] = {WIRE_TEXT(registry_collect_goal, name),
-                                                   WIRE_END};
+static const struct wire_field collect_goal_wire_fields[] = {WIRE_TEXT(registry_collect_goal, name),
+                                                             WIRE_END};
 
 const struct wire_layout registry_message_collect_goal =
-    LAYOUT(registry_collect_goal, REGISTRY_MESSAGE_COLLECT_GOAL, 1, collect_fields,
+    LAYOUT(registry_collect_goal, REGISTRY_MESSAGE_COLLECT_GOAL, 1, collect_goal_wire_fields,
            "registry collect goal");
 
 static const struct wire_field hook_goal_fields[] = {
@@ -189,7 +189,7 @@ const char *registry_message_state_name(enum registry_state state)
 const char *registry_message_cause_name(enum registry_cause cause)
 {
     static const char *const names[REGISTRY_CAUSES] = {
-        [REGISTRY_CAUSE_NONE] = "none",           [REGISTRY_CAUSE_ASKED] = "asked",
+        [REGISTRY_CAUSE_NONE] = "none",           [REGISTRY_CAUSE_STOP_REQUESTED] = "asked",
         [REGISTRY_CAUSE_KILLED] = "killed",       [REGISTRY_CAUSE_EXITED] = "exited",
         [REGISTRY_CAUSE_SIGNALLED] = "signalled", [REGISTRY_CAUSE_OOM] = "oom",
         [REGISTRY_CAUSE_NO_BINARY] = "no-binary", [REGISTRY_CAUSE_PORT_TAKEN] = "port-taken",
@@ -202,14 +202,15 @@ const char *registry_message_cause_name(enum registry_cause cause)
 
 const char *registry_message_hook_name(unsigned state)
 {
-    static const char *const names[REGISTRY_HOOK_REGISTRY] = {
+    static const char *const names[REGISTRY_HOOK_FIRST_REGISTRY_STATE] = {
         [REGISTRY_HOOK_NONE] = "NONE",     [REGISTRY_HOOK_MASTER] = "MASTER",
         [REGISTRY_HOOK_BACKUP] = "BACKUP", [REGISTRY_HOOK_FAULT] = "FAULT",
         [REGISTRY_HOOK_STOP] = "STOP",
     };
 
     assert(state < REGISTRY_HOOK_STATES);
-    if (state >= REGISTRY_HOOK_REGISTRY)
-        return registry_message_state_name((enum registry_state)(state - REGISTRY_HOOK_REGISTRY));
+    if (state >= REGISTRY_HOOK_FIRST_REGISTRY_STATE)
+        return registry_message_state_name(
+            (enum registry_state)(state - REGISTRY_HOOK_FIRST_REGISTRY_STATE));
     return names[state];
 }

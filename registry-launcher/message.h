@@ -37,15 +37,15 @@ enum registry_state {
  */
 enum registry_cause {
     REGISTRY_CAUSE_NONE,
-    REGISTRY_CAUSE_ASKED,      /* Exited in time after the launcher's SIGTERM. */
-    REGISTRY_CAUSE_KILLED,     /* Killed by the launcher after the drain timeout. */
-    REGISTRY_CAUSE_EXITED,     /* Exited on its own with an exit status. */
-    REGISTRY_CAUSE_SIGNALLED,  /* Killed by a signal that regha did not send. */
-    REGISTRY_CAUSE_OOM,        /* Killed by the OOM killer. */
-    REGISTRY_CAUSE_NO_BINARY,  /* execve() failed. */
-    REGISTRY_CAUSE_PORT_TAKEN, /* Another program listens on the port. */
-    REGISTRY_CAUSE_REFUSED,    /* Not permitted by the allowlist. */
-    REGISTRY_CAUSE_UNKNOWN,    /* Exited, but the exit status is not available. */
+    REGISTRY_CAUSE_STOP_REQUESTED, /* Exited in time after the launcher's SIGTERM. */
+    REGISTRY_CAUSE_KILLED,         /* Killed by the launcher after the drain timeout. */
+    REGISTRY_CAUSE_EXITED,         /* Exited on its own with an exit status. */
+    REGISTRY_CAUSE_SIGNALLED,      /* Killed by a signal that regha did not send. */
+    REGISTRY_CAUSE_OOM,            /* Killed by the OOM killer. */
+    REGISTRY_CAUSE_NO_BINARY,      /* execve() failed. */
+    REGISTRY_CAUSE_PORT_TAKEN,     /* Another program listens on the port. */
+    REGISTRY_CAUSE_REFUSED,        /* Not permitted by the allowlist. */
+    REGISTRY_CAUSE_UNKNOWN,        /* Exited, but the exit status is not available. */
     REGISTRY_CAUSES,
 };
 
@@ -130,8 +130,8 @@ enum registry_hook_state {
     REGISTRY_HOOK_BACKUP,
     REGISTRY_HOOK_FAULT,
     REGISTRY_HOOK_STOP,
-    REGISTRY_HOOK_REGISTRY, /* Offset at which the values of enum registry_state begin. */
-    REGISTRY_HOOK_STATES = REGISTRY_HOOK_REGISTRY + REGISTRY_STATES,
+    REGISTRY_HOOK_FIRST_REGISTRY_STATE, /* Offset at which the values of enum registry_state begin. */
+    REGISTRY_HOOK_STATES = REGISTRY_HOOK_FIRST_REGISTRY_STATE + REGISTRY_STATES,
 };
 
 struct registry_hook_goal {

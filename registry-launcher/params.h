@@ -43,8 +43,8 @@ struct registry_restart {
     uint32_t budget; /* Maximum number of restarts after crashes within `window_ns`. */
     /* If the budget is exceeded, the registry stays failed until its goal changes. */
     int64_t window_ns;
-    int64_t first_ns; /* Delay before the second restart; the first is immediate. */
-    int64_t max_ns;   /* The delay doubles up to this maximum. */
+    int64_t first_delay_ns; /* Delay before the second restart; the first is immediate. */
+    int64_t max_delay_ns;   /* The delay doubles up to this maximum. */
 };
 
 struct registry_params {

@@ -8,54 +8,54 @@
 #include "base/log.h"
 #include "base/os/system.h"
 
-#define PART_BYTES        160
-#define CHECK_INTERVAL_NS (10 * NS_PER_S)
+#define DESCRIPTION_BYTES           160
+#define STARTABLE_CHECK_INTERVAL_NS (10 * NS_PER_S)
 
-static void describe_signal(int signal_number, char text[PART_BYTES])
+static void describe_signal(int signal_number, char text[DESCRIPTION_BYTES])
 {
     const char *name = sigabbrev_np(signal_number);
 
-    snprintf(text, PART_BYTES, "was killed by signal %d%s%s%s, which regha did not send",
+    snprintf(text, DESCRIPTION_BYTES, "was killed by signal %d%s%s%s, which regha did not send",
              signal_number, name != NULL ? " (" : "", name != NULL ? name : "",
              name != NULL ? ")" : "");
 }
 
 static void describe_exit(const struct registry_backend_exit *exit_info,
-                          const struct registry_fsm *fsm, char text[PART_BYTES])
+                          const struct registry_fsm *fsm, char text[DESCRIPTION_BYTES])
 {
     const struct duration drain = duration_from_ns(fsm->drain_ns);
 
     switch (exit_info->cause) {
-    case REGISTRY_CAUSE_ASKED:
+    case REGISTRY_CAUSE_STOP_REQUESTED:
         /*
          * docker-registry and Distribution exit with 1 if a client is still connected after
          * http.draintimeout.
          */
-        snprintf(text, PART_BYTES, "ended as asked%s",
+        snprintf(text, DESCRIPTION_BYTES, "ended as asked%s",
                  exit_info->code == 1 ? ", still busy at the end of its own drain" : "");
         return;
     case REGISTRY_CAUSE_KILLED:
-        snprintf(text, PART_BYTES, "did not end within %lld%s after TERM, was killed",
+        snprintf(text, DESCRIPTION_BYTES, "did not end within %lld%s after TERM, was killed",
                  (long long)drain.count, drain.unit);
         return;
     case REGISTRY_CAUSE_EXITED:
-        snprintf(text, PART_BYTES, "exited with status %d", exit_info->code);
+        snprintf(text, DESCRIPTION_BYTES, "exited with status %d", exit_info->code);
         return;
     case REGISTRY_CAUSE_SIGNALLED:
         describe_signal(exit_info->code, text);
         return;
     case REGISTRY_CAUSE_OOM:
-        snprintf(text, PART_BYTES, "was killed by the kernel, out of memory");
+        snprintf(text, DESCRIPTION_BYTES, "was killed by the kernel, out of memory");
         return;
     case REGISTRY_CAUSE_NONE:
     case REGISTRY_CAUSE_NO_BINARY:
     case REGISTRY_CAUSE_PORT_TAKEN:
     case REGISTRY_CAUSE_REFUSED:
-        snprintf(text, PART_BYTES, "cannot be started");
+        snprintf(text, DESCRIPTION_BYTES, "cannot be started");
         return;
     case REGISTRY_CAUSE_UNKNOWN:
     case REGISTRY_CAUSES:
-        snprintf(text, PART_BYTES, "is gone, and nobody could say how it ended");
+        snprintf(text, DESCRIPTION_BYTES, "is gone, and nobody could say how it ended");
         return;
     }
 }
@@ -69,7 +69,7 @@ void registry_report_format_exit(const struct registry_backend_exit *exit_info,
     const bool crashed =
         exit_info->cause == REGISTRY_CAUSE_EXITED || exit_info->cause == REGISTRY_CAUSE_SIGNALLED;
     const struct duration window = duration_from_ns(fsm->restart.window_ns);
-    char description[PART_BYTES], budget[64] = "";
+    char description[DESCRIPTION_BYTES], budget[64] = "";
 
     describe_exit(exit_info, fsm, description);
     if (budget_spent)
@@ -91,8 +91,8 @@ void registry_report_exit(struct registry_instance *instance,
 {
     struct registry_status *status = &instance->status;
     const enum registry_cause cause = instance->fsm.cause;
-    const bool was_requested = cause == REGISTRY_CAUSE_ASKED;
-    const struct registry_backend_exit classified = {
+    const bool was_requested = cause == REGISTRY_CAUSE_STOP_REQUESTED;
+    const struct registry_backend_exit classified_exit = {
         cause, exit_info->code, was_requested ? "" : exit_info->detail, exit_info->never_started};
     char previous_detail[REGISTRY_REPORT_BYTES], quoted[2 * REGISTRY_REPORT_BYTES];
 
@@ -100,7 +100,8 @@ void registry_report_exit(struct registry_instance *instance,
     status->exits[cause]++;
     status->cause = (uint8_t)cause;
     status->code = exit_info->code;
-    registry_report_format_exit(&classified, status->capture_error, &instance->fsm, status->detail);
+    registry_report_format_exit(&classified_exit, status->capture_error, &instance->fsm,
+                                status->detail);
     if (strcmp(previous_detail, status->detail) == 0 && instance->fsm.state == REGISTRY_FAILED)
         return; /* Do not log the same failure for every retry. */
     if (was_requested)
@@ -128,12 +129,13 @@ void registry_report_status(struct registry_instance *instance)
     status->draining_pid = saved->draining.pid;
     status->started_ns = saved->started_ns;
     memcpy(status->digest, saved->digest, sizeof(status->digest));
-    memcpy(status->captured_digest, capture->last.digest, sizeof(status->captured_digest));
-    memcpy(status->capture_error, capture->last.error, sizeof(status->capture_error));
-    memcpy(status->binary_digest, capture->last.binary.digest, sizeof(status->binary_digest));
+    memcpy(status->captured_digest, capture->last_result.digest, sizeof(status->captured_digest));
+    memcpy(status->capture_error, capture->last_result.error, sizeof(status->capture_error));
+    memcpy(status->binary_digest, capture->last_result.binary.digest,
+           sizeof(status->binary_digest));
     memcpy(status->bundle_error, instance->bundle.error, sizeof(status->bundle_error));
     status->read_serial = capture->read_serial;
-    status->certificate_expiry_s = capture->last.certificate_expiry_s;
+    status->certificate_expiry_s = capture->last_result.certificate_expiry_s;
     if (memcmp(status, &instance->last_sent, sizeof(*status)) == 0)
         return;
     if (status->state != instance->last_sent.state)
@@ -160,8 +162,8 @@ void registry_report_port_owner(void *owner, struct monotime now)
 }
 
 /* Returns the reason why a start would fail now, or NULL if none is known in advance. */
-static const char *find_blocker(struct registry_instance *instance, struct monotime now,
-                                enum registry_cause *ret_cause)
+static const char *find_start_blocker(struct registry_instance *instance, struct monotime now,
+                                      enum registry_cause *ret_cause)
 {
     *ret_cause = REGISTRY_CAUSE_PORT_TAKEN;
     if (registry_port_is_taken(&instance->port))
@@ -180,8 +182,8 @@ void registry_report_startable(struct registry_instance *instance, struct monoti
     if (!registry_fsm_is_fully_stopped(&instance->fsm) ||
         !monotime_reached(instance->next_startable_check, now))
         return;
-    instance->next_startable_check = monotime_add(now, CHECK_INTERVAL_NS);
-    const char *const blocker = find_blocker(instance, now, &cause);
+    instance->next_startable_check = monotime_add(now, STARTABLE_CHECK_INTERVAL_NS);
+    const char *const blocker = find_start_blocker(instance, now, &cause);
     if (blocker != NULL) {
         if (cause == REGISTRY_CAUSE_REFUSED && strcmp(status->detail, blocker) != 0)
             log_warning("the registry could not be started now", "registry=%s reason=\"%s\"",

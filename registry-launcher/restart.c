@@ -8,25 +8,27 @@
 static void drop_expired(struct registry_restart_history *history, int64_t window_ns,
                          struct monotime now)
 {
-    size_t expired = 0;
+    size_t expired_count = 0;
 
-    while (expired < history->count && monotime_since(history->times[expired], now) > window_ns)
-        expired++;
-    history->count -= expired;
-    memmove(history->times, history->times + expired, history->count * sizeof(history->times[0]));
+    while (expired_count < history->count &&
+           monotime_since(history->times[expired_count], now) > window_ns)
+        expired_count++;
+    history->count -= expired_count;
+    memmove(history->times, history->times + expired_count,
+            history->count * sizeof(history->times[0]));
 }
 
 /* Returns the delay after `previous_count` restarts: 0, first, 2 * first, 4 * first, up to max. */
 static int64_t back_off_ns(const struct registry_restart *params, size_t previous_count)
 {
-    int64_t wait_ns = params->first_ns;
+    int64_t wait_ns = params->first_delay_ns;
 
     if (previous_count == 0)
         return 0;
-    for (size_t i = 1; i < previous_count && wait_ns < params->max_ns; i++)
+    for (size_t i = 1; i < previous_count && wait_ns < params->max_delay_ns; i++)
         if (__builtin_mul_overflow(wait_ns, 2, &wait_ns))
-            return params->max_ns;
-    return MIN(wait_ns, params->max_ns);
+            return params->max_delay_ns;
+    return MIN(wait_ns, params->max_delay_ns);
 }
 
 int64_t registry_restart_wait_ns(struct registry_restart_history *history,

@@ -47,21 +47,21 @@ static struct registry_instance *add_instance(struct registry_supervise *supervi
 }
 
 /* Frees instances that are no longer wanted and have stopped. */
-static void remove_unwanted(struct registry_supervise *supervise)
+static void free_removed_instances(struct registry_supervise *supervise)
 {
-    size_t kept = 0;
+    size_t kept_count = 0;
 
     for (size_t i = 0; i < supervise->count; i++) {
         struct registry_instance *instance = supervise->instances[i];
 
-        if (!instance->wanted && registry_instance_is_idle(instance)) {
+        if (!instance->is_configured && registry_instance_is_idle(instance)) {
             registry_instance_fini(instance);
             free(instance);
         } else {
-            supervise->instances[kept++] = instance;
+            supervise->instances[kept_count++] = instance;
         }
     }
-    supervise->count = kept;
+    supervise->count = kept_count;
 }
 
 static bool is_all_stopped(const struct registry_supervise *supervise)
@@ -79,7 +79,7 @@ static void handle_tick(struct loop_timer *timer, struct monotime now)
 
     for (size_t i = 0; i < supervise->count; i++)
         registry_instance_tick(supervise->instances[i], now);
-    remove_unwanted(supervise);
+    free_removed_instances(supervise);
     if (stopping && is_all_stopped(supervise)) {
         supervise->stopped(supervise->owner);
         return;
@@ -181,7 +181,7 @@ void registry_supervise_set_goals(struct registry_supervise *supervise,
         return;
     /* Stop removed registries first, because a new one may need their port. */
     for (size_t i = 0; i < supervise->count && !set->partial; i++)
-        if (supervise->instances[i]->wanted &&
+        if (supervise->instances[i]->is_configured &&
             !has_goal(set, supervise->instances[i]->goal.params.name))
             registry_instance_drop(supervise->instances[i], now);
     for (size_t i = 0; i < set->count; i++)
@@ -213,14 +213,14 @@ void registry_supervise_summary(const struct registry_supervise *supervise, char
                                 size_t size_bytes)
 {
     unsigned counts[REGISTRY_STATES] = {0};
-    size_t used = 0;
+    size_t used_bytes = 0;
 
     snprintf(text, size_bytes, "no registries");
     for (size_t i = 0; i < supervise->count; i++)
         counts[supervise->instances[i]->fsm.state]++;
-    for (unsigned state = 0; state < REGISTRY_STATES && used < size_bytes; state++)
+    for (unsigned state = 0; state < REGISTRY_STATES && used_bytes < size_bytes; state++)
         if (counts[state] > 0)
-            used +=
-                (size_t)snprintf(text + used, size_bytes - used, "%s%u %s", used > 0 ? ", " : "",
-                                 counts[state], registry_message_state_name(state));
+            used_bytes += (size_t)snprintf(text + used_bytes, size_bytes - used_bytes, "%s%u %s",
+                                           used_bytes > 0 ? ", " : "", counts[state],
+                                           registry_message_state_name(state));
 }

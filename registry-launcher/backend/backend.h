@@ -41,7 +41,7 @@ struct registry_backend_events {
 /* Describes the registry to start. The pointers need to be valid only during the call. */
 struct registry_backend_start {
     const struct registry_params *params;
-    const struct registry_allowlist_entry *allowed;
+    const struct registry_allowlist_entry *allowlist_entry;
     const char *bundle_dir; /* Base directory of all bundles. */
     const char *digest;     /* Bundle to run; "" runs the goal's own command and files. */
     bool readonly, no_purging, no_cache;

@@ -12,15 +12,15 @@
 #include <systemd/sd-daemon.h>
 #include <systemd/sd-login.h>
 
-#define SERVICE      "org.freedesktop.systemd1"
-#define MANAGER_PATH "/org/freedesktop/systemd1"
-#define MANAGER      SERVICE ".Manager"
-#define UNIT         SERVICE ".Unit"
-#define UNIT_SERVICE SERVICE ".Service"
-#define JOB          SERVICE ".Job"
-#define PROPERTIES   "org.freedesktop.DBus.Properties"
-#define RECONNECT_NS (1 * NS_PER_S)
-#define ERROR_BYTES  192
+#define SYSTEMD_BUS_NAME     "org.freedesktop.systemd1"
+#define MANAGER_PATH         "/org/freedesktop/systemd1"
+#define MANAGER_INTERFACE    SYSTEMD_BUS_NAME ".Manager"
+#define UNIT_INTERFACE       SYSTEMD_BUS_NAME ".Unit"
+#define SERVICE_INTERFACE    SYSTEMD_BUS_NAME ".Service"
+#define JOB_INTERFACE        SYSTEMD_BUS_NAME ".Job"
+#define PROPERTIES_INTERFACE "org.freedesktop.DBus.Properties"
+#define RECONNECT_NS         (1 * NS_PER_S)
+#define ERROR_BYTES          192
 #define DENIED_MESSAGE                                                                             \
     "regha-launcher may not start units: polkitd is missing, or dbus does not know of it "         \
     "(systemctl reload dbus)"
@@ -72,10 +72,10 @@ static void update_events(struct registry_bus *bus, struct monotime now)
 {
     uint64_t until_us = UINT64_MAX;
     const int events = sd_bus_get_events(bus->bus);
-    const unsigned wanted = (events > 0 && (events & POLLIN) ? (unsigned)LOOP_READ : 0) |
-                            (events > 0 && (events & POLLOUT) ? (unsigned)LOOP_WRITE : 0);
+    const unsigned loop_events = (events > 0 && (events & POLLIN) ? (unsigned)LOOP_READ : 0) |
+                                 (events > 0 && (events & POLLOUT) ? (unsigned)LOOP_WRITE : 0);
 
-    if (events < 0 || loop_io_start(bus->loop, &bus->io, wanted) < 0) {
+    if (events < 0 || loop_io_start(bus->loop, &bus->io, loop_events) < 0) {
         disconnect(bus, now);
         return;
     }
@@ -93,25 +93,25 @@ static void schedule_dispatch(struct registry_bus *bus)
 }
 
 /* Stores the slot of a queued call. This cancels the callback of the call that it replaces. */
-static void store_slot(struct registry_bus_watch *watch, enum slot which, sd_bus_slot *slot)
+static void store_slot(struct registry_bus_watch *watch, enum slot slot_index, sd_bus_slot *slot)
 {
-    (void)sd_bus_slot_unref(watch->slots[which]);
-    watch->slots[which] = slot;
+    (void)sd_bus_slot_unref(watch->slots[slot_index]);
+    watch->slots[slot_index] = slot;
     schedule_dispatch(watch->bus);
 }
 
-static void copy_text(char *to, size_t size_bytes, const char *from)
+static void copy_text(char *destination, size_t size_bytes, const char *source)
 {
-    snprintf(to, size_bytes, "%s", from);
+    snprintf(destination, size_bytes, "%s", source);
 }
 
-static int read_text(sd_bus_message *message, char *to, size_t size_bytes)
+static int read_text(sd_bus_message *message, char *destination, size_t size_bytes)
 {
     const char *text;
     const int r = sd_bus_message_read(message, "v", "s", &text);
 
     if (r >= 0)
-        copy_text(to, size_bytes, text);
+        copy_text(destination, size_bytes, text);
     return r;
 }
 
@@ -165,7 +165,7 @@ static int handle_signal(sd_bus_message *message, void *owner, sd_bus_error *err
         read_properties(message, &watch->state) < 0)
         return 0;
     /* systemd signals the Service properties first and the Unit properties last. */
-    if (strcmp(interface, UNIT) == 0)
+    if (strcmp(interface, UNIT_INTERFACE) == 0)
         watch->changed(watch->owner, monotime_now());
     return 0;
 }
@@ -173,7 +173,7 @@ static int handle_signal(sd_bus_message *message, void *owner, sd_bus_error *err
 static int get_all_properties(struct registry_bus_watch *watch, const char *interface,
                               sd_bus_message_handler_t handle);
 
-static int handle_service(sd_bus_message *message, void *owner, sd_bus_error *error)
+static int handle_service_properties(sd_bus_message *message, void *owner, sd_bus_error *error)
 {
     struct registry_bus_watch *watch = owner;
 
@@ -184,14 +184,14 @@ static int handle_service(sd_bus_message *message, void *owner, sd_bus_error *er
     return 0;
 }
 
-static int handle_unit(sd_bus_message *message, void *owner, sd_bus_error *error)
+static int handle_unit_properties(sd_bus_message *message, void *owner, sd_bus_error *error)
 {
     struct registry_bus_watch *watch = owner;
 
     (void)error;
     if (!sd_bus_message_is_method_error(message, NULL) &&
         read_properties(message, &watch->state) >= 0)
-        (void)get_all_properties(watch, UNIT_SERVICE, handle_service);
+        (void)get_all_properties(watch, SERVICE_INTERFACE, handle_service_properties);
     return 0;
 }
 
@@ -203,8 +203,9 @@ static int get_all_properties(struct registry_bus_watch *watch, const char *inte
 
     if (bus->bus == NULL)
         return -ENOTCONN;
-    const int r = sd_bus_call_method_async(bus->bus, &slot, SERVICE, watch->path, PROPERTIES,
-                                           "GetAll", handle, watch, "s", interface);
+    const int r =
+        sd_bus_call_method_async(bus->bus, &slot, SYSTEMD_BUS_NAME, watch->path,
+                                 PROPERTIES_INTERFACE, "GetAll", handle, watch, "s", interface);
     store_slot(watch, SLOT_QUERY, slot);
     return r < 0 ? r : 0;
 }
@@ -213,15 +214,15 @@ void registry_bus_query_unit(struct registry_bus_watch *watch)
 {
     /* If the bus is disconnected, the query is repeated after the reconnect. */
     if (watch->bus != NULL)
-        (void)get_all_properties(watch, UNIT, handle_unit);
+        (void)get_all_properties(watch, UNIT_INTERFACE, handle_unit_properties);
 }
 
 static int add_signal_match(struct registry_bus_watch *watch)
 {
     sd_bus_slot *slot = NULL;
-    const int r =
-        sd_bus_match_signal_async(watch->bus->bus, &slot, SERVICE, watch->path, PROPERTIES,
-                                  "PropertiesChanged", handle_signal, NULL, watch);
+    const int r = sd_bus_match_signal_async(watch->bus->bus, &slot, SYSTEMD_BUS_NAME, watch->path,
+                                            PROPERTIES_INTERFACE, "PropertiesChanged",
+                                            handle_signal, NULL, watch);
 
     store_slot(watch, SLOT_MATCH, slot);
     return r < 0 ? r : 0;
@@ -237,7 +238,7 @@ static void handle_io(struct loop_io *io, unsigned events, struct monotime now)
  * Every error except a timeout counts as denied, because a masked or broken polkitd produces errors
  * with other names.
  */
-static int handle_permission(sd_bus_message *message, void *owner, sd_bus_error *error)
+static int handle_permission_reply(sd_bus_message *message, void *owner, sd_bus_error *error)
 {
     struct registry_bus *bus = owner;
     const sd_bus_error *reply_error = sd_bus_message_get_error(message);
@@ -259,8 +260,8 @@ static void check_permission(struct registry_bus *bus)
 
     if (sd_bus_path_encode(MANAGER_PATH "/unit", "regha-registry@" DUMMY_INSTANCE ".service",
                            &path) >= 0)
-        (void)sd_bus_call_method_async(bus->bus, NULL, SERVICE, path, UNIT, "ResetFailed",
-                                       handle_permission, bus, "");
+        (void)sd_bus_call_method_async(bus->bus, NULL, SYSTEMD_BUS_NAME, path, UNIT_INTERFACE,
+                                       "ResetFailed", handle_permission_reply, bus, "");
     free(path);
 }
 
@@ -280,8 +281,8 @@ static int connect_bus(struct registry_bus *bus)
     int r = sd_bus_open_system(&bus->bus);
 
     if (r >= 0) /* systemd sends unit signals only to subscribers. */
-        r = sd_bus_call_method_async(bus->bus, NULL, SERVICE, MANAGER_PATH, MANAGER, "Subscribe",
-                                     NULL, NULL, NULL);
+        r = sd_bus_call_method_async(bus->bus, NULL, SYSTEMD_BUS_NAME, MANAGER_PATH,
+                                     MANAGER_INTERFACE, "Subscribe", NULL, NULL, NULL);
     if (r < 0) {
         bus->bus = sd_bus_close_unref(bus->bus);
         return r;
@@ -367,10 +368,10 @@ int registry_bus_watch(struct registry_bus *bus, struct registry_bus_watch *watc
     snprintf(watch->unit, sizeof(watch->unit), "regha-registry@%s.service", instance);
     if (sd_bus_path_encode(MANAGER_PATH "/unit", watch->unit, &path) < 0)
         return -ENOMEM;
-    const bool fits = strlen(path) < sizeof(watch->path);
+    const bool path_fits = strlen(path) < sizeof(watch->path);
     copy_text(watch->path, sizeof(watch->path), path);
     free(path);
-    if (!fits)
+    if (!path_fits)
         return -ENAMETOOLONG;
     memset(&watch->state, 0, sizeof(watch->state));
     watch->bus = bus;
@@ -399,7 +400,7 @@ static bool is_access_denied(const sd_bus_error *reply_error)
            sd_bus_error_has_name(reply_error, SD_BUS_ERROR_INTERACTIVE_AUTHORIZATION_REQUIRED);
 }
 
-static int handle_queued(sd_bus_message *message, void *owner, sd_bus_error *error)
+static int handle_job_queued(sd_bus_message *message, void *owner, sd_bus_error *error)
 {
     struct registry_bus_watch *watch = owner;
     const sd_bus_error *reply_error = sd_bus_message_get_error(message);
@@ -422,8 +423,9 @@ static int call_manager(struct registry_bus_watch *watch, const char *method)
 
     if (bus == NULL || bus->bus == NULL)
         return -ENOTCONN;
-    const int r = sd_bus_call_method_async(bus->bus, &slot, SERVICE, MANAGER_PATH, MANAGER, method,
-                                           handle_queued, watch, "ss", watch->unit, "replace");
+    const int r =
+        sd_bus_call_method_async(bus->bus, &slot, SYSTEMD_BUS_NAME, MANAGER_PATH, MANAGER_INTERFACE,
+                                 method, handle_job_queued, watch, "ss", watch->unit, "replace");
     store_slot(watch, SLOT_QUEUED, slot);
     return r < 0 ? r : 0;
 }
@@ -444,8 +446,9 @@ void registry_bus_kill_unit(struct registry_bus_watch *watch)
 
     if (bus == NULL || bus->bus == NULL)
         return;
-    (void)sd_bus_call_method_async(bus->bus, NULL, SERVICE, MANAGER_PATH, MANAGER, "KillUnit", NULL,
-                                   NULL, "ssi", watch->unit, "all", SIGKILL);
+    (void)sd_bus_call_method_async(bus->bus, NULL, SYSTEMD_BUS_NAME, MANAGER_PATH,
+                                   MANAGER_INTERFACE, "KillUnit", NULL, NULL, "ssi", watch->unit,
+                                   "all", SIGKILL);
     schedule_dispatch(bus);
 }
 
@@ -469,8 +472,9 @@ static int handle_job_type(sd_bus_message *message, void *owner, sd_bus_error *e
 static int get_property(struct registry_bus *bus, const char *path, const char *interface,
                         const char *property, sd_bus_message_handler_t handle)
 {
-    const int r = sd_bus_call_method_async(bus->bus, NULL, SERVICE, path, PROPERTIES, "Get", handle,
-                                           bus, "ss", interface, property);
+    const int r =
+        sd_bus_call_method_async(bus->bus, NULL, SYSTEMD_BUS_NAME, path, PROPERTIES_INTERFACE,
+                                 "Get", handle, bus, "ss", interface, property);
 
     schedule_dispatch(bus);
     return r < 0 ? r : 0;
@@ -484,7 +488,7 @@ static int handle_own_job(sd_bus_message *message, void *owner, sd_bus_error *er
     (void)error;
     if (sd_bus_message_is_method_error(message, NULL) ||
         sd_bus_message_read(message, "v", "(uo)", &job, &path) < 0 || job == 0 ||
-        get_property(owner, path, JOB, "JobType", handle_job_type) < 0)
+        get_property(owner, path, JOB_INTERFACE, "JobType", handle_job_type) < 0)
         finish_restart_query(owner, false);
     return 0;
 }
@@ -500,7 +504,7 @@ void registry_bus_query_restart(struct registry_bus *bus, void *owner,
     if (r >= 0)
         r = sd_bus_path_encode(MANAGER_PATH "/unit", unit, &path);
     if (r >= 0)
-        r = get_property(bus, path, UNIT, "Job", handle_own_job);
+        r = get_property(bus, path, UNIT_INTERFACE, "Job", handle_own_job);
     free(unit);
     free(path);
     if (r < 0)

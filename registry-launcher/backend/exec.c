@@ -61,7 +61,7 @@ static struct registry_backend_exit classify_exit(const struct registry_exec *ex
 {
     struct registry_backend_exit result = {REGISTRY_CAUSE_UNKNOWN, exit_info->code, "", false};
 
-    if (!exit_info->known)
+    if (!exit_info->is_status_known)
         return result;
     result.cause = exit_info->signalled ? REGISTRY_CAUSE_SIGNALLED : REGISTRY_CAUSE_EXITED;
     /* The OOM killer increments its counter and then sends SIGKILL. */
@@ -90,7 +90,7 @@ static void report_exit(struct registry_exec *exec, const struct registry_proces
 
 static void reap(struct registry_exec *exec, struct monotime now)
 {
-    struct registry_process_exit exit_info = {.known = false};
+    struct registry_process_exit exit_info = {.is_status_known = false};
     /* Reaping closes the pidfd, so remove it from the loop first. */
     loop_io_stop(exec->loop, &exec->exit_io);
     const int r = registry_process_reap(&exec->process, &exit_info);

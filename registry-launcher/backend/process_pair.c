@@ -33,10 +33,10 @@ static bool has_second_suffix(const char *cgroup)
 
 const char *registry_process_pair_suffix(const struct registry_process_pair *pair)
 {
-    const char *const other = pair->execs[other_index(pair)].cgroup;
+    const char *const other_cgroup = pair->execs[other_index(pair)].cgroup;
 
-    if (other[0] != '\0')
-        return has_second_suffix(other) ? "" : SECOND_CGROUP_SUFFIX;
+    if (other_cgroup[0] != '\0')
+        return has_second_suffix(other_cgroup) ? "" : SECOND_CGROUP_SUFFIX;
     return has_second_suffix(pair->serving->cgroup) ? SECOND_CGROUP_SUFFIX : "";
 }
 

@@ -37,10 +37,10 @@ bool registry_program_is_allowed(const struct registry_backend_start *start,
 {
     const char *program = start->params->argv;
 
-    if (strcmp(program, start->allowed->binary) == 0)
+    if (strcmp(program, start->allowlist_entry->binary) == 0)
         return true;
     set_failure(ret_failure, REGISTRY_CAUSE_REFUSED, "the local policy allows %.80s, not %.80s",
-                start->allowed->binary, program);
+                start->allowlist_entry->binary, program);
     return false;
 }
 
@@ -94,8 +94,8 @@ static int open_output(const char *name, struct err *err)
  * Builds argv without a bundle directory. The only supported use of {bundle} is then the
  * configuration file, which maps to its original path.
  */
-static bool arguments_from_goal(const struct registry_params *params,
-                                struct registry_bundle_dir_program *program, struct err *err)
+static bool build_argv_without_bundle(const struct registry_params *params,
+                                      struct registry_bundle_dir_program *program, struct err *err)
 {
     program->argc = registry_goal_check_split(params->argv, params->argv_bytes, program->argv);
     for (size_t i = 0; i < program->argc; i++) {
@@ -120,7 +120,7 @@ static bool build_program(const struct registry_backend_start *start,
     char path[REGISTRY_BUNDLE_DIR_PATH_BYTES];
 
     if (start->digest[0] == '\0')
-        return arguments_from_goal(start->params, program, err) &&
+        return build_argv_without_bundle(start->params, program, err) &&
                registry_environment_file_compose(REGISTRY_PARAMS_ENVIRONMENT(start->params), lines,
                                                  &program->environment, err) == 0;
     return registry_bundle_dir_path(start->bundle_dir, start->params->name, start->digest, path) ==
@@ -129,8 +129,8 @@ static bool build_program(const struct registry_backend_start *start,
 }
 
 /* Adds the variables for the start modes, which are independent of the bundle. */
-static bool add_modes(const struct registry_backend_start *start,
-                      struct registry_environment *environment, struct err *err)
+static bool add_start_option_variables(const struct registry_backend_start *start,
+                                       struct registry_environment *environment, struct err *err)
 {
     enum registry_environment_result result = REGISTRY_ENVIRONMENT_OK;
 
@@ -149,8 +149,8 @@ static bool add_modes(const struct registry_backend_start *start,
     return result == REGISTRY_ENVIRONMENT_OK;
 }
 
-void registry_program_exec_other(const struct registry_backend_start *start, const char *path,
-                                 struct err *err)
+void registry_program_exec_tool(const struct registry_backend_start *start, const char *path,
+                                struct err *err)
 {
     struct registry_bundle_dir_program program;
     char variable[sizeof(REGISTRY_ENVIRONMENT_PROGRAM "=") + REGISTRY_PATH_BYTES];
@@ -173,15 +173,16 @@ void registry_program_exec(const struct registry_backend_start *start, bool keep
     if (!registry_program_is_allowed(start, ret_failure))
         return;
     if (registry_child_reset(&err) < 0 ||
-        registry_child_switch_user(start->allowed->user, &err) < 0 ||
+        registry_child_switch_user(start->allowlist_entry->user, &err) < 0 ||
         (!keep_output && open_output(start->params->name, &err) < 0) ||
-        !build_program(start, &program, &err) || !add_modes(start, &program.environment, &err)) {
+        !build_program(start, &program, &err) ||
+        !add_start_option_variables(start, &program.environment, &err)) {
         set_failure(ret_failure, REGISTRY_CAUSE_REFUSED, "%.180s", err.text);
         return;
     }
-    if (strcmp(program.argv[0], start->allowed->binary) != 0) {
+    if (strcmp(program.argv[0], start->allowlist_entry->binary) != 0) {
         set_failure(ret_failure, REGISTRY_CAUSE_REFUSED, "the local policy allows %.80s, not %.80s",
-                    start->allowed->binary, program.argv[0]);
+                    start->allowlist_entry->binary, program.argv[0]);
         return;
     }
     const int r = registry_child_execute(program.argv, program.environment.variables);

@@ -29,8 +29,8 @@ void registry_program_exec(const struct registry_backend_start *start, bool keep
  * Executes `path` with the registry's arguments and environment. Call this as the registry's user.
  * Returns only on failure.
  */
-void registry_program_exec_other(const struct registry_backend_start *start, const char *path,
-                                 struct err *err);
+void registry_program_exec_tool(const struct registry_backend_start *start, const char *path,
+                                struct err *err);
 
 /* Returns true if the allowlist permits argv[0]; otherwise fills in `ret_failure`. */
 bool registry_program_is_allowed(const struct registry_backend_start *start,

@@ -16,7 +16,7 @@
 #include "registry-launcher/goal_check.h"
 #include "registry-launcher/spawn/process.h"
 
-#define SUFFIX ".state"
+#define STATE_FILE_SUFFIX ".state"
 /* Drain timeout for a registry that must stop before its goal is known again. */
 #define DEFAULT_DRAIN_NS (30 * NS_PER_S)
 
@@ -117,7 +117,7 @@ int registry_state_file_write(const char *dir, struct registry_state_file *state
     if (r == 0)
         r = append_message(&file, &registry_message_goal, goal);
     if (r == 0)
-        r = build_path(path, dir, name, SUFFIX);
+        r = build_path(path, dir, name, STATE_FILE_SUFFIX);
     if (r == 0)
         r = build_path(temp_path, dir, name, ".new");
     if (r == 0)
@@ -173,7 +173,8 @@ int registry_state_file_read(const char *dir, const char *name,
 {
     struct state_buffer file;
     char path[PATH_MAX];
-    int r = registry_goal_check_name(name) ? build_path(path, dir, name, SUFFIX) : -EINVAL;
+    int r = registry_goal_check_is_valid_name(name) ? build_path(path, dir, name, STATE_FILE_SUFFIX)
+                                                    : -EINVAL;
 
     if (r == 0)
         r = read_file(path, &file);
@@ -204,7 +205,7 @@ void registry_state_file_remove(const char *dir, const char *name)
 {
     char path[PATH_MAX];
 
-    if (build_path(path, dir, name, SUFFIX) == 0)
+    if (build_path(path, dir, name, STATE_FILE_SUFFIX) == 0)
         (void)unlink(path);
 }
 
@@ -212,14 +213,14 @@ void registry_state_file_remove(const char *dir, const char *name)
 static bool parse_name(const char *file, char name[REGISTRY_NAME_BYTES])
 {
     const size_t length = strlen(file);
-    const size_t suffix_length = sizeof(SUFFIX) - 1;
+    const size_t suffix_length = sizeof(STATE_FILE_SUFFIX) - 1;
 
     if (length <= suffix_length || length - suffix_length >= REGISTRY_NAME_BYTES ||
-        strcmp(file + length - suffix_length, SUFFIX) != 0)
+        strcmp(file + length - suffix_length, STATE_FILE_SUFFIX) != 0)
         return false;
     memcpy(name, file, length - suffix_length);
     name[length - suffix_length] = '\0';
-    return registry_goal_check_name(name);
+    return registry_goal_check_is_valid_name(name);
 }
 
 size_t registry_state_file_list(const char *dir,

@@ -25,7 +25,7 @@
 /* Polls after which a start fails if systemd has reported no result. */
 #define START_POLLS_MAX 60
 
-static int report_path(char path[PATH_MAX], const char *dir, const char *name)
+static int build_report_path(char path[PATH_MAX], const char *dir, const char *name)
 {
     const int length = snprintf(path, PATH_MAX, "%s/%s.failure", dir, name);
 
@@ -35,7 +35,7 @@ static int report_path(char path[PATH_MAX], const char *dir, const char *name)
 int registry_unit_open_report(const char *dir, const char *name)
 {
     char path[PATH_MAX];
-    const int r = report_path(path, dir, name);
+    const int r = build_report_path(path, dir, name);
 
     if (r < 0)
         return r;
@@ -44,13 +44,13 @@ int registry_unit_open_report(const char *dir, const char *name)
 }
 
 /* Reads and deletes the unit's failure report. Returns false if there is none. */
-static bool consume_report(const struct registry_unit *unit,
-                           struct registry_program_failure *ret_failure)
+static bool consume_failure_report(const struct registry_unit *unit,
+                                   struct registry_program_failure *ret_failure)
 {
     struct registry_program_failure failure;
     char path[PATH_MAX];
 
-    if (report_path(path, unit->state_dir, unit->name) < 0)
+    if (build_report_path(path, unit->state_dir, unit->name) < 0)
         return false;
     CLEANUP(cleanup_close)
     int fd = open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
@@ -120,7 +120,7 @@ static void report_exit(struct registry_unit *unit, struct registry_backend_exit
     struct registry_program_failure failure;
     char reason[REGISTRY_BACKEND_DETAIL_BYTES];
 
-    if (consume_report(unit, &failure)) {
+    if (consume_failure_report(unit, &failure)) {
         exit_info = (struct registry_backend_exit){failure.cause, 0, failure.detail, false};
     } else if (unit->phase == REGISTRY_UNIT_STARTING) {
         snprintf(reason, sizeof(reason), "%s did not start: %s", unit->watch.unit,
@@ -162,7 +162,7 @@ static void handle_running(struct registry_unit *unit, struct monotime now)
     unit->events->spawned(unit->owner, now);
 }
 
-static void handle_changed(void *owner, struct monotime now)
+static void handle_unit_changed(void *owner, struct monotime now)
 {
     struct registry_unit *unit = owner;
     const struct registry_bus_unit *state = &unit->watch.state;
@@ -206,7 +206,7 @@ static void handle_exit(struct loop_io *io, unsigned events, struct monotime now
 static void handle_poll_timer(struct loop_timer *timer, struct monotime now)
 {
     struct registry_unit *unit = timer->owner;
-    const struct registry_backend_exit unknown = {REGISTRY_CAUSE_UNKNOWN, 0, "", false};
+    const struct registry_backend_exit unknown_exit = {REGISTRY_CAUSE_UNKNOWN, 0, "", false};
 
     unit->poll_count++;
     if (unit->phase == REGISTRY_UNIT_STARTING && !unit->start_sent && request_start(unit) < 0) {
@@ -214,7 +214,7 @@ static void handle_poll_timer(struct loop_timer *timer, struct monotime now)
         return;
     }
     if (unit->phase == REGISTRY_UNIT_EXITING && unit->poll_count >= EXIT_POLLS_MAX) {
-        report_exit(unit, unknown, now);
+        report_exit(unit, unknown_exit, now);
         return;
     }
     if (unit->phase == REGISTRY_UNIT_STARTING && unit->poll_count >= START_POLLS_MAX) {
@@ -237,7 +237,7 @@ void registry_unit_init(struct registry_unit *unit, struct loop *loop, const cha
         .events = events,
         .owner = owner,
         .process = REGISTRY_PROCESS_NONE,
-        .watch = {.owner = unit, .changed = handle_changed, .queued = handle_queued},
+        .watch = {.owner = unit, .changed = handle_unit_changed, .queued = handle_queued},
         .exit_io = {.name = "unit-end", .fd = -1, .handle = handle_exit, .owner = unit},
     };
     loop_timer_init(&unit->poll_timer, "unit-check", handle_poll_timer, unit);
@@ -262,7 +262,8 @@ int registry_unit_start(struct registry_unit *unit, struct registry_bus *bus, co
         return err_set(err, EOPNOTSUPP, "systemd does not run here: use the backend \"exec\"");
     int r = watch_unit(unit, bus, name);
     if (r == 0) {
-        (void)consume_report(unit, &stale_report); /* Discard the report of a previous start. */
+        (void)consume_failure_report(unit,
+                                     &stale_report); /* Discard the report of a previous start. */
         unit->start_queued = false;
         r = request_start(unit);
         enter_phase(unit, REGISTRY_UNIT_STARTING, monotime_now());
@@ -337,5 +338,5 @@ bool registry_unit_parse(const char *instance, char ret_name[REGISTRY_NAME_BYTES
         return false;
     memcpy(ret_name, instance, length);
     ret_name[length] = '\0';
-    return registry_goal_check_name(ret_name);
+    return registry_goal_check_is_valid_name(ret_name);
 }

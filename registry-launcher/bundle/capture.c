@@ -20,7 +20,7 @@
 #include "registry-launcher/goal_check.h"
 #include "registry-launcher/spawn/allowlist.h"
 
-#define TIMEOUT_NS          (2 * NS_PER_S)
+#define HELPER_TIMEOUT_NS   (2 * NS_PER_S)
 #define REFRESH_INTERVAL_NS (10 * NS_PER_S)
 #define BINARY_BYTES_MAX    (1024LL * 1024 * 1024)
 
@@ -182,7 +182,7 @@ static void digest_file(int fd, struct registry_binary *binary)
     (void)munmap(bytes, length_bytes);
 }
 
-static void read_binary(const char *path, const struct registry_binary *cached,
+static void read_binary(const char *path, const struct registry_binary *cached_binary,
                         struct registry_binary *ret_binary)
 {
     struct stat stat;
@@ -197,8 +197,8 @@ static void read_binary(const char *path, const struct registry_binary *cached,
     ret_binary->inode = stat.st_ino;
     ret_binary->size_bytes = (uint64_t)stat.st_size;
     ret_binary->ctime_ns = stat.st_ctim.tv_sec * NS_PER_S + stat.st_ctim.tv_nsec;
-    if (cached->digest[0] != '\0' && is_same_file(cached, ret_binary))
-        *ret_binary = *cached;
+    if (cached_binary->digest[0] != '\0' && is_same_file(cached_binary, ret_binary))
+        *ret_binary = *cached_binary;
     else
         digest_file(fd, ret_binary);
 }
@@ -224,14 +224,14 @@ static void capture_in_child(const void *argument, int socket)
     const struct registry_capture *capture = argument;
     struct registry_capture_result result = {
         .bundle_fd = -1,
-        .binary = capture->last.binary,
+        .binary = capture->last_result.binary,
         .certificate_expiry_s = read_certificate_expiry(capture->params->certificate)};
     struct err err;
 
     CLEANUP(cleanup_close)
     int sealed_fd = capture_bundle(capture, &result, &err);
     if (capture->hash_binary && capture->params->argv_bytes > 0)
-        read_binary(capture->params->argv, &capture->last.binary, &result.binary);
+        read_binary(capture->params->argv, &capture->last_result.binary, &result.binary);
     if (sealed_fd < 0) {
         result.bundle_bytes = 0;
         result.digest[0] = '\0';
@@ -278,26 +278,27 @@ static void store_bundle(struct registry_capture *capture, struct registry_captu
         close(capture->bundle_fd);
     capture->bundle_fd = cleanup_take_fd(&result->bundle_fd);
     capture->bundle_changed = true;
-    memcpy(capture->captured.name, params->name, sizeof(capture->captured.name));
-    memcpy(capture->captured.path, params->config, sizeof(capture->captured.path));
-    memcpy(capture->captured.digest, result->digest, sizeof(capture->captured.digest));
-    capture->captured.bundle_bytes = result->bundle_bytes;
+    memcpy(capture->captured_bundle.name, params->name, sizeof(capture->captured_bundle.name));
+    memcpy(capture->captured_bundle.path, params->config, sizeof(capture->captured_bundle.path));
+    memcpy(capture->captured_bundle.digest, result->digest,
+           sizeof(capture->captured_bundle.digest));
+    capture->captured_bundle.bundle_bytes = result->bundle_bytes;
 }
 
 static void finish_capture(struct registry_capture *capture, struct registry_capture_result *result,
                            bool is_fresh, struct monotime now)
 {
-    const bool same = strcmp(result->digest, capture->captured.digest) == 0;
+    const bool is_same_digest = strcmp(result->digest, capture->captured_bundle.digest) == 0;
 
     capture->bundle_changed = false;
-    if (result->bundle_fd >= 0 && (!same || capture->bundle_fd < 0))
+    if (result->bundle_fd >= 0 && (!is_same_digest || capture->bundle_fd < 0))
         store_bundle(capture, result);
     if (result->bundle_fd >= 0)
         close(result->bundle_fd);
     result->bundle_fd = -1;
     if (result->binary.digest[0] == '\0')
-        result->binary = capture->last.binary;
-    capture->last = *result;
+        result->binary = capture->last_result.binary;
+    capture->last_result = *result;
     if (is_fresh)
         capture->read_serial = capture->requested_serial;
     capture->changed(capture->owner, is_fresh, now);
@@ -314,17 +315,17 @@ static void fail_capture(struct registry_capture *capture, const char *error, st
 /* Rereads the user from the allowlist each time, because root may have changed it. */
 static void start_capture(struct registry_capture *capture, bool hash_binary, struct monotime now)
 {
-    struct registry_allowlist_entry allowed;
+    struct registry_allowlist_entry allowlist_entry;
     const struct registry_helper_job job = {capture->user, capture_in_child, capture, NULL};
     struct err err;
 
     capture->refresh_pending = false;
     capture->hash_binary = hash_binary;
     const int r = registry_allowlist_lookup(capture->context->allowlist_path, capture->params->name,
-                                            NULL, &allowed, &err);
+                                            NULL, &allowlist_entry, &err);
     if (r == 0)
-        memcpy(capture->user, allowed.user, sizeof(capture->user));
-    if (r < 0 || registry_helper_start(&capture->helper, &job, TIMEOUT_NS, now, &err) < 0)
+        memcpy(capture->user, allowlist_entry.user, sizeof(capture->user));
+    if (r < 0 || registry_helper_start(&capture->helper, &job, HELPER_TIMEOUT_NS, now, &err) < 0)
         fail_capture(capture, err.text, now);
 }
 
@@ -367,7 +368,7 @@ void registry_capture_init(struct registry_capture *capture, const struct regist
     *capture = (struct registry_capture){.context = context,
                                          .params = params,
                                          .owner = owner,
-                                         .last = {.bundle_fd = -1},
+                                         .last_result = {.bundle_fd = -1},
                                          .bundle_fd = -1};
     registry_helper_init(&capture->helper, context->loop, "registry-files", capture);
     capture->helper.done = handle_reply;

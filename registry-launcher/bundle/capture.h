@@ -60,10 +60,10 @@ struct registry_capture {
     uint32_t requested_serial; /* Serial of the last registry_capture_request(). */
     uint32_t read_serial;      /* Serial of the last completed request. */
     /* Latest result, successful or not, without its file descriptor. */
-    struct registry_capture_result last;
-    struct registry_bundle captured; /* Last successfully captured bundle. */
-    int bundle_fd;                   /* Content of `captured`; -1 if there is none yet. */
-    bool bundle_changed;             /* Valid during changed(): `bundle_fd` was replaced. */
+    struct registry_capture_result last_result;
+    struct registry_bundle captured_bundle; /* Last successfully captured bundle. */
+    int bundle_fd;                          /* Content of `captured`; -1 if there is none yet. */
+    bool bundle_changed;                    /* Valid during changed(): `bundle_fd` was replaced. */
 };
 
 void registry_capture_init(struct registry_capture *capture, const struct registry_context *context,

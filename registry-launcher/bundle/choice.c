@@ -28,12 +28,13 @@ static void record_failure(struct registry_bundle_choice *choice, const char *di
  */
 static int find_content_fd(const struct registry_bundle_choice *choice, const char *digest)
 {
-    if (choice->received_fd >= 0 && strcmp(choice->received.digest, digest) == 0)
+    if (choice->received_fd >= 0 && strcmp(choice->received_bundle.digest, digest) == 0)
         return choice->received_fd;
-    return strcmp(choice->capture->captured.digest, digest) == 0 ? choice->capture->bundle_fd : -1;
+    return strcmp(choice->capture->captured_bundle.digest, digest) == 0 ? choice->capture->bundle_fd
+                                                                        : -1;
 }
 
-static void handle_done(void *owner, struct registry_helper_reply *reply, struct monotime now)
+static void handle_write_done(void *owner, struct registry_helper_reply *reply, struct monotime now)
 {
     struct registry_bundle_choice *choice = owner;
     char error[REGISTRY_BUNDLE_DIR_ERROR_BYTES];
@@ -71,7 +72,7 @@ void registry_bundle_choice_init(struct registry_bundle_choice *choice,
     *choice = (struct registry_bundle_choice){
         .context = context, .goal = goal, .capture = capture, .owner = owner, .received_fd = -1};
     registry_helper_init(&choice->helper, context->loop, "registry-bundle", choice);
-    choice->helper.done = handle_done;
+    choice->helper.done = handle_write_done;
     choice->helper.idle = handle_idle;
 }
 
@@ -88,11 +89,11 @@ void registry_bundle_choice_receive(struct registry_bundle_choice *choice,
     if (choice->received_fd >= 0)
         close(choice->received_fd);
     choice->received_fd = cleanup_take_fd(&owned_fd);
-    choice->received = *bundle;
+    choice->received_bundle = *bundle;
     registry_bundle_choice_retry(choice);
 }
 
-void registry_bundle_choice_keep(struct registry_bundle_choice *choice, const char *digest)
+void registry_bundle_choice_mark_in_use(struct registry_bundle_choice *choice, const char *digest)
 {
     if (strcmp(choice->started_digests[0], digest) == 0)
         return;
@@ -109,17 +110,17 @@ void registry_bundle_choice_retry(struct registry_bundle_choice *choice)
 static int start_write(struct registry_bundle_choice *choice, int content_fd, struct monotime now,
                        struct err *err)
 {
-    struct registry_allowlist_entry allowed;
+    struct registry_allowlist_entry allowlist_entry;
     struct registry_bundle_dir_job job = {
         .base_dir = choice->context->bundle_dir,
         .name = choice->goal->params.name,
-        .user = allowed.user,
+        .user = allowlist_entry.user,
         .digest = choice->writing_digest,
         .keep_digests = {choice->started_digests[0], choice->started_digests[1]}};
     struct stat stat;
     void *bytes = NULL;
-    int r =
-        registry_allowlist_lookup(choice->context->allowlist_path, job.name, NULL, &allowed, err);
+    int r = registry_allowlist_lookup(choice->context->allowlist_path, job.name, NULL,
+                                      &allowlist_entry, err);
 
     if (r == 0 && content_fd >= 0) {
         if (fstat(content_fd, &stat) == 0)
@@ -159,19 +160,20 @@ static void write_bundle(struct registry_bundle_choice *choice, const char *dige
  */
 static const char *find_digest(const struct registry_bundle_choice *choice)
 {
-    const struct registry_capture_result *last = &choice->capture->last;
+    const struct registry_capture_result *last_capture = &choice->capture->last_result;
 
     if (choice->goal->bundle[0] != '\0')
         return choice->goal->bundle;
-    return last->error[0] == '\0' && last->digest[0] != '\0' ? last->digest
-                                                             : choice->written_digest;
+    return last_capture->error[0] == '\0' && last_capture->digest[0] != '\0'
+               ? last_capture->digest
+               : choice->written_digest;
 }
 
 /* Decides how to proceed after the bundle could not be written. */
 static enum registry_bundle_choice_state
 state_after_failure(const struct registry_bundle_choice *choice, const char *digest)
 {
-    if (strcmp(choice->capture->last.digest, digest) == 0)
+    if (strcmp(choice->capture->last_result.digest, digest) == 0)
         return REGISTRY_BUNDLE_USE_ORIGINALS;
     /* If the content is missing, reghad will send it. */
     return find_content_fd(choice, digest) < 0 ? REGISTRY_BUNDLE_WAIT : REGISTRY_BUNDLE_FAILED;

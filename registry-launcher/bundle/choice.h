@@ -22,8 +22,8 @@ struct registry_bundle_choice {
     void *owner;
     void (*done)(void *owner, struct monotime now);
     struct registry_helper helper;
-    struct registry_bundle received; /* Last bundle received from reghad. */
-    int received_fd;                 /* Sealed memfd with the received bundle; -1 if none. */
+    struct registry_bundle received_bundle; /* Last bundle received from reghad. */
+    int received_fd;                        /* Sealed memfd with the received bundle; -1 if none. */
     /* Digest of the bundle being written; "" if none. */
     char writing_digest[REGISTRY_DIGEST_BYTES];
     /*
@@ -72,7 +72,7 @@ registry_bundle_choice_select(struct registry_bundle_choice *choice, struct mono
  * Records that a registry was started or adopted with this bundle, so that its directory is kept
  * while it may be in use.
  */
-void registry_bundle_choice_keep(struct registry_bundle_choice *choice, const char *digest);
+void registry_bundle_choice_mark_in_use(struct registry_bundle_choice *choice, const char *digest);
 
 /* Allows another attempt to write a bundle that failed. */
 void registry_bundle_choice_retry(struct registry_bundle_choice *choice);

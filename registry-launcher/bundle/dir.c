@@ -21,7 +21,7 @@
 /* Extra space, because paths grow when they are rewritten into the bundle directory. */
 #define PATH_GROWTH_BYTES (256 * 1024)
 
-struct report {
+struct helper_report {
     char error[REGISTRY_BUNDLE_DIR_ERROR_BYTES];
 };
 
@@ -64,26 +64,26 @@ static int write_file(int dir_fd, const char *name, const char *bytes, size_t le
     if (fd < 0)
         return -errno;
     for (size_t i = 0; i < length_bytes;) {
-        const ssize_t written = write(fd, bytes + i, length_bytes - i);
+        const ssize_t written_bytes = write(fd, bytes + i, length_bytes - i);
 
-        if (written < 0 && errno != EINTR)
+        if (written_bytes < 0 && errno != EINTR)
             return -errno;
-        i += written > 0 ? (size_t)written : 0;
+        i += written_bytes > 0 ? (size_t)written_bytes : 0;
     }
     return 0;
 }
 
 static int write_config(int dir_fd, const char *path, const struct bundle *bundle)
 {
-    const struct registry_bundle_paths rewrite = {.bundle = bundle, .dir = path};
+    const struct registry_bundle_paths path_rewrite = {.bundle = bundle, .dir = path};
     const struct bundle_item *config = bundle_config(bundle);
     const size_t size_bytes = config->data_bytes + PATH_GROWTH_BYTES;
     char *text = malloc(size_bytes);
 
     if (text == NULL)
         return -ENOMEM;
-    const int64_t length =
-        registry_bundle_paths_rewrite(&rewrite, config->data, config->data_bytes, text, size_bytes);
+    const int64_t length = registry_bundle_paths_rewrite(&path_rewrite, config->data,
+                                                         config->data_bytes, text, size_bytes);
     const int r =
         length < 0 ? (int)length : write_file(dir_fd, REGISTRY_BUNDLE_FILE, text, (size_t)length);
     free(text);
@@ -218,12 +218,12 @@ static int install_bundle(const struct registry_bundle_dir_job *job, struct err 
 
 static void install_in_child(const void *argument, int socket)
 {
-    struct report report = {.error = ""};
+    struct helper_report helper_report = {.error = ""};
     struct err err;
 
     if (install_bundle(argument, &err) < 0)
-        snprintf(report.error, sizeof(report.error), "%.190s", err.text);
-    registry_helper_send(socket, &report, sizeof(report), -1);
+        snprintf(helper_report.error, sizeof(helper_report.error), "%.190s", err.text);
+    registry_helper_send(socket, &helper_report, sizeof(helper_report), -1);
 }
 
 int registry_bundle_dir_start(struct registry_helper *helper,
@@ -239,69 +239,71 @@ int registry_bundle_dir_start(struct registry_helper *helper,
 void registry_bundle_dir_parse_reply(const struct registry_helper_reply *reply,
                                      char ret_error[REGISTRY_BUNDLE_DIR_ERROR_BYTES])
 {
-    struct report report = {.error = "the process that writes the bundle answers nonsense"};
+    struct helper_report helper_report = {
+        .error = "the process that writes the bundle answers nonsense"};
 
     if (reply->failure != NULL)
-        snprintf(report.error, sizeof(report.error), "the bundle cannot be written: %.100s",
-                 reply->failure);
-    else if (reply->length_bytes == sizeof(report))
-        memcpy(&report, reply->bytes, sizeof(report));
-    report.error[sizeof(report.error) - 1] = '\0';
-    memcpy(ret_error, report.error, sizeof(report.error));
+        snprintf(helper_report.error, sizeof(helper_report.error),
+                 "the bundle cannot be written: %.100s", reply->failure);
+    else if (reply->length_bytes == sizeof(helper_report))
+        memcpy(&helper_report, reply->bytes, sizeof(helper_report));
+    helper_report.error[sizeof(helper_report.error) - 1] = '\0';
+    memcpy(ret_error, helper_report.error, sizeof(helper_report.error));
 }
 
 /* Builds the argument and environment strings in one buffer. */
 
-struct writer {
-    struct registry_bundle_paths rewrite;
+struct string_writer {
+    struct registry_bundle_paths path_rewrite;
     char *next;
     size_t left_bytes;
 };
 
 /* Appends a string with its paths rewritten. Returns NULL if the buffer is full. */
-static const char *write_text(struct writer *writer, const char *text, size_t length_bytes)
+static const char *write_text(struct string_writer *string_writer, const char *text,
+                              size_t length_bytes)
 {
-    char *const start = writer->next;
-    const int64_t length = registry_bundle_paths_rewrite(&writer->rewrite, text, length_bytes,
-                                                         start, writer->left_bytes);
+    char *const start = string_writer->next;
+    const int64_t length = registry_bundle_paths_rewrite(
+        &string_writer->path_rewrite, text, length_bytes, start, string_writer->left_bytes);
 
     if (length < 0)
         return NULL;
-    writer->next += length + 1;
-    writer->left_bytes -= (size_t)length + 1;
+    string_writer->next += length + 1;
+    string_writer->left_bytes -= (size_t)length + 1;
     return start;
 }
 
-static bool write_variable(struct writer *writer, const struct bundle_item *item,
+static bool write_variable(struct string_writer *string_writer, const struct bundle_item *item,
                            struct registry_environment *environment)
 {
     const size_t name_bytes = strlen(item->name);
-    char *const start = writer->next;
+    char *const start = string_writer->next;
 
-    if (name_bytes + 1 >= writer->left_bytes)
+    if (name_bytes + 1 >= string_writer->left_bytes)
         return false;
     memcpy(start, item->name, name_bytes);
     start[name_bytes] = '=';
-    writer->next += name_bytes + 1;
-    writer->left_bytes -= name_bytes + 1;
-    return write_text(writer, item->data, item->data_bytes) != NULL &&
+    string_writer->next += name_bytes + 1;
+    string_writer->left_bytes -= name_bytes + 1;
+    return write_text(string_writer, item->data, item->data_bytes) != NULL &&
            registry_environment_add(environment, start) == REGISTRY_ENVIRONMENT_OK;
 }
 
-static bool write_program(struct writer *writer, const struct bundle *bundle,
+static bool write_program(struct string_writer *string_writer, const struct bundle *bundle,
                           struct registry_bundle_dir_program *program)
 {
     for (size_t i = 0; i < bundle->count; i++) {
         const struct bundle_item *item = &bundle->items[i];
 
         if (item->kind == BUNDLE_ENVIRONMENT &&
-            !write_variable(writer, item, &program->environment))
+            !write_variable(string_writer, item, &program->environment))
             return false;
         if (item->kind != BUNDLE_ARGUMENT)
             continue;
         if (program->argc == REGISTRY_GOAL_STRINGS_MAX)
             return false;
-        program->argv[program->argc] = write_text(writer, item->data, item->data_bytes);
+        program->argv[program->argc] = write_text(string_writer, item->data, item->data_bytes);
         if (program->argv[program->argc++] == NULL)
             return false;
     }
@@ -321,11 +323,11 @@ static int make_program(const struct file *file, const char *path, const char *d
         return err_set(err, EPROTO, "what is in %.150s is another bundle", path);
     const size_t size_bytes = file->length_bytes + PATH_GROWTH_BYTES;
     program->strings = malloc(size_bytes);
-    struct writer writer = {
+    struct string_writer string_writer = {
         {.bundle = &bundle, .dir = path, .expand_placeholder = true}, program->strings, size_bytes};
     if (program->strings == NULL)
         return err_set(err, ENOMEM, "no memory for the bundle");
-    if (!write_program(&writer, &bundle, program)) {
+    if (!write_program(&string_writer, &bundle, program)) {
         registry_bundle_dir_program_free(program);
         return err_set(err, EINVAL,
                        "the bundle in %.150s has a command or variable that is not "

@@ -84,23 +84,23 @@ static size_t replace_path(const struct registry_bundle_paths *paths, const char
 }
 
 int64_t registry_bundle_paths_rewrite(const struct registry_bundle_paths *paths, const char *text,
-                                      size_t length_bytes, char *resolved, size_t size_bytes)
+                                      size_t length_bytes, char *output_text, size_t size_bytes)
 {
     size_t offset = 0;
 
     if (size_bytes == 0)
         return -EMSGSIZE;
-    struct strbuf output = strbuf_from(resolved, size_bytes);
+    struct strbuf output = strbuf_from(output_text, size_bytes);
     while (offset < length_bytes) {
-        const bool is_start = offset == 0 || !is_path_char(text[offset - 1]);
-        const size_t consumed =
-            is_start || text[offset] == '{'
+        const bool at_path_start = offset == 0 || !is_path_char(text[offset - 1]);
+        const size_t consumed_bytes =
+            at_path_start || text[offset] == '{'
                 ? replace_path(paths, text + offset, length_bytes - offset, &output)
                 : 0;
 
-        if (consumed == 0)
+        if (consumed_bytes == 0)
             strbuf_add_bytes(&output, text + offset, 1);
-        offset += consumed == 0 ? 1 : consumed;
+        offset += consumed_bytes == 0 ? 1 : consumed_bytes;
     }
     if (output.truncated)
         return -EMSGSIZE;

@@ -31,6 +31,6 @@ void registry_bundle_paths_name(const struct bundle *bundle, size_t item_index,
  * -EMSGSIZE if `size_bytes` is too small.
  */
 int64_t registry_bundle_paths_rewrite(const struct registry_bundle_paths *paths, const char *text,
-                                      size_t length_bytes, char *resolved, size_t size_bytes);
+                                      size_t length_bytes, char *output_text, size_t size_bytes);
 
 #endif

@@ -13,7 +13,7 @@
 
 struct command {
     struct registry_exec_probes *probes;
-    bool wanted;
+    bool is_configured;
     bool is_pending; /* `goal` is waiting to be run. */
     struct registry_exec_goal goal;
     uint32_t serial; /* Serial of the running attempt. */
@@ -49,8 +49,8 @@ static void report_refused(const struct registry_exec_probes *probes,
     report_status(probes, goal->name, &status, output);
 }
 
-static void handle_done(void *owner, const struct registry_runner_exit *exit_info,
-                        struct monotime now)
+static void handle_command_exit(void *owner, const struct registry_runner_exit *exit_info,
+                                struct monotime now)
 {
     struct command *command = owner;
     struct registry_exec_status status = {.serial = command->serial,
@@ -59,11 +59,11 @@ static void handle_done(void *owner, const struct registry_runner_exit *exit_inf
 
     if (exit_info->timed_out)
         status.outcome = REGISTRY_EXEC_OUTCOME_TIMEOUT;
-    else if (!exit_info->known || exit_info->signalled)
+    else if (!exit_info->is_status_known || exit_info->signalled)
         status.outcome = REGISTRY_EXEC_OUTCOME_SIGNAL;
     else if (exit_info->code == REGISTRY_RUNNER_EXEC_FAILED)
         status.outcome = REGISTRY_EXEC_OUTCOME_REFUSED;
-    if (command->wanted)
+    if (command->is_configured)
         report_status(command->probes, command->goal.name, &status, exit_info->output);
     if (command->is_pending)
         start_command(command, now);
@@ -74,16 +74,16 @@ static void start_command(struct command *command, struct monotime now)
     static const char *const environment[] = {REGISTRY_RUNNER_PATH, NULL};
     const char *argv[REGISTRY_GOAL_STRINGS_MAX + 1];
     const struct registry_exec_goal *goal = &command->goal;
-    struct registry_allowlist_entry allowed;
+    struct registry_allowlist_entry allowlist_entry;
     struct err err;
 
     command->is_pending = false;
     command->serial = goal->serial;
     registry_goal_check_split(goal->argv, goal->argv_bytes, argv);
     int r = registry_allowlist_lookup(command->probes->context->allowlist_path,
-                                      REGISTRY_ALLOWLIST_EXEC, goal->argv, &allowed, &err);
+                                      REGISTRY_ALLOWLIST_EXEC, goal->argv, &allowlist_entry, &err);
     if (r == 0) {
-        const struct registry_runner_job job = {.user = allowed.user,
+        const struct registry_runner_job job = {.user = allowlist_entry.user,
                                                 .argv = argv,
                                                 .environment = environment,
                                                 .timeout_ns = goal->timeout_ns};
@@ -113,7 +113,7 @@ static struct command *add_command(struct registry_exec_probes *probes,
     command->goal = *goal;
     command->serial = ~goal->serial; /* Any value that differs from the requested serial. */
     registry_runner_init(&command->runner, probes->context->loop, "probe-command", command);
-    command->runner.done = handle_done;
+    command->runner.done = handle_command_exit;
     probes->commands[probes->count++] = command;
     return command;
 }
@@ -121,7 +121,7 @@ static struct command *add_command(struct registry_exec_probes *probes,
 static void apply_goal(struct command *command, const struct registry_exec_goal *goal,
                        struct monotime now)
 {
-    command->wanted = true;
+    command->is_configured = true;
     if (goal->serial == command->serial ||
         (command->is_pending && goal->serial == command->goal.serial))
         return;
@@ -141,23 +141,23 @@ static void free_command(struct command *command)
  * Removes probes that are no longer wanted. A command in uninterruptible sleep survives SIGKILL and
  * is not waited for; the first goal update after its exit removes it.
  */
-static void remove_unwanted(struct registry_exec_probes *probes)
+static void remove_unconfigured_probes(struct registry_exec_probes *probes)
 {
-    size_t kept = 0;
+    size_t kept_count = 0;
 
     for (size_t i = 0; i < probes->count; i++) {
         struct command *command = probes->commands[i];
 
-        if (!command->wanted) {
+        if (!command->is_configured) {
             command->is_pending = false;
             registry_runner_kill(&command->runner);
         }
-        if (command->wanted || registry_runner_is_busy(&command->runner))
-            probes->commands[kept++] = command;
+        if (command->is_configured || registry_runner_is_busy(&command->runner))
+            probes->commands[kept_count++] = command;
         else
             free_command(command);
     }
-    probes->count = kept;
+    probes->count = kept_count;
 }
 
 static bool has_goal(const struct registry_exec_goal *const *goals, size_t count, const char *name)
@@ -173,8 +173,8 @@ void registry_exec_probes_set_goals(struct registry_exec_probes *probes,
                                     bool partial, struct monotime now)
 {
     for (size_t i = 0; i < probes->count && !partial; i++)
-        probes->commands[i]->wanted = has_goal(goals, count, probes->commands[i]->goal.name);
-    remove_unwanted(probes); /* Frees slots for new probes. */
+        probes->commands[i]->is_configured = has_goal(goals, count, probes->commands[i]->goal.name);
+    remove_unconfigured_probes(probes); /* Frees slots for new probes. */
     for (size_t i = 0; i < count; i++) {
         const char *problem = registry_goal_check_exec(goals[i]);
         if (problem != NULL) {

@@ -21,7 +21,7 @@ void registry_hook_queue_push(struct registry_hook_queue *queue, struct registry
      * A waiting change is dropped. A change that is being delivered skips its remaining programs.
      */
     if (!is_same_change(&queue->latest, &queue->current))
-        queue->coalesced++;
+        queue->coalesced_count++;
     queue->latest = change;
 }
 

@@ -28,7 +28,7 @@ struct registry_hook_queue {
     size_t program_index; /* Index of the running or next program. */
     bool is_running;
     bool is_done; /* `current` has been delivered to all programs. */
-    uint32_t coalesced;
+    uint32_t coalesced_count;
 };
 
 /* `current` is the last change that the previous launcher delivered, or zero. */

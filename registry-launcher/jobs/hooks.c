@@ -18,15 +18,15 @@
 #include "registry-launcher/spawn/allowlist.h"
 #include "registry-launcher/spawn/runner.h"
 
-#define LINES_MAX     8 /* Maximum output lines logged per program run. */
-#define VARIABLES_MAX 16
-#define VARIABLE_SIZE 640
+#define LOGGED_LINES_MAX 8 /* Maximum output lines logged per program run. */
+#define VARIABLES_MAX    16
+#define VARIABLE_SIZE    640
 
 struct hook {
     struct registry_hooks *hooks;
-    bool wanted;                       /* If false, the hook is removed after STOP is delivered. */
-    struct registry_hook_goal goal;    /* The newest goal. */
-    struct registry_hook_goal current; /* The goal that belongs to queue.current. */
+    bool is_configured;             /* If false, the hook is removed after STOP is delivered. */
+    struct registry_hook_goal goal; /* The newest goal. */
+    struct registry_hook_goal current_goal; /* The goal that belongs to queue.current. */
     struct registry_hook_queue queue;
     struct registry_runner runner;
     const char *program; /* The running program; points into `current`. */
@@ -41,7 +41,7 @@ struct registry_hooks {
 
 static void run_next_program(struct hook *hook, struct monotime now);
 
-static int marker_path(const struct hook *hook, char path[PATH_MAX])
+static int build_marker_path(const struct hook *hook, char path[PATH_MAX])
 {
     const int length = snprintf(path, PATH_MAX, "%s/%s.%s.hook", hook->hooks->context->state_dir,
                                 hook->goal.name, hook->goal.is_registry ? "registry" : "vrouter");
@@ -59,7 +59,7 @@ static struct registry_hook_change read_marker(const struct hook *hook)
     unsigned state;
     long long since_ns;
 
-    if (marker_path(hook, path) < 0)
+    if (build_marker_path(hook, path) < 0)
         return (struct registry_hook_change){0};
     CLEANUP(cleanup_close)
     int fd = open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
@@ -76,7 +76,7 @@ static void write_marker(const struct hook *hook)
 {
     char path[PATH_MAX], text[64];
 
-    if (marker_path(hook, path) < 0)
+    if (build_marker_path(hook, path) < 0)
         return;
     CLEANUP(cleanup_close)
     int fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW, 0600);
@@ -92,7 +92,7 @@ static void remove_marker(const struct hook *hook)
 {
     char path[PATH_MAX];
 
-    if (marker_path(hook, path) == 0)
+    if (build_marker_path(hook, path) == 0)
         (void)unlink(path);
 }
 
@@ -103,7 +103,7 @@ static void report_status(struct hook *hook)
     status->state = hook->queue.current.state;
     status->since_ns = hook->queue.current.since_ns;
     status->running = hook->queue.is_running;
-    status->coalesced = hook->queue.coalesced;
+    status->coalesced = hook->queue.coalesced_count;
     hook->hooks->context->report(hook->hooks->context->owner, &registry_message_hook_status, status,
                                  -1);
 }
@@ -113,8 +113,9 @@ static void record_failure(struct hook *hook, const char *reason)
     hook->status.failures++;
     snprintf(hook->status.last_error, sizeof(hook->status.last_error), "%.60s: %.120s",
              hook->program, reason);
-    log_warning("a hook failed", "vrouter=%s state=%s program=%s reason=\"%s\"", hook->current.name,
-                registry_message_hook_name(hook->queue.current.state), hook->program, reason);
+    log_warning("a hook failed", "vrouter=%s state=%s program=%s reason=\"%s\"",
+                hook->current_goal.name, registry_message_hook_name(hook->queue.current.state),
+                hook->program, reason);
 }
 
 /* Logs only the first few lines; a hook with more output should have its own log. */
@@ -123,19 +124,20 @@ static void log_output(const struct hook *hook, const struct registry_runner_exi
     const char *line = exit_info->output;
     char quoted[512];
 
-    for (int lines = 0; *line != '\0' && lines < LINES_MAX; lines++) {
+    for (int lines = 0; *line != '\0' && lines < LOGGED_LINES_MAX; lines++) {
         const size_t length = strcspn(line, "\n");
         char text[200];
 
         snprintf(text, sizeof(text), "%.*s", (int)MIN(length, 199), line);
         if (length > 0)
             log_info("output of a hook" LOG_ID("a hook says"), "vrouter=%s program=%s text=\"%s\"",
-                     hook->current.name, hook->program, log_quote(text, quoted, sizeof(quoted)));
+                     hook->current_goal.name, hook->program,
+                     log_quote(text, quoted, sizeof(quoted)));
         line += length + (line[length] == '\n');
     }
     if (*line != '\0' || exit_info->dropped_bytes > 0)
         log_info("output of a hook is cut" LOG_ID("a hook says more than is kept"),
-                 "vrouter=%s program=%s", hook->current.name, hook->program);
+                 "vrouter=%s program=%s", hook->current_goal.name, hook->program);
 }
 
 static void free_hook(struct hook *hook)
@@ -145,25 +147,25 @@ static void free_hook(struct hook *hook)
 }
 
 /* Removes hooks that are no longer wanted, once STOP has been delivered. */
-static void remove_unwanted(struct registry_hooks *hooks)
+static void remove_unconfigured_hooks(struct registry_hooks *hooks)
 {
-    size_t kept = 0;
+    size_t kept_count = 0;
 
     for (size_t i = 0; i < hooks->count; i++) {
         struct hook *hook = hooks->hooks[i];
 
-        if (hook->wanted || !registry_hook_queue_is_idle(&hook->queue)) {
-            hooks->hooks[kept++] = hook;
+        if (hook->is_configured || !registry_hook_queue_is_idle(&hook->queue)) {
+            hooks->hooks[kept_count++] = hook;
             continue;
         }
         remove_marker(hook);
         free_hook(hook);
     }
-    hooks->count = kept;
+    hooks->count = kept_count;
 }
 
-static void handle_done(void *owner, const struct registry_runner_exit *exit_info,
-                        struct monotime now)
+static void handle_program_exit(void *owner, const struct registry_runner_exit *exit_info,
+                                struct monotime now)
 {
     struct hook *hook = owner;
     char reason[64];
@@ -171,14 +173,14 @@ static void handle_done(void *owner, const struct registry_runner_exit *exit_inf
     log_output(hook, exit_info);
     if (exit_info->timed_out)
         record_failure(hook, "it was killed, for its time was over");
-    else if (exit_info->known && (exit_info->signalled || exit_info->code != 0)) {
+    else if (exit_info->is_status_known && (exit_info->signalled || exit_info->code != 0)) {
         snprintf(reason, sizeof(reason), "it ended with %s %d",
                  exit_info->signalled ? "signal" : "status", exit_info->code);
         record_failure(hook, reason);
     }
     registry_hook_queue_exited(&hook->queue);
     run_next_program(hook, now);
-    remove_unwanted(hook->hooks); /* This may free `hook`. */
+    remove_unconfigured_hooks(hook->hooks); /* This may free `hook`. */
 }
 
 struct variables {
@@ -202,7 +204,7 @@ __attribute__((format(printf, 2, 3))) static void add_variable(struct variables 
 
 static void set_variables(struct variables *variables, const struct hook *hook)
 {
-    const struct registry_hook_goal *goal = &hook->current;
+    const struct registry_hook_goal *goal = &hook->current_goal;
 
     add_variable(variables, "%s", REGISTRY_RUNNER_PATH);
     add_variable(variables, "REGHA_%s=%s", goal->is_registry ? "REGISTRY" : "VROUTER", goal->name);
@@ -220,24 +222,26 @@ static void set_variables(struct variables *variables, const struct hook *hook)
 static int start_program(struct hook *hook, struct monotime now, struct err *err)
 {
     const struct registry_context *context = hook->hooks->context;
-    struct registry_allowlist_entry allowed;
+    struct registry_allowlist_entry allowlist_entry;
     struct variables variables = {.count = 0};
     char priority[8];
-    const char *const argv[] = {
-        hook->program,      "INSTANCE",
-        hook->current.name, registry_message_hook_name(hook->queue.current.state),
-        priority,           NULL};
+    const char *const argv[] = {hook->program,
+                                "INSTANCE",
+                                hook->current_goal.name,
+                                registry_message_hook_name(hook->queue.current.state),
+                                priority,
+                                NULL};
 
     const int r = registry_allowlist_lookup(context->allowlist_path, REGISTRY_ALLOWLIST_HOOK,
-                                            hook->program, &allowed, err);
+                                            hook->program, &allowlist_entry, err);
     if (r < 0)
         return r;
-    snprintf(priority, sizeof(priority), "%u", hook->current.priority);
+    snprintf(priority, sizeof(priority), "%u", hook->current_goal.priority);
     set_variables(&variables, hook);
-    const struct registry_runner_job job = {.user = allowed.user,
+    const struct registry_runner_job job = {.user = allowlist_entry.user,
                                             .argv = argv,
                                             .environment = variables.list,
-                                            .timeout_ns = hook->current.timeout_ns};
+                                            .timeout_ns = hook->current_goal.timeout_ns};
     return registry_runner_start(&hook->runner, &job, now, err);
 }
 
@@ -260,12 +264,12 @@ static void run_next_program(struct hook *hook, struct monotime now)
     split_programs(&hook->goal, programs, &count);
     while (registry_hook_queue_next(&hook->queue, count, &i)) {
         if (i == 0) {
-            hook->current = hook->goal;
+            hook->current_goal = hook->goal;
             log_info("hooks are run for a change of state" LOG_ID("hooks are told"),
                      "vrouter=%s state=%s programs=%zu", hook->goal.name,
                      registry_message_hook_name(hook->queue.current.state), count);
         }
-        hook->program = split_programs(&hook->current, programs, &count)[i];
+        hook->program = split_programs(&hook->current_goal, programs, &count)[i];
         hook->status.runs++;
         if (start_program(hook, now, &err) == 0)
             break;
@@ -302,7 +306,7 @@ static struct hook *add_hook(struct registry_hooks *hooks, const struct registry
     hook->status.is_registry = goal->is_registry;
     registry_hook_queue_init(&hook->queue, read_marker(hook));
     registry_runner_init(&hook->runner, hooks->context->loop, "hook", hook);
-    hook->runner.done = handle_done;
+    hook->runner.done = handle_program_exit;
     hooks->hooks[hooks->count++] = hook;
     return hook;
 }
@@ -323,7 +327,7 @@ static void apply_goal(struct hook *hook, const struct registry_hook_goal *goal,
 {
     const uint8_t previous_state = hook->goal.previous_state;
 
-    hook->wanted = true;
+    hook->is_configured = true;
     if (goal->state == REGISTRY_HOOK_NONE)
         return;
     if (is_repeated_state(hook, goal)) { /* A reload may have changed the list of programs. */
@@ -340,7 +344,7 @@ static void apply_goal(struct hook *hook, const struct registry_hook_goal *goal,
 /* Delivers STOP, unless the programs never received a state. */
 static void stop_hook(struct hook *hook, struct monotime now)
 {
-    hook->wanted = false;
+    hook->is_configured = false;
     if (hook->queue.latest.state == REGISTRY_HOOK_NONE ||
         hook->queue.latest.state == REGISTRY_HOOK_STOP)
         return;
@@ -365,9 +369,9 @@ void registry_hooks_set_goals(struct registry_hooks *hooks,
                               bool partial, struct monotime now)
 {
     for (size_t i = 0; i < hooks->count && !partial; i++)
-        if (hooks->hooks[i]->wanted && !has_goal(goals, count, &hooks->hooks[i]->goal))
+        if (hooks->hooks[i]->is_configured && !has_goal(goals, count, &hooks->hooks[i]->goal))
             stop_hook(hooks->hooks[i], now);
-    remove_unwanted(hooks);
+    remove_unconfigured_hooks(hooks);
     for (size_t i = 0; i < count; i++) {
         const char *problem = registry_goal_check_hook(goals[i]);
         if (problem != NULL) {

@@ -53,7 +53,8 @@ struct port_owner {
 
 static const uint8_t wildcard_address[ADDRESS_IPV6_BYTES];
 
-static bool overlaps(const struct inet_diag_msg *socket, const struct registry_listen *listen)
+static bool conflicts_with_listen(const struct inet_diag_msg *socket,
+                                  const struct registry_listen *listen)
 {
     struct address address;
     const size_t bytes = socket->idiag_family == AF_INET6 ? ADDRESS_IPV6_BYTES : ADDRESS_IPV4_BYTES;
@@ -94,13 +95,13 @@ static void record_socket(struct port_owner *owner, struct nlmsghdr *header)
 static bool read_reply(struct port_owner *owner, const struct registry_listen *listen,
                        struct nlmsghdr *header, ssize_t length)
 {
-    for (unsigned left = (unsigned)length; NLMSG_OK(header, left);
-         header = NLMSG_NEXT(header, left)) {
+    for (unsigned left_bytes = (unsigned)length; NLMSG_OK(header, left_bytes);
+         header = NLMSG_NEXT(header, left_bytes)) {
         if (header->nlmsg_type == NLMSG_DONE || header->nlmsg_type == NLMSG_ERROR)
             return false;
         if (header->nlmsg_len < NLMSG_LENGTH(sizeof(struct inet_diag_msg)))
             return false;
-        if (!owner->found && overlaps(NLMSG_DATA(header), listen))
+        if (!owner->found && conflicts_with_listen(NLMSG_DATA(header), listen))
             record_socket(owner, header);
     }
     return true;
@@ -153,13 +154,13 @@ static void find_cgroup_dir(struct port_owner *owner, char *root)
     fts_close(tree);
 }
 
-static void copy_printable(char *to, size_t size_bytes, const char *from)
+static void copy_printable(char *destination, size_t size_bytes, const char *source)
 {
     size_t i = 0;
 
-    for (; i + 1 < size_bytes && from[i] != '\0' && from[i] != '\n'; i++)
-        to[i] = from[i] >= ' ' && from[i] < 0x7f ? from[i] : '?';
-    to[i] = '\0';
+    for (; i + 1 < size_bytes && source[i] != '\0' && source[i] != '\n'; i++)
+        destination[i] = source[i] >= ' ' && source[i] < 0x7f ? source[i] : '?';
+    destination[i] = '\0';
 }
 
 /*
@@ -168,16 +169,17 @@ static void copy_printable(char *to, size_t size_bytes, const char *from)
  */
 static void find_unit(struct port_owner *owner)
 {
-    char hybrid[] = "/sys/fs/cgroup/unified", unified[] = "/sys/fs/cgroup";
+    char hybrid_root[] = "/sys/fs/cgroup/unified", unified_root[] = "/sys/fs/cgroup";
 
     if (owner->cgroup <= 1)
         return;
-    find_cgroup_dir(owner, hybrid);
+    find_cgroup_dir(owner, hybrid_root);
     if (owner->cgroup_dir[0] == '\0')
-        find_cgroup_dir(owner, unified);
-    const char *last = strrchr(owner->cgroup_dir, '/');
-    if (last != NULL && (strstr(last, ".service") != NULL || strstr(last, ".scope") != NULL))
-        copy_printable(owner->unit, sizeof(owner->unit), last + 1);
+        find_cgroup_dir(owner, unified_root);
+    const char *last_slash = strrchr(owner->cgroup_dir, '/');
+    if (last_slash != NULL &&
+        (strstr(last_slash, ".service") != NULL || strstr(last_slash, ".scope") != NULL))
+        copy_printable(owner->unit, sizeof(owner->unit), last_slash + 1);
 }
 
 static void find_pid_by_cgroup(struct port_owner *owner)
@@ -198,11 +200,11 @@ static void find_pid_by_cgroup(struct port_owner *owner)
 
 static bool has_socket(const char *pid, uint32_t inode)
 {
-    char path[64], link[64], expected[64];
+    char path[64], link[64], expected_link[64];
     bool found = false;
 
     snprintf(path, sizeof(path), "/proc/%.16s/fd", pid);
-    snprintf(expected, sizeof(expected), "socket:[%u]", inode);
+    snprintf(expected_link, sizeof(expected_link), "socket:[%u]", inode);
     DIR *dir = opendir(path);
     if (dir == NULL)
         return false;
@@ -211,7 +213,7 @@ static bool has_socket(const char *pid, uint32_t inode)
 
         if (length > 0)
             link[length] = '\0';
-        found = length > 0 && strcmp(link, expected) == 0;
+        found = length > 0 && strcmp(link, expected_link) == 0;
     }
     closedir(dir);
     return found;
@@ -267,8 +269,8 @@ static void describe_owner(const struct port_owner *owner, uint16_t port, char *
  * Writes "port 5000 is taken by docker-registry (pid 123, docker-registry.service)", omitting the
  * parts that are unknown.
  */
-static void registry_port_owner_find(const struct registry_listen *listen, char *ret_description,
-                                     size_t size_bytes)
+static void find_port_owner(const struct registry_listen *listen, char *ret_description,
+                            size_t size_bytes)
 {
     struct port_owner owner = {.found = false};
 
@@ -291,7 +293,7 @@ static void registry_port_owner_find(const struct registry_listen *listen, char 
 #define SEARCH_INTERVAL_NS (10 * NS_PER_S)
 #define SEARCH_TIMEOUT_NS  (2 * NS_PER_S)
 
-#define LISTEN_COUNT ARRAY_SIZE(((struct registry_port *)0)->listens)
+#define LISTEN_COUNT ARRAY_SIZE(((struct registry_port *)0)->listen_addresses)
 
 union socket_address {
     struct sockaddr any;
@@ -358,9 +360,10 @@ bool registry_port_is_bound(const struct registry_listen *listen)
 bool registry_port_is_taken(struct registry_port *port)
 {
     for (size_t i = 0; i < LISTEN_COUNT; i++) {
-        if (port->listens[i].port == 0 || !registry_port_is_bound(&port->listens[i]))
+        if (port->listen_addresses[i].port == 0 ||
+            !registry_port_is_bound(&port->listen_addresses[i]))
             continue;
-        port->busy_address = port->listens[i];
+        port->busy_address = port->listen_addresses[i];
         return true;
     }
     return false;
@@ -371,11 +374,12 @@ static void search_in_child(const void *argument, int socket)
 {
     char description[REGISTRY_PORT_DESCRIPTION_BYTES];
 
-    registry_port_owner_find(argument, description, sizeof(description));
+    find_port_owner(argument, description, sizeof(description));
     registry_helper_send(socket, description, strlen(description) + 1, -1);
 }
 
-static void handle_found(void *owner, struct registry_helper_reply *reply, struct monotime now)
+static void handle_search_reply(void *owner, struct registry_helper_reply *reply,
+                                struct monotime now)
 {
     struct registry_port *port = owner;
 
@@ -383,8 +387,8 @@ static void handle_found(void *owner, struct registry_helper_reply *reply, struc
         snprintf(port->description, sizeof(port->description), "%.*s", (int)reply->length_bytes,
                  (const char *)reply->bytes);
     else
-        port->next_search = now; /* Search again at the next start attempt. */
-    port->found(port->owner, now);
+        port->next_search_time = now; /* Search again at the next start attempt. */
+    port->owner_found(port->owner, now);
 }
 
 void registry_port_init(struct registry_port *port, const struct registry_context *context,
@@ -392,7 +396,7 @@ void registry_port_init(struct registry_port *port, const struct registry_contex
 {
     *port = (struct registry_port){.context = context, .name = name, .owner = owner};
     registry_helper_init(&port->helper, context->loop, "registry-port", port);
-    port->helper.done = handle_found;
+    port->helper.done = handle_search_reply;
 }
 
 void registry_port_set(struct registry_port *port, const struct registry_params *params)
@@ -401,24 +405,24 @@ void registry_port_set(struct registry_port *port, const struct registry_params 
 
     for (size_t i = 0; i < LISTEN_COUNT; i++)
         if (registry_goal_check_is_container(params->argv) ||
-            !registry_listen_parse(addresses[i], &port->listens[i]))
-            port->listens[i].port = 0;
+            !registry_listen_parse(addresses[i], &port->listen_addresses[i]))
+            port->listen_addresses[i].port = 0;
 }
 
 const char *registry_port_describe_owner(struct registry_port *port, struct monotime now)
 {
-    struct registry_allowlist_entry allowed;
-    const struct registry_helper_job job = {allowed.user, search_in_child, &port->busy_address,
-                                            NULL};
+    struct registry_allowlist_entry allowlist_entry;
+    const struct registry_helper_job job = {allowlist_entry.user, search_in_child,
+                                            &port->busy_address, NULL};
     struct err err;
 
     if (port->description[0] == '\0')
         snprintf(port->description, sizeof(port->description), "port %u is taken",
                  port->busy_address.port);
-    if (!monotime_reached(port->next_search, now) || registry_helper_is_busy(&port->helper))
+    if (!monotime_reached(port->next_search_time, now) || registry_helper_is_busy(&port->helper))
         return port->description;
-    port->next_search = monotime_add(now, SEARCH_INTERVAL_NS);
-    if (registry_allowlist_lookup(port->context->allowlist_path, port->name, NULL, &allowed,
+    port->next_search_time = monotime_add(now, SEARCH_INTERVAL_NS);
+    if (registry_allowlist_lookup(port->context->allowlist_path, port->name, NULL, &allowlist_entry,
                                   &err) == 0)
         (void)registry_helper_start(&port->helper, &job, SEARCH_TIMEOUT_NS, now, &err);
     return port->description;
@@ -427,5 +431,5 @@ const char *registry_port_describe_owner(struct registry_port *port, struct mono
 void registry_port_clear_owner(struct registry_port *port, struct monotime now)
 {
     port->description[0] = '\0';
-    port->next_search = now;
+    port->next_search_time = now;
 }

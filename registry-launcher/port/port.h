@@ -20,14 +20,14 @@ struct registry_port {
     const char *name; /* Name of the registry. */
     void *owner;
     /* Called when `description` has been updated. */
-    void (*found)(void *owner, struct monotime now);
+    void (*owner_found)(void *owner, struct monotime now);
     /* Client and debug address. Port 0 is unknown and counts as free. */
-    struct registry_listen listens[2];
+    struct registry_listen listen_addresses[2];
     /* First address found in use; the search looks for its owner. */
     struct registry_listen busy_address;
     /* Last known owner of the port, as a message; "" if the port is free. */
     char description[REGISTRY_PORT_DESCRIPTION_BYTES];
-    struct monotime next_search;
+    struct monotime next_search_time;
     struct registry_helper helper;
 };
 

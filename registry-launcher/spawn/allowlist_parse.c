@@ -63,22 +63,22 @@ static bool token_equals(const struct token *token, const char *text)
 
 static enum registry_allowlist_result validate_line(const struct line *line)
 {
-    const struct registry_allowlist_entry *const sizes = NULL;
+    const struct registry_allowlist_entry *const entry_for_sizeof = NULL;
 
     if (line->count != TOKEN_COUNT ||
         line->tokens[TOKEN_NAME].length_bytes >= REGISTRY_NAME_BYTES ||
-        line->tokens[TOKEN_USER].length_bytes >= sizeof(sizes->user) ||
-        line->tokens[TOKEN_BINARY].length_bytes >= sizeof(sizes->binary))
+        line->tokens[TOKEN_USER].length_bytes >= sizeof(entry_for_sizeof->user) ||
+        line->tokens[TOKEN_BINARY].length_bytes >= sizeof(entry_for_sizeof->binary))
         return REGISTRY_ALLOWLIST_BAD_LINE;
     if (line->tokens[TOKEN_BINARY].text[0] != '/')
         return REGISTRY_ALLOWLIST_BAD_PATH;
     return REGISTRY_ALLOWLIST_FOUND;
 }
 
-static void copy_token(char *to, const struct token *token)
+static void copy_token(char *destination, const struct token *token)
 {
-    memcpy(to, token->text, token->length_bytes);
-    to[token->length_bytes] = '\0';
+    memcpy(destination, token->text, token->length_bytes);
+    destination[token->length_bytes] = '\0';
 }
 
 static bool matches_query(const struct line *line, const struct registry_allowlist_query *query)

@@ -51,15 +51,15 @@ static bool find_own_cgroup(char own_cgroup[REGISTRY_CGROUP_BYTES])
 }
 
 /* Concatenates `dir` and `file`. Returns false if the result is too long. */
-static bool join_path(char *to, size_t size_bytes, const char *dir, const char *file)
+static bool join_path(char *destination, size_t size_bytes, const char *dir, const char *file)
 {
-    return (size_t)snprintf(to, size_bytes, "%s%s", dir, file) < size_bytes;
+    return (size_t)snprintf(destination, size_bytes, "%s%s", dir, file) < size_bytes;
 }
 
 void registry_cgroup_find(struct registry_cgroups *cgroups)
 {
     char mount[REGISTRY_CGROUP_BYTES], own_cgroup[REGISTRY_CGROUP_BYTES];
-    char procs[REGISTRY_CGROUP_BYTES + 16];
+    char procs_path[REGISTRY_CGROUP_BYTES + 16];
 
     cgroups->dir[0] = '\0';
     if (!find_mount(mount) || !find_own_cgroup(own_cgroup) || strcmp(own_cgroup, "/") == 0)
@@ -70,8 +70,8 @@ void registry_cgroup_find(struct registry_cgroups *cgroups)
      * Moving a process also needs write access to this cgroup.procs; see "Delegation" in
      * cgroup-v2.rst.
      */
-    if (!join_path(procs, sizeof(procs), cgroups->dir, "/cgroup.procs") ||
-        access(cgroups->dir, W_OK) < 0 || access(procs, W_OK) < 0)
+    if (!join_path(procs_path, sizeof(procs_path), cgroups->dir, "/cgroup.procs") ||
+        access(cgroups->dir, W_OK) < 0 || access(procs_path, W_OK) < 0)
         cgroups->dir[0] = '\0';
 }
 

@@ -40,9 +40,9 @@ static void reset_oom_score(void)
 
 static void reset_scheduling(void)
 {
-    const struct sched_param none = {0};
+    const struct sched_param default_param = {0};
 
-    (void)sched_setscheduler(0, SCHED_OTHER, &none);
+    (void)sched_setscheduler(0, SCHED_OTHER, &default_param);
     (void)setpriority(PRIO_PROCESS, 0, 0);
     (void)syscall(SYS_ioprio_set, IOPRIO_PROCESS, 0, 0);
     (void)prctl(PR_SET_TIMERSLACK, 0, 0, 0, 0);
@@ -54,10 +54,10 @@ static void reset_scheduling(void)
  */
 static void reset_limits(void)
 {
-    const struct rlimit none = {0, 0};
+    const struct rlimit zero_limit = {0, 0};
 
-    (void)setrlimit(RLIMIT_RTPRIO, &none);
-    (void)setrlimit(RLIMIT_NICE, &none);
+    (void)setrlimit(RLIMIT_RTPRIO, &zero_limit);
+    (void)setrlimit(RLIMIT_NICE, &zero_limit);
 }
 
 int registry_child_reset(struct err *err)
@@ -78,12 +78,12 @@ int registry_child_reset(struct err *err)
 static int find_user(const char *user, uid_t *ret_uid, gid_t *ret_gid, struct err *err)
 {
     char buffer[PASSWD_BUFFER_BYTES];
-    struct passwd entry, *found = NULL;
+    struct passwd entry, *found_entry = NULL;
 
-    errno = getpwnam_r(user, &entry, buffer, sizeof(buffer), &found);
-    if (found == NULL && errno != 0)
+    errno = getpwnam_r(user, &entry, buffer, sizeof(buffer), &found_entry);
+    if (found_entry == NULL && errno != 0)
         return err_errno(err, "cannot look up the user %s", user);
-    if (found == NULL)
+    if (found_entry == NULL)
         return err_set(err, EACCES, "there is no user %s", user);
     if (entry.pw_uid == 0)
         return err_set(err, EACCES,
@@ -115,19 +115,19 @@ static int empty_bounding_set(struct err *err)
 static int drop_capabilities(struct err *err)
 {
     struct __user_cap_header_struct header = {.version = _LINUX_CAPABILITY_VERSION_3};
-    const struct __user_cap_data_struct none[_LINUX_CAPABILITY_U32S_3] = {{0, 0, 0}};
+    const struct __user_cap_data_struct no_capabilities[_LINUX_CAPABILITY_U32S_3] = {{0, 0, 0}};
 
     /* A child that kept an ambient CAP_SETUID could become root. */
     if (prctl(PR_CAP_AMBIENT, PR_CAP_AMBIENT_CLEAR_ALL, 0, 0, 0) < 0)
         return err_errno(err, "cannot clear the ambient capabilities");
-    if (syscall(SYS_capset, &header, none) < 0)
+    if (syscall(SYS_capset, &header, no_capabilities) < 0)
         return err_errno(err, "cannot give up capabilities");
     return 0;
 }
 
 int registry_child_switch_user(const char *user, struct err *err)
 {
-    uid_t uid, real, effective, saved;
+    uid_t uid, real_uid, effective_uid, saved_uid;
     gid_t gid;
     int r = find_user(user, &uid, &gid, err);
 
@@ -142,7 +142,8 @@ int registry_child_switch_user(const char *user, struct err *err)
     r = drop_capabilities(err);
     if (r < 0)
         return r;
-    if (getresuid(&real, &effective, &saved) < 0 || real != uid || effective != uid || saved != uid)
+    if (getresuid(&real_uid, &effective_uid, &saved_uid) < 0 || real_uid != uid ||
+        effective_uid != uid || saved_uid != uid)
         return err_set(err, EACCES, "is not the user %s after becoming it", user);
     return 0;
 }

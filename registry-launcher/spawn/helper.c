@@ -11,8 +11,8 @@
 #include "registry-launcher/spawn/child.h"
 
 /* First byte of each message. */
-#define KIND_REPLY   'A'
-#define KIND_FAILURE 'F' /* An error message follows. */
+#define MESSAGE_KIND_REPLY   'A'
+#define MESSAGE_KIND_FAILURE 'F' /* An error message follows. */
 
 /* Descriptor number of the child's socket; all higher descriptors are closed. */
 #define CHILD_SOCKET 3
@@ -55,7 +55,7 @@ static void send_message(int socket, char kind, const void *bytes, size_t length
 
 void registry_helper_send(int socket, const void *bytes, size_t length_bytes, int fd)
 {
-    send_message(socket, KIND_REPLY, bytes, length_bytes, fd);
+    send_message(socket, MESSAGE_KIND_REPLY, bytes, length_bytes, fd);
 }
 
 /* Runs in the child. */
@@ -71,15 +71,15 @@ static int child_main(void *argument)
     if (r == 0 && start->job->prepare != NULL)
         start->job->prepare(start->job->argument);
     if (r < 0 || registry_child_switch_user(start->job->user, &err) < 0) {
-        send_message(CHILD_SOCKET, KIND_FAILURE, err.text, strlen(err.text), -1);
+        send_message(CHILD_SOCKET, MESSAGE_KIND_FAILURE, err.text, strlen(err.text), -1);
         return 1;
     }
     start->job->work(start->job->argument, CHILD_SOCKET);
     return 0;
 }
 
-static void reply(struct registry_helper *helper, struct registry_helper_reply *result,
-                  struct monotime now)
+static void deliver_reply(struct registry_helper *helper, struct registry_helper_reply *result,
+                          struct monotime now)
 {
     loop_io_stop(helper->loop, &helper->reply_io);
     loop_timer_cancel(helper->loop, &helper->deadline);
@@ -96,10 +96,10 @@ static void deliver_failure(struct registry_helper *helper, const char *failure,
 {
     struct registry_helper_reply result = {.failure = failure, .fd = -1};
 
-    reply(helper, &result, now);
+    deliver_reply(helper, &result, now);
 }
 
-static int received_fd(struct msghdr *message)
+static int extract_received_fd(struct msghdr *message)
 {
     const struct cmsghdr *header = CMSG_FIRSTHDR(message);
     int fd;
@@ -133,12 +133,12 @@ static void handle_reply(struct loop_io *io, unsigned events, struct monotime no
     }
     message.bytes[length - 1] = '\0';
     struct registry_helper_reply result = {
-        .failure = message.kind == KIND_REPLY ? NULL : message.bytes,
+        .failure = message.kind == MESSAGE_KIND_REPLY ? NULL : message.bytes,
         .bytes = message.bytes,
         .length_bytes = (size_t)length - 1,
-        .fd = received_fd(&header),
+        .fd = extract_received_fd(&header),
     };
-    reply(helper, &result, now);
+    deliver_reply(helper, &result, now);
 }
 
 static void handle_exit(struct loop_io *io, unsigned events, struct monotime now)

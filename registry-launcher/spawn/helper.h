@@ -29,7 +29,7 @@ struct registry_helper {
     struct loop *loop;
     const char *name;
     void *owner;
-    void (*done)(void *owner, struct registry_helper_reply *reply, struct monotime now);
+    void (*done)(void *owner, struct registry_helper_reply *deliver_reply, struct monotime now);
     /* Optional: called when the child is gone and another can start. */
     void (*idle)(void *owner, struct monotime now);
     bool replied; /* done() has been called for the current child. */

@@ -14,8 +14,8 @@
 #include "base/os/system.h"
 
 /* Definitions from linux/pidfd.h of Linux 6.15, which older headers lack. */
-#define INFO_EXIT    (UINT64_C(1) << 3)
-#define SIGNAL_GROUP (1U << 2) /* PIDFD_SIGNAL_PROCESS_GROUP, Linux 6.9 */
+#define COMPAT_PIDFD_INFO_EXIT    (UINT64_C(1) << 3)
+#define COMPAT_PIDFD_SIGNAL_GROUP (1U << 2) /* PIDFD_SIGNAL_PROCESS_GROUP, Linux 6.9 */
 
 struct pidfd_exit_info {
     uint64_t mask;
@@ -23,7 +23,7 @@ struct pidfd_exit_info {
     uint32_t ids[11];
     int32_t exit_code; /* In the format of waitpid(2); set once the process has been reaped. */
 };
-#define GET_INFO _IOWR(0xFF, 11, struct pidfd_exit_info)
+#define COMPAT_PIDFD_GET_INFO _IOWR(0xFF, 11, struct pidfd_exit_info)
 _Static_assert(sizeof(struct pidfd_exit_info) == 64,
                "the first published size of the kernel's struct");
 
@@ -120,7 +120,8 @@ void registry_process_signal_group(const struct registry_process *process, int s
     /*
      * Signalling by pidfd cannot hit another group, even if the leader is gone and its PID reused.
      */
-    if (pidfd_send_signal(process->pidfd, signal, NULL, SIGNAL_GROUP) == 0 || errno == ESRCH)
+    if (pidfd_send_signal(process->pidfd, signal, NULL, COMPAT_PIDFD_SIGNAL_GROUP) == 0 ||
+        errno == ESRCH)
         return;
     /*
      * Fallback for older kernels or without a pidfd. An unreaped child keeps its PID, so the group
@@ -132,7 +133,7 @@ void registry_process_signal_group(const struct registry_process *process, int s
 
 static void decode_wait_status(struct registry_process_exit *exit_status, int status)
 {
-    exit_status->known = true;
+    exit_status->is_status_known = true;
     exit_status->signalled = WIFSIGNALED(status);
     exit_status->code = exit_status->signalled ? WTERMSIG(status) : WEXITSTATUS(status);
 }
@@ -147,7 +148,7 @@ static int reap_child(const struct registry_process *process,
         return errno == ECHILD ? 0 : -errno;
     if (info.si_pid == 0)
         return -EAGAIN;
-    exit_status->known = true;
+    exit_status->is_status_known = true;
     exit_status->signalled = info.si_code != CLD_EXITED;
     exit_status->code = info.si_status;
     return 0;
@@ -156,14 +157,14 @@ static int reap_child(const struct registry_process *process,
 static int query_pidfd_exit(const struct registry_process *process,
                             struct registry_process_exit *exit_status)
 {
-    struct pidfd_exit_info info = {.mask = INFO_EXIT};
+    struct pidfd_exit_info info = {.mask = COMPAT_PIDFD_INFO_EXIT};
 
     if (!has_exited(process->pidfd))
         return -EAGAIN;
     /* ENOTTY or EINVAL: the kernel is too old to provide the status. */
-    if (ioctl(process->pidfd, GET_INFO, &info) < 0)
+    if (ioctl(process->pidfd, COMPAT_PIDFD_GET_INFO, &info) < 0)
         return errno == ESRCH ? -EAGAIN : 0;
-    if ((info.mask & INFO_EXIT) == 0)
+    if ((info.mask & COMPAT_PIDFD_INFO_EXIT) == 0)
         return -EAGAIN;
     decode_wait_status(exit_status, info.exit_code);
     return 0;
@@ -171,7 +172,7 @@ static int query_pidfd_exit(const struct registry_process *process,
 
 int registry_process_reap(struct registry_process *process, struct registry_process_exit *ret_exit)
 {
-    struct registry_process_exit exit_status = {.known = false};
+    struct registry_process_exit exit_status = {.is_status_known = false};
     const int r = process->is_child ? reap_child(process, &exit_status)
                                     : query_pidfd_exit(process, &exit_status);
 

@@ -23,7 +23,7 @@ struct registry_process {
 };
 
 struct registry_process_exit {
-    bool known; /* False if the kernel did not provide the exit status. */
+    bool is_status_known; /* False if the kernel did not provide the exit status. */
     bool signalled;
     int code; /* Signal number or exit status. */
 };

@@ -101,7 +101,7 @@ static void handle_output(struct loop_io *io, unsigned events, struct monotime n
 static void handle_exit(struct loop_io *io, unsigned events, struct monotime now)
 {
     struct registry_runner *runner = io->owner;
-    struct registry_process_exit exit_info = {.known = false};
+    struct registry_process_exit exit_info = {.is_status_known = false};
 
     (void)events;
     loop_io_stop(runner->loop, io);
@@ -113,7 +113,7 @@ static void handle_exit(struct loop_io *io, unsigned events, struct monotime now
     close_output(runner);
     loop_timer_cancel(runner->loop, &runner->deadline);
     const struct registry_runner_exit result = {
-        .known = exit_info.known,
+        .is_status_known = exit_info.is_status_known,
         .timed_out = runner->timed_out,
         .signalled = exit_info.signalled,
         .code = exit_info.code,

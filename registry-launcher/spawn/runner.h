@@ -25,7 +25,7 @@
 #define REGISTRY_RUNNER_EXEC_FAILED 127
 
 struct registry_runner_exit {
-    bool known; /* False if the kernel did not provide the exit status. */
+    bool is_status_known; /* False if the kernel did not provide the exit status. */
     bool timed_out;
     bool signalled;
     int code; /* Exit status or signal number. */

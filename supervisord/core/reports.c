@@ -290,7 +290,7 @@ static enum log_level level_of(enum registry_state state)
 /* Whether the registry exited without being requested to. */
 static bool has_died(const struct registry_status *before, const struct registry_status *status)
 {
-    return status->cause != REGISTRY_CAUSE_ASKED &&
+    return status->cause != REGISTRY_CAUSE_STOP_REQUESTED &&
            status->exits[status->cause] != before->exits[status->cause];
 }
 

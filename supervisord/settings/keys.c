@@ -175,10 +175,10 @@ static const struct key restart_keys[] = {
     {"window", KEY_DURATION(registry_restart, window_ns), KEY_RANGE(NS_PER_S, 24 * NS_PER_HOUR),
      KEY_DEFAULT("60s"),
      KEY_HELP("the time they are counted in; then it has failed and the node gives way")},
-    {"first", KEY_DURATION(registry_restart, first_ns), KEY_RANGE(NS_PER_MS, NS_PER_MINUTE),
+    {"first", KEY_DURATION(registry_restart, first_delay_ns), KEY_RANGE(NS_PER_MS, NS_PER_MINUTE),
      KEY_DEFAULT("100ms"),
      KEY_HELP("wait before the second restart, then twice as long; the first one is at once")},
-    {"max", KEY_DURATION(registry_restart, max_ns), KEY_RANGE(NS_PER_MS, 10 * NS_PER_MINUTE),
+    {"max", KEY_DURATION(registry_restart, max_delay_ns), KEY_RANGE(NS_PER_MS, 10 * NS_PER_MINUTE),
      KEY_DEFAULT("10s"), KEY_HELP("the longest wait")},
     {.name = NULL},
 };

@@ -12,7 +12,7 @@
 
 #define SECOND        NS_PER_S
 #define DRAIN_NS      (30 * SECOND)
-#define START_ACTIONS (REGISTRY_FSM_CAPTURE | REGISTRY_FSM_SPAWN)
+#define START_ACTIONS (REGISTRY_FSM_CAPTURE_FILES | REGISTRY_FSM_SPAWN)
 
 static const struct monotime now = {1000 * SECOND};
 

@@ -12,7 +12,7 @@
 #define DRAIN_NS      (30 * SECOND)
 #define NEVER         INT64_C(-1) /* No deadline. */
 #define SERIAL        7
-#define START_ACTIONS (REGISTRY_FSM_CAPTURE | REGISTRY_FSM_SPAWN)
+#define START_ACTIONS (REGISTRY_FSM_CAPTURE_FILES | REGISTRY_FSM_SPAWN)
 
 static const struct monotime now = {1000 * SECOND};
 
@@ -44,7 +44,7 @@ struct row {
         .kind = REGISTRY_FSM_GOAL, .goal = {                                                       \
             .should_run = run_,                                                                    \
             .restart_serial = serial_,                                                             \
-            .changed = changed_,                                                                   \
+            .config_changed = changed_,                                                            \
             .is_first = first_,                                                                    \
             .drain_ns = DRAIN_NS,                                                                  \
             .restart = {3, 60 * SECOND, 100 * NS_PER_MS, SECOND}                                   \
@@ -70,7 +70,7 @@ static const struct row rows[] = {
      REGISTRY_FSM_SPAWN_TIMEOUT_NS},
     {"not wanted: nothing", STOPPED, STOP, REGISTRY_STOPPED, 0, NEVER},
     {"changed, not wanted: its identity is read", STOPPED, CHANGED_OFF, REGISTRY_STOPPED,
-     REGISTRY_FSM_CAPTURE, NEVER},
+     REGISTRY_FSM_CAPTURE_FILES, NEVER},
     {"found running: runs on", STOPPED, EVENT(ADOPTED), REGISTRY_RUNNING, 0, NEVER},
 
     {"spawned: must survive", SPAWNING, EVENT(SPAWNED), REGISTRY_STARTING, 0,
@@ -107,8 +107,8 @@ static const struct row rows[] = {
     {"the same goal: nothing", RUNNING, RUN, REGISTRY_RUNNING, 0, NEVER},
     {"another serial: restart", RUNNING, RESTART, REGISTRY_STOPPING, REGISTRY_FSM_TERM, DRAIN_NS},
     {"the serial of a new sender restarts nothing", RUNNING, FIRST, REGISTRY_RUNNING, 0, NEVER},
-    {"other parameters restart nothing", RUNNING, CHANGED, REGISTRY_RUNNING, REGISTRY_FSM_CAPTURE,
-     NEVER},
+    {"other parameters restart nothing", RUNNING, CHANGED, REGISTRY_RUNNING,
+     REGISTRY_FSM_CAPTURE_FILES, NEVER},
 
     {"drained: stopped", STOPPING, ENDED(EXITED, EXITED), REGISTRY_STOPPED, 0, NEVER},
     {"drain deadline: KILL", STOPPING, EVENT(TIMER), REGISTRY_STOPPING, REGISTRY_FSM_KILL,
@@ -243,7 +243,7 @@ static void start_during_stop_waits_for_exit(void **state)
     send_event(&fsm, run, now);
     assert_int_equal(registry_fsm_handle(&fsm, &exited, now), START_ACTIONS);
     assert_int_equal(fsm.state, REGISTRY_STARTING);
-    assert_int_equal(fsm.cause, REGISTRY_CAUSE_ASKED);
+    assert_int_equal(fsm.cause, REGISTRY_CAUSE_STOP_REQUESTED);
 
     init_situation(&fsm, RUNNING);
     send_event(&fsm, restart, now);

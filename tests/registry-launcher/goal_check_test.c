@@ -45,8 +45,8 @@ static void validates_registry_names(void **state)
 
     (void)state;
     for (size_t i = 0; i < ARRAY_SIZE(bad); i++)
-        assert_false(registry_goal_check_name(bad[i]));
-    assert_true(registry_goal_check_name("Registry_1.b-c"));
+        assert_false(registry_goal_check_is_valid_name(bad[i]));
+    assert_true(registry_goal_check_is_valid_name("Registry_1.b-c"));
 }
 
 /* Each error must be detected on its own. */
@@ -100,7 +100,7 @@ static void rejects_each_invalid_field(void **state)
     assert_non_null(registry_goal_check_registry(&goal));
 
     goal = valid_goal();
-    goal.params.restart.first_ns = 1;
+    goal.params.restart.first_delay_ns = 1;
     assert_non_null(registry_goal_check_registry(&goal));
 }
 

@@ -52,7 +52,7 @@ static void check_row(size_t row)
                                      queue.current.state, program);
     }
     assert_string_equal(started, rows[row].started);
-    assert_int_equal(queue.coalesced, rows[row].coalesced);
+    assert_int_equal(queue.coalesced_count, rows[row].coalesced);
     assert_int_equal(registry_hook_queue_is_idle(&queue), rows[row].idle);
 }
 

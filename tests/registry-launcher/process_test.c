@@ -66,7 +66,7 @@ static void reports_exit_status(void **state)
     const struct registry_process_exit exit_info = wait_for_exit(&process);
 
     (void)state;
-    assert_true(exit_info.known);
+    assert_true(exit_info.is_status_known);
     assert_false(exit_info.signalled);
     assert_int_equal(exit_info.code, 42);
     assert_int_equal(waitpid(-1, NULL, WNOHANG), -1); /* No child is left to reap. */
@@ -120,7 +120,7 @@ static void finds_process_by_pid_and_start_time(void **state)
 static void reports_exit_of_adopted_process(void **state)
 {
     struct registry_process process = start_process(wait_for_signal, NULL), found;
-    struct registry_process_exit exit_info = {.known = false};
+    struct registry_process_exit exit_info = {.is_status_known = false};
 
     (void)state;
     assert_int_equal(registry_process_find(process.pid, process.start_ticks, &found), 0);
@@ -129,14 +129,14 @@ static void reports_exit_of_adopted_process(void **state)
     struct pollfd pfd = {.fd = found.pidfd, .events = POLLIN};
     assert_int_equal(poll(&pfd, 1, 10000), 1);
     const int early = registry_process_reap(&found, &exit_info);
-    if (early == 0 && !exit_info.known) { /* Requires Linux 6.15. */
+    if (early == 0 && !exit_info.is_status_known) { /* Requires Linux 6.15. */
         (void)wait_for_exit(&process);
         skip();
     }
     assert_int_equal(early, -EAGAIN);
     (void)wait_for_exit(&process);
     assert_int_equal(registry_process_reap(&found, &exit_info), 0);
-    assert_true(exit_info.known && exit_info.signalled);
+    assert_true(exit_info.is_status_known && exit_info.signalled);
     assert_int_equal(exit_info.code, SIGTERM);
 }
 

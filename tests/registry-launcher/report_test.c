@@ -17,8 +17,8 @@ struct row {
 };
 
 static const struct row rows[] = {
-    {{REGISTRY_CAUSE_ASKED, 0, "", false}, "", REGISTRY_STOPPED, "ended as asked"},
-    {{REGISTRY_CAUSE_ASKED, 1, "", false},
+    {{REGISTRY_CAUSE_STOP_REQUESTED, 0, "", false}, "", REGISTRY_STOPPED, "ended as asked"},
+    {{REGISTRY_CAUSE_STOP_REQUESTED, 1, "", false},
      "",
      REGISTRY_STOPPED,
      "ended as asked, still busy at the end of its own drain"},

@@ -76,9 +76,9 @@ static void set_goal_field(struct registry_goal *goal, const char *key, const ch
     else if (strcmp(key, "window_ms") == 0)
         params->restart.window_ns = number * NS_PER_MS;
     else if (strcmp(key, "first_ms") == 0)
-        params->restart.first_ns = number * NS_PER_MS;
+        params->restart.first_delay_ns = number * NS_PER_MS;
     else if (strcmp(key, "max_ms") == 0)
-        params->restart.max_ns = number * NS_PER_MS;
+        params->restart.max_delay_ns = number * NS_PER_MS;
     else if (strcmp(key, "handover") == 0)
         params->handover = number != 0;
     else if (strcmp(key, "run") == 0)
@@ -138,7 +138,7 @@ static void send_hook(struct program *program, const char *args)
 
     sscanf(args, "%31s %u %lld %lld %1000s", goal.name, &state, &since, &timeout_ms, programs);
     goal.state = (uint8_t)state;
-    goal.is_registry = state >= REGISTRY_HOOK_REGISTRY;
+    goal.is_registry = state >= REGISTRY_HOOK_FIRST_REGISTRY_STATE;
     goal.since_ns = since;
     goal.timeout_ns = timeout_ms * NS_PER_MS;
     set_list(goal.programs, &goal.programs_bytes, programs);

@@ -139,7 +139,7 @@ static void step_stopping(struct gc_gate *gate, struct world_registry *registry,
         !cannot_write(gate, registry))
         return;
     if (!gate->order.readonly && count_exits(status) != gate->exits &&
-        (status->cause != REGISTRY_CAUSE_ASKED || status->code != 0)) {
+        (status->cause != REGISTRY_CAUSE_STOP_REQUESTED || status->code != 0)) {
         resume_registry(gate, "the registry did not end in good order, so a write may be under way",
                         now);
         return;

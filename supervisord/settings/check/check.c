@@ -660,9 +660,10 @@ static void check_registry(struct settings_check *check, size_t i)
         settings_check_add_finding(check, SETTINGS_FAULT_COMMAND_PATH, params->argv, NULL);
     if (strcmp(registry->user, "root") == 0)
         settings_check_add_finding(check, SETTINGS_FAULT_ROOT, registry->user, NULL);
-    if (params->restart.max_ns > 0 && params->restart.first_ns > params->restart.max_ns)
-        settings_check_add_finding(check, SETTINGS_FAULT_RESTART_MAX, &params->restart.max_ns,
-                                   &params->restart.first_ns);
+    if (params->restart.max_delay_ns > 0 &&
+        params->restart.first_delay_ns > params->restart.max_delay_ns)
+        settings_check_add_finding(check, SETTINGS_FAULT_RESTART_MAX, &params->restart.max_delay_ns,
+                                   &params->restart.first_delay_ns);
 }
 
 static void check_breaker(struct settings_check *check)

@@ -128,8 +128,8 @@ static void pause_and_stop_registry(void)
     registry->sent.run = false;
     registry->status.state = REGISTRY_STOPPED;
     registry->status.pid = registry->status.code = 0;
-    registry->status.cause = REGISTRY_CAUSE_ASKED;
-    registry->status.exits[REGISTRY_CAUSE_ASKED]++;
+    registry->status.cause = REGISTRY_CAUSE_STOP_REQUESTED;
+    registry->status.exits[REGISTRY_CAUSE_STOP_REQUESTED]++;
     assert_string_equal(advance_time(0), PENDING); /* That status may be stale. */
     registry->status.read_serial = UINT32_MAX;
 }

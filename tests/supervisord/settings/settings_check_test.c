@@ -67,7 +67,7 @@ static void init_valid_settings(struct fixture *fixture)
                                    .config = "/config.yml",
                                    .argv = "/bin/registry",
                                    .argv_bytes = sizeof("/bin/registry"),
-                                   .restart = {.first_ns = 1, .max_ns = 1}},
+                                   .restart = {.first_delay_ns = 1, .max_delay_ns = 1}},
                         .follows = "b",
                         .ready = "read",
                         .user = "registry"}},
@@ -710,7 +710,7 @@ static void image_reference_with_digest(struct fixture *fixture)
 
 static void restart_delay_above_max(struct fixture *fixture)
 {
-    fixture->registries[0].params.restart.first_ns = 2;
+    fixture->registries[0].params.restart.first_delay_ns = 2;
 }
 
 static void relative_command_path(struct fixture *fixture)
