@@ -24,12 +24,12 @@
 #include "supervisord/import/import.h"
 #include "supervisord/settings/host.h"
 
-#define DEFAULT_PATH           "/etc/regha/regha.conf"
-#define EXIT_USAGE             2
-#define EXIT_CONFIG            78 /* EX_CONFIG from sysexits.h: a restart would not help. */
-#define STALL_NS               (20 * NS_PER_MS)
-#define MALLOC_THRESHOLD_BYTES (128 * 1024)
-#define VERSION_STRING         "reghad " REGHA_VERSION
+#define DEFAULT_PATH            "/etc/regha/regha.conf"
+#define EXIT_USAGE              2
+#define EXIT_CONFIG             78 /* EX_CONFIG from sysexits.h: a restart would not help. */
+#define LOOP_STALL_THRESHOLD_NS (20 * NS_PER_MS)
+#define MALLOC_THRESHOLD_BYTES  (128 * 1024)
+#define VERSION_STRING          "reghad " REGHA_VERSION
 
 static const char usage[] =
     "usage: reghad [-c FILE] [--log-level LEVEL]\n"
@@ -71,16 +71,16 @@ enum long_option {
     OPTION_IMPORT,
 };
 
-static int usage_error(const char *what, const char *value)
+static int report_usage_error(const char *message, const char *value)
 {
-    fprintf(stderr, "reghad: %s%s; see reghad --help\n", what, value);
+    fprintf(stderr, "reghad: %s%s; see reghad --help\n", message, value);
     return EXIT_USAGE;
 }
 
 static int add_import(struct options *options, char *file)
 {
     if (options->import_count == IMPORT_SOURCES_MAX)
-        return usage_error("too many nodes: ", file);
+        return report_usage_error("too many nodes: ", file);
     options->imports[options->import_count++] = file;
     return 0;
 }
@@ -109,7 +109,7 @@ static int handle_option(int option, struct options *options)
         return add_import(options, optarg);
     case OPTION_LOG_LEVEL:
         if (log_level_parse(optarg, &options->level) < 0)
-            return usage_error("no such log level: ", optarg);
+            return report_usage_error("no such log level: ", optarg);
         return 0;
     case 'h':
         fputs(usage, stdout);
@@ -118,13 +118,13 @@ static int handle_option(int option, struct options *options)
         puts(VERSION_STRING);
         return 1;
     default:
-        return usage_error("unknown option", "");
+        return report_usage_error("unknown option", "");
     }
 }
 
 static int parse_options(int argc, char **argv, struct options *options)
 {
-    static const struct option names[] = {
+    static const struct option long_options[] = {
         {"config", required_argument, NULL, 'c'},
         {"test", no_argument, NULL, 't'},
         {"dump", no_argument, NULL, OPTION_DUMP},
@@ -138,20 +138,20 @@ static int parse_options(int argc, char **argv, struct options *options)
     };
     int option;
 
-    while ((option = getopt_long(argc, argv, "c:thV", names, NULL)) != -1) {
-        const int done = handle_option(option, options);
-        if (done != 0)
-            return done;
+    while ((option = getopt_long(argc, argv, "c:thV", long_options, NULL)) != -1) {
+        const int option_result = handle_option(option, options);
+        if (option_result != 0)
+            return option_result;
     }
     for (; optind < argc; optind++) {
-        const int refused = options->mode == MODE_IMPORT
-                                ? add_import(options, argv[optind])
-                                : usage_error("what is this: ", argv[optind]);
-        if (refused != 0)
-            return refused;
+        const int argument_result = options->mode == MODE_IMPORT
+                                        ? add_import(options, argv[optind])
+                                        : report_usage_error("what is this: ", argv[optind]);
+        if (argument_result != 0)
+            return argument_result;
     }
     if (options->dump && options->mode != MODE_TEST)
-        return usage_error("--dump goes with -t", "");
+        return report_usage_error("--dump goes with -t", "");
     return 0;
 }
 
@@ -159,23 +159,23 @@ static int parse_options(int argc, char **argv, struct options *options)
 struct daemon {
     struct loop *loop;
     struct core core;
-    struct command_context context;
+    struct command_context command_context;
     struct control *control;
     struct http_server *http;
-    struct remote *remote;
+    struct remote *remote_commands;
 };
 
-static void handle_signal(void *owner, int number, struct monotime now)
+static void handle_signal(void *owner, int signal_number, struct monotime now)
 {
     struct daemon *daemon = owner;
-    char quoted[2 * ERR_TEXT_BYTES];
+    char quoted_errors[2 * ERR_TEXT_BYTES];
     struct err err;
 
-    if (number == SIGHUP) {
+    if (signal_number == SIGHUP) {
         service_reloading(&daemon->core.service, now);
         if (core_reload(&daemon->core, now, &err) < 0)
             log_err("reload refused", "mistakes=\"%s\"",
-                    log_quote(err.text, quoted, sizeof(quoted)));
+                    log_quote(err.text, quoted_errors, sizeof(quoted_errors)));
         service_ready(&daemon->core.service);
         return;
     }
@@ -201,7 +201,7 @@ static void open_http(struct daemon *daemon)
 }
 
 /* Moves the control socket and the HTTP listener if the new settings require it. */
-static void handle_settings(void *owner)
+static void handle_settings_change(void *owner)
 {
     struct daemon *daemon = owner;
     const struct settings *settings = daemon->core.world.settings;
@@ -219,17 +219,17 @@ static int open_listeners(struct daemon *daemon, struct err *err)
 
     if (r < 0)
         return err_set(err, -r, "cannot take signals");
-    daemon->context.core = &daemon->core;
+    daemon->command_context.core = &daemon->core;
     const struct control_params params = {
-        .context = &daemon->context,
+        .context = &daemon->command_context,
         .path = daemon->core.world.settings->control.socket,
     };
-    r = remote_new(&daemon->context, &daemon->remote, err);
+    r = remote_new(&daemon->command_context, &daemon->remote_commands, err);
     if (r == 0)
         r = control_open(daemon->loop, &params, &daemon->control, err);
     if (r < 0)
         return r;
-    daemon->core.settings_changed = handle_settings;
+    daemon->core.settings_changed = handle_settings_change;
     daemon->core.owner = daemon;
     open_http(daemon);
     return 0;
@@ -244,7 +244,8 @@ static int run_daemon(const struct options *options)
 
     if (!daemon)
         return EXIT_FAILURE;
-    if (confine_self(&confinement, &err) < 0 || loop_new(STALL_NS, &daemon->loop, &err) < 0) {
+    if (confine_self(&confinement, &err) < 0 ||
+        loop_new(LOOP_STALL_THRESHOLD_NS, &daemon->loop, &err) < 0) {
         log_err("cannot start", "reason=\"%s\"", err.text);
         free(daemon);
         return EXIT_FAILURE;
@@ -256,11 +257,11 @@ static int run_daemon(const struct options *options)
      */
     (void)mallopt(M_MMAP_THRESHOLD, MALLOC_THRESHOLD_BYTES);
     (void)mallopt(M_TRIM_THRESHOLD, MALLOC_THRESHOLD_BYTES);
-    const int opened = core_open(&daemon->core, daemon->loop, options->path, stderr);
-    if (opened < 0) {
+    const int open_result = core_open(&daemon->core, daemon->loop, options->path, stderr);
+    if (open_result < 0) {
         log_err("cannot start with this configuration", "file=%s", options->path);
         /* Other errors may be transient. */
-        status = opened == -EINVAL ? EXIT_CONFIG : EXIT_FAILURE;
+        status = open_result == -EINVAL ? EXIT_CONFIG : EXIT_FAILURE;
     } else if (open_listeners(daemon, &err) < 0) {
         log_err("cannot start", "reason=\"%s\"", err.text);
     } else {
@@ -271,9 +272,9 @@ static int run_daemon(const struct options *options)
     }
     http_server_close(daemon->http);
     control_close(daemon->control);
-    remote_free(daemon->remote);
+    remote_free(daemon->remote_commands);
     core_close(&daemon->core);
-    fields_errors_free(daemon->context.baseline);
+    fields_errors_free(daemon->command_context.baseline);
     loop_free(daemon->loop);
     free(daemon);
     return status;
@@ -321,10 +322,10 @@ static int import_files(struct options *options)
 int main(int argc, char **argv)
 {
     struct options options = {.path = DEFAULT_PATH, .level = LOG_LEVEL_INFO};
-    const int done = parse_options(argc, argv, &options);
+    const int parse_result = parse_options(argc, argv, &options);
 
-    if (done != 0)
-        return done == 1 ? EXIT_SUCCESS : done;
+    if (parse_result != 0)
+        return parse_result == 1 ? EXIT_SUCCESS : parse_result;
     log_open("reghad", options.level);
     switch (options.mode) {
     case MODE_TEST:
