@@ -42,9 +42,9 @@ void agreement_free(struct agreement *agreement)
     if (!agreement)
         return;
     bundle_store_fini(&agreement->store);
-    blob_unref(agreement->files);
-    blob_unref(agreement->acknowledged);
-    blob_unref(agreement->current);
+    blob_unref(agreement->files_blob);
+    blob_unref(agreement->acknowledged_blob);
+    blob_unref(agreement->current_blob);
     free(agreement);
 }
 
@@ -58,7 +58,8 @@ struct agreement *agreement_find(const struct bundles *bundles, const char *name
 
 struct blob *agreement_find_blob(const struct agreement *agreement, const char *digest)
 {
-    struct blob *const blobs[] = {agreement->current, agreement->acknowledged, agreement->files};
+    struct blob *const blobs[] = {agreement->current_blob, agreement->acknowledged_blob,
+                                  agreement->files_blob};
 
     for (size_t i = 0; i < ARRAY_SIZE(blobs); i++)
         if (blobs[i] && strcmp(blobs[i]->digest, digest) == 0)
@@ -68,53 +69,54 @@ struct blob *agreement_find_blob(const struct agreement *agreement, const char *
 
 /* Persistence. */
 
-static void set_saved(struct agreement *agreement, const struct bundle_store_state *saved)
+static void apply_saved_state(struct agreement *agreement, const struct bundle_store_state *saved)
 {
     struct bundle_order *order = &agreement->state.order;
-    struct bundle_order_report *own = &order->reports[order->self];
-    struct world_bundle *view = &agreement->registry->bundle;
+    struct bundle_order_report *saved_report = &order->reports[order->self];
+    struct world_bundle *bundle_view = &agreement->registry->bundle;
 
-    *own = saved->own;
-    memcpy(own->files_digest, agreement->state.own_report.files_digest, sizeof(own->files_digest));
-    view->history_count = saved->history_count;
-    memcpy(view->history, saved->history, sizeof(view->history));
+    *saved_report = saved->own_report;
+    memcpy(saved_report->files_digest, agreement->state.own_report.files_digest,
+           sizeof(saved_report->files_digest));
+    bundle_view->history_count = saved->history_count;
+    memcpy(bundle_view->history, saved->history, sizeof(bundle_view->history));
 }
 
-static void handle_saved(void *owner, int result, struct monotime now)
+static void handle_save_result(void *owner, int result, struct monotime now)
 {
     struct agreement *agreement = owner;
     struct bundle_step_state *state = &agreement->state;
-    const struct bundle_order_report *own = &state->order.reports[state->order.self];
-    char previous[sizeof(agreement->disk_message)];
+    const struct bundle_order_report *saved_report = &state->order.reports[state->order.self];
+    char previous_message[sizeof(agreement->disk_message)];
 
     agreement->is_dirty = true;
     agreement->disk_error = result;
     state->is_saving = false;
     state->is_disk_broken = result < 0;
-    memcpy(previous, agreement->disk_message, sizeof(previous));
+    memcpy(previous_message, agreement->disk_message, sizeof(previous_message));
     agreement->disk_message[0] = '\0';
     if (result == 0) {
-        set_saved(agreement, &agreement->store.job.state);
+        apply_saved_state(agreement, &agreement->store.job.state);
         return;
     }
-    snprintf(agreement->disk_message, sizeof(previous), "%.60s cannot be written: %s",
+    snprintf(agreement->disk_message, sizeof(previous_message), "%.60s cannot be written: %s",
              agreement->store.job.dir, strerror(-result));
     /* Log only once, because the save is retried. */
-    if (strcmp(previous, agreement->disk_message) != 0)
+    if (strcmp(previous_message, agreement->disk_message) != 0)
         agreement_log(agreement, LOG_LEVEL_ERR, now, "%s", agreement->disk_message);
     /* A vote that is not on disk does not count as cast. */
     state->own_report.acknowledged =
-        own->acknowledged.generation > state->own_report.current.generation
-            ? own->acknowledged
+        saved_report->acknowledged.generation > state->own_report.current.generation
+            ? saved_report->acknowledged
             : state->own_report.current;
-    state->own_report.lacks_vote_record = own->lacks_vote_record;
-    state->own_report.vote_floor = own->vote_floor;
+    state->own_report.lacks_vote_record = saved_report->lacks_vote_record;
+    state->own_report.vote_floor = saved_report->vote_floor;
     state->retry_at = monotime_add(now, BUNDLE_STEP_RETRY_NS);
 }
 
 static void add_to_history(struct bundle_store_state *state, int64_t wall_ns)
 {
-    const struct bundle_order_version *current = &state->own.current;
+    const struct bundle_order_version *current = &state->own_report.current;
 
     /* A bundle that was damaged on disk and fetched again is already in the history. */
     if (current->generation == 0 ||
@@ -132,24 +134,25 @@ static void add_to_history(struct bundle_store_state *state, int64_t wall_ns)
 void agreement_save(struct agreement *agreement, struct monotime now)
 {
     struct bundle_step_state *state = &agreement->state;
-    const struct bundle_order_report *own = &state->order.reports[state->order.self];
-    const struct world_bundle *view = &agreement->registry->bundle;
+    const struct bundle_order_report *saved_report = &state->order.reports[state->order.self];
+    const struct world_bundle *bundle_view = &agreement->registry->bundle;
     struct bundle_store_job *job = &agreement->store.job;
 
-    job->state.own = state->own_report;
-    job->state.history_count = (uint8_t)view->history_count;
-    memcpy(job->state.history, view->history, sizeof(view->history));
+    job->state.own_report = state->own_report;
+    job->state.history_count = (uint8_t)bundle_view->history_count;
+    memcpy(job->state.history, bundle_view->history, sizeof(bundle_view->history));
     add_to_history(&job->state, agreement->bundles->world->wall_ns);
-    job->bundles[0] = bundle_order_is_same(&own->acknowledged, &state->own_report.acknowledged)
-                          ? NULL
-                          : agreement_find_blob(agreement, state->own_report.acknowledged.digest);
-    job->bundles[1] = bundle_order_is_same(&own->current, &state->own_report.current)
+    job->bundles[0] =
+        bundle_order_is_same(&saved_report->acknowledged, &state->own_report.acknowledged)
+            ? NULL
+            : agreement_find_blob(agreement, state->own_report.acknowledged.digest);
+    job->bundles[1] = bundle_order_is_same(&saved_report->current, &state->own_report.current)
                           ? NULL
                           : agreement_find_blob(agreement, state->own_report.current.digest);
     state->is_saving = true;
-    const int r = bundle_store_begin(&agreement->store, now);
+    const int r = bundle_store_start_write(&agreement->store, now);
     if (r < 0)
-        handle_saved(agreement, r, now);
+        handle_save_result(agreement, r, now);
 }
 
 /* Reads a stored bundle. A damaged one is ignored and later fetched again from another node. */
@@ -171,12 +174,12 @@ static struct blob *read_bundle(struct agreement *agreement,
 void agreement_open(struct agreement *agreement, struct bundles *bundles, struct monotime now)
 {
     struct bundle_store_state *saved = &agreement->store.job.state;
-    struct bundle_order_report *own = &saved->own;
+    struct bundle_order_report *saved_report = &saved->own_report;
     struct err err;
 
     agreement->bundles = bundles;
     bundle_store_init(&agreement->store, bundles->loop, agreement);
-    agreement->store.done = handle_saved;
+    agreement->store.on_done = handle_save_result;
     snprintf(agreement->store.job.dir, sizeof(agreement->store.job.dir), "%s/%s", bundles->dir,
              agreement->registry->settings.params.name);
     const int r = bundle_store_read(agreement->store.job.dir, saved, &err);
@@ -184,18 +187,18 @@ void agreement_open(struct agreement *agreement, struct bundles *bundles, struct
         agreement_log(agreement, LOG_LEVEL_ERR, now, "%s", err.text);
     if (r < 0) {
         /* An older state file may show what was current, but not which votes were cast since. */
-        own->acknowledged = (struct bundle_order_version){.generation = 0};
-        own->lacks_vote_record = true;
-        randombytes_buf(&own->store_id, sizeof(own->store_id));
-        own->store_id |= UINT64_C(1) << 63; /* Ensures that the ID is never 0. */
+        saved_report->acknowledged = (struct bundle_order_version){.generation = 0};
+        saved_report->lacks_vote_record = true;
+        randombytes_buf(&saved_report->store_id, sizeof(saved_report->store_id));
+        saved_report->store_id |= UINT64_C(1) << 63; /* Ensures that the ID is never 0. */
     }
-    if (strcmp(own->acknowledged.digest, own->current.digest) != 0)
-        agreement->acknowledged = read_bundle(agreement, &own->acknowledged, now);
-    agreement->current = read_bundle(agreement, &own->current, now);
-    if (!agreement->current)
-        own->current = (struct bundle_order_version){.generation = 0};
-    set_saved(agreement, saved);
-    agreement->state.own_report = *own;
+    if (strcmp(saved_report->acknowledged.digest, saved_report->current.digest) != 0)
+        agreement->acknowledged_blob = read_bundle(agreement, &saved_report->acknowledged, now);
+    agreement->current_blob = read_bundle(agreement, &saved_report->current, now);
+    if (!agreement->current_blob)
+        saved_report->current = (struct bundle_order_version){.generation = 0};
+    apply_saved_state(agreement, saved);
+    agreement->state.own_report = *saved_report;
 }
 
 /* Local files, votes and commits. */
@@ -206,23 +209,24 @@ void agreement_open(struct agreement *agreement, struct bundles *bundles, struct
  */
 static void record_replaced_files(struct agreement *agreement)
 {
-    struct bundle_order_report *wanted = &agreement->state.own_report;
+    struct bundle_order_report *own_report = &agreement->state.own_report;
 
-    if (wanted->files_digest[0] == '\0')
+    if (own_report->files_digest[0] == '\0')
         return;
-    if (agreement->replaces_files)
-        memcpy(wanted->replaced_files, wanted->files_digest, sizeof(wanted->files_digest));
-    agreement->replaces_files = false;
-    if (strcmp(wanted->replaced_files, wanted->files_digest) != 0 ||
-        strcmp(wanted->current.digest, wanted->files_digest) == 0)
-        memset(wanted->replaced_files, 0, sizeof(wanted->replaced_files));
+    if (agreement->must_record_replaced_files)
+        memcpy(own_report->replaced_files, own_report->files_digest,
+               sizeof(own_report->files_digest));
+    agreement->must_record_replaced_files = false;
+    if (strcmp(own_report->replaced_files, own_report->files_digest) != 0 ||
+        strcmp(own_report->current.digest, own_report->files_digest) == 0)
+        memset(own_report->replaced_files, 0, sizeof(own_report->replaced_files));
 }
 
 void agreement_set_files(struct agreement *agreement, struct blob *files)
 {
     struct bundle_order *order = &agreement->state.order;
 
-    blob_set(&agreement->files, files);
+    blob_set(&agreement->files_blob, files);
     memcpy(agreement->state.own_report.files_digest, files->digest, sizeof(files->digest));
     memcpy(order->reports[order->self].files_digest, files->digest, sizeof(files->digest));
     record_replaced_files(agreement);
@@ -233,32 +237,32 @@ void agreement_vote(struct agreement *agreement, const struct bundle_order_versi
                     struct blob *blob)
 {
     agreement->state.own_report.acknowledged = *version;
-    blob_set(&agreement->acknowledged, blob);
+    blob_set(&agreement->acknowledged_blob, blob);
     agreement->is_dirty = true;
 }
 
 void agreement_commit(struct agreement *agreement, const struct bundle_order_version *version,
                       struct blob *blob, struct monotime now)
 {
-    struct bundle_order_report *wanted = &agreement->state.own_report;
+    struct bundle_order_report *own_report = &agreement->state.own_report;
 
-    if (version->generation <= wanted->current.generation)
+    if (version->generation <= own_report->current.generation)
         return;
     agreement_log(agreement, LOG_LEVEL_INFO, now, "generation %llu is current: %.12s",
                   (unsigned long long)version->generation, version->digest);
-    wanted->trial = bundle_order_is_same(&agreement->state.ballot.version, version)
-                        ? agreement->state.proposed_trial
-                        : bundle_trial_guess(wanted, version);
-    wanted->current = *version;
-    blob_set(&agreement->current, blob);
-    if (version->generation > wanted->acknowledged.generation)
+    own_report->trial = bundle_order_is_same(&agreement->state.ballot.version, version)
+                            ? agreement->state.proposed_trial
+                            : bundle_trial_guess(own_report, version);
+    own_report->current = *version;
+    blob_set(&agreement->current_blob, blob);
+    if (version->generation > own_report->acknowledged.generation)
         agreement_vote(agreement, version, blob);
-    agreement->replaces_files = true;
+    agreement->must_record_replaced_files = true;
     record_replaced_files(agreement);
     agreement->is_dirty = true;
 }
 
-void agreement_rejoin(struct agreement *agreement, uint64_t floor, struct monotime now)
+void agreement_resume_voting(struct agreement *agreement, uint64_t floor, struct monotime now)
 {
     agreement_log(agreement, LOG_LEVEL_INFO, now, "votes from now on, beyond generation %llu",
                   (unsigned long long)floor);
@@ -281,7 +285,7 @@ void agreement_begin_proposal(struct agreement *agreement,
     state->is_proposing = true;
     state->is_offered = false;
     state->deadline = monotime_add(now, PROPOSAL_TIMEOUT_NS);
-    agreement->uid = uid == AGREEMENT_NO_USER ? getuid() : uid;
+    agreement->proposer_uid = uid == AGREEMENT_NO_USER ? getuid() : uid;
     agreement->refusal[0] = '\0';
     agreement->is_dirty = true;
     attempt->number++;

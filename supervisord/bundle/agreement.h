@@ -32,8 +32,8 @@ struct bundles {
     struct requests *requests;
     struct facts *facts;
     const char *dir;
-    int64_t settle_ns;          /* See struct bundle_step_evidence. */
-    const char *blocked_reason; /* Why the nodes cannot agree on bundles; NULL if they can. */
+    int64_t auto_publish_delay_ns; /* See struct bundle_step_evidence. */
+    const char *blocked_reason;    /* Why the nodes cannot agree on bundles; NULL if they can. */
     /* Digest of the node names and addresses, in the order of the settings. */
     char ordered_nodes_digest[DIGEST_TEXT_BYTES];
     /* Digest of the node list sorted by name, which is the same on every node. */
@@ -49,20 +49,23 @@ struct agreement {
     bool is_dirty; /* The state has changed since the last bundles_evaluate(). */
     struct bundle_step_state state;
     const char *delay_reason; /* The last result of bundle_step_delay_reason(). */
-    uint32_t starts; /* The registry's start count and, below, its state at the last evaluation. */
+    uint32_t
+        registry_start_count; /* The registry's start count and, below, its state at the last evaluation. */
     uint8_t registry_state;
     struct bundle_store store;
     int disk_error;         /* Result of the last save: 0 or a negative errno. */
     char disk_message[128]; /* Error message of the last save; empty if it succeeded. */
-    struct blob *files, *acknowledged, *current; /* NULL if the content is not available locally. */
-    bool replaces_files; /* A bundle became current while the local files were unknown. */
-    uint64_t offer_call; /* The pending request that carried state.offer. */
+    struct blob *files_blob, *acknowledged_blob,
+        *current_blob; /* NULL if the content is not available locally. */
+    bool
+        must_record_replaced_files; /* A bundle became current while the local files were unknown. */
+    uint64_t offer_request_id;      /* The pending request that carried state.offer. */
     /* The last offer logged, so that each is logged only once. */
     struct bundle_order_version logged_offer;
-    int logged_result;   /* Our reply to that offer. */
-    uid_t uid;           /* User who requested our proposal. */
-    char refusal[160];   /* The last refusal of our proposal, with the node's name. */
-    size_t fetched_from; /* The node that the last fetch request went to. */
+    int logged_result;      /* Our reply to that offer. */
+    uid_t proposer_uid;     /* User who requested our proposal. */
+    char refusal[160];      /* The last refusal of our proposal, with the node's name. */
+    size_t last_fetch_node; /* The node that the last fetch request went to. */
 };
 
 #define AGREEMENT_NO_USER ((uid_t)-1) /* The proposal is automatic, not requested by a user. */
@@ -98,7 +101,7 @@ void agreement_commit(struct agreement *agreement, const struct bundle_order_ver
                       struct blob *blob, struct monotime now);
 
 /* Resumes voting after this node lost its state, but only for generations above `floor`. */
-void agreement_rejoin(struct agreement *agreement, uint64_t floor, struct monotime now);
+void agreement_resume_voting(struct agreement *agreement, uint64_t floor, struct monotime now);
 
 /* Begin and end a proposal to make a version current. */
 void agreement_begin_proposal(struct agreement *agreement,

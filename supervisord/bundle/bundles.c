@@ -26,7 +26,7 @@
 
 #define REPLY_TIMEOUT_NS (2 * NS_PER_S)
 #define FETCH_TIMEOUT_NS (10 * NS_PER_S)
-#define UNREACHABLE_NS                                                                             \
+#define PEER_UNREACHABLE_AFTER_NS                                                                  \
     (6 * NS_PER_S) /* Longer than two polls take, even if the first is at the idle interval. */
 
 /* State reports. */
@@ -43,8 +43,8 @@ static void set_reachable(struct bundles *bundles, size_t node, bool is_reachabl
     }
 }
 
-static void apply_state(struct bundles *bundles, size_t node,
-                        const struct bundle_message_state *state)
+static void apply_peer_reports(struct bundles *bundles, size_t node,
+                               const struct bundle_message_state *state)
 {
     for (size_t i = 0; i < state->count; i++) {
         const struct bundle_message_registry *received = &state->registries[i];
@@ -67,22 +67,22 @@ static void apply_state(struct bundles *bundles, size_t node,
  * Checks a node's node list. A node with a different list does not count, because majorities of
  * different lists need not overlap.
  */
-static void check_node_list(struct bundles *bundles, size_t node, const char *list,
+static void check_node_list(struct bundles *bundles, size_t node, const char *list_digest,
                             struct monotime now)
 {
     struct agreement_peer *peer = &bundles->peers[node];
-    const bool differs = strcmp(list, bundles->node_list_digest) != 0;
+    const bool list_differs = strcmp(list_digest, bundles->node_list_digest) != 0;
 
-    if (differs != peer->node_list_differs && bundles->world->registry_count > 0)
+    if (list_differs != peer->node_list_differs && bundles->world->registry_count > 0)
         agreement_log(bundles->world->registries[0]->agreement,
-                      differs ? LOG_LEVEL_WARNING : LOG_LEVEL_INFO, now,
-                      differs ? "%s has another list of nodes, and does not count"
-                              : "%s has the same list of nodes again",
+                      list_differs ? LOG_LEVEL_WARNING : LOG_LEVEL_INFO, now,
+                      list_differs ? "%s has another list of nodes, and does not count"
+                                   : "%s has the same list of nodes again",
                       bundles->world->nodes[node]->settings.name);
-    peer->node_list_differs = differs;
+    peer->node_list_differs = list_differs;
 }
 
-static void handle_state(void *owner, const struct requests_reply *reply, struct monotime now)
+static void handle_state_reply(void *owner, const struct requests_reply *reply, struct monotime now)
 {
     struct bundles *bundles = owner;
     struct bundle_message_state state;
@@ -94,7 +94,7 @@ static void handle_state(void *owner, const struct requests_reply *reply, struct
     peer->last_poll_failed = reply->result < 0 || bundle_message_decode_state(
                                                       reply->body, reply->body_bytes, &state) < 0;
     if (peer->last_poll_failed) {
-        if (monotime_reached(monotime_add(peer->last_seen, UNREACHABLE_NS), now))
+        if (monotime_reached(monotime_add(peer->last_seen, PEER_UNREACHABLE_AFTER_NS), now))
             set_reachable(bundles, reply->node, false);
         return;
     }
@@ -103,23 +103,23 @@ static void handle_state(void *owner, const struct requests_reply *reply, struct
     if (peer->node_list_differs)
         set_reachable(bundles, reply->node, false);
     else
-        apply_state(bundles, reply->node, &state);
+        apply_peer_reports(bundles, reply->node, &state);
 }
 
 /* Requests the reports on all registries from each node that has no such request pending. */
-static void bundle_client_poll_states(struct bundles *bundles, struct monotime now)
+static void poll_peer_states(struct bundles *bundles, struct monotime now)
 {
-    static const uint8_t wants_trials[] = {1};
+    static const uint8_t include_trials_flag[] = {1};
     const struct world *world = bundles->world;
 
     for (size_t node = 0; node < world->node_count && node < SETTINGS_NODES_MAX; node++) {
         const struct requests_outgoing request = {.node = node,
                                                   .type = REQUESTS_BUNDLE_STATE,
                                                   .uid = getuid(),
-                                                  .body = wants_trials,
-                                                  .body_bytes = sizeof(wants_trials),
+                                                  .body = include_trials_flag,
+                                                  .body_bytes = sizeof(include_trials_flag),
                                                   .deadline = monotime_add(now, REPLY_TIMEOUT_NS),
-                                                  .on_reply = handle_state,
+                                                  .on_reply = handle_state_reply,
                                                   .owner = bundles};
         struct agreement_peer *peer = &bundles->peers[node];
 
@@ -137,7 +137,7 @@ static void bundle_client_poll_states(struct bundles *bundles, struct monotime n
  * Callback data of a request. It holds the registry's name, because the registry may be gone when
  * the reply arrives.
  */
-struct subject {
+struct request_context {
     struct bundles *bundles;
     char name[REGISTRY_NAME_BYTES];
     struct bundle_order_version version;
@@ -151,28 +151,30 @@ static bool send_version_request(const struct agreement *agreement,
     const struct bundles *bundles = agreement->bundles;
     struct bundle_message_version message = {.version = *version,
                                              .store_id = agreement->state.own_report.store_id};
-    struct subject *subject = calloc(1, sizeof(*subject));
+    struct request_context *request_context = calloc(1, sizeof(*request_context));
     const size_t blob_bytes = blob ? blob->length_bytes : 0;
     uint8_t *body = malloc(BUNDLE_MESSAGE_VERSION_BYTES + blob_bytes);
     bool is_sent = false;
 
     memcpy(message.name, agreement->registry->settings.params.name, sizeof(message.name));
     memcpy(message.node_list_digest, bundles->node_list_digest, sizeof(message.node_list_digest));
-    const int header_bytes = subject && body ? bundle_message_encode_version(&message, body) : -1;
+    const int header_bytes =
+        request_context && body ? bundle_message_encode_version(&message, body) : -1;
     if (header_bytes >= 0) {
-        *subject = (struct subject){.bundles = agreement->bundles, .version = *version};
-        memcpy(subject->name, message.name, sizeof(subject->name));
+        *request_context =
+            (struct request_context){.bundles = agreement->bundles, .version = *version};
+        memcpy(request_context->name, message.name, sizeof(request_context->name));
         if (blob)
             memcpy(body + header_bytes, blob->bytes, blob_bytes);
         request->body = body;
         request->body_bytes = (size_t)header_bytes + blob_bytes;
-        request->owner = subject;
+        request->owner = request_context;
         is_sent = requests_send(bundles->requests, request) == 0;
         explicit_bzero(body, request->body_bytes);
     }
     free(body);
     if (!is_sent)
-        free(subject);
+        free(request_context);
     return is_sent;
 }
 
@@ -180,21 +182,21 @@ static bool send_version_request(const struct agreement *agreement,
  * Frees the callback data and returns its agreement and version. Returns NULL if the registry is
  * gone.
  */
-static struct agreement *finish_subject(struct subject *subject,
-                                        struct bundle_order_version *ret_version)
+static struct agreement *release_request_context(struct request_context *request_context,
+                                                 struct bundle_order_version *ret_version)
 {
-    struct agreement *agreement = agreement_find(subject->bundles, subject->name);
+    struct agreement *agreement = agreement_find(request_context->bundles, request_context->name);
 
-    *ret_version = subject->version;
-    free(subject);
+    *ret_version = request_context->version;
+    free(request_context);
     return agreement;
 }
 
-static void handle_vote(void *owner, const struct requests_reply *reply, struct monotime now)
+static void handle_vote_reply(void *owner, const struct requests_reply *reply, struct monotime now)
 {
     struct bundle_order_version version;
-    struct agreement *agreement = finish_subject(owner, &version);
-    const bool is_vote =
+    struct agreement *agreement = release_request_context(owner, &version);
+    const bool is_yes_vote =
         reply->result == BUNDLE_ORDER_YES || reply->result == BUNDLE_ORDER_DUPLICATE;
 
     (void)now;
@@ -203,7 +205,7 @@ static void handle_vote(void *owner, const struct requests_reply *reply, struct 
         !bundle_order_is_same(&agreement->state.ballot.version, &version))
         return;
     struct bundle_order_report *report = &agreement->state.order.reports[reply->node];
-    if (!is_vote)
+    if (!is_yes_vote)
         snprintf(agreement->refusal, sizeof(agreement->refusal), "%s: %s",
                  agreement->bundles->world->nodes[reply->node]->settings.name,
                  reply->result < 0 ? strerror(-reply->result)
@@ -212,12 +214,12 @@ static void handle_vote(void *owner, const struct requests_reply *reply, struct 
                      : "refuses it");
     else if (version.generation > report->acknowledged.generation)
         report->acknowledged = version;
-    bundle_order_record_vote(&agreement->state.ballot, reply->node, is_vote);
+    bundle_order_record_vote(&agreement->state.ballot, reply->node, is_yes_vote);
     agreement->is_dirty = true;
 }
 
 /* Offers our proposed version, for which we have voted, to all other nodes. */
-static void bundle_client_send_offer(struct agreement *agreement, struct monotime now)
+static void send_offer(struct agreement *agreement, struct monotime now)
 {
     struct bundle_step_state *state = &agreement->state;
     const struct blob *blob = agreement_find_blob(agreement, state->ballot.version.digest);
@@ -228,9 +230,9 @@ static void bundle_client_send_offer(struct agreement *agreement, struct monotim
     for (size_t node = 0; node < state->order.count; node++) {
         struct requests_outgoing request = {.node = node,
                                             .type = REQUESTS_BUNDLE_OFFER,
-                                            .uid = agreement->uid,
+                                            .uid = agreement->proposer_uid,
                                             .deadline = state->deadline,
-                                            .on_reply = handle_vote};
+                                            .on_reply = handle_vote_reply};
 
         if (node != state->order.self &&
             (!blob || !send_version_request(agreement, &state->ballot.version, blob, &request)))
@@ -238,7 +240,8 @@ static void bundle_client_send_offer(struct agreement *agreement, struct monotim
     }
 }
 
-static void handle_commit(void *owner, const struct requests_reply *reply, struct monotime now)
+static void handle_commit_reply(void *owner, const struct requests_reply *reply,
+                                struct monotime now)
 {
     (void)reply;
     (void)now;
@@ -249,26 +252,25 @@ static void handle_commit(void *owner, const struct requests_reply *reply, struc
  * Notifies all nodes that `version` is current. A node that misses this learns it from the next
  * reports.
  */
-static void bundle_client_send_commit(struct agreement *agreement,
-                                      const struct bundle_order_version *version,
-                                      struct monotime now)
+static void send_commit(struct agreement *agreement, const struct bundle_order_version *version,
+                        struct monotime now)
 {
     for (size_t node = 0; node < agreement->state.order.count; node++) {
         struct requests_outgoing request = {.node = node,
                                             .type = REQUESTS_BUNDLE_COMMIT,
                                             .uid = getuid(),
                                             .deadline = monotime_add(now, REPLY_TIMEOUT_NS),
-                                            .on_reply = handle_commit};
+                                            .on_reply = handle_commit_reply};
 
         if (node != agreement->state.order.self)
             (void)send_version_request(agreement, version, NULL, &request);
     }
 }
 
-static void handle_fetched(void *owner, const struct requests_reply *reply, struct monotime now)
+static void handle_fetch_reply(void *owner, const struct requests_reply *reply, struct monotime now)
 {
     struct bundle_order_version version;
-    struct agreement *agreement = finish_subject(owner, &version);
+    struct agreement *agreement = release_request_context(owner, &version);
     struct bundle bundle;
 
     if (!agreement)
@@ -296,20 +298,20 @@ static bool has_bundle(const struct bundle_order_report *report, const char *dig
  * Fetches the bundle of `version` from a node that has it. Nodes are tried in rotation, because one
  * may have lost it.
  */
-static void bundle_client_fetch(struct agreement *agreement,
-                                const struct bundle_order_version *version, struct monotime now)
+static void fetch_bundle(struct agreement *agreement, const struct bundle_order_version *version,
+                         struct monotime now)
 {
     struct bundle_step_state *state = &agreement->state;
 
     for (size_t attempt = 0; attempt < state->order.count && !state->is_fetching; attempt++) {
-        const size_t node = (agreement->fetched_from + 1) % state->order.count;
+        const size_t node = (agreement->last_fetch_node + 1) % state->order.count;
         struct requests_outgoing request = {.node = node,
                                             .type = REQUESTS_BUNDLE_FETCH,
                                             .uid = getuid(),
                                             .deadline = monotime_add(now, FETCH_TIMEOUT_NS),
-                                            .on_reply = handle_fetched};
+                                            .on_reply = handle_fetch_reply};
 
-        agreement->fetched_from = node;
+        agreement->last_fetch_node = node;
         state->is_fetching = node != state->order.self &&
                              has_bundle(&state->order.reports[node], version->digest) &&
                              send_version_request(agreement, version, NULL, &request);
@@ -319,11 +321,11 @@ static void bundle_client_fetch(struct agreement *agreement,
 /* Life cycle of the agreements, and their steps. */
 
 /* The launcher rereads the files every 10 s, so this means two unchanged readings on every node. */
-#define SETTLE_NS (20 * NS_PER_S)
+#define AUTO_PUBLISH_DELAY_NS (20 * NS_PER_S)
 
-#define POLL_IDLE_NS (3 * NS_PER_S)
-#define POLL_NS      (1 * NS_PER_S)
-#define POLL_FAST_NS (200 * NS_PER_MS)
+#define POLL_IDLE_NS   (3 * NS_PER_S)
+#define POLL_NORMAL_NS (1 * NS_PER_S)
+#define POLL_FAST_NS   (200 * NS_PER_MS)
 
 /* Evaluation of one agreement. */
 
@@ -339,12 +341,12 @@ static bool has_file(const struct bundle *bundle, const char *path)
  * Whether the capture lacks a file that the configuration references. The launcher learns of those
  * files only after it has captured the configuration alone.
  */
-static bool lacks_file(const struct agreement *agreement)
+static bool lacks_referenced_file(const struct agreement *agreement)
 {
     const struct settings_registry *settings = &agreement->registry->settings;
     const struct facts_entry *entry =
         facts_find(agreement->bundles->facts, settings->params.config);
-    const struct blob *files = agreement->files;
+    const struct blob *files = agreement->files_blob;
     struct bundle bundle;
 
     if (!entry || !files || bundle_decode(files->bytes, files->length_bytes, &bundle) < 0)
@@ -357,8 +359,8 @@ static bool lacks_file(const struct agreement *agreement)
     return false;
 }
 
-static struct bundle_step_evidence gather_evidence(const struct agreement *agreement,
-                                                   struct monotime now)
+static struct bundle_step_evidence gather_inputs(const struct agreement *agreement,
+                                                 struct monotime now)
 {
     const struct bundles *bundles = agreement->bundles;
     const struct world_registry *registry = agreement->registry;
@@ -370,17 +372,17 @@ static struct bundle_step_evidence gather_evidence(const struct agreement *agree
         .is_standalone = bundles->blocked_reason != NULL,
         .has_voted_bundle =
             agreement_find_blob(agreement, agreement->state.own_report.acknowledged.digest) != NULL,
-        .auto_publish =
-            settings->publish == SETTINGS_PUBLISH_WHEN_ALL_AGREE && !lacks_file(agreement),
+        .auto_publish = settings->publish == SETTINGS_PUBLISH_WHEN_ALL_AGREE &&
+                        !lacks_referenced_file(agreement),
         .is_paused = operator_is_paused(&bundles->world->operator, bundles->world->wall_ns),
         .has_error = registry->facts_error[0] != '\0',
         .should_run = registry->should_run,
         .running_digest = registry->status.pid != 0 ? registry->status.digest : "",
-        .settle_ns = bundles->settle_ns,
+        .settle_ns = bundles->auto_publish_delay_ns,
         .restart_delay_ns = settings->mode == RUN_MODE_ACTIVE_ACTIVE
                                 ? (int64_t)agreement->state.order.self * settings->start_timeout_ns
                                 : 0,
-        .trial = bundle_rollback_gather(agreement, now),
+        .trial = bundle_rollback_gather_inputs(agreement, now),
     };
 }
 
@@ -391,7 +393,7 @@ static void step_commit(struct agreement *agreement, struct monotime now)
 
     if (blob)
         agreement_commit(agreement, &version, blob, now);
-    bundle_client_send_commit(agreement, &version, now);
+    send_commit(agreement, &version, now);
     agreement_end_proposal(agreement, true, "", now);
 }
 
@@ -408,7 +410,7 @@ static void step_abort(struct agreement *agreement, struct monotime now)
                            now);
 }
 
-static void step_follow(struct agreement *agreement, struct monotime now)
+static void step_adopt_current(struct agreement *agreement, struct monotime now)
 {
     const struct bundle_order_version current = bundle_order_current(&agreement->state.order);
     struct blob *blob = agreement_find_blob(agreement, current.digest);
@@ -416,7 +418,7 @@ static void step_follow(struct agreement *agreement, struct monotime now)
     if (blob)
         agreement_commit(agreement, &current, blob, now);
     else
-        bundle_client_fetch(agreement, &current, now);
+        fetch_bundle(agreement, &current, now);
 }
 
 static void step_restart(struct agreement *agreement, struct monotime now)
@@ -446,21 +448,17 @@ static void step_propose(struct agreement *agreement, struct monotime now)
         bundle_rollback_begin(agreement, &version, now);
 }
 
-static void step_rejoin(struct agreement *agreement, struct monotime now)
+static void step_resume_voting(struct agreement *agreement, struct monotime now)
 {
-    agreement_rejoin(agreement, bundle_step_highest_seen(&agreement->state), now);
+    agreement_resume_voting(agreement, bundle_step_highest_seen(&agreement->state), now);
 }
 
 static void (*const step_handlers[BUNDLE_STEP_NONE])(struct agreement *agreement,
                                                      struct monotime now) = {
-    [BUNDLE_STEP_SAVE] = agreement_save,
-    [BUNDLE_STEP_REPLY] = bundle_server_reply_to_offer,
-    [BUNDLE_STEP_OFFER] = bundle_client_send_offer,
-    [BUNDLE_STEP_COMMIT] = step_commit,
-    [BUNDLE_STEP_ABORT] = step_abort,
-    [BUNDLE_STEP_FOLLOW] = step_follow,
-    [BUNDLE_STEP_REJOIN] = step_rejoin,
-    [BUNDLE_STEP_PROPOSE] = step_propose,
+    [BUNDLE_STEP_SAVE] = agreement_save,       [BUNDLE_STEP_REPLY] = bundle_server_reply_to_offer,
+    [BUNDLE_STEP_OFFER] = send_offer,          [BUNDLE_STEP_COMMIT] = step_commit,
+    [BUNDLE_STEP_ABORT] = step_abort,          [BUNDLE_STEP_FOLLOW] = step_adopt_current,
+    [BUNDLE_STEP_REJOIN] = step_resume_voting, [BUNDLE_STEP_PROPOSE] = step_propose,
     [BUNDLE_STEP_RESTART] = step_restart,
 };
 
@@ -468,19 +466,20 @@ static void (*const step_handlers[BUNDLE_STEP_NONE])(struct agreement *agreement
  * Derives the registry's facts, such as its listen address, from the bundle it runs with rather
  * than from the local files.
  */
-static bool update_facts(const struct agreement *agreement, const char *running)
+static bool update_running_config(const struct agreement *agreement, const char *running_digest)
 {
     const struct bundle_step_state *state = &agreement->state;
     const struct blob *blob = agreement_find_blob(agreement, state->active.digest);
     const struct world_registry *registry = agreement->registry;
-    const bool differs = blob && (registry->facts_known ? strcmp(state->own_report.files_digest,
-                                                                 state->active.digest) != 0
-                                                        : world_has_bad_config(registry));
+    const bool use_active_bundle =
+        blob &&
+        (registry->facts_known ? strcmp(state->own_report.files_digest, state->active.digest) != 0
+                               : world_has_bad_config(registry));
 
-    return !bundle_step_awaits_restart(state, running) &&
+    return !bundle_step_awaits_restart(state, running_digest) &&
            facts_set_running(agreement->bundles->facts, registry->settings.params.config,
-                             state->active.digest, differs ? blob->bytes : NULL,
-                             differs ? blob->length_bytes : 0);
+                             state->active.digest, use_active_bundle ? blob->bytes : NULL,
+                             use_active_bundle ? blob->length_bytes : 0);
 }
 
 /*
@@ -510,10 +509,10 @@ static bool has_active_bundle_changed(const struct agreement *agreement, struct 
 static bool has_registry_changed(struct agreement *agreement)
 {
     const struct registry_status *status = &agreement->registry->status;
-    const bool changed =
-        agreement->starts != status->starts || agreement->registry_state != status->state;
+    const bool changed = agreement->registry_start_count != status->starts ||
+                         agreement->registry_state != status->state;
 
-    agreement->starts = status->starts;
+    agreement->registry_start_count = status->starts;
     agreement->registry_state = status->state;
     return changed;
 }
@@ -521,22 +520,23 @@ static bool has_registry_changed(struct agreement *agreement)
 static void evaluate_agreement(struct agreement *agreement, struct bundles_changes *changes,
                                struct monotime now)
 {
-    const struct bundle_order_trial before = agreement->state.own_report.trial;
-    struct bundle_step_evidence evidence = gather_evidence(agreement, now);
+    const struct bundle_order_trial previous_trial = agreement->state.own_report.trial;
+    struct bundle_step_evidence inputs = gather_inputs(agreement, now);
     enum bundle_step step;
-    unsigned done = 0;
+    unsigned done_steps_mask = 0;
 
-    while ((step = bundle_step_next(&agreement->state, &evidence, done, now)) != BUNDLE_STEP_NONE) {
+    while ((step = bundle_step_next(&agreement->state, &inputs, done_steps_mask, now)) !=
+           BUNDLE_STEP_NONE) {
         step_handlers[step](agreement, now);
-        done |= 1u << step;
-        evidence = gather_evidence(agreement, now);
+        done_steps_mask |= 1u << step;
+        inputs = gather_inputs(agreement, now);
     }
-    bundle_rollback_log_success(agreement, &before, now);
+    bundle_rollback_log_success(agreement, &previous_trial, now);
     agreement->is_dirty = false;
-    agreement->delay_reason = bundle_step_delay_reason(&agreement->state, &evidence, now);
-    changes->goals |=
-        has_active_bundle_changed(agreement, now) || ((done >> BUNDLE_STEP_RESTART) & 1) != 0;
-    changes->facts |= update_facts(agreement, evidence.running_digest);
+    agreement->delay_reason = bundle_step_delay_reason(&agreement->state, &inputs, now);
+    changes->must_send_goals |= has_active_bundle_changed(agreement, now) ||
+                                ((done_steps_mask >> BUNDLE_STEP_RESTART) & 1) != 0;
+    changes->must_derive_settings |= update_running_config(agreement, inputs.running_digest);
     bundle_show_update(agreement);
 }
 
@@ -558,7 +558,7 @@ static int64_t poll_interval_ns(const struct bundles *bundles)
     }
     for (size_t node = 0; node < SETTINGS_NODES_MAX; node++)
         is_idle &= !bundles->peers[node].last_poll_failed;
-    return is_idle ? POLL_IDLE_NS : POLL_NS;
+    return is_idle ? POLL_IDLE_NS : POLL_NORMAL_NS;
 }
 
 struct bundles_changes bundles_evaluate(struct bundles *bundles, struct monotime now)
@@ -585,7 +585,7 @@ static void handle_poll(struct loop_timer *timer, struct monotime now)
     struct bundles *bundles = timer->owner;
 
     bundles->last_poll = now;
-    bundle_client_poll_states(bundles, now);
+    poll_peer_states(bundles, now);
     for (size_t i = 0; i < bundles->world->registry_count; i++)
         bundles->world->registries[i]->agreement->is_dirty = true;
 }
@@ -599,17 +599,18 @@ static int compare_names(const void *a, const void *b)
 }
 
 /* Computes the digest of the nodes' names and addresses. */
-static void digest_nodes(const struct settings_node *const *nodes, size_t count,
-                         char ret_digest[DIGEST_TEXT_BYTES])
+static void compute_nodes_digest(const struct settings_node *const *nodes, size_t count,
+                                 char ret_digest[DIGEST_TEXT_BYTES])
 {
     char text[SETTINGS_NODES_MAX * (SETTINGS_NAME_BYTES + ADDRESS_TEXT_BYTES + 2)];
     char address[ADDRESS_TEXT_BYTES];
-    size_t bytes = 0;
+    size_t used_bytes = 0;
 
     for (size_t i = 0; i < count; i++)
-        bytes += (size_t)snprintf(text + bytes, sizeof(text) - bytes, "%s %s\n", nodes[i]->name,
-                                  address_format_host(&nodes[i]->address, address));
-    digest_compute(text, bytes, ret_digest);
+        used_bytes +=
+            (size_t)snprintf(text + used_bytes, sizeof(text) - used_bytes, "%s %s\n",
+                             nodes[i]->name, address_format_host(&nodes[i]->address, address));
+    digest_compute(text, used_bytes, ret_digest);
 }
 
 /* Recomputes the node list digests. Returns whether the nodes or their order have changed. */
@@ -623,14 +624,14 @@ static bool update_node_digests(struct bundles *bundles)
     for (; count < world->node_count && count < SETTINGS_NODES_MAX; count++)
         nodes[count] = &world->nodes[count]->settings;
     memcpy(previous, bundles->ordered_nodes_digest, sizeof(previous));
-    digest_nodes(nodes, count, bundles->ordered_nodes_digest);
+    compute_nodes_digest(nodes, count, bundles->ordered_nodes_digest);
     qsort(nodes, count, sizeof(nodes[0]), compare_names);
-    digest_nodes(nodes, count, bundles->node_list_digest);
+    compute_nodes_digest(nodes, count, bundles->node_list_digest);
     return strcmp(previous, bundles->ordered_nodes_digest) != 0;
 }
 
 /* Discards the other nodes' reports, which are invalid after the node list has changed. */
-static void reset_order(struct agreement *agreement, size_t self, struct monotime now)
+static void reset_peer_reports(struct agreement *agreement, size_t self, struct monotime now)
 {
     struct bundle_order *order = &agreement->state.order;
     struct bundle_order_report own = order->reports[order->self];
@@ -644,7 +645,7 @@ static void reset_order(struct agreement *agreement, size_t self, struct monotim
         agreement_end_proposal(agreement, false, "the list of nodes has changed", now);
 }
 
-void bundles_apply(struct bundles *bundles, bool has_key, struct monotime now)
+void bundles_apply_settings(struct bundles *bundles, bool has_key, struct monotime now)
 {
     const struct world *world = bundles->world;
     const bool is_node = world->settings->self != SETTINGS_NO_NODE,
@@ -664,7 +665,7 @@ void bundles_apply(struct bundles *bundles, bool has_key, struct monotime now)
         if (!agreement->bundles)
             agreement_open(agreement, bundles, now);
         if (nodes_changed || order->count == 0 || order->self != self)
-            reset_order(agreement, self, now);
+            reset_peer_reports(agreement, self, now);
         for (size_t node = 0; node < order->count; node++)
             order->reports[node].has_files = !world->nodes[node]->settings.witness;
         agreement->state.own_report.has_files = order->reports[self].has_files;
@@ -686,7 +687,7 @@ struct bundles *bundles_new(struct loop *loop, struct world *world, struct reque
     bundles->requests = requests;
     bundles->facts = facts;
     bundles->dir = PROCESS_STATE_DIR "/bundles";
-    bundles->settle_ns = SETTLE_NS;
+    bundles->auto_publish_delay_ns = AUTO_PUBLISH_DELAY_NS;
     loop_timer_init(&bundles->poll_timer, "bundles", handle_poll, bundles);
     return bundles;
 }
@@ -700,7 +701,8 @@ void bundles_free(struct bundles *bundles)
 
 /* Exchange with the launcher. */
 
-void bundles_capture(struct world_registry *registry, const struct registry_bundle *capture, int fd)
+void bundles_handle_capture(struct world_registry *registry, const struct registry_bundle *capture,
+                            int fd)
 {
     struct agreement *agreement = registry->agreement;
     const size_t length_bytes = capture->bundle_bytes;
@@ -719,7 +721,7 @@ void bundles_capture(struct world_registry *registry, const struct registry_bund
     blob_unref(blob);
 }
 
-int bundles_send(const struct world_registry *registry, struct channel_client *launcher)
+int bundles_send_to_launcher(const struct world_registry *registry, struct channel_client *launcher)
 {
     const struct agreement *agreement = registry->agreement;
     const struct blob *blob =

@@ -57,16 +57,16 @@ struct bundles *bundles_new(struct loop *loop, struct world *world, struct reque
 void bundles_free(struct bundles *bundles);
 
 /* Call after the settings have changed, or the cluster key was added or removed. */
-void bundles_apply(struct bundles *bundles, bool has_key, struct monotime now);
+void bundles_apply_settings(struct bundles *bundles, bool has_key, struct monotime now);
 
 /* Handles the launcher's capture of a registry's files. The caller keeps ownership of `fd`. */
-void bundles_capture(struct world_registry *registry, const struct registry_bundle *capture,
-                     int fd);
+void bundles_handle_capture(struct world_registry *registry, const struct registry_bundle *capture,
+                            int fd);
 
 struct bundles_changes {
-    bool goals; /* A registry's bundle has changed, or the registry must be restarted. */
+    bool must_send_goals; /* A registry's bundle has changed, or the registry must be restarted. */
     /* A registry's listen address or storage has changed, so the settings must be derived again. */
-    bool facts;
+    bool must_derive_settings;
 };
 
 /* Executes all steps that result from changes since the last call. */
@@ -76,6 +76,7 @@ struct bundles_changes bundles_evaluate(struct bundles *bundles, struct monotime
  * Sends the registry's active bundle to the launcher. Returns 0, also if there is none, or a
  * negative errno.
  */
-int bundles_send(const struct world_registry *registry, struct channel_client *launcher);
+int bundles_send_to_launcher(const struct world_registry *registry,
+                             struct channel_client *launcher);
 
 #endif

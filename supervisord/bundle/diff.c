@@ -5,8 +5,8 @@
 
 #include "supervisord/world/redact.h"
 
-#define LINES_SHOWN    20
-#define COMPARED_BYTES 32768
+#define SHOWN_LINES_MAX    20
+#define COMPARED_BYTES_MAX 32768
 
 static const char *kind_text(enum bundle_kind kind)
 {
@@ -31,7 +31,7 @@ static bool is_same_name(const struct bundle_item *a, const struct bundle_item *
            strcmp(a->name, b->name) == 0;
 }
 
-static bool is_same(const struct bundle_item *a, const struct bundle_item *b)
+static bool is_same_item(const struct bundle_item *a, const struct bundle_item *b)
 {
     return a->kind == b->kind && a->data_bytes == b->data_bytes &&
            memcmp(a->data, b->data, a->data_bytes) == 0;
@@ -41,15 +41,15 @@ static bool is_same(const struct bundle_item *a, const struct bundle_item *b)
  * Returns the item of `to` with the same name as item `i` of `from`. Arguments have no names and
  * are matched by position.
  */
-static const struct bundle_item *find_item(const struct bundle *from, size_t i,
-                                           const struct bundle *to)
+static const struct bundle_item *find_matching_item(const struct bundle *from, size_t i,
+                                                    const struct bundle *to)
 {
-    size_t before = 0;
+    size_t earlier_matches = 0;
 
     for (size_t other = 0; other < i; other++)
-        before += is_same_name(&from->items[other], &from->items[i]);
+        earlier_matches += is_same_name(&from->items[other], &from->items[i]);
     for (size_t other = 0; other < to->count; other++)
-        if (is_same_name(&to->items[other], &from->items[i]) && before-- == 0)
+        if (is_same_name(&to->items[other], &from->items[i]) && earlier_matches-- == 0)
             return &to->items[other];
     return NULL;
 }
@@ -68,7 +68,7 @@ static const char *next_line(const char *line)
 }
 
 /* Returns how often `line` occurs in `text`. */
-static size_t count_line(const char *text, const char *line)
+static size_t count_line_occurrences(const char *text, const char *line)
 {
     const size_t length = line_bytes(line);
     size_t count = 0;
@@ -114,13 +114,13 @@ static size_t write_extra_lines(char sign, const char *text, const char *other, 
 
     for (const char *line = text; *line != '\0'; line = next_line(line)) {
         number++;
-        if (count_line(text, line) <= count_line(other, line))
+        if (count_line_occurrences(text, line) <= count_line_occurrences(other, line))
             continue;
-        if (count++ < LINES_SHOWN)
+        if (count++ < SHOWN_LINES_MAX)
             write_line(sign, number, line, out);
     }
-    if (count > LINES_SHOWN)
-        fprintf(out, "  %c %zu more\n", sign, count - LINES_SHOWN);
+    if (count > SHOWN_LINES_MAX)
+        fprintf(out, "  %c %zu more\n", sign, count - SHOWN_LINES_MAX);
     return count;
 }
 
@@ -128,10 +128,10 @@ static size_t write_extra_lines(char sign, const char *text, const char *other, 
  * Writes the differing lines. Large files are skipped, because the search is quadratic; a
  * configuration has only a few hundred lines.
  */
-static void write_lines(const struct bundle_item *local, const struct bundle_item *previous,
-                        FILE *out)
+static void write_differing_lines(const struct bundle_item *local,
+                                  const struct bundle_item *previous, FILE *out)
 {
-    if (local->data_bytes > COMPARED_BYTES || previous->data_bytes > COMPARED_BYTES)
+    if (local->data_bytes > COMPARED_BYTES_MAX || previous->data_bytes > COMPARED_BYTES_MAX)
         return;
     if (write_extra_lines('-', previous->data, local->data, out) +
             write_extra_lines('+', local->data, previous->data, out) ==
@@ -139,16 +139,16 @@ static void write_lines(const struct bundle_item *local, const struct bundle_ite
         fprintf(out, "  the same lines in another order\n");
 }
 
-static size_t write_differing(const struct bundle *from, const struct bundle *to, bool only_missing,
-                              FILE *out)
+static size_t write_differing_items(const struct bundle *from, const struct bundle *to,
+                                    bool only_missing, FILE *out)
 {
     size_t count = 0;
 
     for (size_t i = 0; i < from->count; i++) {
         const struct bundle_item *item = &from->items[i];
-        const struct bundle_item *other = find_item(from, i, to);
+        const struct bundle_item *other = find_matching_item(from, i, to);
 
-        if (other && (only_missing || is_same(item, other)))
+        if (other && (only_missing || is_same_item(item, other)))
             continue;
         fprintf(out, "%s %s%s%s: %zu bytes",
                 only_missing ? "-"
@@ -159,7 +159,7 @@ static size_t write_differing(const struct bundle *from, const struct bundle *to
             fprintf(out, ", were %zu", other->data_bytes);
         fprintf(out, "\n");
         if (other && item->kind == BUNDLE_CONFIG)
-            write_lines(item, other, out);
+            write_differing_lines(item, other, out);
         count++;
     }
     return count;
@@ -167,22 +167,24 @@ static size_t write_differing(const struct bundle *from, const struct bundle *to
 
 size_t bundle_diff_write(const struct bundle *local, const struct bundle *current, FILE *out)
 {
-    return write_differing(local, current, false, out) + write_differing(current, local, true, out);
+    return write_differing_items(local, current, false, out) +
+           write_differing_items(current, local, true, out);
 }
 
 /*
  * Returns the first item of `from` that is missing from `to` or, unless `only_missing`, differs
  * there.
  */
-static const struct bundle_item *find_differing(const struct bundle *from, const struct bundle *to,
-                                                bool only_missing, size_t *count)
+static const struct bundle_item *find_differing_item(const struct bundle *from,
+                                                     const struct bundle *to, bool only_missing,
+                                                     size_t *count)
 {
     const struct bundle_item *first = NULL;
 
     for (size_t i = 0; i < from->count; i++) {
-        const struct bundle_item *other = find_item(from, i, to);
+        const struct bundle_item *other = find_matching_item(from, i, to);
 
-        if (other && (only_missing || is_same(&from->items[i], other)))
+        if (other && (only_missing || is_same_item(&from->items[i], other)))
             continue;
         first = first ? first : &from->items[i];
         ++*count;
@@ -194,19 +196,19 @@ void bundle_diff_summarize(const struct bundle *local, const struct bundle *curr
                            const char *config, char *summary, size_t size_bytes)
 {
     size_t count = 0;
-    const struct bundle_item *first = find_differing(local, current, false, &count);
-    const struct bundle_item *missing = find_differing(current, local, true, &count);
+    const struct bundle_item *first = find_differing_item(local, current, false, &count);
+    const struct bundle_item *missing = find_differing_item(current, local, true, &count);
     const struct bundle_item *item = first ? first : missing;
-    char more[32] = "";
+    char more_suffix[32] = "";
 
     if (count > 1)
-        snprintf(more, sizeof(more), " and %zu more", count - 1);
+        snprintf(more_suffix, sizeof(more_suffix), " and %zu more", count - 1);
     if (!item)
         summary[0] = '\0';
     else if (item->kind == BUNDLE_CONFIG || bundle_is_file(item->kind))
         snprintf(summary, size_bytes, "%.70s%s", item->kind == BUNDLE_CONFIG ? config : item->name,
-                 more);
+                 more_suffix);
     else
         snprintf(summary, size_bytes, "%s%s%.40s%s", kind_text(item->kind),
-                 item->name[0] != '\0' ? " " : "", item->name, more);
+                 item->name[0] != '\0' ? " " : "", item->name, more_suffix);
 }

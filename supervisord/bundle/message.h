@@ -14,11 +14,11 @@
 #include "base/ipc/wire.h"
 #include "supervisord/policy/bundle_order.h"
 
-#define BUNDLE_MESSAGE_NAME_BYTES    32
-#define BUNDLE_MESSAGE_REGISTRIES    16
-#define BUNDLE_MESSAGE_STATE_BYTES   8192
-#define BUNDLE_MESSAGE_TRIALS_BYTES  8192
-#define BUNDLE_MESSAGE_VERSION_BYTES 256 /* Maximum size of a version message. */
+#define BUNDLE_MESSAGE_NAME_BYTES     32
+#define BUNDLE_MESSAGE_REGISTRIES_MAX 16
+#define BUNDLE_MESSAGE_STATE_BYTES    8192
+#define BUNDLE_MESSAGE_TRIALS_BYTES   8192
+#define BUNDLE_MESSAGE_VERSION_BYTES  256 /* Maximum size of a version message. */
 
 struct bundle_message_registry {
     char name[BUNDLE_MESSAGE_NAME_BYTES];
@@ -30,7 +30,7 @@ struct bundle_message_registry {
 struct bundle_message_state {
     char node_list_digest[DIGEST_TEXT_BYTES]; /* Digest of the sender's node list. */
     uint8_t count;
-    struct bundle_message_registry registries[BUNDLE_MESSAGE_REGISTRIES];
+    struct bundle_message_registry registries[BUNDLE_MESSAGE_REGISTRIES_MAX];
 };
 
 /*

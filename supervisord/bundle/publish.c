@@ -40,7 +40,7 @@ static int check_can_publish(const struct agreement *agreement, struct err *err)
     if (state->is_proposing)
         return err_set(err, EBUSY, "generation %llu is being published",
                        (unsigned long long)state->ballot.version.generation);
-    if (bundle_show_missing_vote_record(agreement, err->text, sizeof(err->text)))
+    if (bundle_show_describe_lost_votes(agreement, err->text, sizeof(err->text)))
         return -EPERM;
     const int r = check_majority(order, err);
     if (r == 0 && bundle_order_undecided(order).generation > 0)
@@ -62,10 +62,10 @@ static struct blob *find_blob(const struct agreement *agreement, uint64_t genera
     if (generation > 0)
         err_set(err, ENOENT, "generation %llu is not kept; see bundle history",
                 (unsigned long long)generation);
-    else if (!agreement->files)
+    else if (!agreement->files_blob)
         err_set(err, ENOENT, "its files cannot be read here");
     else
-        blob_set(&files, agreement->files);
+        blob_set(&files, agreement->files_blob);
     return files;
 }
 
@@ -121,15 +121,15 @@ int bundle_publish_forget(struct world_registry *registry, uid_t uid, struct err
         "uid %u lets this node vote again without a record of its votes; %zu of %zu nodes "
         "are heard",
         (unsigned)uid, bundle_order_count_reachable(order), order->count);
-    agreement_rejoin(agreement, bundle_step_highest_seen(&agreement->state) + SKIPPED_GENERATIONS,
-                     now);
+    agreement_resume_voting(agreement,
+                            bundle_step_highest_seen(&agreement->state) + SKIPPED_GENERATIONS, now);
     return 0;
 }
 
 int bundle_publish_diff(const struct world_registry *registry, FILE *out, struct err *err)
 {
     const struct agreement *agreement = registry->agreement;
-    const struct blob *files = agreement->files;
+    const struct blob *files = agreement->files_blob;
     const struct blob *blob = agreement_find_blob(agreement, agreement->state.active.digest);
     struct bundle current, local;
 

@@ -9,7 +9,7 @@
 #include "supervisord/world/ready.h"
 
 /* Whether the registry replied, but with an error. */
-static bool has_errors(const struct probe_state *probe)
+static bool is_error_reply(const struct probe_state *probe)
 {
     return probe->outcome == PROBE_OUTCOME_FAILURE &&
            (probe->reason == PROBE_REASON_STATUS || probe->reason == PROBE_REASON_CONTENT ||
@@ -45,21 +45,21 @@ static bool is_down(const struct world *world, const struct world_registry *regi
  * storage. That probe uses a bundle's credentials before the registry starts with them, so only
  * attempts after the start count.
  */
-static void add_bucket_evidence(const struct probe_state *bucket,
-                                const struct registry_status *status,
-                                struct bundle_trial_evidence *evidence)
+static void add_bucket_inputs(const struct probe_state *bucket,
+                              const struct registry_status *status,
+                              struct bundle_trial_evidence *inputs)
 {
-    const bool fails =
+    const bool bucket_probe_failed =
         bucket->started_at.ns > status->started_ns && bucket->outcome == PROBE_OUTCOME_FAILURE;
 
-    evidence->serves = bucket->success_started_at.ns > status->started_ns;
-    evidence->has_errors |= fails && has_errors(bucket);
-    evidence->is_unproven = !evidence->serves && !fails;
-    evidence->is_down |= fails && bucket->health == PROBE_DOWN;
+    inputs->serves = bucket->success_started_at.ns > status->started_ns;
+    inputs->has_errors |= bucket_probe_failed && is_error_reply(bucket);
+    inputs->is_unproven = !inputs->serves && !bucket_probe_failed;
+    inputs->is_down |= bucket_probe_failed && bucket->health == PROBE_DOWN;
 }
 
-struct bundle_trial_evidence bundle_rollback_gather(const struct agreement *agreement,
-                                                    struct monotime now)
+struct bundle_trial_evidence bundle_rollback_gather_inputs(const struct agreement *agreement,
+                                                           struct monotime now)
 {
     const struct world *world = agreement->bundles->world;
     const struct world_registry *registry = agreement->registry;
@@ -67,11 +67,11 @@ struct bundle_trial_evidence bundle_rollback_gather(const struct agreement *agre
     const struct probe_state *probe = world_ready_probe(world, registry);
     const bool was_probed = probe && probe->started_at.ns > status->started_ns;
     const struct probe_state *bucket = world_ready_bucket_probe(world, registry);
-    struct bundle_trial_evidence evidence = {
+    struct bundle_trial_evidence inputs = {
         .is_known = registry->is_reported && world->processes[WORLD_LAUNCHER].connected,
         .serves = status->pid != 0 && world_ready_is_alive(registry) &&
                   world_ready_serves(world, registry),
-        .has_errors = status->pid != 0 && was_probed && has_errors(probe),
+        .has_errors = status->pid != 0 && was_probed && is_error_reply(probe),
         .is_unproven = status->state == REGISTRY_RUNNING && was_probed &&
                        probe->outcome == PROBE_OUTCOME_UNKNOWN,
         .is_crashing = is_crashing(status),
@@ -80,9 +80,9 @@ struct bundle_trial_evidence bundle_rollback_gather(const struct agreement *agre
         .start_timeout_ns = registry->settings.start_timeout_ns,
     };
 
-    if (bucket && evidence.serves)
-        add_bucket_evidence(bucket, status, &evidence);
-    return evidence;
+    if (bucket && inputs.serves)
+        add_bucket_inputs(bucket, status, &inputs);
+    return inputs;
 }
 
 /* Returns the probe whose last result explains why the registry does not serve, or NULL. */
@@ -99,19 +99,19 @@ static const struct probe_state *find_failing_probe(const struct world *world,
  * Builds the failure reason from the file that differs from the previous bundle and the last probe
  * result.
  */
-static void describe_failure(const struct agreement *agreement, const struct blob *previous,
+static void describe_failure(const struct agreement *agreement, const struct blob *previous_blob,
                              char *reason, size_t size_bytes)
 {
     const struct world_registry *registry = agreement->registry;
     const struct registry_status *status = &registry->status;
     const struct probe_state *probe = find_failing_probe(agreement->bundles->world, registry);
-    const struct blob *blob = agreement->current;
-    struct bundle current, before;
+    const struct blob *blob = agreement->current_blob;
+    struct bundle current, previous_bundle;
     char name[96] = "";
 
     if (blob && bundle_decode(blob->bytes, blob->length_bytes, &current) == 0 &&
-        bundle_decode(previous->bytes, previous->length_bytes, &before) == 0)
-        bundle_diff_summarize(&current, &before, registry->settings.params.config, name,
+        bundle_decode(previous_blob->bytes, previous_blob->length_bytes, &previous_bundle) == 0)
+        bundle_diff_summarize(&current, &previous_bundle, registry->settings.params.config, name,
                               sizeof(name));
     snprintf(reason, size_bytes, "%s%s%.90s", name, name[0] != '\0' ? ": " : "",
              status->pid == 0 && status->detail[0] != '\0' ? status->detail
@@ -143,14 +143,15 @@ void bundle_rollback_begin(struct agreement *agreement, const struct bundle_orde
 }
 
 void bundle_rollback_log_success(const struct agreement *agreement,
-                                 const struct bundle_order_trial *before, struct monotime now)
+                                 const struct bundle_order_trial *previous_trial,
+                                 struct monotime now)
 {
     const struct bundle_order_report *own = &agreement->state.own_report;
-    const bool was_open =
-        before->state == BUNDLE_ORDER_TRIAL_NEW || before->state == BUNDLE_ORDER_TRIAL_ROLLBACK;
+    const bool was_open = previous_trial->state == BUNDLE_ORDER_TRIAL_NEW ||
+                          previous_trial->state == BUNDLE_ORDER_TRIAL_ROLLBACK;
 
-    if (was_open && before->generation == own->trial.generation && !bundle_trial_is_open(own) &&
-        agreement->state.watch.version.generation != 0)
+    if (was_open && previous_trial->generation == own->trial.generation &&
+        !bundle_trial_is_open(own) && agreement->state.watch.version.generation != 0)
         agreement_log(agreement, LOG_LEVEL_INFO, now, "generation %llu serves",
                       (unsigned long long)own->current.generation);
 }

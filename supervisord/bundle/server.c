@@ -38,20 +38,19 @@ static void send_state(const struct bundles *bundles, const struct requests_call
 
 /* Counts an offer and logs it only once, because a refused offer is repeated. */
 static void log_offer(struct agreement *agreement, const struct requests_call *call,
-                      const struct bundle_order_version *offered, int result, struct monotime now)
+                      const struct bundle_order_version *offer, int result, struct monotime now)
 {
     const struct world *world = agreement->bundles->world;
     const bool is_accepted = result == BUNDLE_ORDER_YES || result == BUNDLE_ORDER_DUPLICATE;
 
     agreement->registry->bundle.offers[result < 0 ? WORLD_BUNDLE_OFFER_FAILED : result]++;
-    if (bundle_order_is_same(&agreement->logged_offer, offered) &&
-        agreement->logged_result == result)
+    if (bundle_order_is_same(&agreement->logged_offer, offer) && agreement->logged_result == result)
         return;
-    agreement->logged_offer = *offered;
+    agreement->logged_offer = *offer;
     agreement->logged_result = result;
     agreement_log(agreement, is_accepted ? LOG_LEVEL_INFO : LOG_LEVEL_WARNING, now,
                   "generation %llu, %.12s, offered by %s for uid %u: %s",
-                  (unsigned long long)offered->generation, offered->digest,
+                  (unsigned long long)offer->generation, offer->digest,
                   call->node < world->node_count ? world->nodes[call->node]->settings.name : "?",
                   (unsigned)call->uid,
                   result < 0 ? strerror(-result)
@@ -60,49 +59,50 @@ static void log_offer(struct agreement *agreement, const struct requests_call *c
 
 /* Returns an enum bundle_order_vote or a negative errno. `blob` is NULL if allocation failed. */
 static int validate_offer(struct agreement *agreement, size_t node,
-                          const struct bundle_message_version *offered, const struct blob *blob)
+                          const struct bundle_message_version *offer, const struct blob *blob)
 {
     const struct bundle_order *order = &agreement->state.order;
     struct bundle bundle;
 
     if (!blob)
         return -ENOMEM;
-    if (strcmp(blob->digest, offered->version.digest) != 0 ||
+    if (strcmp(blob->digest, offer->version.digest) != 0 ||
         bundle_decode(blob->bytes, blob->length_bytes, &bundle) < 0) {
         agreement->registry->bundle.damaged[WORLD_BUNDLE_OFFERED]++;
         return -EPROTO;
     }
     if (agreement->state.is_disk_broken)
         return -EROFS;
-    if (strcmp(offered->node_list_digest, agreement->bundles->node_list_digest) != 0)
+    if (strcmp(offer->node_list_digest, agreement->bundles->node_list_digest) != 0)
         return BUNDLE_ORDER_NODES_DIFFER;
     if (node >= order->count ||
-        (order->reports[node].store_id != 0 && order->reports[node].store_id != offered->store_id))
+        (order->reports[node].store_id != 0 && order->reports[node].store_id != offer->store_id))
         return BUNDLE_ORDER_STALE_SENDER;
-    return (int)bundle_step_check_offer(&agreement->state, &offered->version);
+    return (int)bundle_step_check_offer(&agreement->state, &offer->version);
 }
 
 /* Handles an offer. A new vote is sent only after it has been saved to disk. */
 static int handle_offer(struct agreement *agreement, const struct requests_call *call,
-                        const struct bundle_message_version *offered, size_t header_bytes,
+                        const struct bundle_message_version *offer, size_t header_bytes,
                         struct monotime now)
 {
     struct blob *blob = blob_new(call->body + header_bytes, call->body_bytes - header_bytes);
-    const int result = validate_offer(agreement, call->node, offered, blob);
+    const int result = validate_offer(agreement, call->node, offer, blob);
     const struct bundle_order *order = &agreement->state.order;
     const bool is_saved =
-        bundle_order_is_same(&order->reports[order->self].acknowledged, &offered->version);
+        bundle_order_is_same(&order->reports[order->self].acknowledged, &offer->version);
 
-    log_offer(agreement, call, &offered->version, result, now);
+    log_offer(agreement, call, &offer->version, result, now);
     if (result == BUNDLE_ORDER_YES)
-        agreement_vote(agreement, &offered->version, blob);
+        agreement_vote(agreement, &offer->version, blob);
     blob_unref(blob);
     if (result != BUNDLE_ORDER_YES && (result != BUNDLE_ORDER_DUPLICATE || is_saved))
         return result;
-    if (agreement->offer_call != 0)
-        requests_send_reply(agreement->bundles->requests, agreement->offer_call, -EAGAIN, NULL, 0);
-    agreement->offer_call = call->call;
-    agreement->state.offer = offered->version;
+    if (agreement->offer_request_id != 0)
+        requests_send_reply(agreement->bundles->requests, agreement->offer_request_id, -EAGAIN,
+                            NULL, 0);
+    agreement->offer_request_id = call->call;
+    agreement->state.offer = offer->version;
     agreement->is_dirty = true;
     return -EINPROGRESS;
 }
@@ -110,14 +110,15 @@ static int handle_offer(struct agreement *agreement, const struct requests_call 
 void bundle_server_reply_to_offer(struct agreement *agreement, struct monotime now)
 {
     struct bundle_step_state *state = &agreement->state;
-    const struct bundle_order_report *own = &state->order.reports[state->order.self];
-    const int result = bundle_order_is_same(&own->acknowledged, &state->offer) ? BUNDLE_ORDER_YES
+    const struct bundle_order_report *saved_report = &state->order.reports[state->order.self];
+    const int result = bundle_order_is_same(&saved_report->acknowledged, &state->offer)
+                           ? BUNDLE_ORDER_YES
                        : agreement->disk_error < 0 ? agreement->disk_error
                                                    : BUNDLE_ORDER_TOO_OLD;
 
     (void)now;
-    requests_send_reply(agreement->bundles->requests, agreement->offer_call, result, NULL, 0);
-    agreement->offer_call = 0;
+    requests_send_reply(agreement->bundles->requests, agreement->offer_request_id, result, NULL, 0);
+    agreement->offer_request_id = 0;
     state->offer = (struct bundle_order_version){.generation = 0};
 }
 

@@ -13,7 +13,7 @@ void bundle_show_update(struct agreement *agreement);
  * If enough nodes are reachable but too few of them have a vote record, writes which node lacks one
  * and how to fix it. Otherwise returns false.
  */
-bool bundle_show_missing_vote_record(const struct agreement *agreement, char *message,
+bool bundle_show_describe_lost_votes(const struct agreement *agreement, char *message,
                                      size_t size_bytes);
 
 #endif

@@ -13,14 +13,14 @@
 #include "base/file.h"
 #include "base/ipc/wire.h"
 
-#define STATE_FILE     "state"
-#define STATE_FILE_OLD "state.old"
-#define STATE_BYTES    2048
-#define BUNDLE_SUFFIX  ".bundle"
-#define TEMP_FILE      ".new"
-#define NAME_BYTES     (DIGEST_TEXT_BYTES + sizeof(BUNDLE_SUFFIX))
+#define STATE_FILE           "state"
+#define STATE_FILE_OLD       "state.old"
+#define STATE_FILE_BYTES_MAX 2048
+#define BUNDLE_SUFFIX        ".bundle"
+#define TEMP_FILE            ".new"
+#define FILE_NAME_BYTES      (DIGEST_TEXT_BYTES + sizeof(BUNDLE_SUFFIX))
 
-static const struct wire_field entry_fields[] = {
+static const struct wire_field history_entry_fields[] = {
     WIRE_INT(world_bundle_history_entry, generation),
     WIRE_TEXT(world_bundle_history_entry, digest),
     WIRE_UPTO(world_bundle_history_entry, wall_ns, INT64_MAX),
@@ -29,20 +29,20 @@ static const struct wire_field entry_fields[] = {
 };
 
 static const struct wire_field state_fields[] = {
-    WIRE_INT(bundle_store_state, own.acknowledged.generation),
-    WIRE_TEXT(bundle_store_state, own.acknowledged.digest),
-    WIRE_INT(bundle_store_state, own.current.generation),
-    WIRE_TEXT(bundle_store_state, own.current.digest),
-    WIRE_ARRAY(bundle_store_state, history, history_count, entry_fields),
-    WIRE_INT(bundle_store_state, own.store_id),
-    WIRE_BOOL(bundle_store_state, own.lacks_vote_record),
-    WIRE_INT(bundle_store_state, own.vote_floor),
-    WIRE_TEXT(bundle_store_state, own.replaced_files),
-    WIRE_INT(bundle_store_state, own.trial.generation),
-    WIRE_INT(bundle_store_state, own.trial.state),
-    WIRE_INT(bundle_store_state, own.trial.other.generation),
-    WIRE_TEXT(bundle_store_state, own.trial.other.digest),
-    WIRE_TEXT(bundle_store_state, own.trial.reason),
+    WIRE_INT(bundle_store_state, own_report.acknowledged.generation),
+    WIRE_TEXT(bundle_store_state, own_report.acknowledged.digest),
+    WIRE_INT(bundle_store_state, own_report.current.generation),
+    WIRE_TEXT(bundle_store_state, own_report.current.digest),
+    WIRE_ARRAY(bundle_store_state, history, history_count, history_entry_fields),
+    WIRE_INT(bundle_store_state, own_report.store_id),
+    WIRE_BOOL(bundle_store_state, own_report.lacks_vote_record),
+    WIRE_INT(bundle_store_state, own_report.vote_floor),
+    WIRE_TEXT(bundle_store_state, own_report.replaced_files),
+    WIRE_INT(bundle_store_state, own_report.trial.generation),
+    WIRE_INT(bundle_store_state, own_report.trial.state),
+    WIRE_INT(bundle_store_state, own_report.trial.other.generation),
+    WIRE_TEXT(bundle_store_state, own_report.trial.other.digest),
+    WIRE_TEXT(bundle_store_state, own_report.trial.reason),
     WIRE_GROWS,
 };
 
@@ -68,8 +68,9 @@ static bool parse_state(const struct file *file, struct bundle_store_state *ret_
     if (memcmp(digest, file->bytes + length_bytes, sizeof(digest)) != 0 ||
         wire_decode(&state_layout, (const uint8_t *)file->bytes, length_bytes, &state,
                     sizeof(state)) < 0 ||
-        state.own.store_id == 0 || !is_valid_version(&state.own.acknowledged) ||
-        !is_valid_version(&state.own.current) || !is_valid_version(&state.own.trial.other))
+        state.own_report.store_id == 0 || !is_valid_version(&state.own_report.acknowledged) ||
+        !is_valid_version(&state.own_report.current) ||
+        !is_valid_version(&state.own_report.trial.other))
         return false;
     *ret_state = state;
     return true;
@@ -83,7 +84,7 @@ static int read_state(const char *dir, const char *name, struct bundle_store_sta
     struct err cause;
 
     snprintf(path, sizeof(path), "%s/%s", dir, name);
-    const int r = file_read(path, STATE_BYTES, &file, &cause);
+    const int r = file_read(path, STATE_FILE_BYTES_MAX, &file, &cause);
     if (r < 0)
         return err_set(err, -r, "%.150s %.90s", path, cause.text);
     const bool is_valid = parse_state(&file, ret_state);
@@ -93,23 +94,23 @@ static int read_state(const char *dir, const char *name, struct bundle_store_sta
 
 int bundle_store_read(const char *dir, struct bundle_store_state *ret_state, struct err *err)
 {
-    struct err ignored;
+    struct err ignored_err;
 
     memset(ret_state, 0, sizeof(*ret_state));
     const int r = read_state(dir, STATE_FILE, ret_state, err);
-    if (r < 0 && read_state(dir, STATE_FILE_OLD, ret_state, &ignored) == 0 && r == -ENOENT)
+    if (r < 0 && read_state(dir, STATE_FILE_OLD, ret_state, &ignored_err) == 0 && r == -ENOENT)
         return err_set(err, EPROTO, "%.150s/" STATE_FILE " is missing", dir);
     return r;
 }
 
-static void format_bundle_name(char name[NAME_BYTES], const char *digest)
+static void format_bundle_name(char name[FILE_NAME_BYTES], const char *digest)
 {
-    snprintf(name, NAME_BYTES, "%.64s" BUNDLE_SUFFIX, digest);
+    snprintf(name, FILE_NAME_BYTES, "%.64s" BUNDLE_SUFFIX, digest);
 }
 
 struct blob *bundle_store_read_bundle(const char *dir, const char *digest, struct err *err)
 {
-    char path[BUNDLE_STORE_PATH_BYTES + NAME_BYTES], name[NAME_BYTES];
+    char path[BUNDLE_STORE_PATH_BYTES + FILE_NAME_BYTES], name[FILE_NAME_BYTES];
     struct file file;
     struct err cause;
 
@@ -142,7 +143,7 @@ static int write_file(int dir, const char *name, const void *bytes, size_t lengt
 
 static int write_state(int dir, const struct bundle_store_state *state)
 {
-    uint8_t bytes[STATE_BYTES];
+    uint8_t bytes[STATE_FILE_BYTES_MAX];
     const int length = wire_encode(&state_layout, state, bytes, sizeof(bytes) - DIGEST_TEXT_BYTES);
 
     if (length < 0)
@@ -158,16 +159,16 @@ static int write_state(int dir, const struct bundle_store_state *state)
 static bool is_referenced(const struct bundle_store_state *state, const char *name)
 {
     const size_t length = DIGEST_TEXT_BYTES - 1;
-    bool is_kept = strncmp(name, state->own.acknowledged.digest, length) == 0 ||
-                   strncmp(name, state->own.current.digest, length) == 0 ||
-                   strncmp(name, state->own.trial.other.digest, length) == 0;
+    bool is_kept = strncmp(name, state->own_report.acknowledged.digest, length) == 0 ||
+                   strncmp(name, state->own_report.current.digest, length) == 0 ||
+                   strncmp(name, state->own_report.trial.other.digest, length) == 0;
 
     for (size_t i = 0; i < state->history_count; i++)
         is_kept |= strncmp(name, state->history[i].digest, length) == 0;
     return is_kept;
 }
 
-static void remove_unreferenced(int dir, const struct bundle_store_state *state)
+static void remove_unreferenced_bundles(int dir, const struct bundle_store_state *state)
 {
     const int fd = openat(dir, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     DIR *entries = fd < 0 ? NULL : fdopendir(fd);
@@ -213,7 +214,7 @@ static int open_dir(const char *path)
 
 int bundle_store_write(const struct bundle_store_job *job)
 {
-    char name[NAME_BYTES];
+    char name[FILE_NAME_BYTES];
     int r = 0;
 
     CLEANUP(cleanup_close)
@@ -236,7 +237,7 @@ int bundle_store_write(const struct bundle_store_job *job)
     if (r == 0 && fsync(dir) < 0)
         r = -errno;
     if (r == 0)
-        remove_unreferenced(dir, &job->state);
+        remove_unreferenced_bundles(dir, &job->state);
     return r;
 }
 
@@ -249,11 +250,11 @@ static int write_job(void *argument)
     return -bundle_store_write(&store->job) & 0xff;
 }
 
-static void handle_written(void *argument, int status, struct monotime now)
+static void handle_write_result(void *argument, int status, struct monotime now)
 {
     struct bundle_store *store = argument;
 
-    store->done(store->owner, status > 0 ? -status : status, now);
+    store->on_done(store->owner, status > 0 ? -status : status, now);
 }
 
 void bundle_store_init(struct bundle_store *store, struct loop *loop, void *owner)
@@ -261,11 +262,11 @@ void bundle_store_init(struct bundle_store *store, struct loop *loop, void *owne
     *store = (struct bundle_store){.owner = owner};
     work_init(&store->work, loop, "bundle store");
     store->work.run = write_job;
-    store->work.done = handle_written;
+    store->work.done = handle_write_result;
     store->work.argument = store;
 }
 
-int bundle_store_begin(struct bundle_store *store, struct monotime now)
+int bundle_store_start_write(struct bundle_store *store, struct monotime now)
 {
     return work_begin(&store->work, now);
 }

@@ -22,7 +22,7 @@ struct bundle_store_state {
      * Without the fields that reghad determines at run time: files_digest, binary_digest,
      * is_reachable.
      */
-    struct bundle_order_report own;
+    struct bundle_order_report own_report;
     uint8_t history_count; /* The history is ordered newest first. */
     struct world_bundle_history_entry history[WORLD_BUNDLE_KEPT];
 };
@@ -55,7 +55,7 @@ struct bundle_store {
     struct work work;
     struct bundle_store_job job;
     void *owner;
-    void (*done)(void *owner, int result, struct monotime now);
+    void (*on_done)(void *owner, int result, struct monotime now);
 };
 
 void bundle_store_init(struct bundle_store *store, struct loop *loop, void *owner);
@@ -63,7 +63,7 @@ void bundle_store_init(struct bundle_store *store, struct loop *loop, void *owne
  * Starts writing `store->job`; its bundles may be freed after the call. No other job may be
  * running.
  */
-int bundle_store_begin(struct bundle_store *store, struct monotime now);
+int bundle_store_start_write(struct bundle_store *store, struct monotime now);
 void bundle_store_fini(struct bundle_store *store); /* Waits for a running child. */
 
 #endif

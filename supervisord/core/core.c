@@ -82,8 +82,8 @@ static void evaluate_bundles(struct core *core, struct monotime now)
 {
     const struct bundles_changes changes = bundles_evaluate(core->bundles, now);
 
-    core->is_dirty |= changes.goals;
-    core->settings_stale |= changes.facts;
+    core->is_dirty |= changes.must_send_goals;
+    core->settings_stale |= changes.must_derive_settings;
 }
 
 static int apply_settings(struct core *core, struct settings *settings, struct err *err)
@@ -98,7 +98,7 @@ static int apply_settings(struct core *core, struct settings *settings, struct e
     peers_read_key(core);
     shares_apply(core, monotime_now());
     breakers_apply(core, monotime_now());
-    bundles_apply(core->bundles, core->key_count > 0, monotime_now());
+    bundles_apply_settings(core->bundles, core->key_count > 0, monotime_now());
     evaluate_bundles(core, monotime_now());
     reconcile_run(core, monotime_now());
     reconcile_goals_send_all(core);
@@ -455,7 +455,7 @@ int core_open(struct core *core, struct loop *loop, const char *path, FILE *erro
     peers_read_key(core);
     shares_apply(core, core->probing_since);
     breakers_apply(core, core->probing_since);
-    bundles_apply(core->bundles, core->key_count > 0, core->probing_since);
+    bundles_apply_settings(core->bundles, core->key_count > 0, core->probing_since);
     core->is_dirty = true;
     loop_set_pass_end(loop, handle_pass_end, core);
     service_start(&core->service, loop);

@@ -121,7 +121,7 @@ static void send_registries(struct core *core, bool all, struct monotime now)
             memcmp(&goal, &registry->sent, sizeof(goal)) == 0)
             continue;
         if (channel_client_send_goal(client, &registry_message_goal, &goal) < 0 ||
-            (send_bundle && bundles_send(registry, client) < 0))
+            (send_bundle && bundles_send_to_launcher(registry, client) < 0))
             return;
         registry->needs_bundle &= !send_bundle;
         registry->sent = goal;

@@ -367,7 +367,7 @@ static void handle_capture(struct core *core, const struct registry_bundle *capt
         registry->facts_error[0] = '\0';
         core->settings_stale |= changed > 0;
     }
-    bundles_capture(registry, capture, fd);
+    bundles_handle_capture(registry, capture, fd);
 }
 
 void reports_handle_launcher(void *owner, struct channel_message *state, struct monotime now)

@@ -15,7 +15,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
     uint8_t reencoded[BUNDLE_MESSAGE_STATE_BYTES];
 
     if (bundle_message_decode_state(bytes, size, &state) == 0) {
-        assert(state.count <= BUNDLE_MESSAGE_REGISTRIES);
+        assert(state.count <= BUNDLE_MESSAGE_REGISTRIES_MAX);
         const size_t state_bytes = WIRE_HEADER_BYTES + ((size_t)bytes[2] | (size_t)bytes[3] << 8);
         check_reencoded(reencoded, bundle_message_encode_state(&state, reencoded), bytes,
                         state_bytes);

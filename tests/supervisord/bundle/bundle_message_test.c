@@ -57,7 +57,7 @@ static void encode(const struct bundle_message_state *state, uint8_t bytes[MESSA
 
 static void test_state_and_trials_round_trip(void **test_state)
 {
-    static const size_t counts[] = {0, 1, BUNDLE_MESSAGE_REGISTRIES};
+    static const size_t counts[] = {0, 1, BUNDLE_MESSAGE_REGISTRIES_MAX};
     uint8_t bytes[MESSAGE_BYTES];
     size_t state_length, total_length;
 

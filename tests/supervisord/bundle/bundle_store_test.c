@@ -40,11 +40,12 @@ static void write_generation(struct fixture *fixture, uint64_t generation)
     fixture->blob = blob_new(fixture->text, strlen(fixture->text));
     assert_non_null(fixture->blob);
     fixture->job.bundles[0] = fixture->job.bundles[1] = fixture->blob;
-    state->own.store_id = 7;
-    state->own.vote_floor = 3;
-    state->own.acknowledged.generation = generation;
-    memcpy(state->own.acknowledged.digest, fixture->blob->digest, sizeof(fixture->blob->digest));
-    state->own.current = state->own.acknowledged;
+    state->own_report.store_id = 7;
+    state->own_report.vote_floor = 3;
+    state->own_report.acknowledged.generation = generation;
+    memcpy(state->own_report.acknowledged.digest, fixture->blob->digest,
+           sizeof(fixture->blob->digest));
+    state->own_report.current = state->own_report.acknowledged;
     memmove(&state->history[1], &state->history[0], 2 * sizeof(state->history[0]));
     state->history[0] = (struct world_bundle_history_entry){.generation = generation, .wall_ns = 5};
     memcpy(state->history[0].digest, fixture->blob->digest, sizeof(fixture->blob->digest));
@@ -95,7 +96,8 @@ static void test_state_and_bundle_round_trip(void **test_state)
     write_generation(fixture, 1);
     assert_int_equal(bundle_store_read(fixture->job.dir, &state, &err), 0);
     assert_memory_equal(&state, &fixture->job.state, sizeof(state));
-    struct blob *blob = bundle_store_read_bundle(fixture->job.dir, state.own.current.digest, &err);
+    struct blob *blob =
+        bundle_store_read_bundle(fixture->job.dir, state.own_report.current.digest, &err);
     assert_non_null(blob);
     assert_int_equal(blob->length_bytes, strlen("bundle 1"));
     assert_memory_equal(blob->bytes, "bundle 1", blob->length_bytes);
@@ -118,12 +120,12 @@ static void test_reads_state_of_older_version(void **test_state)
         WIRE_END,
     };
     static const struct wire_field fields[] = {
-        WIRE_INT(bundle_store_state, own.acknowledged.generation),
-        WIRE_TEXT(bundle_store_state, own.acknowledged.digest),
-        WIRE_INT(bundle_store_state, own.current.generation),
-        WIRE_TEXT(bundle_store_state, own.current.digest),
+        WIRE_INT(bundle_store_state, own_report.acknowledged.generation),
+        WIRE_TEXT(bundle_store_state, own_report.acknowledged.digest),
+        WIRE_INT(bundle_store_state, own_report.current.generation),
+        WIRE_TEXT(bundle_store_state, own_report.current.digest),
         WIRE_ARRAY(bundle_store_state, history, history_count, entry_fields),
-        WIRE_INT(bundle_store_state, own.store_id),
+        WIRE_INT(bundle_store_state, own_report.store_id),
         WIRE_END,
     };
     static const struct wire_layout layout = {49, 2, sizeof(struct bundle_store_state), fields, ""};
@@ -143,9 +145,9 @@ static void test_reads_state_of_older_version(void **test_state)
     fwrite(bytes, (size_t)length + DIGEST_TEXT_BYTES, 1, file);
     assert_int_equal(fclose(file), 0);
     assert_int_equal(bundle_store_read(fixture->job.dir, &state, &err), 0);
-    assert_true(state.own.store_id != 0 && !state.own.lacks_vote_record &&
-                state.own.vote_floor == 0);
-    assert_int_equal(state.own.current.generation, 1);
+    assert_true(state.own_report.store_id != 0 && !state.own_report.lacks_vote_record &&
+                state.own_report.vote_floor == 0);
+    assert_int_equal(state.own_report.current.generation, 1);
 }
 
 static void test_keeps_last_three_bundles(void **test_state)
@@ -198,7 +200,7 @@ static void test_detects_corrupt_bundle_and_state(void **test_state)
     for (off_t i = 0; i < 200; i += 11) {
         corrupt_file(fixture, "state", i, false);
         assert_int_equal(bundle_store_read(fixture->job.dir, &state, &err), -EPROTO);
-        assert_int_equal(state.own.current.generation, 1); /* The previous state. */
+        assert_int_equal(state.own_report.current.generation, 1); /* The previous state. */
         corrupt_file(fixture, "state", i, false);
     }
     assert_int_equal(bundle_store_read(fixture->job.dir, &state, &err), 0);
@@ -207,7 +209,7 @@ static void test_detects_corrupt_bundle_and_state(void **test_state)
     snprintf(path, sizeof(path), "%s/state", fixture->job.dir);
     assert_int_equal(unlink(path), 0);
     assert_int_equal(bundle_store_read(fixture->job.dir, &state, &err), -EPROTO);
-    assert_int_equal(state.own.current.generation, 1);
+    assert_int_equal(state.own_report.current.generation, 1);
 }
 
 /* The state directory is missing, or its parent is not a directory. */

@@ -109,8 +109,8 @@ static void start_node(struct fixture *fixture, int self)
     node->bundles = bundles_new(fixture->loop, &node->world, node->requests, &node->facts);
     assert_true(node->world_registry.agreement && node->bundles);
     node->bundles->dir = node->dir;
-    node->bundles->settle_ns = 0;
-    bundles_apply(node->bundles, true, monotime_now());
+    node->bundles->auto_publish_delay_ns = 0;
+    bundles_apply_settings(node->bundles, true, monotime_now());
 }
 
 static void stop_node(struct fixture *fixture, int node_index)
@@ -239,7 +239,7 @@ static void capture(struct fixture *fixture, int node_index, const char *text)
     const struct registry_bundle capture = {.bundle_bytes = (uint32_t)length};
     const int fd = sealed_new(bytes, (size_t)length);
     assert_true(fd >= 0);
-    bundles_capture(&fixture->nodes[node_index].world_registry, &capture, fd);
+    bundles_handle_capture(&fixture->nodes[node_index].world_registry, &capture, fd);
     close(fd);
 }
 
@@ -421,14 +421,14 @@ static void unsettled_or_invalid_files_are_not_published(void **state)
     struct err err;
 
     publish_first_generation(fixture);
-    first->settle_ns = TIMEOUT_NS;
+    first->auto_publish_delay_ns = TIMEOUT_NS;
     for (int i = 0; i < NODES; i++)
         capture(fixture, i, "version: 0.2");
     fixture->expected_issue = "once they have stayed the same";
     await(fixture, "the new files to be seen everywhere", reports_expected_issue);
     snprintf(fixture->nodes[0].world_registry.facts_error,
              sizeof(fixture->nodes[0].world_registry.facts_error), "line 1");
-    first->settle_ns = 0;
+    first->auto_publish_delay_ns = 0;
     fixture->expected_issue = "which cannot be understood";
     await(fixture, "the mistake to be told", reports_expected_issue);
     assert_int_equal(bundle_status(fixture, 0)->generation, 1);
@@ -597,7 +597,7 @@ static bool is_answered(struct fixture *fixture)
 static void send_bundle_request(struct fixture *fixture, enum requests_type type, size_t cut_bytes,
                                 const char *node_list_digest, int result)
 {
-    const struct blob *blob = agreement_of(fixture, 0)->files;
+    const struct blob *blob = agreement_of(fixture, 0)->files_blob;
     struct bundle_message_version message = {.version.generation = 9};
     uint8_t body[1024];
 
@@ -672,7 +672,7 @@ static void node_with_other_node_list_is_not_counted(void **state)
 
     publish_first_generation(fixture);
     snprintf(fixture->nodes[2].nodes[0].settings.name, SETTINGS_NAME_BYTES, "other");
-    bundles_apply(fixture->nodes[2].bundles, true, monotime_now());
+    bundles_apply_settings(fixture->nodes[2].bundles, true, monotime_now());
     await(fixture, "n3 to be a stranger", third_node_list_differs);
     assert_non_null(strstr(bundle_status(fixture, 0)->issue, "n3 has another list of nodes"));
     capture(fixture, 2, "version: 3");
@@ -680,7 +680,7 @@ static void node_with_other_node_list_is_not_counted(void **state)
     capture(fixture, 0, "version: 1");
     assert_int_equal(publish(fixture, 0, 0, &err), 0);
     snprintf(fixture->nodes[2].nodes[0].settings.name, SETTINGS_NAME_BYTES, "n1");
-    bundles_apply(fixture->nodes[2].bundles, true, monotime_now());
+    bundles_apply_settings(fixture->nodes[2].bundles, true, monotime_now());
     await_generation(fixture, 2);
     assert_int_equal(bundle_status(fixture, 0)->mismatched_nodes, 0);
 }
