@@ -32,7 +32,7 @@ static void send_state(const struct bundles *bundles, const struct requests_call
                                  ? 0
                                  : bundle_message_encode_trials(&state, bytes + length);
     length = trials_bytes < 0 ? trials_bytes : length + trials_bytes;
-    requests_send_reply(bundles->requests, call->call, length < 0 ? length : 0, bytes,
+    requests_send_reply(bundles->requests, call->call_id, length < 0 ? length : 0, bytes,
                         length < 0 ? 0 : (size_t)length);
 }
 
@@ -101,7 +101,7 @@ static int handle_offer(struct agreement *agreement, const struct requests_call 
     if (agreement->offer_request_id != 0)
         requests_send_reply(agreement->bundles->requests, agreement->offer_request_id, -EAGAIN,
                             NULL, 0);
-    agreement->offer_request_id = call->call;
+    agreement->offer_request_id = call->call_id;
     agreement->state.offer = offer->version;
     agreement->is_dirty = true;
     return -EINPROGRESS;
@@ -146,7 +146,7 @@ static int handle_fetch(const struct agreement *agreement, const struct requests
 
     if (!blob)
         return -ENOENT;
-    requests_send_reply(agreement->bundles->requests, call->call, 0, blob->bytes,
+    requests_send_reply(agreement->bundles->requests, call->call_id, 0, blob->bytes,
                         blob->length_bytes);
     return -EINPROGRESS;
 }
@@ -171,5 +171,5 @@ void bundle_server_handle_request(void *owner, const struct requests_call *call,
     else if (agreement && call->type == REQUESTS_BUNDLE_FETCH)
         result = handle_fetch(agreement, call, &message);
     if (result != -EINPROGRESS)
-        requests_send_reply(bundles->requests, call->call, result, NULL, 0);
+        requests_send_reply(bundles->requests, call->call_id, result, NULL, 0);
 }

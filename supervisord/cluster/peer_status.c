@@ -80,8 +80,8 @@ static int64_t item_get_age(struct item *item)
 
 static void item_get_text(struct item *item, char *text, size_t size_bytes)
 {
-    const size_t left_bytes = item->size_bytes - item->used_bytes;
-    const size_t length_bytes = left_bytes < size_bytes ? left_bytes : size_bytes - 1;
+    const size_t remaining_bytes = item->size_bytes - item->used_bytes;
+    const size_t length_bytes = remaining_bytes < size_bytes ? remaining_bytes : size_bytes - 1;
 
     for (size_t i = 0; i < length_bytes && item->read_buffer[item->used_bytes + i] != '\0'; i++)
         text[i] = (char)item->read_buffer[item->used_bytes + i];
@@ -160,7 +160,7 @@ static int hex_value(char digit)
     return digit >= 'a' && digit <= 'f' ? digit - 'a' + 10 : 0;
 }
 
-static void put_digest(struct item *item, const char *digest)
+static void item_put_digest(struct item *item, const char *digest)
 {
     uint8_t raw[DIGEST_RAW_BYTES] = {0};
 
@@ -169,7 +169,7 @@ static void put_digest(struct item *item, const char *digest)
     item_put(item, raw, sizeof(raw));
 }
 
-static void get_digest(struct item *item, char digest[PEER_STATUS_DIGEST_BYTES])
+static void item_get_digest(struct item *item, char digest[PEER_STATUS_DIGEST_BYTES])
 {
     static const char digits[] = "0123456789abcdef";
     uint8_t any_bits = 0;
@@ -194,20 +194,20 @@ struct writer {
 /* Appends a prepared item completely, or not at all if it does not fit. */
 static void add_item(struct writer *writer, enum tag tag, const struct item *item)
 {
-    uint8_t *to = writer->bytes + writer->used_bytes;
+    uint8_t *destination = writer->bytes + writer->used_bytes;
 
     if (ITEM_HEADER_BYTES + item->used_bytes > writer->size_bytes - writer->used_bytes)
         return;
-    to[0] = (uint8_t)tag;
-    to[1] = (uint8_t)item->used_bytes;
-    to[2] = (uint8_t)(item->used_bytes >> 8);
-    memcpy(to + ITEM_HEADER_BYTES, item->write_buffer, item->used_bytes);
+    destination[0] = (uint8_t)tag;
+    destination[1] = (uint8_t)item->used_bytes;
+    destination[2] = (uint8_t)(item->used_bytes >> 8);
+    memcpy(destination + ITEM_HEADER_BYTES, item->write_buffer, item->used_bytes);
     writer->used_bytes += ITEM_HEADER_BYTES + item->used_bytes;
 }
 
 /* Appends a bitmap of the routers that have `flag`, unless none has it. */
-static void add_flagged(struct writer *writer, enum tag tag, const struct peer_status *status,
-                        uint8_t flag)
+static void add_flag_bitmap(struct writer *writer, enum tag tag, const struct peer_status *status,
+                            uint8_t flag)
 {
     uint8_t bits[PEER_STATUS_VRIDS / 8] = {0}, any_bits = 0;
     const struct item item = {.write_buffer = bits, .used_bytes = sizeof(bits)};
@@ -223,15 +223,16 @@ static void add_flagged(struct writer *writer, enum tag tag, const struct peer_s
  * Appends one item for all routers that have the same successor as router `first`, the lowest of
  * them.
  */
-static void add_successor(struct writer *writer, const struct peer_status *status, size_t first)
+static void add_successor(struct writer *writer, const struct peer_status *status,
+                          size_t first_vrid)
 {
-    const uint32_t hash = status->routers[first].successor_hash;
+    const uint32_t hash = status->routers[first_vrid].successor_hash;
     uint8_t bytes[5 + PEER_STATUS_VRIDS], count = 0;
     struct item item = {.write_buffer = bytes, .size_bytes = sizeof(bytes)};
 
     item_put_number(&item, hash, 4);
     item_put_number(&item, 0, 1);
-    for (size_t vrid = first; vrid < PEER_STATUS_VRIDS; vrid++) {
+    for (size_t vrid = first_vrid; vrid < PEER_STATUS_VRIDS; vrid++) {
         if (status->routers[vrid].successor_hash != hash)
             continue;
         item_put_number(&item, (uint32_t)vrid, 1);
@@ -244,11 +245,11 @@ static void add_successors(struct writer *writer, const struct peer_status *stat
 {
     for (size_t vrid = 0; vrid < PEER_STATUS_VRIDS; vrid++) {
         const uint32_t hash = status->routers[vrid].successor_hash;
-        size_t first = 0;
+        size_t first_vrid = 0;
 
-        while (status->routers[first].successor_hash != hash)
-            first++;
-        if (hash != 0 && first == vrid)
+        while (status->routers[first_vrid].successor_hash != hash)
+            first_vrid++;
+        if (hash != 0 && first_vrid == vrid)
             add_successor(writer, status, vrid);
     }
 }
@@ -261,7 +262,7 @@ static void add_registry(struct writer *writer, const struct peer_status_registr
     item_put_number(&item, registry->state, 1);
     item_put_number(&item, registry->flags, 1);
     item_put_age(&item, registry->failed_age_ns);
-    put_digest(&item, registry->digest);
+    item_put_digest(&item, registry->digest);
     item_put_number(&item, registry->name_hash, 4);
     add_item(writer, TAG_REGISTRY, &item);
 }
@@ -279,7 +280,7 @@ static void add_probe(struct writer *writer, const struct peer_status_probe *pro
 }
 
 /* Written among the last items, which are omitted from a full frame because they matter less. */
-static void add_settings(struct writer *writer, const struct peer_status *status)
+static void add_settings_hash(struct writer *writer, const struct peer_status *status)
 {
     uint8_t bytes[4];
     struct item item = {.write_buffer = bytes, .size_bytes = sizeof(bytes)};
@@ -302,9 +303,9 @@ static void add_node(struct writer *writer, const struct peer_status *status)
     add_item(writer, TAG_VERSION, &item);
 }
 
-static void add_sources(struct writer *writer, const struct peer_status *status)
+static void add_source_addresses(struct writer *writer, const struct peer_status *status)
 {
-    uint8_t bytes[PEER_STATUS_SOURCES * (1 + ADDRESS_IPV6_BYTES)];
+    uint8_t bytes[PEER_STATUS_SOURCES_MAX * (1 + ADDRESS_IPV6_BYTES)];
     struct item item = {.write_buffer = bytes, .size_bytes = sizeof(bytes)};
 
     for (size_t i = 0; i < status->source_count; i++)
@@ -318,8 +319,8 @@ static void add_clock(struct writer *writer, const struct peer_status *status)
     uint8_t bytes[4];
     struct item item = {.write_buffer = bytes, .size_bytes = sizeof(bytes)};
 
-    item_put_number(&item, status->wall_s, 4);
-    if (status->wall_s != 0)
+    item_put_number(&item, status->wall_clock_s, 4);
+    if (status->wall_clock_s != 0)
         add_item(writer, TAG_CLOCK, &item);
 }
 
@@ -329,7 +330,7 @@ static void add_share(struct writer *writer, const struct peer_status_share *sha
     struct item item = {.write_buffer = bytes, .size_bytes = sizeof(bytes)};
 
     item_put_number(&item, share->id, 4);
-    item_put_number(&item, share->serves, 1);
+    item_put_number(&item, share->is_serving, 1);
     item_put_number(&item, share->is_reserve, 1);
     item_put_address(&item, &share->address);
     item_put_number(&item, share->addresses_hash, 4);
@@ -360,8 +361,8 @@ size_t peer_status_encode(const struct peer_status *status, uint8_t *bytes, size
     bytes[writer.used_bytes++] = MAGIC_0;
     bytes[writer.used_bytes++] = MAGIC_1;
     add_node(&writer, status);
-    add_flagged(&writer, TAG_ELIGIBLE, status, PEER_STATUS_ELIGIBLE);
-    add_flagged(&writer, TAG_FORCED, status, PEER_STATUS_FORCED);
+    add_flag_bitmap(&writer, TAG_ELIGIBLE, status, PEER_STATUS_ELIGIBLE);
+    add_flag_bitmap(&writer, TAG_FORCED, status, PEER_STATUS_FORCED);
     add_successors(&writer, status);
     for (size_t i = 0; i < status->registry_count; i++)
         add_registry(&writer, &status->registries[i]);
@@ -371,8 +372,8 @@ size_t peer_status_encode(const struct peer_status *status, uint8_t *bytes, size
         add_share(&writer, &status->shares[i]);
     for (size_t i = 0; i < status->probe_count; i++)
         add_probe(&writer, &status->probes[i]);
-    add_settings(&writer, status);
-    add_sources(&writer, status);
+    add_settings_hash(&writer, status);
+    add_source_addresses(&writer, status);
     add_clock(&writer, status);
     for (size_t i = 0; i < status->probe_count; i++)
         add_blocker(&writer, &status->probes[i]);
@@ -388,7 +389,7 @@ static void parse_node(struct item *item, struct peer_status *status)
     status->is_paused = item_get_number(item, 1) != 0;
 }
 
-static void parse_flagged(struct item *item, struct peer_status *status, uint8_t flag)
+static void parse_flag_bitmap(struct item *item, struct peer_status *status, uint8_t flag)
 {
     for (size_t vrid = 0; vrid < PEER_STATUS_VRIDS && vrid / 8 < item->size_bytes; vrid++)
         if (item->read_buffer[vrid / 8] >> vrid % 8 & 1)
@@ -405,19 +406,19 @@ static void parse_successor(struct item *item, struct peer_status *status)
 
 static void parse_registry(struct item *item, struct peer_status *status)
 {
-    if (status->registry_count == PEER_STATUS_REGISTRIES)
+    if (status->registry_count == PEER_STATUS_REGISTRIES_MAX)
         return;
     struct peer_status_registry *registry = &status->registries[status->registry_count++];
     registry->state = (uint8_t)item_get_number(item, 1);
     registry->flags = (uint8_t)item_get_number(item, 1);
     registry->failed_age_ns = item_get_age(item);
-    get_digest(item, registry->digest);
+    item_get_digest(item, registry->digest);
     registry->name_hash = item_get_number(item, 4);
 }
 
 static void parse_probe(struct item *item, struct peer_status *status)
 {
-    if (status->probe_count == PEER_STATUS_PROBES)
+    if (status->probe_count == PEER_STATUS_PROBES_MAX)
         return;
     struct peer_status_probe *probe = &status->probes[status->probe_count++];
     probe->name_hash = item_get_number(item, 4);
@@ -438,14 +439,14 @@ static void parse_blocker(struct item *item, struct peer_status *status)
 }
 
 /* Parses the source addresses, keeping either all or none. */
-static void parse_sources(struct item *item, struct peer_status *status)
+static void parse_source_addresses(struct item *item, struct peer_status *status)
 {
     uint8_t family;
 
     while ((family = (uint8_t)item_get_number(item, 1)) == AF_INET || family == AF_INET6) {
         const struct address address = item_get_address(item, family);
 
-        if (status->source_count == PEER_STATUS_SOURCES || address.family == 0) {
+        if (status->source_count == PEER_STATUS_SOURCES_MAX || address.family == 0) {
             status->source_count = 0;
             memset(status->sources, 0, sizeof(status->sources));
             return;
@@ -456,10 +457,10 @@ static void parse_sources(struct item *item, struct peer_status *status)
 
 static void parse_share(struct item *item, struct peer_status *status)
 {
-    if (status->share_count == PEER_STATUS_SHARES)
+    if (status->share_count == PEER_STATUS_SHARES_MAX)
         return;
     struct peer_status_share share = {.id = item_get_number(item, 4)};
-    share.serves = item_get_number(item, 1) != 0;
+    share.is_serving = item_get_number(item, 1) != 0;
     share.is_reserve = item_get_number(item, 1) != 0;
     share.address = item_get_address(item, (uint8_t)item_get_number(item, 1));
     share.addresses_hash = item_get_number(item, 4);
@@ -478,9 +479,9 @@ static void parse_item(uint8_t tag, struct item *item, struct peer_status *statu
     else if (tag == TAG_VERSION)
         item_get_text(item, status->version, sizeof(status->version));
     else if (tag == TAG_ELIGIBLE)
-        parse_flagged(item, status, PEER_STATUS_ELIGIBLE);
+        parse_flag_bitmap(item, status, PEER_STATUS_ELIGIBLE);
     else if (tag == TAG_FORCED)
-        parse_flagged(item, status, PEER_STATUS_FORCED);
+        parse_flag_bitmap(item, status, PEER_STATUS_FORCED);
     else if (tag == TAG_SUCCESSOR)
         parse_successor(item, status);
     else if (tag == TAG_REGISTRY)
@@ -490,7 +491,7 @@ static void parse_item(uint8_t tag, struct item *item, struct peer_status *statu
     else if (tag == TAG_SETTINGS)
         status->settings_hash = item_get_number(item, 4);
     else if (tag == TAG_SOURCES)
-        parse_sources(item, status);
+        parse_source_addresses(item, status);
     else if (tag == TAG_SHARES_PENDING)
         status->shares_pending = true;
     else if (tag == TAG_SHARE)
@@ -498,7 +499,7 @@ static void parse_item(uint8_t tag, struct item *item, struct peer_status *statu
     else if (tag == TAG_BLOCKER)
         parse_blocker(item, status);
     else if (tag == TAG_CLOCK)
-        status->wall_s = item_get_number(item, 4);
+        status->wall_clock_s = item_get_number(item, 4);
 }
 
 bool peer_status_decode(const uint8_t *bytes, size_t length_bytes, struct peer_status *ret_status)
@@ -521,7 +522,7 @@ bool peer_status_decode(const uint8_t *bytes, size_t length_bytes, struct peer_s
     return true;
 }
 
-uint32_t peer_status_hash(const char *name)
+uint32_t peer_status_hash_name(const char *name)
 {
     const uint32_t hash = fnv32_add(FNV32_INIT, name, strlen(name));
 
@@ -542,7 +543,7 @@ bool peer_status_probe_succeeds(const struct peer_status_probe *probe)
 const struct peer_status_probe *peer_status_probe(const struct peer_status *status,
                                                   const char *name)
 {
-    const uint32_t hash = peer_status_hash(name);
+    const uint32_t hash = peer_status_hash_name(name);
 
     for (size_t i = 0; i < status->probe_count; i++)
         if (status->probes[i].name_hash == hash)
@@ -553,7 +554,7 @@ const struct peer_status_probe *peer_status_probe(const struct peer_status *stat
 const struct peer_status_registry *peer_status_registry(const struct peer_status *status,
                                                         const char *name)
 {
-    const uint32_t hash = peer_status_hash(name);
+    const uint32_t hash = peer_status_hash_name(name);
 
     for (size_t i = 0; i < status->registry_count; i++)
         if (status->registries[i].name_hash == hash)

@@ -19,14 +19,14 @@
 
 #include "base/net/address.h"
 
-#define PEER_STATUS_VERSION_BYTES 32
-#define PEER_STATUS_DIGEST_BYTES  13 /* A digest prefix, long enough to distinguish digests. */
-#define PEER_STATUS_REGISTRIES    16
-#define PEER_STATUS_PROBES        24
-#define PEER_STATUS_VRIDS         256
-#define PEER_STATUS_SOURCES       8
-#define PEER_STATUS_SHARES        8
-#define PEER_STATUS_NEVER         (-1)
+#define PEER_STATUS_VERSION_BYTES  32
+#define PEER_STATUS_DIGEST_BYTES   13 /* A digest prefix, long enough to distinguish digests. */
+#define PEER_STATUS_REGISTRIES_MAX 16
+#define PEER_STATUS_PROBES_MAX     24
+#define PEER_STATUS_VRIDS          256
+#define PEER_STATUS_SOURCES_MAX    8
+#define PEER_STATUS_SHARES_MAX     8
+#define PEER_STATUS_NEVER          (-1)
 
 enum peer_status_flag {
     PEER_STATUS_READONLY = 1 << 0, /* Registry flag: it rejects pushes. */
@@ -68,7 +68,7 @@ struct peer_status_share {
     uint32_t id;
     uint32_t orphans_reset; /* Orphaned connections that the node has reset. */
     struct address address; /* The node's own address on the virtual router's link. */
-    bool serves;
+    bool is_serving;
     /* Serves only if no other node does, because it is degraded or runs the previous bundle. */
     bool is_reserve;
     uint32_t addresses_hash; /* Hash of the virtual addresses. */
@@ -82,15 +82,16 @@ struct peer_status {
     bool is_paused;
     bool shares_pending;    /* The node has just started and cannot report its shared ports yet. */
     uint32_t settings_hash; /* Hash of the node's configuration text; 0 if unknown. */
-    uint32_t wall_s;        /* The node's clock in seconds since 1970; 0 if not reported. */
+    uint32_t wall_clock_s;  /* The node's clock in seconds since 1970; 0 if not reported. */
     size_t source_count;    /* 0 if not reported or if there are too many. */
-    struct address sources[PEER_STATUS_SOURCES]; /* All source addresses of the node's adverts. */
+    struct address
+        sources[PEER_STATUS_SOURCES_MAX]; /* All source addresses of the node's adverts. */
     size_t registry_count;
-    struct peer_status_registry registries[PEER_STATUS_REGISTRIES];
+    struct peer_status_registry registries[PEER_STATUS_REGISTRIES_MAX];
     size_t share_count;
-    struct peer_status_share shares[PEER_STATUS_SHARES];
+    struct peer_status_share shares[PEER_STATUS_SHARES_MAX];
     size_t probe_count;
-    struct peer_status_probe probes[PEER_STATUS_PROBES];
+    struct peer_status_probe probes[PEER_STATUS_PROBES_MAX];
     struct peer_status_router
         routers[PEER_STATUS_VRIDS]; /* Indexed by VRID; see world_leader_number(). */
 };
@@ -107,7 +108,7 @@ size_t peer_status_encode(const struct peer_status *status, uint8_t *bytes, size
  */
 bool peer_status_decode(const uint8_t *bytes, size_t length_bytes, struct peer_status *ret_status);
 
-uint32_t peer_status_hash(const char *name); /* Never returns 0. */
+uint32_t peer_status_hash_name(const char *name); /* Never returns 0. */
 
 /* Whether the node reported a digest that is not a prefix of the full `digest`. */
 bool peer_status_digest_differs(const struct peer_status_registry *registry, const char *digest);

@@ -13,7 +13,7 @@ struct request_pending {
     struct address destination;
     uint8_t id[REQUEST_FRAME_ID_BYTES];
     uint8_t *body;
-    int tries;
+    int attempt_count;
     bool is_connected;
     struct request_link link; /* Valid only while is_connected. */
     struct loop_io io;
@@ -21,7 +21,7 @@ struct request_pending {
     int result; /* Error to report when the timer fires; 0 if none yet. */
 };
 
-static struct loop *loop_of(const struct request_pending *pending)
+static struct loop *get_loop(const struct request_pending *pending)
 {
     return pending->client->context->loop;
 }
@@ -30,7 +30,7 @@ static void disconnect(struct request_pending *pending)
 {
     if (!pending->is_connected)
         return;
-    loop_io_stop(loop_of(pending), &pending->io);
+    loop_io_stop(get_loop(pending), &pending->io);
     request_link_fini(&pending->link);
     pending->is_connected = false;
 }
@@ -43,7 +43,7 @@ static void pending_free(struct request_pending *pending)
         if (client->pending[i] == pending)
             client->pending[i] = NULL;
     disconnect(pending);
-    loop_timer_cancel(loop_of(pending), &pending->timer);
+    loop_timer_cancel(get_loop(pending), &pending->timer);
     request_crypto_free(pending->body, pending->request.body_bytes);
     free(pending);
 }
@@ -73,7 +73,7 @@ static void complete_with_reply(struct request_pending *pending, struct monotime
         .node = request.node,
         .result = input->header.result,
         .body = body,
-        .body_bytes = input->body_used,
+        .body_bytes = input->body_received_bytes,
     };
 
     count_outcome(pending, reply.result < 0 ? REQUESTS_REFUSED : REQUESTS_DONE);
@@ -88,19 +88,21 @@ static void complete_with_reply(struct request_pending *pending, struct monotime
 static int open_socket(const struct request_pending *pending)
 {
     const struct request_context *context = pending->client->context;
-    struct sockaddr_storage own, other;
-    const socklen_t own_bytes = address_to_socket(&context->nodes[context->self], 0, 0, &own);
-    const socklen_t other_bytes =
-        address_to_socket(&pending->destination, context->port, 0, &other);
-    const int fd = socket(other.ss_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+    struct sockaddr_storage local_address, remote_address;
+    const socklen_t local_address_bytes =
+        address_to_socket(&context->nodes[context->self_index], 0, 0, &local_address);
+    const socklen_t remote_address_bytes =
+        address_to_socket(&pending->destination, context->port, 0, &remote_address);
+    const int fd = socket(remote_address.ss_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
 
     if (fd < 0)
         return -errno;
     (void)setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &(int){1}, sizeof(int));
     (void)setsockopt(fd, IPPROTO_IP, IP_BIND_ADDRESS_NO_PORT, &(int){1}, sizeof(int));
     /* Bind to our node address, because the other node identifies us by it. */
-    if (bind(fd, (const struct sockaddr *)&own, own_bytes) == 0 &&
-        (connect(fd, (const struct sockaddr *)&other, other_bytes) == 0 || errno == EINPROGRESS))
+    if (bind(fd, (const struct sockaddr *)&local_address, local_address_bytes) == 0 &&
+        (connect(fd, (const struct sockaddr *)&remote_address, remote_address_bytes) == 0 ||
+         errno == EINPROGRESS))
         return fd;
     const int r = -errno;
     close(fd);
@@ -110,14 +112,14 @@ static int open_socket(const struct request_pending *pending)
 static struct request_frame_header build_header(const struct request_pending *pending,
                                                 struct monotime now)
 {
-    const int64_t left_ns = monotime_since(now, pending->request.deadline);
+    const int64_t remaining_ns = monotime_since(now, pending->request.deadline);
     struct request_frame_header header = {
         .kind = REQUEST_FRAME_REQUEST,
         .type = (uint8_t)pending->request.type,
         .uid = pending->request.uid,
         .body_bytes = (uint32_t)pending->request.body_bytes,
-        .timeout_ms =
-            left_ns / NS_PER_MS < UINT32_MAX ? (uint32_t)(left_ns / NS_PER_MS) : UINT32_MAX,
+        .timeout_ms = remaining_ns / NS_PER_MS < UINT32_MAX ? (uint32_t)(remaining_ns / NS_PER_MS)
+                                                            : UINT32_MAX,
     };
 
     memcpy(header.id, pending->id, sizeof(header.id));
@@ -130,31 +132,32 @@ static void handle_io(struct loop_io *io, unsigned events, struct monotime now);
 static int start_connect(struct request_pending *pending, struct monotime now)
 {
     const struct request_context *context = pending->client->context;
-    const struct request_crypto_endpoints endpoints = {.client = context->nodes[context->self],
-                                                       .server = pending->destination};
-    const struct monotime handshake_deadline = monotime_add(now, REQUEST_CLIENT_HANDSHAKE_NS);
+    const struct request_crypto_endpoints endpoints = {
+        .client = context->nodes[context->self_index], .server = pending->destination};
+    const struct monotime handshake_deadline =
+        monotime_add(now, REQUEST_CLIENT_HANDSHAKE_TIMEOUT_NS);
     const int fd = open_socket(pending);
 
     if (fd < 0)
         return fd;
     request_link_init(&pending->link, fd, true, &context->keys, &endpoints);
     pending->is_connected = true;
-    pending->tries++;
-    pending->link.body_max = REQUESTS_BODY_BYTES;
+    pending->attempt_count++;
+    pending->link.body_max = REQUESTS_BODY_BYTES_MAX;
     const struct request_frame_header header = build_header(pending, now);
     request_link_send(&pending->link, &header, pending->body);
     pending->io = (struct loop_io){
         .name = "request to a node", .fd = fd, .handle = handle_io, .owner = pending};
-    const int r = loop_io_start(loop_of(pending), &pending->io, LOOP_READ | LOOP_WRITE);
+    const int r = loop_io_start(get_loop(pending), &pending->io, LOOP_READ | LOOP_WRITE);
     if (r < 0)
         return r;
-    return loop_timer_set(loop_of(pending), &pending->timer,
+    return loop_timer_set(get_loop(pending), &pending->timer,
                           monotime_earlier(handshake_deadline, pending->request.deadline));
 }
 
-static int link_error(const struct request_link *link)
+static int link_failure_to_errno(const struct request_link *link)
 {
-    if (link->drop == REQUEST_FRAME_VERSION)
+    if (link->drop_reason == REQUEST_FRAME_BAD_VERSION)
         return -EPROTONOSUPPORT;
     switch (link->error) {
     case 0:
@@ -175,17 +178,17 @@ static int link_error(const struct request_link *link)
  */
 static void handle_failure(struct request_pending *pending, struct monotime now)
 {
-    const enum request_frame_drop drop = pending->link.drop;
-    const int reason = link_error(&pending->link);
-    const bool is_retryable = drop == REQUEST_FRAME_TRUNCATED && reason == -EPROTO;
+    const enum request_frame_drop drop_reason = pending->link.drop_reason;
+    const int reason = link_failure_to_errno(&pending->link);
+    const bool is_retryable = drop_reason == REQUEST_FRAME_TRUNCATED && reason == -EPROTO;
     const struct monotime retry_at = monotime_add(now, REQUEST_CLIENT_RETRY_NS);
 
-    if (drop != REQUEST_FRAME_TRUNCATED)
-        pending->client->context->counters.rejected[drop]++;
+    if (drop_reason != REQUEST_FRAME_TRUNCATED)
+        pending->client->context->counters.rejected[drop_reason]++;
     disconnect(pending);
-    if (is_retryable && pending->tries < REQUEST_CLIENT_TRIES &&
+    if (is_retryable && pending->attempt_count < REQUEST_CLIENT_ATTEMPTS_MAX &&
         !monotime_reached(pending->request.deadline, retry_at) &&
-        loop_timer_set(loop_of(pending), &pending->timer, retry_at) == 0)
+        loop_timer_set(get_loop(pending), &pending->timer, retry_at) == 0)
         return;
     complete_with_error(pending, reason, now);
 }
@@ -198,7 +201,7 @@ static void handle_io(struct loop_io *io, unsigned events, struct monotime now)
     (void)events;
     do
         event = request_link_run(&pending->link);
-    while (event == REQUEST_LINK_HEADER || event == REQUEST_LINK_SENT);
+    while (event == REQUEST_LINK_HEADER_RECEIVED || event == REQUEST_LINK_SENT);
     if (event == REQUEST_LINK_RECEIVED) {
         complete_with_reply(pending, now);
         return;
@@ -208,9 +211,9 @@ static void handle_io(struct loop_io *io, unsigned events, struct monotime now)
         return;
     }
     /* Cannot fail: the descriptor is already registered. */
-    (void)loop_io_start(loop_of(pending), io, request_link_poll_events(&pending->link));
+    (void)loop_io_start(get_loop(pending), io, request_link_poll_events(&pending->link));
     if (pending->link.input.has_hello)
-        (void)loop_timer_set(loop_of(pending), &pending->timer, pending->request.deadline);
+        (void)loop_timer_set(get_loop(pending), &pending->timer, pending->request.deadline);
 }
 
 static void handle_timer(struct loop_timer *timer, struct monotime now)
@@ -242,7 +245,7 @@ int request_client_send(struct request_client *client, const struct requests_out
     pending->client = client;
     pending->request = *request;
     pending->destination = client->context->nodes[request->node];
-    request_crypto_random(pending->id, sizeof(pending->id));
+    request_crypto_fill_random(pending->id, sizeof(pending->id));
     loop_timer_init(&pending->timer, "request to a node", handle_timer, pending);
     if (request->body_bytes > 0) {
         pending->body = malloc(request->body_bytes);
@@ -274,19 +277,21 @@ void request_client_fini(struct request_client *client)
             complete_with_error(client->pending[i], -ECANCELED, monotime_now());
 }
 
-void request_client_reconfigure(struct request_client *client, const struct request_context *next)
+void request_client_reconfigure(struct request_client *client,
+                                const struct request_context *next_context)
 {
     for (size_t i = 0; i < REQUEST_CLIENT_PENDING_MAX; i++) {
         struct request_pending *pending = client->pending[i];
-        const size_t node = pending ? request_context_find_node(next, &pending->destination) : 0;
+        const size_t node =
+            pending ? request_context_find_node(next_context, &pending->destination) : 0;
 
         if (!pending)
             continue;
         pending->request.node = node;
-        if (node < next->node_count && next->keys.count > 0)
+        if (node < next_context->node_count && next_context->keys.count > 0)
             continue;
         pending->result = -ECANCELED;
         disconnect(pending);
-        (void)loop_timer_set(loop_of(pending), &pending->timer, monotime_now());
+        (void)loop_timer_set(get_loop(pending), &pending->timer, monotime_now());
     }
 }

@@ -10,11 +10,11 @@
 
 #include "supervisord/cluster/request_context.h"
 
-#define REQUEST_CLIENT_PENDING_MAX 64
-#define REQUEST_CLIENT_TRIES       3
-#define REQUEST_CLIENT_RETRY_NS    (200 * NS_PER_MS)
+#define REQUEST_CLIENT_PENDING_MAX  64
+#define REQUEST_CLIENT_ATTEMPTS_MAX 3
+#define REQUEST_CLIENT_RETRY_NS     (200 * NS_PER_MS)
 /* Timeout for connecting and exchanging hellos. */
-#define REQUEST_CLIENT_HANDSHAKE_NS (3 * NS_PER_S)
+#define REQUEST_CLIENT_HANDSHAKE_TIMEOUT_NS (3 * NS_PER_S)
 
 struct request_pending;
 
@@ -34,6 +34,7 @@ int request_client_send(struct request_client *client, const struct requests_out
  * Call before the context is replaced by `next`. Cancels the requests to nodes that are not in
  * `next`.
  */
-void request_client_reconfigure(struct request_client *client, const struct request_context *next);
+void request_client_reconfigure(struct request_client *client,
+                                const struct request_context *next_context);
 
 #endif

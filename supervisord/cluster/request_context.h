@@ -16,7 +16,7 @@ struct request_context {
     struct request_link_keys keys; /* With no keys, requests are disabled. */
     struct requests_counters counters;
     uint16_t port;
-    size_t self;
+    size_t self_index;
     size_t node_count;
     struct address nodes[SETTINGS_NODES_MAX];
 };

@@ -8,10 +8,10 @@
 #include "base/integer.h"
 
 /* Subkey ID for crypto_kdf. ID 1 is the registries' secret, and ID 2 the key of the heartbeats. */
-#define SUBKEY_ID   3
-#define KDF_CONTEXT "requests"
-#define PURPOSE     "regha request"
-#define NONCE_BYTES crypto_aead_chacha20poly1305_ietf_NPUBBYTES
+#define SUBKEY_ID         3
+#define KDF_CONTEXT       "requests"
+#define SESSION_KEY_LABEL "regha request"
+#define NONCE_BYTES       crypto_aead_chacha20poly1305_ietf_NPUBBYTES
 
 _Static_assert(crypto_aead_chacha20poly1305_ietf_ABYTES == REQUEST_CRYPTO_TAG_BYTES &&
                    crypto_aead_chacha20poly1305_ietf_KEYBYTES == REQUEST_CRYPTO_KEY_BYTES &&
@@ -28,7 +28,8 @@ int request_crypto_init(void)
     return sodium_init() < 0 ? -EIO : 0;
 }
 
-struct request_crypto_key request_crypto_subkey(const uint8_t cluster_key[REQUEST_CRYPTO_KEY_BYTES])
+struct request_crypto_key
+request_crypto_derive_subkey(const uint8_t cluster_key[REQUEST_CRYPTO_KEY_BYTES])
 {
     struct request_crypto_key subkey;
 
@@ -37,7 +38,7 @@ struct request_crypto_key request_crypto_subkey(const uint8_t cluster_key[REQUES
     return subkey;
 }
 
-void request_crypto_random(uint8_t *bytes, size_t length_bytes)
+void request_crypto_fill_random(uint8_t *bytes, size_t length_bytes)
 {
     randombytes_buf(bytes, length_bytes);
 }
@@ -51,12 +52,12 @@ struct request_crypto_keypair request_crypto_keypair(void)
     return keypair;
 }
 
-int request_crypto_shared_secret(const struct request_crypto_keypair *keypair,
-                                 const uint8_t public_key[REQUEST_FRAME_PUBLIC_KEY_BYTES],
-                                 uint8_t ret_shared[REQUEST_CRYPTO_KEY_BYTES])
+int request_crypto_compute_shared_secret(const struct request_crypto_keypair *keypair,
+                                         const uint8_t public_key[REQUEST_FRAME_PUBLIC_KEY_BYTES],
+                                         uint8_t ret_shared_secret[REQUEST_CRYPTO_KEY_BYTES])
 {
     /* libsodium rejects small-order points, whose product would be predictable. */
-    return crypto_scalarmult(ret_shared, keypair->secret, public_key) == 0 ? 0 : -EBADMSG;
+    return crypto_scalarmult(ret_shared_secret, keypair->secret, public_key) == 0 ? 0 : -EBADMSG;
 }
 
 static void hash_address(crypto_generichash_state *state, const struct address *address)
@@ -67,7 +68,7 @@ static void hash_address(crypto_generichash_state *state, const struct address *
 
 struct request_crypto_session
 request_crypto_session(const struct request_crypto_key *subkey,
-                       const uint8_t shared[REQUEST_CRYPTO_KEY_BYTES],
+                       const uint8_t shared_secret[REQUEST_CRYPTO_KEY_BYTES],
                        const struct request_crypto_endpoints *endpoints)
 {
     uint8_t hash[sizeof(struct request_crypto_session)];
@@ -75,8 +76,9 @@ request_crypto_session(const struct request_crypto_key *subkey,
     crypto_generichash_state state;
 
     (void)crypto_generichash_init(&state, subkey->bytes, sizeof(subkey->bytes), sizeof(hash));
-    (void)crypto_generichash_update(&state, (const uint8_t *)PURPOSE, sizeof(PURPOSE));
-    (void)crypto_generichash_update(&state, shared, REQUEST_CRYPTO_KEY_BYTES);
+    (void)crypto_generichash_update(&state, (const uint8_t *)SESSION_KEY_LABEL,
+                                    sizeof(SESSION_KEY_LABEL));
+    (void)crypto_generichash_update(&state, shared_secret, REQUEST_CRYPTO_KEY_BYTES);
     (void)crypto_generichash_update(&state, endpoints->client_hello,
                                     sizeof(endpoints->client_hello));
     (void)crypto_generichash_update(&state, endpoints->server_hello,
@@ -91,31 +93,32 @@ request_crypto_session(const struct request_crypto_key *subkey,
     return session;
 }
 
-static void put_nonce(uint64_t sequence, uint8_t nonce[NONCE_BYTES])
+static void encode_nonce(uint64_t sequence, uint8_t nonce[NONCE_BYTES])
 {
     memset(nonce, 0, NONCE_BYTES);
     integer_put_le(nonce, sizeof(sequence), sequence);
 }
 
 void request_crypto_encrypt(const struct request_crypto_key *key, uint64_t sequence,
-                            const uint8_t *plain, size_t plain_bytes, uint8_t *ciphertext)
+                            const uint8_t *plaintext, size_t plaintext_bytes, uint8_t *ciphertext)
 {
     uint8_t nonce[NONCE_BYTES];
 
-    put_nonce(sequence, nonce);
-    (void)crypto_aead_chacha20poly1305_ietf_encrypt(ciphertext, NULL, plain, plain_bytes, NULL, 0,
-                                                    NULL, nonce, key->bytes); /* Cannot fail. */
+    encode_nonce(sequence, nonce);
+    (void)crypto_aead_chacha20poly1305_ietf_encrypt(ciphertext, NULL, plaintext, plaintext_bytes,
+                                                    NULL, 0, NULL, nonce,
+                                                    key->bytes); /* Cannot fail. */
 }
 
 bool request_crypto_decrypt(const struct request_crypto_key *key, uint64_t sequence,
-                            const uint8_t *ciphertext, size_t plain_bytes, uint8_t *plain)
+                            const uint8_t *ciphertext, size_t plaintext_bytes, uint8_t *plaintext)
 {
     uint8_t nonce[NONCE_BYTES];
 
-    put_nonce(sequence, nonce);
-    return crypto_aead_chacha20poly1305_ietf_decrypt(plain, NULL, NULL, ciphertext,
-                                                     plain_bytes + REQUEST_CRYPTO_TAG_BYTES, NULL,
-                                                     0, nonce, key->bytes) == 0;
+    encode_nonce(sequence, nonce);
+    return crypto_aead_chacha20poly1305_ietf_decrypt(plaintext, NULL, NULL, ciphertext,
+                                                     plaintext_bytes + REQUEST_CRYPTO_TAG_BYTES,
+                                                     NULL, 0, nonce, key->bytes) == 0;
 }
 
 void request_crypto_wipe(void *secret, size_t length_bytes)

@@ -45,20 +45,20 @@ int request_crypto_init(void);
 
 /* Derives the subkey for requests from the cluster key. */
 struct request_crypto_key
-request_crypto_subkey(const uint8_t cluster_key[REQUEST_CRYPTO_KEY_BYTES]);
+request_crypto_derive_subkey(const uint8_t cluster_key[REQUEST_CRYPTO_KEY_BYTES]);
 
-void request_crypto_random(uint8_t *bytes, size_t length_bytes);
+void request_crypto_fill_random(uint8_t *bytes, size_t length_bytes);
 
 struct request_crypto_keypair request_crypto_keypair(void);
 
 /* Computes the shared secret. Returns 0, or -EBADMSG if the public key is invalid. */
-int request_crypto_shared_secret(const struct request_crypto_keypair *keypair,
-                                 const uint8_t public_key[REQUEST_FRAME_PUBLIC_KEY_BYTES],
-                                 uint8_t ret_shared[REQUEST_CRYPTO_KEY_BYTES]);
+int request_crypto_compute_shared_secret(const struct request_crypto_keypair *keypair,
+                                         const uint8_t public_key[REQUEST_FRAME_PUBLIC_KEY_BYTES],
+                                         uint8_t ret_shared_secret[REQUEST_CRYPTO_KEY_BYTES]);
 
 struct request_crypto_session
 request_crypto_session(const struct request_crypto_key *subkey,
-                       const uint8_t shared[REQUEST_CRYPTO_KEY_BYTES],
+                       const uint8_t shared_secret[REQUEST_CRYPTO_KEY_BYTES],
                        const struct request_crypto_endpoints *endpoints);
 
 /*
@@ -66,11 +66,11 @@ request_crypto_session(const struct request_crypto_key *subkey,
  * REQUEST_CRYPTO_TAG_BYTES of extra space. A sequence number must never be reused.
  */
 void request_crypto_encrypt(const struct request_crypto_key *key, uint64_t sequence,
-                            const uint8_t *plain, size_t plain_bytes, uint8_t *ciphertext);
+                            const uint8_t *plaintext, size_t plaintext_bytes, uint8_t *ciphertext);
 
 /* Decrypts a record into `plain`. Returns false if authentication fails. */
 bool request_crypto_decrypt(const struct request_crypto_key *key, uint64_t sequence,
-                            const uint8_t *ciphertext, size_t plain_bytes, uint8_t *plain);
+                            const uint8_t *ciphertext, size_t plaintext_bytes, uint8_t *plaintext);
 
 void request_crypto_wipe(void *secret, size_t length_bytes);
 

@@ -31,13 +31,13 @@ static const struct wire_field header_fields[] = {
 static const struct wire_layout header_layout = {52, 1, sizeof(struct request_frame_header),
                                                  header_fields, "head of a request"};
 
-void request_frame_put_hello(const struct request_frame_hello *hello,
-                             uint8_t bytes[REQUEST_FRAME_HELLO_BYTES])
+void request_frame_encode_hello(const struct request_frame_hello *hello,
+                                uint8_t bytes[REQUEST_FRAME_HELLO_BYTES])
 {
     memset(bytes, 0, REQUEST_FRAME_HELLO_BYTES);
     memcpy(bytes, magic, sizeof(magic));
     bytes[HELLO_MAJOR] = REQUEST_FRAME_MAJOR;
-    bytes[HELLO_MINOR] = hello->minor;
+    bytes[HELLO_MINOR] = hello->minor_version;
     memcpy(bytes + HELLO_PUBLIC_KEY, hello->public_key, sizeof(hello->public_key));
 }
 
@@ -47,14 +47,14 @@ enum request_frame_drop request_frame_parse_hello(const uint8_t bytes[REQUEST_FR
     if (memcmp(bytes, magic, sizeof(magic)) != 0)
         return REQUEST_FRAME_BAD_HELLO;
     if (bytes[HELLO_MAJOR] != REQUEST_FRAME_MAJOR)
-        return REQUEST_FRAME_VERSION;
-    ret_hello->minor = bytes[HELLO_MINOR];
+        return REQUEST_FRAME_BAD_VERSION;
+    ret_hello->minor_version = bytes[HELLO_MINOR];
     memcpy(ret_hello->public_key, bytes + HELLO_PUBLIC_KEY, sizeof(ret_hello->public_key));
     return REQUEST_FRAME_ACCEPTED;
 }
 
-void request_frame_put_header(const struct request_frame_header *header,
-                              uint8_t bytes[REQUEST_FRAME_HEADER_BYTES])
+void request_frame_encode_header(const struct request_frame_header *header,
+                                 uint8_t bytes[REQUEST_FRAME_HEADER_BYTES])
 {
     const int length = wire_encode(&header_layout, header, bytes, REQUEST_FRAME_HEADER_BYTES);
 
@@ -69,20 +69,20 @@ enum request_frame_drop request_frame_parse_header(const uint8_t *bytes, size_t 
     const int r = wire_decode(&header_layout, bytes, length_bytes, &header, sizeof(header));
 
     if (r == -EPROTONOSUPPORT)
-        return REQUEST_FRAME_VERSION;
+        return REQUEST_FRAME_BAD_VERSION;
     /* INT32_MIN is not a valid errno and cannot be negated. */
     if (r < 0 || length_bytes > REQUEST_FRAME_HEADER_MAX || header.kind == 0 ||
         header.result == INT32_MIN)
         return REQUEST_FRAME_MALFORMED;
     if (header.body_bytes > body_max)
-        return REQUEST_FRAME_LENGTH;
+        return REQUEST_FRAME_BAD_LENGTH;
     *ret_header = header;
     return REQUEST_FRAME_ACCEPTED;
 }
 
-void request_frame_put_length(size_t plain_bytes, uint8_t bytes[REQUEST_FRAME_LENGTH_BYTES])
+void request_frame_encode_length(size_t plaintext_bytes, uint8_t bytes[REQUEST_FRAME_LENGTH_BYTES])
 {
-    integer_put_le(bytes, REQUEST_FRAME_LENGTH_BYTES, plain_bytes);
+    integer_put_le(bytes, REQUEST_FRAME_LENGTH_BYTES, plaintext_bytes);
 }
 
 size_t request_frame_parse_length(const uint8_t bytes[REQUEST_FRAME_LENGTH_BYTES], size_t max)
@@ -94,7 +94,7 @@ size_t request_frame_parse_length(const uint8_t bytes[REQUEST_FRAME_LENGTH_BYTES
 
 const char *request_frame_drop_name(enum request_frame_drop drop)
 {
-    static const char *const names[REQUEST_FRAME_DROPS] = {
+    static const char *const names[REQUEST_FRAME_DROP_REASON_COUNT] = {
         "accepted", "stranger", "busy",      "greeting",  "version",
         "seal",     "length",   "malformed", "truncated", "slow",
     };

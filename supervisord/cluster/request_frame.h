@@ -33,18 +33,18 @@ enum request_frame_drop {
     REQUEST_FRAME_UNKNOWN_SENDER, /* The source address belongs to no node. */
     REQUEST_FRAME_BUSY,           /* Too many connections, or too much data in them. */
     REQUEST_FRAME_BAD_HELLO,      /* The connection does not start with a valid hello. */
-    REQUEST_FRAME_VERSION,        /* The peer uses another major version. */
+    REQUEST_FRAME_BAD_VERSION,    /* The peer uses another major version. */
     /* Authentication failed: wrong key, forged, or replayed from another connection. */
     REQUEST_FRAME_AUTH_FAILED,
-    REQUEST_FRAME_LENGTH,    /* A length is zero or exceeds the limit. */
-    REQUEST_FRAME_MALFORMED, /* The record is authentic but cannot be parsed. */
-    REQUEST_FRAME_TRUNCATED, /* The connection ended in the middle of a message. */
-    REQUEST_FRAME_SLOW,
-    REQUEST_FRAME_DROPS,
+    REQUEST_FRAME_BAD_LENGTH, /* A length is zero or exceeds the limit. */
+    REQUEST_FRAME_MALFORMED,  /* The record is authentic but cannot be parsed. */
+    REQUEST_FRAME_TRUNCATED,  /* The connection ended in the middle of a message. */
+    REQUEST_FRAME_TIMED_OUT,
+    REQUEST_FRAME_DROP_REASON_COUNT,
 };
 
 struct request_frame_hello {
-    uint8_t minor;
+    uint8_t minor_version;
     /* New for each connection, so it also serves as the challenge. */
     uint8_t public_key[REQUEST_FRAME_PUBLIC_KEY_BYTES];
 };
@@ -64,19 +64,19 @@ struct request_frame_header {
     uint32_t timeout_ms; /* How long the client waits for the reply. */
 };
 
-void request_frame_put_hello(const struct request_frame_hello *hello,
-                             uint8_t bytes[REQUEST_FRAME_HELLO_BYTES]);
+void request_frame_encode_hello(const struct request_frame_hello *hello,
+                                uint8_t bytes[REQUEST_FRAME_HELLO_BYTES]);
 enum request_frame_drop request_frame_parse_hello(const uint8_t bytes[REQUEST_FRAME_HELLO_BYTES],
                                                   struct request_frame_hello *ret_hello);
 
-void request_frame_put_header(const struct request_frame_header *header,
-                              uint8_t bytes[REQUEST_FRAME_HEADER_BYTES]);
+void request_frame_encode_header(const struct request_frame_header *header,
+                                 uint8_t bytes[REQUEST_FRAME_HEADER_BYTES]);
 /* Returns REQUEST_FRAME_LENGTH if the body is longer than `body_max`. */
 enum request_frame_drop request_frame_parse_header(const uint8_t *bytes, size_t length_bytes,
                                                    size_t body_max,
                                                    struct request_frame_header *ret_header);
 
-void request_frame_put_length(size_t plain_bytes, uint8_t bytes[REQUEST_FRAME_LENGTH_BYTES]);
+void request_frame_encode_length(size_t plaintext_bytes, uint8_t bytes[REQUEST_FRAME_LENGTH_BYTES]);
 /* Returns the record's plaintext length, or 0 if it is invalid or exceeds `max`. */
 size_t request_frame_parse_length(const uint8_t bytes[REQUEST_FRAME_LENGTH_BYTES], size_t max);
 

@@ -11,13 +11,14 @@
 /* Limit per call, so that a long body does not starve other events. */
 #define RECORDS_PER_CALL 64
 
-static enum request_link_event fail_link(struct request_link *link, enum request_frame_drop drop)
+static enum request_link_event fail_link(struct request_link *link,
+                                         enum request_frame_drop drop_reason)
 {
-    link->drop = drop;
+    link->drop_reason = drop_reason;
     return REQUEST_LINK_FAILED;
 }
 
-static enum request_link_event fail_errno(struct request_link *link)
+static enum request_link_event fail_link_with_errno(struct request_link *link)
 {
     link->error = errno;
     return fail_link(link, REQUEST_FRAME_TRUNCATED);
@@ -33,17 +34,17 @@ static uint8_t *peer_hello(struct request_link *link)
     return link->is_client ? link->endpoints.server_hello : link->endpoints.client_hello;
 }
 
-static void put_hello(struct request_link *link)
+static void queue_hello(struct request_link *link)
 {
     memcpy(link->output.bytes, own_hello(link), REQUEST_FRAME_HELLO_BYTES);
-    link->output.length = REQUEST_FRAME_HELLO_BYTES;
+    link->output.length_bytes = REQUEST_FRAME_HELLO_BYTES;
 }
 
 void request_link_init(struct request_link *link, int fd, bool is_client,
                        const struct request_link_keys *keys,
                        const struct request_crypto_endpoints *endpoints)
 {
-    struct request_frame_hello hello = {.minor = REQUEST_FRAME_MINOR};
+    struct request_frame_hello hello = {.minor_version = REQUEST_FRAME_MINOR};
 
     memset(link, 0, sizeof(*link));
     link->fd = fd;
@@ -52,16 +53,16 @@ void request_link_init(struct request_link *link, int fd, bool is_client,
     link->endpoints = *endpoints;
     link->keypair = request_crypto_keypair();
     memcpy(hello.public_key, link->keypair.public_key, sizeof(hello.public_key));
-    request_frame_put_hello(&hello, own_hello(link));
-    link->input.needed = REQUEST_FRAME_HELLO_BYTES;
+    request_frame_encode_hello(&hello, own_hello(link));
+    link->input.needed_bytes = REQUEST_FRAME_HELLO_BYTES;
     if (is_client)
-        put_hello(link);
+        queue_hello(link);
 }
 
 void request_link_fini(struct request_link *link)
 {
     close(link->fd);
-    request_crypto_free(link->input.body, link->input.body_used);
+    request_crypto_free(link->input.body, link->input.body_received_bytes);
     request_crypto_wipe(link, sizeof(*link));
     link->fd = -1;
 }
@@ -76,19 +77,20 @@ void request_link_send(struct request_link *link, const struct request_frame_hea
 
 /* Sending. */
 
-static const struct request_crypto_key *send_key(const struct request_link *link)
+static const struct request_crypto_key *get_send_key(const struct request_link *link)
 {
     return link->is_client ? &link->session.to_server : &link->session.to_client;
 }
 
-static void put_record(struct request_link *link, const uint8_t *plain, size_t plain_bytes)
+static void queue_record(struct request_link *link, const uint8_t *plaintext,
+                         size_t plaintext_bytes)
 {
     struct request_link_output *output = &link->output;
 
-    request_frame_put_length(plain_bytes, output->bytes);
-    request_crypto_encrypt(send_key(link), output->sequence++, plain, plain_bytes,
+    request_frame_encode_length(plaintext_bytes, output->bytes);
+    request_crypto_encrypt(get_send_key(link), output->sequence++, plaintext, plaintext_bytes,
                            output->bytes + REQUEST_FRAME_LENGTH_BYTES);
-    output->length = REQUEST_FRAME_LENGTH_BYTES + plain_bytes + REQUEST_CRYPTO_TAG_BYTES;
+    output->length_bytes = REQUEST_FRAME_LENGTH_BYTES + plaintext_bytes + REQUEST_CRYPTO_TAG_BYTES;
 }
 
 /*
@@ -107,43 +109,44 @@ static bool refill_output(struct request_link *link)
     struct request_link_output *output = &link->output;
     uint8_t header[REQUEST_FRAME_HEADER_BYTES];
 
-    output->length = output->sent = 0;
+    output->length_bytes = output->sent_bytes = 0;
     if (!may_send(link))
         return false;
     if (!output->header_queued) {
         output->header_queued = true;
-        request_frame_put_header(&output->header, header);
-        put_record(link, header, sizeof(header));
+        request_frame_encode_header(&output->header, header);
+        queue_record(link, header, sizeof(header));
         return true;
     }
-    const size_t left = output->header.body_bytes - output->body_sent;
-    const size_t chunk_bytes = MIN(left, REQUEST_FRAME_RECORD_BYTES);
+    const size_t remaining_bytes = output->header.body_bytes - output->body_sent_bytes;
+    const size_t chunk_bytes = MIN(remaining_bytes, REQUEST_FRAME_RECORD_BYTES);
     if (chunk_bytes > 0)
-        put_record(link, output->body + output->body_sent, chunk_bytes);
-    output->body_sent += chunk_bytes;
+        queue_record(link, output->body + output->body_sent_bytes, chunk_bytes);
+    output->body_sent_bytes += chunk_bytes;
     return chunk_bytes > 0;
 }
 
-static enum request_link_event send_some(struct request_link *link)
+static enum request_link_event send_available(struct request_link *link)
 {
     struct request_link_output *output = &link->output;
 
     for (int records = 0; records < RECORDS_PER_CALL; records++) {
-        while (output->sent < output->length) {
-            const ssize_t sent = send(link->fd, output->bytes + output->sent,
-                                      output->length - output->sent, MSG_NOSIGNAL);
-            if (sent < 0 && (errno == EAGAIN || errno == EINTR))
+        while (output->sent_bytes < output->length_bytes) {
+            const ssize_t sent_bytes =
+                send(link->fd, output->bytes + output->sent_bytes,
+                     output->length_bytes - output->sent_bytes, MSG_NOSIGNAL);
+            if (sent_bytes < 0 && (errno == EAGAIN || errno == EINTR))
                 return REQUEST_LINK_WOULD_BLOCK;
-            if (sent < 0)
-                return fail_errno(link);
-            output->sent += (size_t)sent;
+            if (sent_bytes < 0)
+                return fail_link_with_errno(link);
+            output->sent_bytes += (size_t)sent_bytes;
         }
         const bool header_was_queued = output->header_queued;
         if (!refill_output(link) && header_was_queued && output->has_message) {
             output->has_message = false;
             return REQUEST_LINK_SENT;
         }
-        if (output->length == 0)
+        if (output->length_bytes == 0)
             return REQUEST_LINK_WOULD_BLOCK;
     }
     return REQUEST_LINK_WOULD_BLOCK;
@@ -154,72 +157,75 @@ static enum request_link_event send_some(struct request_link *link)
 static enum request_link_event handle_hello(struct request_link *link)
 {
     struct request_frame_hello hello;
-    const enum request_frame_drop drop = request_frame_parse_hello(link->input.bytes, &hello);
+    const enum request_frame_drop drop_reason =
+        request_frame_parse_hello(link->input.bytes, &hello);
 
-    if (drop == REQUEST_FRAME_VERSION && !link->is_client) {
+    if (drop_reason == REQUEST_FRAME_BAD_VERSION && !link->is_client) {
         /* Send our hello anyway, so that the client sees the version mismatch too. */
-        put_hello(link);
-        (void)send_some(link);
+        queue_hello(link);
+        (void)send_available(link);
     }
-    if (drop != REQUEST_FRAME_ACCEPTED)
-        return fail_link(link, drop);
+    if (drop_reason != REQUEST_FRAME_ACCEPTED)
+        return fail_link(link, drop_reason);
     memcpy(peer_hello(link), link->input.bytes, REQUEST_FRAME_HELLO_BYTES);
-    if (request_crypto_shared_secret(&link->keypair, hello.public_key, link->shared_secret) < 0)
+    if (request_crypto_compute_shared_secret(&link->keypair, hello.public_key,
+                                             link->shared_secret) < 0)
         return fail_link(link, REQUEST_FRAME_BAD_HELLO);
     link->session =
         request_crypto_session(&link->keys.keys[0], link->shared_secret, &link->endpoints);
     link->input.has_hello = true;
-    link->input.needed = REQUEST_FRAME_LENGTH_BYTES;
+    link->input.needed_bytes = REQUEST_FRAME_LENGTH_BYTES;
     if (!link->is_client)
-        put_hello(link);
+        queue_hello(link);
     return REQUEST_LINK_WOULD_BLOCK;
 }
 
-static bool decrypt_record(struct request_link *link, size_t plain_bytes, uint8_t *plain)
+static bool decrypt_record(struct request_link *link, size_t plaintext_bytes, uint8_t *plaintext)
 {
     const struct request_crypto_key *key =
         link->is_client ? &link->session.to_client : &link->session.to_server;
 
     return request_crypto_decrypt(key, link->input.sequence,
-                                  link->input.bytes + REQUEST_FRAME_LENGTH_BYTES, plain_bytes,
-                                  plain);
+                                  link->input.bytes + REQUEST_FRAME_LENGTH_BYTES, plaintext_bytes,
+                                  plaintext);
 }
 
 /*
  * Decrypts the first record. The server tries each key and replies with the one that the client
  * used.
  */
-static bool decrypt_first_record(struct request_link *link, size_t plain_bytes, uint8_t *plain)
+static bool decrypt_first_record(struct request_link *link, size_t plaintext_bytes,
+                                 uint8_t *plaintext)
 {
     if (link->is_client)
-        return decrypt_record(link, plain_bytes, plain);
+        return decrypt_record(link, plaintext_bytes, plaintext);
     for (size_t i = 0; i < link->keys.count; i++) {
         link->session =
             request_crypto_session(&link->keys.keys[i], link->shared_secret, &link->endpoints);
-        if (decrypt_record(link, plain_bytes, plain))
+        if (decrypt_record(link, plaintext_bytes, plaintext))
             return true;
     }
     return false;
 }
 
-static enum request_link_event handle_header(struct request_link *link, size_t plain_bytes)
+static enum request_link_event handle_header(struct request_link *link, size_t plaintext_bytes)
 {
     struct request_link_input *input = &link->input;
-    uint8_t plain[REQUEST_FRAME_HEADER_MAX];
+    uint8_t plaintext[REQUEST_FRAME_HEADER_MAX];
 
-    if (!decrypt_first_record(link, plain_bytes, plain))
+    if (!decrypt_first_record(link, plaintext_bytes, plaintext))
         return fail_link(link, REQUEST_FRAME_AUTH_FAILED);
-    const enum request_frame_drop drop =
-        request_frame_parse_header(plain, plain_bytes, link->body_max, &input->header);
-    if (drop != REQUEST_FRAME_ACCEPTED)
-        return fail_link(link, drop);
+    const enum request_frame_drop drop_reason =
+        request_frame_parse_header(plaintext, plaintext_bytes, link->body_max, &input->header);
+    if (drop_reason != REQUEST_FRAME_ACCEPTED)
+        return fail_link(link, drop_reason);
     if (input->header.kind != (link->is_client ? REQUEST_FRAME_REPLY : REQUEST_FRAME_REQUEST))
         return fail_link(link, REQUEST_FRAME_MALFORMED);
     input->has_header = true;
-    return REQUEST_LINK_HEADER;
+    return REQUEST_LINK_HEADER_RECEIVED;
 }
 
-static enum request_link_event handle_body(struct request_link *link, size_t plain_bytes)
+static enum request_link_event handle_body(struct request_link *link, size_t plaintext_bytes)
 {
     struct request_link_input *input = &link->input;
 
@@ -227,15 +233,15 @@ static enum request_link_event handle_body(struct request_link *link, size_t pla
         input->body = malloc(input->header.body_bytes);
     if (!input->body)
         return fail_link(link, REQUEST_FRAME_BUSY);
-    if (!decrypt_record(link, plain_bytes, input->body + input->body_used))
+    if (!decrypt_record(link, plaintext_bytes, input->body + input->body_received_bytes))
         return fail_link(link, REQUEST_FRAME_AUTH_FAILED);
-    input->body_used += plain_bytes;
+    input->body_received_bytes += plaintext_bytes;
     return REQUEST_LINK_WOULD_BLOCK;
 }
 
 static size_t max_record_length(const struct request_link_input *input)
 {
-    return input->has_header ? input->header.body_bytes - input->body_used
+    return input->has_header ? input->header.body_bytes - input->body_received_bytes
                              : REQUEST_FRAME_HEADER_MAX;
 }
 
@@ -246,51 +252,52 @@ static enum request_link_event handle_input(struct request_link *link)
 
     if (!input->has_hello)
         return handle_hello(link);
-    const size_t plain_bytes = request_frame_parse_length(input->bytes, max_record_length(input));
-    if (plain_bytes == 0)
-        return fail_link(link, REQUEST_FRAME_LENGTH);
-    if (input->needed == REQUEST_FRAME_LENGTH_BYTES) {
-        input->needed += plain_bytes + REQUEST_CRYPTO_TAG_BYTES;
+    const size_t plaintext_bytes =
+        request_frame_parse_length(input->bytes, max_record_length(input));
+    if (plaintext_bytes == 0)
+        return fail_link(link, REQUEST_FRAME_BAD_LENGTH);
+    if (input->needed_bytes == REQUEST_FRAME_LENGTH_BYTES) {
+        input->needed_bytes += plaintext_bytes + REQUEST_CRYPTO_TAG_BYTES;
         return REQUEST_LINK_WOULD_BLOCK;
     }
-    const enum request_link_event event =
-        input->has_header ? handle_body(link, plain_bytes) : handle_header(link, plain_bytes);
+    const enum request_link_event event = input->has_header ? handle_body(link, plaintext_bytes)
+                                                            : handle_header(link, plaintext_bytes);
     input->sequence++;
-    input->needed = REQUEST_FRAME_LENGTH_BYTES;
+    input->needed_bytes = REQUEST_FRAME_LENGTH_BYTES;
     return event;
 }
 
-static bool is_received(const struct request_link_input *input)
+static bool is_message_complete(const struct request_link_input *input)
 {
-    return input->has_header && input->body_used == input->header.body_bytes;
+    return input->has_header && input->body_received_bytes == input->header.body_bytes;
 }
 
-static enum request_link_event receive_some(struct request_link *link)
+static enum request_link_event receive_available(struct request_link *link)
 {
     struct request_link_input *input = &link->input;
 
     for (int count = 0; count < 3 * RECORDS_PER_CALL; count++) {
-        if (is_received(input)) {
+        if (is_message_complete(input)) {
             input->is_complete = true;
             return REQUEST_LINK_RECEIVED;
         }
-        const ssize_t got =
-            recv(link->fd, input->bytes + input->used, input->needed - input->used, 0);
-        if (got < 0 && (errno == EAGAIN || errno == EINTR))
+        const ssize_t received_bytes = recv(link->fd, input->bytes + input->used_bytes,
+                                            input->needed_bytes - input->used_bytes, 0);
+        if (received_bytes < 0 && (errno == EAGAIN || errno == EINTR))
             return REQUEST_LINK_WOULD_BLOCK;
-        if (got < 0)
-            return fail_errno(link);
-        if (got == 0)
+        if (received_bytes < 0)
+            return fail_link_with_errno(link);
+        if (received_bytes == 0)
             return fail_link(link, REQUEST_FRAME_TRUNCATED);
-        input->used += (size_t)got;
-        if (input->used < input->needed)
+        input->used_bytes += (size_t)received_bytes;
+        if (input->used_bytes < input->needed_bytes)
             continue;
-        const bool is_unit_complete = input->needed != REQUEST_FRAME_LENGTH_BYTES;
+        const bool is_unit_complete = input->needed_bytes != REQUEST_FRAME_LENGTH_BYTES;
         const enum request_link_event event = handle_input(link);
-        input->used = is_unit_complete ? 0 : input->used;
+        input->used_bytes = is_unit_complete ? 0 : input->used_bytes;
         if (event != REQUEST_LINK_WOULD_BLOCK)
             return event;
-        if (link->output.sent < link->output.length)
+        if (link->output.sent_bytes < link->output.length_bytes)
             break; /* Send our hello first. */
     }
     return REQUEST_LINK_WOULD_BLOCK;
@@ -298,21 +305,21 @@ static enum request_link_event receive_some(struct request_link *link)
 
 enum request_link_event request_link_run(struct request_link *link)
 {
-    enum request_link_event event = send_some(link);
+    enum request_link_event event = send_available(link);
 
     if (event != REQUEST_LINK_WOULD_BLOCK || link->input.is_complete)
         return event;
     const bool had_hello = link->input.has_hello;
-    event = receive_some(link);
+    event = receive_available(link);
     if (event == REQUEST_LINK_WOULD_BLOCK && !had_hello && link->input.has_hello)
-        return send_some(link); /* The hello has made sending possible. */
+        return send_available(link); /* The hello has made sending possible. */
     return event;
 }
 
 unsigned request_link_poll_events(const struct request_link *link)
 {
-    const bool has_output =
-        link->output.sent < link->output.length || (may_send(link) && link->output.has_message);
+    const bool has_output = link->output.sent_bytes < link->output.length_bytes ||
+                            (may_send(link) && link->output.has_message);
 
     return (has_output ? LOOP_WRITE : 0) | (link->input.is_complete ? 0 : LOOP_READ);
 }

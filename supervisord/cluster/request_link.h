@@ -11,42 +11,42 @@
 
 #include "supervisord/cluster/request_crypto.h"
 
-#define REQUEST_LINK_KEYS 2
+#define REQUEST_LINK_KEYS_MAX 2
 
 struct request_link_keys {
     size_t count;
     /* Any of these keys is accepted; the client sends with the first. */
-    struct request_crypto_key keys[REQUEST_LINK_KEYS];
+    struct request_crypto_key keys[REQUEST_LINK_KEYS_MAX];
 };
 
 enum request_link_event {
-    REQUEST_LINK_WOULD_BLOCK, /* Waiting for the events from request_link_poll_events(). */
-    REQUEST_LINK_HEADER,      /* An authentic header has arrived: continue or close. */
-    REQUEST_LINK_RECEIVED,    /* The peer's message is complete. */
-    REQUEST_LINK_SENT,        /* Our message has been sent. */
-    REQUEST_LINK_FAILED,      /* The link failed; see `drop`. */
+    REQUEST_LINK_WOULD_BLOCK,     /* Waiting for the events from request_link_poll_events(). */
+    REQUEST_LINK_HEADER_RECEIVED, /* An authentic header has arrived: continue or close. */
+    REQUEST_LINK_RECEIVED,        /* The peer's message is complete. */
+    REQUEST_LINK_SENT,            /* Our message has been sent. */
+    REQUEST_LINK_FAILED,          /* The link failed; see `drop`. */
 };
 
 struct request_link_output {
     uint8_t
         bytes[REQUEST_FRAME_LENGTH_BYTES + REQUEST_FRAME_RECORD_BYTES + REQUEST_CRYPTO_TAG_BYTES];
-    size_t length, sent;
+    size_t length_bytes, sent_bytes;
     uint64_t sequence; /* Sequence number of the next record. */
     struct request_frame_header header;
     const uint8_t *body; /* Belongs to the owner and must stay valid until it is sent. */
-    size_t body_sent;
+    size_t body_sent_bytes;
     bool has_message, header_queued;
 };
 
 struct request_link_input {
     uint8_t
         bytes[REQUEST_FRAME_LENGTH_BYTES + REQUEST_FRAME_RECORD_BYTES + REQUEST_CRYPTO_TAG_BYTES];
-    size_t used, needed;
+    size_t used_bytes, needed_bytes;
     uint64_t sequence;
     bool has_hello, has_header, is_complete;
     struct request_frame_header header;
     uint8_t *body; /* Belongs to the link. The owner may take it over and set this to NULL. */
-    size_t body_used;
+    size_t body_received_bytes;
 };
 
 struct request_link {
@@ -60,8 +60,8 @@ struct request_link {
     struct request_link_input input;
     struct request_link_output output;
     size_t body_max;
-    enum request_frame_drop drop; /* Why the link failed. */
-    int error;                    /* errno of the failed socket call; 0 if none. */
+    enum request_frame_drop drop_reason; /* Why the link failed. */
+    int error;                           /* errno of the failed socket call; 0 if none. */
 };
 
 /* Takes ownership of `fd`. Only the addresses in `endpoints` need to be set. */

@@ -34,7 +34,7 @@ static void request_cache_fini(struct request_cache *cache)
 static bool is_expired(const struct request_cache_entry *entry, struct monotime now)
 {
     if (entry->is_answered)
-        return monotime_since(entry->since, now) > REQUEST_CACHE_LIFETIME_NS;
+        return monotime_since(entry->updated_at, now) > REQUEST_CACHE_LIFETIME_NS;
     return monotime_reached(entry->deadline, now);
 }
 
@@ -46,7 +46,7 @@ static struct request_cache_entry *request_cache_find(struct request_cache *cach
     for (size_t i = 0; i < REQUEST_CACHE_ENTRIES; i++) {
         struct request_cache_entry *entry = &cache->entries[i];
 
-        if (entry->call != 0 && memcmp(entry->id, id, sizeof(entry->id)) == 0 &&
+        if (entry->call_id != 0 && memcmp(entry->id, id, sizeof(entry->id)) == 0 &&
             address_is_same(&entry->node, node) && !is_expired(entry, now))
             return entry;
     }
@@ -57,14 +57,14 @@ static struct request_cache_entry *request_cache_find_call(struct request_cache 
                                                            uint64_t call)
 {
     for (size_t i = 0; i < REQUEST_CACHE_ENTRIES; i++)
-        if (call != 0 && cache->entries[i].call == call)
+        if (call != 0 && cache->entries[i].call_id == call)
             return &cache->entries[i];
     return NULL;
 }
 
 static bool may_replace(const struct request_cache_entry *entry, struct monotime now)
 {
-    return entry->call == 0 || entry->is_answered || is_expired(entry, now);
+    return entry->call_id == 0 || entry->is_answered || is_expired(entry, now);
 }
 
 static size_t count_in_progress(const struct request_cache *cache, const struct address *node,
@@ -92,17 +92,17 @@ static struct request_cache_entry *request_cache_add(struct request_cache *cache
     for (size_t i = 0; i < REQUEST_CACHE_ENTRIES; i++) {
         struct request_cache_entry *entry = &cache->entries[i];
 
-        if (may_replace(entry, now) && (!oldest || entry->since.ns < oldest->since.ns))
+        if (may_replace(entry, now) && (!oldest || entry->updated_at.ns < oldest->updated_at.ns))
             oldest = entry;
     }
     if (!oldest || count_in_progress(cache, node, now) >= REQUEST_CACHE_PER_NODE)
         return NULL;
     clear_entry(oldest);
-    oldest->call = ++cache->calls;
+    oldest->call_id = ++cache->call_count;
     oldest->node = *node;
     memcpy(oldest->id, header->id, sizeof(oldest->id));
     oldest->type = header->type;
-    oldest->since = now;
+    oldest->updated_at = now;
     oldest->deadline = monotime_add(now, header->timeout_ms * NS_PER_MS);
     return oldest;
 }
@@ -122,7 +122,7 @@ static void request_cache_store_reply(struct request_cache_entry *entry, int32_t
     if (copy)
         memcpy(copy, body, body_bytes);
     entry->is_answered = true;
-    entry->since = now; /* So that a slow request is not evicted as the oldest. */
+    entry->updated_at = now; /* So that a slow request is not evicted as the oldest. */
     entry->result = result;
     entry->body = copy;
     entry->body_bytes = body_bytes;
@@ -130,12 +130,12 @@ static void request_cache_store_reply(struct request_cache_entry *entry, int32_t
 
 /* The server. */
 
-#define BACKLOG          64
-#define ACCEPTS_PER_CALL 16
-#define REOPEN_NS        (1 * NS_PER_S)
-#define LOG_EVERY_NS     (60 * NS_PER_S)
+#define LISTEN_BACKLOG            64
+#define ACCEPTS_PER_CALL          16
+#define REOPEN_DELAY_NS           (1 * NS_PER_S)
+#define REJECTION_LOG_INTERVAL_NS (60 * NS_PER_S)
 /* Extra time, so that the client times out first and gets the right error. */
-#define GRACE_NS (1 * NS_PER_S)
+#define DEADLINE_GRACE_NS (1 * NS_PER_S)
 
 /* One incoming connection. */
 struct request_connection {
@@ -143,12 +143,12 @@ struct request_connection {
     struct request_link link;
     struct loop_io io;
     struct loop_timer timer;
-    struct monotime since;
-    uint64_t call;  /* Call number; 0 until the request is complete. */
-    uint8_t *reply; /* The reply body being sent. */
+    struct monotime accepted_at;
+    uint64_t call_id; /* Call number; 0 until the request is complete. */
+    uint8_t *reply;   /* The reply body being sent. */
 };
 
-static struct loop *loop_of(const struct request_server *server)
+static struct loop *get_loop(const struct request_server *server)
 {
     return server->context->loop;
 }
@@ -159,40 +159,42 @@ static void connection_free(struct request_connection *connection)
 {
     struct request_server *server = connection->server;
 
-    for (size_t i = 0; i < REQUEST_SERVER_CONNECTIONS; i++)
+    for (size_t i = 0; i < REQUEST_SERVER_CONNECTIONS_MAX; i++)
         if (server->connections[i] == connection)
             server->connections[i] = NULL;
-    loop_timer_cancel(loop_of(server), &connection->timer);
-    loop_io_stop(loop_of(server), &connection->io);
+    loop_timer_cancel(get_loop(server), &connection->timer);
+    loop_io_stop(get_loop(server), &connection->io);
     request_crypto_free(connection->reply,
                         connection->reply ? connection->link.output.header.body_bytes : 0);
     request_link_fini(&connection->link);
     free(connection);
 }
 
-static void record_rejection(struct request_server *server, enum request_frame_drop drop,
+static void record_rejection(struct request_server *server, enum request_frame_drop drop_reason,
                              const struct address *source)
 {
     char text[ADDRESS_TEXT_BYTES];
-    uint64_t suppressed;
+    uint64_t suppressed_count;
 
-    server->context->counters.rejected[drop]++;
-    if (log_limit_allows(&server->rejected[drop], LOG_EVERY_NS, monotime_now(), &suppressed))
+    server->context->counters.rejected[drop_reason]++;
+    if (log_limit_allows(&server->rejection_log_limits[drop_reason], REJECTION_LOG_INTERVAL_NS,
+                         monotime_now(), &suppressed_count))
         log_warning("a request was rejected", "reason=%s source=%s suppressed=%llu",
-                    request_frame_drop_name(drop), address_format_host(source, text),
-                    (unsigned long long)suppressed);
+                    request_frame_drop_name(drop_reason), address_format_host(source, text),
+                    (unsigned long long)suppressed_count);
 }
 
 /*
  * Closes a connection. An undelivered reply counts as failed rather than rejected, because the
  * request was valid.
  */
-static void drop_connection(struct request_connection *connection, enum request_frame_drop drop)
+static void drop_connection(struct request_connection *connection,
+                            enum request_frame_drop drop_reason)
 {
     struct request_server *server = connection->server;
 
-    if (connection->call == 0)
-        record_rejection(server, drop, &connection->link.endpoints.client);
+    if (connection->call_id == 0)
+        record_rejection(server, drop_reason, &connection->link.endpoints.client);
     else
         server->context->counters.served[request_context_type_index(
             connection->link.input.header.type)][REQUESTS_FAILED]++;
@@ -220,9 +222,9 @@ static bool send_reply(struct request_connection *connection, int32_t result, co
     header.body_bytes = (uint32_t)body_bytes;
     header.timeout_ms = 0;
     request_link_send(&connection->link, &header, connection->reply);
-    (void)loop_timer_set(loop_of(connection->server), &connection->timer,
-                         monotime_add(monotime_now(), REQUEST_SERVER_BODY_NS));
-    if (loop_io_start(loop_of(connection->server), &connection->io,
+    (void)loop_timer_set(get_loop(connection->server), &connection->timer,
+                         monotime_add(monotime_now(), REQUEST_SERVER_BODY_TIMEOUT_NS));
+    if (loop_io_start(get_loop(connection->server), &connection->io,
                       request_link_poll_events(&connection->link)) == 0)
         return true;
     drop_connection(connection, REQUEST_FRAME_BUSY);
@@ -232,8 +234,8 @@ static bool send_reply(struct request_connection *connection, int32_t result, co
 static struct request_connection *find_connection(const struct request_server *server,
                                                   uint64_t call)
 {
-    for (size_t i = 0; i < REQUEST_SERVER_CONNECTIONS; i++)
-        if (server->connections[i] && server->connections[i]->call == call)
+    for (size_t i = 0; i < REQUEST_SERVER_CONNECTIONS_MAX; i++)
+        if (server->connections[i] && server->connections[i]->call_id == call)
             return server->connections[i];
     return NULL;
 }
@@ -256,22 +258,22 @@ void request_server_reply(struct request_server *server, uint64_t call, int32_t 
 /* Handling requests. */
 
 /* Closes any previous connection for the same request. */
-static void supersede(struct request_connection *connection, uint64_t call)
+static void replace_previous_connection(struct request_connection *connection, uint64_t call)
 {
     struct request_connection *previous = find_connection(connection->server, call);
 
     if (previous)
         connection_free(previous);
-    connection->call = call;
+    connection->call_id = call;
 }
 
 /* Handles a repeated request from the cache. Returns whether the connection is still open. */
-static bool handle_repeat(struct request_connection *connection,
-                          const struct request_cache_entry *entry)
+static bool handle_repeated_request(struct request_connection *connection,
+                                    const struct request_cache_entry *entry)
 {
-    supersede(connection, entry->call);
-    (void)loop_timer_set(loop_of(connection->server), &connection->timer,
-                         monotime_add(entry->deadline, GRACE_NS));
+    replace_previous_connection(connection, entry->call_id);
+    (void)loop_timer_set(get_loop(connection->server), &connection->timer,
+                         monotime_add(entry->deadline, DEADLINE_GRACE_NS));
     if (!entry->is_answered)
         return true; /* The reply is still pending. */
     connection->server->context->counters
@@ -279,15 +281,15 @@ static bool handle_repeat(struct request_connection *connection,
     return send_reply(connection, entry->result, entry->body, entry->body_bytes);
 }
 
-static void dispatch(struct request_server *server, const struct requests_call *call,
-                     struct monotime now)
+static void dispatch_request(struct request_server *server, const struct requests_call *call,
+                             struct monotime now)
 {
     if (call->type == REQUESTS_ECHO)
-        request_server_reply(server, call->call, 0, call->body, call->body_bytes);
-    else if (call->type >= REQUESTS_TYPES)
-        request_server_reply(server, call->call, -EOPNOTSUPP, NULL, 0);
+        request_server_reply(server, call->call_id, 0, call->body, call->body_bytes);
+    else if (call->type >= REQUESTS_TYPE_COUNT)
+        request_server_reply(server, call->call_id, -EOPNOTSUPP, NULL, 0);
     else
-        server->handle(server->owner, call, now);
+        server->handler(server->owner, call, now);
 }
 
 /* Passes a new request to its handler. Returns whether the connection is still open. */
@@ -298,22 +300,22 @@ static bool start_call(struct request_connection *connection,
     struct request_link_input *input = &connection->link.input;
     uint8_t *body = input->body; /* Take ownership, because a reply may free the connection. */
     struct requests_call call = {
-        .call = entry->call,
+        .call_id = entry->call_id,
         .node = node,
         .uid = input->header.uid,
         .type = (enum requests_type)input->header.type,
         .body = body,
-        .body_bytes = input->body_used,
+        .body_bytes = input->body_received_bytes,
     };
 
     memcpy(call.id, input->header.id, sizeof(call.id));
     input->body = NULL;
-    connection->call = entry->call;
-    (void)loop_timer_set(loop_of(server), &connection->timer,
-                         monotime_add(entry->deadline, GRACE_NS));
-    dispatch(server, &call, now);
+    connection->call_id = entry->call_id;
+    (void)loop_timer_set(get_loop(server), &connection->timer,
+                         monotime_add(entry->deadline, DEADLINE_GRACE_NS));
+    dispatch_request(server, &call, now);
     request_crypto_free(body, call.body_bytes);
-    return find_connection(server, call.call) == connection;
+    return find_connection(server, call.call_id) == connection;
 }
 
 /* Handles a complete request. Returns whether the connection is still open. */
@@ -326,7 +328,7 @@ static bool handle_request(struct request_connection *connection, struct monotim
     struct request_cache_entry *entry = request_cache_find(&server->cache, client, header->id, now);
 
     if (entry)
-        return handle_repeat(connection, entry);
+        return handle_repeated_request(connection, entry);
     if (node < server->context->node_count) /* A reload may have removed the node. */
         entry = request_cache_add(&server->cache, client, header, now);
     if (entry)
@@ -336,13 +338,13 @@ static bool handle_request(struct request_connection *connection, struct monotim
     return false;
 }
 
-static size_t bodies_bytes(const struct request_server *server)
+static size_t sum_incoming_body_bytes(const struct request_server *server)
 {
     size_t bytes = 0;
 
-    for (size_t i = 0; i < REQUEST_SERVER_CONNECTIONS; i++)
+    for (size_t i = 0; i < REQUEST_SERVER_CONNECTIONS_MAX; i++)
         if (server->connections[i] && server->connections[i]->link.input.has_header &&
-            server->connections[i]->call == 0)
+            server->connections[i]->call_id == 0)
             bytes += server->connections[i]->link.input.header.body_bytes;
     return bytes;
 }
@@ -352,14 +354,14 @@ static bool handle_header(struct request_connection *connection, struct monotime
 {
     struct request_frame_header *header = &connection->link.input.header;
 
-    if (bodies_bytes(connection->server) > REQUEST_SERVER_BODIES_BYTES) {
+    if (sum_incoming_body_bytes(connection->server) > REQUEST_SERVER_BODIES_BYTES) {
         drop_connection(connection, REQUEST_FRAME_BUSY);
         return false;
     }
-    if (header->timeout_ms > REQUEST_SERVER_TIMEOUT_MS)
-        header->timeout_ms = REQUEST_SERVER_TIMEOUT_MS;
-    (void)loop_timer_set(loop_of(connection->server), &connection->timer,
-                         monotime_add(now, REQUEST_SERVER_BODY_NS));
+    if (header->timeout_ms > REQUEST_SERVER_TIMEOUT_MAX_MS)
+        header->timeout_ms = REQUEST_SERVER_TIMEOUT_MAX_MS;
+    (void)loop_timer_set(get_loop(connection->server), &connection->timer,
+                         monotime_add(now, REQUEST_SERVER_BODY_TIMEOUT_NS));
     return true;
 }
 
@@ -369,20 +371,20 @@ static void run_connection(struct request_connection *connection, struct monotim
         const enum request_link_event event = request_link_run(&connection->link);
 
         if (event == REQUEST_LINK_FAILED) {
-            drop_connection(connection, connection->link.drop);
+            drop_connection(connection, connection->link.drop_reason);
             return;
         }
         if (event == REQUEST_LINK_SENT) {
             connection_free(connection);
             return;
         }
-        if ((event == REQUEST_LINK_HEADER && !handle_header(connection, now)) ||
+        if ((event == REQUEST_LINK_HEADER_RECEIVED && !handle_header(connection, now)) ||
             (event == REQUEST_LINK_RECEIVED && !handle_request(connection, now)))
             return;
         if (event == REQUEST_LINK_WOULD_BLOCK)
             break;
     }
-    if (loop_io_start(loop_of(connection->server), &connection->io,
+    if (loop_io_start(get_loop(connection->server), &connection->io,
                       request_link_poll_events(&connection->link)) < 0)
         drop_connection(connection, REQUEST_FRAME_BUSY);
 }
@@ -396,7 +398,7 @@ static void handle_connection(struct loop_io *io, unsigned events, struct monoti
 static void handle_timeout(struct loop_timer *timer, struct monotime now)
 {
     (void)now;
-    drop_connection(timer->owner, REQUEST_FRAME_SLOW);
+    drop_connection(timer->owner, REQUEST_FRAME_TIMED_OUT);
 }
 
 /* Accepting connections. */
@@ -410,7 +412,7 @@ static bool reserve_slot(struct request_server *server, const struct address *so
     struct request_connection *oldest = NULL;
     size_t node_total = 0, total = 0;
 
-    for (size_t i = 0; i < REQUEST_SERVER_CONNECTIONS; i++) {
+    for (size_t i = 0; i < REQUEST_SERVER_CONNECTIONS_MAX; i++) {
         struct request_connection *connection = server->connections[i];
 
         if (!connection)
@@ -420,10 +422,10 @@ static bool reserve_slot(struct request_server *server, const struct address *so
             continue;
         node_total++;
         if (!connection->link.input.has_header &&
-            (!oldest || connection->since.ns < oldest->since.ns))
+            (!oldest || connection->accepted_at.ns < oldest->accepted_at.ns))
             oldest = connection;
     }
-    if (node_total < REQUEST_SERVER_PER_NODE && total < REQUEST_SERVER_CONNECTIONS)
+    if (node_total < REQUEST_SERVER_CONNECTIONS_PER_NODE && total < REQUEST_SERVER_CONNECTIONS_MAX)
         return true;
     if (!oldest)
         return false;
@@ -435,8 +437,8 @@ static struct request_connection *connection_new(struct request_server *server, 
                                                  const struct address *source, struct monotime now)
 {
     const struct request_context *context = server->context;
-    const struct request_crypto_endpoints endpoints = {.client = *source,
-                                                       .server = context->nodes[context->self]};
+    const struct request_crypto_endpoints endpoints = {
+        .client = *source, .server = context->nodes[context->self_index]};
     struct request_connection *connection = calloc(1, sizeof(*connection));
     size_t i = 0;
 
@@ -445,29 +447,29 @@ static struct request_connection *connection_new(struct request_server *server, 
     while (server->connections[i])
         i++;
     connection->server = server;
-    connection->since = now;
+    connection->accepted_at = now;
     connection->io = (struct loop_io){
         .name = "request of a node", .fd = fd, .handle = handle_connection, .owner = connection};
     loop_timer_init(&connection->timer, "request of a node", handle_timeout, connection);
-    if (loop_timer_set(context->loop, &connection->timer, monotime_add(now, server->handshake_ns)) <
-        0) {
+    if (loop_timer_set(context->loop, &connection->timer,
+                       monotime_add(now, server->handshake_timeout_ns)) < 0) {
         free(connection);
         return NULL;
     }
     request_link_init(&connection->link, fd, false, &context->keys, &endpoints);
-    connection->link.body_max = REQUESTS_BODY_BYTES;
+    connection->link.body_max = REQUESTS_BODY_BYTES_MAX;
     server->connections[i] = connection;
     return connection;
 }
 
 static void accept_connection(struct request_server *server, int fd,
-                              const struct sockaddr_storage *from, struct monotime now)
+                              const struct sockaddr_storage *peer_address, struct monotime now)
 {
-    const struct address source = address_from_socket(from);
+    const struct address source = address_from_socket(peer_address);
     const size_t node = request_context_find_node(server->context, &source);
     struct request_connection *connection = NULL;
 
-    if (node == server->context->node_count || node == server->context->self) {
+    if (node == server->context->node_count || node == server->context->self_index) {
         record_rejection(server, REQUEST_FRAME_UNKNOWN_SENDER, &source);
         close(fd);
         return;
@@ -487,7 +489,7 @@ static void stop_listening(struct request_server *server)
 {
     if (server->io.fd < 0)
         return;
-    loop_io_stop(loop_of(server), &server->io);
+    loop_io_stop(get_loop(server), &server->io);
     close(server->io.fd);
     server->io.fd = -1;
 }
@@ -498,18 +500,18 @@ static void handle_accept(struct loop_io *io, unsigned events, struct monotime n
 
     (void)events;
     for (int count = 0; count < ACCEPTS_PER_CALL; count++) {
-        struct sockaddr_storage from;
-        socklen_t bytes = sizeof(from);
+        struct sockaddr_storage peer_address;
+        socklen_t bytes = sizeof(peer_address);
         const int fd =
-            accept4(io->fd, (struct sockaddr *)&from, &bytes, SOCK_NONBLOCK | SOCK_CLOEXEC);
+            accept4(io->fd, (struct sockaddr *)&peer_address, &bytes, SOCK_NONBLOCK | SOCK_CLOEXEC);
         if (fd >= 0) {
-            accept_connection(server, fd, &from, now);
+            accept_connection(server, fd, &peer_address, now);
             continue;
         }
         if (errno == EMFILE || errno == ENFILE || errno == ENOMEM || errno == ENOBUFS) {
-            loop_io_stop(loop_of(server), io);
-            (void)loop_timer_set(loop_of(server), &server->reopen_timer,
-                                 monotime_add(now, REOPEN_NS));
+            loop_io_stop(get_loop(server), io);
+            (void)loop_timer_set(get_loop(server), &server->reopen_timer,
+                                 monotime_add(now, REOPEN_DELAY_NS));
         }
         return;
     }
@@ -518,12 +520,12 @@ static void handle_accept(struct loop_io *io, unsigned events, struct monotime n
 static int open_listener(const struct request_context *context, struct err *err)
 {
     static const int on = 1;
-    struct sockaddr_storage own;
+    struct sockaddr_storage local_address;
     const socklen_t bytes =
-        address_to_socket(&context->nodes[context->self], context->port, 0, &own);
+        address_to_socket(&context->nodes[context->self_index], context->port, 0, &local_address);
 
     CLEANUP(cleanup_close)
-    int fd = socket(own.ss_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+    int fd = socket(local_address.ss_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
     if (fd < 0)
         return err_errno(err, "cannot open a socket for requests");
     /*
@@ -533,21 +535,22 @@ static int open_listener(const struct request_context *context, struct err *err)
     if (setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof(on)) < 0 ||
         setsockopt(fd, IPPROTO_IP, IP_FREEBIND, &on, sizeof(on)) < 0)
         return err_errno(err, "cannot prepare a socket for requests");
-    if (bind(fd, (const struct sockaddr *)&own, bytes) < 0 || listen(fd, BACKLOG) < 0)
+    if (bind(fd, (const struct sockaddr *)&local_address, bytes) < 0 ||
+        listen(fd, LISTEN_BACKLOG) < 0)
         return err_errno(err, "cannot listen for requests on port %u", context->port);
     return cleanup_take_fd(&fd);
 }
 
-void request_server_apply(struct request_server *server, struct monotime now)
+void request_server_reopen(struct request_server *server, struct monotime now)
 {
     struct err err = {{0}};
 
     stop_listening(server);
-    loop_timer_cancel(loop_of(server), &server->reopen_timer);
+    loop_timer_cancel(get_loop(server), &server->reopen_timer);
     if (server->context->keys.count == 0)
         return;
     server->io.fd = open_listener(server->context, &err);
-    if (server->io.fd >= 0 && loop_io_start(loop_of(server), &server->io, LOOP_READ) == 0) {
+    if (server->io.fd >= 0 && loop_io_start(get_loop(server), &server->io, LOOP_READ) == 0) {
         server->listen_error_logged = false;
         return;
     }
@@ -555,21 +558,22 @@ void request_server_apply(struct request_server *server, struct monotime now)
         log_err("requests of other nodes are not taken", "reason=\"%s\"", err.text);
     server->listen_error_logged = true;
     stop_listening(server);
-    (void)loop_timer_set(loop_of(server), &server->reopen_timer, monotime_add(now, REOPEN_NS));
+    (void)loop_timer_set(get_loop(server), &server->reopen_timer,
+                         monotime_add(now, REOPEN_DELAY_NS));
 }
 
 static void handle_reopen(struct loop_timer *timer, struct monotime now)
 {
-    request_server_apply(timer->owner, now);
+    request_server_reopen(timer->owner, now);
 }
 
 void request_server_init(struct request_server *server, struct request_context *context,
                          requests_handler *handle, void *owner)
 {
     *server = (struct request_server){.context = context,
-                                      .handle = handle,
+                                      .handler = handle,
                                       .owner = owner,
-                                      .handshake_ns = REQUEST_SERVER_HANDSHAKE_NS};
+                                      .handshake_timeout_ns = REQUEST_SERVER_HANDSHAKE_TIMEOUT_NS};
     server->io =
         (struct loop_io){.name = "requests", .fd = -1, .handle = handle_accept, .owner = server};
     loop_timer_init(&server->reopen_timer, "requests", handle_reopen, server);
@@ -577,10 +581,10 @@ void request_server_init(struct request_server *server, struct request_context *
 
 void request_server_fini(struct request_server *server)
 {
-    for (size_t i = 0; i < REQUEST_SERVER_CONNECTIONS; i++)
+    for (size_t i = 0; i < REQUEST_SERVER_CONNECTIONS_MAX; i++)
         if (server->connections[i])
             connection_free(server->connections[i]);
     stop_listening(server);
-    loop_timer_cancel(loop_of(server), &server->reopen_timer);
+    loop_timer_cancel(get_loop(server), &server->reopen_timer);
     request_cache_fini(&server->cache);
 }

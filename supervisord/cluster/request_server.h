@@ -21,7 +21,7 @@
 #define REQUEST_CACHE_LIFETIME_NS (600 * NS_PER_S)
 
 struct request_cache_entry {
-    uint64_t call; /* Call number; 0 marks a free entry. */
+    uint64_t call_id; /* Call number; 0 marks a free entry. */
     struct address node;
     uint8_t id[REQUEST_FRAME_ID_BYTES];
     uint8_t type;
@@ -29,35 +29,36 @@ struct request_cache_entry {
     int32_t result;
     uint8_t *body; /* Body of the reply. */
     size_t body_bytes;
-    struct monotime since;    /* When the request arrived, or when it was answered. */
-    struct monotime deadline; /* After this time the client no longer waits for the reply. */
+    struct monotime updated_at; /* When the request arrived, or when it was answered. */
+    struct monotime deadline;   /* After this time the client no longer waits for the reply. */
 };
 
 struct request_cache {
-    uint64_t calls; /* Total number of calls so far. */
+    uint64_t call_count; /* Total number of calls so far. */
     struct request_cache_entry entries[REQUEST_CACHE_ENTRIES];
 };
 
-#define REQUEST_SERVER_CONNECTIONS 32
-#define REQUEST_SERVER_PER_NODE    8
+#define REQUEST_SERVER_CONNECTIONS_MAX      32
+#define REQUEST_SERVER_CONNECTIONS_PER_NODE 8
 /* Maximum total size of the bodies being received. */
-#define REQUEST_SERVER_BODIES_BYTES (4 * REQUESTS_BODY_BYTES)
-#define REQUEST_SERVER_HANDSHAKE_NS (2 * NS_PER_S)  /* Timeout for the hello and the header. */
-#define REQUEST_SERVER_BODY_NS      (30 * NS_PER_S) /* Timeout for a body, in each direction. */
-#define REQUEST_SERVER_TIMEOUT_MS   300000
+#define REQUEST_SERVER_BODIES_BYTES (4 * REQUESTS_BODY_BYTES_MAX)
+#define REQUEST_SERVER_HANDSHAKE_TIMEOUT_NS                                                        \
+    (2 * NS_PER_S)                                     /* Timeout for the hello and the header. */
+#define REQUEST_SERVER_BODY_TIMEOUT_NS (30 * NS_PER_S) /* Timeout for a body, in each direction. */
+#define REQUEST_SERVER_TIMEOUT_MAX_MS  300000
 
 struct request_connection;
 
 struct request_server {
     struct request_context *context;
-    requests_handler *handle;
+    requests_handler *handler;
     void *owner;
     struct loop_io io;              /* The listening socket; its fd is -1 while closed. */
     struct loop_timer reopen_timer; /* Retry timer for when listening or accepting has failed. */
-    struct request_connection *connections[REQUEST_SERVER_CONNECTIONS];
+    struct request_connection *connections[REQUEST_SERVER_CONNECTIONS_MAX];
     struct request_cache cache;
-    struct log_limit rejected[REQUEST_FRAME_DROPS];
-    int64_t handshake_ns;
+    struct log_limit rejection_log_limits[REQUEST_FRAME_DROP_REASON_COUNT];
+    int64_t handshake_timeout_ns;
     bool listen_error_logged; /* The failure to listen has been logged. */
 };
 
@@ -68,7 +69,7 @@ void request_server_fini(struct request_server *server);
 /*
  * Reopens the listening socket according to the current context. Established connections continue.
  */
-void request_server_apply(struct request_server *server, struct monotime now);
+void request_server_reopen(struct request_server *server, struct monotime now);
 
 void request_server_reply(struct request_server *server, uint64_t call, int32_t result,
                           const uint8_t *body, size_t body_bytes);

@@ -10,9 +10,9 @@
 #include "base/monotime.h"
 #include "supervisord/cluster/request_frame.h"
 
-#define REQUESTS_BODY_BYTES (4 * 1024 * 1024)
-#define REQUESTS_ID_BYTES   REQUEST_FRAME_ID_BYTES
-#define REQUESTS_KEYS       2
+#define REQUESTS_BODY_BYTES_MAX (4 * 1024 * 1024)
+#define REQUESTS_ID_BYTES       REQUEST_FRAME_ID_BYTES
+#define REQUESTS_KEYS_MAX       2
 
 enum requests_type {
     REQUESTS_ECHO,    /* Answered by the requests module itself. */
@@ -22,12 +22,12 @@ enum requests_type {
     REQUESTS_BUNDLE_FETCH,
     REQUESTS_BUNDLE_COMMIT,
     REQUESTS_GC, /* A request from a garbage collector; a refusal carries the reason. */
-    REQUESTS_TYPES,
+    REQUESTS_TYPE_COUNT,
 };
 
 /* An incoming request as passed to the handler. `call` stays valid until it is answered. */
 struct requests_call {
-    uint64_t call;
+    uint64_t call_id;
     uint8_t id[REQUESTS_ID_BYTES];
     size_t node; /* The sender, as an index in settings->nodes. */
     uid_t uid;   /* User who issued the request on that node. */
@@ -75,13 +75,13 @@ enum requests_outcome {
     REQUESTS_REFUSED,  /* Answered with a negative result. */
     REQUESTS_REPEATED, /* Answered again from the cache. */
     REQUESTS_FAILED,   /* No reply was produced or delivered. */
-    REQUESTS_OUTCOMES,
+    REQUESTS_OUTCOME_COUNT,
 };
 
 struct requests_counters {
-    uint64_t rejected[REQUEST_FRAME_DROPS];
-    uint64_t served[REQUESTS_TYPES + 1][REQUESTS_OUTCOMES];
-    uint64_t sent[REQUESTS_TYPES + 1][REQUESTS_OUTCOMES];
+    uint64_t rejected[REQUEST_FRAME_DROP_REASON_COUNT];
+    uint64_t served[REQUESTS_TYPE_COUNT + 1][REQUESTS_OUTCOME_COUNT];
+    uint64_t sent[REQUESTS_TYPE_COUNT + 1][REQUESTS_OUTCOME_COUNT];
 };
 
 #endif

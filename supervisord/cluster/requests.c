@@ -52,30 +52,30 @@ static void fill_context(const struct settings *settings, const uint8_t (*keys)[
                         sizeof(context->keys)); /* Also wipes a key that is no longer in use. */
     if (settings->self == SETTINGS_NO_NODE || settings->node_count < 2)
         return;
-    context->self = (size_t)settings->self;
-    for (size_t i = 0; i < key_count && i < REQUEST_LINK_KEYS; i++)
-        context->keys.keys[context->keys.count++] = request_crypto_subkey(keys[i]);
+    context->self_index = (size_t)settings->self;
+    for (size_t i = 0; i < key_count && i < REQUEST_LINK_KEYS_MAX; i++)
+        context->keys.keys[context->keys.count++] = request_crypto_derive_subkey(keys[i]);
 }
 
 static bool has_same_listener(const struct request_context *a, const struct request_context *b)
 {
     return (a->keys.count > 0) == (b->keys.count > 0) && a->port == b->port &&
-           address_is_same(&a->nodes[a->self], &b->nodes[b->self]);
+           address_is_same(&a->nodes[a->self_index], &b->nodes[b->self_index]);
 }
 
-void requests_apply(struct requests *requests, const struct settings *settings,
-                    const uint8_t (*keys)[32], size_t key_count)
+void requests_apply_settings(struct requests *requests, const struct settings *settings,
+                             const uint8_t (*keys)[32], size_t key_count)
 {
-    struct request_context next = requests->context;
+    struct request_context next_context = requests->context;
 
-    fill_context(settings, keys, key_count, &next);
+    fill_context(settings, keys, key_count, &next_context);
     const bool keep_listener =
-        has_same_listener(&requests->context, &next) && requests->server.io.fd >= 0;
-    request_client_reconfigure(&requests->client, &next);
-    requests->context = next;
-    request_crypto_wipe(&next.keys, sizeof(next.keys));
+        has_same_listener(&requests->context, &next_context) && requests->server.io.fd >= 0;
+    request_client_reconfigure(&requests->client, &next_context);
+    requests->context = next_context;
+    request_crypto_wipe(&next_context.keys, sizeof(next_context.keys));
     if (!keep_listener)
-        request_server_apply(&requests->server, monotime_now());
+        request_server_reopen(&requests->server, monotime_now());
 }
 
 int requests_send(struct requests *requests, const struct requests_outgoing *request)
@@ -84,9 +84,9 @@ int requests_send(struct requests *requests, const struct requests_outgoing *req
 
     if (context->keys.count == 0)
         return -ENOKEY;
-    if (request->node >= context->node_count || request->node == context->self)
+    if (request->node >= context->node_count || request->node == context->self_index)
         return -EINVAL;
-    if (request->body_bytes > REQUESTS_BODY_BYTES)
+    if (request->body_bytes > REQUESTS_BODY_BYTES_MAX)
         return -EMSGSIZE;
     return request_client_send(&requests->client, request);
 }
@@ -94,7 +94,7 @@ int requests_send(struct requests *requests, const struct requests_outgoing *req
 void requests_send_reply(struct requests *requests, uint64_t call, int32_t result,
                          const uint8_t *body, size_t body_bytes)
 {
-    if (body_bytes > REQUESTS_BODY_BYTES)
+    if (body_bytes > REQUESTS_BODY_BYTES_MAX)
         request_server_reply(&requests->server, call, -EMSGSIZE, NULL, 0);
     else
         request_server_reply(&requests->server, call, result, body, body_bytes);
@@ -102,7 +102,7 @@ void requests_send_reply(struct requests *requests, uint64_t call, int32_t resul
 
 void requests_set_handshake_timeout(struct requests *requests, int64_t handshake_ns)
 {
-    requests->server.handshake_ns = handshake_ns;
+    requests->server.handshake_timeout_ns = handshake_ns;
 }
 
 const struct requests_counters *requests_counters(const struct requests *requests)
@@ -112,17 +112,18 @@ const struct requests_counters *requests_counters(const struct requests *request
 
 const char *requests_outcome_name(enum requests_outcome outcome)
 {
-    static const char *const names[REQUESTS_OUTCOMES] = {"done", "refused", "repeated", "failed"};
+    static const char *const names[REQUESTS_OUTCOME_COUNT] = {"done", "refused", "repeated",
+                                                              "failed"};
 
     return names[outcome];
 }
 
 const char *requests_type_name(enum requests_type type)
 {
-    static const char *const names[REQUESTS_TYPES + 1] = {
+    static const char *const names[REQUESTS_TYPE_COUNT + 1] = {
         "echo",         "verb",          "bundle-state", "bundle-offer",
         "bundle-fetch", "bundle-commit", "gc",           "unknown",
     };
 
-    return names[type < REQUESTS_TYPES ? type : REQUESTS_TYPES];
+    return names[type < REQUESTS_TYPE_COUNT ? type : REQUESTS_TYPE_COUNT];
 }

@@ -30,8 +30,8 @@ void requests_free(struct requests *requests); /* Accepts NULL. */
  * Applies new nodes, port and keys. `keys` are the cluster keys, from which subkeys are derived
  * here; the first is used for sending. Without a key, nothing is accepted or sent.
  */
-void requests_apply(struct requests *requests, const struct settings *settings,
-                    const uint8_t (*keys)[32], size_t key_count);
+void requests_apply_settings(struct requests *requests, const struct settings *settings,
+                             const uint8_t (*keys)[32], size_t key_count);
 
 /*
  * Sends a request. Returns 0 or a negative errno. On success, on_reply() is called exactly once,

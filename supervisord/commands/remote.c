@@ -80,11 +80,12 @@ static void handle_request(void *owner, const struct requests_call *request, str
     size_t offset = 0;
 
     if (request->body_bytes >= LINE_BYTES) {
-        send_reply(remote, request->call, WORLD_USAGE, "the line is too long\n");
+        send_reply(remote, request->call_id, WORLD_USAGE, "the line is too long\n");
         return;
     }
     if (!slot) {
-        send_reply(remote, request->call, WORLD_FAILED, "too much is being done for other nodes\n");
+        send_reply(remote, request->call_id, WORLD_FAILED,
+                   "too much is being done for other nodes\n");
         return;
     }
     if (request->body_bytes > 0)
@@ -93,10 +94,10 @@ static void handle_request(void *owner, const struct requests_call *request, str
     log_command(remote, request, slot->line);
     if (line_next(slot->line, request->body_bytes, &offset, &command) != LINE_OK ||
         offset < request->body_bytes || command.count == 0) {
-        send_reply(remote, request->call, WORLD_USAGE, "that is not done for other nodes\n");
+        send_reply(remote, request->call_id, WORLD_USAGE, "that is not done for other nodes\n");
         return;
     }
-    slot->call_number = request->call;
+    slot->call_number = request->call_id;
     slot->call = (struct command_call){.context = remote->context,
                                        .uid = request->uid,
                                        .level = COMMAND_OPERATOR,

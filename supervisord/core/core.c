@@ -384,7 +384,7 @@ static void handle_request(void *owner, const struct requests_call *call, struct
     if (handler->handle)
         handler->handle(handler->owner, call, now);
     else
-        requests_send_reply(core->requests, call->call, -EOPNOTSUPP, NULL, 0);
+        requests_send_reply(core->requests, call->call_id, -EOPNOTSUPP, NULL, 0);
 }
 
 static int open_requests(struct core *core, struct err *err)

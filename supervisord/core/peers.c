@@ -23,14 +23,14 @@
     (3 *                                                                                           \
      NS_PER_S) /* Grace period for drift: a starting node learns its own digest and ours with some delay. */
 
-_Static_assert(PEER_STATUS_REGISTRIES == SETTINGS_REGISTRIES_MAX, "each is told of");
-_Static_assert(PEER_STATUS_PROBES == SETTINGS_SHARED_PROBES_MAX, "who has more is warned");
+_Static_assert(PEER_STATUS_REGISTRIES_MAX == SETTINGS_REGISTRIES_MAX, "each is told of");
+_Static_assert(PEER_STATUS_PROBES_MAX == SETTINGS_SHARED_PROBES_MAX, "who has more is warned");
 _Static_assert(PEER_STATUS_VRIDS > SETTINGS_ROUTERS_MAX, "so is each virtual router");
 
 /* The raw cluster keys, kept only while subkeys are derived. */
 struct cluster_keys {
     size_t count;
-    uint8_t keys[REQUESTS_KEYS][HOST_KEY_BYTES];
+    uint8_t keys[REQUESTS_KEYS_MAX][HOST_KEY_BYTES];
 };
 
 static void add_key(struct core *core, const char *path, bool already_logged,
@@ -74,8 +74,8 @@ void peers_read_key(struct core *core)
     core->world.has_no_key = core->world.settings->node_count >= 2 && keys.count == 0;
     derive_keys(core, &keys);
     if (core->requests)
-        requests_apply(core->requests, core->world.settings,
-                       (const uint8_t(*)[HOST_KEY_BYTES])keys.keys, keys.count);
+        requests_apply_settings(core->requests, core->world.settings,
+                                (const uint8_t(*)[HOST_KEY_BYTES])keys.keys, keys.count);
     sodium_memzero(&keys, sizeof(keys));
 }
 
@@ -93,7 +93,7 @@ static void collect_registries(const struct core *core, struct peer_status *stat
         const struct registry_status *local = &world->registries[i]->status;
         struct peer_status_registry *registry = &status->registries[status->registry_count++];
 
-        registry->name_hash = peer_status_hash(world->registries[i]->settings.params.name);
+        registry->name_hash = peer_status_hash_name(world->registries[i]->settings.params.name);
         memcpy(registry->digest, local->captured_digest, sizeof(registry->digest) - 1);
         registry->state = local->state;
         registry->failed_age_ns = age_ns(core->world.registries[i]->failed_at, now);
@@ -114,10 +114,11 @@ static void collect_probes(const struct probe_set *probes, struct peer_status *s
     for (size_t i = 0; probes && i < probe_set_count(probes); i++) {
         const struct probe_state *state = probe_set_state(probes, i);
 
-        if (state->params.scope != PROBE_SCOPE_SHARED || status->probe_count == PEER_STATUS_PROBES)
+        if (state->params.scope != PROBE_SCOPE_SHARED ||
+            status->probe_count == PEER_STATUS_PROBES_MAX)
             continue;
         status->probes[status->probe_count++] = (struct peer_status_probe){
-            .name_hash = peer_status_hash(state->params.name),
+            .name_hash = peer_status_hash_name(state->params.name),
             .health = (uint8_t)state->health,
             .success_age_ns = age_ns(state->success_started_at, now),
             .failure_age_ns = age_ns(state->failure_started_at, now),
@@ -129,7 +130,7 @@ static void collect_probes(const struct probe_set *probes, struct peer_status *s
 static uint32_t hash_of(const struct world *world, int node)
 {
     return node >= 0 && (size_t)node < world->node_count
-               ? peer_status_hash(world->nodes[node]->settings.name)
+               ? peer_status_hash_name(world->nodes[node]->settings.name)
                : 0;
 }
 
@@ -185,7 +186,7 @@ static void collect_status(const struct core *core, struct peer_status *status, 
     snprintf(status->version, sizeof(status->version), "%s", REGHA_VERSION);
     status->mode = (uint8_t)core->world.operator.mode;
     status->settings_hash = core->world.settings->text_hash;
-    status->wall_s = (uint32_t)(core->world.wall_ns / NS_PER_S);
+    status->wall_clock_s = (uint32_t)(core->world.wall_ns / NS_PER_S);
     status->is_paused = operator_is_paused(&core->world.operator, core->world.wall_ns);
     collect_registries(core, status, now);
     collect_probes(core->world.probes, status, now);
@@ -205,11 +206,11 @@ static struct monotime local_failure_start(const struct probe_set *probes, uint3
     for (size_t i = 0; probes && i < probe_set_count(probes); i++) {
         const struct probe_state *state = probe_set_state(probes, i);
 
-        if (peer_status_hash(state->params.name) == name_hash &&
+        if (peer_status_hash_name(state->params.name) == name_hash &&
             state->health != PROBE_NOT_APPLICABLE)
             return state->failure_started_at;
         if (state->failure_started_at.ns > dependent_failure.ns &&
-            peer_status_hash(state->params.depends) == name_hash)
+            peer_status_hash_name(state->params.depends) == name_hash)
             dependent_failure = state->failure_started_at;
     }
     return dependent_failure;
@@ -231,7 +232,7 @@ static void update_contradictions(const struct probe_set *ours, struct world_nod
                                   const struct peer_status *status, bool had_gap,
                                   struct monotime now)
 {
-    struct monotime since[PEER_STATUS_PROBES] = {{0}};
+    struct monotime since[PEER_STATUS_PROBES_MAX] = {{0}};
 
     for (size_t i = 0; i < status->probe_count; i++) {
         const struct peer_status_probe *theirs = &status->probes[i];
@@ -273,15 +274,15 @@ static bool needs_resend(const struct peer_status *status, const struct peer_sta
 
     if (sent_at.ns == 0 || monotime_since(sent_at, now) >= RESEND_NS)
         return true;
-    for (size_t i = 0; i < PEER_STATUS_REGISTRIES; i++)
+    for (size_t i = 0; i < PEER_STATUS_REGISTRIES_MAX; i++)
         a.registries[i].failed_age_ns = b.registries[i].failed_age_ns = 0;
-    for (size_t i = 0; i < PEER_STATUS_PROBES; i++) {
+    for (size_t i = 0; i < PEER_STATUS_PROBES_MAX; i++) {
         a.probes[i].success_age_ns = b.probes[i].success_age_ns = 0;
         a.probes[i].failure_age_ns = a.probes[i].failure_age_ns < 0 ? -1 : 0;
         b.probes[i].failure_age_ns = b.probes[i].failure_age_ns < 0 ? -1 : 0;
     }
     a.serial = b.serial;
-    a.wall_s = b.wall_s;
+    a.wall_clock_s = b.wall_clock_s;
     return memcmp(&a, &b, sizeof(a)) != 0;
 }
 
@@ -384,7 +385,7 @@ void peers_handle_state(struct core *core, const struct vrrp_peer_state *state, 
     if (node->status_at.ns == 0 || status.serial != node->status.serial) {
         node->status_at = now;
         node->clock_ahead_ns =
-            status.wall_s != 0 ? status.wall_s * NS_PER_S - core->world.wall_ns : 0;
+            status.wall_clock_s != 0 ? status.wall_clock_s * NS_PER_S - core->world.wall_ns : 0;
     }
     core->is_dirty |= affects_verdict(&status, &node->status);
     if (core->world.probes)

@@ -19,7 +19,7 @@ void sources_collect(const struct world *world, struct peer_status *status)
         has_all &= world->routers[i]->is_reported;
         if (source->family == 0 || has_source(status, source))
             continue;
-        has_all &= status->source_count < PEER_STATUS_SOURCES;
+        has_all &= status->source_count < PEER_STATUS_SOURCES_MAX;
         if (has_all)
             status->sources[status->source_count++] = *source;
     }

@@ -34,7 +34,7 @@ struct world_node {
     struct monotime status_at; /* When the serial of that status was first seen; 0 means never. */
     int64_t clock_ahead_ns;    /* How far the node's clock was ahead of ours at that time. */
     /* Per probe in `status`: since when it succeeds on this peer while ours fails. */
-    struct monotime contradicts_since[PEER_STATUS_PROBES];
+    struct monotime contradicts_since[PEER_STATUS_PROBES_MAX];
     /* Rejected frames from this node; for the local node, those from unknown senders. */
     uint64_t rejected[VRRP_FRAME_DROPS];
     /* When the last frame with a different key arrived from this node; 0 means never. */

@@ -24,10 +24,10 @@ static void check_header_round_trip(const uint8_t *bytes, size_t size)
     if (request_frame_parse_header(bytes, size, MAX_BODY_BYTES, &head) != REQUEST_FRAME_ACCEPTED)
         return;
     assert(head.body_bytes <= MAX_BODY_BYTES);
-    request_frame_put_header(&head, encoded);
+    request_frame_encode_header(&head, encoded);
     assert(request_frame_parse_header(encoded, sizeof(encoded), MAX_BODY_BYTES, &head) ==
            REQUEST_FRAME_ACCEPTED);
-    request_frame_put_header(&head, reencoded);
+    request_frame_encode_header(&head, reencoded);
     assert(memcmp(encoded, reencoded, sizeof(encoded)) == 0);
 }
 

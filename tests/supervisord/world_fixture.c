@@ -481,7 +481,7 @@ void world_fixture_set_vip_probe(struct world_fixture *fixture, size_t node_inde
     node->status_at = fixture->now;
     node->status.probe_count = 1;
     node->status.probes[0] =
-        (struct peer_status_probe){peer_status_hash("registry-vip"), (uint8_t)health, 0, 0, 0};
+        (struct peer_status_probe){peer_status_hash_name("registry-vip"), (uint8_t)health, 0, 0, 0};
 }
 
 /* Replaces every `from` in `text` with `to`. The caller frees the result. */

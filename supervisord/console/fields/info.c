@@ -100,10 +100,10 @@ static void emit_commands(const struct metric *metric, struct metric_labels *lab
 
 /* Every request type has a series for "done", and one for each other outcome that has occurred. */
 static void emit_side(const struct metric *metric, const char *side,
-                      const uint64_t counts[REQUESTS_TYPES + 1][REQUESTS_OUTCOMES])
+                      const uint64_t counts[REQUESTS_TYPE_COUNT + 1][REQUESTS_OUTCOME_COUNT])
 {
-    for (int i = 0; i < (REQUESTS_TYPES + 1) * REQUESTS_OUTCOMES; i++) {
-        const int type = i / REQUESTS_OUTCOMES, outcome = i % REQUESTS_OUTCOMES;
+    for (int i = 0; i < (REQUESTS_TYPE_COUNT + 1) * REQUESTS_OUTCOME_COUNT; i++) {
+        const int type = i / REQUESTS_OUTCOME_COUNT, outcome = i % REQUESTS_OUTCOME_COUNT;
         struct metric_labels labels = {0};
 
         if (counts[type][outcome] == 0 && outcome != REQUESTS_DONE)
@@ -197,7 +197,7 @@ static const struct field info_fields[] = {
      FIELD_COUNTER("regha_requests_total", "side, type, result", .emit = emit_requests),
      .help = "Requests between this node and the others, by type and result."},
     {FIELD_COUNTS(COUNTS, requests_counters, rejected, drop_name, REQUEST_FRAME_ACCEPTED + 1,
-                  REQUEST_FRAME_DROPS),
+                  REQUEST_FRAME_DROP_REASON_COUNT),
      .container = requests_of, FIELD_COUNTER("regha_requests_rejected_total", "reason"),
      .help = "Connections between nodes that were closed as invalid, by reason."},
     {VALUE(DURATION, processes[WORLD_REGHAD].state.cpu_ns),

@@ -273,10 +273,10 @@ static void handle_call(void *owner, const struct requests_call *call, struct mo
     struct gc_order order;
 
     if (wire_decode(&gc_message_order, call->body, call->body_bytes, &order, sizeof(order)) < 0)
-        reply_to_node(gate->core, call->call, "the order is not understood");
+        reply_to_node(gate->core, call->call_id, "the order is not understood");
     else
-        gc_gate_handle_order(gate, &order,
-                             (struct gc_gate_client){reply_to_node, gate->core, call->call}, now);
+        gc_gate_handle_order(
+            gate, &order, (struct gc_gate_client){reply_to_node, gate->core, call->call_id}, now);
 }
 
 struct gc_gate *gc_gate_new(struct core *core, const char *dir, struct monotime now)

@@ -269,10 +269,11 @@ static enum role_handover part_in_remote_handover(const struct world *world,
          * back.
          */
         if (router->status.state == VRRP_ACTIVE &&
-            theirs->successor_hash == peer_status_hash(node->settings.name))
+            theirs->successor_hash == peer_status_hash_name(node->settings.name))
             return ROLE_HANDOVER_GIVE;
         return self != SETTINGS_NO_NODE &&
-                       theirs->successor_hash == peer_status_hash(world->settings->nodes[self].name)
+                       theirs->successor_hash ==
+                           peer_status_hash_name(world->settings->nodes[self].name)
                    ? ROLE_HANDOVER_TAKE
                    : ROLE_HANDOVER_ELSEWHERE;
     }

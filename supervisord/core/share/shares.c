@@ -84,7 +84,7 @@ static uint32_t hash_addresses(const struct vrrp_params *params)
     uint32_t hash = 0;
 
     for (size_t i = 0; i < params->address_count; i++)
-        hash += peer_status_hash(address_format_host(&params->addresses[i], text));
+        hash += peer_status_hash_name(address_format_host(&params->addresses[i], text));
     return hash;
 }
 
@@ -95,10 +95,10 @@ build_own_report(const struct world *world, const struct world_share *share, str
 
     return (struct peer_status_share){
         .id = share->id,
-        .serves = share->status.state == KERNEL_SHARE_INSTALLED && share->router->link.up &&
-                  (net->connected || monotime_since(net->changed, now) < NET_RESTART_NS) &&
-                  world->operator.mode == OPERATOR_READY && is_ready(world, share) &&
-                  monotime_reached(share->syn_backoff.until, now),
+        .is_serving = share->status.state == KERNEL_SHARE_INSTALLED && share->router->link.up &&
+                      (net->connected || monotime_since(net->changed, now) < NET_RESTART_NS) &&
+                      world->operator.mode == OPERATOR_READY && is_ready(world, share) &&
+                      monotime_reached(share->syn_backoff.until, now),
         .address = share->status.state <= KERNEL_SHARE_INSTALLED ? share->status.address
                                                                  : (struct address){0},
         .is_reserve = is_reserve(share, now),
@@ -134,7 +134,7 @@ static void apply_report(struct world_share *share, struct world_share_node *nod
         node->report_at = now;
         return;
     }
-    node->report.serves = false;
+    node->report.is_serving = false;
     if (!node->node->self && monotime_since(node->report_at, now) < REPORT_EXPIRY_NS)
         return;
     node->report.address = (struct address){0};
@@ -167,7 +167,7 @@ static enum share_state evaluate_node(const struct world *world, const struct wo
     const bool is_self = node->node->self;
     const struct share_evidence evidence = {
         .has_address = node->report.address.family != 0,
-        .reports_serving = node->report.serves && node->node->settings.weight > 0,
+        .reports_serving = node->report.is_serving && node->node->settings.weight > 0,
         .is_skipped =
             (node->report.is_reserve && has_regular_server(share)) ||
             node->report.addresses_hash != hash_addresses(&share->router->settings.params),
@@ -278,7 +278,7 @@ static void share_nodes_evaluate(struct world *world, struct world_share *share,
 /* Time from activating a bundle until the settings include its port. */
 #define BUNDLE_APPLY_NS (2 * NS_PER_S)
 
-_Static_assert(SETTINGS_SHARES_MAX == KERNEL_SHARES && PEER_STATUS_SHARES == KERNEL_SHARES,
+_Static_assert(SETTINGS_SHARES_MAX == KERNEL_SHARES && PEER_STATUS_SHARES_MAX == KERNEL_SHARES,
                "each is sent, and told of");
 _Static_assert(SETTINGS_NODES_MAX == KERNEL_SHARE_NODES, "so is each node");
 _Static_assert(VRRP_PARAMS_ADDRESSES == KERNEL_SHARE_ADDRESSES, "and each address");
@@ -332,7 +332,7 @@ static void make_share(struct core *core, const struct settings_share *settings,
     share->registry = world_find_registry(world, settings->registry);
     share->node_count = world->node_count;
     for (size_t i = 0; i < world->node_count; i++) {
-        const uint32_t id = peer_status_hash(world->nodes[i]->settings.name);
+        const uint32_t id = peer_status_hash_name(world->nodes[i]->settings.name);
         const struct world_share_node *known = find_node(previous, id);
 
         share->nodes[i] = known ? *known : (struct world_share_node){.id = id, .since = now};

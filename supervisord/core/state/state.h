@@ -56,8 +56,9 @@ struct core {
     bool is_removed;
     bool is_cluster_sent;
     struct requests *requests;
-    struct core_request_handler request_handlers[REQUESTS_TYPES]; /* Registered during startup. */
-    struct vrrp_cluster_goal cluster_sent; /* The last cluster goal sent to regha-vrrp. */
+    struct core_request_handler
+        request_handlers[REQUESTS_TYPE_COUNT]; /* Registered during startup. */
+    struct vrrp_cluster_goal cluster_sent;     /* The last cluster goal sent to regha-vrrp. */
     struct breakers *breakers;
     struct bundles *bundles;
     struct gc_coordinator *gc_coordinator;

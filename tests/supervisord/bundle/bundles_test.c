@@ -103,7 +103,7 @@ static void start_node(struct fixture *fixture, int self)
     struct err err;
 
     assert_int_equal(requests_new(fixture->loop, dispatch, node, &node->requests, &err), 0);
-    requests_apply(node->requests, &node->settings, key, 1);
+    requests_apply_settings(node->requests, &node->settings, key, 1);
     node->world_registry.bundle = (struct world_bundle){.generation = 0};
     node->world_registry.agreement = agreement_new(&node->world_registry);
     node->bundles = bundles_new(fixture->loop, &node->world, node->requests, &node->facts);

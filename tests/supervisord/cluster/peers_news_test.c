@@ -32,8 +32,8 @@ static struct peer_status make_largest_status(size_t nodes)
     status.mode = 2;
     status.is_paused = true;
     status.settings_hash = 0x89abcdef;
-    status.wall_s = 0xfedcba98;
-    for (size_t i = 0; i < PEER_STATUS_REGISTRIES; i++) {
+    status.wall_clock_s = 0xfedcba98;
+    for (size_t i = 0; i < PEER_STATUS_REGISTRIES_MAX; i++) {
         struct peer_status_registry *registry = &status.registries[status.registry_count++];
         registry->name_hash = (uint32_t)(0xe0000000 + i);
         snprintf(registry->digest, sizeof(registry->digest), "%012x", 0xabcdef00 + (unsigned)i);
@@ -41,7 +41,7 @@ static struct peer_status make_largest_status(size_t nodes)
         registry->flags = PEER_STATUS_READY;
         registry->failed_age_ns = i == 0 ? PEER_STATUS_NEVER : (int64_t)i * MS;
     }
-    for (size_t i = 0; i < PEER_STATUS_PROBES; i++)
+    for (size_t i = 0; i < PEER_STATUS_PROBES_MAX; i++)
         status.probes[status.probe_count++] = (struct peer_status_probe){
             (uint32_t)(0xf0000000 + i), 2, PEER_STATUS_NEVER, (int64_t)i * MS, 0};
     for (size_t vrid = 1; vrid < PEER_STATUS_VRIDS; vrid++) {
@@ -61,7 +61,7 @@ static void all_fields_round_trip(void **unused)
     uint8_t bytes[4096];
 
     (void)unused;
-    for (uint32_t i = 0; i < PEER_STATUS_SHARES; i++)
+    for (uint32_t i = 0; i < PEER_STATUS_SHARES_MAX; i++)
         status.shares[status.share_count++] = (struct peer_status_share){
             i,          UINT64_MAX - i, UINT64_C(1) << 40, 0xc0000000 + i, 7, status.sources[i % 2],
             i % 3 == 0, i == 1,         0xabcdef01};
@@ -105,7 +105,7 @@ static void essential_items_fit_into_frame(void **unused)
 {
     static const struct {
         size_t nodes, probes;
-    } rows[] = {{1, PEER_STATUS_PROBES}, {31, 6}};
+    } rows[] = {{1, PEER_STATUS_PROBES_MAX}, {31, 6}};
 
     (void)unused;
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
@@ -206,10 +206,10 @@ static void finds_probe_and_registry_by_name(void **unused)
     struct peer_status status = make_largest_status(1);
 
     (void)unused;
-    status.probes[5].name_hash = peer_status_hash("cluster-read");
+    status.probes[5].name_hash = peer_status_hash_name("cluster-read");
     assert_ptr_equal(peer_status_probe(&status, "cluster-read"), &status.probes[5]);
     assert_null(peer_status_probe(&status, "cluster"));
-    status.registries[15].name_hash = peer_status_hash("mirror");
+    status.registries[15].name_hash = peer_status_hash_name("mirror");
     assert_ptr_equal(peer_status_registry(&status, "mirror"), &status.registries[15]);
     assert_null(peer_status_registry(&status, "r"));
     assert_false(peer_status_digest_differs(&status.registries[1], "0000abcdef01"

@@ -135,12 +135,13 @@ static void exchange(const struct request_link_keys *client, const struct reques
     for (size_t i = 0; i < body_bytes; i++)
         body[i] = (uint8_t)(i * 7 + i / 251);
     send_body(&pair->client, &request_header, body, body_bytes);
-    assert_int_equal(run_until(pair, &pair->server, REQUEST_LINK_HEADER), REQUEST_LINK_HEADER);
+    assert_int_equal(run_until(pair, &pair->server, REQUEST_LINK_HEADER_RECEIVED),
+                     REQUEST_LINK_HEADER_RECEIVED);
     assert_int_equal(pair->server.input.header.uid, 1000);
     assert_int_equal(pair->server.input.header.timeout_ms, 5000);
     assert_memory_equal(pair->server.input.header.id, request_header.id, sizeof(request_header.id));
     assert_int_equal(run_until(pair, &pair->server, REQUEST_LINK_RECEIVED), REQUEST_LINK_RECEIVED);
-    assert_int_equal(pair->server.input.body_used, body_bytes);
+    assert_int_equal(pair->server.input.body_received_bytes, body_bytes);
     if (body_bytes > 0)
         assert_memory_equal(pair->server.input.body, body, body_bytes);
     assert_int_equal(request_link_poll_events(&pair->server), 0);
@@ -150,7 +151,7 @@ static void exchange(const struct request_link_keys *client, const struct reques
     assert_int_equal(request_link_poll_events(&pair->server), LOOP_WRITE);
     assert_int_equal(run_until(pair, &pair->client, REQUEST_LINK_RECEIVED), REQUEST_LINK_RECEIVED);
     assert_int_equal(pair->client.input.header.result, -6);
-    assert_int_equal(pair->client.input.body_used, body_bytes);
+    assert_int_equal(pair->client.input.body_received_bytes, body_bytes);
     if (body_bytes > 0)
         assert_memory_equal(pair->client.input.body, body, body_bytes);
     free(body);
@@ -182,8 +183,8 @@ static void keys_can_be_rotated_node_by_node(void **unused)
 
 static void expect_drop(struct pair *pair, struct request_link *link, enum request_frame_drop drop)
 {
-    assert_int_equal(run_until(pair, link, REQUEST_LINK_HEADER), REQUEST_LINK_FAILED);
-    assert_string_equal(request_frame_drop_name(link->drop), request_frame_drop_name(drop));
+    assert_int_equal(run_until(pair, link, REQUEST_LINK_HEADER_RECEIVED), REQUEST_LINK_FAILED);
+    assert_string_equal(request_frame_drop_name(link->drop_reason), request_frame_drop_name(drop));
     assert_null(link->input.body);
     pair_free(pair);
 }
@@ -232,7 +233,7 @@ static void rejects_replayed_traffic(void **unused)
                      recorded->recorded_bytes[0]);
     assert_int_equal(request_link_run(&next->server), REQUEST_LINK_WOULD_BLOCK);
     assert_int_equal(request_link_run(&next->server), REQUEST_LINK_FAILED);
-    assert_int_equal(next->server.drop, REQUEST_FRAME_AUTH_FAILED);
+    assert_int_equal(next->server.drop_reason, REQUEST_FRAME_AUTH_FAILED);
     pair_free(next);
     next = pair_new(&old_key, &old_key, &endpoints);
     send_body(&next->client, &request_header, NULL, 0);
@@ -245,7 +246,7 @@ static void rejects_replayed_traffic(void **unused)
         while ((event = request_link_run(&next->client)) == REQUEST_LINK_SENT)
             ;
     assert_int_equal(event, REQUEST_LINK_FAILED);
-    assert_int_equal(next->client.drop, REQUEST_FRAME_AUTH_FAILED);
+    assert_int_equal(next->client.drop_reason, REQUEST_FRAME_AUTH_FAILED);
     pair_free(next);
     pair_free(recorded);
 }
@@ -292,7 +293,7 @@ static void rejects_any_modified_byte(void **unused)
          * With an increased length field the link waits for more data, which the caller's deadline
          * handles.
          */
-        assert_true(pair->server.drop != REQUEST_FRAME_ACCEPTED ||
+        assert_true(pair->server.drop_reason != REQUEST_FRAME_ACCEPTED ||
                     (i >= hello && i < hello + REQUEST_FRAME_LENGTH_BYTES));
         pair_free(pair);
     }
@@ -305,7 +306,8 @@ static void early_eof_is_reported_as_truncated(void **unused)
 
     (void)unused;
     send_body(&pair->client, &request_header, body, sizeof(body));
-    assert_int_equal(run_until(pair, &pair->server, REQUEST_LINK_HEADER), REQUEST_LINK_HEADER);
+    assert_int_equal(run_until(pair, &pair->server, REQUEST_LINK_HEADER_RECEIVED),
+                     REQUEST_LINK_HEADER_RECEIVED);
     assert_int_equal(shutdown(pair->server_fd, SHUT_WR), 0);
     enum request_link_event event;
     while ((event = request_link_run(&pair->server)) == REQUEST_LINK_WOULD_BLOCK)
@@ -316,7 +318,7 @@ static void early_eof_is_reported_as_truncated(void **unused)
     assert_int_equal(send(pair->server_fd, "RGRQ", 4, 0), 4);
     assert_int_equal(shutdown(pair->server_fd, SHUT_WR), 0);
     assert_int_equal(request_link_run(&pair->server), REQUEST_LINK_FAILED);
-    assert_int_equal(pair->server.drop, REQUEST_FRAME_TRUNCATED);
+    assert_int_equal(pair->server.drop_reason, REQUEST_FRAME_TRUNCATED);
     pair_free(pair);
 }
 
@@ -327,7 +329,7 @@ static void rejects_oversized_body(void **unused)
 
     (void)unused;
     send_body(&pair->client, &request_header, body, sizeof(body));
-    expect_drop(pair, &pair->server, REQUEST_FRAME_LENGTH);
+    expect_drop(pair, &pair->server, REQUEST_FRAME_BAD_LENGTH);
 }
 
 /* The length field of a record is not encrypted, so it must be checked against the buffer size. */
@@ -341,11 +343,12 @@ static void rejects_invalid_record_length(void **unused)
         struct pair *pair = pair_new(&old_key, &old_key, &endpoints);
         uint8_t length[REQUEST_FRAME_LENGTH_BYTES];
 
-        (void)run_until(pair, &pair->server, REQUEST_LINK_HEADER); /* Exchange the hellos. */
+        (void)run_until(pair, &pair->server,
+                        REQUEST_LINK_HEADER_RECEIVED); /* Exchange the hellos. */
         assert_true(pair->server.input.has_hello);
-        request_frame_put_length(lengths[i], length);
+        request_frame_encode_length(lengths[i], length);
         assert_int_equal(send(pair->server_fd, length, sizeof(length), 0), sizeof(length));
-        expect_drop(pair, &pair->server, REQUEST_FRAME_LENGTH);
+        expect_drop(pair, &pair->server, REQUEST_FRAME_BAD_LENGTH);
     }
 }
 
@@ -355,7 +358,7 @@ static void send_record(const struct pair *pair, uint64_t number, const uint8_t 
     uint8_t bytes[REQUEST_FRAME_LENGTH_BYTES + 200 + REQUEST_CRYPTO_TAG_BYTES];
     const size_t total_bytes = REQUEST_FRAME_LENGTH_BYTES + plain_bytes + REQUEST_CRYPTO_TAG_BYTES;
 
-    request_frame_put_length(plain_bytes, bytes);
+    request_frame_encode_length(plain_bytes, bytes);
     request_crypto_encrypt(&pair->client.session.to_server, number, plain, plain_bytes,
                            bytes + REQUEST_FRAME_LENGTH_BYTES);
     assert_int_equal(send(pair->server_fd, bytes, total_bytes, 0), total_bytes);
@@ -371,15 +374,15 @@ static void rejects_body_longer_than_announced(void **unused)
 
     (void)unused;
     head.body_bytes = 10;
-    request_frame_put_header(&head, bytes);
-    (void)run_until(pair, &pair->server, REQUEST_LINK_HEADER); /* Exchange the hellos. */
+    request_frame_encode_header(&head, bytes);
+    (void)run_until(pair, &pair->server, REQUEST_LINK_HEADER_RECEIVED); /* Exchange the hellos. */
     send_record(pair, 0, bytes, sizeof(bytes));
-    assert_int_equal(request_link_run(&pair->server), REQUEST_LINK_HEADER);
+    assert_int_equal(request_link_run(&pair->server), REQUEST_LINK_HEADER_RECEIVED);
     send_record(pair, 1, body, 4);
     assert_int_equal(request_link_run(&pair->server), REQUEST_LINK_WOULD_BLOCK);
     send_record(pair, 2, body, 7);
     assert_int_equal(request_link_run(&pair->server), REQUEST_LINK_FAILED);
-    assert_int_equal(pair->server.drop, REQUEST_FRAME_LENGTH);
+    assert_int_equal(pair->server.drop_reason, REQUEST_FRAME_BAD_LENGTH);
     pair_free(pair);
 }
 
@@ -391,7 +394,7 @@ static void validates_hello(void **unused)
         enum request_frame_drop drop;
     } rows[] = {
         {"another protocol", "GET / HT", REQUEST_FRAME_BAD_HELLO},
-        {"another major version", {'R', 'G', 'R', 'Q', 2, 0}, REQUEST_FRAME_VERSION},
+        {"another major version", {'R', 'G', 'R', 'Q', 2, 0}, REQUEST_FRAME_BAD_VERSION},
         {"a later minor version", {'R', 'G', 'R', 'Q', 1, 9}, REQUEST_FRAME_ACCEPTED},
     };
 
@@ -409,7 +412,7 @@ static void validates_hello(void **unused)
     uint8_t zero[REQUEST_FRAME_HELLO_BYTES] = {'R', 'G', 'R', 'Q', 1};
     assert_int_equal(send(pair->server_fd, zero, sizeof(zero), 0), sizeof(zero));
     assert_int_equal(request_link_run(&pair->server), REQUEST_LINK_FAILED);
-    assert_int_equal(pair->server.drop, REQUEST_FRAME_BAD_HELLO);
+    assert_int_equal(pair->server.drop_reason, REQUEST_FRAME_BAD_HELLO);
     pair_free(pair);
 }
 
@@ -425,7 +428,7 @@ static void replies_with_own_version_on_mismatch(void **unused)
     (void)unused;
     assert_int_equal(send(pair->server_fd, hello, sizeof(hello), 0), sizeof(hello));
     assert_int_equal(request_link_run(&pair->server), REQUEST_LINK_FAILED);
-    assert_int_equal(pair->server.drop, REQUEST_FRAME_VERSION);
+    assert_int_equal(pair->server.drop_reason, REQUEST_FRAME_BAD_VERSION);
     assert_int_equal(recv(pair->server_fd, hello, sizeof(hello), MSG_DONTWAIT), sizeof(hello));
     assert_int_equal(hello[4], REQUEST_FRAME_MAJOR);
     pair_free(pair);
@@ -436,7 +439,7 @@ static void write_header_of_length(uint8_t *bytes, size_t length_bytes)
 {
     uint8_t ours[REQUEST_FRAME_HEADER_BYTES];
 
-    request_frame_put_header(&request_header, ours);
+    request_frame_encode_header(&request_header, ours);
     memset(bytes, 0xff, length_bytes);
     memcpy(bytes, ours, MIN(length_bytes, sizeof(ours)));
     bytes[2] = (uint8_t)(length_bytes - 4);
@@ -453,10 +456,10 @@ static void accepts_newer_minor_version(void **unused)
     pair->client.endpoints.client_hello[5] = REQUEST_FRAME_MINOR + 1;
     memcpy(pair->client.output.bytes, pair->client.endpoints.client_hello,
            REQUEST_FRAME_HELLO_BYTES);
-    (void)run_until(pair, &pair->server, REQUEST_LINK_HEADER); /* Exchange the hellos. */
+    (void)run_until(pair, &pair->server, REQUEST_LINK_HEADER_RECEIVED); /* Exchange the hellos. */
     write_header_of_length(bytes, sizeof(bytes));
     send_record(pair, 0, bytes, sizeof(bytes));
-    assert_int_equal(request_link_run(&pair->server), REQUEST_LINK_HEADER);
+    assert_int_equal(request_link_run(&pair->server), REQUEST_LINK_HEADER_RECEIVED);
     assert_int_equal(pair->server.input.header.uid, request_header.uid);
     assert_int_equal(request_link_run(&pair->server), REQUEST_LINK_RECEIVED);
     pair_free(pair);
@@ -485,9 +488,9 @@ static void parses_shorter_and_longer_headers(void **unused)
     assert_int_equal(head.uid, request_header.uid);
     bytes[1]++;
     assert_int_equal(request_frame_parse_header(bytes, sizeof(bytes), 10, &head),
-                     REQUEST_FRAME_VERSION);
+                     REQUEST_FRAME_BAD_VERSION);
     const struct request_frame_header odd = {.kind = REQUEST_FRAME_REPLY, .result = INT32_MIN};
-    request_frame_put_header(&odd, bytes);
+    request_frame_encode_header(&odd, bytes);
     assert_int_equal(request_frame_parse_header(bytes, REQUEST_FRAME_HEADER_BYTES, 10, &head),
                      REQUEST_FRAME_MALFORMED);
 }

@@ -79,7 +79,7 @@ static void handle_call(void *owner, const struct requests_call *call, struct mo
     node->calls++;
     node->last_call = *call;
     if (!node->withholds_reply)
-        requests_send_reply(node->requests, call->call, 3, call->body, call->body_bytes);
+        requests_send_reply(node->requests, call->call_id, 3, call->body, call->body_bytes);
 }
 
 static void handle_answer(void *owner, const struct requests_reply *reply, struct monotime now)
@@ -130,7 +130,7 @@ static struct fixture *fixture_new(void)
                                            .cluster.port = fixture->port};
         assert_int_equal(requests_new(fixture->loop, handle_call, node, &node->requests, &err), 0);
         if (i < 2)
-            requests_apply(node->requests, &node->settings, key, 1);
+            requests_apply_settings(node->requests, &node->settings, key, 1);
     }
     return fixture;
 }
@@ -229,7 +229,7 @@ static void rejects_unknown_request_type(void **unused)
     struct fixture *fixture = fixture_new();
 
     (void)unused;
-    assert_int_equal(send_and_wait(fixture, 0, 1, REQUESTS_TYPES + 3, "?"), -EOPNOTSUPP);
+    assert_int_equal(send_and_wait(fixture, 0, 1, REQUESTS_TYPE_COUNT + 3, "?"), -EOPNOTSUPP);
     assert_int_equal(fixture->nodes[1].calls, 0);
     fixture_free(fixture);
 }
@@ -248,11 +248,11 @@ static void reports_why_request_failed(void **unused)
     assert_int_equal(send_request(fixture, 0, &unanswered, 50 * NS_PER_MS), 0);
     run(fixture);
     assert_int_equal(fixture->result, -ETIMEDOUT);
-    requests_send_reply(fixture->nodes[1].requests, fixture->nodes[1].last_call.call, 0, NULL,
+    requests_send_reply(fixture->nodes[1].requests, fixture->nodes[1].last_call.call_id, 0, NULL,
                         0); /* The reply comes after the timeout. */
     assert_int_equal(send_text(fixture, 0, 1, REQUESTS_COMMAND, ""), 0);
     fixture->nodes[0].settings.node_count = 1; /* The peer is removed from the settings. */
-    requests_apply(fixture->nodes[0].requests, &fixture->nodes[0].settings, key, 1);
+    requests_apply_settings(fixture->nodes[0].requests, &fixture->nodes[0].settings, key, 1);
     run(fixture);
     assert_int_equal(fixture->result, -ECANCELED);
     fixture_free(fixture);
@@ -282,7 +282,7 @@ static void detects_major_version_mismatch(void **unused)
         _exit(is_greeted && send(fd, hello, sizeof(hello), 0) == sizeof(hello) ? 0 : 1);
     }
     assert_int_equal(send_and_wait(fixture, 0, 2, REQUESTS_ECHO, "x"), -EPROTONOSUPPORT);
-    assert_int_equal(*rejected_counter(fixture, 0, REQUEST_FRAME_VERSION), 1);
+    assert_int_equal(*rejected_counter(fixture, 0, REQUEST_FRAME_BAD_VERSION), 1);
     assert_int_equal(waitpid(child, NULL, 0), child);
     close(listen_fd);
     fixture_free(fixture);
@@ -294,10 +294,10 @@ static void accepts_only_configured_keys(void **unused)
     struct fixture *fixture = fixture_new();
 
     (void)unused;
-    requests_apply(fixture->nodes[2].requests, &fixture->nodes[2].settings, other_key, 1);
+    requests_apply_settings(fixture->nodes[2].requests, &fixture->nodes[2].settings, other_key, 1);
     assert_int_equal(send_and_wait(fixture, 2, 1, REQUESTS_ECHO, "x"), -EPROTO);
     assert_true(*rejected_counter(fixture, 1, REQUEST_FRAME_AUTH_FAILED) > 0);
-    requests_apply(fixture->nodes[1].requests, &fixture->nodes[1].settings, both_keys, 2);
+    requests_apply_settings(fixture->nodes[1].requests, &fixture->nodes[1].settings, both_keys, 2);
     assert_int_equal(send_and_wait(fixture, 2, 1, REQUESTS_ECHO, "x"), 0);
     assert_int_equal(send_and_wait(fixture, 0, 1, REQUESTS_ECHO, "x"), 0);
     fixture_free(fixture);
@@ -345,7 +345,7 @@ static void idle_connections_do_not_block_peers(void **unused)
     requests_set_handshake_timeout(fixture->nodes[1].requests, 20 * NS_PER_MS);
     const int slow = connect_from(fixture, 1);
     assert_int_equal(send(slow, "RGRQ", 4, 0), 4);
-    run_until(fixture, rejected_counter(fixture, 1, REQUEST_FRAME_SLOW), 1);
+    run_until(fixture, rejected_counter(fixture, 1, REQUEST_FRAME_TIMED_OUT), 1);
     close(slow);
     for (int i = 0; i < 40; i++)
         close(fds[i]);
@@ -355,7 +355,7 @@ static void idle_connections_do_not_block_peers(void **unused)
 /* Sends a raw request with the given ID. Returns the result, or -1 if there is no reply yet. */
 static int send_raw_request(struct fixture *fixture, const char *id, uint32_t timeout_ms)
 {
-    const struct request_link_keys keys_of_link = {1, {request_crypto_subkey(key[0])}};
+    const struct request_link_keys keys_of_link = {1, {request_crypto_derive_subkey(key[0])}};
     const struct request_crypto_endpoints ends = {
         fixture->node_settings[0].address, fixture->node_settings[1].address, {0}, {0}};
     struct request_frame_header head = {
@@ -404,7 +404,8 @@ static void repeated_request_is_executed_once(void **unused)
     fixture->nodes[1].withholds_reply = true;
     assert_int_equal(send_raw_request(fixture, "three", 5000), -1);
     assert_int_equal(fixture->nodes[1].calls, 3);
-    requests_send_reply(fixture->nodes[1].requests, fixture->nodes[1].last_call.call, 4, NULL, 0);
+    requests_send_reply(fixture->nodes[1].requests, fixture->nodes[1].last_call.call_id, 4, NULL,
+                        0);
     assert_int_equal(send_raw_request(fixture, "three", 5000), 4);
     assert_int_equal(fixture->nodes[1].calls, 3);
     fixture_free(fixture);

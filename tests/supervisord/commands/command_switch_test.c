@@ -92,7 +92,7 @@ static void rejects_ineligible_successor(void **unused)
     expect("switchover registry to n1", WORLD_PRECONDITION, "it is a witness");
     n1->settings.witness = false;
     n1->status.registry_count = 1;
-    n1->status.registries[0].name_hash = peer_status_hash("registry");
+    n1->status.registries[0].name_hash = peer_status_hash_name("registry");
     n1->status.routers[51].flags = 0;
     expect("switchover registry to n1", WORLD_PRECONDITION, "its registry failed there");
     n1->status.routers[51].flags = PEER_STATUS_ELIGIBLE;
@@ -139,7 +139,7 @@ static void switchover_waits_until_successor_serves(void **unused)
     fixture->routers[0].status.state = VRRP_BACKUP;
     fixture->routers[0].status.active = n4->settings.address;
     n4->status.registry_count = 1;
-    n4->status.registries[0].name_hash = peer_status_hash("registry");
+    n4->status.registries[0].name_hash = peer_status_hash_name("registry");
     expect(NULL, COMMAND_PENDING, "");
     n4->status.registries[0].flags = PEER_STATUS_READY;
     expect(NULL, WORLD_DONE, "virtual router registry is held by n4 after 0 s");

@@ -52,7 +52,7 @@ static void dispatch(void *owner, const struct requests_call *call, struct monot
     if (handler->handle)
         handler->handle(handler->owner, call, now);
     else
-        requests_send_reply(core->requests, call->call, -EOPNOTSUPP, NULL, 0);
+        requests_send_reply(core->requests, call->call_id, -EOPNOTSUPP, NULL, 0);
 }
 
 static int find_free_port(const struct address *address)
@@ -89,7 +89,7 @@ static void node_init(struct fixture *fixture, int self, int port)
     node->desk.core = &node->core;
     assert_int_equal(requests_new(fixture->loop, dispatch, &node->core, &node->core.requests, &err),
                      0);
-    requests_apply(node->core.requests, &node->settings, key, 1);
+    requests_apply_settings(node->core.requests, &node->settings, key, 1);
     assert_int_equal(remote_new(&node->desk, &node->remote, &err), 0);
 }
 
@@ -251,7 +251,7 @@ static void reports_why_remote_command_failed(void **unused)
     (void)unused;
     fixture->nodes[1].core.request_handlers[REQUESTS_COMMAND].handle = NULL;
     expect(fixture, "ready n2", WORLD_FAILED, "n2 cannot do that");
-    requests_apply(fixture->nodes[1].core.requests, &fixture->nodes[1].settings, key, 0);
+    requests_apply_settings(fixture->nodes[1].core.requests, &fixture->nodes[1].settings, key, 0);
     expect(fixture, "ready n2", WORLD_PRECONDITION, "n2 cannot be asked: Connection refused");
     fixture_free(fixture);
 }

@@ -359,7 +359,7 @@ static void test_down_if_no_node_can_read_storage(void **state)
     other->status_at = fixture.now;
     other->status.probe_count = 1;
     other->status.probes[0] =
-        (struct peer_status_probe){peer_status_hash("minio-read"), PROBE_UP, 0, -1, 0};
+        (struct peer_status_probe){peer_status_hash_name("minio-read"), PROBE_UP, 0, -1, 0};
     expect_issue(1, "probe minio-read (minio, shared) is down");
     other->status.probes[0].health = PROBE_DOWN;
     expect_issue(
@@ -415,7 +415,7 @@ static void test_reports_vip_that_peers_cannot_reach(void **state)
             peer->status_at = fixture.now;
             peer->status.probe_count = 1;
             peer->status.probes[0] = (struct peer_status_probe){
-                peer_status_hash("registry-vip"), (uint8_t)rows[i].seen[node], 0, 0, 0};
+                peer_status_hash_name("registry-vip"), (uint8_t)rows[i].seen[node], 0, 0, 0};
         }
         expect_issue(rows[i].want, rows[i].line);
     }
@@ -439,7 +439,7 @@ static void test_reports_what_blocks_pulls(void **state)
     fixture.peers[0].status_at = fixture.now;
     fixture.peers[0].status.probe_count = 1;
     fixture.peers[0].status.probes[0] = (struct peer_status_probe){
-        peer_status_hash(local_probe->params.name), PROBE_UP, 0, -1, PROBE_BLOCKER_REDIRECT};
+        peer_status_hash_name(local_probe->params.name), PROBE_UP, 0, -1, PROBE_BLOCKER_REDIRECT};
     expect_issue(1, "may fail at its virtual address: blobs are redirected to a server");
     fixture.peers[0].status.probes[0].health = PROBE_DOWN;
     fixture.peers[0].status.probes[0].blocker = UINT8_MAX;

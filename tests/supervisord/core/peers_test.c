@@ -337,7 +337,8 @@ static void status_covers_max_routers_and_registries(void **unused)
             (struct handover){.phase = HANDOVER_RELEASING, .successor = 1};
     deliver_heartbeat(n1, n2, true);
     for (size_t vrid = 1; vrid <= SETTINGS_ROUTERS_MAX; vrid++)
-        assert_int_equal(n2->nodes[0].status.routers[vrid].successor_hash, peer_status_hash("n2"));
+        assert_int_equal(n2->nodes[0].status.routers[vrid].successor_hash,
+                         peer_status_hash_name("n2"));
     probe_set_free(n1->core.world.probes);
     loop_free(loop);
     free(n1_config);
@@ -431,8 +432,8 @@ static void peer_storage_success_shows_failure_is_local(void **unused)
     assert_int_equal(probe_set_apply(core->world.probes, params, 2, &err), 0);
     probe_set_applicable(core->world.probes, 0, false, monotime_now());
     assert_int_equal(loop_run(core->loop), 0);
-    status.probes[0] =
-        (struct peer_status_probe){peer_status_hash("store"), PROBE_UP, 0, PEER_STATUS_NEVER, 0};
+    status.probes[0] = (struct peer_status_probe){peer_status_hash_name("store"), PROBE_UP, 0,
+                                                  PEER_STATUS_NEVER, 0};
     state.blob_bytes = (uint16_t)peer_status_encode(&status, state.blob, sizeof(state.blob));
     peers_handle_state(core, &state, monotime_add(monotime_now(), 5 * NS_PER_S));
     assert_int_not_equal(n2->nodes[0].contradicts_since[0].ns, 0);

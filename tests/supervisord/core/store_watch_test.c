@@ -51,9 +51,10 @@ static void test_failing_peer_needs_newer_success(void **unused)
 
         snprintf(state.params.name, sizeof(state.params.name), "store");
         node.status.probe_count = 1;
-        node.status.probes[0] = (struct peer_status_probe){.name_hash = peer_status_hash("store"),
-                                                           .health = PROBE_UP,
-                                                           .failure_age_ns = row->failure_age_ns};
+        node.status.probes[0] =
+            (struct peer_status_probe){.name_hash = peer_status_hash_name("store"),
+                                       .health = PROBE_UP,
+                                       .failure_age_ns = row->failure_age_ns};
         if (store_watch_peer_needs_proof(&world, &state, now) != row->needs_proof)
             fail_msg("%s", row->rule);
     }
