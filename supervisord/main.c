@@ -207,7 +207,7 @@ static void handle_settings_change(void *owner)
     const struct settings *settings = daemon->core.world.settings;
     struct err err;
 
-    if (control_apply(daemon->control, settings->control.socket, &err) < 0)
+    if (control_apply_path(daemon->control, settings->control.socket, &err) < 0)
         log_err("the control socket stays where it was", "reason=\"%s\"", err.text);
     open_http(daemon);
 }

@@ -6,21 +6,21 @@
 #include "supervisord/commands/table.h"
 #include "supervisord/core/state/launcher.h"
 
-#define PUBLISH_WAIT_NS (20 * NS_PER_S)
+#define PUBLISH_TIMEOUT_NS (20 * NS_PER_S)
 /* The launcher allows 2 s per read of the files, and first waits for a read in progress. */
-#define FILES_WAIT_NS (10 * NS_PER_S)
+#define FILE_READ_TIMEOUT_NS (10 * NS_PER_S)
 
 static struct world_registry *find_registry(struct command_call *call)
 {
     return command_call_find_registry(call, call->argument_count > 0 ? call->arguments[0] : NULL);
 }
 
-static const char *name_of(const struct world_registry *registry)
+static const char *registry_name(const struct world_registry *registry)
 {
     return registry->settings.params.name;
 }
 
-static int read_files(struct command_call *call, command_handler *on_read)
+static int request_file_read(struct command_call *call, command_handler *on_read)
 {
     struct world_registry *registry = find_registry(call);
     struct err err;
@@ -29,8 +29,9 @@ static int read_files(struct command_call *call, command_handler *on_read)
         return WORLD_USAGE;
     if (launcher_read_files(call->context->core, registry, &call->read_serial, &err) < 0)
         return command_call_end(call, WORLD_PRECONDITION, "%s", err.text);
-    return command_call_wait(call, on_read, FILES_WAIT_NS,
-                             "regha-launcher reads the files of registry %s", name_of(registry));
+    return command_call_wait(call, on_read, FILE_READ_TIMEOUT_NS,
+                             "regha-launcher reads the files of registry %s",
+                             registry_name(registry));
 }
 
 /*
@@ -48,7 +49,7 @@ static struct world_registry *find_reread_registry(struct command_call *call, in
         return registry;
     *ret_result =
         command_call_end(call, WORLD_PRECONDITION, "the files of registry %s cannot be read: %s",
-                         name_of(registry), registry->status.capture_error);
+                         registry_name(registry), registry->status.capture_error);
     return NULL;
 }
 
@@ -65,7 +66,7 @@ static int write_diff(struct command_call *call)
     return WORLD_DONE;
 }
 
-static int poll_published(struct command_call *call)
+static int poll_publish_result(struct command_call *call)
 {
     const struct world_registry *registry = find_registry(call);
 
@@ -91,7 +92,8 @@ static int start_publish(struct command_call *call, struct world_registry *regis
         return command_call_end(call, WORLD_DONE, "nothing to publish: %s", err.text);
     if (r < 0)
         return command_call_end(call, WORLD_PRECONDITION, "not published: %s", err.text);
-    return command_call_wait(call, poll_published, PUBLISH_WAIT_NS, "the nodes agree on it");
+    return command_call_wait(call, poll_publish_result, PUBLISH_TIMEOUT_NS,
+                             "the nodes agree on it");
 }
 
 static int publish_files(struct command_call *call)
@@ -103,34 +105,34 @@ static int publish_files(struct command_call *call)
 }
 
 /* Reads the files a second time, because the new configuration may reference different files. */
-static int read_again(struct command_call *call, command_handler *on_read)
+static int request_second_file_read(struct command_call *call, command_handler *on_read)
 {
     const struct world_registry *registry = find_registry(call);
 
     if (!registry)
         return WORLD_FAILED;
     return registry->status.read_serial < call->read_serial ? COMMAND_PENDING
-                                                            : read_files(call, on_read);
+                                                            : request_file_read(call, on_read);
 }
 
 static int reread_then_diff(struct command_call *call)
 {
-    return read_again(call, write_diff);
+    return request_second_file_read(call, write_diff);
 }
 
 static int reread_then_publish(struct command_call *call)
 {
-    return read_again(call, publish_files);
+    return request_second_file_read(call, publish_files);
 }
 
 int command_bundle_diff(struct command_call *call)
 {
-    return read_files(call, reread_then_diff);
+    return request_file_read(call, reread_then_diff);
 }
 
 int command_bundle_publish(struct command_call *call)
 {
-    return read_files(call, reread_then_publish);
+    return request_file_read(call, reread_then_publish);
 }
 
 int command_bundle_rollback(struct command_call *call)

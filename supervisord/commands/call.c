@@ -5,12 +5,12 @@
 
 #include "base/edit.h"
 
-int command_call_wait(struct command_call *call, command_handler *is_done, int64_t timeout_ns,
+int command_call_wait(struct command_call *call, command_handler *poll_result, int64_t timeout_ns,
                       const char *format, ...)
 {
     va_list args;
 
-    call->wait.is_done = is_done;
+    call->wait.poll_result = poll_result;
     call->wait.deadline = monotime_add(call->now, timeout_ns);
     va_start(args, format);
     vsnprintf(call->wait.description, sizeof(call->wait.description), format, args);
@@ -29,7 +29,8 @@ int command_call_end(struct command_call *call, int result, const char *format, 
     return result;
 }
 
-const char *command_call_elapsed(const struct command_call *call, char text[DISPLAY_DURATION_BYTES])
+const char *command_call_format_elapsed(const struct command_call *call,
+                                        char text[DISPLAY_DURATION_BYTES])
 {
     return display_duration(monotime_since(call->started_at, call->now), text);
 }
@@ -37,20 +38,21 @@ const char *command_call_elapsed(const struct command_call *call, char text[DISP
 struct world_registry *command_call_find_registry(struct command_call *call, const char *name)
 {
     const struct world *world = &call->context->core->world;
-    struct world_registry *found = name                         ? world_find_registry(world, name)
-                                   : world->registry_count == 1 ? world->registries[0]
-                                                                : NULL;
-    const char *nearest = NULL;
+    struct world_registry *registry = name ? world_find_registry(world, name)
+                                      : world->registry_count == 1 ? world->registries[0]
+                                                                   : NULL;
+    const char *nearest_name = NULL;
 
-    if (found)
-        return found;
+    if (registry)
+        return registry;
     for (size_t i = 0; name && i < world->registry_count; i++)
-        nearest = edit_pick_closer(name, nearest, world->registries[i]->settings.params.name);
+        nearest_name =
+            edit_pick_closer(name, nearest_name, world->registries[i]->settings.params.name);
     if (!name)
         fputs("which registry? see show registries\n", call->out);
     else
         fprintf(call->out, "there is no registry \"%.60s\"%s%s\n", name,
-                nearest ? ", the nearest name is " : "; see show registries",
-                nearest ? nearest : "");
+                nearest_name ? ", the nearest name is " : "; see show registries",
+                nearest_name ? nearest_name : "");
     return NULL;
 }

@@ -22,10 +22,10 @@
 #include "supervisord/core/core.h"
 
 enum command_level {
-    COMMAND_NOBODY,
-    COMMAND_USER,     /* May view the state. */
-    COMMAND_OPERATOR, /* May change what is running. */
-    COMMAND_ADMIN,    /* May change the configuration. */
+    COMMAND_LEVEL_NONE,
+    COMMAND_LEVEL_USER,     /* May view the state. */
+    COMMAND_LEVEL_OPERATOR, /* May change what is running. */
+    COMMAND_LEVEL_ADMIN,    /* May change the configuration. */
 };
 
 #define COMMAND_GROUP_USER     PROCESS_GROUP
@@ -35,7 +35,7 @@ struct command_context {
     struct core *core;
     /* Counter values at the last `clear counters`; NULL if there was none. */
     struct show_baseline *baseline;
-    struct log_limit denials;
+    struct log_limit denial_log_limit;
     int forwarded_count; /* Number of commands pending on other nodes. */
 };
 
@@ -50,9 +50,9 @@ typedef int command_handler(struct command_call *call);
 
 /* Which node executes the command. */
 enum command_location {
-    COMMAND_HERE,
-    COMMAND_AT_NODE,   /* The node named in an argument, or else this one. */
-    COMMAND_AT_ACTIVE, /* The Active node, which the handler determines. */
+    COMMAND_RUNS_LOCALLY,
+    COMMAND_RUNS_ON_NAMED_NODE,  /* The node named in an argument, or else this one. */
+    COMMAND_RUNS_ON_ACTIVE_NODE, /* The Active node, which the handler determines. */
 };
 
 /*
@@ -68,12 +68,12 @@ struct command_row {
     bool is_mutating;
     enum command_location location;
     command_handler *run; /* If NULL, the command shows the table `what` and accepts -j. */
-    enum show_topic what;
+    enum show_topic topic;
     const char *help;
 };
 
 struct command_wait {
-    command_handler *is_done; /* NULL unless the command is pending. */
+    command_handler *poll_result; /* NULL unless the command is pending. */
     struct monotime deadline;
     char description[128]; /* What the command waits for; shown as progress and on timeout. */
 };
@@ -84,10 +84,10 @@ struct command_call {
     struct command_context *context;
     uid_t uid; /* User who issued the command, on this or another node. */
     enum command_level level;
-    bool is_remote;   /* The command came from another node. */
-    bool prompt;      /* Keep the connection open and print a prompt after each line. */
-    bool exit_status; /* End each reply with "# rc=N". */
-    bool quit;
+    bool is_remote;          /* The command came from another node. */
+    bool shows_prompt;       /* Keep the connection open and print a prompt after each line. */
+    bool prints_exit_status; /* End each reply with "# rc=N". */
+    bool should_quit;
 
     /* The running command. Its words point into the connection's line buffer. */
     const struct command_row *row;
@@ -95,7 +95,7 @@ struct command_call {
     struct line_command command;
     size_t argument_count; /* Number of arguments. */
     char **arguments;
-    bool json;
+    bool is_json;
     struct monotime started_at, now;
     struct command_wait wait;
 
@@ -108,8 +108,8 @@ struct command_call {
 
     /* The output, complete once the command has finished. */
     FILE *out;
-    char *text;
-    size_t text_bytes;
+    char *output_text;
+    size_t output_bytes;
 };
 
 /*
@@ -117,7 +117,7 @@ struct command_call {
  * WORLD_TIMEOUT after `timeout_ns`.
  */
 __attribute__((format(printf, 4, 5))) int command_call_wait(struct command_call *call,
-                                                            command_handler *is_done,
+                                                            command_handler *poll_result,
                                                             int64_t timeout_ns, const char *format,
                                                             ...);
 
@@ -126,8 +126,8 @@ __attribute__((format(printf, 3, 4))) int command_call_end(struct command_call *
                                                            const char *format, ...);
 
 /* Formats the time that the command has taken so far. */
-const char *command_call_elapsed(const struct command_call *call,
-                                 char text[DISPLAY_DURATION_BYTES]);
+const char *command_call_format_elapsed(const struct command_call *call,
+                                        char text[DISPLAY_DURATION_BYTES]);
 
 /*
  * Returns the registry `name`, or the only registry if `name` is NULL. If there is no match, writes

@@ -22,7 +22,7 @@ int command_run(struct command_call *call, const struct line_command *command, s
 int command_poll(struct command_call *call, struct monotime now);
 
 /* Cleans up when the connection closes, possibly in the middle of a command. */
-void command_drop(struct command_call *call);
+void command_cleanup(struct command_call *call);
 
 /* Counts a line that is not a valid command. */
 void command_count_error(struct command_context *context);

@@ -33,7 +33,7 @@ static void write_argument(FILE *line, const char *argument)
     fputc('"', line);
 }
 
-static void write_line(const struct command_call *call, char text[LINE_BYTES])
+static void format_command_line(const struct command_call *call, char text[LINE_BYTES])
 {
     FILE *line = fmemopen(text, LINE_BYTES, "w");
 
@@ -48,7 +48,7 @@ static void write_line(const struct command_call *call, char text[LINE_BYTES])
 }
 
 /* Copies the reply, replacing control characters because it is shown on terminals. */
-static void copy_text(const struct requests_reply *reply, FILE *out)
+static void copy_reply_text(const struct requests_reply *reply, FILE *out)
 {
     for (size_t i = 0; i < reply->body_bytes; i++) {
         const uint8_t byte = reply->body[i];
@@ -72,7 +72,7 @@ static void handle_reply(void *owner, const struct requests_reply *reply, struct
     forward->is_answered = true;
     forward->result = reply->result < WORLD_RESULTS ? reply->result : WORLD_FAILED;
     if (reply->result >= 0)
-        copy_text(reply, forward->call->out);
+        copy_reply_text(reply, forward->call->out);
 }
 
 static int report_failure(struct command_call *call, const char *name, int reason)
@@ -114,14 +114,14 @@ static int poll_reply(struct command_call *call)
     return result;
 }
 
-static int send_line(struct command_forward *forward, int node)
+static int send_command_line(struct command_forward *forward, int node)
 {
     struct command_call *call = forward->call;
     char line[LINE_BYTES];
 
     if (call->context->forwarded_count == COMMAND_REMOTE_PENDING_MAX)
         return -EBUSY;
-    write_line(call, line);
+    format_command_line(call, line);
     const struct requests_outgoing request = {
         .node = (size_t)node,
         .type = REQUESTS_COMMAND,
@@ -145,7 +145,7 @@ int command_remote_forward(struct command_call *call, int node)
     forward->context = call->context;
     forward->call = call;
     snprintf(forward->node, sizeof(forward->node), "%s", name);
-    const int r = send_line(forward, node);
+    const int r = send_command_line(forward, node);
     if (r < 0) {
         free(forward);
         return report_failure(call, name, -r);

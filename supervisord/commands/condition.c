@@ -12,66 +12,68 @@
  * Tests a condition on the named object. Returns the object's current state, or NULL if it does not
  * exist.
  */
-typedef const char *check_fn(const struct world *world, const char *name, bool *ret_met);
+typedef const char *condition_check_fn(const struct world *world, const char *name,
+                                       bool *ret_is_met);
 
 /* A dual-stack router is in a state only if both of its families are. */
 static const char *check_router(const struct world *world, const char *name, enum vrrp_state state,
-                                bool *ret_met)
+                                bool *ret_is_met)
 {
-    const char *current = NULL;
+    const char *current_state = NULL;
 
-    *ret_met = true;
+    *ret_is_met = true;
     for (size_t i = 0; i < world->router_count; i++) {
         const struct world_router *router = world->routers[i];
 
-        if (strcmp(router->settings.params.name, name) != 0 || !*ret_met)
+        if (strcmp(router->settings.params.name, name) != 0 || !*ret_is_met)
             continue;
-        current = router->is_reported ? vrrp_message_state_name(router->status.state) : "unknown";
-        *ret_met = router->is_reported && router->status.state == state;
+        current_state =
+            router->is_reported ? vrrp_message_state_name(router->status.state) : "unknown";
+        *ret_is_met = router->is_reported && router->status.state == state;
     }
-    return current;
+    return current_state;
 }
 
-static const char *check_active(const struct world *world, const char *name, bool *ret_met)
+static const char *check_active(const struct world *world, const char *name, bool *ret_is_met)
 {
-    return check_router(world, name, VRRP_ACTIVE, ret_met);
+    return check_router(world, name, VRRP_ACTIVE, ret_is_met);
 }
 
-static const char *check_backup(const struct world *world, const char *name, bool *ret_met)
+static const char *check_backup(const struct world *world, const char *name, bool *ret_is_met)
 {
-    return check_router(world, name, VRRP_BACKUP, ret_met);
+    return check_router(world, name, VRRP_BACKUP, ret_is_met);
 }
 
-static const char *check_ready(const struct world *world, const char *name, bool *ret_met)
+static const char *check_ready(const struct world *world, const char *name, bool *ret_is_met)
 {
     const struct world_registry *registry = world_find_registry(world, name);
 
     if (!registry)
         return NULL;
-    *ret_met = registry->is_reported && world_ready_is_alive(registry) &&
-               world_ready_serves(world, registry);
+    *ret_is_met = registry->is_reported && world_ready_is_alive(registry) &&
+                  world_ready_serves(world, registry);
     return registry->is_reported ? registry_message_state_name(registry->status.state) : "unknown";
 }
 
-static const char *check_up(const struct world *world, const char *name, bool *ret_met)
+static const char *check_up(const struct world *world, const char *name, bool *ret_is_met)
 {
     const struct probe_state *probe = world->probes ? probe_set_find(world->probes, name) : NULL;
 
-    *ret_met = probe && probe->health == PROBE_UP;
+    *ret_is_met = probe && probe->health == PROBE_UP;
     return probe ? world_ready_health(world, probe) : NULL;
 }
 
-static const char *check_reachable(const struct world *world, const char *name, bool *ret_met)
+static const char *check_reachable(const struct world *world, const char *name, bool *ret_is_met)
 {
     const struct world_node *node = world_find_node(world, name);
 
-    *ret_met = node && (node->self || node->reachable);
+    *ret_is_met = node && (node->self || node->reachable);
     return node ? "silent" : NULL;
 }
 
 static const struct condition {
     const char *keyword, *kind, *show_table;
-    check_fn *check;
+    condition_check_fn *check;
 } conditions[] = {
     {"active", "virtual router", "routers", check_active},
     {"backup", "virtual router", "routers", check_backup},
@@ -93,26 +95,26 @@ static int poll_condition(struct command_call *call)
     if (!condition->keyword)
         return command_call_end(call, WORLD_USAGE,
                                 "\"%.40s\" is none of active, backup, ready, up, heard", keyword);
-    const char *current = condition->check(&call->context->core->world, name, &is_met);
-    if (!current)
+    const char *current_state = condition->check(&call->context->core->world, name, &is_met);
+    if (!current_state)
         return command_call_end(call, WORLD_USAGE, "there is no %s \"%s\"; see show %s",
                                 condition->kind, name, condition->show_table);
     if (is_met)
         return command_call_end(call, WORLD_DONE, "%s %s is %s after %s", condition->kind, name,
-                                keyword, command_call_elapsed(call, duration));
+                                keyword, command_call_format_elapsed(call, duration));
     snprintf(call->wait.description, sizeof(call->wait.description), "%s %.40s is %s, not %s",
-             condition->kind, name, current, keyword);
+             condition->kind, name, current_state, keyword);
     return COMMAND_PENDING;
 }
 
 int command_condition_wait(struct command_call *call)
 {
-    const char *const delay = call->arguments[0];
-    int64_t delay_ns = 0;
+    const char *const timeout_text = call->arguments[0];
+    int64_t timeout_ns = 0;
 
-    if (duration_parse(delay, &delay_ns) < 0 || delay_ns < 0 || delay_ns > WAIT_MAX_NS)
+    if (duration_parse(timeout_text, &timeout_ns) < 0 || timeout_ns < 0 || timeout_ns > WAIT_MAX_NS)
         return command_call_end(call, WORLD_USAGE,
-                                "\"%.40s\" is no span up to 10m; write it as in 30s", delay);
-    (void)command_call_wait(call, poll_condition, delay_ns, "%s", "");
+                                "\"%.40s\" is no span up to 10m; write it as in 30s", timeout_text);
+    (void)command_call_wait(call, poll_condition, timeout_ns, "%s", "");
     return poll_condition(call);
 }

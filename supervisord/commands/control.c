@@ -17,8 +17,8 @@
 
 #define NO_GROUP ((gid_t)-1)
 /* Maximum groups of a peer. NGROUPS_MAX is 65536, but no real user has that many. */
-#define GROUPS_MAX 512
-#define BACKLOG    64
+#define GROUPS_MAX     512
+#define LISTEN_BACKLOG 64
 
 static gid_t find_group(const char *name)
 {
@@ -36,8 +36,8 @@ struct control_socket_groups control_socket_groups(void)
 }
 
 /* Resolves one level of symlink in `path`, because bind(2) does not follow symlinks. */
-static int control_socket_resolve(const char *path, char resolved[CONTROL_SOCKET_PATH_BYTES],
-                                  struct err *err)
+static int resolve_socket_path(const char *path, char resolved_path[CONTROL_SOCKET_PATH_BYTES],
+                               struct err *err)
 {
     char target[CONTROL_SOCKET_PATH_BYTES];
     const ssize_t length = readlink(path, target, sizeof(target) - 1);
@@ -45,10 +45,10 @@ static int control_socket_resolve(const char *path, char resolved[CONTROL_SOCKET
     int bytes;
 
     if (length < 0) {
-        bytes = snprintf(resolved, CONTROL_SOCKET_PATH_BYTES, "%s", path);
+        bytes = snprintf(resolved_path, CONTROL_SOCKET_PATH_BYTES, "%s", path);
     } else {
         target[length] = '\0';
-        bytes = snprintf(resolved, CONTROL_SOCKET_PATH_BYTES, "%.*s%s",
+        bytes = snprintf(resolved_path, CONTROL_SOCKET_PATH_BYTES, "%.*s%s",
                          target[0] == '/' || !slash ? 0 : (int)(slash - path + 1), path, target);
     }
     if (bytes <= 0 || bytes >= CONTROL_SOCKET_PATH_BYTES)
@@ -59,11 +59,11 @@ static int control_socket_resolve(const char *path, char resolved[CONTROL_SOCKET
     return 0;
 }
 
-static struct sockaddr_un address_of(const char *resolved)
+static struct sockaddr_un make_unix_address(const char *resolved_path)
 {
     struct sockaddr_un address = {.sun_family = AF_UNIX};
 
-    memcpy(address.sun_path, resolved, strlen(resolved) + 1);
+    memcpy(address.sun_path, resolved_path, strlen(resolved_path) + 1);
     return address;
 }
 
@@ -78,33 +78,34 @@ static bool is_listening(const struct sockaddr_un *address)
     return connect(fd, (const struct sockaddr *)address, sizeof(*address)) == 0 || errno == EAGAIN;
 }
 
-static int remove_stale_socket(const char *resolved, const struct sockaddr_un *address,
+static int remove_stale_socket(const char *resolved_path, const struct sockaddr_un *address,
                                struct err *err)
 {
-    struct stat found;
+    struct stat file_status;
 
-    if (lstat(resolved, &found) < 0)
+    if (lstat(resolved_path, &file_status) < 0)
         return 0; /* bind() reports any real problem. */
-    if (!S_ISSOCK(found.st_mode))
-        return err_set(err, EEXIST, "%s exists and is no socket; it is not touched", resolved);
+    if (!S_ISSOCK(file_status.st_mode))
+        return err_set(err, EEXIST, "%s exists and is no socket; it is not touched", resolved_path);
     if (is_listening(address))
-        return err_set(err, EADDRINUSE, "another reghad answers on %s; is one running?", resolved);
-    if (unlink(resolved) < 0)
-        return err_errno(err, "cannot remove the stale control socket %s", resolved);
+        return err_set(err, EADDRINUSE, "another reghad answers on %s; is one running?",
+                       resolved_path);
+    if (unlink(resolved_path) < 0)
+        return err_errno(err, "cannot remove the stale control socket %s", resolved_path);
     return 0;
 }
 
-static int set_permissions(const char *resolved, gid_t group, struct err *err)
+static int set_permissions(const char *resolved_path, gid_t group, struct err *err)
 {
     /*
      * Owner and group may read and write. Without the group, only root and our own user can
      * connect.
      */
-    if (group != NO_GROUP && chown(resolved, (uid_t)-1, group) < 0)
+    if (group != NO_GROUP && chown(resolved_path, (uid_t)-1, group) < 0)
         log_warning("the control socket cannot be given to its group", "group=%s error=\"%s\"",
                     COMMAND_GROUP_USER, strerror(errno));
-    if (chmod(resolved, 0660) < 0)
-        return err_errno(err, "cannot set the mode of the control socket %s", resolved);
+    if (chmod(resolved_path, 0660) < 0)
+        return err_errno(err, "cannot set the mode of the control socket %s", resolved_path);
     return 0;
 }
 
@@ -115,15 +116,15 @@ static int set_permissions(const char *resolved, gid_t group, struct err *err)
 static int control_socket_open(const char *path, gid_t group, struct control_socket *ret_socket,
                                struct err *err)
 {
-    struct control_socket created = {.fd = -1};
+    struct control_socket new_socket = {.fd = -1};
     struct sockaddr_un address;
     struct stat status = {0};
-    int result = control_socket_resolve(path, created.path, err);
+    int result = resolve_socket_path(path, new_socket.path, err);
 
     if (result < 0)
         return result;
-    address = address_of(created.path);
-    result = remove_stale_socket(created.path, &address, err);
+    address = make_unix_address(new_socket.path);
+    result = remove_stale_socket(new_socket.path, &address, err);
     if (result < 0)
         return result;
 
@@ -132,21 +133,21 @@ static int control_socket_open(const char *path, gid_t group, struct control_soc
     if (fd < 0)
         return err_errno(err, "cannot open a control socket");
     if (bind(fd, (const struct sockaddr *)&address, sizeof(address)) < 0)
-        return err_errno(err, "cannot bind the control socket to %s", created.path);
+        return err_errno(err, "cannot bind the control socket to %s", new_socket.path);
     /* Nobody can connect before listen(), so the mode is in place for the first client. */
-    result = set_permissions(created.path, group, err);
-    if (result == 0 && listen(fd, BACKLOG) < 0)
-        result = err_errno(err, "cannot listen on %s", created.path);
-    if (result == 0 && lstat(created.path, &status) < 0)
-        result = err_errno(err, "the control socket %s has vanished", created.path);
+    result = set_permissions(new_socket.path, group, err);
+    if (result == 0 && listen(fd, LISTEN_BACKLOG) < 0)
+        result = err_errno(err, "cannot listen on %s", new_socket.path);
+    if (result == 0 && lstat(new_socket.path, &status) < 0)
+        result = err_errno(err, "the control socket %s has vanished", new_socket.path);
     if (result < 0) {
-        (void)unlink(created.path); /* Best effort; the next start replaces a leftover socket. */
+        (void)unlink(new_socket.path); /* Best effort; the next start replaces a leftover socket. */
         return result;
     }
-    created.device = status.st_dev;
-    created.inode = status.st_ino;
-    created.fd = cleanup_take_fd(&fd);
-    *ret_socket = created;
+    new_socket.device = status.st_dev;
+    new_socket.inode = status.st_ino;
+    new_socket.fd = cleanup_take_fd(&fd);
+    *ret_socket = new_socket;
     return 0;
 }
 
@@ -163,20 +164,21 @@ static void control_socket_close(struct control_socket *socket)
     socket->fd = -1;
 }
 
-enum command_level control_socket_level_for_user(uid_t uid, const gid_t *groups, size_t count,
-                                                 const struct control_socket_groups *privileged)
+enum command_level
+control_socket_level_for_user(uid_t uid, const gid_t *groups, size_t count,
+                              const struct control_socket_groups *privileged_groups)
 {
-    enum command_level level = COMMAND_NOBODY;
+    enum command_level level = COMMAND_LEVEL_NONE;
 
     if (uid == 0)
-        return COMMAND_ADMIN;
+        return COMMAND_LEVEL_ADMIN;
     for (size_t i = 0; i < count; i++) {
         if (groups[i] == NO_GROUP)
             continue;
-        if (groups[i] == privileged->operator)
-            return COMMAND_OPERATOR;
-        if (groups[i] == privileged->user)
-            level = COMMAND_USER;
+        if (groups[i] == privileged_groups->operator)
+            return COMMAND_LEVEL_OPERATOR;
+        if (groups[i] == privileged_groups->user)
+            level = COMMAND_LEVEL_USER;
     }
     return level;
 }
@@ -185,31 +187,32 @@ enum command_level control_socket_level_for_user(uid_t uid, const gid_t *groups,
  * Returns the permission level of the peer of `fd`, using SO_PEERCRED and SO_PEERGROUPS; see
  * unix(7).
  */
-static enum command_level control_socket_level(int fd, const struct control_socket_groups *groups,
-                                               uid_t *ret_uid)
+static enum command_level get_client_level(int fd, const struct control_socket_groups *groups,
+                                           uid_t *ret_uid)
 {
     struct ucred peer = {.uid = (uid_t)-1};
     socklen_t bytes = sizeof(peer);
-    gid_t ids[GROUPS_MAX];
+    gid_t group_ids[GROUPS_MAX];
     size_t count = 0;
 
     if (getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &peer, &bytes) < 0) {
         *ret_uid = (uid_t)-1;
-        return COMMAND_NOBODY;
+        return COMMAND_LEVEL_NONE;
     }
     *ret_uid = peer.uid;
-    bytes = sizeof(ids) - sizeof(ids[0]);
-    if (getsockopt(fd, SOL_SOCKET, SO_PEERGROUPS, ids, &bytes) == 0)
-        count = bytes / sizeof(ids[0]);
-    ids[count++] = peer.gid; /* The supplementary groups do not always include the primary one. */
-    return control_socket_level_for_user(peer.uid, ids, count, groups);
+    bytes = sizeof(group_ids) - sizeof(group_ids[0]);
+    if (getsockopt(fd, SOL_SOCKET, SO_PEERGROUPS, group_ids, &bytes) == 0)
+        count = bytes / sizeof(group_ids[0]);
+    group_ids[count++] =
+        peer.gid; /* The supplementary groups do not always include the primary one. */
+    return control_socket_level_for_user(peer.uid, group_ids, count, groups);
 }
 
 /* Accepting and limiting sessions. */
 
 /* Retry delay while accept() fails because no file descriptor is free. */
-#define ACCEPT_PAUSE_NS  (100 * NS_PER_MS)
-#define ACCEPTS_PER_CALL 8
+#define ACCEPT_RETRY_DELAY_NS (100 * NS_PER_MS)
+#define ACCEPTS_PER_CALL      8
 
 struct control {
     struct loop *loop;
@@ -219,9 +222,9 @@ struct control {
     struct loop_io listener;
     struct loop_timer retry_timer;
     const struct session_limits *limits;
-    struct log_limit refusals;
+    struct log_limit refusal_log_limit;
     struct session_pool pool;
-    struct session *clients[CONTROL_CLIENTS];
+    struct session *clients[CONTROL_CLIENTS_MAX];
 };
 
 static void remove_session(void *owner, struct session *session)
@@ -243,13 +246,13 @@ static void remove_session(void *owner, struct session *session)
 static void refuse_client(struct control *control, int fd, struct monotime now)
 {
     static const char message[] = "too many connections, try again\n# rc=1\n\n";
-    uint64_t suppressed = 0;
+    uint64_t suppressed_count = 0;
 
     (void)send(fd, message, sizeof(message) - 1, MSG_NOSIGNAL | MSG_DONTWAIT);
     close(fd);
-    if (log_limit_allows(&control->refusals, NS_PER_S, now, &suppressed))
+    if (log_limit_allows(&control->refusal_log_limit, NS_PER_S, now, &suppressed_count))
         log_warning("the control socket has too many connections", "most=%d suppressed=%llu",
-                    CONTROL_CLIENTS, (unsigned long long)suppressed);
+                    CONTROL_CLIENTS_MAX, (unsigned long long)suppressed_count);
 }
 
 /*
@@ -258,18 +261,18 @@ static void refuse_client(struct control *control, int fd, struct monotime now)
  */
 static size_t max_clients_for(enum command_level level)
 {
-    static const size_t reserved[] = {[COMMAND_NOBODY] = 2 * CONTROL_RESERVED,
-                                      [COMMAND_USER] = 2 * CONTROL_RESERVED,
-                                      [COMMAND_OPERATOR] = CONTROL_RESERVED,
-                                      [COMMAND_ADMIN] = 0};
+    static const size_t reserved_slots[] = {[COMMAND_LEVEL_NONE] = 2 * CONTROL_RESERVED_SLOTS,
+                                            [COMMAND_LEVEL_USER] = 2 * CONTROL_RESERVED_SLOTS,
+                                            [COMMAND_LEVEL_OPERATOR] = CONTROL_RESERVED_SLOTS,
+                                            [COMMAND_LEVEL_ADMIN] = 0};
 
-    return CONTROL_CLIENTS - reserved[level];
+    return CONTROL_CLIENTS_MAX - reserved_slots[level];
 }
 
 static void accept_client(struct control *control, int fd, struct monotime now)
 {
     uid_t uid = (uid_t)-1;
-    const enum command_level level = control_socket_level(fd, &control->groups, &uid);
+    const enum command_level level = get_client_level(fd, &control->groups, &uid);
 
     if (control->pool.count >= max_clients_for(level)) {
         refuse_client(control, fd, now);
@@ -282,7 +285,7 @@ static void accept_client(struct control *control, int fd, struct monotime now)
         .level = level,
         .limits = control->limits,
         .pool = &control->pool,
-        .ended = remove_session,
+        .on_end = remove_session,
         .owner = control,
     };
     struct session *session = session_new(control->loop, &params, now);
@@ -305,7 +308,7 @@ static void handle_listener(struct loop_io *io, unsigned events, struct monotime
         if (fd < 0 && (errno == EMFILE || errno == ENFILE || errno == ENOMEM)) {
             loop_io_stop(control->loop, io);
             (void)loop_timer_set(control->loop, &control->retry_timer,
-                                 monotime_add(now, ACCEPT_PAUSE_NS));
+                                 monotime_add(now, ACCEPT_RETRY_DELAY_NS));
             return;
         }
         if (fd < 0)
@@ -314,7 +317,7 @@ static void handle_listener(struct loop_io *io, unsigned events, struct monotime
     }
 }
 
-static int listen_on(struct control *control)
+static int start_accepting(struct control *control)
 {
     control->listener = (struct loop_io){
         .name = "control socket",
@@ -329,8 +332,8 @@ static void handle_retry_timer(struct loop_timer *timer, struct monotime now)
 {
     struct control *control = timer->owner;
 
-    if (listen_on(control) < 0)
-        (void)loop_timer_set(control->loop, timer, monotime_add(now, ACCEPT_PAUSE_NS));
+    if (start_accepting(control) < 0)
+        (void)loop_timer_set(control->loop, timer, monotime_add(now, ACCEPT_RETRY_DELAY_NS));
 }
 
 int control_open(struct loop *loop, const struct control_params *params,
@@ -350,7 +353,7 @@ int control_open(struct loop *loop, const struct control_params *params,
     control->groups = control_socket_groups();
     result = control_socket_open(params->path, control->groups.user, &control->socket, err);
     if (result == 0) {
-        result = listen_on(control);
+        result = start_accepting(control);
         if (result < 0)
             err_set(err, -result, "cannot watch the control socket");
     }
@@ -374,13 +377,13 @@ void control_close(struct control *control)
     free(control);
 }
 
-int control_apply(struct control *control, const char *path, struct err *err)
+int control_apply_path(struct control *control, const char *path, struct err *err)
 {
     struct control_socket new_socket = {.fd = -1};
-    char resolved[CONTROL_SOCKET_PATH_BYTES];
-    int result = control_socket_resolve(path, resolved, err);
+    char resolved_path[CONTROL_SOCKET_PATH_BYTES];
+    int result = resolve_socket_path(path, resolved_path, err);
 
-    if (result < 0 || strcmp(resolved, control->socket.path) == 0)
+    if (result < 0 || strcmp(resolved_path, control->socket.path) == 0)
         return result;
     result = control_socket_open(path, control->groups.user, &new_socket, err);
     if (result < 0)
@@ -389,7 +392,7 @@ int control_apply(struct control *control, const char *path, struct err *err)
     loop_io_stop(control->loop, &control->listener);
     control_socket_close(&control->socket);
     control->socket = new_socket;
-    result = listen_on(control);
+    result = start_accepting(control);
     return result < 0 ? err_set(err, -result, "cannot watch the control socket") : 0;
 }
 

@@ -38,11 +38,12 @@ struct control_socket_groups {
 struct control_socket_groups control_socket_groups(void);
 
 /* Returns the permission level for a user ID and its groups. */
-enum command_level control_socket_level_for_user(uid_t uid, const gid_t *groups, size_t count,
-                                                 const struct control_socket_groups *privileged);
+enum command_level
+control_socket_level_for_user(uid_t uid, const gid_t *groups, size_t count,
+                              const struct control_socket_groups *privileged_groups);
 
-#define CONTROL_CLIENTS  32
-#define CONTROL_RESERVED 4 /* Slots reserved for root, and as many again for operators. */
+#define CONTROL_CLIENTS_MAX    32
+#define CONTROL_RESERVED_SLOTS 4 /* Slots reserved for root, and as many again for operators. */
 
 struct control;
 struct session_limits;
@@ -67,7 +68,7 @@ void control_close(struct control *control);
  * Moves the socket to `path` after a reload, if that has changed. Connections stay open, so this
  * may be called from a running command. On failure the old socket is kept.
  */
-int control_apply(struct control *control, const char *path, struct err *err);
+int control_apply_path(struct control *control, const char *path, struct err *err);
 
 size_t control_client_count(const struct control *control);
 

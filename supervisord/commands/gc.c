@@ -10,9 +10,9 @@
 #define GC_TIMEOUT_NS (7 * 24 * NS_PER_HOUR)
 
 struct gc_options {
-    const char *registry; /* NULL selects the only registry. */
+    const char *registry_name; /* NULL selects the only registry. */
     bool dry_run, readonly, remove_dangling_tags, stop;
-    int64_t untagged_ns; /* 0 selects the configured value. */
+    int64_t untagged_age_ns; /* 0 selects the configured value. */
 };
 
 static bool parse_options(const struct command_call *call, struct gc_options *options)
@@ -32,15 +32,16 @@ static bool parse_options(const struct command_call *call, struct gc_options *op
             options->stop = true;
         else if (strcmp(argument, "--untagged") == 0)
             is_valid = ++i < call->argument_count &&
-                       duration_parse(call->arguments[i], &options->untagged_ns) == 0 &&
-                       options->untagged_ns >= NS_PER_S;
-        else if (argument[0] != '-' && !options->registry)
-            options->registry = argument;
+                       duration_parse(call->arguments[i], &options->untagged_age_ns) == 0 &&
+                       options->untagged_age_ns >= NS_PER_S;
+        else if (argument[0] != '-' && !options->registry_name)
+            options->registry_name = argument;
         else
             is_valid = false;
     }
-    return is_valid && !(options->stop && (options->dry_run || options->readonly ||
-                                           options->remove_dangling_tags || options->untagged_ns));
+    return is_valid &&
+           !(options->stop && (options->dry_run || options->readonly ||
+                               options->remove_dangling_tags || options->untagged_age_ns));
 }
 
 static void write_offenders(const struct gc_coordinator_offenders *offenders, uint64_t count,
@@ -84,7 +85,7 @@ static int write_result(struct command_call *call, int result, const char *text,
 {
     const uint64_t count = offenders ? offenders->count : 0;
 
-    if (!call->json) {
+    if (!call->is_json) {
         fprintf(call->out, "%s\n", text);
         write_offenders(offenders, count, call->out);
         return result;
@@ -95,13 +96,13 @@ static int write_result(struct command_call *call, int result, const char *text,
     return command_call_end(call, result, "}");
 }
 
-static int poll_collection(struct command_call *call)
+static int poll_gc_result(struct command_call *call)
 {
-    struct gc_options options = {.registry = NULL};
+    struct gc_options options = {.registry_name = NULL};
     char summary[WORLD_GC_SUMMARY_BYTES];
 
     (void)parse_options(call, &options);
-    const struct world_registry *registry = command_call_find_registry(call, options.registry);
+    const struct world_registry *registry = command_call_find_registry(call, options.registry_name);
     if (!registry)
         return WORLD_FAILED;
     world_gc_summary(&registry->gc, summary);
@@ -118,21 +119,21 @@ static int poll_collection(struct command_call *call)
 int command_gc_run(struct command_call *call)
 {
     struct core *core = call->context->core;
-    struct gc_options options = {.registry = NULL};
+    struct gc_options options = {.registry_name = NULL};
     struct err err;
 
     if (!parse_options(call, &options))
         return command_call_end(call, WORLD_USAGE, "usage: gc %s; AGE is as 720h, at least 1s",
                                 call->row->arguments);
-    struct world_registry *registry = command_call_find_registry(call, options.registry);
+    struct world_registry *registry = command_call_find_registry(call, options.registry_name);
     if (!registry)
         return WORLD_USAGE;
     struct gc_job job = {.settings = registry->settings.gc,
                          .dry_run = options.dry_run,
                          .readonly = options.readonly,
                          .remove_dangling_tags = options.remove_dangling_tags};
-    if (options.untagged_ns > 0)
-        job.settings.untagged_ns = options.untagged_ns;
+    if (options.untagged_age_ns > 0)
+        job.settings.untagged_ns = options.untagged_age_ns;
     if (options.stop && !registry->gc.is_running)
         return write_result(call, WORLD_PRECONDITION, "no collection runs on this node", NULL);
     if (options.stop) {
@@ -143,5 +144,5 @@ int command_gc_run(struct command_call *call)
         snprintf(text, sizeof(text), "nothing was deleted: %s", display_sanitize(err.text));
         return write_result(call, WORLD_PRECONDITION, text, NULL);
     }
-    return command_call_wait(call, poll_collection, GC_TIMEOUT_NS, "the collector is told");
+    return command_call_wait(call, poll_gc_result, GC_TIMEOUT_NS, "the collector is told");
 }

@@ -7,8 +7,8 @@
 struct parser {
     char *line;
     size_t length_bytes;
-    size_t in;  /* Read position. */
-    size_t out; /* Write position, which lags because quotes are removed. */
+    size_t read_offset;  /* Read position. */
+    size_t write_offset; /* Write position, which lags because quotes are removed. */
 };
 
 static bool is_blank(char character)
@@ -26,21 +26,21 @@ static bool is_control(char character)
 /* Unquotes one argument in place. Returns false if a quote is left open. */
 static bool parse_argument(struct parser *parser)
 {
-    bool quoted = false;
+    bool in_quotes = false;
 
-    for (; parser->in < parser->length_bytes; parser->in++) {
-        const char character = parser->line[parser->in];
+    for (; parser->read_offset < parser->length_bytes; parser->read_offset++) {
+        const char character = parser->line[parser->read_offset];
 
         if (character == '"')
-            quoted = !quoted;
-        else if (character == '\\' && parser->in + 1 < parser->length_bytes)
-            parser->line[parser->out++] = parser->line[++parser->in];
-        else if (!quoted && (is_blank(character) || character == ';'))
+            in_quotes = !in_quotes;
+        else if (character == '\\' && parser->read_offset + 1 < parser->length_bytes)
+            parser->line[parser->write_offset++] = parser->line[++parser->read_offset];
+        else if (!in_quotes && (is_blank(character) || character == ';'))
             break;
         else
-            parser->line[parser->out++] = character;
+            parser->line[parser->write_offset++] = character;
     }
-    return !quoted;
+    return !in_quotes;
 }
 
 static enum line_error parse_command(struct parser *parser, struct line_command *command)
@@ -48,33 +48,35 @@ static enum line_error parse_command(struct parser *parser, struct line_command 
     for (;;) {
         char *argument, delimiter;
 
-        while (parser->in < parser->length_bytes && is_blank(parser->line[parser->in]))
-            parser->in++;
-        if (parser->in == parser->length_bytes || parser->line[parser->in] == ';')
+        while (parser->read_offset < parser->length_bytes &&
+               is_blank(parser->line[parser->read_offset]))
+            parser->read_offset++;
+        if (parser->read_offset == parser->length_bytes || parser->line[parser->read_offset] == ';')
             return LINE_OK;
         if (command->count == LINE_ARGS_MAX)
             return LINE_TOO_MANY_ARGS;
-        parser->out = parser->in;
-        argument = parser->line + parser->out;
+        parser->write_offset = parser->read_offset;
+        argument = parser->line + parser->write_offset;
         if (!parse_argument(parser))
-            return LINE_OPEN_QUOTE;
+            return LINE_UNCLOSED_QUOTE;
         command->args[command->count++] = argument;
-        delimiter = parser->in < parser->length_bytes ? parser->line[parser->in] : ' ';
-        parser->line[parser->out] = '\0'; /* May overwrite the delimiter. */
+        delimiter =
+            parser->read_offset < parser->length_bytes ? parser->line[parser->read_offset] : ' ';
+        parser->line[parser->write_offset] = '\0'; /* May overwrite the delimiter. */
         if (delimiter == ';')
             return LINE_OK;
-        parser->in += parser->in < parser->length_bytes;
+        parser->read_offset += parser->read_offset < parser->length_bytes;
     }
 }
 
-enum line_error line_next(char *line, size_t length_bytes, size_t *ret_offset,
-                          struct line_command *ret_command)
+enum line_error line_parse_next_command(char *line, size_t length_bytes, size_t *ret_offset,
+                                        struct line_command *ret_command)
 {
     struct parser parser = {line, length_bytes, *ret_offset, 0};
     enum line_error error;
 
     ret_command->count = 0;
-    for (size_t i = parser.in; i < length_bytes; i++) {
+    for (size_t i = parser.read_offset; i < length_bytes; i++) {
         /* Replace tabs even inside quotes, so that none can be echoed in a reply. */
         if (line[i] == '\t')
             line[i] = ' ';
@@ -84,7 +86,8 @@ enum line_error line_next(char *line, size_t length_bytes, size_t *ret_offset,
         }
     }
     error = parse_command(&parser, ret_command);
-    *ret_offset = error == LINE_OK && parser.in < length_bytes ? parser.in + 1 : length_bytes;
+    *ret_offset = error == LINE_OK && parser.read_offset < length_bytes ? parser.read_offset + 1
+                                                                        : length_bytes;
     if (error != LINE_OK)
         ret_command->count = 0;
     return error;
@@ -97,7 +100,7 @@ const char *line_error_text(enum line_error error)
         return "";
     case LINE_CONTROL_CHARACTER:
         return "the line holds a control character";
-    case LINE_OPEN_QUOTE:
+    case LINE_UNCLOSED_QUOTE:
         return "a quote is not closed";
     case LINE_TOO_MANY_ARGS:
         return "too many words";

@@ -16,7 +16,7 @@
 enum line_error {
     LINE_OK,
     LINE_CONTROL_CHARACTER,
-    LINE_OPEN_QUOTE,
+    LINE_UNCLOSED_QUOTE,
     LINE_TOO_MANY_ARGS,
 };
 
@@ -31,8 +31,8 @@ struct line_command {
  * is modified in place and needs one spare byte after `length_bytes`. An error consumes the rest of
  * the line.
  */
-enum line_error line_next(char *line, size_t length_bytes, size_t *ret_offset,
-                          struct line_command *ret_command);
+enum line_error line_parse_next_command(char *line, size_t length_bytes, size_t *ret_offset,
+                                        struct line_command *ret_command);
 
 const char *line_error_text(enum line_error error);
 

@@ -8,9 +8,9 @@
 #include "supervisord/core/operator.h"
 #include "supervisord/core/share/shares.h"
 
-#define SAVE_WAIT_NS    (3 * NS_PER_S)
-#define QUERY_WAIT_NS   (15 * NS_PER_S)
-#define DRAIN_MARGIN_NS (30 * NS_PER_S)
+#define SAVE_TIMEOUT_NS        (3 * NS_PER_S)
+#define MINIO_QUERY_TIMEOUT_NS (15 * NS_PER_S)
+#define DRAIN_MARGIN_NS        (30 * NS_PER_S)
 
 /* Waits until the override is on disk and so survives a restart. It takes effect before that. */
 static int poll_saved(struct command_call *call)
@@ -25,7 +25,7 @@ static int poll_saved(struct command_call *call)
 
 static int wait_until_saved(struct command_call *call)
 {
-    return command_call_wait(call, poll_saved, SAVE_WAIT_NS, "it is written to the disk");
+    return command_call_wait(call, poll_saved, SAVE_TIMEOUT_NS, "it is written to the disk");
 }
 
 int command_node_ready(struct command_call *call)
@@ -62,7 +62,7 @@ int command_node_resume(struct command_call *call)
     return wait_until_saved(call);
 }
 
-static int enable_probe(struct command_call *call, bool enabled, const char *message)
+static int set_probe_enabled(struct command_call *call, bool enabled, const char *message)
 {
     const char *name = call->arguments[0];
     struct err err;
@@ -73,14 +73,15 @@ static int enable_probe(struct command_call *call, bool enabled, const char *mes
     return wait_until_saved(call);
 }
 
-int command_node_enable(struct command_call *call)
+int command_node_enable_probe(struct command_call *call)
 {
-    return enable_probe(call, true, "is asked again, and counts as soon as it has told");
+    return set_probe_enabled(call, true, "is asked again, and counts as soon as it has told");
 }
 
-int command_node_disable(struct command_call *call)
+int command_node_disable_probe(struct command_call *call)
 {
-    return enable_probe(call, false, "is not asked and counts for nothing until it is enabled");
+    return set_probe_enabled(call, false,
+                             "is not asked and counts for nothing until it is enabled");
 }
 
 /* The drain and maint commands. */
@@ -137,7 +138,7 @@ static const struct world_router *find_active_router(const struct world *world)
 }
 
 /* Returns a registry that is still running here, or NULL. */
-static const struct world_registry *find_draining(const struct world *world)
+static const struct world_registry *find_running_registry(const struct world *world)
 {
     for (size_t i = 0; i < world->registry_count; i++)
         if (world->registries[i]->is_reported && world->registries[i]->status.pid != 0)
@@ -145,7 +146,8 @@ static const struct world_registry *find_draining(const struct world *world)
     return NULL;
 }
 
-static const struct world_router *find_failed(const struct world *world, struct monotime since)
+static const struct world_router *find_failed_handover(const struct world *world,
+                                                       struct monotime since)
 {
     for (size_t i = 0; i < world->router_count; i++)
         if (world->routers[i]->handover.phase == HANDOVER_FAILED &&
@@ -169,59 +171,60 @@ static int report_drained(struct command_call *call)
     }
     return command_call_end(call, WORLD_DONE, "%s after %s; reghactl ready ends it",
                             operator_mode_name(world->operator.mode),
-                            command_call_elapsed(call, duration));
+                            command_call_format_elapsed(call, duration));
 }
 
 static int poll_drained(struct command_call *call)
 {
     const struct world *world = &call->context->core->world;
-    const struct world_router *failed = find_failed(world, call->started_at);
-    const struct world_router *active = find_active_router(world);
-    const struct world_registry *draining = find_draining(world);
-    const struct world_share *finishing = shares_find_finishing(world, NULL);
+    const struct world_router *failed_router = find_failed_handover(world, call->started_at);
+    const struct world_router *active_router = find_active_router(world);
+    const struct world_registry *running_registry = find_running_registry(world);
+    const struct world_share *draining_share = shares_find_finishing(world, NULL);
 
     if (world->operator.mode == OPERATOR_READY)
         return command_call_end(call, WORLD_FAILED, "somebody said that this node is ready");
-    if (failed && !world->operator_forced) {
+    if (failed_router && !world->operator_forced) {
         core_operator_set_mode(call->context->core, call->previous_mode, call->uid,
                                call->previous_flags, call->now);
         return command_call_end(call, WORLD_FAILED, "%s; this node stays as it was: %s",
-                                failed->handover.failure_reason,
+                                failed_router->handover.failure_reason,
                                 operator_mode_name(call->previous_mode));
     }
-    if (!active && finishing) {
+    if (!active_router && draining_share) {
         snprintf(call->wait.description, sizeof(call->wait.description),
-                 "connections at port %u go on", finishing->settings.port);
+                 "connections at port %u go on", draining_share->settings.port);
         return COMMAND_PENDING;
     }
-    if (!active && !draining && !world->operator_unsaved)
+    if (!active_router && !running_registry && !world->operator_unsaved)
         return report_drained(call);
     snprintf(call->wait.description, sizeof(call->wait.description), "%s %s",
-             active     ? active->settings.params.name
-             : draining ? draining->settings.params.name
-                        : "state",
-             active     ? handover_phase_name(active->handover.phase)
-             : draining ? "drains"
-                        : "is written to the disk");
+             active_router      ? active_router->settings.params.name
+             : running_registry ? running_registry->settings.params.name
+                                : "state",
+             active_router      ? handover_phase_name(active_router->handover.phase)
+             : running_registry ? "drains"
+                                : "is written to the disk");
     return COMMAND_PENDING;
 }
 
 static int wait_until_drained(struct command_call *call)
 {
     const struct world *world = &call->context->core->world;
-    int64_t longest_ns = 0;
+    int64_t longest_drain_ns = 0;
 
     call->previous_mode = world->operator.mode;
     call->previous_flags = (world->operator.mode_is_transient ? CORE_OPERATOR_ONCE : 0) |
                            (world->operator_forced ? CORE_OPERATOR_FORCED : 0);
     for (size_t i = 0; i < world->registry_count; i++) {
         const struct settings_registry *registry = &world->registries[i]->settings;
-        const int64_t ns = registry->start_timeout_ns + registry->params.drain_ns;
-        longest_ns = MAX(ns, longest_ns);
+        const int64_t registry_drain_ns = registry->start_timeout_ns + registry->params.drain_ns;
+        longest_drain_ns = MAX(registry_drain_ns, longest_drain_ns);
     }
     if (world->share_count > 0)
-        longest_ns += world->settings->policy.share_drain_ns;
-    return command_call_wait(call, poll_drained, longest_ns + DRAIN_MARGIN_NS, "it is handed over");
+        longest_drain_ns += world->settings->policy.share_drain_ns;
+    return command_call_wait(call, poll_drained, longest_drain_ns + DRAIN_MARGIN_NS,
+                             "it is handed over");
 }
 
 static int start_drain(struct command_call *call, enum operator_mode mode, unsigned flags)
@@ -244,7 +247,7 @@ int command_node_drain(struct command_call *call)
     if (!(flags & CORE_OPERATOR_ONCE) || mode == OPERATOR_READY)
         return start_drain(call, OPERATOR_DRAINED, flags);
     /* A drain before shutdown keeps the current mode, because maintenance is the stronger one. */
-    if (find_active_router(world) || find_draining(world))
+    if (find_active_router(world) || find_running_registry(world))
         return wait_until_drained(call);
     return command_call_end(call, WORLD_DONE, "this node is %s already", operator_mode_name(mode));
 }
@@ -290,5 +293,5 @@ int command_node_maint(struct command_call *call)
     if (!can_drain(call))
         return WORLD_PRECONDITION;
     maint_query_start(&core->maint_query, core->world.settings, call->now);
-    return command_call_wait(call, poll_maint_query, QUERY_WAIT_NS, "MinIO is asked");
+    return command_call_wait(call, poll_maint_query, MINIO_QUERY_TIMEOUT_NS, "MinIO is asked");
 }

@@ -9,15 +9,15 @@
 #define STATE_CHANGE_MARGIN_NS (45 * NS_PER_S)
 
 static int wait_for_registry(struct command_call *call, const struct world_registry *registry,
-                             command_handler *is_done, int64_t margin_ns)
+                             command_handler *poll_result, int64_t margin_ns)
 {
-    return command_call_wait(call, is_done,
+    return command_call_wait(call, poll_result,
                              registry->settings.params.drain_ns +
                                  registry->settings.start_timeout_ns + margin_ns,
                              "registry %s is told", registry->settings.params.name);
 }
 
-static int keep_waiting(struct command_call *call, const struct world_registry *registry)
+static int report_progress(struct command_call *call, const struct world_registry *registry)
 {
     snprintf(call->wait.description, sizeof(call->wait.description), "registry %s is %s%s",
              registry->settings.params.name,
@@ -41,10 +41,10 @@ static int poll_restarted(struct command_call *call)
                                 registry->status.detail);
     if (registry->status.started_ns < call->started_at.ns || registry->status.pid == 0 ||
         !world_ready_serves(world, registry))
-        return keep_waiting(call, registry);
-    return command_call_end(call, WORLD_DONE,
-                            "registry %s runs again as process %lld, ready after %s", name,
-                            (long long)registry->status.pid, command_call_elapsed(call, duration));
+        return report_progress(call, registry);
+    return command_call_end(
+        call, WORLD_DONE, "registry %s runs again as process %lld, ready after %s", name,
+        (long long)registry->status.pid, command_call_format_elapsed(call, duration));
 }
 
 static int restart_registry(struct command_call *call, const struct world_registry *registry)
@@ -73,17 +73,17 @@ static int poll_state_change(struct command_call *call)
 
     if (!registry)
         return command_call_end(call, WORLD_FAILED, "registry %s is gone", call->arguments[0]);
-    const bool is_reached = registry->should_run
-                                ? registry->status.state == REGISTRY_RUNNING &&
-                                      registry->status.readonly == registry->readonly &&
-                                      world_ready_serves(world, registry)
-                                : registry->status.pid == 0;
-    if (!is_reached || world->operator_unsaved)
-        return keep_waiting(call, registry);
+    const bool is_in_desired_state = registry->should_run
+                                         ? registry->status.state == REGISTRY_RUNNING &&
+                                               registry->status.readonly == registry->readonly &&
+                                               world_ready_serves(world, registry)
+                                         : registry->status.pid == 0;
+    if (!is_in_desired_state || world->operator_unsaved)
+        return report_progress(call, registry);
     return command_call_end(
         call, WORLD_DONE, "registry %s is %s%s after %s (%s)", registry->settings.params.name,
         registry->should_run ? "running" : "stopped", registry->readonly ? ", read-only" : "",
-        command_call_elapsed(call, duration), registry->reason);
+        command_call_format_elapsed(call, duration), registry->reason);
 }
 
 int command_registry_run(struct command_call *call)

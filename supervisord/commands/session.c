@@ -27,23 +27,23 @@ struct session {
     size_t line_offset; /* How much of that line has been executed. */
     char *output;
     size_t output_bytes, output_sent;
-    bool should_close;               /* Close the connection once the output is written. */
-    bool input_closed;               /* The client has closed its sending side. */
-    struct monotime next_progress;   /* When to send the next progress message. */
-    struct monotime throttled_until; /* Until this time, other sessions have their turn. */
+    bool should_close;                /* Close the connection once the output is written. */
+    bool input_closed;                /* The client has closed its sending side. */
+    struct monotime next_progress_at; /* When to send the next progress message. */
+    struct monotime throttled_until;  /* Until this time, other sessions have their turn. */
     enum phase phase;
     struct monotime deadline; /* Deadline of the phase; a trickle of bytes does not extend it. */
 };
 
-#define SESSION_PROGRESS_NS NS_PER_S
+#define SESSION_PROGRESS_INTERVAL_NS NS_PER_S
 /* After a command, a session waits this multiple of its run time per connected client. */
 #define SESSION_THROTTLE_FACTOR 2
 
 const struct session_limits session_limits_default = {
-    .line_ns = 10 * NS_PER_S,
-    .prompt_ns = 300 * NS_PER_S,
-    .write_ns = 10 * NS_PER_S,
-    .poll_ns = 50 * NS_PER_MS,
+    .line_timeout_ns = 10 * NS_PER_S,
+    .prompt_timeout_ns = 300 * NS_PER_S,
+    .write_timeout_ns = 10 * NS_PER_S,
+    .poll_interval_ns = 50 * NS_PER_MS,
 };
 
 static void drop_output(struct session *session)
@@ -58,41 +58,41 @@ void session_free(struct session *session)
     loop_timer_cancel(session->loop, &session->timer);
     loop_io_stop(session->loop, &session->io);
     close(session->io.fd);
-    command_drop(&session->call);
+    command_cleanup(&session->call);
     drop_output(session);
     free(session);
 }
 
 static void end_session(struct session *session)
 {
-    session->params.ended(session->params.owner, session);
+    session->params.on_end(session->params.owner, session);
     session_free(session);
 }
 
 /* Removes empty lines from a reply, because an empty line terminates it. */
 static size_t remove_empty_lines(char *text, size_t bytes)
 {
-    size_t kept = 0;
+    size_t kept_bytes = 0;
 
     for (size_t i = 0; i < bytes; i++) {
-        if (text[i] == '\n' && (kept == 0 || text[kept - 1] == '\n'))
+        if (text[i] == '\n' && (kept_bytes == 0 || text[kept_bytes - 1] == '\n'))
             continue;
-        text[kept++] = text[i];
+        text[kept_bytes++] = text[i];
     }
-    return kept;
+    return kept_bytes;
 }
 
 /* Appends to the output buffer. If out of memory, the connection is closed. */
 static void append_output(struct session *session, const char *text, size_t bytes)
 {
-    char *grown = realloc(session->output, session->output_bytes + bytes);
+    char *new_buffer = realloc(session->output, session->output_bytes + bytes);
 
-    if (!grown) {
+    if (!new_buffer) {
         session->should_close = true;
         return;
     }
-    memcpy(grown + session->output_bytes, text, bytes);
-    session->output = grown;
+    memcpy(new_buffer + session->output_bytes, text, bytes);
+    session->output = new_buffer;
     session->output_bytes += bytes;
 }
 
@@ -107,7 +107,7 @@ static void queue_reply(struct session *session, char *text, size_t bytes, int r
     char status[32];
 
     append_output(session, text, remove_empty_lines(text, bytes));
-    if (session->call.exit_status) {
+    if (session->call.prints_exit_status) {
         snprintf(status, sizeof(status), "# rc=%d\n", result);
         append_text(session, status);
     }
@@ -127,7 +127,7 @@ static void queue_error(struct session *session, const char *message)
 static void reply_if_done(struct session *session, int result)
 {
     if (result >= 0)
-        queue_reply(session, session->call.text, session->call.text_bytes, result);
+        queue_reply(session, session->call.output_text, session->call.output_bytes, result);
 }
 
 static void finish_line(struct session *session)
@@ -137,7 +137,7 @@ static void finish_line(struct session *session)
     session->input_bytes -= session->line_bytes;
     session->line_bytes = session->line_offset = 0;
     session->phase = PHASE_NONE;
-    if (session->call.quit || !session->call.prompt)
+    if (session->call.should_quit || !session->call.shows_prompt)
         session->should_close = true;
     else
         append_text(session, "> ");
@@ -145,14 +145,14 @@ static void finish_line(struct session *session)
 
 static bool is_pending(const struct session *session)
 {
-    return session->call.wait.is_done;
+    return session->call.wait.poll_result;
 }
 
 /* Finishes a command. After the last command of a line, the next line can be read. */
 static void finish_command(struct session *session)
 {
     session->phase = PHASE_NONE; /* The next command gets a new deadline. */
-    if (session->line_offset >= session->line_bytes - 1 || session->call.quit ||
+    if (session->line_offset >= session->line_bytes - 1 || session->call.should_quit ||
         session->should_close)
         finish_line(session);
 }
@@ -161,34 +161,34 @@ static void finish_command(struct session *session)
  * Throttles the session after a command, so that all other clients can use as much time before its
  * next turn.
  */
-static void throttle(struct session *session, struct monotime started_at)
+static void throttle_session(struct session *session, struct monotime started_at)
 {
     struct session_pool *pool = session->params.pool;
     const struct monotime now = monotime_now();
-    const int64_t took_ns = monotime_since(started_at, now);
+    const int64_t run_time_ns = monotime_since(started_at, now);
 
-    pool->next_run = monotime_add(now, took_ns);
+    pool->next_run_at = monotime_add(now, run_time_ns);
     session->throttled_until =
-        monotime_add(now, SESSION_THROTTLE_FACTOR * (int64_t)pool->count * took_ns);
+        monotime_add(now, SESSION_THROTTLE_FACTOR * (int64_t)pool->count * run_time_ns);
 }
 
 /*
  * Returns when this session may run its next command. Half of reghad's time is reserved for work
  * other than commands.
  */
-static struct monotime next_turn(const struct session *session)
+static struct monotime next_allowed_run_time(const struct session *session)
 {
-    const struct monotime pool_next_run = session->params.pool->next_run;
+    const struct monotime pool_next_run = session->params.pool->next_run_at;
 
     return monotime_reached(session->throttled_until, pool_next_run) ? pool_next_run
                                                                      : session->throttled_until;
 }
 
-static void run_next(struct session *session, struct monotime now)
+static void run_next_command(struct session *session, struct monotime now)
 {
     struct line_command command;
-    const enum line_error error =
-        line_next(session->input, session->line_bytes - 1, &session->line_offset, &command);
+    const enum line_error error = line_parse_next_command(session->input, session->line_bytes - 1,
+                                                          &session->line_offset, &command);
 
     if (error != LINE_OK)
         queue_error(session, line_error_text(error));
@@ -196,7 +196,7 @@ static void run_next(struct session *session, struct monotime now)
         reply_if_done(session, command_run(&session->call, &command, now));
     if (!is_pending(session))
         finish_command(session);
-    throttle(session, now);
+    throttle_session(session, now);
 }
 
 static bool find_line(struct session *session)
@@ -219,66 +219,67 @@ static bool has_output(const struct session *session)
 }
 
 /* Returns whether the connection is still open. */
-static bool write_some(struct session *session)
+static bool write_available(struct session *session)
 {
     while (has_output(session)) {
-        const ssize_t sent = send(session->io.fd, session->output + session->output_sent,
-                                  session->output_bytes - session->output_sent, MSG_NOSIGNAL);
+        const ssize_t sent_bytes = send(session->io.fd, session->output + session->output_sent,
+                                        session->output_bytes - session->output_sent, MSG_NOSIGNAL);
 
-        if (sent < 0 && (errno == EAGAIN || errno == EINTR))
+        if (sent_bytes < 0 && (errno == EAGAIN || errno == EINTR))
             return true;
-        if (sent < 0)
+        if (sent_bytes < 0)
             return false;
-        session->output_sent += (size_t)sent;
+        session->output_sent += (size_t)sent_bytes;
     }
     drop_output(session);
     return true;
 }
 
-static bool has_work(const struct session *session)
+static bool has_unexecuted_input(const struct session *session)
 {
     return session->line_bytes > 0 || memchr(session->input, '\n', session->input_bytes);
 }
 
-static enum phase phase_of(const struct session *session)
+static enum phase determine_phase(const struct session *session)
 {
     if (has_output(session))
         return PHASE_WRITE;
     if (is_pending(session))
         return PHASE_POLL;
-    return has_work(session) ? PHASE_THROTTLED : PHASE_READ;
+    return has_unexecuted_input(session) ? PHASE_THROTTLED : PHASE_READ;
 }
 
-static struct monotime end_of_phase(const struct session *session, struct monotime now)
+static struct monotime phase_deadline(const struct session *session, struct monotime now)
 {
     const struct session_limits *limits = session->params.limits;
 
     switch (session->phase) {
     case PHASE_WRITE:
-        return monotime_add(now, limits->write_ns);
+        return monotime_add(now, limits->write_timeout_ns);
     case PHASE_POLL:
-        return monotime_add(now, limits->poll_ns);
+        return monotime_add(now, limits->poll_interval_ns);
     case PHASE_THROTTLED:
-        return next_turn(session);
+        return next_allowed_run_time(session);
     case PHASE_NONE:
     case PHASE_READ:
         break;
     }
-    return monotime_add(now, session->call.prompt ? limits->prompt_ns : limits->line_ns);
+    return monotime_add(now, session->call.shows_prompt ? limits->prompt_timeout_ns
+                                                        : limits->line_timeout_ns);
 }
 
 /* Registers the I/O events and the deadline of the next phase. */
-static void wait_for_more(struct session *session, struct monotime now)
+static void enter_next_phase(struct session *session, struct monotime now)
 {
     static const unsigned events[] = {
         [PHASE_NONE] = 0, [PHASE_READ] = LOOP_READ, [PHASE_WRITE] = LOOP_WRITE,
         [PHASE_POLL] = 0, [PHASE_THROTTLED] = 0,
     };
-    const enum phase phase = phase_of(session);
+    const enum phase phase = determine_phase(session);
 
     if (phase != session->phase || phase == PHASE_POLL || phase == PHASE_THROTTLED) {
         session->phase = phase;
-        session->deadline = end_of_phase(session, now);
+        session->deadline = phase_deadline(session, now);
     }
     if (loop_io_start(session->loop, &session->io, events[phase]) < 0 ||
         loop_timer_set(session->loop, &session->timer, session->deadline) < 0)
@@ -291,24 +292,24 @@ static void wait_for_more(struct session *session, struct monotime now)
  */
 static void advance_session(struct session *session, struct monotime now)
 {
-    bool is_open = write_some(session);
+    bool is_open = write_available(session);
 
     if (is_open && !has_output(session) && !is_pending(session) && !session->should_close &&
-        monotime_reached(next_turn(session), now) &&
+        monotime_reached(next_allowed_run_time(session), now) &&
         (session->line_bytes > 0 || find_line(session))) {
-        run_next(session, now);
-        is_open = write_some(session);
+        run_next_command(session, now);
+        is_open = write_available(session);
     }
     if (!is_open) {
         end_session(session);
         return;
     }
     if (!has_output(session) && !is_pending(session) &&
-        (session->should_close || (session->input_closed && !has_work(session)))) {
+        (session->should_close || (session->input_closed && !has_unexecuted_input(session)))) {
         end_session(session);
         return;
     }
-    wait_for_more(session, now);
+    enter_next_phase(session, now);
 }
 
 static void refuse_long_line(struct session *session)
@@ -318,16 +319,16 @@ static void refuse_long_line(struct session *session)
 }
 
 /* Returns whether the connection is still open. */
-static bool read_some(struct session *session)
+static bool read_available(struct session *session)
 {
-    const ssize_t got = recv(session->io.fd, session->input + session->input_bytes,
-                             LINE_BYTES - session->input_bytes, 0);
+    const ssize_t received_bytes = recv(session->io.fd, session->input + session->input_bytes,
+                                        LINE_BYTES - session->input_bytes, 0);
 
-    if (got < 0)
+    if (received_bytes < 0)
         return errno == EAGAIN || errno == EINTR;
-    if (got == 0)
+    if (received_bytes == 0)
         session->input_closed = true; /* An incomplete line is discarded. */
-    session->input_bytes += (size_t)got;
+    session->input_bytes += (size_t)received_bytes;
     if (session->input_bytes == LINE_BYTES && !memchr(session->input, '\n', LINE_BYTES))
         refuse_long_line(session);
     return true;
@@ -337,7 +338,7 @@ static void handle_io(struct loop_io *io, unsigned events, struct monotime now)
 {
     struct session *session = io->owner;
 
-    if ((events & LOOP_READ) && !read_some(session)) {
+    if ((events & LOOP_READ) && !read_available(session)) {
         end_session(session);
         return;
     }
@@ -350,15 +351,15 @@ static void handle_io(struct loop_io *io, unsigned events, struct monotime now)
  */
 static void send_progress(struct session *session, struct monotime now)
 {
-    const int64_t waited_ns = monotime_since(session->call.started_at, now);
+    const int64_t elapsed_ns = monotime_since(session->call.started_at, now);
     char text[256];
 
-    if (!session->call.exit_status || !monotime_reached(session->next_progress, now))
+    if (!session->call.prints_exit_status || !monotime_reached(session->next_progress_at, now))
         return;
-    session->next_progress = monotime_add(now, SESSION_PROGRESS_NS);
-    snprintf(text, sizeof(text), "# at work for %d s: %s\n", (int)(waited_ns / NS_PER_S),
+    session->next_progress_at = monotime_add(now, SESSION_PROGRESS_INTERVAL_NS);
+    snprintf(text, sizeof(text), "# at work for %d s: %s\n", (int)(elapsed_ns / NS_PER_S),
              session->call.wait.description);
-    if (waited_ns >= SESSION_PROGRESS_NS)
+    if (elapsed_ns >= SESSION_PROGRESS_INTERVAL_NS)
         append_text(session, text);
 }
 
@@ -401,7 +402,7 @@ struct session *session_new(struct loop *loop, const struct session_params *para
     };
     loop_timer_init(&session->timer, "control client", handle_timer, session);
     session->phase = PHASE_READ;
-    session->deadline = monotime_add(now, params->limits->line_ns);
+    session->deadline = monotime_add(now, params->limits->line_timeout_ns);
     if (loop_io_start(loop, &session->io, LOOP_READ) < 0)
         goto fail;
     if (loop_timer_set(loop, &session->timer, session->deadline) < 0)

@@ -16,10 +16,10 @@
 
 /* Timeouts of the phases. */
 struct session_limits {
-    int64_t line_ns;   /* Timeout for receiving a line. */
-    int64_t prompt_ns; /* Timeout for receiving a line in `prompt` mode. */
-    int64_t write_ns;  /* Timeout for the client to read a reply. */
-    int64_t poll_ns;   /* Polling interval for a pending command. */
+    int64_t line_timeout_ns;   /* Timeout for receiving a line. */
+    int64_t prompt_timeout_ns; /* Timeout for receiving a line in `prompt` mode. */
+    int64_t write_timeout_ns;  /* Timeout for the client to read a reply. */
+    int64_t poll_interval_ns;  /* Polling interval for a pending command. */
 };
 
 extern const struct session_limits session_limits_default;
@@ -27,7 +27,7 @@ extern const struct session_limits session_limits_default;
 /* Rate limiting state shared by all sessions. */
 struct session_pool {
     size_t count;
-    struct monotime next_run; /* Earliest time at which any session may run its next command. */
+    struct monotime next_run_at; /* Earliest time at which any session may run its next command. */
 };
 
 struct session;
@@ -40,7 +40,7 @@ struct session_params {
     const struct session_limits *limits;
     struct session_pool *pool;
     /* The session frees itself after this call. */
-    void (*ended)(void *owner, struct session *session);
+    void (*on_end)(void *owner, struct session *session);
     void *owner;
 };
 

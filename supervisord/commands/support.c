@@ -7,8 +7,8 @@
 #include "supervisord/world/event.h"
 #include "supervisord/world/redact.h"
 
-static void write_show(const struct command_call *call, const struct command_row *row,
-                       const char *argument, FILE *out)
+static void write_show_table(const struct command_call *call, const struct command_row *row,
+                             const char *argument, FILE *out)
 {
     const struct show show = {.world = &call->context->core->world,
                               .now = call->now,
@@ -17,24 +17,25 @@ static void write_show(const struct command_call *call, const struct command_row
     struct err err;
 
     fprintf(out, "== %s%s%s\n", row->name, argument ? " " : "", argument ? argument : "");
-    if (show_write(&show, row->what, false, out, &err) < 0)
+    if (show_write(&show, row->topic, false, out, &err) < 0)
         fprintf(out, "%s\n", err.text);
 }
 
 /* Writes one `show` table, with all retained events and the details of each probe. */
-static void write_row(const struct command_call *call, const struct command_row *row, FILE *out)
+static void write_table_with_details(const struct command_call *call, const struct command_row *row,
+                                     FILE *out)
 {
     const struct probe_set *probes = call->context->core->world.probes;
     char event_limit[16];
 
     snprintf(event_limit, sizeof(event_limit), "%d", WORLD_EVENTS);
-    write_show(call, row, row->what == SHOW_EVENTS ? event_limit : NULL, out);
-    for (size_t i = 0; row->what == SHOW_PROBES && probes && i < probe_set_count(probes); i++)
-        write_show(call, row, probe_set_state(probes, i)->params.name, out);
+    write_show_table(call, row, row->topic == SHOW_EVENTS ? event_limit : NULL, out);
+    for (size_t i = 0; row->topic == SHOW_PROBES && probes && i < probe_set_count(probes); i++)
+        write_show_table(call, row, probe_set_state(probes, i)->params.name, out);
 }
 
-static void write_all(const struct command_call *call, const struct command_row *rows, size_t count,
-                      FILE *out)
+static void write_support_dump(const struct command_call *call, const struct command_row *rows,
+                               size_t count, FILE *out)
 {
     const struct world *world = &call->context->core->world;
     struct metrics_input input = {.world = world, .now = call->now};
@@ -43,10 +44,10 @@ static void write_all(const struct command_call *call, const struct command_row 
 
     fprintf(out, "regha " REGHA_VERSION ", %s\n", display_time(world->wall_ns, time));
     for (size_t i = 0; i < count; i++) {
-        if (rows[i].run || is_written[rows[i].what])
+        if (rows[i].run || is_written[rows[i].topic])
             continue; /* Not a table, or an alias of one already written. */
-        is_written[rows[i].what] = true;
-        write_row(call, &rows[i], out);
+        is_written[rows[i].topic] = true;
+        write_table_with_details(call, &rows[i], out);
     }
     fputs("== status\n", out); /* Adds what the tables omit. */
     (void)show_write_status(world, call->now, out);
@@ -62,7 +63,7 @@ int command_support_dump(struct command_call *call, const struct command_row *ro
     FILE *out = open_memstream(&text, &bytes);
 
     if (out)
-        write_all(call, rows, count, out);
+        write_support_dump(call, rows, count, out);
     if (!out || fclose(out) != 0) {
         free(text);
         return command_call_end(call, WORLD_FAILED, "out of memory");

@@ -10,18 +10,18 @@
 #include "supervisord/world/leader.h"
 
 /* How long after the handover the target may take to report that it serves. */
-#define CONFIRM_NS (5 * NS_PER_S)
+#define CONFIRM_TIMEOUT_NS (5 * NS_PER_S)
 
 #define GROUP_SUFFIX_BYTES (VRRP_PARAMS_NAME_BYTES + sizeof(", with its group ,"))
 
 struct switch_request {
-    const char *router;
-    int node; /* Index of the target node, or HANDOVER_ANY_NODE. */
+    const char *router_name;
+    int target_node; /* Index of the target node, or HANDOVER_ANY_NODE. */
     bool is_dry_run, is_forced;
-    char **reasons; /* The reason given for --force: all remaining arguments. */
+    char **reason_words; /* The reason given for --force: all remaining arguments. */
 };
 
-static int usage_error(struct command_call *call)
+static int report_usage_error(struct command_call *call)
 {
     return command_call_end(call, WORLD_USAGE, "usage: %s %s", call->row->name,
                             call->row->arguments);
@@ -31,7 +31,8 @@ static int parse_request(struct command_call *call, struct switch_request *reque
 {
     const struct world *world = &call->context->core->world;
 
-    *request = (struct switch_request){.router = call->arguments[0], .node = HANDOVER_ANY_NODE};
+    *request = (struct switch_request){.router_name = call->arguments[0],
+                                       .target_node = HANDOVER_ANY_NODE};
     for (size_t i = 1; i < call->argument_count; i++) {
         const char *argument = call->arguments[i];
         const bool has_next = i + 1 < call->argument_count;
@@ -40,23 +41,23 @@ static int parse_request(struct command_call *call, struct switch_request *reque
             request->is_dry_run = true;
         } else if (strcmp(argument, "--force") == 0 && has_next) {
             request->is_forced = true;
-            request->reasons = call->arguments + i + 1;
+            request->reason_words = call->arguments + i + 1;
             return WORLD_DONE; /* All remaining arguments are the reason. */
         } else if (strcmp(argument, "to") == 0 && has_next) {
-            request->node = command_remote_find_node(world, call->arguments[++i]);
-            if (request->node < 0)
+            request->target_node = command_remote_find_node(world, call->arguments[++i]);
+            if (request->target_node < 0)
                 return command_call_end(call, WORLD_USAGE,
                                         "there is no node \"%.40s\"; see show nodes",
                                         call->arguments[i]);
         } else {
-            return usage_error(call);
+            return report_usage_error(call);
         }
     }
     return WORLD_DONE;
 }
 
 /* Returns the leader of the named router's group, or NULL. */
-static struct world_router *find_router(const struct world *world, const char *name)
+static struct world_router *find_group_leader(const struct world *world, const char *name)
 {
     const struct world_router *router = world_find_router(world, name, AF_UNSPEC);
 
@@ -67,8 +68,8 @@ static struct world_router *find_router(const struct world *world, const char *n
  * Returns a phrase that names the router's group, to follow its name; empty if it has no other
  * members.
  */
-static const char *group_suffix(const struct world *world, const struct world_router *router,
-                                char text[GROUP_SUFFIX_BYTES])
+static const char *format_group_suffix(const struct world *world, const struct world_router *router,
+                                       char text[GROUP_SUFFIX_BYTES])
 {
     const struct vrrp_params *params = &router->settings.params;
 
@@ -83,13 +84,14 @@ static const char *group_suffix(const struct world *world, const struct world_ro
 static int report_no_router(struct command_call *call, const char *name)
 {
     const struct world *world = &call->context->core->world;
-    const char *nearest = NULL;
+    const char *nearest_name = NULL;
 
     for (size_t i = 0; i < world->router_count; i++)
-        nearest = edit_pick_closer(name, nearest, world->routers[i]->settings.params.name);
+        nearest_name =
+            edit_pick_closer(name, nearest_name, world->routers[i]->settings.params.name);
     return command_call_end(call, WORLD_USAGE, "there is no virtual router \"%.40s\"%s%s", name,
-                            nearest ? ", the nearest name is " : "; see show routers",
-                            nearest ? nearest : "");
+                            nearest_name ? ", the nearest name is " : "; see show routers",
+                            nearest_name ? nearest_name : "");
 }
 
 /* Returns the index of the Active node as known here, or -1. */
@@ -122,7 +124,7 @@ static const char *blocked_reason(const struct command_call *call,
                : reason;
 }
 
-static int priority_of(const struct world_router *router, const struct world_node *node)
+static int node_priority(const struct world_router *router, const struct world_node *node)
 {
     return *router_family_priority(&router->settings, &node->settings);
 }
@@ -134,21 +136,23 @@ static int choose_target(struct command_call *call, const struct world_router *r
                          const struct switch_request *request)
 {
     const struct world *world = &call->context->core->world;
-    int best = -1;
+    int best_node = -1;
 
     for (size_t i = 0; i < world->node_count; i++) {
         const struct world_node *node = world->nodes[i];
         const char *reason = blocked_reason(call, router, node, request->is_forced);
 
-        if (node->self || (request->node != HANDOVER_ANY_NODE && request->node != (int)i))
+        if (node->self ||
+            (request->target_node != HANDOVER_ANY_NODE && request->target_node != (int)i))
             continue;
         if (reason)
             fprintf(call->out, "%s cannot take virtual router %s over: %s\n", node->settings.name,
-                    request->router, reason);
-        else if (best < 0 || priority_of(router, node) > priority_of(router, world->nodes[best]))
-            best = (int)i;
+                    request->router_name, reason);
+        else if (best_node < 0 ||
+                 node_priority(router, node) > node_priority(router, world->nodes[best_node]))
+            best_node = (int)i;
     }
-    return best;
+    return best_node;
 }
 
 static bool would_preempt_back(const struct world *world, const struct world_router *router,
@@ -157,7 +161,7 @@ static bool would_preempt_back(const struct world *world, const struct world_rou
     int64_t delay_ns;
 
     return world_leader_preempts(world, router, &delay_ns) &&
-           router->settings.params.priority > priority_of(router, world->nodes[target]);
+           router->settings.params.priority > node_priority(router, world->nodes[target]);
 }
 
 /*
@@ -167,17 +171,17 @@ static bool would_preempt_back(const struct world *world, const struct world_rou
 static void log_forced_reason(const struct command_call *call, const struct switch_request *request,
                               int target)
 {
-    char reason[256] = "", quoted[512];
-    size_t used = 0;
+    char reason[256] = "", quoted_reason[512];
+    size_t used_bytes = 0;
 
-    for (char **argument = request->reasons; argument < call->arguments + call->argument_count;
+    for (char **argument = request->reason_words; argument < call->arguments + call->argument_count;
          argument++)
-        if (used < sizeof(reason))
-            used += (size_t)snprintf(reason + used, sizeof(reason) - used, "%s%s",
-                                     used > 0 ? " " : "", *argument);
-    log_warning("a failover is forced", "vrouter=%s to=%s uid=%u reason=\"%s\"", request->router,
-                call->context->core->world.nodes[target]->settings.name, (unsigned)call->uid,
-                log_quote(reason, quoted, sizeof(quoted)));
+        if (used_bytes < sizeof(reason))
+            used_bytes += (size_t)snprintf(reason + used_bytes, sizeof(reason) - used_bytes, "%s%s",
+                                           used_bytes > 0 ? " " : "", *argument);
+    log_warning("a failover is forced", "vrouter=%s to=%s uid=%u reason=\"%s\"",
+                request->router_name, call->context->core->world.nodes[target]->settings.name,
+                (unsigned)call->uid, log_quote(reason, quoted_reason, sizeof(quoted_reason)));
 }
 
 static command_handler poll_handover;
@@ -193,7 +197,7 @@ static int start_handover(struct command_call *call, struct world_router *router
     if (request->is_forced)
         log_forced_reason(call, request, target);
     return command_call_wait(call, poll_handover, COMMAND_REMOTE_TIMEOUT_NS, "%s is handed over",
-                             request->router);
+                             request->router_name);
 }
 
 /* Hands over a router for which this node is Active. */
@@ -203,26 +207,27 @@ static int hand_over(struct command_call *call, struct world_router *router,
     const struct world *world = &call->context->core->world;
     char group[GROUP_SUFFIX_BYTES];
 
-    if (request->node != HANDOVER_ANY_NODE && world->nodes[request->node]->self)
+    if (request->target_node != HANDOVER_ANY_NODE && world->nodes[request->target_node]->self)
         return command_call_end(call, WORLD_DONE, "%s holds virtual router %s already",
-                                world->nodes[request->node]->settings.name, request->router);
+                                world->nodes[request->target_node]->settings.name,
+                                request->router_name);
     if (operator_is_paused(&world->operator, world->wall_ns) && !request->is_forced)
         return command_call_end(call, WORLD_PRECONDITION,
                                 "this node is paused: nothing changes by itself; see resume");
     const int target = choose_target(call, router, request);
     if (target < 0)
         return WORLD_PRECONDITION;
-    const char *to = world->nodes[target]->settings.name;
+    const char *target_name = world->nodes[target]->settings.name;
     if (would_preempt_back(world, router, target) && !request->is_forced)
         return command_call_end(call, WORLD_PRECONDITION,
                                 "%s would not keep it: preempt is set, and this node has the "
                                 "higher priority; drain it instead",
-                                to);
+                                target_name);
     if (request->is_dry_run)
         return command_call_end(
             call, WORLD_DONE,
             "virtual router %s%s would go to %s: it is heard, %s; nothing was changed",
-            request->router, group_suffix(world, router, group), to,
+            request->router_name, format_group_suffix(world, router, group), target_name,
             request->is_forced ? "and no more is asked for" : "eligible, and of one configuration");
     return start_handover(call, router, request, target);
 }
@@ -230,20 +235,21 @@ static int hand_over(struct command_call *call, struct world_router *router,
 static int run_switch(struct command_call *call, const struct switch_request *request)
 {
     const struct world *world = &call->context->core->world;
-    struct world_router *router = find_router(world, request->router);
+    struct world_router *router = find_group_leader(world, request->router_name);
 
     if (!router)
-        return report_no_router(call, request->router);
+        return report_no_router(call, request->router_name);
     const int active_node = find_active_node(world, router);
     if (active_node < 0)
         return command_call_end(call, WORLD_PRECONDITION,
                                 "no node is known to hold virtual router %s; see show routers",
-                                request->router);
+                                request->router_name);
     if (world->nodes[active_node]->self)
         return hand_over(call, router, request);
     if (call->is_remote)
         return command_call_end(call, WORLD_PRECONDITION,
-                                "virtual router %s is not held here any more", request->router);
+                                "virtual router %s is not held here any more",
+                                request->router_name);
     return command_remote_forward(call, active_node);
 }
 
@@ -253,7 +259,7 @@ int command_switch_run(struct command_call *call)
     const int result = parse_request(call, &request);
 
     if (result == WORLD_DONE && request.is_forced)
-        return usage_error(call);
+        return report_usage_error(call);
     return result == WORLD_DONE ? run_switch(call, &request) : result;
 }
 
@@ -263,8 +269,8 @@ int command_switch_force(struct command_call *call)
     const int result = parse_request(call, &request);
 
     if (result == WORLD_DONE &&
-        (!request.is_forced || request.reasons[0][0] == '\0' || request.is_dry_run))
-        return usage_error(call);
+        (!request.is_forced || request.reason_words[0][0] == '\0' || request.is_dry_run))
+        return report_usage_error(call);
     return result == WORLD_DONE ? run_switch(call, &request) : result;
 }
 
@@ -278,36 +284,37 @@ static bool is_confirmed_by(const struct world *world, const struct world_router
            (router->handover.is_forced || world_candidate_is_ready(world, router, node));
 }
 
-static int report_failed(struct command_call *call, const struct world_router *router)
+static int report_handover_failure(struct command_call *call, const struct world_router *router)
 {
     const bool was_rolled_back = router->status.state == VRRP_ACTIVE;
-    const int to = handover_destination(&router->handover);
+    const int target_node = handover_destination(&router->handover);
 
     return command_call_end(
         call, WORLD_FAILED, "the hand-over%s%s %s: %s; virtual router %s is %s",
-        to >= 0 ? " to " : "", to >= 0 ? call->context->core->world.nodes[to]->settings.name : "",
+        target_node >= 0 ? " to " : "",
+        target_node >= 0 ? call->context->core->world.nodes[target_node]->settings.name : "",
         was_rolled_back ? "was rolled back" : "failed", router->handover.failure_reason,
         call->arguments[0],
         was_rolled_back ? "held by this node as before" : "not held by this node");
 }
 
-static int report_done(struct command_call *call, const struct world_router *router,
-                       bool is_confirmed)
+static int report_handover_done(struct command_call *call, const struct world_router *router,
+                                bool is_confirmed)
 {
     const struct world *world = &call->context->core->world;
-    const char *to = world->nodes[router->handover.successor]->settings.name;
+    const char *target_name = world->nodes[router->handover.successor]->settings.name;
     char duration[DISPLAY_DURATION_BYTES], group[GROUP_SUFFIX_BYTES];
 
-    command_call_elapsed(call, duration);
+    command_call_format_elapsed(call, duration);
     if (!is_confirmed)
         return command_call_end(
             call, WORLD_FAILED,
             "virtual router %s left this node %s ago, and %s does not say that it serves",
-            call->arguments[0], duration, to);
+            call->arguments[0], duration, target_name);
     return command_call_end(
         call, WORLD_DONE,
         "virtual router %s%s is held by %s after %s, %s; what served here has ended",
-        call->arguments[0], group_suffix(world, router, group), to, duration,
+        call->arguments[0], format_group_suffix(world, router, group), target_name, duration,
         router->handover.is_verified ? "which answers a read through the address"
                                      : "by its own word");
 }
@@ -315,21 +322,21 @@ static int report_done(struct command_call *call, const struct world_router *rou
 static int poll_handover(struct command_call *call)
 {
     const struct world *world = &call->context->core->world;
-    const struct world_router *router = find_router(world, call->arguments[0]);
+    const struct world_router *router = find_group_leader(world, call->arguments[0]);
 
     if (!router || router->handover.started_at.ns < call->started_at.ns)
         return command_call_end(call, WORLD_FAILED,
                                 "virtual router %s is gone from the configuration",
                                 call->arguments[0]);
     if (router->handover.phase == HANDOVER_FAILED)
-        return report_failed(call, router);
+        return report_handover_failure(call, router);
     if (router->handover.phase == HANDOVER_DONE && router->handover.successor >= 0) {
-        const struct monotime deadline = monotime_add(router->handover.since, CONFIRM_NS);
+        const struct monotime deadline = monotime_add(router->handover.since, CONFIRM_TIMEOUT_NS);
         const bool is_confirmed =
             is_confirmed_by(world, router, world->nodes[router->handover.successor]);
 
         if (is_confirmed || monotime_reached(deadline, call->now))
-            return report_done(call, router, is_confirmed);
+            return report_handover_done(call, router, is_confirmed);
     }
     snprintf(call->wait.description, sizeof(call->wait.description), "%s %s", call->arguments[0],
              handover_phase_name(router->handover.phase));

@@ -17,11 +17,11 @@ int command_table_show(struct command_call *call)
         .baseline = call->context->baseline,
     };
     struct err err;
-    const int r = show_write(&show, call->row->what, call->json, call->out, &err);
+    const int r = show_write(&show, call->row->topic, call->is_json, call->out, &err);
 
     if (r < 0)
         return command_call_end(call, r == -ENOMEM ? WORLD_FAILED : WORLD_USAGE, "%s", err.text);
-    if (call->json)
+    if (call->is_json)
         fputc('\n', call->out);
     return WORLD_DONE;
 }
@@ -34,9 +34,9 @@ static bool matches_help_topic(const struct command_row *row, const struct comma
     const char *cursor = row->name;
 
     for (size_t word = 0; word < call->argument_count; word++) {
-        const size_t given = strlen(call->arguments[word]), length = strcspn(cursor, " ");
+        const size_t input_length = strlen(call->arguments[word]), length = strcspn(cursor, " ");
 
-        if (given != length || strncmp(cursor, call->arguments[word], given) != 0)
+        if (input_length != length || strncmp(cursor, call->arguments[word], input_length) != 0)
             return false;
         cursor += length + (cursor[length] == ' ');
     }
@@ -69,33 +69,33 @@ static int run_help(struct command_call *call)
 
 static int run_prompt(struct command_call *call)
 {
-    call->prompt = true;
+    call->shows_prompt = true;
     return COMMAND_NO_REPLY;
 }
 
 static int run_quit(struct command_call *call)
 {
-    call->quit = true;
+    call->should_quit = true;
     return COMMAND_NO_REPLY;
 }
 
-static int run_exit_status(struct command_call *call)
+static int run_set_exit_status(struct command_call *call)
 {
-    const bool on = strcmp(call->arguments[0], "on") == 0;
+    const bool is_enabled = strcmp(call->arguments[0], "on") == 0;
 
-    if (!on && strcmp(call->arguments[0], "off") != 0)
+    if (!is_enabled && strcmp(call->arguments[0], "off") != 0)
         return command_call_end(call, WORLD_USAGE, "usage: set exit-status on|off");
-    call->exit_status = on;
+    call->prints_exit_status = is_enabled;
     return COMMAND_NO_REPLY;
 }
 
 /* Keeps the first issue that is more severe than a note, which is the worst one. */
-static void keep_worst(void *owner, const struct health_issue *issue)
+static void store_worst_issue(void *owner, const struct health_issue *issue)
 {
-    struct health_issue *first = owner;
+    struct health_issue *worst_issue = owner;
 
-    if (first->message[0] == '\0' && issue->level > HEALTH_NOTE)
-        *first = *issue;
+    if (worst_issue->message[0] == '\0' && issue->level > HEALTH_NOTE)
+        *worst_issue = *issue;
 }
 
 static int run_nagios(struct command_call *call)
@@ -103,18 +103,20 @@ static int run_nagios(struct command_call *call)
     static const char *const state_names[] = {"OK", "WARNING", "CRITICAL"};
     const struct world *world = &call->context->core->world;
     const int health = health_write(world, call->now, NULL);
-    struct health_issue first = {.message = ""};
-    size_t active = 0;
+    struct health_issue worst_issue = {.message = ""};
+    size_t active_count = 0;
 
-    health_list_issues(world, call->now, keep_worst, &first);
+    health_list_issues(world, call->now, store_worst_issue, &worst_issue);
     for (size_t i = 0; i < world->router_count; i++)
-        active += world->routers[i]->is_reported && world->routers[i]->status.state == VRRP_ACTIVE;
+        active_count +=
+            world->routers[i]->is_reported && world->routers[i]->status.state == VRRP_ACTIVE;
     return command_call_end(call, health, "REGHA %s - %s%s%s|active=%zu;;;0;%zu",
-                            state_names[health], world_role(world), first.message[0] ? ": " : "",
-                            first.message, active, world->router_count);
+                            state_names[health], world_role(world),
+                            worst_issue.message[0] ? ": " : "", worst_issue.message, active_count,
+                            world->router_count);
 }
 
-static int run_clear(struct command_call *call)
+static int run_clear_counters(struct command_call *call)
 {
     struct show_baseline *baseline = fields_errors_baseline(&call->context->core->world);
 
@@ -125,7 +127,7 @@ static int run_clear(struct command_call *call)
     return command_call_end(call, WORLD_DONE, "show errors counts from now on; metrics go on");
 }
 
-static int run_check(struct command_call *call)
+static int run_configcheck(struct command_call *call)
 {
     if (core_check(call->context->core, call->out) < 0)
         return WORLD_FAILED;
@@ -147,7 +149,7 @@ static int run_reload(struct command_call *call)
     return command_call_end(call, WORLD_FAILED, "refused; the former configuration runs on");
 }
 
-static int run_support(struct command_call *call)
+static int run_support_dump(struct command_call *call)
 {
     return command_support_dump(call, command_table_rows, command_table_count);
 }
@@ -155,17 +157,18 @@ static int run_support(struct command_call *call)
 /*
  * Row initializers for each kind of command: argument synopsis, argument counts, level and handler.
  */
-#define SHOW(what) "", 0, 0, COMMAND_USER, false, COMMAND_HERE, NULL, what
+#define SHOW(what) "", 0, 0, COMMAND_LEVEL_USER, false, COMMAND_RUNS_LOCALLY, NULL, what
 #define SHOW_WITH_ARGUMENT(what, arguments)                                                        \
-    arguments, 0, 1, COMMAND_USER, false, COMMAND_HERE, NULL, what
+    arguments, 0, 1, COMMAND_LEVEL_USER, false, COMMAND_RUNS_LOCALLY, NULL, what
 #define READ_ONLY(arguments, min_args, max_args, level, run)                                       \
-    arguments, min_args, max_args, level, false, COMMAND_HERE, run, SHOW_INFO
+    arguments, min_args, max_args, level, false, COMMAND_RUNS_LOCALLY, run, SHOW_INFO
 #define MUTATING(arguments, min_args, max_args, level, run)                                        \
-    arguments, min_args, max_args, level, true, COMMAND_HERE, run, SHOW_INFO
+    arguments, min_args, max_args, level, true, COMMAND_RUNS_LOCALLY, run, SHOW_INFO
 #define ON_NODE(arguments, max_args, run)                                                          \
-    arguments, 0, max_args, COMMAND_OPERATOR, true, COMMAND_AT_NODE, run, SHOW_INFO
+    arguments, 0, max_args, COMMAND_LEVEL_OPERATOR, true, COMMAND_RUNS_ON_NAMED_NODE, run, SHOW_INFO
 #define ON_ACTIVE(arguments, min_args, max_args, run)                                              \
-    arguments, min_args, max_args, COMMAND_OPERATOR, true, COMMAND_AT_ACTIVE, run, SHOW_INFO
+    arguments, min_args, max_args, COMMAND_LEVEL_OPERATOR, true, COMMAND_RUNS_ON_ACTIVE_NODE, run, \
+        SHOW_INFO
 
 const struct command_row command_table_rows[] = {
     {"show info", SHOW(SHOW_INFO), "this node at a glance"},
@@ -181,13 +184,14 @@ const struct command_row command_table_rows[] = {
     {"show bundle", SHOW(SHOW_BUNDLE), "the configuration that the nodes agreed to run"},
     {"bundle show", SHOW(SHOW_BUNDLE), "the same as show bundle"},
     {"bundle history", SHOW(SHOW_BUNDLE_HISTORY), "the last generations, to roll back to"},
-    {"bundle diff", READ_ONLY("[NAME]", 0, 1, COMMAND_OPERATOR, command_bundle_diff),
+    {"bundle diff", READ_ONLY("[NAME]", 0, 1, COMMAND_LEVEL_OPERATOR, command_bundle_diff),
      "differences between the files here and the current bundle"},
-    {"bundle publish", MUTATING("[NAME]", 0, 1, COMMAND_ADMIN, command_bundle_publish),
+    {"bundle publish", MUTATING("[NAME]", 0, 1, COMMAND_LEVEL_ADMIN, command_bundle_publish),
      "have the nodes agree on the files of this one"},
-    {"bundle rollback", MUTATING("NAME GENERATION", 2, 2, COMMAND_ADMIN, command_bundle_rollback),
+    {"bundle rollback",
+     MUTATING("NAME GENERATION", 2, 2, COMMAND_LEVEL_ADMIN, command_bundle_rollback),
      "have the nodes agree on a former generation again"},
-    {"bundle forget", MUTATING("[NAME]", 0, 1, COMMAND_ADMIN, command_bundle_forget),
+    {"bundle forget", MUTATING("[NAME]", 0, 1, COMMAND_LEVEL_ADMIN, command_bundle_forget),
      "have a node that lost its memory vote, though not all are heard"},
     {"show registries", SHOW(SHOW_REGISTRIES), "registries, why they run"},
     {"show gc", SHOW(SHOW_GC), "the latest collection of garbage on this node"},
@@ -196,21 +200,21 @@ const struct command_row command_table_rows[] = {
     {"show events", SHOW_WITH_ARGUMENT(SHOW_EVENTS, "[N]"), "the last events of every kind"},
     {"show errors", SHOW(SHOW_ERRORS), "counters of what should not be"},
     {"show config", SHOW(SHOW_CONFIG), "the configuration in force"},
-    {"show env", "", 0, 0, COMMAND_OPERATOR, false, COMMAND_HERE, NULL, SHOW_ENV,
+    {"show env", "", 0, 0, COMMAND_LEVEL_OPERATOR, false, COMMAND_RUNS_LOCALLY, NULL, SHOW_ENV,
      "the environment, without secrets"},
     {"show version", SHOW(SHOW_VERSION), "versions of the programs"},
-    {"reload", MUTATING("", 0, 0, COMMAND_ADMIN, run_reload), "read the configuration again"},
-    {"dump support", READ_ONLY("", 0, 0, COMMAND_OPERATOR, run_support),
+    {"reload", MUTATING("", 0, 0, COMMAND_LEVEL_ADMIN, run_reload), "read the configuration again"},
+    {"dump support", READ_ONLY("", 0, 0, COMMAND_LEVEL_OPERATOR, run_support_dump),
      "all that is known here as one text for a report, without secrets"},
-    {"configcheck", READ_ONLY("", 0, 0, COMMAND_OPERATOR, run_check),
+    {"configcheck", READ_ONLY("", 0, 0, COMMAND_LEVEL_OPERATOR, run_configcheck),
      "judge the file, change nothing"},
     {"registry",
-     MUTATING("NAME start|stop|restart|readonly|readwrite", 2, 2, COMMAND_OPERATOR,
+     MUTATING("NAME start|stop|restart|readonly|readwrite", 2, 2, COMMAND_LEVEL_OPERATOR,
               command_registry_run),
      "start, stop or restart a registry on this node, or make it read-only"},
     {"gc",
      MUTATING("[NAME] [--dry-run] [--untagged AGE] [--readonly] [--remove-dangling-tags] [--stop]",
-              0, 6, COMMAND_ADMIN, command_gc_run),
+              0, 6, COMMAND_LEVEL_ADMIN, command_gc_run),
      "delete from the storage what no image needs"},
     {"switchover", ON_ACTIVE("VROUTER [to NODE] [--dry-run]", 1, 4, command_switch_run),
      "hand a virtual router over to a node that was made ready"},
@@ -225,24 +229,27 @@ const struct command_row command_table_rows[] = {
     {"pause", ON_NODE("[NODE] [FOR]", 1, command_node_pause),
      "let nothing change by itself, for a while"},
     {"resume", ON_NODE("[NODE]", 0, command_node_resume), "end a pause"},
-    {"disable probe", MUTATING("NAME", 1, 1, COMMAND_OPERATOR, command_node_disable),
+    {"disable probe", MUTATING("NAME", 1, 1, COMMAND_LEVEL_OPERATOR, command_node_disable_probe),
      "neither ask a probe nor count it, until it is enabled"},
-    {"enable probe", MUTATING("NAME", 1, 1, COMMAND_OPERATOR, command_node_enable),
+    {"enable probe", MUTATING("NAME", 1, 1, COMMAND_LEVEL_OPERATOR, command_node_enable_probe),
      "ask a probe again that was disabled"},
-    {"clear counters", MUTATING("", 0, 0, COMMAND_OPERATOR, run_clear), "count errors from now on"},
-    {"clear failures", MUTATING("[NAME]", 0, 1, COMMAND_OPERATOR, command_registry_clear_failures),
+    {"clear counters", MUTATING("", 0, 0, COMMAND_LEVEL_OPERATOR, run_clear_counters),
+     "count errors from now on"},
+    {"clear failures",
+     MUTATING("[NAME]", 0, 1, COMMAND_LEVEL_OPERATOR, command_registry_clear_failures),
      "let registries that failed here be tried again"},
     {"wait",
-     READ_ONLY("DELAY active|backup|ready|up|heard NAME", 3, 3, COMMAND_USER,
+     READ_ONLY("DELAY active|backup|ready|up|heard NAME", 3, 3, COMMAND_LEVEL_USER,
                command_condition_wait),
      "wait until that is so here, or DELAY is over"},
-    {"nagios", READ_ONLY("", 0, 0, COMMAND_USER, run_nagios), "one line, and 0, 1 or 2 as result"},
-    {"help", READ_ONLY("[COMMAND]", 0, 3, COMMAND_NOBODY, run_help),
+    {"nagios", READ_ONLY("", 0, 0, COMMAND_LEVEL_USER, run_nagios),
+     "one line, and 0, 1 or 2 as result"},
+    {"help", READ_ONLY("[COMMAND]", 0, 3, COMMAND_LEVEL_NONE, run_help),
      "these commands, or one of them"},
-    {"prompt", READ_ONLY("", 0, 0, COMMAND_NOBODY, run_prompt),
+    {"prompt", READ_ONLY("", 0, 0, COMMAND_LEVEL_NONE, run_prompt),
      "more than one line, with a prompt"},
-    {"quit", READ_ONLY("", 0, 0, COMMAND_NOBODY, run_quit), "end the connection"},
-    {"set exit-status", READ_ONLY("on|off", 1, 1, COMMAND_NOBODY, run_exit_status),
+    {"quit", READ_ONLY("", 0, 0, COMMAND_LEVEL_NONE, run_quit), "end the connection"},
+    {"set exit-status", READ_ONLY("on|off", 1, 1, COMMAND_LEVEL_NONE, run_set_exit_status),
      "end each answer with a line # rc=N"},
 };
 

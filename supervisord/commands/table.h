@@ -21,7 +21,7 @@
  */
 
 command_handler command_node_drain, command_node_maint, command_node_ready, command_node_pause,
-    command_node_resume, command_node_enable, command_node_disable;
+    command_node_resume, command_node_enable_probe, command_node_disable_probe;
 command_handler command_registry_run, command_registry_clear_failures;
 command_handler command_switch_run, command_switch_force;
 command_handler command_bundle_diff, command_bundle_publish, command_bundle_rollback,

@@ -26,9 +26,9 @@ static void check_result(const struct command_call *call, int result)
 {
     assert(result == COMMAND_PENDING || result == COMMAND_NO_REPLY ||
            (result >= WORLD_DONE && result < WORLD_RESULTS));
-    assert((result == COMMAND_PENDING) == (call->wait.is_done != NULL));
-    for (size_t i = 0; result != COMMAND_PENDING && i < call->text_bytes; i++)
-        assert((unsigned char)call->text[i] >= 0x20 || call->text[i] == '\n');
+    assert((result == COMMAND_PENDING) == (call->wait.poll_result != NULL));
+    for (size_t i = 0; result != COMMAND_PENDING && i < call->output_bytes; i++)
+        assert((unsigned char)call->output_text[i] >= 0x20 || call->output_text[i] == '\n');
 }
 
 /*
@@ -38,7 +38,7 @@ static void check_result(const struct command_call *call, int result)
 static void complete_remote_command(struct command_call *call, bool is_in_time)
 {
     if (!is_in_time)
-        command_drop(call);
+        command_cleanup(call);
     core_fixture_reply(WORLD_DONE, "done there");
     if (is_in_time)
         check_result(call, command_poll(call, core_fixture.world.now));
@@ -47,7 +47,7 @@ static void complete_remote_command(struct command_call *call, bool is_in_time)
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
 {
     struct command_context dispatcher = {.core = &core_fixture.core};
-    struct command_call call = {.context = &dispatcher, .level = COMMAND_ADMIN};
+    struct command_call call = {.context = &dispatcher, .level = COMMAND_LEVEL_ADMIN};
     char line[LINE_BYTES + 1];
     size_t offset = 0;
 
@@ -57,18 +57,18 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
     core_fixture_init();
     do {
         struct line_command command;
-        const enum line_error error = line_next(line, size, &offset, &command);
+        const enum line_error error = line_parse_next_command(line, size, &offset, &command);
 
         assert(offset <= size && command.count <= LINE_ARGS_MAX);
         assert(error == LINE_OK || command.count == 0);
         if (command.count > 0)
             check_result(&call, command_run(&call, &command, core_fixture.world.now));
-        if (call.wait.is_done)
+        if (call.wait.poll_result)
             check_result(&call, command_poll(&call, core_fixture.world.now));
         if (call.forward)
             complete_remote_command(&call, offset % 2 == 0);
     } while (offset < size);
-    command_drop(&call);
+    command_cleanup(&call);
     assert(dispatcher.forwarded_count == 0);
     fields_errors_free(dispatcher.baseline);
     return 0;

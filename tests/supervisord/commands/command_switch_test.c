@@ -25,9 +25,9 @@ static struct command_call call;
  */
 static void reset_fixture(void)
 {
-    command_drop(&call);
+    command_cleanup(&call);
     core_fixture_init();
-    call = (struct command_call){.context = &desk, .uid = 1000, .level = COMMAND_OPERATOR};
+    call = (struct command_call){.context = &desk, .uid = 1000, .level = COMMAND_LEVEL_OPERATOR};
     core_fixture_make_peers_eligible();
     for (int i = 0; i < 4; i++)
         fixture->peers[i].settings.priority = 150 - 10 * i;
@@ -45,12 +45,12 @@ static void expect(const char *line, int result, const char *text)
 
     snprintf(copy, sizeof(copy), "%s", line ? line : "");
     if (line)
-        assert_int_equal(line_next(copy, strlen(copy), &offset, &command), LINE_OK);
+        assert_int_equal(line_parse_next_command(copy, strlen(copy), &offset, &command), LINE_OK);
     assert_int_equal(line ? command_run(&call, &command, fixture->now)
                           : command_poll(&call, fixture->now),
                      result);
-    if (result != COMMAND_PENDING && !strstr(call.text, text))
-        fail_msg("%s: \"%s\" is not in \"%s\"", line ? line : "(poll)", text, call.text);
+    if (result != COMMAND_PENDING && !strstr(call.output_text, text))
+        fail_msg("%s: \"%s\" is not in \"%s\"", line ? line : "(poll)", text, call.output_text);
 }
 
 static void rejects_invalid_arguments(void **unused)
@@ -143,7 +143,7 @@ static void switchover_waits_until_successor_serves(void **unused)
     expect(NULL, COMMAND_PENDING, "");
     n4->status.registries[0].flags = PEER_STATUS_READY;
     expect(NULL, WORLD_DONE, "virtual router registry is held by n4 after 0 s");
-    assert_null(call.wait.is_done);
+    assert_null(call.wait.poll_result);
 }
 
 static void reports_failed_or_timed_out_switchover(void **unused)
@@ -210,14 +210,14 @@ static void node_commands_are_forwarded(void **unused)
     core_fixture_reply(WORLD_DONE, "");
     expect("pause n4 30m", COMMAND_PENDING, "");
     assert_string_equal(core_fixture.request_body, "pause \"30m\"");
-    command_drop(&call); /* The client has disconnected. */
+    command_cleanup(&call); /* The client has disconnected. */
     core_fixture_reply(WORLD_DONE, "");
     expect("ready n2", COMMAND_PENDING, ""); /* n2 is this node, so the command runs locally. */
     assert_int_equal(core_fixture.requests_sent, 2);
     expect("drain n9", WORLD_USAGE, "");
     core_fixture.result = -ENOKEY;
     expect("drain n4", WORLD_PRECONDITION, "there is no cluster key here");
-    call.level = COMMAND_USER;
+    call.level = COMMAND_LEVEL_USER;
     expect("drain n4", WORLD_DENIED, "permission denied");
     assert_int_equal(core_fixture.requests_sent, 3);
 }

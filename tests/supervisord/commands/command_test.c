@@ -24,15 +24,15 @@ static int set_up(void **state)
     core_fixture_init();
     memset(world->command_counts, 0, sizeof(world->command_counts));
     memset(world->command_results, 0, sizeof(world->command_results));
-    command_drop(&call); /* Needed if a test calls set_up() again. */
-    call = (struct command_call){.context = &desk, .uid = 1000, .level = COMMAND_ADMIN};
+    command_cleanup(&call); /* Needed if a test calls set_up() again. */
+    call = (struct command_call){.context = &desk, .uid = 1000, .level = COMMAND_LEVEL_ADMIN};
     return 0;
 }
 
 static int tear_down(void **state)
 {
     (void)state;
-    command_drop(&call);
+    command_cleanup(&call);
     fields_errors_free(desk.baseline);
     desk.baseline = NULL;
     return 0;
@@ -48,7 +48,7 @@ static int run_command(const char *line)
     if (!line)
         return command_poll(&call, fixture->now);
     snprintf(copy, sizeof(copy), "%s", line);
-    assert_int_equal(line_next(copy, strlen(copy), &offset, &command), LINE_OK);
+    assert_int_equal(line_parse_next_command(copy, strlen(copy), &offset, &command), LINE_OK);
     return command_run(&call, &command, fixture->now);
 }
 
@@ -59,22 +59,22 @@ static void expect(const char *line, int result, const char *text)
 
     print_message("%s\n", line ? line : "(poll)");
     if (code != COMMAND_PENDING)
-        assert_string_equal(call.text, text);
+        assert_string_equal(call.output_text, text);
     assert_int_equal(code, result);
 }
 
 static void expect_output_contains(const char *line, const char *text)
 {
     assert_int_equal(run_command(line), WORLD_DONE);
-    assert_non_null(strstr(call.text, text));
+    assert_non_null(strstr(call.output_text, text));
 }
 
 static void expect_same_output(const char *short_line, const char *line)
 {
     assert_int_equal(run_command(short_line), WORLD_DONE);
-    char *short_output = strdup(call.text);
+    char *short_output = strdup(call.output_text);
     assert_int_equal(run_command(line), WORLD_DONE);
-    assert_string_equal(short_output, call.text);
+    assert_string_equal(short_output, call.output_text);
     free(short_output);
 }
 
@@ -141,18 +141,18 @@ static void test_rejects_unknown_node(void **state)
 static void test_denial_names_required_group(void **state)
 {
     (void)state;
-    call.level = COMMAND_NOBODY;
+    call.level = COMMAND_LEVEL_NONE;
     expect("show info", WORLD_DENIED,
            "permission denied: \"show info\" is for members of group "
            "regha, uid 1000 is none of them\n");
-    call.level = COMMAND_USER;
+    call.level = COMMAND_LEVEL_USER;
     expect("show env", WORLD_DENIED,
            "permission denied: \"show env\" is for members of group "
            "regha-operator, uid 1000 is at level user\n");
     expect("registry registry restart", WORLD_DENIED,
            "permission denied: \"registry\" is for members of group regha-operator, uid 1000 is "
            "at level user\n");
-    call.level = COMMAND_OPERATOR;
+    call.level = COMMAND_LEVEL_OPERATOR;
     expect("reload", WORLD_DENIED,
            "permission denied: \"reload\" is for root, uid 1000 is at level operator\n");
     assert_int_equal(core_fixture.reloads + (int)fixture->registries[0].restart_serial, 0);
@@ -168,7 +168,7 @@ static void test_every_command_enforces_its_level(void **state)
     for (size_t i = 0; i < command_table_count; i++) {
         const struct command_row entry = command_table_rows[i];
 
-        if (entry.level == COMMAND_NOBODY)
+        if (entry.level == COMMAND_LEVEL_NONE)
             continue;
         call.level = (enum command_level)(entry.level - 1);
         assert_int_equal(run_command(entry.name), WORLD_DENIED);
@@ -187,26 +187,26 @@ static void test_every_command_enforces_its_level(void **state)
 static void test_session_commands_set_flags(void **state)
 {
     (void)state;
-    call.level = COMMAND_NOBODY;
+    call.level = COMMAND_LEVEL_NONE;
     expect("prompt", COMMAND_NO_REPLY, "");
-    assert_true(call.prompt);
+    assert_true(call.shows_prompt);
     expect("set exit-status on", COMMAND_NO_REPLY, "");
-    assert_true(call.exit_status);
+    assert_true(call.prints_exit_status);
     expect("set exit-status off", COMMAND_NO_REPLY, "");
-    assert_false(call.exit_status);
+    assert_false(call.prints_exit_status);
     expect("set exit-status maybe", WORLD_USAGE, "usage: set exit-status on|off\n");
     expect("quit", COMMAND_NO_REPLY, "");
-    assert_true(call.quit);
+    assert_true(call.should_quit);
 }
 
 static void test_help_lists_only_permitted_commands(void **state)
 {
     (void)state;
     assert_int_equal(run_command("help"), WORLD_DONE);
-    golden_check("help.txt", call.text);
-    call.level = COMMAND_USER;
+    golden_check("help.txt", call.output_text);
+    call.level = COMMAND_LEVEL_USER;
     assert_int_equal(run_command("help"), WORLD_DONE);
-    assert_null(strstr(call.text, "reload"));
+    assert_null(strstr(call.output_text, "reload"));
 }
 
 static void test_reload_reports_success_or_errors(void **state)
@@ -454,7 +454,7 @@ static void test_drain_waits_for_handover_and_exit(void **state)
     assert_string_equal(call.wait.description, "registry drains");
     fixture->registries[0].status.pid = 0;
     expect_output_contains(NULL, "drained after 0 s; reghactl ready ends it\n");
-    assert_null(call.wait.is_done);
+    assert_null(call.wait.poll_result);
 }
 
 static void test_failed_drain_restores_previous_mode(void **state)
@@ -625,7 +625,7 @@ static void test_wait_returns_on_condition_or_timeout(void **state)
 
     (void)state;
     expect("wait 30s active registry", WORLD_DONE, "virtual router registry is active after 0 s\n");
-    assert_null(call.wait.is_done);
+    assert_null(call.wait.poll_result);
     expect("wait 0s backup storage", WORLD_DONE, "virtual router storage is backup after 0 s\n");
     expect("wait 0s active storage", WORLD_TIMEOUT,
            "not done after 0 s: virtual router storage is backup, not active; see show history\n");
@@ -660,7 +660,7 @@ static void test_wait_rejects_invalid_arguments(void **state)
            "\"great\" is none of active, backup, ready, up, heard\n");
     expect("wait 30s ready registri", WORLD_USAGE,
            "there is no registry \"registri\"; see show registries\n");
-    assert_null(call.wait.is_done);
+    assert_null(call.wait.poll_result);
     expect("wait 30s ready", WORLD_USAGE, "usage: wait DELAY active|backup|ready|up|heard NAME\n");
 }
 
@@ -758,7 +758,7 @@ static void test_manual_matches_command_table(void **state)
 {
     FILE *manual = fopen("../../../man/reghactl.1", "re");
     char line[256] = "", next[256] = "";
-    enum command_level level = COMMAND_NOBODY;
+    enum command_level level = COMMAND_LEVEL_NONE;
     bool seen[WORLD_COMMANDS_MAX] = {false}, in_commands_section = false;
 
     (void)state;

@@ -37,16 +37,16 @@ static struct control *control;
 
 /* Only tests that wait to be disconnected use timeouts that a busy machine could reach. */
 static const struct session_limits long_timeouts = {
-    .line_ns = 60 * NS_PER_S,
-    .prompt_ns = 60 * NS_PER_S,
-    .write_ns = 60 * NS_PER_S,
-    .poll_ns = 10 * NS_PER_MS,
+    .line_timeout_ns = 60 * NS_PER_S,
+    .prompt_timeout_ns = 60 * NS_PER_S,
+    .write_timeout_ns = 60 * NS_PER_S,
+    .poll_interval_ns = 10 * NS_PER_MS,
 };
 static const struct session_limits short_timeouts = {
-    .line_ns = NS_PER_S,
-    .prompt_ns = 2 * NS_PER_S,
-    .write_ns = NS_PER_S,
-    .poll_ns = 10 * NS_PER_MS,
+    .line_timeout_ns = NS_PER_S,
+    .prompt_timeout_ns = 2 * NS_PER_S,
+    .write_timeout_ns = NS_PER_S,
+    .poll_interval_ns = 10 * NS_PER_MS,
 };
 
 /* Number of configchecks that the server ran; in shared memory. */
@@ -63,7 +63,7 @@ int __wrap_core_reload(struct core *unused_core, struct monotime now, struct err
 {
     (void)unused_core;
     (void)now;
-    return control_apply(control, other_path, err);
+    return control_apply_path(control, other_path, err);
 }
 
 int __wrap_core_check(struct core *unused_core, FILE *out)
@@ -360,7 +360,7 @@ static void test_limits_number_of_clients(void **state)
         refused += strcmp(got, "too many connections, try again\n# rc=1\n\n") == 0;
         free(got);
     }
-    assert_int_equal(refused, 100 - CONTROL_CLIENTS);
+    assert_int_equal(refused, 100 - CONTROL_CLIENTS_MAX);
     expect_server_responds();
 }
 
@@ -377,7 +377,7 @@ static pid_t fork_idle_unprivileged_clients(int release, int ready)
         return child;
     if (setgid(65534) < 0 || setuid(65534) < 0)
         _exit(2);
-    for (int i = 0; i < CONTROL_CLIENTS; i++)
+    for (int i = 0; i < CONTROL_CLIENTS_MAX; i++)
         (void)try_connect(path);
     if (write(ready, "r", 1) != 1)
         _exit(3);
@@ -496,13 +496,13 @@ static void test_level_follows_uid_and_groups(void **state)
         const struct control_socket_groups *wanted;
         enum command_level level;
     } rows[] = {
-        {"root is admin", 0, {5, 6, 7}, &wanted, COMMAND_ADMIN},
-        {"in no group", 1000, {5, 6, 7}, &wanted, COMMAND_NOBODY},
-        {"group regha looks", 1000, {5, 100, 7}, &wanted, COMMAND_USER},
-        {"regha-operator operates", 1000, {5, 6, 200}, &wanted, COMMAND_OPERATOR},
-        {"the higher one counts", 1000, {100, 200, 7}, &wanted, COMMAND_OPERATOR},
-        {"group root is nothing", 1000, {0, 0, 0}, &wanted, COMMAND_NOBODY},
-        {"a missing group is nobody's", 1000, {(gid_t)-1, 1, 2}, &none, COMMAND_NOBODY},
+        {"root is admin", 0, {5, 6, 7}, &wanted, COMMAND_LEVEL_ADMIN},
+        {"in no group", 1000, {5, 6, 7}, &wanted, COMMAND_LEVEL_NONE},
+        {"group regha looks", 1000, {5, 100, 7}, &wanted, COMMAND_LEVEL_USER},
+        {"regha-operator operates", 1000, {5, 6, 200}, &wanted, COMMAND_LEVEL_OPERATOR},
+        {"the higher one counts", 1000, {100, 200, 7}, &wanted, COMMAND_LEVEL_OPERATOR},
+        {"group root is nothing", 1000, {0, 0, 0}, &wanted, COMMAND_LEVEL_NONE},
+        {"a missing group is nobody's", 1000, {(gid_t)-1, 1, 2}, &none, COMMAND_LEVEL_NONE},
     };
 
     (void)state;

@@ -101,7 +101,7 @@ static void handle_step(struct loop_timer *timer, struct monotime now)
     struct fixture *fixture = timer->owner;
     bool waits = fixture->nodes[0].desk.forwarded_count > 0;
 
-    if (fixture->call.wait.is_done) {
+    if (fixture->call.wait.poll_result) {
         fixture->result = command_poll(&fixture->call, now);
         waits = fixture->result == COMMAND_PENDING;
     }
@@ -132,7 +132,7 @@ static struct fixture *fixture_new(void)
 
 static void fixture_free(struct fixture *fixture)
 {
-    command_drop(&fixture->call);
+    command_cleanup(&fixture->call);
     for (int i = 0; i < NODES; i++) {
         remote_free(fixture->nodes[i].remote);
         requests_free(fixture->nodes[i].core.requests);
@@ -149,10 +149,10 @@ static int start_command(struct fixture *fixture, struct command_call *call, con
     size_t offset = 0;
 
     snprintf(copy, sizeof(copy), "%s", line);
-    assert_int_equal(line_next(copy, strlen(copy), &offset, &command), LINE_OK);
+    assert_int_equal(line_parse_next_command(copy, strlen(copy), &offset, &command), LINE_OK);
     call->context = &fixture->nodes[0].desk;
     call->uid = 1000;
-    call->level = COMMAND_OPERATOR;
+    call->level = COMMAND_LEVEL_OPERATOR;
     return command_run(call, &command, monotime_now());
 }
 
@@ -168,8 +168,8 @@ static void expect(struct fixture *fixture, const char *line, int result, const 
 {
     assert_int_equal(start_command(fixture, &fixture->call, line), COMMAND_PENDING);
     run(fixture);
-    if (!strstr(fixture->call.text, text))
-        fail_msg("%s: \"%s\" is not in \"%s\"", line, text, fixture->call.text);
+    if (!strstr(fixture->call.output_text, text))
+        fail_msg("%s: \"%s\" is not in \"%s\"", line, text, fixture->call.output_text);
     assert_int_equal(fixture->result, result);
 }
 
@@ -266,8 +266,8 @@ static void pending_remote_commands_are_limited(void **unused)
     for (int i = 0; i < COMMAND_REMOTE_PENDING_MAX; i++)
         assert_int_equal(start_command(fixture, &call, "ready n2"), COMMAND_PENDING);
     assert_int_equal(start_command(fixture, &call, "ready n2"), WORLD_PRECONDITION);
-    assert_string_equal(call.text, "n2 cannot be asked: Device or resource busy\n");
-    command_drop(&call);
+    assert_string_equal(call.output_text, "n2 cannot be asked: Device or resource busy\n");
+    command_cleanup(&call);
     run(fixture);
     assert_int_equal(fixture->nodes[0].desk.forwarded_count, 0);
     expect(fixture, "ready n2", WORLD_DONE, "this node takes part again");

@@ -20,7 +20,7 @@ static const char *split_and_format(const char *text, size_t length, char format
     formatted[0] = '\0';
     do {
         struct line_command command;
-        const enum line_error error = line_next(line, length, &offset, &command);
+        const enum line_error error = line_parse_next_command(line, length, &offset, &command);
 
         if (error != LINE_OK)
             used += (size_t)snprintf(formatted + used, 256 - used, "!%d", error);

@@ -191,17 +191,17 @@ static void test_reports_errors_and_usage(void **state)
 static void test_reports_too_many_connections(void **state)
 {
     struct sockaddr_un address = {.sun_family = AF_UNIX};
-    int fds[CONTROL_CLIENTS];
+    int fds[CONTROL_CLIENTS_MAX];
 
     (void)state;
     snprintf(address.sun_path, sizeof(address.sun_path), "%s", path);
-    for (int i = 0; i < CONTROL_CLIENTS; i++) {
+    for (int i = 0; i < CONTROL_CLIENTS_MAX; i++) {
         fds[i] = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
         assert_int_equal(connect(fds[i], (const struct sockaddr *)&address, sizeof(address)), 0);
     }
     CTL("show", "info");
     assert_result(1, "", "too many connections");
-    for (int i = 0; i < CONTROL_CLIENTS; i++)
+    for (int i = 0; i < CONTROL_CLIENTS_MAX; i++)
         close(fds[i]);
 }
 
