@@ -24,7 +24,7 @@ static void write_warnings(char *text, FILE *err)
 }
 
 /* Shows which key is used for sending and which are accepted, which matters during key rotation. */
-static void write_keys(const struct settings *settings, FILE *out)
+static void write_cluster_key_usage(const struct settings *settings, FILE *out)
 {
     const struct settings_cluster *cluster = &settings->cluster;
 
@@ -36,14 +36,14 @@ static void write_keys(const struct settings *settings, FILE *out)
     fputc('\n', out);
 }
 
-static void write_valid(const char *path, const struct settings *settings, FILE *out)
+static void write_success_summary(const char *path, const struct settings *settings, FILE *out)
 {
     if (settings->self == SETTINGS_NO_NODE)
         fprintf(out, "%s: configuration is valid\n", path);
     else
         fprintf(out, "%s: configuration is valid, this node is %s\n", path,
                 settings->nodes[settings->self].name);
-    write_keys(settings, out);
+    write_cluster_key_usage(settings, out);
     fputs("ports to open:\n", out);
     settings_write_ports(settings, out);
 }
@@ -95,8 +95,8 @@ static bool is_address_in_use(const struct settings *settings, const struct sett
  * Warns if a virtual address is already in use, unless another node runs regha and may rightly have
  * it.
  */
-static void warn_of_address(const struct settings *settings, const struct settings_host *host,
-                            FILE *err)
+static void warn_if_vip_in_use(const struct settings *settings, const struct settings_host *host,
+                               FILE *err)
 {
     const struct address *address = NULL;
     char text[ADDRESS_TEXT_BYTES];
@@ -121,7 +121,7 @@ static void warn_of_environment(const struct settings *settings, const struct se
     if (settings->self == SETTINGS_NO_NODE)
         return;
     configtest_store_warn(settings, host, err);
-    warn_of_address(settings, host, err);
+    warn_if_vip_in_use(settings, host, err);
     drain_order_warn(err);
 }
 
@@ -132,17 +132,17 @@ static int validate_config(const char *path, const struct settings_host *host, b
     char *warnings = NULL;
     size_t warnings_bytes = 0;
     FILE *out = streams[0], *err = streams[1];
-    FILE *collected = open_memstream(&warnings, &warnings_bytes);
+    FILE *warnings_stream = open_memstream(&warnings, &warnings_bytes);
 
-    const int result = settings_read(path, host, err, collected, &settings);
-    if (collected && fclose(collected) == 0)
+    const int result = settings_read(path, host, err, warnings_stream, &settings);
+    if (warnings_stream && fclose(warnings_stream) == 0)
         write_warnings(warnings, err);
     free(warnings);
     if (result < 0)
         return CONFIGTEST_INVALID;
     warn_of_other_daemon(settings, err);
     warn_of_environment(settings, host, err);
-    write_valid(path, settings, dump ? err : out);
+    write_success_summary(path, settings, dump ? err : out);
     if (dump)
         settings_dump(settings, out);
     settings_free(settings);

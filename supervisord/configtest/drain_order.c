@@ -14,26 +14,28 @@
 #define DROP_IN_DIR    "/etc/systemd/system/regha-drain.service.d"
 #define DROP_IN_BYTES  65536
 
-static bool ends_with(const char *text, size_t length, const char *end)
+static bool ends_with(const char *text, size_t length, const char *suffix)
 {
-    const size_t end_length = strlen(end);
+    const size_t suffix_length = strlen(suffix);
 
-    return length > end_length && memcmp(text + length - end_length, end, end_length) == 0;
+    return length > suffix_length &&
+           memcmp(text + length - suffix_length, suffix, suffix_length) == 0;
 }
 
-bool drain_order_unit(const char *line, char ret_unit[DRAIN_ORDER_UNIT_BYTES])
+bool drain_order_parse_unit(const char *line, char ret_unit[DRAIN_ORDER_UNIT_BYTES])
 {
-    for (const char *part = strchr(line, '/'); part; part = strchr(part, '/')) {
-        const size_t length = strcspn(++part, "/\n");
+    for (const char *path_component = strchr(line, '/'); path_component;
+         path_component = strchr(path_component, '/')) {
+        const size_t length = strcspn(++path_component, "/\n");
 
-        if (ends_with(part, length, ".scope") &&
-            strncmp(part, DOCKER_PREFIX, strlen(DOCKER_PREFIX)) == 0) {
+        if (ends_with(path_component, length, ".scope") &&
+            strncmp(path_component, DOCKER_PREFIX, strlen(DOCKER_PREFIX)) == 0) {
             memcpy(ret_unit, "docker.service", sizeof("docker.service"));
             return true;
         }
-        if (!ends_with(part, length, SERVICE_SUFFIX) || length >= DRAIN_ORDER_UNIT_BYTES)
+        if (!ends_with(path_component, length, SERVICE_SUFFIX) || length >= DRAIN_ORDER_UNIT_BYTES)
             continue;
-        memcpy(ret_unit, part, length);
+        memcpy(ret_unit, path_component, length);
         ret_unit[length] = '\0';
         return true;
     }
@@ -63,7 +65,7 @@ static void cleanup_dir(DIR **dir)
         closedir(*dir);
 }
 
-static bool is_ordered_after(const char *unit)
+static bool is_drain_ordered_after(const char *unit)
 {
     CLEANUP(cleanup_dir)
     DIR *dir = opendir(DROP_IN_DIR);
@@ -85,25 +87,26 @@ static bool is_ordered_after(const char *unit)
 }
 
 /* Reads the first line of /proc/`pid`/`name`. Returns false if the process has exited. */
-static bool read_line(const char *pid, const char *name, char line[DRAIN_ORDER_UNIT_BYTES])
+static bool read_proc_line(const char *pid, const char *name, char line[DRAIN_ORDER_UNIT_BYTES])
 {
     char path[NAME_MAX + 16];
 
     snprintf(path, sizeof(path), "/proc/%s/%s", pid, name);
-    FILE *const in = fopen(path, "re");
-    if (!in)
+    FILE *const file = fopen(path, "re");
+    if (!file)
         return false;
-    const bool is_read = fgets(line, DRAIN_ORDER_UNIT_BYTES, in) != NULL;
-    fclose(in);
-    return is_read;
+    const bool has_line = fgets(line, DRAIN_ORDER_UNIT_BYTES, file) != NULL;
+    fclose(file);
+    return has_line;
 }
 
 static void warn_if_unordered(const char *pid, FILE *err)
 {
     char line[DRAIN_ORDER_UNIT_BYTES], unit[DRAIN_ORDER_UNIT_BYTES];
 
-    if (!read_line(pid, "comm", line) || strcmp(line, "minio\n") != 0 ||
-        !read_line(pid, "cgroup", line) || !drain_order_unit(line, unit) || is_ordered_after(unit))
+    if (!read_proc_line(pid, "comm", line) || strcmp(line, "minio\n") != 0 ||
+        !read_proc_line(pid, "cgroup", line) || !drain_order_parse_unit(line, unit) ||
+        is_drain_ordered_after(unit))
         return;
     fprintf(
         err,

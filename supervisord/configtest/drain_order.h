@@ -18,7 +18,7 @@
  * Extracts from a line of /proc/PID/cgroup the unit that stops the process at shutdown; for a
  * Docker container that is docker.service. Returns false if the line names no unit.
  */
-bool drain_order_unit(const char *line, char ret_unit[DRAIN_ORDER_UNIT_BYTES]);
+bool drain_order_parse_unit(const char *line, char ret_unit[DRAIN_ORDER_UNIT_BYTES]);
 
 /* Whether the drop-in `text` lists `unit` in After=. */
 bool drain_order_lists_unit(const char *text, const char *unit);

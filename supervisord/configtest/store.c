@@ -9,7 +9,7 @@
 #include "supervisord/settings/host.h"
 #include "supervisord/setup/reach.h"
 
-static int find_keys(void *owner, const char *config, struct s3_config *ret_s3)
+static int get_s3_credentials(void *owner, const char *config, struct s3_config *ret_s3)
 {
     (void)config;
     *ret_s3 = *(const struct s3_config *)owner;
@@ -26,22 +26,23 @@ static void handle_result(void *owner, const struct probe_state *state, bool hea
 }
 
 /* Runs one attempt of the probe, bounded by the probe's timeout. */
-static void try_bucket(const struct probe_params *probe, struct s3_config *s3, FILE *err)
+static void probe_bucket_once(const struct probe_params *probe, struct s3_config *s3, FILE *err)
 {
     struct loop *loop = NULL;
-    struct probe_set *set = NULL;
+    struct probe_set *probe_set = NULL;
     struct err cause;
 
     if (loop_new(NS_PER_S, &loop, &cause) == 0 &&
-        probe_set_new(loop, handle_result, loop, &set, &cause) == 0)
-        probe_set_key_source(set, (struct probe_key_source){.owner = s3, .find = find_keys});
-    if (!set || probe_set_apply(set, probe, 1, &cause) < 0)
+        probe_set_new(loop, handle_result, loop, &probe_set, &cause) == 0)
+        probe_set_key_source(probe_set,
+                             (struct probe_key_source){.owner = s3, .find = get_s3_credentials});
+    if (!probe_set || probe_set_apply(probe_set, probe, 1, &cause) < 0)
         fprintf(err, "warning: bucket %s is not tried: %s\n", probe->bucket.name, cause.text);
-    else if (loop_run(loop) == 0 && probe_set_state(set, 0)->outcome == PROBE_OUTCOME_FAILURE)
+    else if (loop_run(loop) == 0 && probe_set_state(probe_set, 0)->outcome == PROBE_OUTCOME_FAILURE)
         fprintf(err, "warning: bucket %s at %s cannot be read with the keys of %s: %s\n",
                 probe->bucket.name, probe->url, probe->registry_config_path,
-                probe_set_state(set, 0)->text);
-    probe_set_free(set);
+                probe_set_state(probe_set, 0)->text);
+    probe_set_free(probe_set);
     loop_free(loop);
 }
 
@@ -50,9 +51,9 @@ static void warn_of_bucket(const struct settings *settings,
                            const struct settings_registry *registry, FILE *err)
 {
     struct registry_storage storage;
-    struct err unused;
+    struct err ignored_error;
 
-    if (host_resolve_registry(&registry->params, NULL, NULL, &storage, &unused) != 0 ||
+    if (host_resolve_registry(&registry->params, NULL, NULL, &storage, &ignored_error) != 0 ||
         storage.inaccessible[0] != '\0')
         return;
     for (size_t i = 0; i < settings->probe_count; i++) {
@@ -60,7 +61,7 @@ static void warn_of_bucket(const struct settings *settings,
 
         if (strcmp(probe->registry_config_path, registry->params.config) == 0 &&
             probe->bucket.write_key[0] == '\0')
-            try_bucket(probe, &storage.s3, err);
+            probe_bucket_once(probe, &storage.s3, err);
     }
     explicit_bzero(&storage, sizeof(storage));
 }

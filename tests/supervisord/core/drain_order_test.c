@@ -34,7 +34,7 @@ static void test_finds_unit_in_cgroup_line(void **state)
 
     (void)state;
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
-        const bool found = drain_order_unit(rows[i].line, unit);
+        const bool found = drain_order_parse_unit(rows[i].line, unit);
 
         if (found != (rows[i].unit != NULL) || (found && strcmp(unit, rows[i].unit) != 0))
             fail_msg("%s: %s", rows[i].line, found ? unit : "none");
