@@ -52,7 +52,7 @@ static void write_support_dump(const struct command_call *call, const struct com
     fputs("== status\n", out); /* Adds what the tables omit. */
     (void)show_write_status(world, call->now, out);
     fputs("== metrics\n", out);
-    metrics_read_files(&input);
+    metrics_read_fd_usage(&input);
     metrics_write(&input, false, out);
 }
 

@@ -9,7 +9,7 @@
 #include "base/macro.h"
 #include "supervisord/console/fields/fields.h"
 
-void metrics_read_files(struct metrics_input *input)
+void metrics_read_fd_usage(struct metrics_input *input)
 {
     struct rlimit limit = {0};
     DIR *dir = opendir("/proc/self/fd");
@@ -33,8 +33,8 @@ struct series {
     const char *label; /* Name of the label that carries the state, counter name or text. */
 };
 
-static void write_value(struct field_walk *walk, const struct series *series,
-                        struct metric_labels *labels)
+static void write_value_sample(struct field_walk *walk, const struct series *series,
+                               struct metric_labels *labels)
 {
     const struct field *field = series->field;
     const struct metric *metric = &series->metric;
@@ -43,14 +43,14 @@ static void write_value(struct field_walk *walk, const struct series *series,
     if (!value.is_known)
         return;
     if (field->kind >= FIELD_KIND_DURATION)
-        metric_seconds(metric, labels, value.number);
+        metric_write_seconds(metric, labels, value.number);
     else if (field->kind < FIELD_KIND_COUNTS)
-        metric_count_with_label(metric, labels, series->label, value.text, 1);
+        metric_write_count_with_label(metric, labels, series->label, value.text, 1);
     else if (field->kind != FIELD_KIND_STATE)
-        metric_count(metric, labels, (uint64_t)value.number);
+        metric_write_count(metric, labels, (uint64_t)value.number);
     for (int state = 0; field->kind == FIELD_KIND_STATE && state < field->end; state++)
-        metric_count_with_label(metric, labels, series->label, field->name(state),
-                                state == value.number);
+        metric_write_count_with_label(metric, labels, series->label, field->name(state),
+                                      state == value.number);
 }
 
 static void write_counts(const struct field_context *ctx, const struct series *series,
@@ -58,9 +58,10 @@ static void write_counts(const struct field_context *ctx, const struct series *s
 {
     const struct field *field = series->field;
 
-    for (int counter_index = field->first; counter_index < field->end; counter_index++)
-        metric_count_with_label(&series->metric, labels, series->label, field->name(counter_index),
-                                field_count(ctx, field, counter_index));
+    for (int counter_index = field->first_counter; counter_index < field->end; counter_index++)
+        metric_write_count_with_label(&series->metric, labels, series->label,
+                                      field->name(counter_index),
+                                      field_count(ctx, field, counter_index));
 }
 
 static void write_object(struct field_walk *walk)
@@ -69,10 +70,10 @@ static void write_object(struct field_walk *walk)
     const struct field *field = series->field;
     const struct field_condition *metric_condition = &field->metric.known;
     const bool has_metric_condition =
-        metric_condition->holds || metric_condition->location.size_bytes > 0;
+        metric_condition->evaluate || metric_condition->location.size_bytes > 0;
     struct metric_labels labels;
 
-    labels.used = 0;
+    labels.used_bytes = 0;
     if (!field_is_known(&walk->ctx, field, has_metric_condition ? metric_condition : &field->known))
         return;
     if (field->metric.label)
@@ -84,9 +85,9 @@ static void write_object(struct field_walk *walk)
     else if (field->kind == FIELD_KIND_COUNTS || field->kind == FIELD_KIND_SUM)
         write_counts(&walk->ctx, series, &labels);
     else if (field->kind == FIELD_KIND_QUANTILE)
-        metric_histogram(&series->metric, &labels, field_histogram(&walk->ctx, field));
+        metric_write_histogram(&series->metric, &labels, field_histogram(&walk->ctx, field));
     else
-        write_value(walk, series, &labels);
+        write_value_sample(walk, series, &labels);
 }
 
 static void write_metric(struct field_walk *walk, struct series *series)
@@ -96,7 +97,7 @@ static void write_metric(struct field_walk *walk, struct series *series)
 
     series->metric.name = metric->name;
     series->label = label ? label + 1 : metric->labels;
-    metric_header(&series->metric, metric->type, series->field->help);
+    metric_write_header(&series->metric, metric->type, series->field->help);
     series->table->each(walk);
     if (metric->emit_extra)
         metric->emit_extra(&series->metric, &walk->ctx);
@@ -111,7 +112,7 @@ int metrics_write(const struct metrics_input *input, bool openmetrics, FILE *out
     struct series series = {.metric = {out, openmetrics, NULL}};
     struct field_walk walk = {.visit = write_object, .owner = &series};
 
-    if (field_start(&walk, &ctx) < 0)
+    if (field_walk_start(&walk, &ctx) < 0)
         return -ENOMEM;
     for (size_t i = 0; (series.table = fields_at(i)) != NULL; i++) {
         if (series.table->is_compat && !input->world->settings->metrics.compat)
@@ -121,6 +122,6 @@ int metrics_write(const struct metrics_input *input, bool openmetrics, FILE *out
                 write_metric(&walk, &series);
     }
     if (openmetrics)
-        metric_end(out);
-    return field_end(&walk);
+        metric_write_eof(out);
+    return field_walk_end(&walk);
 }

@@ -17,7 +17,7 @@ struct metrics_input {
 };
 
 /* Fills in the number of open file descriptors of this process and its limit. */
-void metrics_read_files(struct metrics_input *input);
+void metrics_read_fd_usage(struct metrics_input *input);
 
 /* Returns 0 or -ENOMEM. */
 int metrics_write(const struct metrics_input *input, bool openmetrics, FILE *out);

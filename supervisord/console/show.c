@@ -13,10 +13,10 @@
 #include "supervisord/console/format/field_table.h"
 #include "supervisord/console/health/health.h"
 
-#define HISTORY_DEFAULT 20
-#define EVENTS_DEFAULT  50
+#define HISTORY_DEFAULT_LINES 20
+#define EVENTS_DEFAULT_LINES  50
 
-static int no_memory(struct err *err)
+static int set_no_memory_error(struct err *err)
 {
     return err_set(err, ENOMEM, "out of memory");
 }
@@ -33,11 +33,11 @@ static int write_config(const struct show *show, bool json, FILE *out, struct er
     }
     dump = open_memstream(&text, &bytes);
     if (!dump)
-        return no_memory(err);
+        return set_no_memory_error(err);
     settings_dump(show->world->settings, dump);
     if (fclose(dump) != 0) {
         free(text);
-        return no_memory(err);
+        return set_no_memory_error(err);
     }
     fputs("{\"config\":[", out);
     for (char *line = text, *end; *line != '\0'; line = end) {
@@ -54,20 +54,20 @@ static int write_config(const struct show *show, bool json, FILE *out, struct er
 
 static void write_health(const struct show *show, FILE *out)
 {
-    static const char *const verdicts[] = {
+    static const char *const health_summaries[] = {
         "well: this node does what it is for\n",
         "degraded: this node serves, or could, with the troubles above\n",
         "down: what this node ought to serve is not served\n",
     };
-    const int worst = health_write(show->world, show->now, out);
+    const int worst_level = health_write(show->world, show->now, out);
 
-    fputs(verdicts[worst], out);
+    fputs(health_summaries[worst_level], out);
 }
 
-static int find_probe(const struct show *show, struct err *err)
+static int check_probe_name(const struct show *show, struct err *err)
 {
     const struct probe_set *probes = show->world->probes;
-    const char *nearest = NULL;
+    const char *nearest_name = NULL;
     size_t min_distance = 4;
 
     if (probes && probe_set_find(probes, show->argument))
@@ -78,12 +78,12 @@ static int find_probe(const struct show *show, struct err *err)
 
         if (distance < min_distance) {
             min_distance = distance;
-            nearest = name;
+            nearest_name = name;
         }
     }
-    if (nearest)
+    if (nearest_name)
         return err_set(err, ENOENT, "there is no probe \"%.60s\", the nearest name is %s",
-                       show->argument, nearest);
+                       show->argument, nearest_name);
     return err_set(err, ENOENT, "there is no probe \"%.60s\"; see show probes", show->argument);
 }
 
@@ -137,15 +137,15 @@ static int write_table(const struct show *show, enum show_topic topic,
     int result = 0;
 
     if (topic == SHOW_HISTORY || topic == SHOW_EVENTS)
-        result = parse_line_count(show->argument,
-                                  topic == SHOW_HISTORY ? HISTORY_DEFAULT : EVENTS_DEFAULT,
-                                  &ctx.max_events, err);
+        result = parse_line_count(
+            show->argument, topic == SHOW_HISTORY ? HISTORY_DEFAULT_LINES : EVENTS_DEFAULT_LINES,
+            &ctx.max_events, err);
     if (topic == SHOW_PROBES && show->argument)
-        result = find_probe(show, err);
+        result = check_probe_name(show, err);
     if (result < 0)
         return result;
     ctx.name_filter = topic == SHOW_PROBES ? show->argument : NULL;
-    return field_table_write(tables[topic], &ctx, format, out) < 0 ? no_memory(err) : 0;
+    return field_table_write(tables[topic], &ctx, format, out) < 0 ? set_no_memory_error(err) : 0;
 }
 
 int show_write(const struct show *show, enum show_topic topic, bool json, FILE *out,

@@ -160,7 +160,7 @@ static void log_conflict(struct world *world, const struct vrrp_address_conflict
                 address_format_host(&host->address, address),
                 host->held ? "is held here" : "no node of ours holds", mac[0], mac[1], mac[2],
                 mac[3], mac[4], mac[5], source[0] != '\0' ? " " : "", source, host->interface,
-                display_times(host->count, times));
+                display_occurrences(host->count, times));
 }
 
 /*

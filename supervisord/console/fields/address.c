@@ -4,7 +4,7 @@
 #include "supervisord/console/fields/router.h"
 
 /* Visits the addresses that regha-net reported, or the configured ones until its first report. */
-static void each_address(struct field_walk *walk)
+static void visit_addresses(struct field_walk *walk)
 {
     for (size_t i = 0; i < walk->ctx.world->router_count; i++) {
         const struct world_router *router = walk->ctx.world->routers[i];
@@ -36,22 +36,23 @@ static void label_address(const struct field_context *ctx, struct metric_labels 
     char address[ADDRESS_TEXT_BYTES];
 
     fields_router_label(ctx, labels);
-    metric_label(labels, "vip", address_format(address_of(ctx), address));
+    metric_add_label(labels, "vip", address_format(address_of(ctx), address));
 }
 
 /* Like label_address(), without the prefix length. */
-static void label_host(const struct field_context *ctx, struct metric_labels *labels)
+static void label_address_without_prefix(const struct field_context *ctx,
+                                         struct metric_labels *labels)
 {
     char address[ADDRESS_TEXT_BYTES];
 
     fields_router_label(ctx, labels);
-    metric_label(labels, "vip", address_format_host(address_of(ctx), address));
+    metric_add_label(labels, "vip", address_format_host(address_of(ctx), address));
 }
 
 /*
  * Values that are common to all addresses of a virtual router are exported only for the first one.
  */
-FIELD_DEFINE_NUMBER(is_first, world_router, ctx->index == 0 && object->kernel_known)
+FIELD_DEFINE_NUMBER(is_first_address, world_router, ctx->index == 0 && object->kernel_known)
 FIELD_DEFINE_NUMBER(is_present, world_router, object->kernel.present[ctx->index])
 
 /* The record of another host that also uses this address, or NULL if none was seen. */
@@ -68,10 +69,10 @@ static int64_t conflict_count(const struct field_context *ctx)
 
 static void write_conflict_mac(const struct field_context *ctx, FILE *out)
 {
-    static const uint8_t unknown[KERNEL_MAC_BYTES];
+    static const uint8_t unknown_mac[KERNEL_MAC_BYTES];
     const struct vrrp_address_conflict *conflict = conflict_of(ctx);
 
-    if (conflict && memcmp(conflict->mac, unknown, sizeof(unknown)) == 0)
+    if (conflict && memcmp(conflict->mac, unknown_mac, sizeof(unknown_mac)) == 0)
         fputs("unknown", out);
     else if (conflict)
         fields_router_write_mac_bytes(conflict->mac, out);
@@ -83,35 +84,35 @@ static const char *error_name(int error)
 }
 
 #define VALUE(kind, member) FIELD_VALUE(kind, world_router, member)
-#define IN_KERNEL           FIELDS_ROUTER_IN_KERNEL
+#define IF_KERNEL_REPORTED  FIELDS_ROUTER_IF_KERNEL_REPORTED
 
 static const struct field address_fields[] = {
     {"address", "ADDRESS", FIELD_WRITE(NAME, write_address), .help = "The virtual address."},
     {"router", "ROUTER", VALUE(NAME, settings.params.name),
      .help = "Name of the virtual router that the address belongs to."},
-    {"interface", "INTERFACE", VALUE(NAME, kernel.interface), .known = IN_KERNEL,
+    {"interface", "INTERFACE", VALUE(NAME, kernel.interface), .known = IF_KERNEL_REPORTED,
      .help = "Interface of the virtual router."},
-    {"present", "PRESENT", FIELD_GET(FLAG, is_present), .known = IN_KERNEL,
+    {"present", "PRESENT", FIELD_GET(FLAG, is_present), .known = IF_KERNEL_REPORTED,
      FIELD_GAUGE("regha_vip_present", "vip", .label = label_address),
      .help = "Whether the kernel has the virtual address, whatever program added it."},
-    {"wanted", "WANTED", VALUE(FLAG, kernel.hold), .known = IN_KERNEL,
+    {"wanted", "WANTED", VALUE(FLAG, kernel.hold), .known = IF_KERNEL_REPORTED,
      .help = "Whether this node is to hold the address."},
-    {"settled", "SETTLED", VALUE(FLAG, kernel.settled), .known = IN_KERNEL,
-     FIELD_GAUGE("regha_vip_settled", .known = FIELD_IF(is_first)),
+    {"settled", "SETTLED", VALUE(FLAG, kernel.settled), .known = IF_KERNEL_REPORTED,
+     FIELD_GAUGE("regha_vip_settled", .known = FIELD_IF(is_first_address)),
      .help = "Whether the kernel's addresses are those that this node is to hold."},
-    {"settled_seconds", "FOR", VALUE(SINCE, kernel.changed_ns), .known = IN_KERNEL,
+    {"settled_seconds", "FOR", VALUE(SINCE, kernel.changed_ns), .known = IF_KERNEL_REPORTED,
      .help = "Time since the kernel's addresses last settled."},
-    {"announcements", "ANNOUNCED", VALUE(NUMBER, kernel.announcements), .known = IN_KERNEL,
-     FIELD_COUNTER("regha_announcements_sent_total", .known = FIELD_IF(is_first)),
+    {"announcements", "ANNOUNCED", VALUE(NUMBER, kernel.announcements), .known = IF_KERNEL_REPORTED,
+     FIELD_COUNTER("regha_announcements_sent_total", .known = FIELD_IF(is_first_address)),
      .help = "Gratuitous ARPs and neighbour advertisements sent."},
-    {"restored", "RESTORED", VALUE(NUMBER, kernel.restored), .known = IN_KERNEL,
-     FIELD_COUNTER("regha_address_restored_total", .known = FIELD_IF(is_first)),
+    {"restored", "RESTORED", VALUE(NUMBER, kernel.restored), .known = IF_KERNEL_REPORTED,
+     FIELD_COUNTER("regha_address_restored_total", .known = FIELD_IF(is_first_address)),
      .help = "Virtual addresses added again after another program had removed them."},
-    {"strays_removed", NULL, VALUE(NUMBER, kernel.removed_strays), .known = IN_KERNEL,
-     FIELD_COUNTER("regha_address_strays_removed_total", .known = FIELD_IF(is_first)),
+    {"strays_removed", NULL, VALUE(NUMBER, kernel.removed_strays), .known = IF_KERNEL_REPORTED,
+     FIELD_COUNTER("regha_address_strays_removed_total", .known = FIELD_IF(is_first_address)),
      .help = "Virtual addresses removed that an earlier run had left behind."},
-    {"conflicts", "CONFLICTS", FIELD_GET(NUMBER, conflict_count), .known = IN_KERNEL,
-     FIELD_COUNTER("regha_address_conflicts_total", "vip", .label = label_host),
+    {"conflicts", "CONFLICTS", FIELD_GET(NUMBER, conflict_count), .known = IF_KERNEL_REPORTED,
+     FIELD_COUNTER("regha_address_conflicts_total", "vip", .label = label_address_without_prefix),
      .help = "Times that another host was seen to have the virtual address."},
     {"conflict_mac", "CLAIMED BY", FIELD_WRITE(TEXT, write_conflict_mac),
      .help = "MAC address of the other host that has the address."},
@@ -121,12 +122,12 @@ static const struct field address_fields[] = {
     {"conflict_seconds", NULL, FIELD_VALUE(SINCE, vrrp_address_conflict, at_ns),
      .container = conflict_of, .help = "Time since that host was last seen with the address."},
     {"virtual_mac", "VIRTUAL MAC", FIELD_WRITE(NAME, fields_router_write_mac),
-     .known = FIELDS_ROUTER_WITH_MAC,
+     .known = FIELDS_ROUTER_IF_VIRTUAL_MAC,
      .help = "Virtual MAC address that moves with the address, if it has one."},
-    {"device", "DEVICE", VALUE(TEXT, kernel.device), .known = IN_KERNEL,
+    {"device", "DEVICE", VALUE(TEXT, kernel.device), .known = IF_KERNEL_REPORTED,
      .help = "Device that the address is on."},
-    {"error", "ERROR", FIELD_ENUM(world_router, kernel.error, error_name), .known = IN_KERNEL,
-     .help = "Error of the last change that the kernel refused."},
+    {"error", "ERROR", FIELD_ENUM(world_router, kernel.error, error_name),
+     .known = IF_KERNEL_REPORTED, .help = "Error of the last change that the kernel refused."},
     {.help = NULL},
 };
 
@@ -135,17 +136,17 @@ const struct field_table fields_address = {
     .command = "show vips",
     .empty_message = "no virtual addresses",
     .fields = address_fields,
-    .each = each_address,
+    .each = visit_addresses,
     .label = fields_router_label,
     .labels = FIELDS_ROUTER_LABELS,
 };
 
 FIELD_DEFINE_NUMBER(is_guard_enabled, world_router,
                     object->settings.params.guard_ns > 0 && object->kernel_known)
-FIELD_DEFINE_NUMBER(is_held, world_router, object->kernel_known && object->kernel.hold)
+FIELD_DEFINE_NUMBER(has_addresses, world_router, object->kernel_known && object->kernel.hold)
 FIELD_DEFINE_NUMBER(is_guarded, world_router, object->kernel_known && object->kernel.guarded)
 
-static void write_why_unguarded(const struct field_context *ctx, FILE *out)
+static void write_unguarded_reason(const struct field_context *ctx, FILE *out)
 {
     const struct world_router *router = ctx->object;
 
@@ -161,7 +162,8 @@ static const struct field guard_fields[] = {
     {"router", "ROUTER", VALUE(NAME, settings.params.name), .help = "Name of the virtual router."},
     {"interface", "INTERFACE", VALUE(NAME, settings.params.interface),
      .help = "Configured interface of the virtual router."},
-    {"held", "HELD", FIELD_GET(FLAG, is_held), .help = "Whether this node holds its addresses."},
+    {"held", "HELD", FIELD_GET(FLAG, has_addresses),
+     .help = "Whether this node holds its addresses."},
     {"guarded", "GUARDED", FIELD_GET(FLAG, is_guarded),
      FIELD_GAUGE("regha_guard_active", .known = FIELD_IF(is_guard_enabled)),
      .help = "Whether the kernel drops traffic from the addresses when adverts stop."},
@@ -171,9 +173,9 @@ static const struct field guard_fields[] = {
     {"advert_interval_seconds", "ADVERTS EACH", VALUE(DURATION, settings.params.advert_interval_ns),
      .help = "Configured time from one advert to the next."},
     {"rebuilt", "REBUILT", VALUE(NUMBER, kernel.guard_rebuilt),
-     FIELD_COUNTER("regha_guard_rebuilt_total", .known = IN_KERNEL),
+     FIELD_COUNTER("regha_guard_rebuilt_total", .known = IF_KERNEL_REPORTED),
      .help = "Times that the guard's rules were removed by another program and added again."},
-    {"why_not", "WHY NOT", FIELD_WRITE(TEXT, write_why_unguarded),
+    {"why_not", "WHY NOT", FIELD_WRITE(TEXT, write_unguarded_reason),
      .help = "Why the addresses are not guarded."},
     {.help = NULL},
 };
@@ -183,7 +185,7 @@ const struct field_table fields_guard = {
     .command = "show guard",
     .empty_message = "no virtual routers",
     .fields = guard_fields,
-    .each = fields_router_each,
+    .each = fields_router_visit_all,
     .label = fields_router_label,
     .labels = FIELDS_ROUTER_LABELS,
 };

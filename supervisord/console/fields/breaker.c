@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "supervisord/console/fields/fields.h"
 
-static void each_peer(struct field_walk *walk)
+static void visit_storage_peers(struct field_walk *walk)
 {
     for (size_t i = 0; i < walk->ctx.world->breakers.peer_count; i++)
         field_visit(walk, &walk->ctx.world->breakers.peers[i], i);
@@ -11,13 +11,13 @@ static void label_peer(const struct field_context *ctx, struct metric_labels *la
 {
     const struct breaker_view_peer *peer = ctx->object;
 
-    metric_label(labels, "peer", peer->label);
+    metric_add_label(labels, "peer", peer->label);
 }
 
 FIELD_DEFINE_NAMES(state_name, breaker_state_name, breaker_state)
 FIELD_DEFINE_NAMES(reason_name, breaker_reason_name, breaker_reason)
 
-static const char *host_name(int host)
+static const char *host_state_name(int host)
 {
     static const char *const names[] = {
         [BREAKER_HOST_UNKNOWN] = "unknown",
@@ -28,12 +28,12 @@ static const char *host_name(int host)
     return names[host];
 }
 
-FIELD_DEFINE_TEXT(write_probe, breaker_view_peer,
+FIELD_DEFINE_TEXT(write_probe_result, breaker_view_peer,
                   object->is_refusing                                              ? "refuses"
                   : object->unanswered_since.ns != 0 && object->verdict.is_suspect ? "silent"
                   : object->answered_at.ns != 0                                    ? "answers"
                                                                                    : "unknown")
-FIELD_DEFINE_NUMBER(is_known, breaker_view_peer, ctx->world->breakers.is_known)
+FIELD_DEFINE_NUMBER(is_breaker_status_known, breaker_view_peer, ctx->world->breakers.is_known)
 FIELD_DEFINE_NUMBER(has_effect, breaker_view_peer,
                     world_breaker_has_effect(&ctx->world->breakers, object))
 FIELD_DEFINE_NUMBER(is_answering, breaker_view_peer,
@@ -73,19 +73,20 @@ static const struct field fields[] = {
      .help = "State of the circuit breaker of the storage peer."},
     {"state_seconds", "FOR", FIELD_VALUE(AGO, breaker_view_peer, since),
      .help = "Time since the circuit breaker last changed its state."},
-    {"probe", "PROBE", FIELD_WRITE(NAME, write_probe),
+    {"probe", "PROBE", FIELD_WRITE(NAME, write_probe_result),
      .help = "Result of probing the peer: answers, refuses, silent or unknown."},
     {FIELD_GET(FLAG, is_answering), FIELD_GAUGE("regha_breaker_peer_answering"),
      .help = "Whether the storage peer answers its probes."},
     {"answered_seconds", "ANSWERED, AGO", FIELD_VALUE(AGO, breaker_view_peer, answered_at),
      .help = "Time since the peer last answered a probe."},
-    {"host", "HOST", FIELD_STATE(breaker_view_peer, host, host_name, BREAKER_HOST_SILENT + 1),
+    {"host", "HOST", FIELD_STATE(breaker_view_peer, host, host_state_name, BREAKER_HOST_SILENT + 1),
      .help = "Whether regha hears the peer's host: heard, silent or unknown."},
     {"reason", "REASON", FIELD_WRITE(TEXT, write_reason),
      .help = "Why the peer is cut off, or why a silent peer is not."},
-    {"effect", "A CUT CHANGES", FIELD_WRITE(NAME, write_effect), .known = FIELD_IF(is_known),
+    {"effect", "A CUT CHANGES", FIELD_WRITE(NAME, write_effect),
+     .known = FIELD_IF(is_breaker_status_known),
      .help = "Connections that a cut would end: this host's, forwarded ones, or none."},
-    {FIELD_GET(FLAG, has_effect), .known = FIELD_IF(is_known),
+    {FIELD_GET(FLAG, has_effect), .known = FIELD_IF(is_breaker_status_known),
      FIELD_GAUGE("regha_breaker_effective"),
      .help = "Whether cutting off the storage peer would end any connection here."},
     {"sockets", "SOCKETS", FIELD_VALUE(NUMBER, breaker_view_peer, seen.sockets),
@@ -105,7 +106,7 @@ const struct field_table fields_breaker = {
     .command = "show breakers",
     .empty_message = "no storage peers are watched",
     .fields = fields,
-    .each = each_peer,
+    .each = visit_storage_peers,
     .label = label_peer,
     .labels = "peer",
 };

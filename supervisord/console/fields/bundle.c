@@ -2,7 +2,8 @@
 #include "supervisord/console/fields/registry.h"
 #include "supervisord/console/format/display.h"
 
-FIELD_DEFINE_NUMBER(majority, world_registry, (int64_t)bundle_order_majority(object->bundle.nodes))
+FIELD_DEFINE_NUMBER(majority_size, world_registry,
+                    (int64_t)bundle_order_majority(object->bundle.nodes))
 FIELD_DEFINE_NUMBER(tolerated_losses, world_registry,
                     object->bundle.nodes
                         ? (int64_t)bundle_order_tolerated_failures(object->bundle.nodes)
@@ -16,7 +17,7 @@ FIELD_DEFINE_NUMBER(was_rolled_back, world_registry,
 FIELD_DEFINE_NUMBER(is_voting, world_registry,
                     object->bundle.can_agree && !object->bundle.lacks_vote_record)
 
-static void write_attempt(const struct field_context *ctx, FILE *out)
+static void write_publish_attempt(const struct field_context *ctx, FILE *out)
 {
     const struct world_registry *registry = ctx->object;
     const struct world_bundle_attempt *attempt = &registry->bundle.attempt;
@@ -32,7 +33,7 @@ static void write_attempt(const struct field_context *ctx, FILE *out)
         fprintf(out, "was not: %s", attempt->message);
 }
 
-static void write_trial(const struct field_context *ctx, FILE *out)
+static void write_trial_state(const struct field_context *ctx, FILE *out)
 {
     static const char *const texts[BUNDLE_ORDER_TRIAL_STATES] = {
         [BUNDLE_ORDER_TRIAL_NEW] = "has not served yet; else comes back",
@@ -49,14 +50,14 @@ static void write_trial(const struct field_context *ctx, FILE *out)
                 trial->reason);
 }
 
-static const char *offer_name(int result)
+static const char *offer_result_name(int result)
 {
     return result == WORLD_BUNDLE_OFFER_FAILED
                ? "failed"
                : bundle_order_vote_name((enum bundle_order_vote)result);
 }
 
-static const char *source_name(int source)
+static const char *damage_source_name(int source)
 {
     static const char *const names[WORLD_BUNDLE_DAMAGE_SOURCES] = {"offered", "fetched", "stored"};
 
@@ -64,7 +65,7 @@ static const char *source_name(int source)
 }
 
 #define VALUE(kind, member) FIELD_VALUE(kind, world_registry, member)
-#define REPORTED            FIELDS_REGISTRY_REPORTED
+#define IF_STATUS_REPORTED  FIELDS_REGISTRY_IF_REPORTED
 
 static const struct field fields[] = {
     {"registry", "REGISTRY", VALUE(NAME, settings.params.name), .help = "Name of the registry."},
@@ -72,7 +73,8 @@ static const struct field fields[] = {
      .help = "Number of the bundle that the nodes agreed on; 0 if there is none."},
     {"state", "STATE", FIELD_WRITE(NAME, fields_registry_write_bundle),
      .help = "State of the agreement: confirmed, unconfirmed, own files or awaited."},
-    {FIELD_GET(FLAG, is_confirmed), FIELD_GAUGE("regha_bundle_confirmed", .known = REPORTED),
+    {FIELD_GET(FLAG, is_confirmed),
+     FIELD_GAUGE("regha_bundle_confirmed", .known = IF_STATUS_REPORTED),
      .help = "Whether a majority of the nodes confirms the current generation."},
     {"digest", "DIGEST", VALUE(DIGEST, bundle.digest),
      .help = "Digest of the bundle that the nodes agreed on."},
@@ -82,37 +84,38 @@ static const struct field fields[] = {
      .help = "Whether the files on this node differ from the agreed bundle."},
     {"heard", "HEARD", VALUE(NUMBER, bundle.reachable),
      .help = "Nodes that take part in the agreement now, including this one."},
-    {"majority", "DECIDE", FIELD_GET(NUMBER, majority), .help = "Nodes that make a majority."},
+    {"majority", "DECIDE", FIELD_GET(NUMBER, majority_size), .help = "Nodes that make a majority."},
     {"nodes", "NODES", VALUE(NUMBER, bundle.nodes), .help = "Nodes in the configuration."},
     {"survives", "MAY BE LOST", FIELD_GET(NUMBER, tolerated_losses),
      .help = "Nodes that may lose their disks before the agreed bundle is lost."},
     {"binary", "PROGRAM", VALUE(DIGEST, bundle.binary_digest),
-     FIELD_INFO("regha_registry_binary_info", "digest", .known = REPORTED),
+     FIELD_INFO("regha_registry_binary_info", "digest", .known = IF_STATUS_REPORTED),
      .help = "Digest of the registry's program on this node."},
     {"other_binaries", "ELSEWHERE", VALUE(NUMBER, bundle.other_binaries),
-     FIELD_GAUGE("regha_registry_binary_differs", .known = REPORTED),
+     FIELD_GAUGE("regha_registry_binary_differs", .known = IF_STATUS_REPORTED),
      .help = "Nodes whose registry program differs from the one on this node."},
     {"undecided", NULL, VALUE(NUMBER, bundle.undecided),
      .help = "Generation whose agreement is not known yet; 0 if there is none."},
     {"blank", NULL, VALUE(FLAG, bundle.lacks_vote_record),
      .help = "Whether this node lost its record of former votes, and does not vote yet."},
-    {FIELD_GET(FLAG, is_voting), FIELD_GAUGE("regha_bundle_votes", .known = REPORTED),
+    {FIELD_GET(FLAG, is_voting), FIELD_GAUGE("regha_bundle_votes", .known = IF_STATUS_REPORTED),
      .help = "Whether this node votes on which bundle is current."},
-    {FIELD_GET(FLAG, was_rolled_back), FIELD_GAUGE("regha_bundle_returned", .known = REPORTED),
+    {FIELD_GET(FLAG, was_rolled_back),
+     FIELD_GAUGE("regha_bundle_returned", .known = IF_STATUS_REPORTED),
      .help = "Whether new files did not serve, and the former ones came back."},
     {VALUE(NUMBER, bundle.mismatched_nodes),
-     FIELD_GAUGE("regha_bundle_strangers", .known = REPORTED),
+     FIELD_GAUGE("regha_bundle_strangers", .known = IF_STATUS_REPORTED),
      .help = "Nodes ignored in votes because their configuration lists other nodes."},
-    {FIELD_COUNTS(COUNTS, world_registry, bundle.offers, offer_name, 0, WORLD_BUNDLE_OFFERS),
-     FIELD_COUNTER("regha_bundle_offers_total", "result", .known = REPORTED),
+    {FIELD_COUNTS(COUNTS, world_registry, bundle.offers, offer_result_name, 0, WORLD_BUNDLE_OFFERS),
+     FIELD_COUNTER("regha_bundle_offers_total", "result", .known = IF_STATUS_REPORTED),
      .help = "Bundles that other nodes offered to this one, by result."},
-    {FIELD_COUNTS(COUNTS, world_registry, bundle.damaged, source_name, 0,
+    {FIELD_COUNTS(COUNTS, world_registry, bundle.damaged, damage_source_name, 0,
                   WORLD_BUNDLE_DAMAGE_SOURCES),
-     FIELD_COUNTER("regha_bundle_damaged_total", "where", .known = REPORTED),
+     FIELD_COUNTER("regha_bundle_damaged_total", "where", .known = IF_STATUS_REPORTED),
      .help = "Bundles refused because their content did not match their digest, by source."},
-    {"attempt", "LAST ATTEMPT", FIELD_WRITE(TEXT, write_attempt),
+    {"attempt", "LAST ATTEMPT", FIELD_WRITE(TEXT, write_publish_attempt),
      .help = "Result of the last attempt to publish a bundle."},
-    {"trial", "TRIAL", FIELD_WRITE(TEXT, write_trial),
+    {"trial", "TRIAL", FIELD_WRITE(TEXT, write_trial_state),
      .help = "Whether a new configuration has served, and which one comes or came back."},
     {"trouble", "TROUBLE", VALUE(TEXT, bundle.issue),
      .help = "Why the nodes cannot agree, or why this node cannot store the bundle."},
@@ -124,12 +127,12 @@ const struct field_table fields_bundle = {
     .command = "show bundle",
     .empty_message = "no registries",
     .fields = fields,
-    .each = fields_registry_each,
+    .each = fields_registry_visit_all,
     .label = fields_registry_label,
     .labels = "registry",
 };
 
-static void each_history_entry(struct field_walk *walk)
+static void visit_history_entries(struct field_walk *walk)
 {
     for (size_t i = 0; i < walk->ctx.world->registry_count; i++) {
         const struct world_registry *registry = walk->ctx.world->registries[i];
@@ -143,7 +146,7 @@ FIELD_DEFINE_CONTAINER(history_entry, world_registry, &object->bundle.history[ct
 FIELD_DEFINE_NUMBER(is_current, world_registry,
                     object->bundle.history[ctx->index].generation == object->bundle.generation)
 
-static void write_since(const struct field_context *ctx, FILE *out)
+static void write_entry_time(const struct field_context *ctx, FILE *out)
 {
     const struct world_bundle_history_entry *entry = history_entry(ctx);
     char time[DISPLAY_TIME_BYTES];
@@ -157,7 +160,7 @@ static const struct field history_fields[] = {
      .container = history_entry, .help = "Generation of the former bundle."},
     {"digest", "DIGEST", FIELD_VALUE(DIGEST, world_bundle_history_entry, digest),
      .container = history_entry, .help = "Digest of the former bundle."},
-    {"since", "SINCE", FIELD_WRITE(NAME, write_since),
+    {"since", "SINCE", FIELD_WRITE(NAME, write_entry_time),
      .help = "Local time when this node learnt of the bundle."},
     {"in_force", "IN FORCE", FIELD_GET(FLAG, is_current),
      .help = "Whether the bundle is the current one."},
@@ -169,5 +172,5 @@ const struct field_table fields_bundle_history = {
     .command = "bundle history",
     .empty_message = "nothing was published",
     .fields = history_fields,
-    .each = each_history_entry,
+    .each = visit_history_entries,
 };

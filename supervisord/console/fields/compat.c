@@ -34,7 +34,7 @@ const struct field_table fields_compat = {
     .is_compat = true,
 };
 
-static void each_reported(struct field_walk *walk)
+static void visit_reported_routers(struct field_walk *walk)
 {
     for (size_t i = 0; i < walk->ctx.world->router_count; i++)
         if (walk->ctx.world->routers[i]->is_reported)
@@ -47,9 +47,9 @@ static void label_instance(const struct field_context *ctx, struct metric_labels
     char vrid[8];
 
     snprintf(vrid, sizeof(vrid), "%u", router->settings.params.vrid);
-    metric_label(labels, "iname", router->settings.params.name);
-    metric_label(labels, "intf", router->status.interface);
-    metric_label(labels, "vrid", vrid);
+    metric_add_label(labels, "iname", router->settings.params.name);
+    metric_add_label(labels, "intf", router->status.interface);
+    metric_add_label(labels, "vrid", vrid);
 }
 
 static enum keepalived_state state_of(const struct world_router *router)
@@ -68,9 +68,9 @@ static void emit_state(const struct metric *metric, struct metric_labels *labels
     char address[ADDRESS_TEXT_BYTES];
 
     for (int i = 0; i < router->settings.params.address_count; i++)
-        metric_count_with_label(metric, labels, "ip_address",
-                                address_format_host(&router->settings.params.addresses[i], address),
-                                state_of(router));
+        metric_write_count_with_label(
+            metric, labels, "ip_address",
+            address_format_host(&router->settings.params.addresses[i], address), state_of(router));
 }
 
 static int64_t count_transitions(const struct world_router *router, int from, int to)
@@ -82,19 +82,19 @@ static int64_t count_transitions(const struct world_router *router, int from, in
     return (int64_t)sum;
 }
 
-FIELD_DEFINE_NUMBER(became_active, world_router,
+FIELD_DEFINE_NUMBER(became_active_count, world_router,
                     count_transitions(object, VRRP_INITIALIZE, VRRP_ACTIVE) +
                         count_transitions(object, VRRP_BACKUP, VRRP_ACTIVE))
-FIELD_DEFINE_NUMBER(left_active, world_router,
+FIELD_DEFINE_NUMBER(left_active_count, world_router,
                     count_transitions(object, VRRP_ACTIVE, VRRP_BACKUP) +
                         count_transitions(object, VRRP_ACTIVE, VRRP_INITIALIZE))
 
 #define DISCARDED(reason) (int64_t) object->counters.discarded[VRRP_DROP_##reason]
 
-FIELD_DEFINE_NUMBER(wrong_length, world_router, DISCARDED(LENGTH) + DISCARDED(TRUNCATED))
-FIELD_DEFINE_NUMBER(wrong_interval, world_router,
+FIELD_DEFINE_NUMBER(wrong_length_count, world_router, DISCARDED(LENGTH) + DISCARDED(TRUNCATED))
+FIELD_DEFINE_NUMBER(wrong_interval_count, world_router,
                     DISCARDED(INTERVAL) + DISCARDED(INTERVAL_MISMATCH))
-FIELD_DEFINE_NUMBER(wrong_addresses, world_router,
+FIELD_DEFINE_NUMBER(wrong_addresses_count, world_router,
                     DISCARDED(ADDRESS_COUNT) + DISCARDED(LINK_LOCAL) + DISCARDED(ADDRESSES))
 
 #define COUNTER(metric_name) FIELD_COUNTER("keepalived_" metric_name "_total")
@@ -106,17 +106,19 @@ static const struct field fields[] = {
      COUNTER("advertisements_received"), .help = "Adverts received."},
     {FIELD_VALUE(NUMBER, world_router, counters.adverts_sent), COUNTER("advertisements_sent"),
      .help = "Adverts sent."},
-    {FIELD_GET(NUMBER, became_active), COUNTER("become_master"), .help = "Changes to Active."},
-    {FIELD_GET(NUMBER, left_active), COUNTER("release_master"), .help = "Changes from Active."},
-    {FIELD_GET(NUMBER, wrong_length), COUNTER("packet_length_errors"),
+    {FIELD_GET(NUMBER, became_active_count), COUNTER("become_master"),
+     .help = "Changes to Active."},
+    {FIELD_GET(NUMBER, left_active_count), COUNTER("release_master"),
+     .help = "Changes from Active."},
+    {FIELD_GET(NUMBER, wrong_length_count), COUNTER("packet_length_errors"),
      .help = "Adverts of a wrong length."},
-    {FIELD_GET(NUMBER, wrong_interval), COUNTER("advertisements_interval_errors"),
+    {FIELD_GET(NUMBER, wrong_interval_count), COUNTER("advertisements_interval_errors"),
      .help = "Adverts with a wrong interval."},
     {FIELD_VALUE(NUMBER, world_router, counters.discarded[VRRP_DROP_TTL]), COUNTER("ip_ttl_errors"),
      .help = "Adverts with a TTL other than 255."},
     {FIELD_VALUE(NUMBER, world_router, counters.discarded[VRRP_DROP_TYPE]),
      COUNTER("invalid_type_received"), .help = "Packets that are no adverts."},
-    {FIELD_GET(NUMBER, wrong_addresses), COUNTER("address_list_errors"),
+    {FIELD_GET(NUMBER, wrong_addresses_count), COUNTER("address_list_errors"),
      .help = "Adverts with wrong addresses."},
     {FIELD_VALUE(NUMBER, world_router, counters.resignations_received),
      COUNTER("priority_zero_received"), .help = "Adverts with priority 0 received."},
@@ -128,7 +130,7 @@ static const struct field fields[] = {
 const struct field_table fields_compat_routers = {
     .title = "Virtual routers as keepalived has them",
     .fields = fields,
-    .each = each_reported,
+    .each = visit_reported_routers,
     .label = label_instance,
     .labels = "iname, intf, vrid",
     .is_compat = true,

@@ -13,7 +13,7 @@ struct count {
 };
 
 struct show_baseline {
-    size_t used, capacity;
+    size_t used_count, capacity;
     struct count *counts;
     bool out_of_memory;
 };
@@ -21,17 +21,17 @@ struct show_baseline {
 FIELD_DEFINE_NAMES(drop_name, vrrp_message_drop_name, vrrp_drop)
 FIELD_DEFINE_NAMES(reason_name, probe_verdict_reason_name, probe_reason)
 FIELD_DEFINE_NAMES(cause_name, registry_message_cause_name, registry_cause)
-FIELD_DEFINE_NAMES(frame_name, vrrp_message_frame_drop_name, vrrp_frame_drop)
+FIELD_DEFINE_NAMES(frame_drop_name, vrrp_message_frame_drop_name, vrrp_frame_drop)
 
-static void write_router(const struct field_context *ctx, FILE *out)
+static void write_router_name(const struct field_context *ctx, FILE *out)
 {
     const struct world_router *router = ctx->object;
 
     fprintf(out, "%s/%s", router->settings.params.name,
-            fields_router_family(router->settings.params.family));
+            fields_router_family_name(router->settings.params.family));
 }
 
-static void each_interface(struct field_walk *walk)
+static void visit_interfaces(struct field_walk *walk)
 {
     for (size_t i = 0; i < walk->ctx.world->stray_count; i++)
         field_visit(walk, &walk->ctx.world->strays[i], i);
@@ -43,7 +43,7 @@ static void write_nothing(const struct field_context *ctx, FILE *out)
 }
 
 static const struct field interface_fields[] = {{FIELD_VALUE(NAME, vrrp_strays, interface)}};
-static const struct field_table interfaces = {.fields = interface_fields, .each = each_interface};
+static const struct field_table interfaces = {.fields = interface_fields, .each = visit_interfaces};
 
 /* The objects that have error counters, and a description of each counter. */
 static const struct source {
@@ -53,7 +53,7 @@ static const struct source {
                   FILE *out); /* Writes the object's name; NULL uses its first field. */
     struct field counters[5];
 } sources[] = {
-    {"router", &fields_router, write_router,
+    {"router", &fields_router, write_router_name,
      .counters = {{"discarded", FIELD_COUNTS(COUNTS, world_router, counters.discarded, drop_name,
                                              VRRP_ACCEPTED + 1, VRRP_DROP_REASONS)},
                   {"adverts late", FIELD_VALUE(NUMBER, world_router, counters.adverts_late)},
@@ -73,9 +73,9 @@ static const struct source {
      * incarnation.
      */
     {"node", &fields_node,
-     .counters = {{"frames rejected", FIELD_COUNTS(COUNTS, world_node, rejected, frame_name,
+     .counters = {{"frames rejected", FIELD_COUNTS(COUNTS, world_node, rejected, frame_drop_name,
                                                    VRRP_FRAME_ACCEPTED + 1, VRRP_FRAME_RECEIVER)},
-                  {"frames rejected", FIELD_COUNTS(COUNTS, world_node, rejected, frame_name,
+                  {"frames rejected", FIELD_COUNTS(COUNTS, world_node, rejected, frame_drop_name,
                                                    VRRP_FRAME_INCARNATION + 1, VRRP_FRAME_DROPS)}}},
     {"process", &fields_process,
      .counters = {{"restarted", FIELD_VALUE(NUMBER, world_process, restarts)},
@@ -97,7 +97,7 @@ static void append_count(struct show_baseline *list, const struct count *count)
 
     if (count->count == 0 || list->out_of_memory)
         return;
-    if (list->used == list->capacity) {
+    if (list->used_count == list->capacity) {
         counts = reallocarray(counts, 2 * list->capacity + 16, sizeof(*counts));
         list->out_of_memory = !counts;
         if (!counts)
@@ -105,7 +105,7 @@ static void append_count(struct show_baseline *list, const struct count *count)
         list->counts = counts;
         list->capacity = 2 * list->capacity + 16;
     }
-    counts[list->used++] = *count;
+    counts[list->used_count++] = *count;
 }
 
 static void count_object(struct field_walk *walk)
@@ -119,10 +119,11 @@ static void count_object(struct field_walk *walk)
              field_read(walk, counter->source->write ? &name_field : counter->source->table->fields)
                  .text);
     for (const struct field *field = counter->source->counters; field->key; field++) {
-        for (int which = field->first; which < field->end; which++) {
+        for (int counter_index = field->first_counter; counter_index < field->end;
+             counter_index++) {
             snprintf(count.description, sizeof(count.description), "%s %s", field->key,
-                     field->name(which));
-            count.count = field_count(&walk->ctx, field, which);
+                     field->name(counter_index));
+            count.count = field_count(&walk->ctx, field, counter_index);
             append_count(counter->list, &count);
         }
         if (field->kind != FIELD_KIND_NUMBER)
@@ -140,7 +141,7 @@ struct show_baseline *fields_errors_baseline(const struct world *world)
     struct counter counter = {.list = list};
     struct field_walk walk = {.visit = count_object, .owner = &counter};
 
-    if (!list || field_start(&walk, &ctx) < 0) {
+    if (!list || field_walk_start(&walk, &ctx) < 0) {
         free(list);
         return NULL;
     }
@@ -148,7 +149,7 @@ struct show_baseline *fields_errors_baseline(const struct world *world)
         counter.source = &sources[i];
         sources[i].table->each(&walk);
     }
-    if (field_end(&walk) == 0 && !list->out_of_memory)
+    if (field_walk_end(&walk) == 0 && !list->out_of_memory)
         return list;
     fields_errors_free(list);
     return NULL;
@@ -168,7 +169,7 @@ void fields_errors_free(struct show_baseline *baseline)
  */
 static uint64_t baseline_count(const struct show_baseline *baseline, const struct count *current)
 {
-    for (size_t i = 0; baseline && i < baseline->used; i++) {
+    for (size_t i = 0; baseline && i < baseline->used_count; i++) {
         const struct count *saved = &baseline->counts[i];
 
         if (strcmp(saved->kind, current->kind) == 0 &&
@@ -179,11 +180,11 @@ static uint64_t baseline_count(const struct show_baseline *baseline, const struc
     return 0;
 }
 
-static void each_error(struct field_walk *walk)
+static void visit_errors(struct field_walk *walk)
 {
     struct show_baseline *list = fields_errors_baseline(walk->ctx.world);
 
-    for (size_t i = 0; list && i < list->used; i++) {
+    for (size_t i = 0; list && i < list->used_count; i++) {
         struct count count = list->counts[i];
 
         count.count -= baseline_count(walk->ctx.baseline, &count);
@@ -208,5 +209,5 @@ const struct field_table fields_errors = {
     .command = "show errors",
     .empty_message = "no errors",
     .fields = fields,
-    .each = each_error,
+    .each = visit_errors,
 };

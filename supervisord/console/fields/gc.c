@@ -80,7 +80,7 @@ const struct field_table fields_gc = {
     .command = "show gc",
     .empty_message = "no registries",
     .fields = fields,
-    .each = fields_registry_each,
+    .each = fields_registry_visit_all,
     .label = fields_registry_label,
     .labels = "registry",
 };

@@ -7,7 +7,7 @@ static void visit_issue(void *owner, const struct health_issue *issue)
     field_visit(owner, issue, 0);
 }
 
-static void each_issue(struct field_walk *walk)
+static void visit_issues(struct field_walk *walk)
 {
     health_list_issues(walk->ctx.world, walk->ctx.now, visit_issue, walk);
 }
@@ -34,5 +34,5 @@ const struct field_table fields_health = {
     .command = "show health",
     .empty_message = "no troubles",
     .fields = fields,
-    .each = each_issue,
+    .each = visit_issues,
 };

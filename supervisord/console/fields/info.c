@@ -24,7 +24,7 @@ FIELD_DEFINE_CONTAINER(lateness_of, world,
 FIELD_DEFINE_CONTAINER(context_of, world, ctx)
 FIELD_DEFINE_TEXT(write_version, world, REGHA_VERSION)
 FIELD_DEFINE_TEXT(write_role, world, world_role(object))
-FIELD_DEFINE_TEXT(write_reload, world,
+FIELD_DEFINE_TEXT(write_reload_result, world,
                   object->reload.attempts == 0    ? "never asked for"
                   : object->reload.last_succeeded ? "done"
                                                   : "refused")
@@ -38,32 +38,32 @@ FIELD_DEFINE_NAMES(outcome_name, requests_outcome_name, requests_outcome)
 FIELD_DEFINE_NUMBER(mode_age_ns, world, object->wall_ns - object->operator.mode_wall_ns)
 FIELD_DEFINE_NUMBER(is_paused, world, operator_is_paused(&object->operator, object->wall_ns))
 
-FIELD_DEFINE_NUMBER(is_reloaded, world,
+FIELD_DEFINE_NUMBER(did_last_reload_succeed, world,
                     object->reload.attempts == 0 || object->reload.last_succeeded)
 FIELD_DEFINE_NUMBER(count_probes, world,
                     object->probes ? (int64_t)probe_set_count(object->probes) : 0)
 
 /* Only probes that an operator has disabled get a series. */
-static void emit_disabled(const struct metric *metric, struct metric_labels *labels,
-                          const struct field_context *ctx)
+static void emit_disabled_probes(const struct metric *metric, struct metric_labels *labels,
+                                 const struct field_context *ctx)
 {
     const struct operator_state *state = &ctx->world->operator;
 
     for (size_t i = 0; i < state->probe_count; i++)
-        metric_count_with_label(metric, labels, "probe", state->probes[i].name, 1);
+        metric_write_count_with_label(metric, labels, "probe", state->probes[i].name, 1);
 }
 
-static int64_t count_peers(const struct world *world, bool reachable)
+static int64_t count_peers(const struct world *world, bool only_reachable)
 {
     int64_t count = 0;
 
     for (size_t i = 0; i < world->node_count; i++)
-        count += !world->nodes[i]->self && (!reachable || world->nodes[i]->reachable);
+        count += !world->nodes[i]->self && (!only_reachable || world->nodes[i]->reachable);
     return count;
 }
 
-FIELD_DEFINE_NUMBER(expected_nodes, world, count_peers(object, false))
-FIELD_DEFINE_NUMBER(reachable_nodes, world, count_peers(object, true))
+FIELD_DEFINE_NUMBER(expected_peer_count, world, count_peers(object, false))
+FIELD_DEFINE_NUMBER(reachable_peer_count, world, count_peers(object, true))
 
 static void write_processes(const struct field_context *ctx, FILE *out)
 {
@@ -91,16 +91,17 @@ static void emit_commands(const struct metric *metric, struct metric_labels *lab
         if ((!world->command_names[verb] && !is_unknown) ||
             (count == 0 && (result != WORLD_DONE || is_unknown)))
             continue;
-        labels->used = 0;
-        metric_label(labels, "verb", is_unknown ? "unknown" : world->command_names[verb]);
-        metric_count_with_label(metric, labels, "result",
-                                world_result_name((enum world_result)result), count);
+        labels->used_bytes = 0;
+        metric_add_label(labels, "verb", is_unknown ? "unknown" : world->command_names[verb]);
+        metric_write_count_with_label(metric, labels, "result",
+                                      world_result_name((enum world_result)result), count);
     }
 }
 
 /* Every request type has a series for "done", and one for each other outcome that has occurred. */
-static void emit_side(const struct metric *metric, const char *side,
-                      const uint64_t counts[REQUESTS_TYPE_COUNT + 1][REQUESTS_OUTCOME_COUNT])
+static void
+emit_request_counts(const struct metric *metric, const char *side,
+                    const uint64_t counts[REQUESTS_TYPE_COUNT + 1][REQUESTS_OUTCOME_COUNT])
 {
     for (int i = 0; i < (REQUESTS_TYPE_COUNT + 1) * REQUESTS_OUTCOME_COUNT; i++) {
         const int type = i / REQUESTS_OUTCOME_COUNT, outcome = i % REQUESTS_OUTCOME_COUNT;
@@ -108,10 +109,10 @@ static void emit_side(const struct metric *metric, const char *side,
 
         if (counts[type][outcome] == 0 && outcome != REQUESTS_DONE)
             continue;
-        metric_label(&labels, "side", side);
-        metric_label(&labels, "type", type_name(type));
-        metric_count_with_label(metric, &labels, "result", outcome_name(outcome),
-                                counts[type][outcome]);
+        metric_add_label(&labels, "side", side);
+        metric_add_label(&labels, "type", type_name(type));
+        metric_write_count_with_label(metric, &labels, "result", outcome_name(outcome),
+                                      counts[type][outcome]);
     }
 }
 
@@ -119,8 +120,8 @@ static void emit_requests(const struct metric *metric, struct metric_labels *lab
                           const struct field_context *ctx)
 {
     (void)labels; /* This table has no common labels. */
-    emit_side(metric, "asked", ctx->world->requests->sent);
-    emit_side(metric, "served", ctx->world->requests->served);
+    emit_request_counts(metric, "asked", ctx->world->requests->sent);
+    emit_request_counts(metric, "served", ctx->world->requests->served);
 }
 
 #define VALUE(kind, member) FIELD_VALUE(kind, world, member)
@@ -139,9 +140,9 @@ static const struct field info_fields[] = {
     {"health", "health", FIELD_GET(STATE, health_level_of), .name = health_name,
      .end = HEALTH_DOWN + 1, FIELD_GAUGE("regha_health", "state"),
      .help = "Health of this node, as in reghactl show health."},
-    {FIELD_GET(NUMBER, expected_nodes), FIELD_GAUGE("regha_peers_expected"),
+    {FIELD_GET(NUMBER, expected_peer_count), FIELD_GAUGE("regha_peers_expected"),
      .help = "Other nodes in the configuration."},
-    {FIELD_GET(NUMBER, reachable_nodes), FIELD_GAUGE("regha_peers_reachable"),
+    {FIELD_GET(NUMBER, reachable_peer_count), FIELD_GAUGE("regha_peers_reachable"),
      .help = "Other nodes that are heard."},
     {"mode", "mode", FIELD_STATE(world, operator.mode, mode_name, OPERATOR_MODES),
      FIELD_GAUGE("regha_maintenance", "state"), .help = "Mode that an operator set for this node."},
@@ -163,9 +164,9 @@ static const struct field info_fields[] = {
      .help = "Time since reghad was started."},
     {"configuration", "configuration", VALUE(NAME, settings_path),
      .help = "Path of the configuration file."},
-    {"last_reload", "last reload", FIELD_WRITE(NAME, write_reload),
+    {"last_reload", "last reload", FIELD_WRITE(NAME, write_reload_result),
      .help = "Result of the last reload of the configuration."},
-    {FIELD_GET(FLAG, is_reloaded), FIELD_GAUGE("regha_reload_success"),
+    {FIELD_GET(FLAG, did_last_reload_succeed), FIELD_GAUGE("regha_reload_success"),
      .help = "Whether the last reload was applied."},
     {VALUE(NUMBER, reload.failures), FIELD_COUNTER("regha_reload_failures_total"),
      .help = "Reloads that were refused."},
@@ -178,7 +179,7 @@ static const struct field info_fields[] = {
     {"probes_late_p99_seconds", "99 % asked late by", .kind = FIELD_KIND_QUANTILE, .percent = 99,
      .container = lateness_of, FIELD_HISTOGRAM("regha_probe_lateness_seconds"),
      .help = "Delay of probe attempts after the time they were due."},
-    {FIELD_GAUGE("regha_probe_disabled", "probe", .emit = emit_disabled),
+    {FIELD_GAUGE("regha_probe_disabled", "probe", .emit = emit_disabled_probes),
      .help = "Probes that an operator disabled; the others have no series."},
     {"nodes", "nodes", VALUE(NUMBER, node_count),
      .help = "Nodes in the configuration, including this one."},
@@ -243,7 +244,7 @@ static const struct field version_fields[] = {
 const struct field_table fields_version = {
     .title = "Versions", .command = "show version", .fields = version_fields, .each = visit_world};
 
-static void each_variable(struct field_walk *walk)
+static void visit_environment_variables(struct field_walk *walk)
 {
     for (char **entry = environ; entry && *entry; entry++)
         field_visit(walk, *entry, strcspn(*entry, "="));
@@ -275,4 +276,4 @@ const struct field_table fields_environment = {.title = "Environment of reghad",
                                                .command = "show env",
                                                .empty_message = "the environment is empty",
                                                .fields = environment_fields,
-                                               .each = each_variable};
+                                               .each = visit_environment_variables};

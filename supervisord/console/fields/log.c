@@ -4,18 +4,19 @@
 #include "supervisord/console/fields/fields.h"
 
 /* Finds the earlier event that put the same object into the state that `event` leaves. */
-static const struct world_event *event_before(const struct world *world,
-                                              const struct world_event *event)
+static const struct world_event *find_previous_change(const struct world *world,
+                                                      const struct world_event *event)
 {
     for (uint64_t number = event->number - 1; number > 0; number--) {
-        const struct world_event *earlier = world_event_at(world, number);
+        const struct world_event *earlier_event = world_event_at(world, number);
 
-        if (!earlier)
+        if (!earlier_event)
             return NULL;
-        number = earlier->number;
-        if (earlier->kind == event->kind && strcmp(earlier->object, event->object) == 0 &&
-            strcmp(earlier->to, event->from) == 0)
-            return earlier;
+        number = earlier_event->number;
+        if (earlier_event->kind == event->kind &&
+            strcmp(earlier_event->object, event->object) == 0 &&
+            strcmp(earlier_event->to, event->from) == 0)
+            return earlier_event;
     }
     return NULL;
 }
@@ -30,7 +31,7 @@ static bool is_storage_event(const struct world *world, const struct world_event
     return probe && probe->params.scope == PROBE_SCOPE_SHARED;
 }
 
-static bool is_change(const struct world *world, const struct world_event *event)
+static bool is_state_change(const struct world *world, const struct world_event *event)
 {
     return (event->kind == WORLD_EVENT_ROUTER || event->kind == WORLD_EVENT_REGISTRY ||
             event->kind == WORLD_EVENT_DECISION || event->kind == WORLD_EVENT_OPERATOR ||
@@ -42,42 +43,44 @@ static bool is_change(const struct world *world, const struct world_event *event
 static void visit_events(struct field_walk *walk, bool changes_only)
 {
     const struct world *world = walk->ctx.world;
-    uint64_t first = world->event_count + 1, remaining = walk->ctx.max_events;
+    uint64_t first_number = world->event_count + 1, remaining_count = walk->ctx.max_events;
 
-    for (uint64_t number = world->event_count; number > 0 && remaining > 0; number--) {
+    for (uint64_t number = world->event_count; number > 0 && remaining_count > 0; number--) {
         const struct world_event *event = world_event_at(world, number);
 
         if (!event)
             break;
         number = event->number;
-        if (changes_only && !is_change(world, event))
+        if (changes_only && !is_state_change(world, event))
             continue;
-        first = number;
-        remaining--;
+        first_number = number;
+        remaining_count--;
     }
-    for (uint64_t number = first; number <= world->event_count; number++) {
+    for (uint64_t number = first_number; number <= world->event_count; number++) {
         const struct world_event *event = world_event_at(world, number);
 
-        if (event->number == number && (!changes_only || is_change(world, event)))
+        if (event->number == number && (!changes_only || is_state_change(world, event)))
             field_visit(walk, event, 0);
     }
 }
 
-static void each_change(struct field_walk *walk)
+static void visit_state_changes(struct field_walk *walk)
 {
     visit_events(walk, true);
 }
 
-static void each_event(struct field_walk *walk)
+static void visit_all_events(struct field_walk *walk)
 {
     visit_events(walk, false);
 }
 
 static int64_t previous_state_ns(const struct field_context *ctx)
 {
-    const struct world_event *event = ctx->object, *before = event_before(ctx->world, event);
+    const struct world_event *event = ctx->object,
+                             *previous_event = find_previous_change(ctx->world, event);
 
-    return before ? monotime_since(before->occurred_at, event->occurred_at) : FIELD_NONE;
+    return previous_event ? monotime_since(previous_event->occurred_at, event->occurred_at)
+                          : FIELD_NONE;
 }
 
 FIELD_DEFINE_NAMES(kind_name, world_event_kind_name, world_event_kind)
@@ -99,7 +102,7 @@ const struct field_table fields_history = {
     .command = "show history",
     .empty_message = "nothing has happened yet",
     .fields = history_fields,
-    .each = each_change,
+    .each = visit_state_changes,
 };
 
 static const struct field event_fields[] = {
@@ -122,5 +125,5 @@ const struct field_table fields_events = {
     .command = "show events",
     .empty_message = "nothing has happened yet",
     .fields = event_fields,
-    .each = each_event,
+    .each = visit_all_events,
 };

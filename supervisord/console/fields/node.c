@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "supervisord/console/fields/fields.h"
 
-static void each_node(struct field_walk *walk)
+static void visit_nodes(struct field_walk *walk)
 {
     for (size_t i = 0; i < walk->ctx.world->node_count; i++)
         field_visit(walk, walk->ctx.world->nodes[i], i);
@@ -11,18 +11,18 @@ static void label_node(const struct field_context *ctx, struct metric_labels *la
 {
     const struct world_node *node = ctx->object;
 
-    metric_label(labels, "node", node->settings.name);
+    metric_add_label(labels, "node", node->settings.name);
 }
 
 FIELD_DEFINE_NUMBER(is_reachable, world_node, object->self || object->reachable)
 
 /* This node receives no heartbeats from itself. */
-FIELD_DEFINE_NUMBER(last_seen, world_node, object->self ? 0 : object->last_seen.ns)
+FIELD_DEFINE_NUMBER(last_seen_ns, world_node, object->self ? 0 : object->last_seen.ns)
 FIELD_DEFINE_NAMES(role_name, vrrp_message_state_name, vrrp_state)
-FIELD_DEFINE_NAMES(registry_name, registry_message_state_name, registry_state)
+FIELD_DEFINE_NAMES(registry_state_label, registry_message_state_name, registry_state)
 
 /* A node's first heartbeat carries its complete status. */
-FIELD_DEFINE_NUMBER(is_known, world_node, object->self || object->last_seen.ns != 0)
+FIELD_DEFINE_NUMBER(is_status_known, world_node, object->self || object->last_seen.ns != 0)
 
 static void write_mode(const struct field_context *ctx, FILE *out)
 {
@@ -33,16 +33,16 @@ static void write_mode(const struct field_context *ctx, FILE *out)
 }
 
 /* Frames from unknown senders are counted under this node. */
-static void emit_rejected(const struct metric *metric, struct metric_labels *labels,
-                          const struct field_context *ctx)
+static void emit_rejected_frames(const struct metric *metric, struct metric_labels *labels,
+                                 const struct field_context *ctx)
 {
     const struct world_node *node = ctx->object;
 
     for (int drop = VRRP_FRAME_ACCEPTED + 1; drop < VRRP_FRAME_DROPS; drop++)
         if (node->self == (drop == VRRP_FRAME_UNKNOWN_SENDER))
-            metric_count_with_label(metric, labels, "reason",
-                                    vrrp_message_frame_drop_name((enum vrrp_frame_drop)drop),
-                                    node->rejected[drop]);
+            metric_write_count_with_label(metric, labels, "reason",
+                                          vrrp_message_frame_drop_name((enum vrrp_frame_drop)drop),
+                                          node->rejected[drop]);
 }
 
 /* Writes the URL of the node's status page. All nodes use the same port. */
@@ -69,20 +69,20 @@ static const struct field fields[] = {
      .help = "Whether the node is a witness, which never holds an address."},
     {"reachable", "REACHED", FIELD_GET(FLAG, is_reachable),
      .help = "Whether frames of the node arrive."},
-    {"seen_seconds", "SEEN, AGO", FIELD_GET(AGO, last_seen),
+    {"seen_seconds", "SEEN, AGO", FIELD_GET(AGO, last_seen_ns),
      FIELD_GAUGE("regha_peer_last_seen_seconds"), .help = "Time since the last frame of the node."},
-    {FIELD_COUNTER("regha_peer_frames_rejected_total", "reason", .emit = emit_rejected),
+    {FIELD_COUNTER("regha_peer_frames_rejected_total", "reason", .emit = emit_rejected_frames),
      .help = "Rejected frames of the node; for this node, frames from unknown addresses."},
-    {"mode", "MODE", FIELD_WRITE(NAME, write_mode), .known = FIELD_IF(is_known),
+    {"mode", "MODE", FIELD_WRITE(NAME, write_mode), .known = FIELD_IF(is_status_known),
      .help = "Mode that an operator set for the node, and whether it is paused."},
-    {"role", "ROLE", FIELD_ENUM(world_node, role, role_name), .known = FIELD_IF(is_known),
+    {"role", "ROLE", FIELD_ENUM(world_node, role, role_name), .known = FIELD_IF(is_status_known),
      .help = "State of the node's first virtual router."},
-    {"registry", "REGISTRY", FIELD_ENUM(world_node, registry_state, registry_name),
-     .known = FIELD_IF(is_known), .help = "State of the node's first registry."},
-    {"digest", "FILES", FIELD_VALUE(TEXT, world_node, digest), .known = FIELD_IF(is_known),
+    {"registry", "REGISTRY", FIELD_ENUM(world_node, registry_state, registry_state_label),
+     .known = FIELD_IF(is_status_known), .help = "State of the node's first registry."},
+    {"digest", "FILES", FIELD_VALUE(TEXT, world_node, digest), .known = FIELD_IF(is_status_known),
      .help = "Beginning of the digest of that registry's configuration."},
-    {"version", "VERSION", FIELD_VALUE(TEXT, world_node, version), .known = FIELD_IF(is_known),
-     .help = "Version of regha on the node."},
+    {"version", "VERSION", FIELD_VALUE(TEXT, world_node, version),
+     .known = FIELD_IF(is_status_known), .help = "Version of regha on the node."},
     {.help = NULL},
 };
 
@@ -91,7 +91,7 @@ const struct field_table fields_node = {
     .command = "show nodes",
     .empty_message = "no nodes",
     .fields = fields,
-    .each = each_node,
+    .each = visit_nodes,
     .label = label_node,
     .labels = "node",
 };

@@ -4,7 +4,7 @@
 #include "supervisord/console/fields/fields.h"
 #include "supervisord/world/ready.h"
 
-static void each_probe(struct field_walk *walk)
+static void visit_probes(struct field_walk *walk)
 {
     const struct probe_set *probes = walk->ctx.world->probes;
 
@@ -20,7 +20,7 @@ static void label_name(const struct field_context *ctx, struct metric_labels *la
 {
     const struct probe_state *probe = ctx->object;
 
-    metric_label(labels, "probe", probe->params.name);
+    metric_add_label(labels, "probe", probe->params.name);
 }
 
 static void label_probe(const struct field_context *ctx, struct metric_labels *labels)
@@ -28,8 +28,9 @@ static void label_probe(const struct field_context *ctx, struct metric_labels *l
     const struct probe_state *probe = ctx->object;
 
     label_name(ctx, labels);
-    metric_label(labels, "type", probe_params_type_name((enum probe_type)probe->params.type));
-    metric_label(labels, "scope", probe_params_scope_name((enum probe_scope)probe->params.scope));
+    metric_add_label(labels, "type", probe_params_type_name((enum probe_type)probe->params.type));
+    metric_add_label(labels, "scope",
+                     probe_params_scope_name((enum probe_scope)probe->params.scope));
 }
 
 FIELD_DEFINE_NAMES(type_name, probe_params_type_name, probe_type)
@@ -45,15 +46,15 @@ FIELD_DEFINE_NUMBER(is_up, probe_state, object->health == PROBE_UP)
 /* Writes the recent attempts, newest last: '+' passed, '!' failed, '?' inconclusive. */
 static void write_history(const struct field_context *ctx, FILE *out)
 {
-    static const char marks[] = {[PROBE_OUTCOME_UNKNOWN] = '?',
-                                 [PROBE_OUTCOME_SUCCESS] = '+',
-                                 [PROBE_OUTCOME_FAILURE] = '!'};
+    static const char outcome_marks[] = {[PROBE_OUTCOME_UNKNOWN] = '?',
+                                         [PROBE_OUTCOME_SUCCESS] = '+',
+                                         [PROBE_OUTCOME_FAILURE] = '!'};
     const struct probe_state *probe = ctx->object;
 
     for (unsigned i = 0; i < probe->history_count; i++) {
         const unsigned slot = probe->history_next + PROBE_HISTORY_LENGTH - probe->history_count + i;
 
-        fputc(marks[probe->history[slot % PROBE_HISTORY_LENGTH]], out);
+        fputc(outcome_marks[probe->history[slot % PROBE_HISTORY_LENGTH]], out);
     }
 }
 
@@ -124,12 +125,12 @@ FIELD_DEFINE_NUMBER(is_writable, probe_state, ability_flag(object->writable))
 
 /* An s3 or file probe has tested reads and writes itself; a MinIO probe reports the quorum. */
 static int64_t storage_flag(const struct field_context *ctx, enum probe_minio_check check,
-                            int64_t observed)
+                            int64_t observed_flag)
 {
     const struct probe_state *probe = ctx->object;
 
     if (probe->params.type == PROBE_TYPE_S3 || probe->params.file.require_space)
-        return observed;
+        return observed_flag;
     return probe->params.type == PROBE_TYPE_MINIO && probe->params.check == check &&
                    has_verdict(ctx)
                ? is_up(ctx)
@@ -243,7 +244,7 @@ const struct field_table fields_probe = {
     .command = "show probes",
     .empty_message = "no probes",
     .fields = fields,
-    .each = each_probe,
+    .each = visit_probes,
     .label = label_probe,
     .labels = "probe, type, scope",
 };

@@ -3,28 +3,28 @@
 
 #include "supervisord/console/fields/fields.h"
 
-static void each_process(struct field_walk *walk)
+static void visit_processes(struct field_walk *walk)
 {
     for (size_t kind = 0; kind < WORLD_PROCESSES; kind++)
         field_visit(walk, &walk->ctx.world->processes[kind], kind);
 }
 
-static const char *name_of(const struct field_context *ctx)
+static const char *process_name_of(const struct field_context *ctx)
 {
     return world_process_name((enum world_process_kind)ctx->index);
 }
 
 static void write_name(const struct field_context *ctx, FILE *out)
 {
-    fputs(name_of(ctx), out);
+    fputs(process_name_of(ctx), out);
 }
 
 static void label_process(const struct field_context *ctx, struct metric_labels *labels)
 {
-    metric_label(labels, "process", name_of(ctx));
+    metric_add_label(labels, "process", process_name_of(ctx));
 }
 
-static struct histogram lag_of(const struct field_context *ctx)
+static struct histogram build_lag_histogram(const struct field_context *ctx)
 {
     const struct world_process *process = ctx->object;
     struct histogram histogram = {.count = process->state.lag_count,
@@ -36,7 +36,7 @@ static struct histogram lag_of(const struct field_context *ctx)
 
 static int64_t lag_p99_ns(const struct field_context *ctx)
 {
-    const struct histogram histogram = lag_of(ctx);
+    const struct histogram histogram = build_lag_histogram(ctx);
 
     return field_quantile_ns(&histogram, 99);
 }
@@ -44,20 +44,20 @@ static int64_t lag_p99_ns(const struct field_context *ctx)
 static void emit_lag(const struct metric *metric, struct metric_labels *labels,
                      const struct field_context *ctx)
 {
-    const struct histogram histogram = lag_of(ctx);
+    const struct histogram histogram = build_lag_histogram(ctx);
 
-    metric_histogram(metric, labels, &histogram);
+    metric_write_histogram(metric, labels, &histogram);
 }
 
-static void emit_stalled(const struct metric *metric, struct metric_labels *labels,
-                         const struct field_context *ctx)
+static void emit_stalled_callbacks(const struct metric *metric, struct metric_labels *labels,
+                                   const struct field_context *ctx)
 {
     const struct world_process *process = ctx->object;
 
     for (int i = 0; i < process->state.stalled_callback_count; i++)
-        metric_count_with_label(metric, labels, "callback",
-                                process->state.stalled_callbacks[i].name,
-                                process->state.stalled_callbacks[i].count);
+        metric_write_count_with_label(metric, labels, "callback",
+                                      process->state.stalled_callbacks[i].name,
+                                      process->state.stalled_callbacks[i].count);
 }
 
 static const struct field fields[] = {
@@ -82,7 +82,8 @@ static const struct field fields[] = {
     {"stalls", "STALLS", FIELD_VALUE(NUMBER, world_process, state.stall_count),
      FIELD_COUNTER("regha_loop_stalls_total"),
      .help = "Callbacks that blocked the event loop for too long."},
-    {FIELD_COUNTER("regha_loop_stalled_callbacks_total", "callback", .emit = emit_stalled),
+    {FIELD_COUNTER("regha_loop_stalled_callbacks_total", "callback",
+                   .emit = emit_stalled_callbacks),
      .help = "Blocking callbacks by name, for the first eight of each process."},
     {"worst_stall_seconds", "WORST", FIELD_VALUE(DURATION, world_process, state.worst_stall_ns),
      .help = "Duration of the longest blocking callback."},
@@ -97,7 +98,7 @@ const struct field_table fields_process = {
     .title = "Processes on this node",
     .command = "show processes",
     .fields = fields,
-    .each = each_process,
+    .each = visit_processes,
     .label = label_process,
     .labels = "process",
 };

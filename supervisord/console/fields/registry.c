@@ -3,7 +3,7 @@
 
 #include "supervisord/world/clients.h"
 
-void fields_registry_each(struct field_walk *walk)
+void fields_registry_visit_all(struct field_walk *walk)
 {
     for (size_t i = 0; i < walk->ctx.world->registry_count; i++)
         field_visit(walk, walk->ctx.world->registries[i], i);
@@ -13,7 +13,7 @@ void fields_registry_label(const struct field_context *ctx, struct metric_labels
 {
     const struct world_registry *registry = ctx->object;
 
-    metric_label(labels, "registry", registry->settings.params.name);
+    metric_add_label(labels, "registry", registry->settings.params.name);
 }
 
 void fields_registry_write_bundle(const struct field_context *ctx, FILE *out)
@@ -43,12 +43,12 @@ static const char *backend_name(int backend)
     return backend == REGISTRY_BACKEND_SYSTEMD ? "systemd" : "exec";
 }
 
-static const char *hook_name(int state)
+static const char *hook_state_name(int state)
 {
     return registry_message_hook_name((unsigned)state);
 }
 
-FIELD_DEFINE_NUMBER(purges, world_registry, !object->status.no_purging)
+FIELD_DEFINE_NUMBER(is_purging_enabled, world_registry, !object->status.no_purging)
 
 /* Uses the digest of the running process, or else the digest that a start would use. */
 static void emit_bundle(const struct metric *metric, struct metric_labels *labels,
@@ -63,18 +63,18 @@ static void emit_bundle(const struct metric *metric, struct metric_labels *label
         return;
     snprintf(generation, sizeof(generation), "%llu",
              (unsigned long long)registry->bundle.generation);
-    metric_label(labels, "digest", digest);
-    metric_count_with_label(metric, labels, "generation", generation, 1);
+    metric_add_label(labels, "digest", digest);
+    metric_write_count_with_label(metric, labels, "generation", generation, 1);
 }
 
-static enum world_clients clients_of(const struct field_context *ctx)
+static enum world_clients client_reachability_of(const struct field_context *ctx)
 {
     return world_clients_evaluate(ctx->world, ctx->object, ctx->now, NULL);
 }
 
 static void write_clients(const struct field_context *ctx, FILE *out)
 {
-    fputs(world_clients_name(clients_of(ctx)), out);
+    fputs(world_clients_name(client_reachability_of(ctx)), out);
 }
 
 /*
@@ -84,14 +84,14 @@ static void write_clients(const struct field_context *ctx, FILE *out)
 static void emit_clients(const struct metric *metric, struct metric_labels *labels,
                          const struct field_context *ctx)
 {
-    const enum world_clients clients = clients_of(ctx);
+    const enum world_clients clients = client_reachability_of(ctx);
 
     if (clients != WORLD_CLIENTS_UNKNOWN)
-        metric_count(metric, labels, clients != WORLD_CLIENTS_NOT_SERVED);
+        metric_write_count(metric, labels, clients != WORLD_CLIENTS_NOT_SERVED);
 }
 
 #define VALUE(kind, member) FIELD_VALUE(kind, world_registry, member)
-#define REPORTED            FIELDS_REGISTRY_REPORTED
+#define IF_STATUS_REPORTED  FIELDS_REGISTRY_IF_REPORTED
 
 static const struct field fields[] = {
     {"name", "NAME", VALUE(NAME, settings.params.name), .help = "Name of the registry."},
@@ -100,12 +100,13 @@ static const struct field fields[] = {
     {"mode", NULL, FIELD_ENUM(world_registry, settings.mode, mode_name),
      .help = "active-active if it runs everywhere, active-standby if with the Active only."},
     {"state", "STATE", FIELD_STATE(world_registry, status.state, state_name, REGISTRY_STATES),
-     .known = REPORTED, FIELD_GAUGE("regha_registry_state", "state"),
+     .known = IF_STATUS_REPORTED, FIELD_GAUGE("regha_registry_state", "state"),
      .help = "State of the registry on this node."},
-    {"pid", "PID", VALUE(ID, status.pid), .known = REPORTED, .help = "Process ID of the registry."},
+    {"pid", "PID", VALUE(ID, status.pid), .known = IF_STATUS_REPORTED,
+     .help = "Process ID of the registry."},
     {"run_seconds", "FOR", VALUE(AGO, status.started_ns), .known = FIELD_IF(is_running),
      .help = "Time since the process was started."},
-    {"starts", "STARTS", VALUE(NUMBER, status.starts), .known = REPORTED,
+    {"starts", "STARTS", VALUE(NUMBER, status.starts), .known = IF_STATUS_REPORTED,
      FIELD_COUNTER("regha_registry_starts_total"), .help = "Starts of the registry."},
     {"clients", "CLIENTS", FIELD_WRITE(NAME, write_clients),
      FIELD_GAUGE("regha_registry_clients_served", .emit = emit_clients),
@@ -113,28 +114,29 @@ static const struct field fields[] = {
     {"exits", "ENDS",
      FIELD_COUNTS(COUNTS, world_registry, status.exits, cause_name, REGISTRY_CAUSE_NONE + 1,
                   REGISTRY_CAUSES),
-     .known = REPORTED, FIELD_COUNTER("regha_registry_exits_total", "cause"),
+     .known = IF_STATUS_REPORTED, FIELD_COUNTER("regha_registry_exits_total", "cause"),
      .help = "Exits of the registry, by cause."},
-    {FIELD_QUANTILE(world_registry, time_to_ready, 99), .known = REPORTED,
+    {FIELD_QUANTILE(world_registry, time_to_ready, 99), .known = IF_STATUS_REPORTED,
      FIELD_HISTOGRAM("regha_registry_ready_seconds"),
      .help = "Time from a start to the first successful probe."},
     {"backend", "BACKEND", FIELD_ENUM(world_registry, status.backend, backend_name),
-     .known = REPORTED, .help = "exec if regha-launcher starts it, systemd if it is a unit."},
-    {"digest", "RUNS", VALUE(DIGEST, status.digest), .known = REPORTED,
+     .known = IF_STATUS_REPORTED,
+     .help = "exec if regha-launcher starts it, systemd if it is a unit."},
+    {"digest", "RUNS", VALUE(DIGEST, status.digest), .known = IF_STATUS_REPORTED,
      FIELD_INFO("regha_bundle_info", "digest, generation", .emit = emit_bundle),
      .help = "Digest of the configuration that the registry runs or would start with."},
-    {"captured_digest", "FILES", VALUE(DIGEST, status.captured_digest), .known = REPORTED,
+    {"captured_digest", "FILES", VALUE(DIGEST, status.captured_digest), .known = IF_STATUS_REPORTED,
      .help = "Digest of the configuration files that a start would use."},
-    {"captured_error", NULL, VALUE(TEXT, status.capture_error), .known = REPORTED,
+    {"captured_error", NULL, VALUE(TEXT, status.capture_error), .known = IF_STATUS_REPORTED,
      .help = "Error of reading these configuration files."},
-    {"readonly", "READONLY", VALUE(FLAG, status.readonly), .known = REPORTED,
+    {"readonly", "READONLY", VALUE(FLAG, status.readonly), .known = IF_STATUS_REPORTED,
      .help = "Whether the registry refuses pushes."},
-    {"purges", NULL, FIELD_GET(FLAG, purges), .known = REPORTED,
+    {"purges", NULL, FIELD_GET(FLAG, is_purging_enabled), .known = IF_STATUS_REPORTED,
      .help = "Whether this registry removes abandoned uploads, as one node does for all."},
-    {"draining_pid", "DRAINS", VALUE(ID, status.draining_pid), .known = REPORTED,
+    {"draining_pid", "DRAINS", VALUE(ID, status.draining_pid), .known = IF_STATUS_REPORTED,
      .help = "Process ID of the former process while it completes its requests."},
     {"drifted", "DRIFTED", VALUE(FLAG, drifted),
-     FIELD_GAUGE("regha_bundle_drift", .known = REPORTED),
+     FIELD_GAUGE("regha_bundle_drift", .known = IF_STATUS_REPORTED),
      .help = "Whether the configuration differs from another node's or from the files."},
     {"drift", NULL, VALUE(TEXT, drift), .help = "Description of the difference."},
     {"generation", NULL, VALUE(NUMBER, bundle.generation),
@@ -147,25 +149,26 @@ static const struct field fields[] = {
      .help = "Path of the registry's configuration file."},
     {"config_error", NULL, VALUE(TEXT, facts_error),
      .help = "Error in the registry's configuration file."},
-    {"hook_state", NULL, FIELD_ENUM(world_registry, hook.state, hook_name),
+    {"hook_state", NULL, FIELD_ENUM(world_registry, hook.state, hook_state_name),
      .known = FIELD_IF_SET(world_registry, hook.name),
      .help = "State that was last passed to the programs of on_transition."},
     {"hook_running", NULL, VALUE(FLAG, hook.running),
      .known = FIELD_IF_SET(world_registry, hook.name),
      .help = "Whether a program of on_transition is running."},
-    {VALUE(NUMBER, hook.runs), FIELD_COUNTER("regha_registry_hook_runs_total", .known = REPORTED),
+    {VALUE(NUMBER, hook.runs),
+     FIELD_COUNTER("regha_registry_hook_runs_total", .known = IF_STATUS_REPORTED),
      .help = "Programs of the registry's on_transition that were started."},
     {"hook_failures", NULL, VALUE(NUMBER, hook.failures),
      .known = FIELD_IF_SET(world_registry, hook.name),
-     FIELD_COUNTER("regha_registry_hook_failures_total", .known = REPORTED),
+     FIELD_COUNTER("regha_registry_hook_failures_total", .known = IF_STATUS_REPORTED),
      .help = "Programs of the registry's on_transition that failed, hung or did not start."},
     {"hook_error", NULL, VALUE(TEXT, hook.last_error),
      .known = FIELD_IF_SET(world_registry, hook.name),
      .help = "Error of the last program of on_transition that failed."},
-    {"last_end", "LAST END", VALUE(TEXT, status.detail), .known = REPORTED,
+    {"last_end", "LAST END", VALUE(TEXT, status.detail), .known = IF_STATUS_REPORTED,
      .help = "How the registry last ended, or why it was not started."},
     {"wanted", "WANTED", VALUE(FLAG, should_run),
-     FIELD_GAUGE("regha_registry_wanted", .known = REPORTED),
+     FIELD_GAUGE("regha_registry_wanted", .known = IF_STATUS_REPORTED),
      .help = "Whether the registry is to run on this node."},
     {"why", "WHY", VALUE(TEXT, reason), .help = "Why the registry is to run on this node, or not."},
     {.help = NULL},
@@ -176,7 +179,7 @@ const struct field_table fields_registry = {
     .command = "show registries",
     .empty_message = "no registries",
     .fields = fields,
-    .each = fields_registry_each,
+    .each = fields_registry_visit_all,
     .label = fields_registry_label,
     .labels = "registry",
 };

@@ -3,13 +3,13 @@
 
 #include <string.h>
 
-void fields_router_each(struct field_walk *walk)
+void fields_router_visit_all(struct field_walk *walk)
 {
     for (size_t i = 0; i < walk->ctx.world->router_count; i++)
         field_visit(walk, walk->ctx.world->routers[i], i);
 }
 
-const char *fields_router_family(int family)
+const char *fields_router_family_name(int family)
 {
     return family == AF_INET6 ? "ipv6" : "ipv4";
 }
@@ -20,9 +20,9 @@ void fields_router_label(const struct field_context *ctx, struct metric_labels *
     char vrid[8];
 
     snprintf(vrid, sizeof(vrid), "%u", router->settings.params.vrid);
-    metric_label(labels, "vrouter", router->settings.params.name);
-    metric_label(labels, "vrid", vrid);
-    metric_label(labels, "family", fields_router_family(router->settings.params.family));
+    metric_add_label(labels, "vrouter", router->settings.params.name);
+    metric_add_label(labels, "vrid", vrid);
+    metric_add_label(labels, "family", fields_router_family_name(router->settings.params.family));
 }
 
 static void write_addresses(const struct field_context *ctx, FILE *out)
@@ -40,7 +40,7 @@ FIELD_DEFINE_NAMES(reason_name, vrrp_message_reason_name, vrrp_reason)
 FIELD_DEFINE_NAMES(drop_name, vrrp_message_drop_name, vrrp_drop)
 FIELD_DEFINE_NAMES(phase_name, handover_phase_name, handover_phase)
 
-static const char *hook_name(int state)
+static const char *hook_state_name(int state)
 {
     return registry_message_hook_name((unsigned)state);
 }
@@ -50,7 +50,7 @@ static void label_interface(const struct field_context *ctx, struct metric_label
     const struct world_router *router = ctx->object;
 
     fields_router_label(ctx, labels);
-    metric_label(labels, "interface", router->status.interface);
+    metric_add_label(labels, "interface", router->status.interface);
 }
 
 /* Exports the discarded packets that belong to no virtual router. */
@@ -60,10 +60,10 @@ static void emit_strays(const struct metric *metric, const struct field_context 
         const struct vrrp_strays *strays = &ctx->world->strays[i];
         struct metric_labels labels = {0};
 
-        metric_label(&labels, "interface", strays->interface);
+        metric_add_label(&labels, "interface", strays->interface);
         for (int drop = VRRP_ACCEPTED + 1; drop < VRRP_DROP_REASONS; drop++)
-            metric_count_with_label(metric, &labels, "reason", drop_name(drop),
-                                    strays->discarded[drop]);
+            metric_write_count_with_label(metric, &labels, "reason", drop_name(drop),
+                                          strays->discarded[drop]);
     }
 }
 
@@ -80,10 +80,10 @@ static void emit_transitions(const struct metric *metric, struct metric_labels *
         if (counts[i] == 0)
             continue;
         transition_labels = *labels;
-        metric_label(&transition_labels, "from", state_name(i / VRRP_REASONS / VRRP_STATES));
-        metric_label(&transition_labels, "to", state_name(i / VRRP_REASONS % VRRP_STATES));
-        metric_count_with_label(metric, &transition_labels, "reason", reason_name(i % VRRP_REASONS),
-                                counts[i]);
+        metric_add_label(&transition_labels, "from", state_name(i / VRRP_REASONS / VRRP_STATES));
+        metric_add_label(&transition_labels, "to", state_name(i / VRRP_REASONS % VRRP_STATES));
+        metric_write_count_with_label(metric, &transition_labels, "reason",
+                                      reason_name(i % VRRP_REASONS), counts[i]);
     }
 }
 
@@ -117,7 +117,7 @@ void fields_router_write_mac(const struct field_context *ctx, FILE *out)
 }
 
 /* The virtual MAC device exists. */
-FIELD_DEFINE_NUMBER(is_on_device, world_router,
+FIELD_DEFINE_NUMBER(has_virtual_mac_device, world_router,
                     object->settings.params.virtual_mac && object->kernel_known &&
                         object->kernel.device_index != 0)
 
@@ -126,7 +126,7 @@ static void label_device(const struct field_context *ctx, struct metric_labels *
     const struct world_router *router = ctx->object;
 
     fields_router_label(ctx, labels);
-    metric_label(labels, "device", router->kernel.device);
+    metric_add_label(labels, "device", router->kernel.device);
 }
 
 static void write_ineligible_reason(const struct field_context *ctx, FILE *out)
@@ -138,63 +138,67 @@ static void write_ineligible_reason(const struct field_context *ctx, FILE *out)
 
 #define VALUE(kind, member) FIELD_VALUE(kind, world_router, member)
 /* regha-vrrp has reported the status. */
-#define REPORTED FIELD_IF_SET(world_router, is_reported)
-#define HAS_HOOK FIELD_IF_SET(world_router, hook.name)
+#define IF_STATUS_REPORTED FIELD_IF_SET(world_router, is_reported)
+#define IF_HAS_HOOK        FIELD_IF_SET(world_router, hook.name)
 
 static const struct field fields[] = {
     {"name", "NAME", VALUE(NAME, settings.params.name), .help = "Name of the virtual router."},
     {"vrid", "VRID", VALUE(NUMBER, settings.params.vrid),
      .help = "VRID, the number of the virtual router."},
-    {"family", "FAMILY", FIELD_ENUM(world_router, settings.params.family, fields_router_family),
+    {"family", "FAMILY",
+     FIELD_ENUM(world_router, settings.params.family, fields_router_family_name),
      .help = "ipv4 or ipv6; a virtual router of both is shown twice."},
     {"state", "STATE", FIELD_STATE(world_router, status.state, state_name, VRRP_STATES),
-     .known = REPORTED, FIELD_GAUGE("regha_vrrp_state", "state"),
+     .known = IF_STATUS_REPORTED, FIELD_GAUGE("regha_vrrp_state", "state"),
      .help = "State of the virtual router on this node."},
-    {"state_seconds", "FOR", VALUE(SINCE, status.since_ns), .known = REPORTED,
+    {"state_seconds", "FOR", VALUE(SINCE, status.since_ns), .known = IF_STATUS_REPORTED,
      .help = "Time since the state last changed."},
-    {"priority", "PRIORITY", VALUE(NUMBER, status.priority), .known = REPORTED,
+    {"priority", "PRIORITY", VALUE(NUMBER, status.priority), .known = IF_STATUS_REPORTED,
      FIELD_GAUGE("regha_vrrp_priority"), .help = "Priority that the virtual router advertises."},
-    {"active", "ACTIVE", VALUE(ADDRESS, status.active), .known = REPORTED,
+    {"active", "ACTIVE", VALUE(ADDRESS, status.active), .known = IF_STATUS_REPORTED,
      .help = "Address of the Active router that this node hears."},
     {"left_active_seconds", "WAS ACTIVE", VALUE(AGO, left_active_at),
      FIELD_GAUGE("regha_vrrp_left_active_seconds"),
      .help = "Time since this node stopped being Active; absent if it is, or never was."},
-    {"interface", "INTERFACE", VALUE(NAME, status.interface), .known = REPORTED,
+    {"interface", "INTERFACE", VALUE(NAME, status.interface), .known = IF_STATUS_REPORTED,
      .help = "Interface that adverts are sent and received on."},
-    {"advert_interval_seconds", NULL, VALUE(DURATION, status.advert_interval_ns), .known = REPORTED,
+    {"advert_interval_seconds", NULL, VALUE(DURATION, status.advert_interval_ns),
+     .known = IF_STATUS_REPORTED,
      .help = "Time from one advert to the next, as the Active router has it."},
-    {"down_interval_seconds", NULL, VALUE(DURATION, status.down_interval_ns), .known = REPORTED,
-     .help = "Time without adverts after which this node takes over."},
-    {"orphaned", NULL, VALUE(FLAG, status.orphaned), .known = REPORTED,
+    {"down_interval_seconds", NULL, VALUE(DURATION, status.down_interval_ns),
+     .known = IF_STATUS_REPORTED, .help = "Time without adverts after which this node takes over."},
+    {"orphaned", NULL, VALUE(FLAG, status.orphaned), .known = IF_STATUS_REPORTED,
      FIELD_GAUGE("regha_orphaned"),
      .help = "Whether regha-vrrp was without reghad for longer than orphan_grace."},
-    {"gap", NULL, VALUE(FLAG, status.gap), .known = REPORTED, FIELD_GAUGE("regha_vrrp_gap"),
+    {"gap", NULL, VALUE(FLAG, status.gap), .known = IF_STATUS_REPORTED,
+     FIELD_GAUGE("regha_vrrp_gap"),
      .help = "Whether only other virtual routers of the group hear an Active."},
-    {"adverts_sent", NULL, VALUE(NUMBER, counters.adverts_sent), .known = REPORTED,
+    {"adverts_sent", NULL, VALUE(NUMBER, counters.adverts_sent), .known = IF_STATUS_REPORTED,
      FIELD_COUNTER("regha_vrrp_adverts_sent_total"), .help = "Adverts sent."},
-    {"adverts_received", NULL, VALUE(NUMBER, counters.adverts_received), .known = REPORTED,
-     FIELD_COUNTER("regha_vrrp_adverts_received_total"), .help = "Adverts received and accepted."},
-    {"adverts_late", NULL, VALUE(NUMBER, counters.adverts_late), .known = REPORTED,
+    {"adverts_received", NULL, VALUE(NUMBER, counters.adverts_received),
+     .known = IF_STATUS_REPORTED, FIELD_COUNTER("regha_vrrp_adverts_received_total"),
+     .help = "Adverts received and accepted."},
+    {"adverts_late", NULL, VALUE(NUMBER, counters.adverts_late), .known = IF_STATUS_REPORTED,
      FIELD_COUNTER("regha_vrrp_advert_late_total"),
      .help = "Adverts sent more than a tenth of the interval too late."},
-    {VALUE(NUMBER, counters.resignations_sent), .known = REPORTED,
+    {VALUE(NUMBER, counters.resignations_sent), .known = IF_STATUS_REPORTED,
      FIELD_COUNTER("regha_vrrp_resignations_sent_total"), .help = "Adverts with priority 0 sent."},
-    {VALUE(NUMBER, counters.resignations_received), .known = REPORTED,
+    {VALUE(NUMBER, counters.resignations_received), .known = IF_STATUS_REPORTED,
      FIELD_COUNTER("regha_vrrp_resignations_received_total"),
      .help = "Adverts with priority 0 received."},
     {"packets_discarded", NULL,
      FIELD_COUNTS(SUM, world_router, counters.discarded, drop_name, VRRP_ACCEPTED + 1,
                   VRRP_DROP_REASONS),
-     .known = REPORTED,
+     .known = IF_STATUS_REPORTED,
      FIELD_COUNTER("regha_vrrp_packets_discarded_total", "interface, reason",
                    .label = label_interface, .emit_extra = emit_strays),
      .help = "Discarded packets, by reason; one in 16 is counted for foreign VRIDs."},
-    {"send_errors", NULL, VALUE(NUMBER, counters.send_errors), .known = REPORTED,
+    {"send_errors", NULL, VALUE(NUMBER, counters.send_errors), .known = IF_STATUS_REPORTED,
      FIELD_COUNTER("regha_vrrp_send_errors_total"), .help = "Adverts that could not be sent."},
-    {.known = REPORTED,
+    {.known = IF_STATUS_REPORTED,
      FIELD_COUNTER("regha_vrrp_transitions_total", "from, to, reason", .emit = emit_transitions),
      .help = "Changes of state; a series appears with the first change."},
-    {FIELD_QUANTILE(world_router, failover_times, 99), .known = REPORTED,
+    {FIELD_QUANTILE(world_router, failover_times, 99), .known = IF_STATUS_REPORTED,
      FIELD_HISTOGRAM("regha_failover_duration_seconds"),
      .help = "Time from the last advert of the former Active until this node served."},
     {"group", "GROUP", VALUE(TEXT, settings.params.group),
@@ -202,7 +206,7 @@ static const struct field fields[] = {
      .help = "Group of virtual routers that move together."},
     {"addresses", "ADDRESSES", FIELD_WRITE(LIST, write_addresses), .help = "Virtual addresses."},
     {"eligible", "ELIGIBLE", VALUE(FLAG, eligible),
-     FIELD_GAUGE("regha_vrrp_eligible", .known = REPORTED),
+     FIELD_GAUGE("regha_vrrp_eligible", .known = IF_STATUS_REPORTED),
      .help = "Whether this node may become Active."},
     {"why_not", "WHY NOT", FIELD_WRITE(TEXT, write_ineligible_reason),
      .help = "Why this node may not become Active."},
@@ -214,23 +218,23 @@ static const struct field fields[] = {
      .help = "Time since this phase began."},
     {"handover_failed", NULL, FIELD_VALUE(TEXT, handover, failure_reason), .container = handover_of,
      .help = "Why the hand-over failed."},
-    {"hook_state", NULL, FIELD_ENUM(world_router, hook.state, hook_name), .known = HAS_HOOK,
-     .help = "State that was last passed to the programs of on_transition."},
-    {"hook_running", NULL, VALUE(FLAG, hook.running), .known = HAS_HOOK,
+    {"hook_state", NULL, FIELD_ENUM(world_router, hook.state, hook_state_name),
+     .known = IF_HAS_HOOK, .help = "State that was last passed to the programs of on_transition."},
+    {"hook_running", NULL, VALUE(FLAG, hook.running), .known = IF_HAS_HOOK,
      .help = "Whether a program of on_transition is running."},
-    {VALUE(NUMBER, hook.runs), FIELD_COUNTER("regha_hook_runs_total", .known = REPORTED),
+    {VALUE(NUMBER, hook.runs), FIELD_COUNTER("regha_hook_runs_total", .known = IF_STATUS_REPORTED),
      .help = "Programs of on_transition that were started."},
-    {"hook_failures", NULL, VALUE(NUMBER, hook.failures), .known = HAS_HOOK,
-     FIELD_COUNTER("regha_hook_failures_total", .known = REPORTED),
+    {"hook_failures", NULL, VALUE(NUMBER, hook.failures), .known = IF_HAS_HOOK,
+     FIELD_COUNTER("regha_hook_failures_total", .known = IF_STATUS_REPORTED),
      .help = "Programs of on_transition that failed, hung or could not be started."},
-    {"hook_error", NULL, VALUE(TEXT, hook.last_error), .known = HAS_HOOK,
+    {"hook_error", NULL, VALUE(TEXT, hook.last_error), .known = IF_HAS_HOOK,
      .help = "Error of the last program of on_transition that failed."},
     {"virtual_mac", NULL, FIELD_WRITE(TEXT, fields_router_write_mac),
-     .known = FIELDS_ROUTER_WITH_MAC,
-     FIELD_GAUGE("regha_vrrp_virtual_mac_info", "device, mac", .known = FIELD_IF(is_on_device),
-                 .label = label_device),
+     .known = FIELDS_ROUTER_IF_VIRTUAL_MAC,
+     FIELD_GAUGE("regha_vrrp_virtual_mac_info", "device, mac",
+                 .known = FIELD_IF(has_virtual_mac_device), .label = label_device),
      .help = "Virtual MAC address that moves with the addresses, if there is one."},
-    {"device", NULL, VALUE(TEXT, kernel.device), .known = FIELDS_ROUTER_IN_KERNEL,
+    {"device", NULL, VALUE(TEXT, kernel.device), .known = FIELDS_ROUTER_IF_KERNEL_REPORTED,
      .help = "Device that the addresses are on."},
     {.help = NULL},
 };
@@ -240,7 +244,7 @@ const struct field_table fields_router = {
     .command = "show routers",
     .empty_message = "no virtual routers",
     .fields = fields,
-    .each = fields_router_each,
+    .each = fields_router_visit_all,
     .label = fields_router_label,
     .labels = FIELDS_ROUTER_LABELS,
 };

@@ -7,15 +7,15 @@
 
 #define FIELDS_ROUTER_LABELS "vrouter, vrid, family"
 /* regha-net has reported the status. */
-#define FIELDS_ROUTER_IN_KERNEL FIELD_IF_SET(world_router, kernel_known)
-#define FIELDS_ROUTER_WITH_MAC  FIELD_IF_SET(world_router, settings.params.virtual_mac)
+#define FIELDS_ROUTER_IF_KERNEL_REPORTED FIELD_IF_SET(world_router, kernel_known)
+#define FIELDS_ROUTER_IF_VIRTUAL_MAC     FIELD_IF_SET(world_router, settings.params.virtual_mac)
 
-void fields_router_each(struct field_walk *walk);
+void fields_router_visit_all(struct field_walk *walk);
 
 /* Adds the labels that every virtual router series has. */
 void fields_router_label(const struct field_context *ctx, struct metric_labels *labels);
 
-const char *fields_router_family(int family); /* Returns "ipv4" or "ipv6". */
+const char *fields_router_family_name(int family); /* Returns "ipv4" or "ipv6". */
 
 void fields_router_write_mac(const struct field_context *ctx, FILE *out);
 void fields_router_write_mac_bytes(const uint8_t mac[KERNEL_MAC_BYTES], FILE *out);

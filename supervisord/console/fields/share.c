@@ -2,14 +2,14 @@
 #include "supervisord/console/fields/router.h"
 
 /* The object is the shared port, and the index selects the node. */
-static void each_node(struct field_walk *walk)
+static void visit_share_nodes(struct field_walk *walk)
 {
     const struct world *world = walk->ctx.world;
 
-    for (size_t share = 0; share < world->share_count; share++)
-        for (size_t i = 0; i < world->shares[share].node_count; i++)
-            if (!world->shares[share].nodes[i].node->settings.witness)
-                field_visit(walk, &world->shares[share], i);
+    for (size_t share_index = 0; share_index < world->share_count; share_index++)
+        for (size_t i = 0; i < world->shares[share_index].node_count; i++)
+            if (!world->shares[share_index].nodes[i].node->settings.witness)
+                field_visit(walk, &world->shares[share_index], i);
 }
 
 static void label_node(const struct field_context *ctx, struct metric_labels *labels)
@@ -18,10 +18,10 @@ static void label_node(const struct field_context *ctx, struct metric_labels *la
     char port[8];
 
     snprintf(port, sizeof(port), "%u", share->settings.port);
-    metric_label(labels, "vrouter", share->settings.router);
-    metric_label(labels, "family", fields_router_family(share->settings.family));
-    metric_label(labels, "port", port);
-    metric_label(labels, "node", share->nodes[ctx->index].node->settings.name);
+    metric_add_label(labels, "vrouter", share->settings.router);
+    metric_add_label(labels, "family", fields_router_family_name(share->settings.family));
+    metric_add_label(labels, "port", port);
+    metric_add_label(labels, "node", share->nodes[ctx->index].node->settings.name);
 }
 
 FIELD_DEFINE_NAMES(state_name, share_state_name, share_state)
@@ -55,7 +55,7 @@ static int64_t sent_percent(const struct field_context *ctx)
 static const struct field fields[] = {
     {"vrouter", "VROUTER", FIELD_VALUE(NAME, world_share, settings.router),
      .help = "Virtual router at whose addresses the port is shared out."},
-    {"family", "FAMILY", FIELD_ENUM(world_share, settings.family, fields_router_family),
+    {"family", "FAMILY", FIELD_ENUM(world_share, settings.family, fields_router_family_name),
      .help = "Family of those addresses."},
     {"port", "PORT", FIELD_VALUE(NUMBER, world_share, settings.port), .help = "TCP port."},
     {"node", "NODE", FIELD_VALUE(NAME, world_node, settings.name), .container = node_of,
@@ -93,7 +93,7 @@ const struct field_table fields_share = {
     .command = "show shares",
     .empty_message = "no port is shared out: the Active node answers all clients",
     .fields = fields,
-    .each = each_node,
+    .each = visit_share_nodes,
     .label = label_node,
     .labels = "vrouter, family, port, node",
 };

@@ -55,8 +55,8 @@ static int64_t takeover_ns(const struct settings *settings, const struct world_r
     return vrrp_params_down_timeout_ns(interval_ns(router)) + longest_ns;
 }
 
-static void list_router(struct field_walk *walk, const struct settings *settings,
-                        const struct world_router *router)
+static void add_router_timers(struct field_walk *walk, const struct settings *settings,
+                              const struct world_router *router)
 {
     const struct vrrp_params *params = &router->settings.params;
     const int64_t skew = skew_ns(router, params->priority);
@@ -75,7 +75,7 @@ static void list_router(struct field_walk *walk, const struct settings *settings
 }
 
 /* An active-active registry needs no start time during a failover. */
-static void list_registry(struct field_walk *walk, const struct world_registry *entry)
+static void add_registry_timers(struct field_walk *walk, const struct world_registry *entry)
 {
     const struct settings_registry *registry = &entry->settings;
     const bool needs_start = registry->mode == RUN_MODE_ACTIVE_STANDBY;
@@ -92,7 +92,7 @@ static void list_registry(struct field_walk *walk, const struct world_registry *
                             : "takeover: it runs there already");
 }
 
-static void list_probes(struct field_walk *walk, const struct probe_set *probes)
+static void add_probe_timers(struct field_walk *walk, const struct probe_set *probes)
 {
     for (size_t i = 0; probes && i < probe_set_count(probes); i++) {
         const struct probe_params *params = &probe_set_state(probes, i)->params;
@@ -105,7 +105,7 @@ static void list_probes(struct field_walk *walk, const struct probe_set *probes)
     }
 }
 
-static void list_breaker(struct field_walk *walk, const struct settings_breaker *breaker)
+static void add_breaker_timers(struct field_walk *walk, const struct settings_breaker *breaker)
 {
     if (breaker->watch_count == 0 || breaker->max_open == 0)
         return;
@@ -118,16 +118,16 @@ static void list_breaker(struct field_walk *walk, const struct settings_breaker 
         "without an answer until it is cut off though its host is heard; longer after slow answers");
 }
 
-static void each_timer(struct field_walk *walk)
+static void visit_timers(struct field_walk *walk)
 {
     const struct world *world = walk->ctx.world;
 
     for (size_t i = 0; i < world->router_count; i++)
-        list_router(walk, world->settings, world->routers[i]);
+        add_router_timers(walk, world->settings, world->routers[i]);
     for (size_t i = 0; i < world->registry_count; i++)
-        list_registry(walk, world->registries[i]);
-    list_probes(walk, world->probes);
-    list_breaker(walk, &world->settings->breaker);
+        add_registry_timers(walk, world->registries[i]);
+    add_probe_timers(walk, world->probes);
+    add_breaker_timers(walk, &world->settings->breaker);
 }
 
 static const struct field fields[] = {
@@ -145,5 +145,5 @@ const struct field_table fields_timers = {
     .command = "show timers",
     .empty_message = "nothing is waited for",
     .fields = fields,
-    .each = each_timer,
+    .each = visit_timers,
 };

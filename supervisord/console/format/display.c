@@ -49,13 +49,13 @@ const char *display_duration(int64_t duration_ns, char text[DISPLAY_DURATION_BYT
     return text;
 }
 
-const char *display_times(uint64_t count, char text[DISPLAY_DURATION_BYTES])
+const char *display_occurrences(uint64_t count, char text[DISPLAY_DURATION_BYTES])
 {
     snprintf(text, DISPLAY_DURATION_BYTES, "%llu times", (unsigned long long)count);
     return count == 1 ? "once" : text;
 }
 
-static int milliseconds(int64_t wall_ns)
+static int millisecond_part_of(int64_t wall_ns)
 {
     return (int)(wall_ns % NS_PER_S / NS_PER_MS);
 }
@@ -64,11 +64,12 @@ const char *display_time(int64_t wall_ns, char text[DISPLAY_TIME_BYTES])
 {
     const time_t wall_s = (time_t)(wall_ns / NS_PER_S);
     struct tm calendar = {0};
-    size_t used;
+    size_t used_bytes;
 
     localtime_r(&wall_s, &calendar);
-    used = strftime(text, DISPLAY_TIME_BYTES, "%Y-%m-%d %H:%M:%S", &calendar);
-    snprintf(text + used, DISPLAY_TIME_BYTES - used, ".%03d", milliseconds(wall_ns));
+    used_bytes = strftime(text, DISPLAY_TIME_BYTES, "%Y-%m-%d %H:%M:%S", &calendar);
+    snprintf(text + used_bytes, DISPLAY_TIME_BYTES - used_bytes, ".%03d",
+             millisecond_part_of(wall_ns));
     return text;
 }
 
@@ -76,11 +77,12 @@ const char *display_time_utc(int64_t wall_ns, char text[DISPLAY_TIME_BYTES])
 {
     const time_t wall_s = (time_t)(wall_ns / NS_PER_S);
     struct tm calendar = {0};
-    size_t used;
+    size_t used_bytes;
 
     gmtime_r(&wall_s, &calendar);
-    used = strftime(text, DISPLAY_TIME_BYTES, "%Y-%m-%dT%H:%M:%S", &calendar);
-    snprintf(text + used, DISPLAY_TIME_BYTES - used, ".%03dZ", milliseconds(wall_ns));
+    used_bytes = strftime(text, DISPLAY_TIME_BYTES, "%Y-%m-%dT%H:%M:%S", &calendar);
+    snprintf(text + used_bytes, DISPLAY_TIME_BYTES - used_bytes, ".%03dZ",
+             millisecond_part_of(wall_ns));
     return text;
 }
 
@@ -88,7 +90,7 @@ const char *display_time_utc(int64_t wall_ns, char text[DISPLAY_TIME_BYTES])
  * Returns the length of the UTF-8 character at `bytes`, or 0 if it is invalid or a control
  * character.
  */
-static size_t character_bytes(const unsigned char *bytes)
+static size_t printable_char_length(const unsigned char *bytes)
 {
     size_t continuation_bytes;
 
@@ -121,7 +123,7 @@ char *display_sanitize(char *text)
     size_t i = 0;
 
     while (text[i] != '\0') {
-        const size_t bytes = character_bytes((const unsigned char *)text + i);
+        const size_t bytes = printable_char_length((const unsigned char *)text + i);
 
         if (bytes == 0)
             text[i++] = '?';

@@ -20,7 +20,7 @@
 const char *display_duration(int64_t duration_ns, char text[DISPLAY_DURATION_BYTES]);
 
 /* Formats a count as "once" or "2 times". */
-const char *display_times(uint64_t count, char text[DISPLAY_DURATION_BYTES]);
+const char *display_occurrences(uint64_t count, char text[DISPLAY_DURATION_BYTES]);
 
 /* Formats like "2026-11-22 15:20:01.123", in local time. */
 const char *display_time(int64_t wall_ns, char text[DISPLAY_TIME_BYTES]);

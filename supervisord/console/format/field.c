@@ -8,14 +8,14 @@
 
 #include "supervisord/console/format/display.h"
 
-int field_start(struct field_walk *walk, const struct field_context *ctx)
+int field_walk_start(struct field_walk *walk, const struct field_context *ctx)
 {
     walk->ctx = *ctx;
     walk->scratch = open_memstream(&walk->text, &walk->text_bytes);
     return walk->scratch ? 0 : -ENOMEM;
 }
 
-int field_end(struct field_walk *walk)
+int field_walk_end(struct field_walk *walk)
 {
     const bool has_error = ferror(walk->scratch) != 0;
     const int result = fclose(walk->scratch);
@@ -71,8 +71,8 @@ bool field_is_known(const struct field_context *ctx, const struct field *field,
 
     if (field->container && !field->container(ctx))
         return false;
-    if (condition->holds)
-        return condition->holds(ctx) != 0;
+    if (condition->evaluate)
+        return condition->evaluate(ctx) != 0;
     if (location->size_bytes > sizeof(int64_t))
         return bytes[0] != '\0';
     return location->size_bytes == 0 || read_integer(bytes, location) != 0;
@@ -80,17 +80,17 @@ bool field_is_known(const struct field_context *ctx, const struct field *field,
 
 uint64_t field_count(const struct field_context *ctx, const struct field *field, int counter_index)
 {
-    const char *const first = member_address(ctx, field);
+    const char *const first_counter = member_address(ctx, field);
 
-    return (uint64_t)read_integer(first + (size_t)counter_index * field->location.size_bytes,
-                                  &field->location);
+    return (uint64_t)read_integer(
+        first_counter + (size_t)counter_index * field->location.size_bytes, &field->location);
 }
 
 static void write_counts(const struct field_context *ctx, const struct field *field, FILE *out)
 {
     const char *separator = "";
 
-    for (int counter_index = field->first; counter_index < field->end; counter_index++) {
+    for (int counter_index = field->first_counter; counter_index < field->end; counter_index++) {
         const uint64_t count = field_count(ctx, field, counter_index);
 
         if (count > 0)
@@ -104,7 +104,7 @@ static int64_t sum_counts(const struct field_context *ctx, const struct field *f
 {
     uint64_t total = 0;
 
-    for (int counter_index = field->first; counter_index < field->end; counter_index++)
+    for (int counter_index = field->first_counter; counter_index < field->end; counter_index++)
         total += field_count(ctx, field, counter_index);
     return (int64_t)total;
 }

@@ -70,7 +70,7 @@ struct field_location {
  * is set, it is always known.
  */
 struct field_condition {
-    int64_t (*holds)(const struct field_context *ctx);
+    int64_t (*evaluate)(const struct field_context *ctx);
     struct field_location location;
 };
 
@@ -114,7 +114,7 @@ struct field {
     /* Writer for a string or list, used instead of `location`. */
     void (*write)(const struct field_context *ctx, FILE *out);
     const char *(*name)(int value);
-    int first, end; /* Range of the enum values for name(); `end` is exclusive. */
+    int first_counter, end; /* Range of the enum values for name(); `end` is exclusive. */
     int percent;
     const char *forever_text; /* Text shown for the timestamp INT64_MAX. */
     void (*link)(const struct field_context *ctx,
@@ -153,9 +153,9 @@ struct field_value {
 };
 
 /* Starts a walk. Returns 0 or -ENOMEM. The object in `ctx` is ignored, because each() sets it. */
-int field_start(struct field_walk *walk, const struct field_context *ctx);
+int field_walk_start(struct field_walk *walk, const struct field_context *ctx);
 /* Ends a walk. Returns -ENOMEM if building any string failed during the walk, otherwise 0. */
-int field_end(struct field_walk *walk);
+int field_walk_end(struct field_walk *walk);
 
 /* Passes the next object to the renderer; called by a table's each(). */
 void field_visit(struct field_walk *walk, const void *object, size_t item_index);
@@ -204,8 +204,8 @@ int64_t field_quantile_ns(const struct histogram *histogram, int percent);
 #define FIELD_STATE(struct_tag, member, names, count)                                              \
     FIELD_VALUE(STATE, struct_tag, member), .name = (names), .end = (count)
 #define FIELD_COUNTS(kind_suffix, struct_tag, member, names, first_value, count)                   \
-    FIELD_VALUE(kind_suffix, struct_tag, member[0]), .name = (names), .first = (first_value),      \
-                                                     .end = (count)
+    FIELD_VALUE(kind_suffix, struct_tag, member[0]),                                               \
+        .name = (names), .first_counter = (first_value), .end = (count)
 #define FIELD_QUANTILE(struct_tag, member, percentile)                                             \
     FIELD_VALUE(QUANTILE, struct_tag, member), .percent = (percentile)
 #define FIELD_GET(kind_suffix, getter)   .kind = FIELD_KIND_##kind_suffix, .get_number = (getter)
@@ -218,7 +218,7 @@ int64_t field_quantile_ns(const struct histogram *histogram, int percent);
     }
 #define FIELD_IF(function)                                                                         \
     {                                                                                              \
-        .holds = (function)                                                                        \
+        .evaluate = (function)                                                                     \
     }
 
 /*

@@ -15,9 +15,9 @@
  * On the status page, a table with more columns than this is shown as tiles, and longer text spans
  * two tiles.
  */
-#define TABLE_COLUMNS 7
-#define TILE_BYTES    16
-#define URL_BYTES     128
+#define HTML_COLUMNS_MAX 7
+#define TILE_BYTES       16
+#define URL_BYTES        128
 
 /* A field that is included in the selected output format. */
 struct column {
@@ -58,7 +58,7 @@ static void choose_columns(struct writer *writer, const struct field *fields)
     }
 }
 
-static struct field_value read_known(struct field_walk *walk, const struct field *field)
+static struct field_value read_value_if_known(struct field_walk *walk, const struct field *field)
 {
     return field_is_known(&walk->ctx, field, &field->known) ? field_read(walk, field)
                                                             : (struct field_value){.text = ""};
@@ -101,7 +101,7 @@ static void measure_object(struct field_walk *walk)
     writer->object_count++;
     for (size_t i = 0; i < writer->column_count; i++) {
         struct column *column = &writer->columns[i];
-        const struct field_value value = read_known(walk, column->field);
+        const struct field_value value = read_value_if_known(walk, column->field);
         char text[DISPLAY_TIME_BYTES];
         const int width = (int)strlen(format_value(column->field, &value, text));
 
@@ -168,7 +168,7 @@ static void write_titles(const struct writer *writer)
 
     if (is_html)
         fprintf(writer->out, "<table%s>\n<tr>",
-                writer->column_count > TABLE_COLUMNS ? " class=\"wide\"" : "");
+                writer->column_count > HTML_COLUMNS_MAX ? " class=\"wide\"" : "");
     for (size_t i = 0; i < writer->column_count; i++)
         if (is_html)
             write_html_title(&writer->columns[i], writer->out);
@@ -186,16 +186,17 @@ static void write_object(struct field_walk *walk)
     fputs(is_html ? "<tr>" : "", writer->out);
     for (size_t i = 0; i < writer->column_count; i++) {
         const struct field *field = writer->columns[i].field;
-        const struct field_value value = read_known(walk, field);
+        const struct field_value value = read_value_if_known(walk, field);
         char text[DISPLAY_TIME_BYTES];
-        const char *shown = format_value(field, &value, text);
+        const char *display_text = format_value(field, &value, text);
 
         if (is_html)
             write_html_cell(&writer->columns[i], &walk->ctx,
-                            value.is_known && is_number(field) ? "number" : html_class(shown),
-                            shown, writer->out);
+                            value.is_known && is_number(field) ? "number"
+                                                               : html_class(display_text),
+                            display_text, writer->out);
         else
-            write_cell(writer, i, shown);
+            write_cell(writer, i, display_text);
     }
     fputs(is_html ? "</tr>\n" : "", writer->out);
 }
@@ -210,7 +211,7 @@ static void write_detail(struct field_walk *walk)
             width = writer->columns[i].width;
     for (size_t i = 0; i < writer->column_count; i++) {
         const struct column *column = &writer->columns[i];
-        const struct field_value value = read_known(walk, column->field);
+        const struct field_value value = read_value_if_known(walk, column->field);
         char text[DISPLAY_TIME_BYTES];
 
         fprintf(writer->out, "%-*s  %s\n", width, column->title,
@@ -276,7 +277,7 @@ static void write_json_object(struct field_walk *walk)
     fputs(writer->object_count++ > 0 ? ",\n {" : "{", writer->out);
     for (size_t i = 0; i < writer->column_count; i++) {
         const struct field *field = writer->columns[i].field;
-        const struct field_value value = read_known(walk, field);
+        const struct field_value value = read_value_if_known(walk, field);
 
         fprintf(writer->out, "%s\"%s\":", i > 0 ? "," : "", field->key);
         write_json_value(field, &value, writer->out);
@@ -307,16 +308,16 @@ int field_table_write(const struct field_table *table, const struct field_contex
     struct writer writer = {.format = format, .out = out};
     struct field_walk walk = {.owner = &writer};
 
-    if (field_start(&walk, ctx) < 0)
+    if (field_walk_start(&walk, ctx) < 0)
         return -ENOMEM;
     choose_columns(&writer, table->fields);
     if (format == FIELD_TABLE_ROWS || format == FIELD_TABLE_HTML) {
         write_rows(table, &writer, &walk);
-        return field_end(&walk);
+        return field_walk_end(&walk);
     }
     walk.visit = is_json(&writer) ? write_json_object : write_detail;
     fputs(format == FIELD_TABLE_JSON ? "[" : "", out);
     table->each(&walk);
     fputs(format == FIELD_TABLE_JSON ? "]" : "", out);
-    return field_end(&walk);
+    return field_walk_end(&walk);
 }

@@ -27,10 +27,10 @@ static const char *entity_for(char character)
 void html_write(const char *text, FILE *out)
 {
     for (; *text != '\0'; text++) {
-        const char *escaped = entity_for(*text);
+        const char *entity = entity_for(*text);
 
-        if (escaped)
-            fputs(escaped, out);
+        if (entity)
+            fputs(entity, out);
         else
             fputc(*text, out);
     }

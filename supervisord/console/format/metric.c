@@ -24,16 +24,16 @@ static int family_length(const struct metric *metric, enum metric_type type)
     return (int)length;
 }
 
-void metric_header(const struct metric *metric, enum metric_type type, const char *help)
+void metric_write_header(const struct metric *metric, enum metric_type type, const char *help)
 {
     const int length = family_length(metric, type);
-    const bool plain_info = type == METRIC_INFO && !metric->openmetrics;
+    const bool is_info_as_gauge = type == METRIC_INFO && !metric->openmetrics;
 
     fprintf(metric->out, "# HELP %.*s %s\n# TYPE %.*s %s\n", length, metric->name, help, length,
-            metric->name, metric_type_name(plain_info ? METRIC_GAUGE : type));
+            metric->name, metric_type_name(is_info_as_gauge ? METRIC_GAUGE : type));
 }
 
-void metric_end(FILE *out)
+void metric_write_eof(FILE *out)
 {
     fputs("# EOF\n", out);
 }
@@ -52,11 +52,11 @@ static const char *escape_sequence(char character)
     }
 }
 
-void metric_label(struct metric_labels *labels, const char *name, const char *value)
+void metric_add_label(struct metric_labels *labels, const char *name, const char *value)
 {
     const size_t name_bytes = strlen(name);
     char *const text = labels->text;
-    size_t length = labels->used;
+    size_t length = labels->used_bytes;
 
     if (value[0] == '\0' || length + name_bytes + 4 > METRIC_LABELS_BYTES)
         return;
@@ -76,19 +76,19 @@ void metric_label(struct metric_labels *labels, const char *name, const char *va
     if (*value != '\0')
         return;
     text[length++] = '"';
-    labels->used = length;
+    labels->used_bytes = length;
 }
 
 /*
  * Lines are assembled from pieces because fprintf() is three times slower, and a thousand probes
  * produce 30,000 lines. The stream is not shared, so it needs no locking.
  */
-static void put_text(FILE *out, const char *text)
+static void write_text(FILE *out, const char *text)
 {
     (void)fputs_unlocked(text, out); /* Errors are detected when the memory stream is closed. */
 }
 
-static void put_number(FILE *out, uint64_t number)
+static void write_number(FILE *out, uint64_t number)
 {
     char digits[24];
     size_t i = sizeof(digits);
@@ -102,31 +102,32 @@ static void put_number(FILE *out, uint64_t number)
 static void write_sample_prefix(const struct metric *metric, const char *suffix,
                                 const struct metric_labels *labels)
 {
-    put_text(metric->out, metric->name);
-    put_text(metric->out, suffix);
-    if (labels && labels->used > 0) {
-        put_text(metric->out, "{");
-        (void)fwrite_unlocked(labels->text, 1, labels->used, metric->out);
-        put_text(metric->out, "}");
+    write_text(metric->out, metric->name);
+    write_text(metric->out, suffix);
+    if (labels && labels->used_bytes > 0) {
+        write_text(metric->out, "{");
+        (void)fwrite_unlocked(labels->text, 1, labels->used_bytes, metric->out);
+        write_text(metric->out, "}");
     }
-    put_text(metric->out, " ");
+    write_text(metric->out, " ");
 }
 
-void metric_count(const struct metric *metric, const struct metric_labels *labels, uint64_t value)
+void metric_write_count(const struct metric *metric, const struct metric_labels *labels,
+                        uint64_t value)
 {
     write_sample_prefix(metric, "", labels);
-    put_number(metric->out, value);
-    put_text(metric->out, "\n");
+    write_number(metric->out, value);
+    write_text(metric->out, "\n");
 }
 
-void metric_count_with_label(const struct metric *metric, struct metric_labels *labels,
-                             const char *name, const char *value, uint64_t count)
+void metric_write_count_with_label(const struct metric *metric, struct metric_labels *labels,
+                                   const char *name, const char *value, uint64_t count)
 {
-    const size_t used = labels->used;
+    const size_t saved_length = labels->used_bytes;
 
-    metric_label(labels, name, value);
-    metric_count(metric, labels, count);
-    labels->used = used;
+    metric_add_label(labels, name, value);
+    metric_write_count(metric, labels, count);
+    labels->used_bytes = saved_length;
 }
 
 /* Writes seconds with nanosecond precision and without trailing zeros. */
@@ -134,63 +135,63 @@ static void write_seconds(FILE *out, int64_t duration_ns)
 {
     const uint64_t ns = duration_ns < 0 ? (uint64_t)-duration_ns : (uint64_t)duration_ns;
     char fraction[] = ".000000000";
-    uint64_t rest = ns % (uint64_t)NS_PER_S;
+    uint64_t remainder_ns = ns % (uint64_t)NS_PER_S;
     size_t digits = sizeof(fraction) - 1;
 
-    for (size_t i = digits - 1; i > 0; i--, rest /= 10)
-        fraction[i] = (char)('0' + rest % 10);
+    for (size_t i = digits - 1; i > 0; i--, remainder_ns /= 10)
+        fraction[i] = (char)('0' + remainder_ns % 10);
     while (digits > 0 && (fraction[digits - 1] == '0' || fraction[digits - 1] == '.'))
         digits--;
     if (duration_ns < 0)
-        put_text(out, "-");
-    put_number(out, ns / (uint64_t)NS_PER_S);
+        write_text(out, "-");
+    write_number(out, ns / (uint64_t)NS_PER_S);
     (void)fwrite_unlocked(fraction, 1, digits, out);
 }
 
-void metric_seconds(const struct metric *metric, const struct metric_labels *labels,
-                    int64_t duration_ns)
+void metric_write_seconds(const struct metric *metric, const struct metric_labels *labels,
+                          int64_t duration_ns)
 {
     write_sample_prefix(metric, "", labels);
     write_seconds(metric->out, duration_ns);
-    put_text(metric->out, "\n");
+    write_text(metric->out, "\n");
 }
 
 static void write_bucket(const struct metric *metric, const struct metric_labels *labels,
                          int64_t bound_ns, uint64_t count)
 {
-    put_text(metric->out, metric->name);
-    put_text(metric->out, "_bucket{");
-    if (labels && labels->used > 0) {
-        (void)fwrite_unlocked(labels->text, 1, labels->used, metric->out);
-        put_text(metric->out, ",");
+    write_text(metric->out, metric->name);
+    write_text(metric->out, "_bucket{");
+    if (labels && labels->used_bytes > 0) {
+        (void)fwrite_unlocked(labels->text, 1, labels->used_bytes, metric->out);
+        write_text(metric->out, ",");
     }
-    put_text(metric->out, "le=\"");
+    write_text(metric->out, "le=\"");
     if (bound_ns == INT64_MAX)
-        put_text(metric->out, "+Inf");
+        write_text(metric->out, "+Inf");
     else
         write_seconds(metric->out, bound_ns);
     /* OpenMetrics requires bucket bounds to be floats, such as "1.0". */
     if (metric->openmetrics && bound_ns != INT64_MAX && bound_ns % NS_PER_S == 0)
-        put_text(metric->out, ".0");
-    put_text(metric->out, "\"} ");
-    put_number(metric->out, count);
-    put_text(metric->out, "\n");
+        write_text(metric->out, ".0");
+    write_text(metric->out, "\"} ");
+    write_number(metric->out, count);
+    write_text(metric->out, "\n");
 }
 
-void metric_histogram(const struct metric *metric, const struct metric_labels *labels,
-                      const struct histogram *histogram)
+void metric_write_histogram(const struct metric *metric, const struct metric_labels *labels,
+                            const struct histogram *histogram)
 {
-    uint64_t cumulative = 0;
+    uint64_t cumulative_count = 0;
 
     for (int i = 0; i < HISTOGRAM_BUCKETS; i++) {
-        cumulative += histogram->counts[i];
-        write_bucket(metric, labels, histogram_bounds_ns[i], cumulative);
+        cumulative_count += histogram->counts[i];
+        write_bucket(metric, labels, histogram_bounds_ns[i], cumulative_count);
     }
     write_bucket(metric, labels, INT64_MAX, histogram->count);
     write_sample_prefix(metric, "_sum", labels);
     write_seconds(metric->out, histogram->sum_ns);
-    put_text(metric->out, "\n");
+    write_text(metric->out, "\n");
     write_sample_prefix(metric, "_count", labels);
-    put_number(metric->out, histogram->count);
-    put_text(metric->out, "\n");
+    write_number(metric->out, histogram->count);
+    write_text(metric->out, "\n");
 }

@@ -31,26 +31,27 @@ struct metric {
 #define METRIC_LABELS_BYTES 1024
 
 struct metric_labels {
-    size_t used; /* Bytes used in `text`; 0 if there are no labels. */
+    size_t used_bytes; /* Bytes used in `text`; 0 if there are no labels. */
     char text[METRIC_LABELS_BYTES];
 };
 
 /* Writes the HELP and TYPE lines. */
-void metric_header(const struct metric *metric, enum metric_type type, const char *help);
-void metric_end(FILE *out); /* Writes the "# EOF" line of OpenMetrics. */
+void metric_write_header(const struct metric *metric, enum metric_type type, const char *help);
+void metric_write_eof(FILE *out); /* Writes the "# EOF" line of OpenMetrics. */
 
 /* Appends a label, unless `value` is empty or the label does not fit. */
-void metric_label(struct metric_labels *labels, const char *name, const char *value);
+void metric_add_label(struct metric_labels *labels, const char *name, const char *value);
 
 /* Writes an integer sample. `labels` may be NULL. */
-void metric_count(const struct metric *metric, const struct metric_labels *labels, uint64_t value);
+void metric_write_count(const struct metric *metric, const struct metric_labels *labels,
+                        uint64_t value);
 /* Like metric_count(), with one additional label. */
-void metric_count_with_label(const struct metric *metric, struct metric_labels *labels,
-                             const char *name, const char *value, uint64_t count);
-void metric_seconds(const struct metric *metric, const struct metric_labels *labels,
-                    int64_t duration_ns);
-void metric_histogram(const struct metric *metric, const struct metric_labels *labels,
-                      const struct histogram *histogram);
+void metric_write_count_with_label(const struct metric *metric, struct metric_labels *labels,
+                                   const char *name, const char *value, uint64_t count);
+void metric_write_seconds(const struct metric *metric, const struct metric_labels *labels,
+                          int64_t duration_ns);
+void metric_write_histogram(const struct metric *metric, const struct metric_labels *labels,
+                            const struct histogram *histogram);
 
 const char *metric_type_name(enum metric_type type); /* For example "counter". */
 

@@ -20,28 +20,30 @@
 static void check_operator_overrides(struct health_report *report)
 {
     const struct operator_state *state = &report->world->operator;
-    char ago[DISPLAY_DURATION_BYTES], when[DISPLAY_TIME_BYTES];
+    char duration_text[DISPLAY_DURATION_BYTES], time_text[DISPLAY_TIME_BYTES];
 
     if (state->mode != OPERATOR_READY)
-        health_report_add(report, HEALTH_DEGRADED, "reghactl ready",
-                          "this node has been %s for %s, by uid %u: it takes no virtual address",
-                          state->mode == OPERATOR_DRAINED ? "drained" : "in maintenance",
-                          display_duration(report->world->wall_ns - state->mode_wall_ns, ago),
-                          (unsigned)state->mode_uid);
+        health_report_add(
+            report, HEALTH_DEGRADED, "reghactl ready",
+            "this node has been %s for %s, by uid %u: it takes no virtual address",
+            state->mode == OPERATOR_DRAINED ? "drained" : "in maintenance",
+            display_duration(report->world->wall_ns - state->mode_wall_ns, duration_text),
+            (unsigned)state->mode_uid);
     if (operator_is_paused(state, report->world->wall_ns))
-        health_report_add(report, HEALTH_DEGRADED, "reghactl resume",
-                          "paused for %s, by uid %u: nothing changes by itself until %s",
-                          display_duration(report->world->wall_ns - state->paused_wall_ns, ago),
-                          (unsigned)state->paused_uid,
-                          state->paused_until_wall_ns == OPERATOR_FOREVER
-                              ? "it is resumed"
-                              : display_time(state->paused_until_wall_ns, when));
+        health_report_add(
+            report, HEALTH_DEGRADED, "reghactl resume",
+            "paused for %s, by uid %u: nothing changes by itself until %s",
+            display_duration(report->world->wall_ns - state->paused_wall_ns, duration_text),
+            (unsigned)state->paused_uid,
+            state->paused_until_wall_ns == OPERATOR_FOREVER
+                ? "it is resumed"
+                : display_time(state->paused_until_wall_ns, time_text));
     for (size_t i = 0; i < state->probe_count; i++)
         health_report_add(
             report, HEALTH_DEGRADED, "reghactl enable probe",
             "probe %s was disabled by uid %u, %s ago: it is not asked and counts for nothing",
             state->probes[i].name, (unsigned)state->probes[i].uid,
-            display_duration(report->world->wall_ns - state->probes[i].wall_ns, ago));
+            display_duration(report->world->wall_ns - state->probes[i].wall_ns, duration_text));
     if (report->world->operator_state_lost)
         health_report_add(report, HEALTH_DEGRADED,
                           "reghactl show history; say it again, or reghactl ready",
@@ -135,23 +137,26 @@ static void check_processes(struct health_report *report)
         const struct world_process *process = &report->world->processes[kind];
         const char *name = world_process_name((enum world_process_kind)kind);
         const struct impact impact = impact_of(report, kind);
-        char ago[DISPLAY_DURATION_BYTES + 8], times[DISPLAY_DURATION_BYTES], hint[64];
+        char duration_text[DISPLAY_DURATION_BYTES + 8], count_text[DISPLAY_DURATION_BYTES],
+            hint[64];
 
         health_report_set_object(report, "process", name);
         snprintf(hint, sizeof(hint), "journalctl -u %s", name);
         if (!process->connected)
-            health_report_add(report, impact.level, hint, "%s is away %s: %s", name,
-                              health_report_since(process->changed.ns, report->now, ago),
-                              impact.effect);
+            health_report_add(
+                report, impact.level, hint, "%s is away %s: %s", name,
+                health_report_format_since(process->changed.ns, report->now, duration_text),
+                impact.effect);
         else if (process->restarts > 0)
-            health_report_add(report, HEALTH_NOTE, hint, "%s came back %s, last %s ago", name,
-                              display_times(process->restarts, times),
-                              display_duration(monotime_since(process->changed, report->now), ago));
+            health_report_add(
+                report, HEALTH_NOTE, hint, "%s came back %s, last %s ago", name,
+                display_occurrences(process->restarts, count_text),
+                display_duration(monotime_since(process->changed, report->now), duration_text));
     }
 }
 
 /* Returns true if the node's frames arrive but fail authentication. */
-static bool has_other_key(struct health_report *report, const struct world_node *node)
+static bool has_different_key(struct health_report *report, const struct world_node *node)
 {
     return !node->self && !node->reachable && node->wrong_key_at.ns != 0 &&
            monotime_since(node->wrong_key_at, report->now) < REJECTED_FRAME_REPORT_NS;
@@ -220,7 +225,7 @@ static void report_unreachable_peer(struct health_report *report, const struct w
                                     const char *address)
 {
     const int port = report->world->settings->cluster.port;
-    char ago[DISPLAY_DURATION_BYTES + 8], hint[128];
+    char duration_text[DISPLAY_DURATION_BYTES + 8], hint[128];
 
     snprintf(hint, sizeof(hint), "firewalls on both; reghactl show health on that node");
     if (receives_adverts_from(report->world, node)) {
@@ -233,13 +238,13 @@ static void report_unreachable_peer(struct health_report *report, const struct w
     snprintf(hint, sizeof(hint), "the network, UDP %d at firewalls, and reghad on that node", port);
     health_report_add(report, HEALTH_DEGRADED, hint, "node %s (%s) is silent %s",
                       node->settings.name, address,
-                      health_report_since(node->last_seen.ns, report->now, ago));
+                      health_report_format_since(node->last_seen.ns, report->now, duration_text));
 }
 
 static void check_peer(struct health_report *report, const struct world_node *node)
 {
     const struct settings_cluster *cluster = &report->world->settings->cluster;
-    char address[ADDRESS_TEXT_BYTES], ago[DISPLAY_DURATION_BYTES + 8],
+    char address[ADDRESS_TEXT_BYTES], duration_text[DISPLAY_DURATION_BYTES + 8],
         hint[SETTINGS_PATH_BYTES + 96];
 
     health_report_set_object(report, "node", node->settings.name);
@@ -255,15 +260,16 @@ static void check_peer(struct health_report *report, const struct world_node *no
     snprintf(hint, sizeof(hint),
              "reghactl key check %s on both, and restart reghad where it was changed",
              cluster->key_file);
-    if (has_other_key(report, node))
+    if (has_different_key(report, node))
         health_report_add(report, HEALTH_DEGRADED, hint,
                           "node %s (%s) has another cluster key: its frames come and are refused",
                           node->settings.name, address);
     else if (node->leaving)
-        health_report_add(report, HEALTH_DEGRADED, "systemctl status regha-vrrp on that node",
-                          "regha on node %s (%s) was stopped in order, and has been silent %s",
-                          node->settings.name, address,
-                          health_report_since(node->last_seen.ns, report->now, ago));
+        health_report_add(
+            report, HEALTH_DEGRADED, "systemctl status regha-vrrp on that node",
+            "regha on node %s (%s) was stopped in order, and has been silent %s",
+            node->settings.name, address,
+            health_report_format_since(node->last_seen.ns, report->now, duration_text));
     else
         report_unreachable_peer(report, node, address);
 }
@@ -276,7 +282,7 @@ static void check_peers(struct health_report *report)
     for (size_t i = 0; i < world->node_count; i++) {
         peer_count += !world->nodes[i]->self;
         seen_count += !world->nodes[i]->self && (world->nodes[i]->last_seen.ns != 0 ||
-                                                 has_other_key(report, world->nodes[i]));
+                                                 has_different_key(report, world->nodes[i]));
     }
     if (peer_count == 0 || world->has_no_key ||
         monotime_since(world->started, report->now) < PEER_GRACE_NS)
@@ -325,22 +331,22 @@ const char *health_level_name(enum health_level level)
     return names[level];
 }
 
-const char *health_status_name(enum health_level worst)
+const char *health_status_name(enum health_level worst_level)
 {
-    return worst == HEALTH_NOTE ? "well" : health_level_name(worst);
+    return worst_level == HEALTH_NOTE ? "well" : health_level_name(worst_level);
 }
 
 struct writer {
     FILE *out;
-    enum health_level worst;
+    enum health_level worst_level;
 };
 
 static void write_line(void *owner, const struct health_issue *issue)
 {
     struct writer *writer = owner;
 
-    if (issue->level > writer->worst)
-        writer->worst = issue->level;
+    if (issue->level > writer->worst_level)
+        writer->worst_level = issue->level;
     if (!writer->out)
         return;
     fprintf(writer->out, "%s: %s", health_level_name(issue->level), issue->message);
@@ -354,5 +360,5 @@ int health_write(const struct world *world, struct monotime now, FILE *out)
     struct writer writer = {out, HEALTH_NOTE};
 
     health_list_issues(world, now, write_line, &writer);
-    return (int)writer.worst;
+    return (int)writer.worst_level;
 }

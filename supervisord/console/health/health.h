@@ -26,7 +26,8 @@ void health_list_issues(const struct world *world, struct monotime now,
  */
 int health_write(const struct world *world, struct monotime now, FILE *out);
 
-const char *health_status_name(enum health_level worst); /* Returns "well", "degraded" or "down". */
-const char *health_level_name(enum health_level level);  /* Returns "note", "degraded" or "down". */
+const char *
+health_status_name(enum health_level worst_level);      /* Returns "well", "degraded" or "down". */
+const char *health_level_name(enum health_level level); /* Returns "note", "degraded" or "down". */
 
 #endif

@@ -8,8 +8,8 @@
 #include "supervisord/world/ready.h"
 
 /* Time after startup for connections to storage peers to appear. */
-#define CONNECTION_GRACE_NS (60 * NS_PER_S)
-#define PROBE_UNKNOWN_S     30
+#define CONNECTION_GRACE_NS   (60 * NS_PER_S)
+#define PROBE_UNKNOWN_GRACE_S 30
 
 /*
  * Returns true if the probe fails on every node that reports it, or if no other node is reachable.
@@ -69,7 +69,7 @@ static bool is_unreadable(struct health_report *report, const struct probe_state
 
 static void check_probe(struct health_report *report, const struct probe_state *probe)
 {
-    char ago[DISPLAY_DURATION_BYTES + 8], hint[64];
+    char duration_text[DISPLAY_DURATION_BYTES + 8], hint[64];
 
     if (world_clients_registry_of_probe(report->world, probe->params.name))
         return; /* Reported with its registry, using the results of all nodes. */
@@ -79,25 +79,28 @@ static void check_probe(struct health_report *report, const struct probe_state *
         health_report_add(
             report, HEALTH_DOWN, hint,
             "no node that is heard can read the storage %s, so no image can be pulled: %s: %s",
-            health_report_since(probe->health_changed_at.ns, report->now, ago), probe->params.name,
-            probe->text);
+            health_report_format_since(probe->health_changed_at.ns, report->now, duration_text),
+            probe->params.name, probe->text);
     else if (probe->health == PROBE_DOWN && probe->writable == PROBE_ABILITY_NO &&
              probe->readable == PROBE_ABILITY_YES)
-        health_report_add(report, HEALTH_DEGRADED, hint,
-                          "pushes fail: %s; probe %s can read the storage, and not write to it %s",
-                          probe->text + probe->cause_offset, probe->params.name,
-                          health_report_since(probe->health_changed_at.ns, report->now, ago));
+        health_report_add(
+            report, HEALTH_DEGRADED, hint,
+            "pushes fail: %s; probe %s can read the storage, and not write to it %s",
+            probe->text + probe->cause_offset, probe->params.name,
+            health_report_format_since(probe->health_changed_at.ns, report->now, duration_text));
     else if (probe->health == PROBE_DOWN)
         health_report_add(
             report, HEALTH_DEGRADED, hint, "probe %s (%s, %s) is down %s: %s", probe->params.name,
             probe_params_type_name((enum probe_type)probe->params.type),
             probe_params_scope_name((enum probe_scope)probe->params.scope),
-            health_report_since(probe->health_changed_at.ns, report->now, ago), probe->text);
+            health_report_format_since(probe->health_changed_at.ns, report->now, duration_text),
+            probe->text);
     else if (probe->blocker != PROBE_BLOCKER_NONE)
         health_report_add(report, HEALTH_DEGRADED, hint, "pulls may fail: probe %s: %s",
                           probe->params.name, probe->text);
     else if (probe->health == PROBE_UNKNOWN && probe->attempts > 0 &&
-             monotime_since(report->world->started, report->now) > PROBE_UNKNOWN_S * NS_PER_S &&
+             monotime_since(report->world->started, report->now) >
+                 PROBE_UNKNOWN_GRACE_S * NS_PER_S &&
              !is_non_minio_storage(report, probe))
         health_report_add(report, HEALTH_NOTE, hint, "probe %s has no clear result: %s",
                           probe->params.name, probe->text);
@@ -140,7 +143,7 @@ static bool is_still_starting(const struct world_registry *registry, struct mono
  * Returns true if the registry responds but its storage fails. Pulls are failing already, so two
  * failed checks suffice, or one after a start.
  */
-static bool do_reads_fail(const struct probe_state *ready_probe)
+static bool are_reads_failing(const struct probe_state *ready_probe)
 {
     return ready_probe && ready_probe->outcome == PROBE_OUTCOME_FAILURE &&
            (ready_probe->fault == PROBE_FAULT_READ_FAILS ||
@@ -149,8 +152,8 @@ static bool do_reads_fail(const struct probe_state *ready_probe)
 }
 
 /* Prefers the storage probe's error, because the registry rarely reports more than "UNKNOWN". */
-static const char *cause_of(const struct health_report *report,
-                            const struct probe_state *ready_probe)
+static const char *read_failure_cause(const struct health_report *report,
+                                      const struct probe_state *ready_probe)
 {
     const struct probe_state *storage_probe =
         ready_probe->params.depends[0]
@@ -189,28 +192,29 @@ static const char *cache_hint(const struct world_registry *registry)
                : "";
 }
 
-static void check_wanted_registry(struct health_report *report,
-                                  const struct world_registry *registry, const char *hint)
+static void check_required_registry(struct health_report *report,
+                                    const struct world_registry *registry, const char *hint)
 {
     const struct registry_status *status = &registry->status;
     const struct probe_state *ready_probe = world_ready_probe(report->world, registry);
     const char *name = registry->settings.params.name;
-    char ago[DISPLAY_DURATION_BYTES + 8];
+    char duration_text[DISPLAY_DURATION_BYTES + 8];
 
-    if (is_running(report->world, registry) && do_reads_fail(ready_probe))
+    if (is_running(report->world, registry) && are_reads_failing(ready_probe))
         health_report_add(
             report, HEALTH_DOWN, hint,
             "reads fail: %s; registry %s answers, and its storage does not serve it %s",
-            cause_of(report, ready_probe), name,
-            health_report_since(ready_probe->failure_started_at.ns != 0
-                                    ? ready_probe->failure_started_at.ns
-                                    : registry->status.started_ns,
-                                report->now, ago));
+            read_failure_cause(report, ready_probe), name,
+            health_report_format_since(ready_probe->failure_started_at.ns != 0
+                                           ? ready_probe->failure_started_at.ns
+                                           : registry->status.started_ns,
+                                       report->now, duration_text));
     else if (is_running(report->world, registry) && ready_probe &&
              ready_probe->health == PROBE_DOWN)
         health_report_add(report, HEALTH_DOWN, hint,
                           "registry %s runs here and does not serve %s: probe %s: %s", name,
-                          health_report_since(ready_probe->health_changed_at.ns, report->now, ago),
+                          health_report_format_since(ready_probe->health_changed_at.ns, report->now,
+                                                     duration_text),
                           ready_probe->params.name, ready_probe->text);
     else if (is_running(report->world, registry) && ready_probe &&
              !world_ready_serves(report->world, registry))
@@ -248,7 +252,7 @@ static void check_registry_override(struct health_report *report, const char *na
 }
 
 /* Reports a new configuration that failed its trial, until the files change or it serves. */
-static void check_trial(struct health_report *report, const struct world_registry *registry)
+static void check_config_trial(struct health_report *report, const struct world_registry *registry)
 {
     const struct bundle_order_trial *trial = &registry->bundle.trial;
     const bool is_rolled_back = trial->state == BUNDLE_ORDER_TRIAL_ROLLBACK ||
@@ -270,8 +274,8 @@ static void check_trial(struct health_report *report, const struct world_registr
 }
 
 /* Reports a registry that is not wanted here now but could not start if it were. */
-static void check_idle_registry(struct health_report *report, const struct world_registry *registry,
-                                const char *hint)
+static void check_standby_registry(struct health_report *report,
+                                   const struct world_registry *registry, const char *hint)
 {
     const struct registry_status *status = &registry->status;
     const char *name = registry->settings.params.name;
@@ -291,19 +295,19 @@ static void check_idle_registry(struct health_report *report, const struct world
  * no node sees that.
  */
 static bool check_pull_blocker(struct health_report *report, const struct world_registry *registry,
-                               const struct probe_state *own_probe, enum world_clients served)
+                               const struct probe_state *own_probe, enum world_clients reachability)
 {
-    const bool is_down = served == WORLD_CLIENTS_NOT_SERVED;
+    const bool is_down = reachability == WORLD_CLIENTS_NOT_SERVED;
     const char *cause =
         own_probe && own_probe->blocker != PROBE_BLOCKER_NONE ? own_probe->text : NULL;
-    const struct world_node *other =
+    const struct world_node *blocked_node =
         cause ? NULL : world_clients_find_blocked(report->world, registry, report->now, &cause);
     char hint[128];
 
     if (!cause)
         return false;
     snprintf(hint, sizeof(hint), "reghactl show probes %s%s%s", registry->settings.vip_probe,
-             other ? " on " : "", other ? other->settings.name : "");
+             blocked_node ? " on " : "", blocked_node ? blocked_node->settings.name : "");
     health_report_add(report, is_down ? HEALTH_DOWN : HEALTH_DEGRADED, hint,
                       "pulls from registry %s %s at its virtual address: %s",
                       registry->settings.params.name, is_down ? "fail" : "may fail", cause);
@@ -314,29 +318,30 @@ static bool check_pull_blocker(struct health_report *report, const struct world_
  * Uses the probe results of other nodes, because the Active node cannot detect that its address is
  * unreachable.
  */
-static void check_clients(struct health_report *report, const struct world_registry *registry)
+static void check_client_reachability(struct health_report *report,
+                                      const struct world_registry *registry)
 {
     const struct probe_state *own_probe =
         report->world->probes ? probe_set_find(report->world->probes, registry->settings.vip_probe)
                               : NULL;
     const bool fails_here = own_probe && own_probe->health == PROBE_DOWN;
     char names[128], hint[80];
-    const enum world_clients served =
+    const enum world_clients reachability =
         world_clients_evaluate(report->world, registry, report->now, names);
 
-    if (check_pull_blocker(report, registry, own_probe, served) &&
-        served == WORLD_CLIENTS_NOT_SERVED)
+    if (check_pull_blocker(report, registry, own_probe, reachability) &&
+        reachability == WORLD_CLIENTS_NOT_SERVED)
         return;
     if (names[0] == '\0')
         return;
     snprintf(hint, sizeof(hint), "reghactl show probes %s%s", registry->settings.vip_probe,
              fails_here ? "" : " on these nodes");
-    health_report_add(report, served == WORLD_CLIENTS_NOT_SERVED ? HEALTH_DOWN : HEALTH_DEGRADED,
-                      hint,
-                      "registry %s does not answer at its virtual address when %s ask%s%s%s%s",
-                      registry->settings.params.name, names, strchr(names, ',') ? "" : "s",
-                      served == WORLD_CLIENTS_PARTLY_SERVED ? ", though it answers others" : "",
-                      fails_here ? ": " : "", fails_here ? own_probe->text : "");
+    health_report_add(
+        report, reachability == WORLD_CLIENTS_NOT_SERVED ? HEALTH_DOWN : HEALTH_DEGRADED, hint,
+        "registry %s does not answer at its virtual address when %s ask%s%s%s%s",
+        registry->settings.params.name, names, strchr(names, ',') ? "" : "s",
+        reachability == WORLD_CLIENTS_PARTLY_SERVED ? ", though it answers others" : "",
+        fails_here ? ": " : "", fails_here ? own_probe->text : "");
 }
 
 /* Warns weeks ahead because renewal is manual. After the expiry, clients reject the registry. */
@@ -370,7 +375,7 @@ static void check_registry(struct health_report *report, const struct world_regi
     health_report_set_object(report, "registry", name);
     snprintf(hint, sizeof(hint), "reghactl show registries; journalctl -t regha-registry-%s", name);
     check_registry_override(report, name);
-    check_trial(report, registry);
+    check_config_trial(report, registry);
     if (registry->bundle.is_unwritable)
         health_report_add(report, HEALTH_DEGRADED, "reghactl show bundle",
                           "this node cannot vote on the configuration of registry %s: %s", name,
@@ -379,10 +384,10 @@ static void check_registry(struct health_report *report, const struct world_regi
         health_report_add(report, HEALTH_DEGRADED, "reghactl show history",
                           "registry %s is read-only: pushes are refused", name);
     if (registry->is_reported && registry->should_run)
-        check_wanted_registry(report, registry, hint);
+        check_required_registry(report, registry, hint);
     else if (registry->is_reported)
-        check_idle_registry(report, registry, hint);
-    check_clients(report, registry);
+        check_standby_registry(report, registry, hint);
+    check_client_reachability(report, registry);
     check_certificate(report, registry);
     check_gc(report, registry);
     if (registry->is_reported && status->capture_error[0])
@@ -425,13 +430,14 @@ static void check_breaker(struct health_report *report, const struct breaker_vie
     if (peer->verdict.state == BREAKER_OPEN)
         health_report_add(report, HEALTH_DEGRADED, "its host, and MinIO there",
                           "storage peer %s (%s) does not answer and is cut off %s", peer->label,
-                          peer->node, health_report_since(peer->since.ns, report->now, text));
+                          peer->node,
+                          health_report_format_since(peer->since.ns, report->now, text));
     else if (peer->unanswered_since.ns != 0 && peer->verdict.is_suspect &&
              monotime_since(peer->unanswered_since, report->now) >= HEALTH_REPORT_SETTLE_NS)
         health_report_add(report, HEALTH_DEGRADED, "its host, and MinIO there",
                           "storage peer %s (%s) does not answer %s and is not cut off: %s",
                           peer->label, peer->node,
-                          health_report_since(peer->unanswered_since.ns, report->now, text),
+                          health_report_format_since(peer->unanswered_since.ns, report->now, text),
                           breaker_reason_name(peer->verdict.reason));
     if (view->is_known && view->is_supported && !just_started && peer->answered_at.ns != 0 &&
         !world_breaker_has_effect(view, peer))

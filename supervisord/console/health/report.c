@@ -27,8 +27,8 @@ void health_report_add(const struct health_report *report, enum health_level lev
     report->add(report->owner, &issue);
 }
 
-const char *health_report_since(int64_t at_ns, struct monotime now,
-                                char text[DISPLAY_DURATION_BYTES + 8])
+const char *health_report_format_since(int64_t at_ns, struct monotime now,
+                                       char text[DISPLAY_DURATION_BYTES + 8])
 {
     char duration[DISPLAY_DURATION_BYTES];
 

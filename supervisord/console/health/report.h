@@ -55,7 +55,7 @@ __attribute__((format(printf, 4, 5))) void health_report_add(const struct health
                                                              ...);
 
 /* Returns "for 3 m 12 s", or "since reghad started" if `at_ns` is not set. */
-const char *health_report_since(int64_t at_ns, struct monotime now,
-                                char text[DISPLAY_DURATION_BYTES + 8]);
+const char *health_report_format_since(int64_t at_ns, struct monotime now,
+                                       char text[DISPLAY_DURATION_BYTES + 8]);
 
 #endif

@@ -10,18 +10,20 @@
 /* A stall is reported for this long. */
 #define STALL_REPORT_NS (600 * NS_PER_S)
 
-static void list_unsettled(const struct kernel_status *status, char *text, size_t size_bytes)
+static void format_unsettled_addresses(const struct kernel_status *status, char *text,
+                                       size_t size_bytes)
 {
-    size_t used = 0;
+    size_t used_bytes = 0;
 
     text[0] = '\0';
     for (int i = 0; i < status->address_count && i < KERNEL_ADDRESSES; i++) {
         char address[ADDRESS_TEXT_BYTES];
 
-        if (status->present[i] == status->hold || used >= size_bytes)
+        if (status->present[i] == status->hold || used_bytes >= size_bytes)
             continue;
-        used += (size_t)snprintf(text + used, size_bytes - used, "%s%s", used ? ", " : "",
-                                 address_format(&status->addresses[i], address));
+        used_bytes += (size_t)snprintf(text + used_bytes, size_bytes - used_bytes, "%s%s",
+                                       used_bytes ? ", " : "",
+                                       address_format(&status->addresses[i], address));
     }
 }
 
@@ -34,7 +36,7 @@ static void check_kernel_addresses(struct health_report *report, const struct wo
         monotime_since((struct monotime){status->changed_ns}, report->now) <
             HEALTH_REPORT_SETTLE_NS)
         return;
-    list_unsettled(status, addresses, sizeof(addresses));
+    format_unsettled_addresses(status, addresses, sizeof(addresses));
     snprintf(hint, sizeof(hint), "ip address show dev %s; journalctl -u regha-net",
              status->interface);
     if (status->hold)
@@ -64,13 +66,13 @@ static void check_split_brain(struct health_report *report, const struct world_r
                               const struct world_node *node)
 {
     const struct vrrp_params *params = &router->settings.params;
-    const struct monotime peer_since = world_node_active_since(node, params);
-    const struct monotime own_since = {router->status.since_ns};
-    const struct monotime both_since = monotime_later(peer_since, own_since);
-    char ago[DISPLAY_DURATION_BYTES + 8], hint[256];
+    const struct monotime peer_active_since = world_node_active_since(node, params);
+    const struct monotime own_active_since = {router->status.since_ns};
+    const struct monotime both_active_since = monotime_later(peer_active_since, own_active_since);
+    char duration_text[DISPLAY_DURATION_BYTES + 8], hint[256];
 
-    if (router->status.state != VRRP_ACTIVE || peer_since.ns == 0 ||
-        monotime_since(both_since, report->now) < split_brain_grace_ns(report->world))
+    if (router->status.state != VRRP_ACTIVE || peer_active_since.ns == 0 ||
+        monotime_since(both_active_since, report->now) < split_brain_grace_ns(report->world))
         return;
     snprintf(hint, sizeof(hint),
              "%sIP protocol 112 %s on %s, at firewalls and switches; reghad -t says what to open",
@@ -85,7 +87,8 @@ static void check_split_brain(struct health_report *report, const struct world_r
         report, HEALTH_DOWN, hint,
         "virtual router %s is Active here and on node %s %s: both hold its addresses, "
         "for adverts do not pass between them",
-        params->name, node->settings.name, health_report_since(both_since.ns, report->now, ago));
+        params->name, node->settings.name,
+        health_report_format_since(both_active_since.ns, report->now, duration_text));
 }
 
 /*
@@ -96,21 +99,23 @@ static void check_address_conflicts(struct health_report *report, const struct w
 {
     for (int i = 0; router->kernel_known && router->kernel.hold && i < router->kernel.address_count;
          i++) {
-        const struct address *held = &router->kernel.addresses[i];
-        const struct vrrp_address_conflict *conflict = world_find_conflicting_host(router, held);
-        const bool persists = world_conflict_persists(router, held, report->now);
-        char address[ADDRESS_TEXT_BYTES], ago[DISPLAY_DURATION_BYTES];
+        const struct address *own_address = &router->kernel.addresses[i];
+        const struct vrrp_address_conflict *conflict =
+            world_find_conflicting_host(router, own_address);
+        const bool conflict_persists = world_conflict_persists(router, own_address, report->now);
+        char address[ADDRESS_TEXT_BYTES], duration_text[DISPLAY_DURATION_BYTES];
 
         if (!conflict || !conflict->held ||
             monotime_since((struct monotime){conflict->at_ns}, report->now) > CONFLICT_REPORT_NS)
             continue;
         health_report_add(
-            report, persists ? HEALTH_DOWN : HEALTH_NOTE,
+            report, conflict_persists ? HEALTH_DOWN : HEALTH_NOTE,
             "reghactl show vips; vrid and addresses in reghad -t --dump on every node",
             "another host %s %s, too, which is held here%s, last seen %s ago",
-            persists ? "has" : "had", address_format_host(held, address),
-            persists ? ": clients reach it or this node by chance" : "",
-            display_duration(monotime_since((struct monotime){conflict->at_ns}, report->now), ago));
+            conflict_persists ? "has" : "had", address_format_host(own_address, address),
+            conflict_persists ? ": clients reach it or this node by chance" : "",
+            display_duration(monotime_since((struct monotime){conflict->at_ns}, report->now),
+                             duration_text));
     }
 }
 
@@ -128,13 +133,13 @@ static void check_duplicate_node_address(struct health_report *report,
 static void check_stall(struct health_report *report, const struct vrrp_status *status)
 {
     const int64_t ago_ns = monotime_since((struct monotime){status->last_stall_ns}, report->now);
-    char ago[DISPLAY_DURATION_BYTES];
+    char duration_text[DISPLAY_DURATION_BYTES];
 
     if (status->last_stall_ns != 0 && ago_ns < STALL_REPORT_NS)
         health_report_add(report, HEALTH_NOTE,
                           "journalctl -u regha-vrrp; VIRTUAL MACHINES in reghad(8)",
                           "virtual router %s stood still %s ago: was this machine paused?",
-                          status->name, display_duration(ago_ns, ago));
+                          status->name, display_duration(ago_ns, duration_text));
 }
 
 /*
@@ -181,11 +186,11 @@ static const struct {
 static void check_mismatched_adverts(struct health_report *report,
                                      const struct world_router *router)
 {
-    const int64_t report_for_ns =
+    const int64_t report_duration_ns =
         HEALTH_REPORT_SETTLE_NS + 3 * router->settings.params.advert_interval_ns;
 
     if (router->status.state == VRRP_ACTIVE && router->mismatch_at.ns != 0 &&
-        monotime_since(router->mismatch_at, report->now) < report_for_ns)
+        monotime_since(router->mismatch_at, report->now) < report_duration_ns)
         health_report_add(report, HEALTH_DEGRADED, "reghactl show errors; regha-migrate(7)",
                           "virtual router %s is Active here and on a router whose adverts are "
                           "refused: both may hold its addresses",
@@ -230,7 +235,7 @@ static const char *const cause_hints[ROLE_CAUSES] = {
 };
 
 /* Also returns true if no peer is reachable, because this node cannot determine the answer then. */
-static bool is_held_anywhere(const struct health_report *report, const struct world_router *router)
+static bool is_active_on_peer(const struct health_report *report, const struct world_router *router)
 {
     size_t reachable_count = 0;
 
@@ -250,7 +255,7 @@ void health_router_report(struct health_report *report, const struct world_route
 {
     const struct vrrp_status *status = &router->status;
     const char *name = router->settings.params.name;
-    char ago[DISPLAY_DURATION_BYTES + 8], hint[64], reason_buffer[128];
+    char duration_text[DISPLAY_DURATION_BYTES + 8], hint[64], reason_buffer[128];
 
     health_report_set_object(report, "router", name);
     snprintf(hint, sizeof(hint), "ip link show %s; journalctl -u regha-vrrp", status->interface);
@@ -261,15 +266,15 @@ void health_router_report(struct health_report *report, const struct world_route
                               "regha-vrrp has not reported virtual router %s", name);
         return;
     }
-    const char *missing = world_router_interface_issue(router, reason_buffer);
-    const bool is_held = is_held_anywhere(report, router);
+    const char *interface_issue = world_router_interface_issue(router, reason_buffer);
+    const bool peer_is_active = is_active_on_peer(report, router);
     if (status->state == VRRP_INITIALIZE)
-        health_report_add(report, is_held ? HEALTH_DEGRADED : HEALTH_DOWN, hint,
+        health_report_add(report, peer_is_active ? HEALTH_DEGRADED : HEALTH_DOWN, hint,
                           "virtual router %s takes no part in the election on %s %s%s%s%s", name,
                           status->interface,
-                          health_report_since(status->since_ns, report->now, ago),
-                          is_held ? "" : ", and no node holds its addresses", missing ? ": " : "",
-                          missing ? missing : "");
+                          health_report_format_since(status->since_ns, report->now, duration_text),
+                          peer_is_active ? "" : ", and no node holds its addresses",
+                          interface_issue ? ": " : "", interface_issue ? interface_issue : "");
     else if (status->gap)
         health_report_add(report, HEALTH_DEGRADED, hint,
                           "virtual router %s hears no advert on %s, but others of its group do",

@@ -19,7 +19,7 @@
  * seconds. All text is escaped.
  */
 
-#define RELOAD_S 5
+#define PAGE_REFRESH_S 5
 
 /*
  * CSS that shows rows as wrapping tiles, each cell below its title, so that nothing is cut off. '$'
@@ -109,7 +109,7 @@ static void write_style(FILE *out)
 static void write_header(const struct world *world, struct monotime now, FILE *out)
 {
     fputs("<!DOCTYPE html>\n<html lang=\"en\">\n<head>\n<meta charset=\"utf-8\">\n", out);
-    fprintf(out, "<meta http-equiv=\"refresh\" content=\"%d\">\n", RELOAD_S);
+    fprintf(out, "<meta http-equiv=\"refresh\" content=\"%d\">\n", PAGE_REFRESH_S);
     fputs("<meta name=\"viewport\" content=\"width=device-width,initial-scale=1\">\n<title>", out);
     html_write(node_name(world), out);
     fprintf(out, " %s, %s</title>\n", world_role(world), health_text(world, now));
@@ -137,11 +137,12 @@ static void write_footer(const struct world *world, struct monotime now, int64_t
         "<a href=\"/api/v1/status\">/api/v1/status</a>.</footer>\n"
         "</main>\n</body>\n</html>\n",
         REGHA_VERSION, display_time(wall_ns, time),
-        display_duration(monotime_since(world->started, now), uptime), RELOAD_S);
+        display_duration(monotime_since(world->started, now), uptime), PAGE_REFRESH_S);
 }
 
 /* Returns 0 or -ENOMEM. `wall_ns` is the CLOCK_REALTIME time shown in the footer. */
-static int page_write(const struct world *world, struct monotime now, int64_t wall_ns, FILE *out)
+static int write_status_page(const struct world *world, struct monotime now, int64_t wall_ns,
+                             FILE *out)
 {
     static const enum show_topic parts[] = {
         SHOW_HEALTH, SHOW_ROUTERS, SHOW_VIPS,      SHOW_SHARES,  SHOW_REGISTRIES,
@@ -162,12 +163,12 @@ static int page_write(const struct world *world, struct monotime now, int64_t wa
 
 /* Routing of requests. */
 
-#define BUFFER_BYTES     16384
-#define TYPE_TEXT        "text/plain; charset=utf-8"
-#define TYPE_HTML        "text/html; charset=utf-8"
-#define TYPE_JSON        "application/json"
-#define TYPE_METRICS     "text/plain; version=0.0.4; charset=utf-8"
-#define TYPE_OPENMETRICS "application/openmetrics-text; version=1.0.0; charset=utf-8"
+#define BUFFER_BYTES             16384
+#define CONTENT_TYPE_TEXT        "text/plain; charset=utf-8"
+#define CONTENT_TYPE_HTML        "text/html; charset=utf-8"
+#define CONTENT_TYPE_JSON        "application/json"
+#define CONTENT_TYPE_METRICS     "text/plain; version=0.0.4; charset=utf-8"
+#define CONTENT_TYPE_OPENMETRICS "application/openmetrics-text; version=1.0.0; charset=utf-8"
 
 struct reply {
     const struct world *world;
@@ -184,20 +185,20 @@ static unsigned write_metrics(struct reply *reply)
     const bool openmetrics = accept && strstr(accept, "application/openmetrics-text");
     struct metrics_input input = {.world = reply->world, .now = reply->now};
 
-    metrics_read_files(&input);
-    reply->type = openmetrics ? TYPE_OPENMETRICS : TYPE_METRICS;
+    metrics_read_fd_usage(&input);
+    reply->type = openmetrics ? CONTENT_TYPE_OPENMETRICS : CONTENT_TYPE_METRICS;
     return metrics_write(&input, openmetrics, reply->out) < 0 ? 500 : 200;
 }
 
-static unsigned write_page(struct reply *reply)
+static unsigned handle_status_page(struct reply *reply)
 {
-    reply->type = TYPE_HTML;
-    return page_write(reply->world, reply->now, reply->wall_ns, reply->out) < 0 ? 500 : 200;
+    reply->type = CONTENT_TYPE_HTML;
+    return write_status_page(reply->world, reply->now, reply->wall_ns, reply->out) < 0 ? 500 : 200;
 }
 
 static unsigned write_status(struct reply *reply)
 {
-    reply->type = TYPE_JSON;
+    reply->type = CONTENT_TYPE_JSON;
     return show_write_status(reply->world, reply->now, reply->out) < 0 ? 500 : 200;
 }
 
@@ -211,26 +212,27 @@ static unsigned write_check_result(struct reply *reply, bool is_ok, const char *
  * Succeeds if the requested router, or any router if none is named, is in the state `wanted`. For
  * Backup, none of them may be Active.
  */
-static unsigned write_role(struct reply *reply, enum vrrp_state wanted)
+static unsigned write_role(struct reply *reply, enum vrrp_state desired_state)
 {
     const char *name = reply->request->vrouter;
-    size_t found = 0, in_state = 0, active = 0;
+    size_t match_count = 0, in_state_count = 0, active_count = 0;
 
     for (size_t i = 0; i < reply->world->router_count; i++) {
         const struct world_router *router = reply->world->routers[i];
 
         if (name && strcmp(name, router->settings.params.name) != 0)
             continue;
-        found++;
-        in_state += router->is_reported && router->status.state == wanted;
-        active += router->is_reported && router->status.state == VRRP_ACTIVE;
+        match_count++;
+        in_state_count += router->is_reported && router->status.state == desired_state;
+        active_count += router->is_reported && router->status.state == VRRP_ACTIVE;
     }
-    if (name && found == 0) {
+    if (name && match_count == 0) {
         fputs("there is no such virtual router\n", reply->out);
         return 404;
     }
-    return write_check_result(reply, in_state > 0 && (wanted == VRRP_ACTIVE || active == 0),
-                              vrrp_message_state_name(wanted));
+    return write_check_result(
+        reply, in_state_count > 0 && (desired_state == VRRP_ACTIVE || active_count == 0),
+        vrrp_message_state_name(desired_state));
 }
 
 static unsigned write_active(struct reply *reply)
@@ -279,7 +281,7 @@ struct route {
 };
 
 static const struct route routes[] = {
-    {"/", write_page, false},
+    {"/", handle_status_page, false},
     {"/metrics", write_metrics, false},
     {"/api/v1/status", write_status, false},
     {"/active", write_active, true},
@@ -337,25 +339,25 @@ static unsigned write_response(struct reply *reply, const char **ret_allow)
  */
 struct text {
     char *bytes; /* Has one extra byte for a terminating NUL. */
-    size_t used, capacity;
+    size_t used_bytes, capacity;
 };
 
 static ssize_t append_text(void *owner, const char *chunk, size_t bytes)
 {
     struct text *text = owner;
 
-    if (text->capacity - text->used < bytes) {
-        const size_t capacity = 2 * (text->used + bytes);
-        char *const grown = realloc(text->bytes, capacity + 1);
+    if (text->capacity - text->used_bytes < bytes) {
+        const size_t capacity = 2 * (text->used_bytes + bytes);
+        char *const new_bytes = realloc(text->bytes, capacity + 1);
 
-        if (!grown)
+        if (!new_bytes)
             return 0;
-        text->bytes = grown;
+        text->bytes = new_bytes;
         text->capacity = capacity;
     }
-    memcpy(text->bytes + text->used, chunk, bytes);
-    text->used += bytes;
-    text->bytes[text->used] = '\0';
+    memcpy(text->bytes + text->used_bytes, chunk, bytes);
+    text->used_bytes += bytes;
+    text->bytes[text->used_bytes] = '\0';
     return (ssize_t)bytes;
 }
 
@@ -363,8 +365,8 @@ struct http_page_answer http_page_answer(const struct world *world,
                                          const struct http_page_request *request,
                                          struct monotime now, int64_t wall_ns)
 {
-    struct http_page_answer response = {.status = 500, .type = TYPE_TEXT};
-    struct reply reply = {world, request, now, wall_ns, NULL, TYPE_TEXT};
+    struct http_page_answer response = {.status = 500, .type = CONTENT_TYPE_TEXT};
+    struct reply reply = {world, request, now, wall_ns, NULL, CONTENT_TYPE_TEXT};
     struct text text = {calloc(1, BUFFER_BYTES + 1), 0, BUFFER_BYTES};
 
     reply.out = fopencookie(&text, "w", (cookie_io_functions_t){.write = append_text});
@@ -380,9 +382,9 @@ struct http_page_answer http_page_answer(const struct world *world,
     const bool is_truncated = ferror(reply.out);
     if (fclose(reply.out) != 0 || is_truncated) {
         free(text.bytes);
-        return (struct http_page_answer){.status = 500, .type = TYPE_TEXT};
+        return (struct http_page_answer){.status = 500, .type = CONTENT_TYPE_TEXT};
     }
     response.body = text.bytes;
-    response.body_bytes = text.used;
+    response.body_bytes = text.used_bytes;
     return response;
 }

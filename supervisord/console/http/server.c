@@ -48,7 +48,7 @@ int http_server_listen(const struct address *address, uint16_t port, struct err 
 
 /* Connections and requests, through libmicrohttpd. */
 
-#define LISTENERS 2 /* The node's address and loopback. */
+#define LISTENER_COUNT 2 /* The node's address and loopback. */
 
 /*
  * One connection. libmicrohttpd's timeout covers only idle time; `deadline` covers the whole
@@ -74,7 +74,7 @@ struct http_server {
     const struct world *world;
     int64_t request_timeout_ns;
     struct monotime now; /* Time of the current loop callback. */
-    struct listener *listeners[LISTENERS];
+    struct listener *listeners[LISTENER_COUNT];
 };
 
 static void add_header(struct MHD_Response *response, const char *name, const char *value)
@@ -128,7 +128,7 @@ static enum MHD_Result handle_request(void *owner, struct MHD_Connection *connec
     struct http_page_answer page;
     struct MHD_Response *response;
     enum MHD_Result result;
-    struct timespec wall;
+    struct timespec wall_time;
 
     (void)version;
     (void)upload;
@@ -141,9 +141,9 @@ static enum MHD_Result handle_request(void *owner, struct MHD_Connection *connec
         *state = listener;
         return MHD_YES;
     }
-    clock_gettime(CLOCK_REALTIME, &wall);
+    clock_gettime(CLOCK_REALTIME, &wall_time);
     page = http_page_answer(listener->server->world, &request, listener->server->now,
-                            wall.tv_sec * NS_PER_S + wall.tv_nsec);
+                            wall_time.tv_sec * NS_PER_S + wall_time.tv_nsec);
     if (!page.body)
         return MHD_NO;
     response = make_response(&page);
@@ -217,7 +217,7 @@ __attribute__((format(printf, 2, 0))) static void handle_log(void *owner, const 
 /* Shuts down the connections that have timed out. Returns the next deadline. */
 static struct monotime shut_down_expired(struct listener *listener, struct monotime now)
 {
-    struct monotime next = MONOTIME_NEVER;
+    struct monotime next_deadline = MONOTIME_NEVER;
 
     for (int i = 0; i < HTTP_SERVER_CONNECTIONS; i++) {
         struct client *client = &listener->clients[i];
@@ -228,26 +228,27 @@ static struct monotime shut_down_expired(struct listener *listener, struct monot
             (void)shutdown(client->fd, SHUT_RDWR); /* The library sees EOF and closes the socket. */
             client->deadline = MONOTIME_NEVER;
         }
-        next = monotime_earlier(next, client->deadline);
+        next_deadline = monotime_earlier(next_deadline, client->deadline);
     }
-    return next;
+    return next_deadline;
 }
 
 /* Lets libmicrohttpd process its pending work, and schedules the next timeout. */
 static void run_daemon(struct listener *listener, struct monotime now)
 {
-    struct monotime next;
+    struct monotime next_deadline;
     MHD_UNSIGNED_LONG_LONG timeout_ms;
 
     listener->server->now = now;
-    next = shut_down_expired(listener, now);
+    next_deadline = shut_down_expired(listener, now);
     (void)MHD_run(listener->daemon); /* Fails only for a daemon with threads. */
     /* Include the connections just accepted. */
-    next = monotime_earlier(next, shut_down_expired(listener, now));
+    next_deadline = monotime_earlier(next_deadline, shut_down_expired(listener, now));
     if (MHD_get_timeout(listener->daemon, &timeout_ms) == MHD_YES)
-        next = monotime_earlier(next, monotime_add(now, (int64_t)timeout_ms * NS_PER_MS));
+        next_deadline =
+            monotime_earlier(next_deadline, monotime_add(now, (int64_t)timeout_ms * NS_PER_MS));
     /* If the timer cannot be allocated, the next I/O event sets it again. */
-    (void)loop_timer_set(listener->server->loop, &listener->timer, next);
+    (void)loop_timer_set(listener->server->loop, &listener->timer, next_deadline);
 }
 
 static void handle_io(struct loop_io *io, unsigned events, struct monotime now)
@@ -341,18 +342,19 @@ static int listener_new(struct http_server *server, const struct address *addres
 }
 
 /* Determines the addresses to listen on. Returns their number. */
-static size_t wanted_addresses(const struct settings *settings, struct address wanted[LISTENERS])
+static size_t get_listen_addresses(const struct settings *settings,
+                                   struct address desired_addresses[LISTENER_COUNT])
 {
     const struct in_addr loopback = {htonl(INADDR_LOOPBACK)};
     size_t count = 0;
 
     if (settings->metrics.port == 0)
         return 0;
-    wanted[count++] = address_from_ipv4(loopback);
+    desired_addresses[count++] = address_from_ipv4(loopback);
     if (settings->self == SETTINGS_NO_NODE)
         return count;
-    wanted[count] = settings->nodes[settings->self].address;
-    return count + !address_is_same(&wanted[0], &wanted[1]);
+    desired_addresses[count] = settings->nodes[settings->self].address;
+    return count + !address_is_same(&desired_addresses[0], &desired_addresses[1]);
 }
 
 /*
@@ -361,7 +363,7 @@ static size_t wanted_addresses(const struct settings *settings, struct address w
 static struct listener *detach_matching_listener(struct http_server *server,
                                                  const struct address *address, uint16_t port)
 {
-    for (size_t i = 0; i < LISTENERS; i++) {
+    for (size_t i = 0; i < LISTENER_COUNT; i++) {
         struct listener *listener = server->listeners[i];
 
         if (!listener || listener->port != port || !address_is_same(&listener->address, address))
@@ -373,42 +375,43 @@ static struct listener *detach_matching_listener(struct http_server *server,
 }
 
 /* Rolls back a failed update: restores the reused listeners and closes the new ones. */
-static void roll_back(struct http_server *server, struct listener *reused[LISTENERS],
-                      struct listener *opened[LISTENERS])
+static void roll_back(struct http_server *server, struct listener *reused_listeners[LISTENER_COUNT],
+                      struct listener *new_listeners[LISTENER_COUNT])
 {
-    for (size_t i = 0; i < LISTENERS; i++) {
+    for (size_t i = 0; i < LISTENER_COUNT; i++) {
         size_t slot = 0;
 
-        listener_free(opened[i]);
-        if (!reused[i])
+        listener_free(new_listeners[i]);
+        if (!reused_listeners[i])
             continue;
         while (server->listeners[slot])
             slot++;
-        server->listeners[slot] = reused[i];
+        server->listeners[slot] = reused_listeners[i];
     }
 }
 
 int http_server_apply(struct http_server *server, const struct settings *settings, struct err *err)
 {
     const uint16_t port = (uint16_t)settings->metrics.port;
-    struct listener *opened[LISTENERS] = {NULL}, *reused[LISTENERS] = {NULL};
-    struct address wanted[LISTENERS];
-    const size_t count = wanted_addresses(settings, wanted);
+    struct listener *new_listeners[LISTENER_COUNT] = {NULL},
+                    *reused_listeners[LISTENER_COUNT] = {NULL};
+    struct address desired_addresses[LISTENER_COUNT];
+    const size_t count = get_listen_addresses(settings, desired_addresses);
 
     for (size_t i = 0; i < count; i++) {
         int result = 0;
 
-        reused[i] = detach_matching_listener(server, &wanted[i], port);
-        if (!reused[i])
-            result = listener_new(server, &wanted[i], port, &opened[i], err);
+        reused_listeners[i] = detach_matching_listener(server, &desired_addresses[i], port);
+        if (!reused_listeners[i])
+            result = listener_new(server, &desired_addresses[i], port, &new_listeners[i], err);
         if (result < 0) {
-            roll_back(server, reused, opened);
+            roll_back(server, reused_listeners, new_listeners);
             return result;
         }
     }
-    for (size_t i = 0; i < LISTENERS; i++) {
+    for (size_t i = 0; i < LISTENER_COUNT; i++) {
         listener_free(server->listeners[i]);
-        server->listeners[i] = reused[i] ? reused[i] : opened[i];
+        server->listeners[i] = reused_listeners[i] ? reused_listeners[i] : new_listeners[i];
     }
     return 0;
 }
@@ -437,7 +440,7 @@ void http_server_close(struct http_server *server)
 {
     if (!server)
         return;
-    for (size_t i = 0; i < LISTENERS; i++)
+    for (size_t i = 0; i < LISTENER_COUNT; i++)
         listener_free(server->listeners[i]);
     free(server);
 }

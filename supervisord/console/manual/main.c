@@ -9,8 +9,8 @@
 
 #include "supervisord/console/fields/fields.h"
 
-#define MARKER ".\\\" fields\n"
-#define WIDTH  60 /* Lists of values wrap after this column. */
+#define MARKER      ".\\\" fields\n"
+#define WRAP_COLUMN 60 /* Lists of values wrap after this column. */
 
 static const char *type_of(const struct field *field)
 {
@@ -33,8 +33,10 @@ static void print_labels(const struct field *field)
 {
     int column = printf("More labels: %s", field->metric.labels);
 
-    for (int value = field->first; value < field->end; value++) {
-        const char *separator = value == field->first ? " (" : column > WIDTH ? ",\n" : ", ";
+    for (int value = field->first_counter; value < field->end; value++) {
+        const char *separator = value == field->first_counter ? " ("
+                                : column > WRAP_COLUMN        ? ",\n"
+                                                              : ", ";
 
         column = separator[1] == '\n' ? 0 : column;
         column += printf("%s%s", separator, field->name(value));

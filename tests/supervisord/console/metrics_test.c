@@ -609,14 +609,14 @@ static void test_escapes_labels_and_drops_unusable_ones(void **state)
     char longest[3000];
 
     (void)state;
-    metric_label(&labels, "a", "x\"y\\z\nend");
-    metric_label(&labels, "empty", "");
+    metric_add_label(&labels, "a", "x\"y\\z\nend");
+    metric_add_label(&labels, "empty", "");
     memset(longest, 'l', sizeof(longest) - 1);
     longest[sizeof(longest) - 1] = '\0';
-    metric_label(&labels, "too_long", longest);
-    metric_label(&labels, "b", "2");
-    metric_count(&metric, &labels, 7);
-    metric_seconds(&metric, NULL, -1500 * NS_PER_MS);
+    metric_add_label(&labels, "too_long", longest);
+    metric_add_label(&labels, "b", "2");
+    metric_write_count(&metric, &labels, 7);
+    metric_write_seconds(&metric, NULL, -1500 * NS_PER_MS);
     fclose(metric.out);
     assert_string_equal(text, "m{a=\"x\\\"y\\\\z\\nend\",b=\"2\"} 7\nm -1.5\n");
 }
@@ -627,9 +627,9 @@ static void test_counts_open_files(void **state)
     int fd;
 
     (void)state;
-    metrics_read_files(&first);
+    metrics_read_fd_usage(&first);
     fd = dup(0);
-    metrics_read_files(&second);
+    metrics_read_fd_usage(&second);
     close(fd);
     assert_int_equal(second.open_files, first.open_files + 1);
     assert_true(first.max_files > 0);

@@ -16,9 +16,9 @@ static void test_formats_repeat_counts(void **state)
     char text[DISPLAY_DURATION_BYTES];
 
     (void)state;
-    assert_string_equal(display_times(0, text), "0 times");
-    assert_string_equal(display_times(1, text), "once");
-    assert_string_equal(display_times(2, text), "2 times");
+    assert_string_equal(display_occurrences(0, text), "0 times");
+    assert_string_equal(display_occurrences(1, text), "once");
+    assert_string_equal(display_occurrences(2, text), "2 times");
 }
 
 static void test_formats_durations(void **state)
