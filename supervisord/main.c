@@ -229,7 +229,7 @@ static int open_listeners(struct daemon *daemon, struct err *err)
         r = control_open(daemon->loop, &params, &daemon->control, err);
     if (r < 0)
         return r;
-    daemon->core.settings_changed = handle_settings_change;
+    daemon->core.on_settings_changed = handle_settings_change;
     daemon->core.owner = daemon;
     open_http(daemon);
     return 0;

@@ -27,7 +27,7 @@ static int request_file_read(struct command_call *call, command_handler *on_read
 
     if (!registry)
         return WORLD_USAGE;
-    if (launcher_read_files(call->context->core, registry, &call->read_serial, &err) < 0)
+    if (launcher_request_file_reread(call->context->core, registry, &call->read_serial, &err) < 0)
         return command_call_end(call, WORLD_PRECONDITION, "%s", err.text);
     return command_call_wait(call, on_read, FILE_READ_TIMEOUT_NS,
                              "regha-launcher reads the files of registry %s",

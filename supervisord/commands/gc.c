@@ -47,16 +47,17 @@ static bool parse_options(const struct command_call *call, struct gc_options *op
 static void write_offenders(const struct gc_coordinator_offenders *offenders, uint64_t count,
                             FILE *out)
 {
-    for (size_t i = 0; i < MIN(count, GC_LEAD_OFFENDERS_KEPT); i++) {
-        const struct gc_offender *offender = &offenders->first[i];
+    for (size_t i = 0; i < MIN(count, GC_COORDINATOR_OFFENDERS_MAX); i++) {
+        const struct gc_offender *offender = &offenders->entries[i];
 
         fprintf(out, "  %s%s%s: %s\n    remedy: %s\n",
                 offender->repository[0] ? offender->repository : "storage",
                 offender->tag[0] ? ":" : "", offender->tag, offender->problem, offender->remedy);
     }
-    if (count > GC_LEAD_OFFENDERS_KEPT)
+    if (count > GC_COORDINATOR_OFFENDERS_MAX)
         fprintf(out, "  and %llu more; the log of reghad has all %llu\n",
-                (unsigned long long)(count - GC_LEAD_OFFENDERS_KEPT), (unsigned long long)count);
+                (unsigned long long)(count - GC_COORDINATOR_OFFENDERS_MAX),
+                (unsigned long long)count);
 }
 
 static void write_json_member(const char *prefix, const char *name, const char *value, FILE *out)
@@ -69,11 +70,11 @@ static void write_json_offenders(const struct gc_coordinator_offenders *offender
                                  FILE *out)
 {
     fprintf(out, ",\"offender_count\":%llu,\"offenders\":[", (unsigned long long)count);
-    for (size_t i = 0; i < MIN(count, GC_LEAD_OFFENDERS_KEPT); i++) {
-        write_json_member(i == 0 ? "{" : ",{", "repository", offenders->first[i].repository, out);
-        write_json_member(",", "tag", offenders->first[i].tag, out);
-        write_json_member(",", "problem", offenders->first[i].problem, out);
-        write_json_member(",", "remedy", offenders->first[i].remedy, out);
+    for (size_t i = 0; i < MIN(count, GC_COORDINATOR_OFFENDERS_MAX); i++) {
+        write_json_member(i == 0 ? "{" : ",{", "repository", offenders->entries[i].repository, out);
+        write_json_member(",", "tag", offenders->entries[i].tag, out);
+        write_json_member(",", "problem", offenders->entries[i].problem, out);
+        write_json_member(",", "remedy", offenders->entries[i].remedy, out);
         fputc('}', out);
     }
     fputc(']', out);

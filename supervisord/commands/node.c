@@ -93,7 +93,7 @@ static bool parse_flags(struct command_call *call, unsigned *ret_flags)
         if (strcmp(call->arguments[i], "--force") == 0)
             *ret_flags |= CORE_OPERATOR_FORCED;
         else if (strcmp(call->arguments[i], "--once") == 0)
-            *ret_flags |= CORE_OPERATOR_ONCE;
+            *ret_flags |= CORE_OPERATOR_UNTIL_RESTART;
         else if (call->arguments[i][0] != '-') {
             fprintf(call->out, "there is no node \"%.40s\"; see show nodes\n", call->arguments[i]);
             return false;
@@ -116,7 +116,7 @@ static bool can_drain(struct command_call *call)
 
         if (router->leader != router || !router->is_reported ||
             router->status.state != VRRP_ACTIVE ||
-            core_handover_choose(core, router, HANDOVER_ANY_NODE, call->now) >= 0)
+            core_handover_choose_successor(core, router, HANDOVER_ANY_NODE, call->now) >= 0)
             continue;
         fprintf(call->out,
                 "no other node could take virtual router %s over; see show nodes, or --force\n",
@@ -180,7 +180,7 @@ static int poll_drained(struct command_call *call)
     const struct world_router *failed_router = find_failed_handover(world, call->started_at);
     const struct world_router *active_router = find_active_router(world);
     const struct world_registry *running_registry = find_running_registry(world);
-    const struct world_share *draining_share = shares_find_finishing(world, NULL);
+    const struct world_share *draining_share = shares_find_draining_port(world, NULL);
 
     if (world->operator.mode == OPERATOR_READY)
         return command_call_end(call, WORLD_FAILED, "somebody said that this node is ready");
@@ -214,7 +214,7 @@ static int wait_until_drained(struct command_call *call)
     int64_t longest_drain_ns = 0;
 
     call->previous_mode = world->operator.mode;
-    call->previous_flags = (world->operator.mode_is_transient ? CORE_OPERATOR_ONCE : 0) |
+    call->previous_flags = (world->operator.mode_is_transient ? CORE_OPERATOR_UNTIL_RESTART : 0) |
                            (world->operator_forced ? CORE_OPERATOR_FORCED : 0);
     for (size_t i = 0; i < world->registry_count; i++) {
         const struct settings_registry *registry = &world->registries[i]->settings;
@@ -244,7 +244,7 @@ int command_node_drain(struct command_call *call)
 
     if (!parse_flags(call, &flags))
         return WORLD_USAGE;
-    if (!(flags & CORE_OPERATOR_ONCE) || mode == OPERATOR_READY)
+    if (!(flags & CORE_OPERATOR_UNTIL_RESTART) || mode == OPERATOR_READY)
         return start_drain(call, OPERATOR_DRAINED, flags);
     /* A drain before shutdown keeps the current mode, because maintenance is the stronger one. */
     if (find_active_router(world) || find_running_registry(world))

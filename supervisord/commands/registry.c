@@ -59,7 +59,7 @@ static int restart_registry(struct command_call *call, const struct world_regist
         return command_call_end(call, WORLD_PRECONDITION,
                                 "registry %s is not to run on this node: %s",
                                 registry->settings.params.name, registry->reason);
-    if (core_operator_restart(core, registry->settings.params.name, &err) < 0)
+    if (core_operator_restart_registry(core, registry->settings.params.name, &err) < 0)
         return command_call_end(call, WORLD_FAILED, "%s", err.text);
     return wait_for_registry(call, registry, poll_restarted, RESTART_MARGIN_NS);
 }
@@ -99,13 +99,13 @@ int command_registry_run(struct command_call *call)
     if (strcmp(action, "restart") == 0)
         return restart_registry(call, registry);
     if (strcmp(action, "stop") == 0)
-        r = core_operator_set_run(core, name, OPERATOR_RUN_STOP, call->uid, &err);
+        r = core_operator_set_run_override(core, name, OPERATOR_RUN_STOP, call->uid, &err);
     else if (strcmp(action, "start") == 0)
-        r = core_operator_set_run(core, name, OPERATOR_RUN_AUTO, call->uid, &err);
+        r = core_operator_set_run_override(core, name, OPERATOR_RUN_AUTO, call->uid, &err);
     else if (strcmp(action, "readonly") == 0)
-        r = core_operator_set_write(core, name, OPERATOR_WRITE_READONLY, call->uid, &err);
+        r = core_operator_set_write_override(core, name, OPERATOR_WRITE_READONLY, call->uid, &err);
     else if (strcmp(action, "readwrite") == 0)
-        r = core_operator_set_write(core, name, OPERATOR_WRITE_READWRITE, call->uid, &err);
+        r = core_operator_set_write_override(core, name, OPERATOR_WRITE_READWRITE, call->uid, &err);
     else
         return command_call_end(call, WORLD_USAGE,
                                 "\"%.40s\" is none of start, stop, restart, readonly, readwrite",

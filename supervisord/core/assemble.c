@@ -16,13 +16,13 @@
  * Frees the objects of `world` that are not in `kept`. Registries are wiped, because their
  * environment may hold secrets.
  */
-static void free_unused_objects(const struct world *world, const struct world *kept)
+static void free_unused_objects(const struct world *world, const struct world *kept_world)
 {
     for (size_t i = 0; i < world->router_count; i++) {
         struct world_router *router = world->routers[i];
         const struct vrrp_params *params = &router->settings.params;
 
-        if (world_find_router(kept, params->name, params->family) == router)
+        if (world_find_router(kept_world, params->name, params->family) == router)
             continue;
         vip_probe_stop(router);
         free(router);
@@ -30,63 +30,63 @@ static void free_unused_objects(const struct world *world, const struct world *k
     for (size_t i = 0; i < world->registry_count; i++) {
         struct world_registry *registry = world->registries[i];
 
-        if (world_find_registry(kept, registry->settings.params.name) == registry)
+        if (world_find_registry(kept_world, registry->settings.params.name) == registry)
             continue;
-        for (size_t router = 0; router < kept->router_count; router++)
-            role_remove_registry(&kept->routers[router]->memory, &registry->recovery);
+        for (size_t router = 0; router < kept_world->router_count; router++)
+            role_remove_registry(&kept_world->routers[router]->memory, &registry->recovery);
         agreement_free(registry->agreement);
         explicit_bzero(registry, sizeof(*registry));
         free(registry);
     }
     for (size_t i = 0; i < world->node_count; i++)
-        if (world_find_node(kept, world->nodes[i]->settings.name) != world->nodes[i])
+        if (world_find_node(kept_world, world->nodes[i]->settings.name) != world->nodes[i])
             free(world->nodes[i]);
     free(world->routers);
     free(world->registries);
     free(world->nodes);
 }
 
-static bool add_router(const struct world *world, const struct settings_router *configured,
-                       struct world *next)
+static bool add_router(const struct world *world, const struct settings_router *object_settings,
+                       struct world *next_world)
 {
     struct world_router *router =
-        world_find_router(world, configured->params.name, configured->params.family);
+        world_find_router(world, object_settings->params.name, object_settings->params.family);
 
     if (!router && (router = calloc(1, sizeof(*router))))
-        router->settings = *configured;
+        router->settings = *object_settings;
     if (router)
-        next->routers[next->router_count++] = router;
+        next_world->routers[next_world->router_count++] = router;
     return router;
 }
 
-static bool add_registry(const struct world *world, const struct settings_registry *configured,
-                         struct world *next)
+static bool add_registry(const struct world *world, const struct settings_registry *object_settings,
+                         struct world *next_world)
 {
-    struct world_registry *registry = world_find_registry(world, configured->params.name);
+    struct world_registry *registry = world_find_registry(world, object_settings->params.name);
 
     if (!registry && (registry = calloc(1, sizeof(*registry)))) {
-        registry->settings = *configured;
+        registry->settings = *object_settings;
         registry->agreement = agreement_new(registry);
     }
     if (registry)
-        next->registries[next->registry_count++] = registry;
+        next_world->registries[next_world->registry_count++] = registry;
     return registry && registry->agreement;
 }
 
-static bool add_node(const struct world *world, const struct settings_node *configured,
-                     struct world *next)
+static bool add_node(const struct world *world, const struct settings_node *object_settings,
+                     struct world *next_world)
 {
-    struct world_node *node = world_find_node(world, configured->name);
+    struct world_node *node = world_find_node(world, object_settings->name);
 
     if (!node && (node = calloc(1, sizeof(*node))))
-        node->settings = *configured;
+        node->settings = *object_settings;
     if (node)
-        next->nodes[next->node_count++] = node;
+        next_world->nodes[next_world->node_count++] = node;
     return node;
 }
 
 /* Allocates one extra element, because calloc(0) may return NULL without having failed. */
-static void *pointers_new(size_t count)
+static void *alloc_pointer_array(size_t count)
 {
     return calloc(count + 1, sizeof(void *));
 }
@@ -96,38 +96,38 @@ static void *pointers_new(size_t count)
  * allocating new ones.
  */
 static bool collect_objects(const struct world *world, const struct settings *settings,
-                            struct world *next)
+                            struct world *next_world)
 {
-    struct settings_router configured;
-    bool found;
+    struct settings_router object_settings;
+    bool is_allocated;
 
-    next->routers = pointers_new(ROUTER_FAMILY_COUNT * settings->router_count);
-    next->registries = pointers_new(settings->registry_count);
-    next->nodes = pointers_new(settings->node_count);
-    found = next->routers && next->registries && next->nodes;
-    for (size_t i = 0; found && i < settings->router_count; i++)
-        for (size_t family = 0; found && family < ROUTER_FAMILY_COUNT; family++)
+    next_world->routers = alloc_pointer_array(ROUTER_FAMILY_COUNT * settings->router_count);
+    next_world->registries = alloc_pointer_array(settings->registry_count);
+    next_world->nodes = alloc_pointer_array(settings->node_count);
+    is_allocated = next_world->routers && next_world->registries && next_world->nodes;
+    for (size_t i = 0; is_allocated && i < settings->router_count; i++)
+        for (size_t family = 0; is_allocated && family < ROUTER_FAMILY_COUNT; family++)
             if (router_family_extract(settings, &settings->routers[i], router_families[family],
-                                      &configured))
-                found = add_router(world, &configured, next);
-    for (size_t i = 0; found && i < settings->registry_count; i++)
-        found = add_registry(world, &settings->registries[i], next);
-    for (size_t i = 0; found && i < settings->node_count; i++)
-        found = add_node(world, &settings->nodes[i], next);
-    return found;
+                                      &object_settings))
+                is_allocated = add_router(world, &object_settings, next_world);
+    for (size_t i = 0; is_allocated && i < settings->registry_count; i++)
+        is_allocated = add_registry(world, &settings->registries[i], next_world);
+    for (size_t i = 0; is_allocated && i < settings->node_count; i++)
+        is_allocated = add_node(world, &settings->nodes[i], next_world);
+    return is_allocated;
 }
 
 /*
  * Whether the node list is unchanged. A handover refers to nodes by index, so it cannot survive a
  * change.
  */
-static bool has_same_nodes(const struct world *world, const struct world *next)
+static bool has_same_nodes(const struct world *world, const struct world *next_world)
 {
-    bool same = next->node_count == world->node_count;
+    bool is_same = next_world->node_count == world->node_count;
 
-    for (size_t i = 0; same && i < next->node_count; i++)
-        same = next->nodes[i] == world->nodes[i];
-    return same;
+    for (size_t i = 0; is_same && i < next_world->node_count; i++)
+        is_same = next_world->nodes[i] == world->nodes[i];
+    return is_same;
 }
 
 /* Aborts a handover that the new settings have invalidated. */
@@ -153,26 +153,27 @@ static void abort_handover(struct world_router *router, const char *reason)
  */
 static void assign_aliases(const struct world *world)
 {
-    bool taken[UINT8_MAX + 1] = {false}, seen[UINT8_MAX + 1] = {false};
-    uint8_t last = UINT8_MAX;
+    bool is_number_taken[UINT8_MAX + 1] = {false}, is_vrid_seen[UINT8_MAX + 1] = {false};
+    uint8_t next_free_alias = UINT8_MAX;
 
     for (size_t i = 0; i < world->router_count; i++)
-        taken[world->routers[i]->settings.params.vrid] = true;
+        is_number_taken[world->routers[i]->settings.params.vrid] = true;
     for (size_t i = 0; i < world->router_count; i++) {
         struct world_router *router = world->routers[i];
         const struct vrrp_params *params = &router->settings.params;
-        const struct world_router *first = world_find_router(world, params->name, AF_UNSPEC);
+        const struct world_router *first_family_router =
+            world_find_router(world, params->name, AF_UNSPEC);
 
         router->alias = 0;
-        if (first != router) {
-            router->alias = first->alias;
-        } else if (seen[params->vrid]) {
-            while (taken[last])
-                last--;
-            taken[last] = true;
-            router->alias = last;
+        if (first_family_router != router) {
+            router->alias = first_family_router->alias;
+        } else if (is_vrid_seen[params->vrid]) {
+            while (is_number_taken[next_free_alias])
+                next_free_alias--;
+            is_number_taken[next_free_alias] = true;
+            router->alias = next_free_alias;
         }
-        seen[params->vrid] = true;
+        is_vrid_seen[params->vrid] = true;
     }
 }
 
@@ -180,10 +181,10 @@ static void assign_aliases(const struct world *world)
  * Copies each leader's policy state to its members, so that the state survives if another router
  * becomes the leader.
  */
-static void copy_leader_state(const struct world *next)
+static void copy_leader_state(const struct world *next_world)
 {
-    for (size_t i = 0; i < next->router_count; i++) {
-        struct world_router *router = next->routers[i];
+    for (size_t i = 0; i < next_world->router_count; i++) {
+        struct world_router *router = next_world->routers[i];
 
         if (router->leader && router->leader != router)
             router->memory = router->leader->memory;
@@ -192,20 +193,21 @@ static void copy_leader_state(const struct world *next)
     }
 }
 
-static void set_routers(const struct settings *settings, struct world *next, bool nodes_changed)
+static void apply_router_settings(const struct settings *settings, struct world *next_world,
+                                  bool nodes_changed)
 {
-    struct settings_router configured;
+    struct settings_router object_settings;
     size_t count = 0;
 
     for (size_t i = 0; i < settings->router_count; i++)
         for (size_t family = 0; family < ROUTER_FAMILY_COUNT; family++)
             if (router_family_extract(settings, &settings->routers[i], router_families[family],
-                                      &configured))
-                next->routers[count++]->settings = configured;
-    world_leader_assign(next);
-    assign_aliases(next);
-    for (size_t i = 0; i < next->router_count; i++) {
-        struct world_router *router = next->routers[i];
+                                      &object_settings))
+                next_world->routers[count++]->settings = object_settings;
+    world_leader_assign(next_world);
+    assign_aliases(next_world);
+    for (size_t i = 0; i < next_world->router_count; i++) {
+        struct world_router *router = next_world->routers[i];
 
         if (nodes_changed)
             abort_handover(router, "the configuration names other nodes now");
@@ -214,11 +216,11 @@ static void set_routers(const struct settings *settings, struct world *next, boo
     }
 }
 
-static void set_registries(const struct facts *facts, const struct settings *settings,
-                           struct world *next)
+static void apply_registry_settings(const struct facts *facts, const struct settings *settings,
+                                    struct world *next_world)
 {
     for (size_t i = 0; i < settings->registry_count; i++) {
-        struct world_registry *registry = next->registries[i];
+        struct world_registry *registry = next_world->registries[i];
         const struct facts_entry *entry = facts_find(facts, settings->registries[i].params.config);
 
         registry->settings = settings->registries[i];
@@ -229,10 +231,10 @@ static void set_registries(const struct facts *facts, const struct settings *set
     }
 }
 
-static void set_nodes(const struct settings *settings, struct world *next)
+static void apply_node_settings(const struct settings *settings, struct world *next_world)
 {
     for (size_t i = 0; i < settings->node_count; i++) {
-        struct world_node *node = next->nodes[i];
+        struct world_node *node = next_world->nodes[i];
 
         node->settings = settings->nodes[i];
         node->self = (int)i == settings->self;
@@ -244,11 +246,12 @@ static void set_nodes(const struct settings *settings, struct world *next)
  * Whether the new settings have no node with this node's previous name or address. A node whose
  * address is not configured yet is still listed.
  */
-static bool is_self_removed(const struct settings *previous, const struct settings *settings)
+static bool is_self_removed(const struct settings *previous_settings,
+                            const struct settings *settings)
 {
-    if (!previous || previous->self == SETTINGS_NO_NODE)
+    if (!previous_settings || previous_settings->self == SETTINGS_NO_NODE)
         return false;
-    const struct settings_node *self = &previous->nodes[previous->self];
+    const struct settings_node *self = &previous_settings->nodes[previous_settings->self];
     for (size_t i = 0; i < settings->node_count; i++)
         if (strcmp(settings->nodes[i].name, self->name) == 0 ||
             address_is_same(&settings->nodes[i].address, &self->address))
@@ -257,7 +260,7 @@ static bool is_self_removed(const struct settings *previous, const struct settin
 }
 
 /* Resets the router states, because regha-vrrp drops these routers and stops reporting them. */
-static void release_routers(const struct world *world)
+static void reset_router_states(const struct world *world)
 {
     for (size_t i = 0; i < world->router_count; i++) {
         world->routers[i]->status.state = VRRP_INITIALIZE;
@@ -268,35 +271,35 @@ static void release_routers(const struct world *world)
 int assemble_apply(struct core *core, struct settings *settings, struct err *err)
 {
     struct world *world = &core->world;
-    struct world next = {0};
-    int r = collect_objects(world, settings, &next)
+    struct world next_world = {0};
+    int r = collect_objects(world, settings, &next_world)
                 ? 0
                 : err_set(err, ENOMEM, "no memory for %zu virtual routers", settings->router_count);
 
     if (r == 0)
         r = probe_set_apply(world->probes, settings->probes, settings->probe_count, err);
     if (r < 0) {
-        free_unused_objects(&next, world);
+        free_unused_objects(&next_world, world);
         return r;
     }
-    copy_leader_state(&next);
-    set_registries(&core->facts, settings, &next);
-    set_routers(settings, &next, !has_same_nodes(world, &next));
-    set_nodes(settings, &next);
+    copy_leader_state(&next_world);
+    apply_registry_settings(&core->facts, settings, &next_world);
+    apply_router_settings(settings, &next_world, !has_same_nodes(world, &next_world));
+    apply_node_settings(settings, &next_world);
     core->is_removed = settings->self == SETTINGS_NO_NODE &&
                        (core->is_removed || is_self_removed(world->settings, settings));
     if (core->is_removed)
-        release_routers(&next);
-    free_unused_objects(world, &next);
+        reset_router_states(&next_world);
+    free_unused_objects(world, &next_world);
     settings_free(world->settings);
     facts_prune(&core->facts, settings);
     world->settings = settings;
-    world->routers = next.routers;
-    world->router_count = next.router_count;
-    world->registries = next.registries;
-    world->registry_count = next.registry_count;
-    world->nodes = next.nodes;
-    world->node_count = next.node_count;
+    world->routers = next_world.routers;
+    world->router_count = next_world.router_count;
+    world->registries = next_world.registries;
+    world->registry_count = next_world.registry_count;
+    world->nodes = next_world.nodes;
+    world->node_count = next_world.node_count;
     world->waiting_for_address = settings->self == SETTINGS_NO_NODE;
     log_set_node(settings->self == SETTINGS_NO_NODE ? "" : settings->nodes[settings->self].name);
     return 0;
@@ -305,9 +308,9 @@ int assemble_apply(struct core *core, struct settings *settings, struct err *err
 void assemble_free(struct core *core)
 {
     struct world *world = &core->world;
-    const struct world none = {0};
+    const struct world empty_world = {0};
 
-    free_unused_objects(world, &none);
+    free_unused_objects(world, &empty_world);
     settings_free(world->settings);
     world->settings = NULL;
     world->routers = NULL;

@@ -12,10 +12,10 @@
 #include "supervisord/bundle/server.h"
 #include "supervisord/core/assemble.h"
 #include "supervisord/core/breaker/breakers.h"
-#include "supervisord/core/evidence/store_watch.h"
 #include "supervisord/core/exec_probes.h"
 #include "supervisord/core/gc/coordinator.h"
 #include "supervisord/core/host_watch.h"
+#include "supervisord/core/inputs/store_watch.h"
 #include "supervisord/core/operator.h"
 #include "supervisord/core/other_daemon.h"
 #include "supervisord/core/peers.h"
@@ -25,33 +25,33 @@
 #include "supervisord/settings/allowlist.h"
 #include "supervisord/world/journal.h"
 
-#define TICK_NS       (1 * NS_PER_S)
-#define READY_POLL_NS (20 * NS_PER_MS)
+#define TICK_INTERVAL_NS       (1 * NS_PER_S)
+#define READY_POLL_INTERVAL_NS (20 * NS_PER_MS)
 
 /* Loading, reloading and rederiving the settings. */
 
 /* Output collected with open_memstream(); `text` is NULL if out of memory. */
-struct collected {
+struct memory_stream {
     char *text;
     size_t length;
     FILE *out;
 };
 
-static bool start_collecting(struct collected *collected)
+static bool open_memory_stream(struct memory_stream *memory_stream)
 {
-    collected->out = open_memstream(&collected->text, &collected->length);
-    return collected->out;
+    memory_stream->out = open_memstream(&memory_stream->text, &memory_stream->length);
+    return memory_stream->out;
 }
 
 /* Logs each line as a separate warning, escaping the quotes that would end the log field. */
 static void log_warnings(char *text)
 {
-    char *rest = text, *line, quoted[1024];
+    char *rest = text, *line, quoted_line[1024];
 
     while ((line = strsep(&rest, "\n")))
         if (line[0] != '\0')
             log_warning("the configuration is allowed but unwise", "text=\"%s\"",
-                        log_quote(line, quoted, sizeof(quoted)));
+                        log_quote(line, quoted_line, sizeof(quoted_line)));
 }
 
 /*
@@ -61,9 +61,9 @@ static void log_warnings(char *text)
 static int read_settings(struct core *core, uint32_t text_hash, FILE *errors,
                          struct settings **ret_settings)
 {
-    struct collected warnings = {0};
+    struct memory_stream warnings = {0};
 
-    if (!start_collecting(&warnings))
+    if (!open_memory_stream(&warnings))
         return -ENOMEM;
     int r = facts_read_settings(&core->facts, core->world.settings_path, errors, warnings.out,
                                 ret_settings);
@@ -98,16 +98,16 @@ static int apply_settings(struct core *core, struct settings *settings, struct e
     peers_read_key(core);
     shares_apply(core, monotime_now());
     breakers_apply(core, monotime_now());
-    bundles_apply_settings(core->bundles, core->key_count > 0, monotime_now());
+    bundles_apply_settings(core->bundles, core->heartbeat_key_count > 0, monotime_now());
     evaluate_bundles(core, monotime_now());
     reconcile_run(core, monotime_now());
     reconcile_goals_send_all(core);
-    if (core->settings_changed)
-        core->settings_changed(core->owner);
+    if (core->on_settings_changed)
+        core->on_settings_changed(core->owner);
     return 0;
 }
 
-static void save_errors(struct world_reload *reload, struct collected *errors)
+static void save_errors(struct world_reload *reload, struct memory_stream *errors)
 {
     free(reload->errors);
     reload->errors = errors->text;
@@ -131,13 +131,13 @@ static void record_reload(struct core *core, bool succeeded, struct monotime now
 
 int core_reload(struct core *core, struct monotime now, struct err *err)
 {
-    struct collected errors = {0};
+    struct memory_stream errors = {0};
     struct settings *settings;
 
-    if (!start_collecting(&errors))
+    if (!open_memory_stream(&errors))
         return err_set(err, ENOMEM, "no memory to read the configuration");
     int r = read_settings(core, 0, errors.out, &settings);
-    if (r == 0 && !allowlist_check(settings, core->policy_path, errors.out)) {
+    if (r == 0 && !allowlist_check(settings, core->allowlist_path, errors.out)) {
         settings_free(settings);
         r = -EPERM;
     }
@@ -160,7 +160,7 @@ int core_check(struct core *core, FILE *out)
     if (r < 0)
         return r;
     /* Not an error in the file: only root can allow it, and reloads are refused until then. */
-    (void)allowlist_check(settings, core->policy_path, out);
+    (void)allowlist_check(settings, core->allowlist_path, out);
     settings_free(settings);
     return 0;
 }
@@ -182,12 +182,12 @@ static void log_postponed(struct core *core, const char *reason, struct monotime
 
 void core_rederive_settings(struct core *core, struct monotime now)
 {
-    struct collected errors = {0};
+    struct memory_stream errors = {0};
     struct settings *settings;
     struct err err;
 
     core->settings_stale = false;
-    if (!start_collecting(&errors))
+    if (!open_memory_stream(&errors))
         return;
     const int r = read_settings(core, core->world.settings->text_hash, errors.out, &settings);
     fclose(errors.out);
@@ -221,32 +221,32 @@ static void handle_ready_poll(struct loop_timer *timer, struct monotime now)
 
     for (size_t i = 0; i < core->world.registry_count; i++) {
         const struct world_registry *registry = core->world.registries[i];
-        const struct monotime end = {registry->status.started_ns +
-                                     registry->settings.start_timeout_ns};
+        const struct monotime start_deadline = {registry->status.started_ns +
+                                                registry->settings.start_timeout_ns};
 
         if (registry->status.pid == 0 || registry->settings.ready[0] == '\0' ||
             core->world.registries[i]->ready_pid == registry->status.pid ||
-            monotime_reached(end, now))
+            monotime_reached(start_deadline, now))
             continue;
         probe_set_run_now(core->world.probes, registry->settings.ready, now);
         is_waiting = true;
     }
     if (is_waiting)
-        (void)loop_timer_set(core->loop, timer, monotime_add(now, READY_POLL_NS));
+        (void)loop_timer_set(core->loop, timer, monotime_add(now, READY_POLL_INTERVAL_NS));
 }
 
-static void notify_status(struct core *core)
+static void notify_systemd_status(struct core *core)
 {
     const struct world *world = &core->world;
-    size_t running = 0;
+    size_t running_count = 0;
 
     for (size_t i = 0; i < world->registry_count; i++)
-        running += world->registries[i]->status.state == REGISTRY_RUNNING;
+        running_count += world->registries[i]->status.state == REGISTRY_RUNNING;
     if (world->waiting_for_address)
         service_status(&core->service, "waits: none of the nodes' addresses is on this host");
     else
         service_status(&core->service, "%s, %zu of %zu registries running", world_role(world),
-                       running, world->registry_count);
+                       running_count, world->registry_count);
 }
 
 static void handle_tick(struct loop_timer *timer, struct monotime now)
@@ -263,13 +263,13 @@ static void handle_tick(struct loop_timer *timer, struct monotime now)
     gc_coordinator_tick(core, now);
     other_daemon_poll(core, now);
     saved_rules_poll(&core->world.saved_rules, now);
-    reports_expire(core, now);
+    reports_expire_router_states(core, now);
     core->is_dirty = true; /* The status sent to the other nodes must be refreshed. */
-    notify_status(core);
-    (void)loop_timer_set(core->loop, timer, monotime_add(now, TICK_NS));
+    notify_systemd_status(core);
+    (void)loop_timer_set(core->loop, timer, monotime_add(now, TICK_INTERVAL_NS));
 }
 
-static void handle_pass_end(void *owner, struct monotime now)
+static void handle_loop_iteration_end(void *owner, struct monotime now)
 {
     struct core *core = owner;
 
@@ -282,26 +282,27 @@ static void handle_pass_end(void *owner, struct monotime now)
 
 /* Channels to the other processes. */
 
-static void handle_ready(struct core *core, enum world_process_kind kind, struct monotime now)
+static void handle_channel_ready(struct core *core, enum world_process_kind kind,
+                                 struct monotime now)
 {
     reports_handle_channel(core, kind, true, now);
     core->needs_all_goals[kind] = true;
-    core->are_shares_sent = false;
+    core->are_share_goals_current = false;
 }
 
 static void handle_vrrp_ready(void *owner, struct monotime now)
 {
-    handle_ready(owner, WORLD_VRRP, now);
+    handle_channel_ready(owner, WORLD_VRRP, now);
 }
 
 static void handle_net_ready(void *owner, struct monotime now)
 {
-    handle_ready(owner, WORLD_NET, now);
+    handle_channel_ready(owner, WORLD_NET, now);
 }
 
 static void handle_launcher_ready(void *owner, struct monotime now)
 {
-    handle_ready(owner, WORLD_LAUNCHER, now);
+    handle_channel_ready(owner, WORLD_LAUNCHER, now);
 }
 
 static void handle_vrrp_lost(void *owner, struct monotime now)
@@ -325,38 +326,39 @@ static int open_channels(struct core *core, struct err *err)
         enum world_process_kind kind;
         const char *user;
         struct channel_client_params params;
-    } rows[] = {
+    } channel_specs[] = {
         {WORLD_VRRP,
          PROCESS_VRRP_USER,
          {.path = PROCESS_VRRP_SOCKET,
-          .state_layouts = reports_vrrp_states,
+          .state_layouts = reports_vrrp_message_layouts,
           .received = reports_handle_vrrp,
           .ready = handle_vrrp_ready,
           .lost = handle_vrrp_lost}},
         {WORLD_NET,
          PROCESS_NET_USER,
          {.path = PROCESS_NET_SOCKET,
-          .state_layouts = reports_net_states,
+          .state_layouts = reports_net_message_layouts,
           .received = reports_handle_net,
           .ready = handle_net_ready,
           .lost = handle_net_lost}},
         {WORLD_LAUNCHER,
          PROCESS_LAUNCHER_USER,
          {.path = PROCESS_LAUNCHER_SOCKET,
-          .state_layouts = reports_launcher_states,
+          .state_layouts = reports_launcher_message_layouts,
           .received = reports_handle_launcher,
           .ready = handle_launcher_ready,
           .lost = handle_launcher_lost}},
     };
 
-    for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
-        struct channel_client_params params = rows[i].params;
+    for (size_t i = 0; i < ARRAY_SIZE(channel_specs); i++) {
+        struct channel_client_params params = channel_specs[i].params;
         gid_t group;
-        int r = confine_lookup_user(rows[i].user, &params.server_user, &group, err);
+        int r = confine_lookup_user(channel_specs[i].user, &params.server_user, &group, err);
 
         params.owner = core;
         if (r == 0)
-            r = channel_client_open(core->loop, &params, &core->clients[rows[i].kind], err);
+            r = channel_client_open(core->loop, &params, &core->clients[channel_specs[i].kind],
+                                    err);
         if (r < 0)
             return r;
     }
@@ -432,7 +434,7 @@ int core_open(struct core *core, struct loop *loop, const char *path, FILE *erro
     struct settings *settings;
     struct err err;
 
-    *core = (struct core){.loop = loop, .policy_path = REGISTRY_ALLOWLIST_PATH};
+    *core = (struct core){.loop = loop, .allowlist_path = REGISTRY_ALLOWLIST_PATH};
     init_world(core, path);
     loop_timer_init(&core->recheck_timer, "judge again", handle_recheck, core);
     loop_timer_init(&core->tick_timer, "tick", handle_tick, core);
@@ -455,9 +457,9 @@ int core_open(struct core *core, struct loop *loop, const char *path, FILE *erro
     peers_read_key(core);
     shares_apply(core, core->probing_since);
     breakers_apply(core, core->probing_since);
-    bundles_apply_settings(core->bundles, core->key_count > 0, core->probing_since);
+    bundles_apply_settings(core->bundles, core->heartbeat_key_count > 0, core->probing_since);
     core->is_dirty = true;
-    loop_set_pass_end(loop, handle_pass_end, core);
+    loop_set_pass_end(loop, handle_loop_iteration_end, core);
     service_start(&core->service, loop);
     (void)loop_timer_set(loop, &core->tick_timer, core->probing_since);
     return 0;
@@ -483,9 +485,9 @@ void core_close(struct core *core)
     maint_query_fini(&core->maint_query);
     saved_rules_fini(&core->world.saved_rules);
     assemble_free(core);
-    explicit_bzero(core->keys, sizeof(core->keys));
+    explicit_bzero(core->heartbeat_keys, sizeof(core->heartbeat_keys));
     explicit_bzero(&core->facts, sizeof(core->facts));
-    explicit_bzero(&core->cluster_sent, sizeof(core->cluster_sent));
+    explicit_bzero(&core->sent_cluster_goal, sizeof(core->sent_cluster_goal));
     free(core->world.reload.errors);
     free(core->world.events);
 }

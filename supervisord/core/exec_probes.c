@@ -13,8 +13,8 @@
  * Builds the goal's argv from the program, which is the URL without its scheme, and the probe's
  * arguments.
  */
-static bool make_goal(const struct probe_params *params, uint32_t serial,
-                      struct registry_exec_goal *ret_goal)
+static bool build_exec_goal(const struct probe_params *params, uint32_t serial,
+                            struct registry_exec_goal *ret_goal)
 {
     const char *program = probe_locator_program(params);
     const size_t program_bytes = strlen(program) + 1;
@@ -35,7 +35,7 @@ static int request_run(void *owner, const struct probe_params *params, uint32_t 
 {
     struct registry_exec_goal goal;
 
-    if (!make_goal(params, serial, &goal))
+    if (!build_exec_goal(params, serial, &goal))
         return -EMSGSIZE;
     return launcher_send(owner, &registry_message_exec_goal, &goal);
 }
@@ -50,33 +50,34 @@ int exec_probes_send(struct core *core)
 {
     const struct probe_set *probes = core->world.probes;
     struct registry_exec_goal goal;
-    int sent = 0;
+    int sent_count = 0;
 
     for (size_t i = 0; i < probe_set_count(probes); i++) {
         const struct probe_params *params = &probe_set_state(probes, i)->params;
         const uint32_t serial = probe_set_exec_serial(probes, i);
 
-        if (serial == 0 || !make_goal(params, serial, &goal))
+        if (serial == 0 || !build_exec_goal(params, serial, &goal))
             continue;
         if (channel_client_send_goal(core->clients[WORLD_LAUNCHER], &registry_message_exec_goal,
                                      &goal) < 0)
             return -1;
-        sent++;
+        sent_count++;
     }
-    return sent;
+    return sent_count;
 }
 
 void exec_probes_handle_status(struct core *core, const struct registry_exec_status *status,
                                struct monotime now)
 {
-    static const enum probe_exec_kind kinds[REGISTRY_EXEC_OUTCOMES] = {
+    static const enum probe_exec_kind kind_by_outcome[REGISTRY_EXEC_OUTCOMES] = {
         [REGISTRY_EXEC_OUTCOME_STATUS] = PROBE_EXEC_STATUS,
         [REGISTRY_EXEC_OUTCOME_SIGNAL] = PROBE_EXEC_SIGNAL,
         [REGISTRY_EXEC_OUTCOME_TIMEOUT] = PROBE_EXEC_TIMEOUT,
         [REGISTRY_EXEC_OUTCOME_REFUSED] = PROBE_EXEC_REFUSED,
     };
-    struct probe_exec_result end = {.kind = kinds[status->outcome], .code = status->code};
+    struct probe_exec_result result = {.kind = kind_by_outcome[status->outcome],
+                                       .code = status->code};
 
-    snprintf(end.output, sizeof(end.output), "%.95s", status->output);
-    probe_set_exec_result(core->world.probes, status->name, status->serial, &end, now);
+    snprintf(result.output, sizeof(result.output), "%.95s", status->output);
+    probe_set_exec_result(core->world.probes, status->name, status->serial, &result, now);
 }

@@ -32,15 +32,16 @@ static void add_addresses(const struct vrrp_params *params, char *text, size_t s
     char address[ADDRESS_TEXT_BYTES];
 
     for (size_t i = 0; i < params->address_count; i++) {
-        const size_t used = strlen(text);
+        const size_t used_bytes = strlen(text);
         address_format_host(&params->addresses[i], address);
-        if (used + 1 + strlen(address) >= size_bytes)
+        if (used_bytes + 1 + strlen(address) >= size_bytes)
             return;
-        snprintf(text + used, size_bytes - used, "%s%s", used > 0 ? " " : "", address);
+        snprintf(text + used_bytes, size_bytes - used_bytes, "%s%s", used_bytes > 0 ? " " : "",
+                 address);
     }
 }
 
-static const char *node_name(const struct settings *settings)
+static const char *local_node_name(const struct settings *settings)
 {
     return settings->self == SETTINGS_NO_NODE ? "" : settings->nodes[settings->self].name;
 }
@@ -63,7 +64,7 @@ static void fill_router_fields(const struct world *world, const struct world_rou
                           sizeof(goal->addresses));
     goal->vrid = params->vrid;
     goal->priority = params->priority;
-    snprintf(goal->node, sizeof(goal->node), "%s", node_name(world->settings));
+    snprintf(goal->node, sizeof(goal->node), "%s", local_node_name(world->settings));
     goal->timeout_ns = world->settings->hooks.timeout_ns;
 }
 
@@ -75,8 +76,8 @@ static void set_hook_state(struct registry_hook_goal *goal, const struct hook_st
 }
 
 /* Returns false if the router has no hooks. */
-static bool make_goal(const struct core *core, const struct world_router *router,
-                      struct registry_hook_goal *ret_goal)
+static bool build_router_hook_goal(const struct core *core, const struct world_router *router,
+                                   struct registry_hook_goal *ret_goal)
 {
     const struct settings *settings = core->world.settings;
 
@@ -91,8 +92,9 @@ static bool make_goal(const struct core *core, const struct world_router *router
     return ret_goal->programs_bytes > 0;
 }
 
-static bool make_registry_goal(const struct world *world, const struct world_registry *registry,
-                               struct registry_hook_goal *ret_goal)
+static bool build_registry_hook_goal(const struct world *world,
+                                     const struct world_registry *registry,
+                                     struct registry_hook_goal *ret_goal)
 {
     const struct settings_registry *settings = &registry->settings;
     const struct world_router *router = registry->follows;
@@ -111,9 +113,9 @@ static bool make_registry_goal(const struct world *world, const struct world_reg
 
 /* Returns the number of goals sent (0 or 1), or -1 if the channel is lost. */
 static int send_goal(struct core *core, const struct registry_hook_goal *goal,
-                     struct world_hooks *hooks, bool all)
+                     struct world_hooks *hooks, bool send_all)
 {
-    if (!all && hooks->is_goal_sent && memcmp(goal, &hooks->last_goal, sizeof(*goal)) == 0)
+    if (!send_all && hooks->is_goal_sent && memcmp(goal, &hooks->last_goal, sizeof(*goal)) == 0)
         return 0;
     if (channel_client_send_goal(core->clients[WORLD_LAUNCHER], &registry_message_hook_goal, goal) <
         0)
@@ -123,9 +125,9 @@ static int send_goal(struct core *core, const struct registry_hook_goal *goal,
     return 1;
 }
 
-static int send_registries(struct core *core, bool all)
+static int send_registry_hooks(struct core *core, bool send_all)
 {
-    int sent = 0;
+    int sent_count = 0;
 
     for (size_t i = 0; i < core->world.registry_count; i++) {
         struct world_registry *registry = core->world.registries[i];
@@ -135,21 +137,21 @@ static int send_registries(struct core *core, bool all)
         if (registry->is_reported)
             hook_state_update_registry(&hooks->state, (enum registry_state)registry->status.state,
                                        registry->status.started_ns);
-        const int added = make_registry_goal(&core->world, registry, &goal)
-                              ? send_goal(core, &goal, hooks, all)
-                              : 0;
-        if (added < 0)
+        const int added_count = build_registry_hook_goal(&core->world, registry, &goal)
+                                    ? send_goal(core, &goal, hooks, send_all)
+                                    : 0;
+        if (added_count < 0)
             return -1;
-        sent += added;
+        sent_count += added_count;
     }
-    return sent;
+    return sent_count;
 }
 
-int hooks_send(struct core *core, bool all)
+int hooks_send(struct core *core, bool send_all)
 {
-    int sent = send_registries(core, all);
+    int sent_count = send_registry_hooks(core, send_all);
 
-    for (size_t i = 0; sent >= 0 && i < core->world.router_count; i++) {
+    for (size_t i = 0; sent_count >= 0 && i < core->world.router_count; i++) {
         struct world_router *router = core->world.routers[i];
         struct world_hooks *hooks = &router->hooks;
         struct registry_hook_goal goal;
@@ -158,10 +160,12 @@ int hooks_send(struct core *core, bool all)
             continue; /* Covered by the goal for the first family. */
         hook_state_update_router(&hooks->state, router->status.state, router->status.since_ns,
                                  router->is_decided);
-        const int added = make_goal(core, router, &goal) ? send_goal(core, &goal, hooks, all) : 0;
-        sent = added < 0 ? -1 : sent + added;
+        const int added_count = build_router_hook_goal(core, router, &goal)
+                                    ? send_goal(core, &goal, hooks, send_all)
+                                    : 0;
+        sent_count = added_count < 0 ? -1 : sent_count + added_count;
     }
-    return sent;
+    return sent_count;
 }
 
 /*
@@ -184,10 +188,10 @@ void hooks_handle_status(struct core *core, const struct registry_hook_status *s
     const struct journal_entry entry = {
         status->is_registry ? WORLD_EVENT_REGISTRY : WORLD_EVENT_ROUTER, LOG_LEVEL_WARNING,
         status->name, "", registry_message_hook_name(status->state)};
-    struct registry_hook_status *stored = find_hook_status(&core->world, status);
+    struct registry_hook_status *stored_status = find_hook_status(&core->world, status);
 
-    if (stored && status->failures > stored->failures)
+    if (stored_status && status->failures > stored_status->failures)
         journal_add(&core->world, now, &entry, "a hook failed: %s", status->last_error);
-    if (stored)
-        *stored = *status;
+    if (stored_status)
+        *stored_status = *status;
 }

@@ -16,7 +16,7 @@ struct core;
  * Adds the changed hook goals, or `all` of them, to the launcher's goal set. Returns their number,
  * or -1 if the channel is lost.
  */
-int hooks_send(struct core *core, bool all);
+int hooks_send(struct core *core, bool send_all);
 
 /* Handles the launcher's report on the hooks of a virtual router or registry. */
 void hooks_handle_status(struct core *core, const struct registry_hook_status *status,

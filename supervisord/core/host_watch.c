@@ -3,24 +3,24 @@
 
 #include "supervisord/settings/networks.h"
 
-#define SETTLE_NS (50 * NS_PER_MS)
+#define SCAN_DELAY_NS (50 * NS_PER_MS)
 
-static bool has_changed(const struct settings *settings)
+static bool have_networks_changed(const struct settings *settings)
 {
     struct networks *networks;
     struct err err;
 
     if (networks_new(&networks, &err) < 0)
         return false; /* Retried at the next change or tick. */
-    const bool has_changed = networks_exclude_vips(networks, settings) == 0 &&
-                             networks_hash(networks) != settings->host_hash;
+    const bool is_different = networks_exclude_vips(networks, settings) == 0 &&
+                              networks_hash(networks) != settings->host_hash;
     networks_free(networks);
-    return has_changed;
+    return is_different;
 }
 
 static void scan_networks(struct core *core)
 {
-    core->settings_stale |= has_changed(core->world.settings);
+    core->settings_stale |= have_networks_changed(core->world.settings);
 }
 
 static void handle_scan_timer(struct loop_timer *timer, struct monotime now)
@@ -41,7 +41,7 @@ void host_watch_close(struct core *core)
 
 void host_watch_schedule_scan(struct core *core, struct monotime now)
 {
-    (void)loop_timer_set(core->loop, &core->network_scan_timer, monotime_add(now, SETTLE_NS));
+    (void)loop_timer_set(core->loop, &core->network_scan_timer, monotime_add(now, SCAN_DELAY_NS));
 }
 
 void host_watch_tick(struct core *core)

@@ -7,7 +7,7 @@
 #include "base/wall_clock.h"
 #include "supervisord/world/journal.h"
 
-static void handle_saved(void *owner, int result, struct monotime now)
+static void handle_save_result(void *owner, int result, struct monotime now)
 {
     struct core *core = owner;
     const struct journal_entry entry = {WORLD_EVENT_OPERATOR, LOG_LEVEL_ERR, "", "", "not kept"};
@@ -39,7 +39,7 @@ void core_operator_open(struct core *core, const char *path)
     if (!path)
         return;
     operator_save_init(&core->operator_save, core->loop, path);
-    core->operator_save.done = handle_saved;
+    core->operator_save.on_done = handle_save_result;
     core->operator_save.owner = core;
     world->operator_state_lost = operator_save_read(path, &world->operator, & err) < 0;
     if (world->operator_state_lost)
@@ -53,11 +53,12 @@ void core_operator_open(struct core *core, const char *path)
 void core_operator_tick(struct core *core, int64_t wall_ns, struct monotime now)
 {
     struct operator_state *state = &core->world.operator;
-    const int64_t ahead_ns = wall_ns - now.ns, jump_ns = ahead_ns - core->wall_ahead_ns;
+    const int64_t wall_offset_ns = wall_ns - now.ns,
+                  jump_ns = wall_offset_ns - core->wall_clock_offset_ns;
     const bool clock_was_set =
-        core->wall_ahead_ns != 0 && (jump_ns >= NS_PER_S || jump_ns <= -NS_PER_S);
+        core->wall_clock_offset_ns != 0 && (jump_ns >= NS_PER_S || jump_ns <= -NS_PER_S);
 
-    core->wall_ahead_ns = ahead_ns;
+    core->wall_clock_offset_ns = wall_offset_ns;
     if (!clock_was_set || !operator_is_paused(state, wall_ns - jump_ns) ||
         state->paused_until_wall_ns == OPERATOR_FOREVER)
         return;
@@ -78,7 +79,7 @@ void core_operator_set_mode(struct core *core, enum operator_mode mode, uid_t ui
                                         operator_mode_name(state->mode), operator_mode_name(mode)};
 
     core->world.operator_forced = flags & CORE_OPERATOR_FORCED;
-    state->mode_is_transient = (flags & CORE_OPERATOR_ONCE) && mode != OPERATOR_READY;
+    state->mode_is_transient = (flags & CORE_OPERATOR_UNTIL_RESTART) && mode != OPERATOR_READY;
     state->mode = mode;
     state->mode_wall_ns = wall_clock_ns();
     state->mode_uid = uid;
@@ -135,8 +136,8 @@ static void log_and_save(struct core *core, const char *name, const char *action
     save_overrides(core, now);
 }
 
-int core_operator_set_run(struct core *core, const char *name, enum operator_run run, uid_t uid,
-                          struct err *err)
+int core_operator_set_run_override(struct core *core, const char *name, enum operator_run run,
+                                   uid_t uid, struct err *err)
 {
     struct operator_registry *registry = get_registry_override(core, name, uid, err);
 
@@ -147,8 +148,8 @@ int core_operator_set_run(struct core *core, const char *name, enum operator_run
     return 0;
 }
 
-int core_operator_set_write(struct core *core, const char *name, enum operator_write write,
-                            uid_t uid, struct err *err)
+int core_operator_set_write_override(struct core *core, const char *name, enum operator_write write,
+                                     uid_t uid, struct err *err)
 {
     static const char *const action_names[] = {"as the store is", "readonly", "readwrite"};
     struct operator_registry *registry = get_registry_override(core, name, uid, err);
@@ -198,7 +199,7 @@ void core_operator_clear_failures(struct core *core, const char *name, uid_t uid
     core->is_dirty = true;
 }
 
-void core_operator_clear_write(struct core *core, const char *name, struct monotime now)
+void core_operator_clear_write_override(struct core *core, const char *name, struct monotime now)
 {
     struct operator_registry *registry = operator_add_registry(&core->world.operator, name);
 
@@ -209,7 +210,7 @@ void core_operator_clear_write(struct core *core, const char *name, struct monot
     save_overrides(core, now);
 }
 
-int core_operator_restart(struct core *core, const char *name, struct err *err)
+int core_operator_restart_registry(struct core *core, const char *name, struct err *err)
 {
     const struct journal_entry entry = {WORLD_EVENT_REGISTRY, LOG_LEVEL_INFO, name, "",
                                         "restarted"};

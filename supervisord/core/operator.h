@@ -11,8 +11,8 @@
 #include "supervisord/core/state/state.h"
 
 enum core_operator_flags {
-    CORE_OPERATOR_ONCE = 1 << 0,   /* The mode lasts only until reghad restarts. */
-    CORE_OPERATOR_FORCED = 1 << 1, /* Apply the mode even if no node takes over. */
+    CORE_OPERATOR_UNTIL_RESTART = 1 << 0, /* The mode lasts only until reghad restarts. */
+    CORE_OPERATOR_FORCED = 1 << 1,        /* Apply the mode even if no node takes over. */
 };
 
 /*
@@ -35,10 +35,10 @@ void core_operator_set_mode(struct core *core, enum operator_mode mode, uid_t ui
 void core_operator_pause(struct core *core, int64_t until_wall_ns, uid_t uid, struct monotime now);
 
 /* These return -ENOENT if there is no such registry or too many registries have overrides. */
-int core_operator_set_run(struct core *core, const char *name, enum operator_run run, uid_t uid,
-                          struct err *err);
-int core_operator_set_write(struct core *core, const char *name, enum operator_write write,
-                            uid_t uid, struct err *err);
+int core_operator_set_run_override(struct core *core, const char *name, enum operator_run run,
+                                   uid_t uid, struct err *err);
+int core_operator_set_write_override(struct core *core, const char *name, enum operator_write write,
+                                     uid_t uid, struct err *err);
 
 /*
  * Enables or disables probe `name`. Returns -ENOENT if it does not exist, or -ENOSPC if too many
@@ -48,7 +48,7 @@ int core_operator_enable_probe(struct core *core, const char *name, bool enabled
                                struct err *err);
 
 /* Restarts registry `name` and clears its failures. Returns -ENOENT if it does not exist. */
-int core_operator_restart(struct core *core, const char *name, struct err *err);
+int core_operator_restart_registry(struct core *core, const char *name, struct err *err);
 
 /*
  * Clears the recorded failures of registry `name` on this node, or of all registries if `name` is
@@ -57,6 +57,6 @@ int core_operator_restart(struct core *core, const char *name, struct err *err);
 void core_operator_clear_failures(struct core *core, const char *name, uid_t uid);
 
 /* Removes a registry's write override once it has served its purpose. */
-void core_operator_clear_write(struct core *core, const char *name, struct monotime now);
+void core_operator_clear_write_override(struct core *core, const char *name, struct monotime now);
 
 #endif

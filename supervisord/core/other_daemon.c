@@ -5,41 +5,43 @@
 
 #include "supervisord/world/journal.h"
 
-#define VRIDS_BYTES 160
+#define VRID_LIST_BYTES 160
 
 /* Lists our VRIDs that the other daemon uses, for example "51 52". */
-static const char *list_used_vrids(const struct world *world, char text[VRIDS_BYTES])
+static const char *list_used_vrids(const struct world *world, char text[VRID_LIST_BYTES])
 {
-    size_t used = 0;
-    uint8_t last = 0;
+    size_t used_bytes = 0;
+    uint8_t previous_vrid = 0;
 
     text[0] = '\0';
-    for (size_t i = 0; i < world->router_count && used + 8 < VRIDS_BYTES; i++) {
+    for (size_t i = 0; i < world->router_count && used_bytes + 8 < VRID_LIST_BYTES; i++) {
         const struct vrrp_params *const params = &world->routers[i]->settings.params;
-        if (params->vrid == last || !import_other_daemon_uses_vrid(&world->other_daemon, params))
+        if (params->vrid == previous_vrid ||
+            !import_other_daemon_uses_vrid(&world->other_daemon, params))
             continue;
-        last = params->vrid; /* Both families have the same VRID; list it once. */
-        used += (size_t)snprintf(text + used, VRIDS_BYTES - used, "%s%u", used > 0 ? " " : "",
-                                 params->vrid);
+        previous_vrid = params->vrid; /* Both families have the same VRID; list it once. */
+        used_bytes += (size_t)snprintf(text + used_bytes, VRID_LIST_BYTES - used_bytes, "%s%u",
+                                       used_bytes > 0 ? " " : "", params->vrid);
     }
     return text;
 }
 
 void other_daemon_poll(struct core *core, struct monotime now)
 {
-    const struct import_other_daemon *const other = &core->world.other_daemon;
-    char vrids[VRIDS_BYTES];
+    const struct import_other_daemon *const other_daemon = &core->world.other_daemon;
+    char vrids[VRID_LIST_BYTES];
 
     if (!import_other_daemon_poll(&core->world.other_daemon))
         return;
     const char *const used_vrids = list_used_vrids(&core->world, vrids);
     const struct journal_entry entry = {
-        WORLD_EVENT_PROCESS, other->is_running ? LOG_LEVEL_WARNING : LOG_LEVEL_INFO, "keepalived",
-        other->is_running ? "" : "runs here", other->is_running ? "runs here" : "gone"};
+        WORLD_EVENT_PROCESS, other_daemon->is_running ? LOG_LEVEL_WARNING : LOG_LEVEL_INFO,
+        "keepalived", other_daemon->is_running ? "" : "runs here",
+        other_daemon->is_running ? "runs here" : "gone"};
 
-    if (!other->is_running)
+    if (!other_daemon->is_running)
         journal_add(&core->world, now, &entry, "its VRIDs are free for regha");
-    else if (!other->has_vrids)
+    else if (!other_daemon->has_vrids)
         journal_add(&core->world, now, &entry,
                     "another VRRP daemon, and " IMPORT_KEEPALIVED_CONF
                     " cannot be read: if it holds a VRID of ours, two nodes are Active");

@@ -7,7 +7,7 @@
 #include <sodium.h>
 
 #include "supervisord/core/breaker/breakers.h"
-#include "supervisord/core/evidence/store_watch.h"
+#include "supervisord/core/inputs/store_watch.h"
 #include "supervisord/core/sources.h"
 #include "supervisord/policy/role_store.h"
 #include "supervisord/settings/host.h"
@@ -15,10 +15,10 @@
 #include "supervisord/world/leader.h"
 
 /* Subkey ID for crypto_kdf. ID 1 is the registries' secret. */
-#define FRAMES_SUBKEY       2
-#define FRAMES_CONTEXT      "frames.."
-#define SHORT_DIGEST_LENGTH 12
-#define RESEND_NS           NS_PER_S
+#define HEARTBEAT_SUBKEY_ID       2
+#define HEARTBEAT_KDF_CONTEXT     "frames.."
+#define SHORT_DIGEST_LENGTH       12
+#define STATUS_RESEND_INTERVAL_NS NS_PER_S
 #define DRIFT_GRACE_NS                                                                             \
     (3 *                                                                                           \
      NS_PER_S) /* Grace period for drift: a starting node learns its own digest and ours with some delay. */
@@ -52,11 +52,12 @@ static void add_key(struct core *core, const char *path, bool already_logged,
 static void derive_keys(struct core *core, const struct cluster_keys *keys)
 {
     /* Also wipes an old key that is no longer in use. */
-    explicit_bzero(core->keys, sizeof(core->keys));
-    core->key_count = keys->count;
+    explicit_bzero(core->heartbeat_keys, sizeof(core->heartbeat_keys));
+    core->heartbeat_key_count = keys->count;
     for (size_t i = 0; i < keys->count; i++)
-        (void)crypto_kdf_derive_from_key(core->keys[i].bytes, sizeof(core->keys[i].bytes),
-                                         FRAMES_SUBKEY, FRAMES_CONTEXT, keys->keys[i]);
+        (void)crypto_kdf_derive_from_key(core->heartbeat_keys[i].bytes,
+                                         sizeof(core->heartbeat_keys[i].bytes), HEARTBEAT_SUBKEY_ID,
+                                         HEARTBEAT_KDF_CONTEXT, keys->keys[i]);
 }
 
 void peers_read_key(struct core *core)
@@ -90,18 +91,19 @@ static void collect_registries(const struct core *core, struct peer_status *stat
     const struct world *world = &core->world;
 
     for (size_t i = 0; i < world->registry_count; i++) {
-        const struct registry_status *local = &world->registries[i]->status;
+        const struct registry_status *local_status = &world->registries[i]->status;
         struct peer_status_registry *registry = &status->registries[status->registry_count++];
 
         registry->name_hash = peer_status_hash_name(world->registries[i]->settings.params.name);
-        memcpy(registry->digest, local->captured_digest, sizeof(registry->digest) - 1);
-        registry->state = local->state;
+        memcpy(registry->digest, local_status->captured_digest, sizeof(registry->digest) - 1);
+        registry->state = local_status->state;
         registry->failed_age_ns = age_ns(core->world.registries[i]->failed_at, now);
         if (world->registries[i]->settings.ready[0] != '\0'
-                ? local->pid != 0 && core->world.registries[i]->ready_pid == local->pid
-                : local->state == REGISTRY_RUNNING)
+                ? local_status->pid != 0 &&
+                      core->world.registries[i]->ready_pid == local_status->pid
+                : local_status->state == REGISTRY_RUNNING)
             registry->flags |= PEER_STATUS_READY;
-        if (local->readonly)
+        if (local_status->readonly)
             registry->flags |= PEER_STATUS_READONLY;
         if (operator_has_stopped(&world->operator, world->registries[i]->settings.params.name))
             registry->flags |= PEER_STATUS_STOPPED;
@@ -127,7 +129,7 @@ static void collect_probes(const struct probe_set *probes, struct peer_status *s
     }
 }
 
-static uint32_t hash_of(const struct world *world, int node)
+static uint32_t hash_node_name(const struct world *world, int node)
 {
     return node >= 0 && (size_t)node < world->node_count
                ? peer_status_hash_name(world->nodes[node]->settings.name)
@@ -138,7 +140,7 @@ static uint32_t hash_of(const struct world *world, int node)
  * Whether the router can take addresses. Without a link or regha-net it cannot, however healthy the
  * node is.
  */
-static bool can_hold(const struct world_router *router)
+static bool can_add_addresses(const struct world_router *router)
 {
     return router->is_reported && router->status.kernel_ready &&
            router->status.state != VRRP_INITIALIZE;
@@ -152,14 +154,14 @@ static void collect_routers(const struct world *world, struct peer_status *statu
         const struct handover *handover = &router->handover;
         struct peer_status_router *entry = &status->routers[world_leader_number(router)];
 
-        if (router->eligible && can_hold(router))
+        if (router->eligible && can_add_addresses(router))
             entry->flags |= PEER_STATUS_ELIGIBLE;
         if (handover->phase >= HANDOVER_PREPARING && handover->phase <= HANDOVER_RELEASING)
-            entry->successor_hash = hash_of(world, handover->successor);
+            entry->successor_hash = hash_node_name(world, handover->successor);
         if (handover->is_forced && entry->successor_hash != 0)
             entry->flags |= PEER_STATUS_FORCED;
         if (handover->phase == HANDOVER_REVERTING && handover->requests_return)
-            entry->successor_hash = hash_of(world, world->settings->self);
+            entry->successor_hash = hash_node_name(world, world->settings->self);
     }
 }
 
@@ -167,7 +169,7 @@ static void collect_shares(const struct core *core, struct peer_status *status)
 {
     const struct world *world = &core->world;
 
-    status->shares_pending = !core->any_share_sent;
+    status->shares_pending = !core->has_sent_share_goals;
     for (size_t i = 0; i < world->share_count; i++) {
         const struct peer_status_share *report =
             &world->shares[i].nodes[world->settings->self].report;
@@ -216,7 +218,8 @@ static struct monotime local_failure_start(const struct probe_set *probes, uint3
     return dependent_failure;
 }
 
-static struct monotime previous_contradiction(const struct world_node *node, uint32_t name_hash)
+static struct monotime previous_contradiction_start(const struct world_node *node,
+                                                    uint32_t name_hash)
 {
     for (size_t i = 0; i < node->status.probe_count; i++)
         if (node->status.probes[i].name_hash == name_hash)
@@ -228,25 +231,27 @@ static struct monotime previous_contradiction(const struct world_node *node, uin
  * Tracks since when each of the node's probes has succeeded without interruption while our probe of
  * the same name fails.
  */
-static void update_contradictions(const struct probe_set *ours, struct world_node *node,
-                                  const struct peer_status *status, bool had_gap,
+static void update_contradictions(const struct probe_set *local_probes, struct world_node *node,
+                                  const struct peer_status *status, bool had_status_gap,
                                   struct monotime now)
 {
-    struct monotime since[PEER_STATUS_PROBES_MAX] = {{0}};
+    struct monotime contradicts_since[PEER_STATUS_PROBES_MAX] = {{0}};
 
     for (size_t i = 0; i < status->probe_count; i++) {
-        const struct peer_status_probe *theirs = &status->probes[i];
-        const struct monotime started = monotime_add(node->status_at, -theirs->success_age_ns);
+        const struct peer_status_probe *peer_probe = &status->probes[i];
+        const struct monotime peer_success_started =
+            monotime_add(node->status_at, -peer_probe->success_age_ns);
 
-        if (!peer_status_probe_succeeds(theirs) ||
-            !role_store_contradicts(started, local_failure_start(ours, theirs->name_hash)))
+        if (!peer_status_probe_succeeds(peer_probe) ||
+            !role_store_contradicts(peer_success_started,
+                                    local_failure_start(local_probes, peer_probe->name_hash)))
             continue;
-        if (!had_gap)
-            since[i] = previous_contradiction(node, theirs->name_hash);
-        if (since[i].ns == 0)
-            since[i] = now;
+        if (!had_status_gap)
+            contradicts_since[i] = previous_contradiction_start(node, peer_probe->name_hash);
+        if (contradicts_since[i].ns == 0)
+            contradicts_since[i] = now;
     }
-    memcpy(node->contradicts_since, since, sizeof(since));
+    memcpy(node->contradicts_since, contradicts_since, sizeof(contradicts_since));
 }
 
 static void store_status(struct world_node *node, const struct peer_status *status)
@@ -267,23 +272,24 @@ static void store_status(struct world_node *node, const struct peer_status *stat
  * receivers date them by the serial, so they are resent only once per second, or when a failure
  * begins or ends.
  */
-static bool needs_resend(const struct peer_status *status, const struct peer_status *sent,
+static bool needs_resend(const struct peer_status *status, const struct peer_status *sent_status,
                          struct monotime sent_at, struct monotime now)
 {
-    struct peer_status a = *status, b = *sent;
+    struct peer_status masked_status = *status, masked_sent = *sent_status;
 
-    if (sent_at.ns == 0 || monotime_since(sent_at, now) >= RESEND_NS)
+    if (sent_at.ns == 0 || monotime_since(sent_at, now) >= STATUS_RESEND_INTERVAL_NS)
         return true;
     for (size_t i = 0; i < PEER_STATUS_REGISTRIES_MAX; i++)
-        a.registries[i].failed_age_ns = b.registries[i].failed_age_ns = 0;
+        masked_status.registries[i].failed_age_ns = masked_sent.registries[i].failed_age_ns = 0;
     for (size_t i = 0; i < PEER_STATUS_PROBES_MAX; i++) {
-        a.probes[i].success_age_ns = b.probes[i].success_age_ns = 0;
-        a.probes[i].failure_age_ns = a.probes[i].failure_age_ns < 0 ? -1 : 0;
-        b.probes[i].failure_age_ns = b.probes[i].failure_age_ns < 0 ? -1 : 0;
+        masked_status.probes[i].success_age_ns = masked_sent.probes[i].success_age_ns = 0;
+        masked_status.probes[i].failure_age_ns =
+            masked_status.probes[i].failure_age_ns < 0 ? -1 : 0;
+        masked_sent.probes[i].failure_age_ns = masked_sent.probes[i].failure_age_ns < 0 ? -1 : 0;
     }
-    a.serial = b.serial;
-    a.wall_clock_s = b.wall_clock_s;
-    return memcmp(&a, &b, sizeof(a)) != 0;
+    masked_status.serial = masked_sent.serial;
+    masked_status.wall_clock_s = masked_sent.wall_clock_s;
+    return memcmp(&masked_status, &masked_sent, sizeof(masked_status)) != 0;
 }
 
 static void refresh_status(struct core *core, struct monotime now)
@@ -291,25 +297,25 @@ static void refresh_status(struct core *core, struct monotime now)
     struct peer_status status;
 
     collect_status(core, &status, now);
-    if (!needs_resend(&status, &core->status, core->status_at, now))
+    if (!needs_resend(&status, &core->sent_status, core->status_sent_at, now))
         return;
-    status.serial = core->status.serial + 1;
-    core->status = status;
-    core->status_at = now;
+    status.serial = core->sent_status.serial + 1;
+    core->sent_status = status;
+    core->status_sent_at = now;
 }
 
 bool peers_build_goal(struct core *core, struct vrrp_cluster_goal *ret_goal, struct monotime now)
 {
     const struct settings *settings = core->world.settings;
 
-    if (core->key_count == 0 || settings->self == SETTINGS_NO_NODE)
+    if (core->heartbeat_key_count == 0 || settings->self == SETTINGS_NO_NODE)
         return false;
     memset(ret_goal, 0, sizeof(*ret_goal)); /* The goal is compared with memcmp(). */
     ret_goal->self = (uint8_t)settings->self;
     ret_goal->port = (uint16_t)settings->cluster.port;
     ret_goal->heartbeat_ns = settings->cluster.heartbeat_ns;
-    ret_goal->key_count = (uint8_t)core->key_count;
-    memcpy(ret_goal->keys, core->keys, sizeof(ret_goal->keys));
+    ret_goal->key_count = (uint8_t)core->heartbeat_key_count;
+    memcpy(ret_goal->keys, core->heartbeat_keys, sizeof(ret_goal->keys));
     for (size_t i = 0; i < settings->node_count && i < VRRP_CLUSTER_NODES; i++) {
         struct vrrp_cluster_node *node = &ret_goal->nodes[ret_goal->node_count++];
         snprintf(node->name, sizeof(node->name), "%s", settings->nodes[i].name);
@@ -318,18 +324,19 @@ bool peers_build_goal(struct core *core, struct vrrp_cluster_goal *ret_goal, str
     }
     refresh_status(core, now);
     ret_goal->blob_bytes =
-        (uint16_t)peer_status_encode(&core->status, ret_goal->blob, sizeof(ret_goal->blob));
+        (uint16_t)peer_status_encode(&core->sent_status, ret_goal->blob, sizeof(ret_goal->blob));
     return true;
 }
 
 /* A node's role is the state of its first virtual router. */
-static uint8_t role_of(const struct core *core, const struct vrrp_peer_state *state)
+static uint8_t get_peer_role(const struct core *core, const struct vrrp_peer_state *state)
 {
-    const struct vrrp_params *first =
+    const struct vrrp_params *first_router =
         core->world.router_count > 0 ? &core->world.routers[0]->settings.params : NULL;
 
-    for (size_t i = 0; first && i < state->router_count; i++)
-        if (state->routers[i].vrid == first->vrid && state->routers[i].family == first->family)
+    for (size_t i = 0; first_router && i < state->router_count; i++)
+        if (state->routers[i].vrid == first_router->vrid &&
+            state->routers[i].family == first_router->family)
             return state->routers[i].state;
     return VRRP_INITIALIZE;
 }
@@ -368,16 +375,16 @@ void peers_handle_state(struct core *core, const struct vrrp_peer_state *state, 
     if (node->self)
         return;
     breakers_handle_peer_state(core, state, now);
-    const bool changed = node->reachable != state->reachable;
+    const bool reachability_changed = node->reachable != state->reachable;
     const bool was_fresh = world_node_is_fresh(node, now);
     node->reachable = state->reachable;
     node->leaving = state->leaving;
     node->last_seen = (struct monotime){state->seen_ns};
     node->since = (struct monotime){state->since_ns};
-    node->role = role_of(core, state);
-    if (changed && (node->reachable || state->seen_ns != 0))
+    node->role = get_peer_role(core, state);
+    if (reachability_changed && (node->reachable || state->seen_ns != 0))
         log_reachability(core, node, state->leaving, now);
-    core->is_dirty |= changed || node->is_overdue != (state->missed_ns != 0);
+    core->is_dirty |= reachability_changed || node->is_overdue != (state->missed_ns != 0);
     node->is_overdue = state->missed_ns != 0;
     /* While the node's reghad is down, its heartbeats carry no status. */
     if (!peer_status_decode(state->blob, state->blob_bytes, &status))
@@ -394,7 +401,7 @@ void peers_handle_state(struct core *core, const struct vrrp_peer_state *state, 
     store_status(node, &status);
 }
 
-static void fill_self(struct core *core, struct world_node *node, struct monotime now)
+static void update_local_node(struct core *core, struct world_node *node, struct monotime now)
 {
     const struct world *world = &core->world;
     struct peer_status status;
@@ -433,14 +440,14 @@ static void describe_drift(const struct world *world, size_t i, char *descriptio
     }
     for (size_t peer = 0; peer < world->node_count; peer++) {
         const struct world_node *node = world->nodes[peer];
-        const struct peer_status_registry *theirs =
+        const struct peer_status_registry *peer_registry =
             peer_status_registry(&node->status, world->registries[i]->settings.params.name);
 
-        if (node->self || !node->reachable || !theirs ||
-            !peer_status_digest_differs(theirs, status->captured_digest))
+        if (node->self || !node->reachable || !peer_registry ||
+            !peer_status_digest_differs(peer_registry, status->captured_digest))
             continue;
         snprintf(description, size_bytes, "%s has %s, here is %.*s", node->settings.name,
-                 theirs->digest, SHORT_DIGEST_LENGTH, status->captured_digest);
+                 peer_registry->digest, SHORT_DIGEST_LENGTH, status->captured_digest);
         return;
     }
 }
@@ -449,7 +456,7 @@ static void describe_drift(const struct world *world, size_t i, char *descriptio
 static struct monotime update_drift(struct world *world, size_t i, struct monotime now)
 {
     struct world_registry *registry = world->registries[i];
-    const bool before = registry->drifted;
+    const bool was_drifted = registry->drifted;
     const struct journal_entry entry = {WORLD_EVENT_REGISTRY, LOG_LEVEL_WARNING,
                                         registry->settings.params.name, "", "drifted"};
     char description[sizeof(registry->drift)];
@@ -459,14 +466,14 @@ static struct monotime update_drift(struct world *world, size_t i, struct monoti
         registry->differs_since.ns = 0;
     else if (registry->differs_since.ns == 0)
         registry->differs_since = now;
-    const struct monotime due = monotime_add(registry->differs_since, DRIFT_GRACE_NS);
-    registry->drifted = description[0] != '\0' && monotime_reached(due, now);
+    const struct monotime grace_end = monotime_add(registry->differs_since, DRIFT_GRACE_NS);
+    registry->drifted = description[0] != '\0' && monotime_reached(grace_end, now);
     memset(registry->drift, 0, sizeof(registry->drift));
     if (registry->drifted)
         memcpy(registry->drift, description, sizeof(description));
-    if (registry->drifted && !before)
+    if (registry->drifted && !was_drifted)
         journal_add(world, now, &entry, "%s", registry->drift);
-    return description[0] != '\0' && !registry->drifted ? due : MONOTIME_NEVER;
+    return description[0] != '\0' && !registry->drifted ? grace_end : MONOTIME_NEVER;
 }
 
 struct monotime peers_check_drift(struct core *core, struct monotime now)
@@ -476,7 +483,7 @@ struct monotime peers_check_drift(struct core *core, struct monotime now)
 
     for (size_t i = 0; i < world->node_count; i++)
         if (world->nodes[i]->self)
-            fill_self(core, world->nodes[i], now);
+            update_local_node(core, world->nodes[i], now);
     for (size_t i = 0; i < world->registry_count; i++)
         next_check = monotime_earlier(next_check, update_drift(world, i, now));
     return next_check;

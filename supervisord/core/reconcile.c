@@ -7,12 +7,12 @@
 #include "base/macro.h"
 #include "supervisord/bundle/bundles.h"
 #include "supervisord/console/format/display.h"
-#include "supervisord/core/evidence/gather.h"
 #include "supervisord/core/exec_probes.h"
 #include "supervisord/core/handover/handover.h"
 #include "supervisord/core/handover/holds.h"
 #include "supervisord/core/handover/preempt.h"
 #include "supervisord/core/hooks.h"
+#include "supervisord/core/inputs/gather.h"
 #include "supervisord/core/operator.h"
 #include "supervisord/core/peers.h"
 #include "supervisord/core/share/shares.h"
@@ -30,7 +30,8 @@
  * With `yield`, the addresses are removed before the resignation, so that the successor finds them
  * free.
  */
-static struct vrrp_goal router_goal(const struct core *core, const struct world_router *router)
+static struct vrrp_goal build_router_goal(const struct core *core,
+                                          const struct world_router *router)
 {
     const struct role_verdict *verdict = &router->verdict;
     struct vrrp_goal goal = {
@@ -42,49 +43,51 @@ static struct vrrp_goal router_goal(const struct core *core, const struct world_
         .orphan_grace_ns = core->world.settings->policy.orphan_grace_ns,
     };
 
-    goal.params.preempt = goal.params.preempt && core_preempt_by_election(core, router);
+    goal.params.preempt = goal.params.preempt && core_preempt_uses_vrrp_election(core, router);
     sources_update_peers(&core->world, &goal.params);
     return goal;
 }
 
 /* Returns whether a goal was sent. */
-static bool send_cluster(struct core *core, bool all, struct monotime now)
+static bool send_cluster_goal(struct core *core, bool send_all, struct monotime now)
 {
     struct vrrp_cluster_goal goal;
 
     if (!peers_build_goal(core, &goal, now) ||
-        (!all && core->is_cluster_sent && memcmp(&goal, &core->cluster_sent, sizeof(goal)) == 0) ||
+        (!send_all && core->is_cluster_goal_sent &&
+         memcmp(&goal, &core->sent_cluster_goal, sizeof(goal)) == 0) ||
         channel_client_send_goal(core->clients[WORLD_VRRP], &vrrp_message_cluster, &goal) < 0)
         return false;
-    core->cluster_sent = goal;
-    core->is_cluster_sent = true;
+    core->sent_cluster_goal = goal;
+    core->is_cluster_goal_sent = true;
     return true;
 }
 
 /* memcmp() also compares padding, but sending a goal needlessly is harmless. */
-static void send_routers(struct core *core, bool all, struct monotime now)
+static void send_router_goals(struct core *core, bool send_all, struct monotime now)
 {
     struct channel_client *client = core->clients[WORLD_VRRP];
-    size_t sent = 0;
+    size_t sent_count = 0;
 
     if (!channel_client_is_ready(client))
         return;
-    sent += send_cluster(core, all, now);
+    sent_count += send_cluster_goal(core, send_all, now);
     for (size_t i = 0; i < core->world.router_count; i++) {
         struct world_router *router = core->world.routers[i];
-        const struct vrrp_goal goal = router_goal(core, router);
+        const struct vrrp_goal goal = build_router_goal(core, router);
 
         if (router->settings.interface_missing ||
-            (!all && router->is_goal_sent && memcmp(&goal, &router->last_goal, sizeof(goal)) == 0))
+            (!send_all && router->is_goal_sent &&
+             memcmp(&goal, &router->last_goal, sizeof(goal)) == 0))
             continue;
         if (channel_client_send_goal(client, &vrrp_message_goal, &goal) < 0)
             return; /* The channel is lost; everything is sent again after reconnecting. */
         router->last_goal = goal;
         router->is_goal_sent = true;
-        sent++;
+        sent_count++;
     }
-    if (sent > 0 || all)
-        (void)channel_client_commit(client, !all);
+    if (sent_count > 0 || send_all)
+        (void)channel_client_commit(client, !send_all);
 }
 
 /*
@@ -92,11 +95,11 @@ static void send_routers(struct core *core, bool all, struct monotime now)
  * set. The bundle's content is sent too, unless the launcher has captured an identical one from the
  * local files.
  */
-static void send_registries(struct core *core, bool all, struct monotime now)
+static void send_registry_goals(struct core *core, bool send_all, struct monotime now)
 {
     struct channel_client *client = core->clients[WORLD_LAUNCHER];
-    bool is_postponed = false;
-    size_t sent = 0;
+    bool is_restart_postponed = false;
+    size_t sent_count = 0;
 
     if (!channel_client_is_ready(client))
         return;
@@ -105,48 +108,48 @@ static void send_registries(struct core *core, bool all, struct monotime now)
         struct registry_goal goal = {
             .params = registry->settings.params,
             .run = registry->should_run,
-            .restart_serial = all ? registry->sent.restart_serial : registry->restart_serial,
+            .restart_serial = send_all ? registry->sent.restart_serial : registry->restart_serial,
             .readonly = registry->readonly,
             .no_purging = registry->no_purging,
             .no_cache = registry->settings.no_cache,
         };
 
-        is_postponed |= goal.restart_serial != registry->restart_serial;
+        is_restart_postponed |= goal.restart_serial != registry->restart_serial;
         memcpy(goal.bundle, registry->bundle.digest, sizeof(goal.bundle));
-        if (all || !registry->is_sent || strcmp(goal.bundle, registry->sent.bundle) != 0)
+        if (send_all || !registry->is_sent || strcmp(goal.bundle, registry->sent.bundle) != 0)
             registry->needs_bundle = true;
-        const bool send_bundle =
+        const bool should_send_bundle =
             registry->needs_bundle && strcmp(goal.bundle, registry->status.captured_digest) != 0;
-        if (!all && registry->is_sent && !send_bundle &&
+        if (!send_all && registry->is_sent && !should_send_bundle &&
             memcmp(&goal, &registry->sent, sizeof(goal)) == 0)
             continue;
         if (channel_client_send_goal(client, &registry_message_goal, &goal) < 0 ||
-            (send_bundle && bundles_send_to_launcher(registry, client) < 0))
+            (should_send_bundle && bundles_send_to_launcher(registry, client) < 0))
             return;
-        registry->needs_bundle &= !send_bundle;
+        registry->needs_bundle &= !should_send_bundle;
         registry->sent = goal;
         registry->is_sent = true;
-        sent++;
+        sent_count++;
     }
-    const int hooks = hooks_send(core, all);
-    if (hooks < 0 || (all && exec_probes_send(core) < 0))
+    const int hook_goal_count = hooks_send(core, send_all);
+    if (hook_goal_count < 0 || (send_all && exec_probes_send(core) < 0))
         return;
-    if (sent > 0 || hooks > 0 || all)
-        (void)channel_client_commit(client, !all);
-    if (is_postponed)
+    if (sent_count > 0 || hook_goal_count > 0 || send_all)
+        (void)channel_client_commit(client, !send_all);
+    if (is_restart_postponed)
         (void)loop_timer_set(core->loop, &core->recheck_timer, now);
 }
 
 /* An empty complete goal set withdraws all previous goals. */
 static void withdraw_all_goals(struct core *core)
 {
-    static const enum world_process_kind kinds[] = {WORLD_VRRP, WORLD_LAUNCHER};
+    static const enum world_process_kind process_kinds[] = {WORLD_VRRP, WORLD_LAUNCHER};
 
-    for (size_t i = 0; i < ARRAY_SIZE(kinds); i++) {
-        struct channel_client *client = core->clients[kinds[i]];
+    for (size_t i = 0; i < ARRAY_SIZE(process_kinds); i++) {
+        struct channel_client *client = core->clients[process_kinds[i]];
 
-        if (core->needs_all_goals[kinds[i]] && channel_client_is_ready(client))
-            core->needs_all_goals[kinds[i]] = channel_client_commit(client, false) < 0;
+        if (core->needs_all_goals[process_kinds[i]] && channel_client_is_ready(client))
+            core->needs_all_goals[process_kinds[i]] = channel_client_commit(client, false) < 0;
     }
 }
 
@@ -160,8 +163,8 @@ static void reconcile_goals_send(struct core *core, struct monotime now)
         withdraw_all_goals(core);
     if (!core->may_send_goals || core->world.waiting_for_address)
         return;
-    send_routers(core, core->needs_all_goals[WORLD_VRRP], now);
-    send_registries(core, core->needs_all_goals[WORLD_LAUNCHER], now);
+    send_router_goals(core, core->needs_all_goals[WORLD_VRRP], now);
+    send_registry_goals(core, core->needs_all_goals[WORLD_LAUNCHER], now);
     memset(core->needs_all_goals, 0, sizeof(core->needs_all_goals));
 }
 
@@ -177,27 +180,30 @@ void reconcile_goals_send_all(struct core *core)
  * A registry keeps running this long after the Active role is lost, so that a brief flap restarts
  * nothing.
  */
-#define LINGER_NS (250 * NS_PER_MS)
+#define REGISTRY_LINGER_NS (250 * NS_PER_MS)
 
 /* Logs a new decision with its evidence. */
 static void log_decision(struct core *core, struct world_router *router,
-                         const struct gather *gather, const struct role_verdict *verdict,
-                         struct monotime now)
+                         const struct gathered_inputs *gathered_inputs,
+                         const struct role_verdict *verdict, struct monotime now)
 {
-    const struct role_verdict *previous = &router->verdict;
-    const char *cause_name = gather_cause_name(gather, verdict);
-    const struct monotime since = router->verdict_changed_at;
+    const struct role_verdict *previous_verdict = &router->verdict;
+    const char *cause_name = gather_cause_name(gathered_inputs, verdict);
+    const struct monotime previous_change_at = router->verdict_changed_at;
     const struct journal_entry entry = {
         WORLD_EVENT_DECISION, verdict->cause > ROLE_STARTING ? LOG_LEVEL_WARNING : LOG_LEVEL_INFO,
-        router->settings.params.name, role_cause_text(previous->cause),
+        router->settings.params.name, role_cause_text(previous_verdict->cause),
         role_cause_text(verdict->cause)};
-    char evidence[160], duration[DISPLAY_DURATION_BYTES];
+    char inputs_text[160], duration[DISPLAY_DURATION_BYTES];
 
-    gather_describe(gather, now, evidence, sizeof(evidence));
-    journal_add(
-        &core->world, now, &entry, "%s%scandidate=%s priority=%u after=\"%s\": %s", cause_name,
-        cause_name[0] ? " " : "", verdict->candidate ? "yes" : "no", verdict->priority,
-        since.ns != 0 ? display_duration(monotime_since(since, now), duration) : "start", evidence);
+    gather_describe(gathered_inputs, now, inputs_text, sizeof(inputs_text));
+    journal_add(&core->world, now, &entry, "%s%scandidate=%s priority=%u after=\"%s\": %s",
+                cause_name, cause_name[0] ? " " : "", verdict->candidate ? "yes" : "no",
+                verdict->priority,
+                previous_change_at.ns != 0
+                    ? display_duration(monotime_since(previous_change_at, now), duration)
+                    : "start",
+                inputs_text);
     router->verdict_changed_at = now;
 }
 
@@ -212,25 +218,26 @@ static bool is_eligible(const struct role_verdict *verdict)
 }
 
 static void record_verdict(struct core *core, struct world_router *router,
-                           const struct gather *gather, const struct role_verdict *verdict,
-                           struct monotime now)
+                           const struct gathered_inputs *gathered_inputs,
+                           const struct role_verdict *verdict, struct monotime now)
 {
-    const struct role_verdict *previous = &router->verdict;
-    const char *cause_name = gather_cause_name(gather, verdict);
+    const struct role_verdict *previous_verdict = &router->verdict;
+    const char *cause_name = gather_cause_name(gathered_inputs, verdict);
 
     router->eligible = is_eligible(verdict);
     router->cause = verdict->cause;
     snprintf(router->ineligible_reason, sizeof(router->ineligible_reason), "%s%s%s",
              router->eligible ? "" : role_cause_text(verdict->cause), cause_name[0] ? ": " : "",
              cause_name);
-    if (verdict->cause != previous->cause || verdict->candidate != previous->candidate)
-        log_decision(core, router, gather, verdict, now);
+    if (verdict->cause != previous_verdict->cause ||
+        verdict->candidate != previous_verdict->candidate)
+        log_decision(core, router, gathered_inputs, verdict, now);
     router->verdict = *verdict;
 }
 
 /* An operator's write override takes precedence over the state of the storage. */
-static bool wants_readonly(struct core *core, const char *name, const struct role_verdict *verdict,
-                           struct monotime now)
+static bool should_be_readonly(struct core *core, const char *name,
+                               const struct role_verdict *verdict, struct monotime now)
 {
     const struct operator_registry *override = operator_registry(&core->world.operator, name);
 
@@ -240,22 +247,22 @@ static bool wants_readonly(struct core *core, const char *name, const struct rol
         return true;
     /* The storage is healthy again, so the override has expired. */
     if (!verdict->readonly)
-        core_operator_clear_write(core, name, now);
+        core_operator_clear_write_override(core, name, now);
     return false;
 }
 
 /* Switches a registry between read-only and read-write by restarting it. */
 static void apply_readonly(struct core *core, struct world_registry *registry,
-                           const struct gather *gather, const struct role_verdict *verdict,
-                           struct monotime now)
+                           const struct gathered_inputs *gathered_inputs,
+                           const struct role_verdict *verdict, struct monotime now)
 {
     const char *name = registry->settings.params.name;
     const bool is_for_gc = world_gc_has_effect(&core->world.gc_pause, name, WORLD_GC_READONLY);
-    const bool readonly = is_for_gc || wants_readonly(core, name, verdict, now);
+    const bool readonly = is_for_gc || should_be_readonly(core, name, verdict, now);
     const struct journal_entry entry = {WORLD_EVENT_REGISTRY, LOG_LEVEL_WARNING, name,
                                         readonly ? "read-write" : "read-only",
                                         readonly ? "read-only" : "read-write"};
-    char evidence[160];
+    char inputs_text[160];
 
     registry->readonly = readonly;
     if (!registry->is_reported || registry->status.pid == 0 ||
@@ -265,8 +272,8 @@ static void apply_readonly(struct core *core, struct world_registry *registry,
     }
     if (registry->mode_switch_pid == registry->status.pid)
         return; /* The restart has already been requested. */
-    gather_describe(gather, now, evidence, sizeof(evidence));
-    journal_add(&core->world, now, &entry, "restarted: %s", is_for_gc ? "for gc" : evidence);
+    gather_describe(gathered_inputs, now, inputs_text, sizeof(inputs_text));
+    journal_add(&core->world, now, &entry, "restarted: %s", is_for_gc ? "for gc" : inputs_text);
     registry->mode_switch_pid = registry->status.pid;
     registry->restart_serial++;
 }
@@ -274,11 +281,12 @@ static void apply_readonly(struct core *core, struct world_registry *registry,
 /*
  * A registry found read-only when reghad starts stays read-only until the storage has been probed.
  */
-static void adopt_readonly(struct world_router *router, const struct gather *gather)
+static void adopt_readonly(struct world_router *router,
+                           const struct gathered_inputs *gathered_inputs)
 {
-    for (size_t index_in_group = 0; index_in_group < gather->evidence.registry_count;
+    for (size_t index_in_group = 0; index_in_group < gathered_inputs->inputs.registry_count;
          index_in_group++) {
-        struct world_registry *registry = gather->registries[index_in_group];
+        struct world_registry *registry = gathered_inputs->registries[index_in_group];
 
         if (registry->is_adopted || !registry->is_reported)
             continue;
@@ -291,31 +299,33 @@ static void adopt_readonly(struct world_router *router, const struct gather *gat
  * Applies the verdict to each registry of the group: restarts, retries, recorded failures and
  * read-only mode.
  */
-static void apply_verdict_to_registries(struct core *core, const struct gather *gather,
+static void apply_verdict_to_registries(struct core *core,
+                                        const struct gathered_inputs *gathered_inputs,
                                         const struct role_verdict *verdict, struct monotime now)
 {
-    for (size_t i = 0; i < gather->evidence.registry_count; i++) {
-        struct world_registry *registry = gather->registries[i];
+    for (size_t i = 0; i < gathered_inputs->inputs.registry_count; i++) {
+        struct world_registry *registry = gathered_inputs->registries[i];
         const struct journal_entry entry = {WORLD_EVENT_REGISTRY, LOG_LEVEL_WARNING,
                                             registry->settings.params.name, "", "restarted"};
-        const uint32_t bit = UINT32_C(1) << i;
+        const uint32_t registry_bit = UINT32_C(1) << i;
 
-        if (verdict->restart_mask & bit)
+        if (verdict->restart_mask & registry_bit)
             journal_add(&core->world, now, &entry, "its probe fails while it runs");
-        if (verdict->retry_mask & bit)
+        if (verdict->retry_mask & registry_bit)
             journal_add(&core->world, now, &entry, "tried again after its failure");
-        if ((verdict->restart_mask | verdict->retry_mask) & bit)
+        if ((verdict->restart_mask | verdict->retry_mask) & registry_bit)
             registry->restart_serial++;
-        if (verdict->recovered_mask & bit)
+        if (verdict->recovered_mask & registry_bit)
             registry->failed_at = (struct monotime){0};
-        if (verdict->failed_mask & bit)
+        if (verdict->failed_mask & registry_bit)
             registry->failed_at = now;
-        apply_readonly(core, registry, gather, verdict, now);
+        apply_readonly(core, registry, gathered_inputs, verdict, now);
     }
 }
 
-static struct run_policy_evidence
-run_evidence(const struct core *core, const struct world_registry *registry, struct monotime now)
+static struct run_policy_evidence collect_run_inputs(const struct core *core,
+                                                     const struct world_registry *registry,
+                                                     struct monotime now)
 {
     const struct world_router *router = registry->follows->leader;
 
@@ -327,9 +337,10 @@ run_evidence(const struct core *core, const struct world_registry *registry, str
         .run = router->verdict.run,
         .candidate = router->verdict.candidate,
         .store_stop = router->verdict.store_stop,
-        .is_lingering = router->handover.phase == HANDOVER_VERIFYING ||
-                        (router->left_active_at.ns != 0 &&
-                         !monotime_reached(monotime_add(router->left_active_at, LINGER_NS), now)),
+        .is_lingering =
+            router->handover.phase == HANDOVER_VERIFYING ||
+            (router->left_active_at.ns != 0 &&
+             !monotime_reached(monotime_add(router->left_active_at, REGISTRY_LINGER_NS), now)),
         .facts_pending = !registry->facts_known && !world_has_bad_config(registry),
         .bundle_pending = core->bundles && !registry->bundle.is_ready,
         .is_gc_paused = world_gc_has_effect(&core->world.gc_pause, registry->settings.params.name,
@@ -337,7 +348,7 @@ run_evidence(const struct core *core, const struct world_registry *registry, str
         .is_stopped_by_operator =
             operator_has_stopped(&core->world.operator, registry->settings.params.name),
         .stops_for_handover = router->handover.stop_local,
-        .is_finishing = shares_find_finishing(&core->world, registry),
+        .is_finishing = shares_find_draining_port(&core->world, registry),
         .wanted = registry->should_run,
         .found_running = registry->is_reported && registry->status.run,
     };
@@ -350,54 +361,55 @@ run_evidence(const struct core *core, const struct world_registry *registry, str
 static void schedule_linger_end(struct core *core, const struct world_router *router,
                                 struct monotime now)
 {
-    const struct monotime end = monotime_add(router->left_active_at, LINGER_NS);
+    const struct monotime linger_end = monotime_add(router->left_active_at, REGISTRY_LINGER_NS);
 
-    if (!monotime_reached(end, now))
+    if (!monotime_reached(linger_end, now))
         (void)loop_timer_set(core->loop, &core->recheck_timer,
-                             monotime_earlier(core->recheck_timer.deadline, end));
+                             monotime_earlier(core->recheck_timer.deadline, linger_end));
 }
 
 /* Sets the registry's human-readable `reason`. */
-static void explain_run(const struct core *core, struct world_registry *registry,
-                        enum run_reason reason)
+static void describe_run_reason(const struct core *core, struct world_registry *registry,
+                                enum run_reason reason)
 {
     const struct world_router *router = registry->follows->leader;
-    const char *name = registry->settings.params.name, *follows = registry->settings.follows;
+    const char *name = registry->settings.params.name, *router_name = registry->settings.follows;
     char *text = registry->reason;
-    const size_t bytes = sizeof(registry->reason);
+    const size_t size_bytes = sizeof(registry->reason);
 
     switch (reason) {
     case RUN_GC_PAUSED:
-        snprintf(text, bytes, "closed for gc");
+        snprintf(text, size_bytes, "closed for gc");
         return;
     case RUN_STOPPED_BY_OPERATOR:
-        snprintf(text, bytes, "stopped by uid %u; registry %s start ends it",
+        snprintf(text, size_bytes, "stopped by uid %u; registry %s start ends it",
                  (unsigned)operator_registry(&core->world.operator, name)->uid, name);
         return;
     case RUN_HANDED_OVER:
-        snprintf(text, bytes, "%s is handed over", follows);
+        snprintf(text, size_bytes, "%s is handed over", router_name);
         return;
     case RUN_AS_FOUND:
-        snprintf(text, bytes, "as found: %s is not elected yet", follows);
+        snprintf(text, size_bytes, "as found: %s is not elected yet", router_name);
         return;
     case RUN_AWAITS_FACTS:
-        snprintf(text, bytes, "its configuration is being read");
+        snprintf(text, size_bytes, "its configuration is being read");
         return;
     case RUN_AWAITS_ELECTION:
-        snprintf(text, bytes, "%s is not elected yet", follows);
+        snprintf(text, size_bytes, "%s is not elected yet", router_name);
         return;
     case RUN_AWAITS_BUNDLE:
-        snprintf(text, bytes, "waits until a majority of the nodes says which bundle is current");
+        snprintf(text, size_bytes,
+                 "waits until a majority of the nodes says which bundle is current");
         return;
     case RUN_FINISHING:
-        snprintf(text, bytes, "this node leaves, and finishes the connections that it has");
+        snprintf(text, size_bytes, "this node leaves, and finishes the connections that it has");
         return;
     case RUN_LINGERING:
         return; /* Keep the previous text for the moment. */
     case RUN_BY_ROLE:
-        snprintf(text, bytes, "%s%s is %s here%s",
+        snprintf(text, size_bytes, "%s%s is %s here%s",
                  registry->settings.mode == RUN_MODE_ACTIVE_ACTIVE ? "on every node; " : "",
-                 follows, vrrp_message_state_name(router->status.state),
+                 router_name, vrrp_message_state_name(router->status.state),
                  router->verdict.store_stop ? "; the storage is out of order"
                  : registry->facts_error[0] ? "; its configuration cannot be understood"
                                             : "");
@@ -405,13 +417,14 @@ static void explain_run(const struct core *core, struct world_registry *registry
     }
 }
 
-static void decide_run(struct core *core, struct world_registry *registry, struct monotime now)
+static void update_should_run(struct core *core, struct world_registry *registry,
+                              struct monotime now)
 {
-    const struct run_policy_evidence evidence = run_evidence(core, registry, now);
-    const struct run_decision decision = run_policy_evaluate(&evidence);
+    const struct run_policy_evidence inputs = collect_run_inputs(core, registry, now);
+    const struct run_decision decision = run_policy_evaluate(&inputs);
 
     registry->should_run = decision.wanted;
-    explain_run(core, registry, decision.reason);
+    describe_run_reason(core, registry, decision.reason);
     if (decision.reason == RUN_LINGERING)
         schedule_linger_end(core, registry->follows->leader, now);
 }
@@ -419,15 +432,16 @@ static void decide_run(struct core *core, struct world_registry *registry, struc
 /*
  * Only the Active node's registry purges uploads. After a failover, later restarts move that duty.
  */
-static void move_purging(struct core *core, struct world_registry *registry, struct monotime now)
+static void update_upload_purging(struct core *core, struct world_registry *registry,
+                                  struct monotime now)
 {
     const struct world_router *router = registry->follows->leader;
     const bool is_active = router->status.state == VRRP_ACTIVE;
     const struct journal_entry entry = {WORLD_EVENT_REGISTRY, LOG_LEVEL_INFO,
                                         registry->settings.params.name, "", "restarted"};
     const struct monotime last_restart = registry->purging_restart_at;
-    const struct monotime since = {router->status.since_ns};
-    const struct run_policy_purging purging = {
+    const struct monotime router_state_since = {router->status.since_ns};
+    const struct run_policy_purging purging_inputs = {
         .mode = registry->settings.mode,
         .is_active = is_active,
         .is_running = registry->is_reported && registry->should_run &&
@@ -436,12 +450,12 @@ static void move_purging(struct core *core, struct world_registry *registry, str
         .restarts_gracefully = registry->settings.params.handover,
         .is_busy = shares_are_busy(&core->world, registry, now),
         .is_paused = operator_is_paused(&core->world.operator, core->world.wall_ns),
-        .since = monotime_later(last_restart, since),
+        .since = monotime_later(last_restart, router_state_since),
     };
     struct monotime next_check;
 
     registry->no_purging = run_policy_disables_purging(registry->settings.mode, is_active);
-    if (run_policy_needs_purging_restart(&purging, now, &next_check)) {
+    if (run_policy_needs_purging_restart(&purging_inputs, now, &next_check)) {
         registry->restart_serial++;
         registry->purging_restart_at = now;
         journal_add(&core->world, now, &entry, "from now on %s purges uploads",
@@ -465,10 +479,10 @@ static void apply_cache_setting(struct core *core, struct world_registry *regist
         operator_is_paused(&core->world.operator, core->world.wall_ns))
         return;
     if (shares_are_busy(&core->world, registry, now)) {
-        const struct monotime retry = monotime_add(now, NS_PER_S);
+        const struct monotime retry_at = monotime_add(now, NS_PER_S);
 
         (void)loop_timer_set(core->loop, &core->recheck_timer,
-                             monotime_earlier(core->recheck_timer.deadline, retry));
+                             monotime_earlier(core->recheck_timer.deadline, retry_at));
         return;
     }
     registry->cache_restart_pid = status->pid;
@@ -490,28 +504,29 @@ static void copy_leader_verdict(struct world_router *router)
 
 static void evaluate_router(struct core *core, struct world_router *router, struct monotime now)
 {
-    struct gather gather;
+    struct gathered_inputs gathered_inputs;
 
     if (router->leader != router) {
         copy_leader_verdict(router);
         return;
     }
-    gather_evidence(core, router, now, &gather);
-    adopt_readonly(router, &gather);
+    gather_inputs(core, router, now, &gathered_inputs);
+    adopt_readonly(router, &gathered_inputs);
     core_preempt_evaluate(core, router, now);
-    core_handover_advance(core, router, &gather, now);
-    const struct role_verdict verdict = role_evaluate(&gather.evidence, &router->memory, now);
-    record_verdict(core, router, &gather, &verdict, now);
-    apply_verdict_to_registries(core, &gather, &verdict, now);
+    core_handover_advance(core, router, &gathered_inputs, now);
+    const struct role_verdict verdict =
+        role_evaluate(&gathered_inputs.inputs, &router->memory, now);
+    record_verdict(core, router, &gathered_inputs, &verdict, now);
+    apply_verdict_to_registries(core, &gathered_inputs, &verdict, now);
     (void)loop_timer_set(core->loop, &core->recheck_timer,
                          monotime_earlier(core->recheck_timer.deadline, verdict.next_check));
-    for (size_t index_in_group = 0; index_in_group < gather.evidence.registry_count;
+    for (size_t index_in_group = 0; index_in_group < gathered_inputs.inputs.registry_count;
          index_in_group++) {
-        decide_run(core, gather.registries[index_in_group], now);
+        update_should_run(core, gathered_inputs.registries[index_in_group], now);
         if (!router->is_decided)
             continue;
-        move_purging(core, gather.registries[index_in_group], now);
-        apply_cache_setting(core, gather.registries[index_in_group], now);
+        update_upload_purging(core, gathered_inputs.registries[index_in_group], now);
+        apply_cache_setting(core, gathered_inputs.registries[index_in_group], now);
     }
 }
 
@@ -567,7 +582,7 @@ void reconcile_run(struct core *core, struct monotime now)
 {
     core->is_dirty = false;
     core->may_send_goals = core->may_send_goals || may_send_goals(core, now);
-    shares_evaluate_leave(core, now);
+    shares_evaluate_drain(core, now);
     for (size_t i = 0; i < core->world.router_count; i++)
         evaluate_router(core, core->world.routers[i], now);
     update_probe_schedules(core, now);

@@ -8,11 +8,11 @@
 #include "supervisord/bundle/bundles.h"
 #include "supervisord/console/format/display.h"
 #include "supervisord/core/breaker/breakers.h"
-#include "supervisord/core/evidence/store_watch.h"
 #include "supervisord/core/exec_probes.h"
 #include "supervisord/core/handover/holds.h"
 #include "supervisord/core/hooks.h"
 #include "supervisord/core/host_watch.h"
+#include "supervisord/core/inputs/store_watch.h"
 #include "supervisord/core/peers.h"
 #include "supervisord/core/share/shares.h"
 #include "supervisord/world/journal.h"
@@ -23,20 +23,20 @@
  * 3 s for regha-net to notice that regha-vrrp is gone, 9 s lifetime of a guarded address, and a
  * margin.
  */
-#define STATUS_EXPIRY_NS (15 * NS_PER_S)
+#define ROUTER_STATUS_EXPIRY_NS (15 * NS_PER_S)
 
-const struct wire_layout *const reports_vrrp_states[] = {
+const struct wire_layout *const reports_vrrp_message_layouts[] = {
     &process_state_layout,          &vrrp_message_status,     &vrrp_message_transition,
     &vrrp_message_counters,         &vrrp_message_strays,     &vrrp_message_peer,
     &vrrp_message_address_conflict, &vrrp_message_ring_state, NULL,
 };
-const struct wire_layout *const reports_net_states[] = {
+const struct wire_layout *const reports_net_message_layouts[] = {
     &process_state_layout,        &kernel_message_status,
     &kernel_message_link,         &kernel_message_breaker_status,
     &kernel_message_hold_status,  &kernel_message_macs,
     &kernel_message_share_status, NULL,
 };
-const struct wire_layout *const reports_launcher_states[] = {
+const struct wire_layout *const reports_launcher_message_layouts[] = {
     &process_state_layout,    &registry_message_hook_status, &registry_message_exec_status,
     &registry_message_status, &registry_message_bundle,      NULL};
 
@@ -62,8 +62,8 @@ static void handle_process_state(struct core *core, enum world_process_kind kind
  * Runs the client probes now, because results for the previous Active node do not apply to the new
  * one.
  */
-static void run_client_probes(struct core *core, const struct world_router *router,
-                              struct monotime now)
+static void run_vip_probes(struct core *core, const struct world_router *router,
+                           struct monotime now)
 {
     for (size_t i = 0; i < core->world.registry_count; i++)
         if (core->world.registries[i]->follows == router)
@@ -85,7 +85,7 @@ static void handle_router_status(struct core *core, const struct vrrp_status *st
     /* A restarted regha-vrrp reports only later whether it resumes. */
     router->is_decided |= status->state != VRRP_INITIALIZE;
     if (!address_is_same(&router->status.active, &status->active))
-        run_client_probes(core, router, now);
+        run_vip_probes(core, router, now);
     router->status = *status;
     router->is_reported = true;
     core->is_dirty = true;
@@ -113,7 +113,7 @@ static void handle_transition(struct core *core, const struct vrrp_transition *t
                 vrrp_message_reason_name(transition->reason));
 }
 
-static void handle_strays(struct world *world, const struct vrrp_strays *strays)
+static void record_stray_adverts(struct world *world, const struct vrrp_strays *strays)
 {
     const size_t capacity = ARRAY_SIZE(world->strays);
     size_t i = 0;
@@ -129,14 +129,14 @@ static void handle_strays(struct world *world, const struct vrrp_strays *strays)
 
 /* Returns the conflict entry for this address, evicting the least recently seen one if needed. */
 static struct world_conflict *find_conflict(struct world_router *router,
-                                            const struct vrrp_address_conflict *host)
+                                            const struct vrrp_address_conflict *report)
 {
     struct world_conflict *oldest = &router->conflicts[0];
 
     for (size_t i = 0; i < WORLD_CONFLICTS; i++) {
         struct world_conflict *conflict = &router->conflicts[i];
 
-        if (address_is_same(&conflict->host.address, &host->address))
+        if (address_is_same(&conflict->host.address, &report->address))
             return conflict;
         if (conflict->host.at_ns < oldest->host.at_ns)
             oldest = conflict;
@@ -145,70 +145,71 @@ static struct world_conflict *find_conflict(struct world_router *router,
     return oldest;
 }
 
-static void log_conflict(struct world *world, const struct vrrp_address_conflict *host,
+static void log_conflict(struct world *world, const struct vrrp_address_conflict *report,
                          struct monotime now)
 {
-    const struct journal_entry entry = {WORLD_EVENT_ADDRESS, LOG_LEVEL_WARNING, host->name, "", ""};
-    const uint8_t *mac = host->mac;
+    const struct journal_entry entry = {WORLD_EVENT_ADDRESS, LOG_LEVEL_WARNING, report->name, "",
+                                        ""};
+    const uint8_t *mac = report->mac;
     char address[ADDRESS_TEXT_BYTES], source[ADDRESS_TEXT_BYTES] = "",
-                                      times[DISPLAY_DURATION_BYTES];
+                                      count_text[DISPLAY_DURATION_BYTES];
 
-    if (host->source.family != 0)
-        (void)address_format_host(&host->source, source);
+    if (report->source.family != 0)
+        (void)address_format_host(&report->source, source);
     journal_add(world, now, &entry,
                 "another host has %s, which %s: %02x:%02x:%02x:%02x:%02x:%02x%s%s on %s, %s",
-                address_format_host(&host->address, address),
-                host->held ? "is held here" : "no node of ours holds", mac[0], mac[1], mac[2],
-                mac[3], mac[4], mac[5], source[0] != '\0' ? " " : "", source, host->interface,
-                display_occurrences(host->count, times));
+                address_format_host(&report->address, address),
+                report->held ? "is held here" : "no node of ours holds", mac[0], mac[1], mac[2],
+                mac[3], mac[4], mac[5], source[0] != '\0' ? " " : "", source, report->interface,
+                display_occurrences(report->count, count_text));
 }
 
 /*
  * Records an address conflict. A new host is logged at once, the same host again only after a
  * while.
  */
-static void handle_conflict(struct world *world, const struct vrrp_address_conflict *host,
+static void handle_conflict(struct world *world, const struct vrrp_address_conflict *report,
                             struct monotime now)
 {
-    struct world_router *router = world_find_router(world, host->name, host->family);
+    struct world_router *router = world_find_router(world, report->name, report->family);
     struct world_conflict *conflict;
 
-    if (!router || host->address.family == 0)
+    if (!router || report->address.family == 0)
         return;
-    conflict = find_conflict(router, host);
-    const bool is_same_host = memcmp(conflict->host.mac, host->mac, sizeof(host->mac)) == 0;
+    conflict = find_conflict(router, report);
+    const bool is_same_host = memcmp(conflict->host.mac, report->mac, sizeof(report->mac)) == 0;
     /* A duplicate, sent again after reconnecting. */
-    const bool is_duplicate = conflict->host.at_ns == host->at_ns;
+    const bool is_duplicate = conflict->host.at_ns == report->at_ns;
     if (!is_duplicate)
         conflict->previous_ns = conflict->host.at_ns;
-    conflict->host = *host;
+    conflict->host = *report;
     if (is_duplicate || (is_same_host && conflict->logged_at.ns != 0 &&
                          monotime_since(conflict->logged_at, now) < CONFLICT_LOG_INTERVAL_NS))
         return;
     conflict->logged_at = now;
-    log_conflict(world, host, now);
+    log_conflict(world, report, now);
 }
 
-void reports_handle_vrrp(void *owner, struct channel_message *state, struct monotime now)
+void reports_handle_vrrp(void *owner, struct channel_message *message, struct monotime now)
 {
     struct core *core = owner;
 
-    if (state->layout == &process_state_layout) {
-        handle_process_state(core, WORLD_VRRP, state->value, now);
-    } else if (state->layout == &vrrp_message_status) {
-        handle_router_status(core, state->value, now);
-    } else if (state->layout == &vrrp_message_transition) {
-        handle_transition(core, state->value);
-    } else if (state->layout == &vrrp_message_peer) {
-        peers_handle_state(core, state->value, now);
-    } else if (state->layout == &vrrp_message_address_conflict) {
-        handle_conflict(&core->world, state->value, now);
-    } else if (state->layout == &vrrp_message_ring_state) {
-        shares_handle_ring(core, state->value);
-    } else if (state->layout == &vrrp_message_strays) {
-        handle_strays(&core->world, state->value);
-    } else if (state->layout == &vrrp_message_counters) {
-        const struct vrrp_counters *counters = state->value;
+    if (message->layout == &process_state_layout) {
+        handle_process_state(core, WORLD_VRRP, message->value, now);
+    } else if (message->layout == &vrrp_message_status) {
+        handle_router_status(core, message->value, now);
+    } else if (message->layout == &vrrp_message_transition) {
+        handle_transition(core, message->value);
+    } else if (message->layout == &vrrp_message_peer) {
+        peers_handle_state(core, message->value, now);
+    } else if (message->layout == &vrrp_message_address_conflict) {
+        handle_conflict(&core->world, message->value, now);
+    } else if (message->layout == &vrrp_message_ring_state) {
+        shares_handle_ring_state(core, message->value);
+    } else if (message->layout == &vrrp_message_strays) {
+        record_stray_adverts(&core->world, message->value);
+    } else if (message->layout == &vrrp_message_counters) {
+        const struct vrrp_counters *counters = message->value;
         struct world_router *router =
             world_find_router(&core->world, counters->name, counters->family);
         if (router)
@@ -218,23 +219,23 @@ void reports_handle_vrrp(void *owner, struct channel_message *state, struct mono
 
 /* Reports from regha-net. */
 
-static void log_kernel_change(struct world *world, const struct kernel_status *before,
+static void log_kernel_change(struct world *world, const struct kernel_status *previous_status,
                               const struct kernel_status *status, struct monotime now)
 {
     const struct journal_entry entry = {WORLD_EVENT_ADDRESS, LOG_LEVEL_WARNING, status->name, "",
                                         ""};
 
-    if (status->restored > before->restored)
+    if (status->restored > previous_status->restored)
         journal_add(world, now, &entry, "an address was removed by somebody else on %s and is back",
                     status->interface);
-    if (before->guarded && !status->guarded && status->hold)
+    if (previous_status->guarded && !status->guarded && status->hold)
         journal_add(world, now, &entry, "the addresses on %s are not guarded any more",
                     status->interface);
-    if (status->guard_rebuilt > before->guard_rebuilt)
+    if (status->guard_rebuilt > previous_status->guard_rebuilt)
         journal_add(world, now, &entry,
                     "somebody removed the rules of the guard on %s, and they are back",
                     status->interface);
-    if (status->error != 0 && status->error != before->error)
+    if (status->error != 0 && status->error != previous_status->error)
         journal_add(world, now, &entry, "the kernel refused a change on %s: %s", status->interface,
                     strerror(status->error));
 }
@@ -259,39 +260,40 @@ static void handle_link(struct world *world, const struct kernel_link *link)
             world->routers[i]->link = *link;
 }
 
-void reports_handle_net(void *owner, struct channel_message *state, struct monotime now)
+void reports_handle_net(void *owner, struct channel_message *message, struct monotime now)
 {
     struct core *core = owner;
 
-    if (state->layout == &process_state_layout)
-        handle_process_state(core, WORLD_NET, state->value, now);
-    else if (state->layout == &kernel_message_status)
-        handle_kernel_status(&core->world, state->value, now);
-    else if (state->layout == &kernel_message_breaker_status)
-        breakers_handle_status(core, state->value);
-    else if (state->layout == &kernel_message_hold_status)
-        holds_handle_status(core, state->value);
-    else if (state->layout == &kernel_message_share_status)
-        shares_handle_status(core, state->value, now);
-    else if (state->layout == &kernel_message_link)
-        handle_link(&core->world, state->value);
-    else if (state->layout == &kernel_message_macs)
+    if (message->layout == &process_state_layout)
+        handle_process_state(core, WORLD_NET, message->value, now);
+    else if (message->layout == &kernel_message_status)
+        handle_kernel_status(&core->world, message->value, now);
+    else if (message->layout == &kernel_message_breaker_status)
+        breakers_handle_status(core, message->value);
+    else if (message->layout == &kernel_message_hold_status)
+        holds_handle_status(core, message->value);
+    else if (message->layout == &kernel_message_share_status)
+        shares_handle_status(core, message->value, now);
+    else if (message->layout == &kernel_message_link)
+        handle_link(&core->world, message->value);
+    else if (message->layout == &kernel_message_macs)
         host_watch_schedule_scan(core, now);
 }
 
 /* Reports from regha-launcher. */
 
-static enum log_level level_of(enum registry_state state)
+static enum log_level log_level_for_state(enum registry_state state)
 {
     return state == REGISTRY_FAILED || state == REGISTRY_BACKOFF ? LOG_LEVEL_WARNING
                                                                  : LOG_LEVEL_INFO;
 }
 
 /* Whether the registry exited without being requested to. */
-static bool has_died(const struct registry_status *before, const struct registry_status *status)
+static bool has_died(const struct registry_status *previous_status,
+                     const struct registry_status *status)
 {
     return status->cause != REGISTRY_CAUSE_STOP_REQUESTED &&
-           status->exits[status->cause] != before->exits[status->cause];
+           status->exits[status->cause] != previous_status->exits[status->cause];
 }
 
 /*
@@ -318,14 +320,15 @@ static void describe_change(const struct world_registry *registry,
 static void log_registry_change(struct world *world, const struct world_registry *registry,
                                 const struct registry_status *status, struct monotime now)
 {
-    const struct registry_status *before = &registry->status;
+    const struct registry_status *previous_status = &registry->status;
     char text[sizeof(status->detail)];
-    const struct journal_entry entry = {WORLD_EVENT_REGISTRY, level_of(status->state), status->name,
-                                        registry_message_state_name(before->state),
+    const struct journal_entry entry = {WORLD_EVENT_REGISTRY, log_level_for_state(status->state),
+                                        status->name,
+                                        registry_message_state_name(previous_status->state),
                                         registry_message_state_name(status->state)};
 
-    if (before->state == status->state && before->pid == status->pid &&
-        strcmp(before->detail, status->detail) == 0)
+    if (previous_status->state == status->state && previous_status->pid == status->pid &&
+        strcmp(previous_status->detail, status->detail) == 0)
         return;
     describe_change(registry, status, text, sizeof(text));
     journal_add(world, now, &entry, "%s", text);
@@ -346,51 +349,52 @@ static void handle_registry_status(struct core *core, const struct registry_stat
     core->is_dirty = true;
 }
 
-static void handle_capture(struct core *core, const struct registry_bundle *capture, int fd,
-                           struct monotime now)
+static void handle_registry_files(struct core *core, const struct registry_bundle *captured_files,
+                                  int fd, struct monotime now)
 {
-    struct world_registry *registry = world_find_registry(&core->world, capture->name);
+    struct world_registry *registry = world_find_registry(&core->world, captured_files->name);
     struct world *world = &core->world;
     struct err err;
 
-    if (!registry || strcmp(capture->path, registry->settings.params.config) != 0)
+    if (!registry || strcmp(captured_files->path, registry->settings.params.config) != 0)
         return;
-    const int changed = facts_update(&core->facts, capture->path, fd, capture->bundle_bytes, &err);
+    const int update_result =
+        facts_update(&core->facts, captured_files->path, fd, captured_files->bundle_bytes, &err);
     core->is_dirty = true; /* An invalid configuration also affects the verdict. */
-    if (changed < 0) {
-        const struct journal_entry entry = {WORLD_EVENT_REGISTRY, LOG_LEVEL_ERR, capture->name, "",
-                                            ""};
+    if (update_result < 0) {
+        const struct journal_entry entry = {WORLD_EVENT_REGISTRY, LOG_LEVEL_ERR,
+                                            captured_files->name, "", ""};
         snprintf(registry->facts_error, sizeof(registry->facts_error), "%.191s", err.text);
-        journal_add(world, now, &entry, "%s: %s", capture->path, err.text);
+        journal_add(world, now, &entry, "%s: %s", captured_files->path, err.text);
     } else {
         registry->facts_known = true;
         registry->facts_error[0] = '\0';
-        core->settings_stale |= changed > 0;
+        core->settings_stale |= update_result > 0;
     }
-    bundles_handle_capture(registry, capture, fd);
+    bundles_handle_capture(registry, captured_files, fd);
 }
 
-void reports_handle_launcher(void *owner, struct channel_message *state, struct monotime now)
+void reports_handle_launcher(void *owner, struct channel_message *message, struct monotime now)
 {
     struct core *core = owner;
 
-    if (state->layout == &process_state_layout)
-        handle_process_state(core, WORLD_LAUNCHER, state->value, now);
-    else if (state->layout == &registry_message_status)
-        handle_registry_status(core, state->value, now);
-    else if (state->layout == &registry_message_hook_status)
-        hooks_handle_status(core, state->value, now);
-    else if (state->layout == &registry_message_exec_status)
-        exec_probes_handle_status(core, state->value, now);
-    else if (state->layout == &registry_message_bundle)
-        handle_capture(core, state->value, state->fd, now);
+    if (message->layout == &process_state_layout)
+        handle_process_state(core, WORLD_LAUNCHER, message->value, now);
+    else if (message->layout == &registry_message_status)
+        handle_registry_status(core, message->value, now);
+    else if (message->layout == &registry_message_hook_status)
+        hooks_handle_status(core, message->value, now);
+    else if (message->layout == &registry_message_exec_status)
+        exec_probes_handle_status(core, message->value, now);
+    else if (message->layout == &registry_message_bundle)
+        handle_registry_files(core, message->value, message->fd, now);
 }
 
 /* Probe results. */
 
 /* Ends the failover measurements of router `name`, and records them if `is_measurable`. */
-static void end_failovers(struct core *core, const char *name, struct monotime ready,
-                          bool is_measurable)
+static void finish_failover_timing(struct core *core, const char *name, struct monotime ready_at,
+                                   bool is_measurable)
 {
     for (size_t i = 0; i < core->world.router_count; i++) {
         struct world_router *router = core->world.routers[i];
@@ -398,14 +402,14 @@ static void end_failovers(struct core *core, const char *name, struct monotime r
         if (router->previous_active_seen_ns == 0 || strcmp(router->settings.params.name, name) != 0)
             continue;
         if (is_measurable)
-            histogram_add(&router->failover_times, ready.ns - router->previous_active_seen_ns);
+            histogram_add(&router->failover_times, ready_at.ns - router->previous_active_seen_ns);
         router->previous_active_seen_ns = 0;
     }
 }
 
 /* On the first probe success after a start, records the startup and failover times. */
-static void record_ready(struct core *core, struct world_registry *registry,
-                         const struct probe_state *state)
+static void record_first_readiness(struct core *core, struct world_registry *registry,
+                                   const struct probe_state *state)
 {
     if (strcmp(registry->settings.ready, state->params.name) != 0 ||
         state->outcome != PROBE_OUTCOME_SUCCESS || registry->status.pid == 0 ||
@@ -422,24 +426,24 @@ static void record_ready(struct core *core, struct world_registry *registry,
     registry->ready_pid = registry->status.pid;
     if (is_measurable)
         histogram_add(&registry->time_to_ready, state->ended_at.ns - registry->status.started_ns);
-    end_failovers(core, registry->settings.follows, state->ended_at, is_measurable);
+    finish_failover_timing(core, registry->settings.follows, state->ended_at, is_measurable);
 }
 
 /*
  * Looks up the probe's previous health in the journal; empty if it was not logged or has been
  * evicted.
  */
-static void find_previous_health(const struct world *world, const char *probe, char *to,
+static void find_previous_health(const struct world *world, const char *probe, char *ret_health,
                                  size_t size_bytes)
 {
     const struct world_event *event;
 
-    to[0] = '\0';
-    for (uint64_t number = world->event_count; (event = world_event_at(world, number));
-         number = event->number - 1)
+    ret_health[0] = '\0';
+    for (uint64_t event_number = world->event_count; (event = world_event_at(world, event_number));
+         event_number = event->number - 1)
         if (event->kind == WORLD_EVENT_PROBE && strcmp(event->object, probe) == 0 &&
             event->to[0] != '\0') {
-            snprintf(to, size_bytes, "%s", event->to);
+            snprintf(ret_health, size_bytes, "%s", event->to);
             return;
         }
 }
@@ -448,10 +452,10 @@ void reports_handle_probe(void *owner, const struct probe_state *state, bool hea
                           struct monotime now)
 {
     struct core *core = owner;
-    char previous[48];
+    char previous_health[48];
 
     for (size_t i = 0; i < core->world.registry_count; i++)
-        record_ready(core, core->world.registries[i], state);
+        record_first_readiness(core, core->world.registries[i], state);
     store_watch_handle_result(core, state, now);
     /*
      * Log a persistently inconclusive probe, because its health never changes. Unexpected content
@@ -462,11 +466,12 @@ void reports_handle_probe(void *owner, const struct probe_state *state, bool hea
                                  state->reason != PROBE_REASON_CONTENT;
     if (!health_changed && !is_inconclusive)
         return;
-    find_previous_health(&core->world, state->params.name, previous, sizeof(previous));
+    find_previous_health(&core->world, state->params.name, previous_health,
+                         sizeof(previous_health));
     const struct journal_entry entry = {
         WORLD_EVENT_PROBE,
         state->health == PROBE_DOWN || is_inconclusive ? LOG_LEVEL_WARNING : LOG_LEVEL_INFO,
-        state->params.name, health_changed ? previous : "",
+        state->params.name, health_changed ? previous_health : "",
         health_changed ? probe_health_name(state->health) : ""};
     core->world.probe_changes += health_changed;
     core->is_dirty |= health_changed;
@@ -504,12 +509,12 @@ void reports_handle_channel(struct core *core, enum world_process_kind kind, boo
  * Once regha-vrrp has been gone long enough for its addresses to expire, another node may have
  * them, so the registries that follow must stop here.
  */
-void reports_expire(struct core *core, struct monotime now)
+void reports_expire_router_states(struct core *core, struct monotime now)
 {
     const struct world_process *process = &core->world.processes[WORLD_VRRP];
 
     if (process->connected || process->changed.ns == 0 ||
-        monotime_since(process->changed, now) < STATUS_EXPIRY_NS)
+        monotime_since(process->changed, now) < ROUTER_STATUS_EXPIRY_NS)
         return;
     for (size_t i = 0; i < core->world.router_count; i++) {
         struct vrrp_status status = core->world.routers[i]->status;

@@ -11,19 +11,19 @@ static bool has_source(const struct peer_status *status, const struct address *s
 
 void sources_collect(const struct world *world, struct peer_status *status)
 {
-    bool has_all = true;
+    bool is_complete = true;
 
     for (size_t i = 0; i < world->router_count; i++) {
         const struct address *source = &world->routers[i]->status.source;
 
-        has_all &= world->routers[i]->is_reported;
+        is_complete &= world->routers[i]->is_reported;
         if (source->family == 0 || has_source(status, source))
             continue;
-        has_all &= status->source_count < PEER_STATUS_SOURCES_MAX;
-        if (has_all)
+        is_complete &= status->source_count < PEER_STATUS_SOURCES_MAX;
+        if (is_complete)
             status->sources[status->source_count++] = *source;
     }
-    if (!has_all)
+    if (!is_complete)
         status->source_count = 0;
 }
 
@@ -57,10 +57,10 @@ void sources_update_peers(const struct world *world, struct vrrp_params *params)
      * With IPv6, changing the transport changes the source, and a node that has not switched yet
      * must still be accepted.
      */
-    const bool adds_reported = params->accept_any_source || params->family == AF_INET6;
+    const bool should_add_sources = params->accept_any_source || params->family == AF_INET6;
     bool are_all_known = true;
 
-    for (size_t i = 0; adds_reported && i < world->node_count; i++) {
+    for (size_t i = 0; should_add_sources && i < world->node_count; i++) {
         const struct world_node *node = world->nodes[i];
 
         if (!node->self && !node->settings.witness)

@@ -13,7 +13,7 @@ REPLACE(core_reload);
 REPLACE(core_check);
 REPLACE(core_handover_begin);
 REPLACE(maint_query_start);
-REPLACE(launcher_read_files);
+REPLACE(launcher_request_file_reread);
 REPLACE(bundle_publish_begin);
 REPLACE(bundle_publish_forget);
 REPLACE(bundle_publish_diff);
@@ -66,7 +66,7 @@ int __wrap_core_handover_begin(struct core *core, struct world_router *router,
     (void)err;
     core_fixture.handovers++;
     router->handover = (struct handover){.phase = HANDOVER_PREPARING,
-                                         .successor = order->node,
+                                         .successor = order->target_node,
                                          .started_at = now,
                                          .is_forced = order->is_forced};
     return 0;
@@ -81,8 +81,8 @@ void __wrap_maint_query_start(struct maint_query *query, const struct settings *
     core_fixture.core.world.maint_result.kind = MAINT_RESULT_PENDING;
 }
 
-int __wrap_launcher_read_files(struct core *core, struct world_registry *registry,
-                               uint32_t *ret_serial, struct err *err)
+int __wrap_launcher_request_file_reread(struct core *core, struct world_registry *registry,
+                                        uint32_t *ret_serial, struct err *err)
 {
     (void)core;
     (void)registry;

@@ -8,7 +8,7 @@
 
 #include "supervisord/console/format/display.h"
 #include "supervisord/core/breaker/probe.h"
-#include "supervisord/core/evidence/store_watch.h"
+#include "supervisord/core/inputs/store_watch.h"
 #include "supervisord/policy/breaker.h"
 #include "supervisord/settings/model/router_family.h"
 #include "supervisord/world/journal.h"
@@ -16,7 +16,7 @@
 
 /* Writes journal entries about a storage peer's breaker, with the evidence. */
 
-struct breaker_log {
+struct breaker_log_context {
     size_t peer_index;
     enum breaker_state previous_state;
     enum breaker_reason *logged_reason; /* The last logged reason for not opening the breaker. */
@@ -27,47 +27,47 @@ static long long ms_since(struct monotime since, struct monotime now)
     return (long long)(monotime_since(since, now) / NS_PER_MS);
 }
 
-static size_t count_answering(const struct world *world, size_t excluded)
+static size_t count_answering_peers(const struct world *world, size_t excluded_index)
 {
     size_t count = 0;
 
     for (size_t i = 0; i < world->breakers.peer_count; i++)
-        count += i != excluded && world->breakers.peers[i].unanswered_since.ns == 0 &&
+        count += i != excluded_index && world->breakers.peers[i].unanswered_since.ns == 0 &&
                  !world->breakers.peers[i].is_refusing;
     return count;
 }
 
-static void log_opened(struct world *world, const struct breaker_evidence *evidence, size_t i,
+static void log_opened(struct world *world, const struct breaker_evidence *inputs, size_t i,
                        struct monotime now)
 {
     const struct breaker_view_peer *peer = &world->breakers.peers[i];
-    const struct breaker_peer *observed = &evidence->peers[i];
+    const struct breaker_peer *peer_inputs = &inputs->peers[i];
     const struct journal_entry entry = {WORLD_EVENT_BREAKER, LOG_LEVEL_WARNING, peer->label,
                                         "closed", breaker_state_name(BREAKER_OPEN)};
-    char host[64] = "";
+    char host_text[64] = "";
 
-    if (observed->host == BREAKER_HOST_SILENT && observed->missed_at.ns != 0)
-        snprintf(host, sizeof(host), ", %s silent for %lld ms", peer->node,
-                 ms_since(observed->missed_at, now));
+    if (peer_inputs->host == BREAKER_HOST_SILENT && peer_inputs->missed_at.ns != 0)
+        snprintf(host_text, sizeof(host_text), ", %s silent for %lld ms", peer->node,
+                 ms_since(peer_inputs->missed_at, now));
     journal_add(world, now, &entry, "%s: %u probes in %lld ms, %s%s; %zu of %zu other peers answer",
-                breaker_reason_name(peer->verdict.reason), observed->attempt_count,
-                ms_since(observed->unanswered_since, now),
-                observed->connected_at.ns != 0 ? "connected and not answered" : "no connection",
-                host, count_answering(world, i), world->breakers.peer_count - 1);
+                breaker_reason_name(peer->verdict.reason), peer_inputs->attempt_count,
+                ms_since(peer_inputs->unanswered_since, now),
+                peer_inputs->connected_at.ns != 0 ? "connected and not answered" : "no connection",
+                host_text, count_answering_peers(world, i), world->breakers.peer_count - 1);
 }
 
-static void log_state_change(struct world *world, const struct breaker_log *change,
+static void log_state_change(struct world *world, const struct breaker_log_context *context,
                              struct monotime now)
 {
-    const struct breaker_view_peer *peer = &world->breakers.peers[change->peer_index];
+    const struct breaker_view_peer *peer = &world->breakers.peers[context->peer_index];
     const struct journal_entry entry = {WORLD_EVENT_BREAKER, LOG_LEVEL_INFO, peer->label,
-                                        breaker_state_name(change->previous_state),
+                                        breaker_state_name(context->previous_state),
                                         breaker_state_name(peer->verdict.state)};
 
     if (peer->verdict.state == BREAKER_HALF_OPEN)
         journal_add(world, now, &entry, "%s: no longer cut off",
                     peer->is_refusing ? "its host refuses connections" : "it answers");
-    else if (change->previous_state == BREAKER_HALF_OPEN)
+    else if (context->previous_state == BREAKER_HALF_OPEN)
         journal_add(world, now, &entry, "it goes on answering");
     else
         journal_add(world, now, &entry, "no longer cut off: %s",
@@ -75,8 +75,8 @@ static void log_state_change(struct world *world, const struct breaker_log *chan
 }
 
 /* Logs that the breaker stays closed although the peer has been silent for a long time. */
-static void log_not_opened(struct world *world, const struct breaker_evidence *evidence,
-                           const struct breaker_log *change, struct monotime now)
+static void log_not_opened(struct world *world, const struct breaker_evidence *inputs,
+                           const struct breaker_log_context *context, struct monotime now)
 {
     static const char *const messages[BREAKER_REASONS] = {
         [BREAKER_REASON_ALONE] = "silent, as all are: nothing is cut off",
@@ -84,18 +84,18 @@ static void log_not_opened(struct world *world, const struct breaker_evidence *e
         [BREAKER_REASON_BACKOFF] = "silent again, and not cut off yet",
         [BREAKER_REASON_OFF] = "silent, and nothing may be cut off",
     };
-    const struct breaker_view_peer *peer = &world->breakers.peers[change->peer_index];
+    const struct breaker_view_peer *peer = &world->breakers.peers[context->peer_index];
     const enum breaker_reason reason = peer->verdict.reason;
     const struct journal_entry entry = {WORLD_EVENT_BREAKER, LOG_LEVEL_WARNING, peer->label, "",
                                         ""};
 
     if (reason == BREAKER_REASON_NONE)
-        *change->logged_reason = BREAKER_REASON_NONE;
+        *context->logged_reason = BREAKER_REASON_NONE;
     /* Log once per period of silence, because the reason may change with every probe. */
-    if (!messages[reason] || *change->logged_reason != BREAKER_REASON_NONE ||
-        monotime_since(peer->unanswered_since, now) < evidence->params.answer_timeout_ns)
+    if (!messages[reason] || *context->logged_reason != BREAKER_REASON_NONE ||
+        monotime_since(peer->unanswered_since, now) < inputs->params.answer_timeout_ns)
         return;
-    *change->logged_reason = reason;
+    *context->logged_reason = reason;
     journal_add(world, now, &entry, "%s", messages[reason]);
 }
 
@@ -103,41 +103,42 @@ static void log_not_opened(struct world *world, const struct breaker_evidence *e
  * Logs any change of one peer. Call after the world's view has been updated from the evaluation of
  * `evidence`.
  */
-static void breaker_log_peer(struct world *world, const struct breaker_evidence *evidence,
-                             const struct breaker_log *change, struct monotime now)
+static void log_peer_change(struct world *world, const struct breaker_evidence *inputs,
+                            const struct breaker_log_context *context, struct monotime now)
 {
-    const struct breaker_peer_verdict *verdict = &world->breakers.peers[change->peer_index].verdict;
+    const struct breaker_peer_verdict *verdict =
+        &world->breakers.peers[context->peer_index].verdict;
 
     if (!verdict->has_changed)
-        log_not_opened(world, evidence, change, now);
+        log_not_opened(world, inputs, context, now);
     else if (verdict->state == BREAKER_OPEN)
-        log_opened(world, evidence, change->peer_index, now);
+        log_opened(world, inputs, context->peer_index, now);
     else
-        log_state_change(world, change, now);
+        log_state_change(world, context, now);
 }
 
 /* Evidence on the storage peers, and goals for regha-net. */
 
-#define NORMAL_INTERVAL_NS  (500 * NS_PER_MS)
-#define SUSPECT_INTERVAL_NS (100 * NS_PER_MS)
-#define SECOND_ATTEMPT_NS   (75 * NS_PER_MS)
-#define SLOW_INTERVAL_NS    (500 * NS_PER_MS)
+#define NORMAL_PROBE_INTERVAL_NS  (500 * NS_PER_MS)
+#define SUSPECT_PROBE_INTERVAL_NS (100 * NS_PER_MS)
+#define SECOND_ATTEMPT_DELAY_NS   (75 * NS_PER_MS)
+#define SLOW_PROBE_INTERVAL_NS    (500 * NS_PER_MS)
 /* A peer that has not answered for longer than this is probed only every SLOW_INTERVAL_NS. */
-#define FAST_PROBING_NS (5 * NS_PER_S)
+#define FAST_PROBING_DURATION_NS (5 * NS_PER_S)
 /* Repeat the goal four times per lifetime of the kernel rules. */
-#define GOAL_INTERVAL_NS (KERNEL_BREAKER_LIFETIME_NS / 4)
+#define RULE_RENEWAL_INTERVAL_NS (KERNEL_BREAKER_LIFETIME_NS / 4)
 /*
  * Delay of the first goal. A peer cut off by the previous reghad stays cut off this long, unless
  * another breaker opens.
  */
-#define FIRST_GOAL_NS KERNEL_BREAKER_LIFETIME_NS
+#define FIRST_GOAL_DELAY_NS KERNEL_BREAKER_LIFETIME_NS
 /* Storage reads may wait 38 s for a silent peer; this adds a margin. */
-#define IN_DOUBT_NS (60 * NS_PER_S)
+#define STORAGE_STALL_WINDOW_NS (60 * NS_PER_S)
 
 struct breakers_peer {
     struct breaker_probe probe;
-    enum breaker_host host;
-    struct monotime missed_at;
+    enum breaker_host host_state;
+    struct monotime heartbeat_missed_at;
     /* Time of the last reply whose response time was recorded. */
     struct monotime last_recorded_reply;
     struct breaker_timeout response_times;
@@ -149,7 +150,7 @@ struct breakers_peer {
 struct breakers {
     struct core *core;
     struct breaker breaker;
-    size_t count;
+    size_t peer_count;
     struct breakers_peer *peers[BREAKER_PEERS];
     struct loop_timer timer;
     struct monotime goal_sent_at; /* When the last goal was sent; 0 if none was sent yet. */
@@ -179,15 +180,15 @@ static void handle_response(void *owner, struct monotime now)
 static unsigned read_quorum(struct breakers *breakers)
 {
     const struct probe_set *probes = breakers->core->world.probes;
-    unsigned highest = 0;
+    unsigned highest_quorum = 0;
 
     for (size_t i = 0; i < probe_set_count(probes); i++) {
         const int quorum = probe_set_state(probes, i)->read_quorum;
-        if (quorum > 0 && (unsigned)quorum > highest)
-            highest = (unsigned)quorum;
+        if (quorum > 0 && (unsigned)quorum > highest_quorum)
+            highest_quorum = (unsigned)quorum;
     }
-    if (highest > 0)
-        breakers->read_quorum = highest;
+    if (highest_quorum > 0)
+        breakers->read_quorum = highest_quorum;
     return breakers->read_quorum;
 }
 
@@ -199,20 +200,20 @@ static void record_response_time(struct breakers_peer *peer,
                                  const struct breaker_peer_state *peer_state, struct monotime now)
 {
     const struct breaker_probe_results *results = &peer->probe.results;
-    const bool counts = results->answered_at.ns != peer->last_recorded_reply.ns &&
-                        peer_state->state != BREAKER_OPEN;
+    const bool should_record = results->answered_at.ns != peer->last_recorded_reply.ns &&
+                               peer_state->state != BREAKER_OPEN;
 
     peer->last_recorded_reply = results->answered_at;
-    breaker_timeout_record(&peer->response_times, counts ? results->response_ns : 0, now);
+    breaker_timeout_record(&peer->response_times, should_record ? results->response_ns : 0, now);
 }
 
-static struct breaker_peer evidence_of(const struct breakers_peer *peer)
+static struct breaker_peer collect_peer_inputs(const struct breakers_peer *peer)
 {
     const struct breaker_probe_results *results = &peer->probe.results;
 
     return (struct breaker_peer){
-        .host = peer->host,
-        .missed_at = peer->missed_at,
+        .host = peer->host_state,
+        .missed_at = peer->heartbeat_missed_at,
         .unanswered_since = results->unanswered_since,
         .attempt_count = results->attempt_count,
         .second_attempt_at = results->second_attempt_at,
@@ -226,15 +227,15 @@ static struct breaker_peer evidence_of(const struct breakers_peer *peer)
     };
 }
 
-static void gather_evidence(struct breakers *breakers, struct breaker_evidence *evidence,
-                            struct monotime now)
+static void collect_breaker_inputs(struct breakers *breakers, struct breaker_evidence *inputs,
+                                   struct monotime now)
 {
     const struct settings_breaker *settings = &breakers->core->world.settings->breaker;
 
-    memset(evidence, 0, sizeof(*evidence));
-    evidence->params = (struct breaker_params){
-        .interval_ns = NORMAL_INTERVAL_NS,
-        .suspect_interval_ns = SUSPECT_INTERVAL_NS,
+    memset(inputs, 0, sizeof(*inputs));
+    inputs->params = (struct breaker_params){
+        .interval_ns = NORMAL_PROBE_INTERVAL_NS,
+        .suspect_interval_ns = SUSPECT_PROBE_INTERVAL_NS,
         .connect_timeout_ns = settings->connect_timeout_ns,
         .answer_timeout_ns = settings->answer_timeout_ns,
         .silence_ns = settings->silence_ns,
@@ -243,29 +244,31 @@ static void gather_evidence(struct breakers *breakers, struct breaker_evidence *
         .drives_per_set = (unsigned)settings->drives_per_set,
         .read_quorum = read_quorum(breakers),
     };
-    evidence->is_off = breakers->core->world.breakers.is_off;
-    evidence->peer_count = breakers->count;
-    for (size_t i = 0; i < breakers->count; i++) {
+    inputs->is_off = breakers->core->world.breakers.is_off;
+    inputs->peer_count = breakers->peer_count;
+    for (size_t i = 0; i < breakers->peer_count; i++) {
         record_response_time(breakers->peers[i], &breakers->breaker.peers[i], now);
-        evidence->peers[i] = evidence_of(breakers->peers[i]);
+        inputs->peers[i] = collect_peer_inputs(breakers->peers[i]);
     }
 }
 
 /* Probing. */
 
-static int64_t interval_ns(const struct breakers_peer *peer, const struct breaker_verdict *verdict,
-                           size_t i, struct monotime now)
+static int64_t choose_probe_interval_ns(const struct breakers_peer *peer,
+                                        const struct breaker_verdict *verdict, size_t i,
+                                        struct monotime now)
 {
     const struct breaker_peer_verdict *peer_verdict = &verdict->peers[i];
     const struct breaker_probe_results *results = &peer->probe.results;
-    const bool is_recent = results->unanswered_since.ns == 0 ||
-                           monotime_since(results->unanswered_since, now) < FAST_PROBING_NS;
+    const bool is_recent =
+        results->unanswered_since.ns == 0 ||
+        monotime_since(results->unanswered_since, now) < FAST_PROBING_DURATION_NS;
 
     if (peer_verdict->state == BREAKER_OPEN || (peer_verdict->is_suspect && !is_recent))
-        return SLOW_INTERVAL_NS;
+        return SLOW_PROBE_INTERVAL_NS;
     if (peer_verdict->is_suspect)
-        return results->attempt_count == 1 ? SECOND_ATTEMPT_NS : SUSPECT_INTERVAL_NS;
-    return verdict->is_urgent ? SUSPECT_INTERVAL_NS : NORMAL_INTERVAL_NS;
+        return results->attempt_count == 1 ? SECOND_ATTEMPT_DELAY_NS : SUSPECT_PROBE_INTERVAL_NS;
+    return verdict->is_urgent ? SUSPECT_PROBE_INTERVAL_NS : NORMAL_PROBE_INTERVAL_NS;
 }
 
 static bool is_probe_due(const struct breakers_peer *peer, const struct breaker_verdict *verdict,
@@ -274,8 +277,9 @@ static bool is_probe_due(const struct breakers_peer *peer, const struct breaker_
     const struct monotime last_attempt = peer->probe.last_attempt_at;
 
     return last_attempt.ns == 0 || verdict->peers[i].probe_now || verdict->has_stalled ||
-           (peer->missed_at.ns != 0 && last_attempt.ns < peer->missed_at.ns) ||
-           monotime_reached(monotime_add(last_attempt, interval_ns(peer, verdict, i, now)), now);
+           (peer->heartbeat_missed_at.ns != 0 && last_attempt.ns < peer->heartbeat_missed_at.ns) ||
+           monotime_reached(
+               monotime_add(last_attempt, choose_probe_interval_ns(peer, verdict, i, now)), now);
 }
 
 /* Whether to restart probing after a state change, because earlier failures no longer count. */
@@ -288,7 +292,7 @@ static bool should_restart_probe(const struct breakers_peer *peer,
 static void probe_peers(struct breakers *breakers, const struct breaker_verdict *verdict,
                         struct monotime now)
 {
-    for (size_t i = 0; i < breakers->count; i++) {
+    for (size_t i = 0; i < breakers->peer_count; i++) {
         struct breakers_peer *peer = breakers->peers[i];
 
         if (should_restart_probe(peer, verdict, i))
@@ -313,7 +317,7 @@ static bool update_view(struct breakers *breakers, const struct breaker_verdict 
                              was_suspect != verdict->peers[i].is_suspect;
 
     view->verdict = verdict->peers[i];
-    view->host = peer->host;
+    view->host = peer->host_state;
     view->is_refusing = is_refusing;
     view->since = peer_state->since;
     view->unanswered_since = peer->probe.results.unanswered_since;
@@ -326,16 +330,16 @@ static bool update_view(struct breakers *breakers, const struct breaker_verdict 
     return has_changed;
 }
 
-static bool is_in_doubt(const struct breakers *breakers, struct monotime now)
+static bool may_storage_be_stalled(const struct breakers *breakers, struct monotime now)
 {
-    for (size_t i = 0; i < breakers->count; i++)
+    for (size_t i = 0; i < breakers->peer_count; i++)
         if (breakers->peers[i]->suspect_since.ns != 0 &&
-            monotime_since(breakers->peers[i]->suspect_since, now) < IN_DOUBT_NS)
+            monotime_since(breakers->peers[i]->suspect_since, now) < STORAGE_STALL_WINDOW_NS)
             return true;
     return false;
 }
 
-static void update_views(struct breakers *breakers, const struct breaker_evidence *evidence,
+static void update_views(struct breakers *breakers, const struct breaker_evidence *inputs,
                          const struct breaker_verdict *verdict, struct monotime now)
 {
     struct breaker_view *view = &breakers->core->world.breakers;
@@ -343,18 +347,20 @@ static void update_views(struct breakers *breakers, const struct breaker_evidenc
 
     view->limit = verdict->limit;
     view->open_count = verdict->open_count;
-    for (size_t i = 0; i < breakers->count; i++) {
-        const enum breaker_state before = view->peers[i].verdict.state;
+    for (size_t i = 0; i < breakers->peer_count; i++) {
+        const enum breaker_state previous_state = view->peers[i].verdict.state;
 
         has_changed |= update_view(breakers, verdict, i, now);
-        breaker_log_peer(&breakers->core->world, evidence,
-                         &(struct breaker_log){i, before, &breakers->peers[i]->logged_reason}, now);
+        log_peer_change(
+            &breakers->core->world, inputs,
+            &(struct breaker_log_context){i, previous_state, &breakers->peers[i]->logged_reason},
+            now);
     }
     /* Probe the storage now, because its set of peers has changed. */
     if (has_changed)
         store_watch_probe_now(breakers->core, now);
-    if (has_changed || view->in_doubt != is_in_doubt(breakers, now)) {
-        view->in_doubt = is_in_doubt(breakers, now);
+    if (has_changed || view->in_doubt != may_storage_be_stalled(breakers, now)) {
+        view->in_doubt = may_storage_be_stalled(breakers, now);
         breakers->core->is_dirty = true;
     }
 }
@@ -367,10 +373,10 @@ static bool is_goal_due(const struct breakers *breakers, size_t open_count, stru
 
     if (open_count > 0 &&
         (breakers->goal_pending ||
-         monotime_reached(monotime_add(breakers->goal_sent_at, GOAL_INTERVAL_NS), now)))
+         monotime_reached(monotime_add(breakers->goal_sent_at, RULE_RENEWAL_INTERVAL_NS), now)))
         return true;
     return breakers->goal_pending &&
-           monotime_reached(monotime_add(core->probing_since, FIRST_GOAL_NS), now);
+           monotime_reached(monotime_add(core->probing_since, FIRST_GOAL_DELAY_NS), now);
 }
 
 static void send_goal(struct breakers *breakers, size_t open_count, struct monotime now)
@@ -381,8 +387,8 @@ static void send_goal(struct breakers *breakers, size_t open_count, struct monot
     if (!channel_client_is_ready(client) || !is_goal_due(breakers, open_count, now))
         return;
     memset(&goal, 0, sizeof(goal));
-    goal.peer_count = (uint8_t)breakers->count;
-    for (size_t i = 0; i < breakers->count; i++)
+    goal.peer_count = (uint8_t)breakers->peer_count;
+    for (size_t i = 0; i < breakers->peer_count; i++)
         goal.peers[i] = (struct kernel_breaker_peer){
             .address = breakers->peers[i]->probe.address,
             .port = breakers->peers[i]->probe.port,
@@ -395,38 +401,38 @@ static void send_goal(struct breakers *breakers, size_t open_count, struct monot
     breakers->goal_pending = false;
 }
 
-static void evaluate(struct breakers *breakers, struct monotime now)
+static void evaluate_breakers(struct breakers *breakers, struct monotime now)
 {
-    struct breaker_evidence evidence;
+    struct breaker_evidence inputs;
 
-    gather_evidence(breakers, &evidence, now);
-    const struct breaker_verdict verdict = breaker_evaluate(&breakers->breaker, &evidence, now);
-    for (size_t i = 0; i < breakers->count; i++)
+    collect_breaker_inputs(breakers, &inputs, now);
+    const struct breaker_verdict verdict = breaker_evaluate(&breakers->breaker, &inputs, now);
+    for (size_t i = 0; i < breakers->peer_count; i++)
         breakers->goal_pending |= verdict.peers[i].has_changed;
     /* Send first, because stalled reads are waiting for it. */
     send_goal(breakers, verdict.open_count, now);
-    update_views(breakers, &evidence, &verdict, now);
+    update_views(breakers, &inputs, &verdict, now);
     probe_peers(breakers, &verdict, now);
     (void)loop_timer_set(breakers->core->loop, &breakers->timer, verdict.next_check);
 }
 
 static void handle_timer(struct loop_timer *timer, struct monotime now)
 {
-    evaluate(timer->owner, now);
+    evaluate_breakers(timer->owner, now);
 }
 
 /* Adding and removing peers when the settings change. */
 
 static struct breakers_peer *peer_new(struct breakers *breakers,
-                                      const struct settings_breaker_peer *configured)
+                                      const struct settings_breaker_peer *peer_settings)
 {
     struct breakers_peer *peer = calloc(1, sizeof(*peer));
 
     if (!peer)
         return NULL;
     peer->probe.loop = breakers->core->loop;
-    peer->probe.address = configured->address;
-    peer->probe.port = configured->port;
+    peer->probe.address = peer_settings->address;
+    peer->probe.port = peer_settings->port;
     peer->probe.on_response = handle_response;
     peer->probe.owner = breakers;
     breaker_probe_init(&peer->probe);
@@ -442,35 +448,37 @@ static void peer_free(struct breakers_peer *peer)
 }
 
 static size_t find_peer(struct breakers_peer *const *peers, size_t count,
-                        const struct settings_breaker_peer *wanted)
+                        const struct settings_breaker_peer *peer_settings)
 {
     for (size_t i = 0; i < count; i++)
-        if (peers[i] && peers[i]->probe.port == wanted->port &&
-            address_is_same(&peers[i]->probe.address, &wanted->address))
+        if (peers[i] && peers[i]->probe.port == peer_settings->port &&
+            address_is_same(&peers[i]->probe.address, &peer_settings->address))
             return i;
     return BREAKER_PEERS;
 }
 
 /* Builds the new peer list. Peers that remain are removed from `old`. */
-static void rebuild_peers(struct breakers *breakers, struct breakers_peer **old, size_t old_count)
+static void rebuild_peers(struct breakers *breakers, struct breakers_peer **old_peers,
+                          size_t old_count)
 {
     const struct settings_breaker *settings = &breakers->core->world.settings->breaker;
     size_t old_index[BREAKER_PEERS];
 
-    breakers->count = 0;
+    breakers->peer_count = 0;
     for (size_t i = 0; i < settings->watch_count; i++) {
-        const size_t position = find_peer(old, old_count, &settings->watch[i]);
-        struct breakers_peer *peer =
-            position < BREAKER_PEERS ? old[position] : peer_new(breakers, &settings->watch[i]);
+        const size_t old_position = find_peer(old_peers, old_count, &settings->watch[i]);
+        struct breakers_peer *peer = old_position < BREAKER_PEERS
+                                         ? old_peers[old_position]
+                                         : peer_new(breakers, &settings->watch[i]);
 
         if (!peer)
             continue; /* Out of memory: the peer is not monitored. */
-        if (position < BREAKER_PEERS)
-            old[position] = NULL;
-        old_index[breakers->count] = position;
-        breakers->peers[breakers->count++] = peer;
+        if (old_position < BREAKER_PEERS)
+            old_peers[old_position] = NULL;
+        old_index[breakers->peer_count] = old_position;
+        breakers->peers[breakers->peer_count++] = peer;
     }
-    breaker_remap(&breakers->breaker, old_index, breakers->count);
+    breaker_remap(&breakers->breaker, old_index, breakers->peer_count);
 }
 
 static void set_node_name(const struct settings *settings, struct breaker_view_peer *view)
@@ -480,10 +488,10 @@ static void set_node_name(const struct settings *settings, struct breaker_view_p
             snprintf(view->node, sizeof(view->node), "%s", settings->nodes[i].name);
 }
 
-static void forget_host(struct breakers_peer *peer)
+static void reset_host_state(struct breakers_peer *peer)
 {
-    peer->host = BREAKER_HOST_UNKNOWN;
-    peer->missed_at.ns = 0;
+    peer->host_state = BREAKER_HOST_UNKNOWN;
+    peer->heartbeat_missed_at.ns = 0;
 }
 
 static void rebuild_view(struct breakers *breakers)
@@ -492,8 +500,8 @@ static void rebuild_view(struct breakers *breakers)
     const struct core *core = breakers->core;
 
     memset(view->peers, 0, sizeof(view->peers));
-    view->peer_count = breakers->count;
-    for (size_t i = 0; i < breakers->count; i++) {
+    view->peer_count = breakers->peer_count;
+    for (size_t i = 0; i < breakers->peer_count; i++) {
         struct breaker_view_peer *peer = &view->peers[i];
         char text[ADDRESS_TEXT_BYTES];
         const bool is_ipv6 = breakers->peers[i]->probe.address.family == AF_INET6;
@@ -506,26 +514,27 @@ static void rebuild_view(struct breakers *breakers)
         set_node_name(core->world.settings, peer);
         /* No heartbeats will be reported for this host any more. */
         if (peer->node[0] == '\0')
-            forget_host(breakers->peers[i]);
+            reset_host_state(breakers->peers[i]);
     }
-    view->is_off = core->key_count == 0 || core->world.settings->breaker.max_open == 0;
+    view->is_off = core->heartbeat_key_count == 0 || core->world.settings->breaker.max_open == 0;
     snprintf(view->off_reason, sizeof(view->off_reason), "%s",
-             core->key_count == 0 ? "without a cluster key nodes do not hear of each other"
-             : view->is_off       ? "breaker.max_open is 0"
-                                  : "");
+             core->heartbeat_key_count == 0
+                 ? "without a cluster key nodes do not hear of each other"
+             : view->is_off ? "breaker.max_open is 0"
+                            : "");
 }
 
 void breakers_apply(struct core *core, struct monotime now)
 {
     struct breakers *breakers = core->breakers;
-    struct breakers_peer *old[BREAKER_PEERS];
-    const size_t old_count = breakers->count;
+    struct breakers_peer *old_peers[BREAKER_PEERS];
+    const size_t old_count = breakers->peer_count;
 
-    memcpy(old, breakers->peers, sizeof(old));
+    memcpy(old_peers, breakers->peers, sizeof(old_peers));
     memset(breakers->peers, 0, sizeof(breakers->peers));
-    rebuild_peers(breakers, old, old_count);
+    rebuild_peers(breakers, old_peers, old_count);
     for (size_t i = 0; i < old_count; i++)
-        peer_free(old[i]);
+        peer_free(old_peers[i]);
     rebuild_view(breakers);
     breakers->goal_pending = true;
     schedule_evaluation(breakers, now);
@@ -537,19 +546,20 @@ void breakers_handle_peer_state(struct core *core, const struct vrrp_peer_state 
     struct breakers *breakers = core->breakers;
     const struct settings *settings = core->world.settings;
 
-    for (size_t i = 0; breakers && i < breakers->count; i++) {
+    for (size_t i = 0; breakers && i < breakers->peer_count; i++) {
         struct breakers_peer *peer = breakers->peers[i];
         const struct breaker_view_peer *view = &core->world.breakers.peers[i];
-        const struct monotime before = peer->missed_at;
-        const enum breaker_host host = peer->host;
+        const struct monotime previous_missed_at = peer->heartbeat_missed_at;
+        const enum breaker_host previous_host_state = peer->host_state;
 
         if (strcmp(view->node, state->name) != 0 || settings->self == SETTINGS_NO_NODE)
             continue;
-        peer->host = state->silent && !state->leaving               ? BREAKER_HOST_SILENT
-                     : state->seen_ns != 0 || state->missed_ns != 0 ? BREAKER_HOST_REACHABLE
-                                                                    : BREAKER_HOST_UNKNOWN;
-        peer->missed_at.ns = state->leaving ? 0 : state->missed_ns;
-        if (peer->missed_at.ns != before.ns || peer->host != host)
+        peer->host_state = state->silent && !state->leaving               ? BREAKER_HOST_SILENT
+                           : state->seen_ns != 0 || state->missed_ns != 0 ? BREAKER_HOST_REACHABLE
+                                                                          : BREAKER_HOST_UNKNOWN;
+        peer->heartbeat_missed_at.ns = state->leaving ? 0 : state->missed_ns;
+        if (peer->heartbeat_missed_at.ns != previous_missed_at.ns ||
+            peer->host_state != previous_host_state)
             schedule_evaluation(breakers, now);
     }
 }
@@ -585,8 +595,9 @@ void breakers_handle_channel(struct core *core, enum world_process_kind kind, bo
         breakers->goal_pending = true;
         schedule_evaluation(breakers, now);
     }
-    for (size_t i = 0; i < breakers->count && kind == WORLD_VRRP && !connected; i++)
-        forget_host(breakers->peers[i]); /* Without regha-vrrp, heartbeats are not monitored. */
+    for (size_t i = 0; i < breakers->peer_count && kind == WORLD_VRRP && !connected; i++)
+        reset_host_state(
+            breakers->peers[i]); /* Without regha-vrrp, heartbeats are not monitored. */
 }
 
 int breakers_new(struct core *core, struct err *err)
@@ -606,7 +617,7 @@ void breakers_free(struct core *core)
     if (!breakers)
         return;
     loop_timer_cancel(core->loop, &breakers->timer);
-    for (size_t i = 0; i < breakers->count; i++)
+    for (size_t i = 0; i < breakers->peer_count; i++)
         peer_free(breakers->peers[i]);
     free(breakers);
     core->breakers = NULL;

@@ -23,12 +23,12 @@ static void close_attempt(struct breaker_probe_attempt *attempt)
 
 static void close_all_attempts(struct breaker_probe *probe)
 {
-    for (size_t i = 0; i < BREAKER_PROBE_MAX; i++)
+    for (size_t i = 0; i < BREAKER_PROBE_ATTEMPTS_MAX; i++)
         close_attempt(&probe->attempts[i]);
 }
 
 /* Closes all pending attempts, which no longer need a reply. */
-static void reset_pending(struct breaker_probe *probe)
+static void reset_pending_attempts(struct breaker_probe *probe)
 {
     probe->results.unanswered_since = probe->results.second_attempt_at =
         probe->results.connected_at = (struct monotime){0};
@@ -46,7 +46,7 @@ static void record_reply(struct breaker_probe_attempt *attempt, struct monotime 
         monotime_since(probe->results.unanswered_since.ns != 0 ? probe->results.unanswered_since
                                                                : attempt->started_at,
                        now);
-    reset_pending(probe);
+    reset_pending_attempts(probe);
     probe->on_response(probe->owner, now);
 }
 
@@ -56,7 +56,7 @@ static void record_refusal(struct breaker_probe_attempt *attempt, struct monotim
 
     probe->results.refused_probe_start = attempt->started_at;
     probe->results.refused_at = now;
-    reset_pending(probe);
+    reset_pending_attempts(probe);
     probe->on_response(probe->owner, now);
 }
 
@@ -126,7 +126,8 @@ static void handle_io(struct loop_io *io, unsigned events, struct monotime now)
         handle_error(attempt, errno, now);
 }
 
-static socklen_t socket_address(const struct breaker_probe *probe, struct sockaddr_storage *ret)
+static socklen_t build_socket_address(const struct breaker_probe *probe,
+                                      struct sockaddr_storage *ret)
 {
     struct sockaddr_in ipv4 = {.sin_family = AF_INET, .sin_port = htons(probe->port)};
     struct sockaddr_in6 ipv6 = {.sin6_family = AF_INET6, .sin6_port = htons(probe->port)};
@@ -146,11 +147,11 @@ static socklen_t socket_address(const struct breaker_probe *probe, struct sockad
  * Returns a free slot, evicting the oldest attempt if needed. The first unanswered attempt is kept,
  * so that it gets the full reply timeout.
  */
-static struct breaker_probe_attempt *take_free_slot(struct breaker_probe *probe)
+static struct breaker_probe_attempt *acquire_attempt_slot(struct breaker_probe *probe)
 {
     struct breaker_probe_attempt *oldest = NULL;
 
-    for (size_t i = 0; i < BREAKER_PROBE_MAX; i++) {
+    for (size_t i = 0; i < BREAKER_PROBE_ATTEMPTS_MAX; i++) {
         struct breaker_probe_attempt *attempt = &probe->attempts[i];
 
         if (attempt->io.fd < 0)
@@ -178,18 +179,20 @@ static void count_attempt(struct breaker_probe *probe, struct monotime now)
 
 void breaker_probe_start(struct breaker_probe *probe, struct monotime now)
 {
-    struct breaker_probe_attempt *attempt = take_free_slot(probe);
-    struct sockaddr_storage to;
-    const socklen_t to_bytes = socket_address(probe, &to);
-    const int fd = socket(to.ss_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+    struct breaker_probe_attempt *attempt = acquire_attempt_slot(probe);
+    struct sockaddr_storage peer_address;
+    const socklen_t peer_address_bytes = build_socket_address(probe, &peer_address);
+    const int fd = socket(peer_address.ss_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
 
     if (fd < 0)
         return; /* A local error: nothing was sent, so it does not count against the peer. */
     attempt->io =
         (struct loop_io){.name = "breaker", .fd = fd, .handle = handle_io, .owner = attempt};
     attempt->started_at = now;
-    const int error =
-        connect(fd, (const struct sockaddr *)&to, to_bytes) < 0 && errno != EINPROGRESS ? errno : 0;
+    const int error = connect(fd, (const struct sockaddr *)&peer_address, peer_address_bytes) < 0 &&
+                              errno != EINPROGRESS
+                          ? errno
+                          : 0;
     if (!is_local_error(error))
         count_attempt(probe, now);
     if (error == 0 && loop_io_start(probe->loop, &attempt->io, LOOP_WRITE) == 0)
@@ -202,13 +205,13 @@ void breaker_probe_start(struct breaker_probe *probe, struct monotime now)
 
 void breaker_probe_restart(struct breaker_probe *probe, struct monotime now)
 {
-    reset_pending(probe);
+    reset_pending_attempts(probe);
     breaker_probe_start(probe, now);
 }
 
 void breaker_probe_init(struct breaker_probe *probe)
 {
-    for (size_t i = 0; i < BREAKER_PROBE_MAX; i++) {
+    for (size_t i = 0; i < BREAKER_PROBE_ATTEMPTS_MAX; i++) {
         probe->attempts[i].io = (struct loop_io){.fd = -1};
         probe->attempts[i].probe = probe;
     }

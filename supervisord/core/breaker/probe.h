@@ -13,7 +13,7 @@
 #include "base/net/address.h"
 
 /* Maximum concurrent connections; a further one replaces the second oldest. */
-#define BREAKER_PROBE_MAX 8
+#define BREAKER_PROBE_ATTEMPTS_MAX 8
 
 struct breaker_probe;
 
@@ -42,7 +42,7 @@ struct breaker_probe {
     void *owner;
     struct breaker_probe_results results;
     struct monotime last_attempt_at; /* Start of the latest attempt; 0 if there was none yet. */
-    struct breaker_probe_attempt attempts[BREAKER_PROBE_MAX];
+    struct breaker_probe_attempt attempts[BREAKER_PROBE_ATTEMPTS_MAX];
 };
 
 /* The caller sets all fields except `attempts` first. The struct must not move afterwards. */

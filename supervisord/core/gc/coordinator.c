@@ -21,10 +21,10 @@ struct gc_coordinator {
     struct gc_gate *gate;
     struct loop_io io; /* Socket to the collector; its fd is -1 if none is running. */
     /* Template for all orders, filled in at the start of the collection. */
-    struct gc_order base_order;
+    struct gc_order order_template;
     struct gc_round_client round_client;
-    struct monotime last_seen;
-    bool is_stopped;
+    struct monotime last_message_at;
+    bool is_stop_requested;
     struct gc_coordinator_offenders offenders;
 };
 
@@ -53,7 +53,8 @@ static void finish_collection(struct gc_coordinator *coordinator, const char *re
                               struct monotime now)
 {
     struct world *world = &coordinator->core->world;
-    struct world_registry *registry = world_find_registry(world, coordinator->base_order.registry);
+    struct world_registry *registry =
+        world_find_registry(world, coordinator->order_template.registry);
 
     disconnect_collector(coordinator);
     if (!registry)
@@ -75,33 +76,34 @@ static void handle_report(struct gc_coordinator *coordinator, const struct gc_re
                           struct monotime now)
 {
     struct world *world = &coordinator->core->world;
-    struct world_registry *registry = world_find_registry(world, coordinator->base_order.registry);
+    struct world_registry *registry =
+        world_find_registry(world, coordinator->order_template.registry);
 
     if (!registry)
         return; /* The collector's next order will be refused. */
-    const bool has_marked =
+    const bool has_finished_marking =
         report->phase == GC_PHASE_SWEEPING && registry->gc.report.phase != GC_PHASE_SWEEPING;
     registry->gc.report = *report;
     display_sanitize(registry->gc.report.reason);
-    if (has_marked && report->garbage.blobs > 0)
+    if (has_finished_marking && report->garbage.blobs > 0)
         log_progress(world, registry, now);
 }
 
-static void record_offender(struct gc_coordinator *lead, struct gc_offender *offender)
+static void record_offender(struct gc_coordinator *coordinator, struct gc_offender *offender)
 {
     char repository[sizeof(offender->repository)], tag[sizeof(offender->tag)];
     char problem[sizeof(offender->problem)], remedy[sizeof(offender->remedy)];
 
     log_warning("gc found a problem in the storage",
                 "registry=%s repository=\"%s\" tag=\"%s\" problem=\"%s\" remedy=\"%s\"",
-                lead->base_order.registry,
+                coordinator->order_template.registry,
                 log_quote(display_sanitize(offender->repository), repository, sizeof(repository)),
                 log_quote(display_sanitize(offender->tag), tag, sizeof(tag)),
                 log_quote(display_sanitize(offender->problem), problem, sizeof(problem)),
                 log_quote(display_sanitize(offender->remedy), remedy, sizeof(remedy)));
-    if (lead->offenders.count < GC_LEAD_OFFENDERS_KEPT)
-        lead->offenders.first[lead->offenders.count] = *offender;
-    lead->offenders.count++;
+    if (coordinator->offenders.count < GC_COORDINATOR_OFFENDERS_MAX)
+        coordinator->offenders.entries[coordinator->offenders.count] = *offender;
+    coordinator->offenders.count++;
 }
 
 static void reply_to_collector(void *owner, const char *refusal)
@@ -110,20 +112,20 @@ static void reply_to_collector(void *owner, const char *refusal)
     struct gc_answer reply = {""};
 
     snprintf(reply.refusal, sizeof(reply.refusal), "%s", refusal);
-    coordinator->last_seen = monotime_now();
+    coordinator->last_message_at = monotime_now();
     (void)gc_message_send(coordinator->io.fd, &gc_message_answer,
                           &reply); /* If the reply is lost, the collector gives up. */
 }
 
-static void handle_order(struct gc_coordinator *coordinator, const struct gc_order *received,
+static void handle_order(struct gc_coordinator *coordinator, const struct gc_order *received_order,
                          struct monotime now)
 {
-    struct gc_order order = coordinator->base_order;
+    struct gc_order order = coordinator->order_template;
 
-    order.kind = received->kind;
-    order.token = received->token;
-    order.span_ns = received->span_ns;
-    if (coordinator->is_stopped && order.kind != GC_ORDER_OPEN)
+    order.kind = received_order->kind;
+    order.token = received_order->token;
+    order.span_ns = received_order->span_ns;
+    if (coordinator->is_stop_requested && order.kind != GC_ORDER_OPEN)
         reply_to_collector(coordinator, "it was stopped by gc --stop");
     else
         gc_round_start(&coordinator->round_client, coordinator->core, coordinator->gate, &order,
@@ -142,7 +144,7 @@ static void handle_message(struct loop_io *io, unsigned events, struct monotime 
     (void)events;
     if (length < 0 && (errno == EAGAIN || errno == EINTR))
         return;
-    coordinator->last_seen = now;
+    coordinator->last_message_at = now;
     if (length <= 0)
         finish_collection(coordinator,
                           "the collector ended without a result; see the log of regha-launcher",
@@ -170,7 +172,7 @@ static int launch_collector(struct gc_coordinator *coordinator, const struct gc_
     CLEANUP(cleanup_close)
     int collector_fd = sockets[1];
     coordinator->io.fd = sockets[0];
-    memcpy(goal.name, coordinator->base_order.registry, sizeof(goal.name));
+    memcpy(goal.name, coordinator->order_template.registry, sizeof(goal.name));
     int r = gc_message_send(coordinator->io.fd, &gc_message_job, job);
     if (r == 0)
         r = loop_io_start(coordinator->core->loop, &coordinator->io, LOOP_READ);
@@ -197,11 +199,11 @@ int gc_coordinator_start(struct core *core, struct world_registry *registry, str
         return r;
     if (coordinator->io.fd >= 0)
         return err_set(err, EBUSY, "a collection for %s runs on this node; see show gc",
-                       coordinator->base_order.registry);
-    coordinator->base_order = order;
-    coordinator->is_stopped = false;
+                       coordinator->order_template.registry);
+    coordinator->order_template = order;
+    coordinator->is_stop_requested = false;
     coordinator->offenders.count = 0;
-    coordinator->last_seen = now;
+    coordinator->last_message_at = now;
     job.has_peers = settings->node_count > 1;
     job.restart_ns = registry->settings.params.drain_ns + registry->settings.start_timeout_ns;
     snprintf(job.node, sizeof(job.node), "%s",
@@ -219,21 +221,22 @@ int gc_coordinator_start(struct core *core, struct world_registry *registry, str
 const struct gc_coordinator_offenders *gc_coordinator_offenders(const struct core *core,
                                                                 const char *registry)
 {
-    const struct gc_coordinator *lead = core->gc_coordinator;
+    const struct gc_coordinator *coordinator = core->gc_coordinator;
 
-    return strcmp(lead->base_order.registry, registry) == 0 ? &lead->offenders : NULL;
+    return strcmp(coordinator->order_template.registry, registry) == 0 ? &coordinator->offenders
+                                                                       : NULL;
 }
 
 void gc_coordinator_stop(struct core *core)
 {
-    core->gc_coordinator->is_stopped = true;
+    core->gc_coordinator->is_stop_requested = true;
 }
 
 /*
  * Returns the next scheduled time. It depends only on the clock, so all nodes compute the same
  * times, even after a restart.
  */
-static int64_t next_time_ns(const struct settings_gc *settings, int64_t wall_ns)
+static int64_t next_collection_time_ns(const struct settings_gc *settings, int64_t wall_ns)
 {
     if (settings->every_ns == 0)
         return 0;
@@ -241,7 +244,8 @@ static int64_t next_time_ns(const struct settings_gc *settings, int64_t wall_ns)
 }
 
 /* Starts a due collection on the Active node, or postpones it until the preconditions are met. */
-static void run_schedule(struct core *core, struct world_registry *registry, struct monotime now)
+static void start_collection_if_due(struct core *core, struct world_registry *registry,
+                                    struct monotime now)
 {
     struct world *world = &core->world;
     struct world_gc *gc = &registry->gc;
@@ -255,7 +259,7 @@ static void run_schedule(struct core *core, struct world_registry *registry, str
 
     if (!is_due || (!operator_is_paused(&world->operator, world->wall_ns) &&
                     gc_coordinator_start(core, registry, job, now, &err) == 0)) {
-        gc->next_wall_ns = next_time_ns(&job.settings, world->wall_ns);
+        gc->next_wall_ns = next_collection_time_ns(&job.settings, world->wall_ns);
         gc->postponed[0] = '\0';
         return;
     }
@@ -269,10 +273,10 @@ void gc_coordinator_tick(struct core *core, struct monotime now)
     struct gc_coordinator *coordinator = core->gc_coordinator;
 
     if (coordinator->io.fd >= 0 && !coordinator->round_client.round &&
-        monotime_since(coordinator->last_seen, now) > COLLECTOR_TIMEOUT_NS)
+        monotime_since(coordinator->last_message_at, now) > COLLECTOR_TIMEOUT_NS)
         finish_collection(coordinator, "the collector hangs, perhaps in a mount", now);
     for (size_t i = 0; i < core->world.registry_count; i++)
-        run_schedule(core, core->world.registries[i], now);
+        start_collection_if_due(core, core->world.registries[i], now);
 }
 
 int gc_coordinator_new(struct core *core, struct err *err)
@@ -284,7 +288,7 @@ int gc_coordinator_new(struct core *core, struct err *err)
             .core = core,
             .gate = gc_gate_new(core, PROCESS_STATE_DIR, monotime_now()),
             .io = {.name = "collector", .fd = -1, .handle = handle_message, .owner = coordinator},
-            .round_client = {.done = reply_to_collector, .owner = coordinator},
+            .round_client = {.on_done = reply_to_collector, .owner = coordinator},
         };
     core->gc_coordinator = coordinator;
     return coordinator && coordinator->gate ? 0 : err_set(err, ENOMEM, "no memory for gc");

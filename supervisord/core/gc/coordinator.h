@@ -10,12 +10,12 @@
 
 #include "supervisord/core/state/state.h"
 
-#define GC_LEAD_OFFENDERS_KEPT 50
+#define GC_COORDINATOR_OFFENDERS_MAX 50
 
 /* The offenders that the latest collector on this node reported. The log has all of them. */
 struct gc_coordinator_offenders {
     uint64_t count;
-    struct gc_offender first[GC_LEAD_OFFENDERS_KEPT];
+    struct gc_offender entries[GC_COORDINATOR_OFFENDERS_MAX];
 };
 
 /* Also creates this node's gc_gate, so call it before the first goal is sent. */

@@ -11,38 +11,44 @@
 #include "supervisord/world/journal.h"
 #include "supervisord/world/ready.h"
 
-#define STEP_NS (10 * NS_PER_MS)
+#define POLL_INTERVAL_NS (10 * NS_PER_MS)
 /*
  * Delay before stopping, because a registry that exits drops connections whose first request it has
  * not read yet.
  */
-#define FIRST_REQUEST_NS (100 * NS_PER_MS)
+#define FIRST_REQUEST_GRACE_NS (100 * NS_PER_MS)
 /* Upper limit, because the ready probe's connections may be held too. */
 #define RESUME_TIMEOUT_NS (2 * NS_PER_S)
 
-enum state { GATE_RUNNING, GATE_HOLDING, GATE_STOPPING, GATE_PAUSED, GATE_RESUMING };
+enum state {
+    GC_GATE_REGISTRY_RUNNING,
+    GC_GATE_HOLDING_SYNS,
+    GC_GATE_REGISTRY_STOPPING,
+    GC_GATE_REGISTRY_PAUSED,
+    GC_GATE_REGISTRY_RESUMING
+};
 
 struct gc_gate {
     struct core *core;
     enum state state;
-    struct monotime since;
+    struct monotime state_since;
     struct gc_order order; /* The order that started the pause. */
     /* The pause was restored from the marker file; this reghad has not seen the registry stop. */
     bool is_restored;
     /* Token of the last resume order, which may arrive before its pause order. */
     uint64_t resumed_token;
-    struct monotime held_at; /* When regha-net confirmed the hold; 0 until then. */
-    uint32_t read_serial;    /* Serial of the query to the launcher; 0 if none was sent yet. */
-    uint32_t exits;          /* The registry's exit count before the pause. */
+    struct monotime hold_confirmed_at; /* When regha-net confirmed the hold; 0 until then. */
+    uint32_t query_serial; /* Serial of the query to the launcher; 0 if none was sent yet. */
+    uint32_t exit_count_before_pause; /* The registry's exit count before the pause. */
     /* The client that waits for a reply; its `reply` is NULL if there is none. */
     struct gc_gate_client client;
     struct gc_marker marker;
     struct loop_timer timer;
 };
 
-static bool is_pausing(const struct gc_gate *gate)
+static bool is_pause_in_effect(const struct gc_gate *gate)
 {
-    return gate->state != GATE_RUNNING && gate->state != GATE_RESUMING;
+    return gate->state != GC_GATE_REGISTRY_RUNNING && gate->state != GC_GATE_REGISTRY_RESUMING;
 }
 
 static void enter_state(struct gc_gate *gate, enum state state, struct monotime now)
@@ -50,13 +56,13 @@ static void enter_state(struct gc_gate *gate, enum state state, struct monotime 
     struct world_gc_pause *gc_pause = &gate->core->world.gc_pause;
 
     gate->state = state;
-    gate->since = now;
+    gate->state_since = now;
     memcpy(gc_pause->registry, gate->order.registry, sizeof(gc_pause->registry));
-    if (state == GATE_STOPPING || state == GATE_PAUSED)
+    if (state == GC_GATE_REGISTRY_STOPPING || state == GC_GATE_REGISTRY_PAUSED)
         gc_pause->effects =
             gate->order.readonly ? WORLD_GC_READONLY : WORLD_GC_HELD | WORLD_GC_STOPPED;
     else
-        gc_pause->effects = state == GATE_RUNNING ? 0 : WORLD_GC_HELD;
+        gc_pause->effects = state == GC_GATE_REGISTRY_RUNNING ? 0 : WORLD_GC_HELD;
     gate->core->is_dirty = true;
 }
 
@@ -64,14 +70,15 @@ static void reply_to_client(struct gc_gate *gate, const char *refusal)
 {
     const struct gc_gate_client client = gate->client;
 
-    gate->client.reply = NULL;
-    if (client.reply)
-        client.reply(client.owner, client.call, refusal);
+    gate->client.on_reply = NULL;
+    if (client.on_reply)
+        client.on_reply(client.owner, client.call_id, refusal);
 }
 
 static void resume_registry(struct gc_gate *gate, const char *refusal, struct monotime now)
 {
-    enter_state(gate, gate->order.readonly ? GATE_RUNNING : GATE_RESUMING, now);
+    enter_state(gate, gate->order.readonly ? GC_GATE_REGISTRY_RUNNING : GC_GATE_REGISTRY_RESUMING,
+                now);
     gc_marker_set(&gate->marker, NULL, now);
     reply_to_client(gate, refusal);
 }
@@ -80,8 +87,9 @@ static void handle_deadline(struct gc_gate *gate, struct monotime now)
 {
     const struct journal_entry entry = {WORLD_EVENT_GC, LOG_LEVEL_WARNING, gate->order.registry,
                                         "closed", "open"};
-    const char *reason = gate->state == GATE_HOLDING ? "new connections could not be held in time"
-                         : gate->state == GATE_STOPPING
+    const char *reason = gate->state == GC_GATE_HOLDING_SYNS
+                             ? "new connections could not be held in time"
+                         : gate->state == GC_GATE_REGISTRY_STOPPING
                              ? "the registry did not finish its requests in time"
                              : "the close has reached its deadline";
 
@@ -98,7 +106,8 @@ static uint32_t count_exits(const struct registry_status *status)
     return count;
 }
 
-static bool cannot_write(const struct gc_gate *gate, const struct world_registry *registry)
+static bool is_registry_unable_to_write(const struct gc_gate *gate,
+                                        const struct world_registry *registry)
 {
     const struct registry_status *status = &registry->status;
 
@@ -109,13 +118,14 @@ static bool cannot_write(const struct gc_gate *gate, const struct world_registry
 
 static void step_holding(struct gc_gate *gate, struct monotime now)
 {
-    const struct holds *holds = &gate->core->holds;
+    const struct syn_hold_state *holds = &gate->core->syn_hold;
 
-    if (gate->held_at.ns == 0 && holds->status.held &&
-        holds->confirmed_goal_at.ns >= gate->since.ns)
-        gate->held_at = now;
-    if (gate->held_at.ns != 0 && monotime_since(gate->held_at, now) >= FIRST_REQUEST_NS)
-        enter_state(gate, GATE_STOPPING, now);
+    if (gate->hold_confirmed_at.ns == 0 && holds->status.held &&
+        holds->confirmed_goal_at.ns >= gate->state_since.ns)
+        gate->hold_confirmed_at = now;
+    if (gate->hold_confirmed_at.ns != 0 &&
+        monotime_since(gate->hold_confirmed_at, now) >= FIRST_REQUEST_GRACE_NS)
+        enter_state(gate, GC_GATE_REGISTRY_STOPPING, now);
 }
 
 /*
@@ -130,21 +140,21 @@ static void step_stopping(struct gc_gate *gate, struct world_registry *registry,
         registry->is_sent && (gate->order.readonly ? registry->sent.readonly : !registry->sent.run);
     struct err err;
 
-    if (is_goal_sent && gate->read_serial == 0 &&
-        launcher_read_files(gate->core, registry, &gate->read_serial, &err) < 0) {
+    if (is_goal_sent && gate->query_serial == 0 &&
+        launcher_request_file_reread(gate->core, registry, &gate->query_serial, &err) < 0) {
         resume_registry(gate, err.text, now);
         return;
     }
-    if (gate->read_serial == 0 || status->read_serial < gate->read_serial ||
-        !cannot_write(gate, registry))
+    if (gate->query_serial == 0 || status->read_serial < gate->query_serial ||
+        !is_registry_unable_to_write(gate, registry))
         return;
-    if (!gate->order.readonly && count_exits(status) != gate->exits &&
+    if (!gate->order.readonly && count_exits(status) != gate->exit_count_before_pause &&
         (status->cause != REGISTRY_CAUSE_STOP_REQUESTED || status->code != 0)) {
         resume_registry(gate, "the registry did not end in good order, so a write may be under way",
                         now);
         return;
     }
-    enter_state(gate, GATE_PAUSED, now);
+    enter_state(gate, GC_GATE_REGISTRY_PAUSED, now);
     reply_to_client(gate, "");
 }
 
@@ -163,7 +173,7 @@ static void step_paused(struct gc_gate *gate)
 static bool has_resumed(const struct gc_gate *gate, const struct world_registry *registry,
                         struct monotime now)
 {
-    if (!registry || monotime_since(gate->since, now) >= RESUME_TIMEOUT_NS)
+    if (!registry || monotime_since(gate->state_since, now) >= RESUME_TIMEOUT_NS)
         return true;
     if (gate->core->is_dirty)
         return false; /* `should_run` has not been evaluated yet. */
@@ -176,21 +186,21 @@ void gc_gate_step(struct gc_gate *gate, struct monotime now)
     struct world *world = &gate->core->world;
     struct world_registry *registry = world_find_registry(world, gate->order.registry);
 
-    if (is_pausing(gate) && monotime_reached(world->gc_pause.until, now))
+    if (is_pause_in_effect(gate) && monotime_reached(world->gc_pause.until, now))
         handle_deadline(gate, now);
-    else if (gate->state == GATE_HOLDING)
+    else if (gate->state == GC_GATE_HOLDING_SYNS)
         step_holding(gate, now);
-    else if (gate->state == GATE_STOPPING && registry)
+    else if (gate->state == GC_GATE_REGISTRY_STOPPING && registry)
         step_stopping(gate, registry, now);
-    else if (gate->state == GATE_PAUSED)
+    else if (gate->state == GC_GATE_REGISTRY_PAUSED)
         step_paused(gate);
-    else if (gate->state == GATE_RESUMING && has_resumed(gate, registry, now))
-        enter_state(gate, GATE_RUNNING, now);
-    if (gate->state != GATE_RUNNING)
+    else if (gate->state == GC_GATE_REGISTRY_RESUMING && has_resumed(gate, registry, now))
+        enter_state(gate, GC_GATE_REGISTRY_RUNNING, now);
+    if (gate->state != GC_GATE_REGISTRY_RUNNING)
         (void)loop_timer_set(gate->core->loop, &gate->timer,
-                             gate->state == GATE_PAUSED && !gate->client.reply
+                             gate->state == GC_GATE_REGISTRY_PAUSED && !gate->client.on_reply
                                  ? world->gc_pause.until
-                                 : monotime_add(now, STEP_NS));
+                                 : monotime_add(now, POLL_INTERVAL_NS));
 }
 
 static void handle_timer(struct loop_timer *timer, struct monotime now)
@@ -206,7 +216,7 @@ static int handle_pause_order(struct gc_gate *gate, const struct gc_order *order
     struct world *world = &gate->core->world;
     const struct world_registry *registry = world_find_registry(world, order->registry);
 
-    if (is_pausing(gate))
+    if (is_pause_in_effect(gate))
         return err_set(err, EBUSY, "an earlier close for gc has not ended; see show gc there");
     if (order->token == 0 || order->token == gate->resumed_token ||
         order->token == gate->order.token)
@@ -215,22 +225,22 @@ static int handle_pause_order(struct gc_gate *gate, const struct gc_order *order
         return err_set(err, EBUSY, "a former process of the registry still serves a request");
     gate->order = *order;
     gate->is_restored = false;
-    gate->held_at = (struct monotime){0};
-    gate->read_serial = 0;
-    gate->exits = count_exits(&registry->status);
+    gate->hold_confirmed_at = (struct monotime){0};
+    gate->query_serial = 0;
+    gate->exit_count_before_pause = count_exits(&registry->status);
     world->gc_pause.until = monotime_add(now, order->span_ns);
-    enter_state(gate, order->readonly ? GATE_STOPPING : GATE_HOLDING, now);
+    enter_state(gate, order->readonly ? GC_GATE_REGISTRY_STOPPING : GC_GATE_HOLDING_SYNS, now);
     return 0;
 }
 
-static int handle_keep_order(struct gc_gate *gate, const struct gc_order *order,
-                             struct monotime now, struct err *err)
+static int handle_extend_order(struct gc_gate *gate, const struct gc_order *order,
+                               struct monotime now, struct err *err)
 {
     struct world *world = &gate->core->world;
 
-    if (gate->state != GATE_PAUSED || gate->is_restored || gate->client.reply ||
+    if (gate->state != GC_GATE_REGISTRY_PAUSED || gate->is_restored || gate->client.on_reply ||
         order->token != gate->order.token ||
-        !cannot_write(gate, world_find_registry(world, order->registry)))
+        !is_registry_unable_to_write(gate, world_find_registry(world, order->registry)))
         return err_set(err, ESTALE, "it has not stayed closed");
     world->gc_pause.until = monotime_add(now, order->span_ns);
     gc_marker_set(&gate->marker, order, now);
@@ -246,14 +256,14 @@ void gc_gate_handle_order(struct gc_gate *gate, const struct gc_order *order,
     if (r == 0 && order->kind == GC_ORDER_CLOSE)
         r = handle_pause_order(gate, order, now, &err);
     if (r == 0 && order->kind == GC_ORDER_KEEP)
-        r = handle_keep_order(gate, order, now, &err);
+        r = handle_extend_order(gate, order, now, &err);
     if (order->kind == GC_ORDER_OPEN) {
         gate->resumed_token = order->token;
-        if (is_pausing(gate) && order->token == gate->order.token)
+        if (is_pause_in_effect(gate) && order->token == gate->order.token)
             resume_registry(gate, "the collector gave the close up", now);
     }
     if (r < 0 || order->kind == GC_ORDER_ASK || order->kind == GC_ORDER_OPEN)
-        client.reply(client.owner, client.call, err.text);
+        client.on_reply(client.owner, client.call_id, err.text);
     else
         gate->client = client;
     gc_gate_step(gate, now);
@@ -267,7 +277,7 @@ static void reply_to_node(void *owner, uint64_t call, const char *refusal)
                         (const uint8_t *)refusal, strlen(refusal));
 }
 
-static void handle_call(void *owner, const struct requests_call *call, struct monotime now)
+static void handle_remote_order(void *owner, const struct requests_call *call, struct monotime now)
 {
     struct gc_gate *gate = owner;
     struct gc_order order;
@@ -286,14 +296,14 @@ struct gc_gate *gc_gate_new(struct core *core, const char *dir, struct monotime 
     if (!gate)
         return NULL;
     gate->core = core;
-    core->request_handlers[REQUESTS_GC] = (struct core_request_handler){handle_call, gate};
+    core->request_handlers[REQUESTS_GC] = (struct core_request_handler){handle_remote_order, gate};
     loop_timer_init(&gate->timer, "close for gc", handle_timer, gate);
     gc_marker_init(&gate->marker, core->loop, dir);
-    if (gate->marker.written.token != 0) {
-        gate->order = gate->marker.written;
+    if (gate->marker.written_order.token != 0) {
+        gate->order = gate->marker.written_order;
         gate->is_restored = true;
         core->world.gc_pause.until = monotime_add(now, gate->order.span_ns);
-        enter_state(gate, GATE_PAUSED, now);
+        enter_state(gate, GC_GATE_REGISTRY_PAUSED, now);
         gc_gate_step(gate, now);
     }
     return gate;

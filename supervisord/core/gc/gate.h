@@ -21,9 +21,9 @@
 typedef void gc_gate_reply_handler(void *owner, uint64_t call, const char *refusal);
 
 struct gc_gate_client {
-    gc_gate_reply_handler *reply; /* Called exactly once, possibly immediately. */
+    gc_gate_reply_handler *on_reply; /* Called exactly once, possibly immediately. */
     void *owner;
-    uint64_t call;
+    uint64_t call_id;
 };
 
 /*

@@ -19,45 +19,46 @@ static int write_file(void *argument)
         .path = MARKER_FILE, .mode = 0600, .flags = FILE_SYNC | FILE_SYNC_DIRECTORY};
     const struct gc_marker *marker = argument;
     uint8_t bytes[WIRE_MESSAGE_BYTES];
-    const int length = wire_encode(&gc_message_order, &marker->writing, bytes, sizeof(bytes));
+    const int length = wire_encode(&gc_message_order, &marker->pending_order, bytes, sizeof(bytes));
     CLEANUP(cleanup_close)
-    int dir = open(marker->dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    int dir_fd = open(marker->dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 
-    if (dir < 0 || length < 0)
-        return dir < 0 ? errno : -length;
-    if (marker->writing.token == 0)
-        return unlinkat(dir, MARKER_FILE, 0) < 0 && errno != ENOENT ? errno : 0;
-    return -file_replace(dir, &target, bytes, (size_t)length);
+    if (dir_fd < 0 || length < 0)
+        return dir_fd < 0 ? errno : -length;
+    if (marker->pending_order.token == 0)
+        return unlinkat(dir_fd, MARKER_FILE, 0) < 0 && errno != ENOENT ? errno : 0;
+    return -file_replace(dir_fd, &target, bytes, (size_t)length);
 }
 
 bool gc_marker_is_written(const struct gc_marker *marker)
 {
-    return !work_is_busy(&marker->work) && marker->written.token == marker->wanted.token &&
-           marker->written.span_ns >= marker->wanted.span_ns;
+    return !work_is_busy(&marker->work) &&
+           marker->written_order.token == marker->desired_order.token &&
+           marker->written_order.span_ns >= marker->desired_order.span_ns;
 }
 
 static void write_if_needed(struct gc_marker *marker, struct monotime now)
 {
     if (work_is_busy(&marker->work) || gc_marker_is_written(marker))
         return;
-    marker->writing = marker->wanted;
+    marker->pending_order = marker->desired_order;
     marker->error = -work_begin(&marker->work, now);
 }
 
-static void handle_done(void *argument, int status, struct monotime now)
+static void handle_write_result(void *argument, int status, struct monotime now)
 {
     struct gc_marker *marker = argument;
 
     marker->error = status < 0 ? -status : status;
     if (status != 0)
         return;
-    marker->written = marker->writing;
+    marker->written_order = marker->pending_order;
     write_if_needed(marker, now);
 }
 
 void gc_marker_set(struct gc_marker *marker, const struct gc_order *order, struct monotime now)
 {
-    marker->wanted = order ? *order : (struct gc_order){.token = 0};
+    marker->desired_order = order ? *order : (struct gc_order){.token = 0};
     marker->error = 0;
     write_if_needed(marker, now);
 }
@@ -66,23 +67,23 @@ void gc_marker_init(struct gc_marker *marker, struct loop *loop, const char *dir
 {
     char path[PATH_MAX];
     struct file file;
-    struct err unused;
+    struct err ignored_error;
 
     *marker = (struct gc_marker){.dir = dir};
     work_init(&marker->work, loop, "gc's file");
     marker->work.run = write_file;
-    marker->work.done = handle_done;
+    marker->work.done = handle_write_result;
     marker->work.argument = marker;
     snprintf(path, sizeof(path), "%s/" MARKER_FILE, dir);
-    int r = file_read(path, WIRE_MESSAGE_BYTES, &file, &unused);
+    int r = file_read(path, WIRE_MESSAGE_BYTES, &file, &ignored_error);
     if (r == 0) {
         r = wire_decode(&gc_message_order, (const uint8_t *)file.bytes, file.length_bytes,
-                        &marker->written, sizeof(marker->written));
+                        &marker->written_order, sizeof(marker->written_order));
         file_free(&file);
     }
     if (r < 0 && r != -ENOENT)
         log_warning("the note of a close for gc cannot be read, and is ignored", "path=%s", path);
-    marker->wanted = marker->written;
+    marker->desired_order = marker->written_order;
 }
 
 void gc_marker_fini(struct gc_marker *marker)

@@ -14,8 +14,8 @@
 struct gc_marker {
     const char *dir;
     struct work work;
-    struct gc_order wanted, writing, written; /* A token of 0 means no file. */
-    int error;                                /* errno of the last attempt; 0 on success. */
+    struct gc_order desired_order, pending_order, written_order; /* A token of 0 means no file. */
+    int error; /* errno of the last attempt; 0 on success. */
 };
 
 /* Reads the file into `written`. `dir` remains owned by the caller. */

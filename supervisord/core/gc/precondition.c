@@ -14,7 +14,7 @@ static int compare_texts(const void *a, const void *b)
 static void digest_nodes(const struct world *world, char ret_digest[DIGEST_TEXT_BYTES])
 {
     char addresses[SETTINGS_NODES_MAX][ADDRESS_TEXT_BYTES], text[sizeof(addresses) + 1];
-    size_t count = 0, used = 0;
+    size_t count = 0, used_bytes = 0;
 
     for (size_t i = 0; i < world->node_count; i++)
         if (!world->nodes[i]->settings.witness)
@@ -22,8 +22,9 @@ static void digest_nodes(const struct world *world, char ret_digest[DIGEST_TEXT_
     qsort(addresses, count, sizeof(addresses[0]), compare_texts);
     text[0] = '\0';
     for (size_t i = 0; i < count; i++)
-        used += (size_t)snprintf(text + used, sizeof(text) - used, "%s\n", addresses[i]);
-    digest_compute(text, used, ret_digest);
+        used_bytes +=
+            (size_t)snprintf(text + used_bytes, sizeof(text) - used_bytes, "%s\n", addresses[i]);
+    digest_compute(text, used_bytes, ret_digest);
 }
 
 void gc_precondition_fill_order(const struct world *world, const struct world_registry *registry,
@@ -88,8 +89,8 @@ static int check_storage(const struct world *world, struct err *err)
 }
 
 /* Returns the registry's facts, or NULL if they are unknown. */
-static const struct registry_facts *facts_of(const struct core *core,
-                                             const struct world_registry *registry)
+static const struct registry_facts *find_registry_facts(const struct core *core,
+                                                        const struct world_registry *registry)
 {
     const struct facts_entry *entry = facts_find(&core->facts, registry->settings.params.config);
 
@@ -112,19 +113,19 @@ static bool is_same_path(const char *a, const char *b)
 static int check_other_registries(const struct core *core, const struct world_registry *registry,
                                   struct err *err)
 {
-    const struct registry_facts *ours = facts_of(core, registry);
+    const struct registry_facts *own_facts = find_registry_facts(core, registry);
 
     for (size_t i = 0; i < core->world.registry_count; i++) {
-        const struct world_registry *other = core->world.registries[i];
-        const struct registry_facts *theirs = facts_of(core, other);
+        const struct world_registry *other_registry = core->world.registries[i];
+        const struct registry_facts *other_facts = find_registry_facts(core, other_registry);
 
         /* Endpoints are not compared, because one storage may have several. */
-        if (other != registry &&
-            (!ours || !theirs ||
-             (strcmp(ours->bucket, theirs->bucket) == 0 && is_same_path(ours->root, theirs->root))))
+        if (other_registry != registry && (!own_facts || !other_facts ||
+                                           (strcmp(own_facts->bucket, other_facts->bucket) == 0 &&
+                                            is_same_path(own_facts->root, other_facts->root))))
             return err_set(err, ENOTSUP,
                            "registry %s may have the same storage, and would not be closed",
-                           other->settings.params.name);
+                           other_registry->settings.params.name);
     }
     return 0;
 }
@@ -133,17 +134,17 @@ int gc_precondition_check(const struct core *core, const struct gc_order *order,
 {
     const struct world *world = &core->world;
     const struct world_registry *registry = world_find_registry(world, order->registry);
-    struct gc_order ours;
+    struct gc_order local_order;
     int r = check_nodes(world, err);
 
     if (r < 0)
         return r;
     if (!registry || !registry->is_reported || !core->may_send_goals || world->waiting_for_address)
         return err_set(err, EAGAIN, "the state of the registry is not known");
-    gc_precondition_fill_order(world, registry, &ours);
-    if (strcmp(ours.cluster, order->cluster) != 0)
+    gc_precondition_fill_order(world, registry, &local_order);
+    if (strcmp(local_order.cluster, order->cluster) != 0)
         return err_set(err, EAGAIN, "its list of nodes is not the collector's");
-    if (!ours.bundle[0] || strcmp(ours.bundle, order->bundle) != 0)
+    if (!local_order.bundle[0] || strcmp(local_order.bundle, order->bundle) != 0)
         return err_set(err, EAGAIN, "its bundle is not the collector's; see show bundle");
     if (registry->status.pid == 0 && registry->status.cause == REGISTRY_CAUSE_PORT_TAKEN)
         return err_set(err, EAGAIN, "another program might write: %s", registry->status.detail);

@@ -13,7 +13,7 @@ struct gc_round {
     /* NULL once the result has been delivered or the round was abandoned. */
     struct gc_round_client *client;
     size_t pending_replies;
-    char names[SETTINGS_NODES_MAX][SETTINGS_NAME_BYTES];
+    char node_names[SETTINGS_NODES_MAX][SETTINGS_NAME_BYTES];
 };
 
 void gc_round_abandon(struct gc_round_client *client)
@@ -31,10 +31,10 @@ static void record_result(void *owner, uint64_t node, const char *refusal)
 
     round->pending_replies--;
     if (refusal[0])
-        (void)err_set(&err, EAGAIN, "%s: %s", round->names[node], refusal);
+        (void)err_set(&err, EAGAIN, "%s: %s", round->node_names[node], refusal);
     if (client && (refusal[0] || round->pending_replies == 0)) {
         gc_round_abandon(client);
-        client->done(client->owner, err.text);
+        client->on_done(client->owner, err.text);
     }
     if (round->pending_replies == 0)
         free(round);
@@ -83,10 +83,10 @@ void gc_round_start(struct gc_round_client *client, struct core *core, struct gc
 {
     const struct world *world = &core->world;
     struct gc_round *round = calloc(1, sizeof(*round));
-    size_t self = 0;
+    size_t self_index = 0;
 
     if (!round) {
-        client->done(client->owner, "out of memory");
+        client->on_done(client->owner, "out of memory");
         return;
     }
     client->round = round;
@@ -95,12 +95,13 @@ void gc_round_start(struct gc_round_client *client, struct core *core, struct gc
     for (size_t i = 0; i < world->node_count; i++) {
         const struct world_node *node = world->nodes[i];
 
-        memcpy(round->names[i], node->settings.name, sizeof(round->names[i]));
-        self = node->self ? i : self;
+        memcpy(round->node_names[i], node->settings.name, sizeof(round->node_names[i]));
+        self_index = node->self ? i : self_index;
         if (node->self || node->settings.witness)
             continue;
         round->pending_replies++;
         send_to_node(round, core->requests, i, order, now);
     }
-    gc_gate_handle_order(gate, order, (struct gc_gate_client){record_result, round, self}, now);
+    gc_gate_handle_order(gate, order, (struct gc_gate_client){record_result, round, self_index},
+                         now);
 }

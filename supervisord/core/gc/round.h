@@ -13,12 +13,12 @@
 struct gc_round;
 
 /* `refusal` includes the node's name; it is empty if all nodes have executed the order. */
-typedef void gc_round_done(void *owner, const char *refusal);
+typedef void gc_round_result_handler(void *owner, const char *refusal);
 
 /* The caller's handle for a round; owned by the caller. */
 struct gc_round_client {
-    struct gc_round *round; /* NULL if no round is in progress. */
-    gc_round_done *done;    /* May be called from within gc_round_start(). */
+    struct gc_round *round;           /* NULL if no round is in progress. */
+    gc_round_result_handler *on_done; /* May be called from within gc_round_start(). */
     void *owner;
 };
 

@@ -19,7 +19,8 @@ _Static_assert(HANDOVER_PEERS >= SETTINGS_NODES_MAX, "each node has its bit");
 #define DRAIN_MARGIN_NS   (5 * NS_PER_S)
 
 /* Whether all registries that should run only on the Active node have stopped here. */
-static bool is_drained_here(const struct world *world, const struct world_router *router)
+static bool are_local_registries_stopped(const struct world *world,
+                                         const struct world_router *router)
 {
     for (size_t i = 0; i < world->registry_count; i++) {
         const struct world_registry *registry = world->registries[i];
@@ -38,24 +39,25 @@ static bool is_drained_here(const struct world *world, const struct world_router
  * Whether all registries of the group pass their ready probe here, or run if they have none.
  * Registries stopped by an operator are ignored.
  */
-static bool is_ready_here(const struct world *world, const struct world_router *router)
+static bool are_local_registries_ready(const struct world *world, const struct world_router *router)
 {
     for (size_t i = 0; i < world->registry_count; i++) {
         const struct world_registry *registry = world->registries[i];
-        const struct probe_state *ready = world_ready_probe(world, registry);
-        const bool serves =
-            ready ? ready->health == PROBE_UP : registry->status.state == REGISTRY_RUNNING;
+        const struct probe_state *ready_probe = world_ready_probe(world, registry);
+        const bool is_serving = ready_probe ? ready_probe->health == PROBE_UP
+                                            : registry->status.state == REGISTRY_RUNNING;
 
         if (world_leader_has_registry(router, registry) &&
             !operator_has_stopped(&world->operator, registry->settings.params.name) &&
-            (registry->status.pid == 0 || !serves))
+            (registry->status.pid == 0 || !is_serving))
             return false;
     }
     return true;
 }
 
-static struct handover_peer peer_of(const struct world *world, const struct world_router *router,
-                                    size_t i, struct monotime now)
+static struct handover_peer collect_peer_inputs(const struct world *world,
+                                                const struct world_router *router, size_t i,
+                                                struct monotime now)
 {
     const struct world_node *node = world->nodes[i];
     const char *blocked_reason = world_candidate_blocked_reason(world, router, node, false, now);
@@ -70,49 +72,50 @@ static struct handover_peer peer_of(const struct world *world, const struct worl
     };
 }
 
-static struct handover_evidence evidence_of(const struct core *core,
-                                            const struct world_router *router, struct monotime now)
+static struct handover_evidence collect_handover_inputs(const struct core *core,
+                                                        const struct world_router *router,
+                                                        struct monotime now)
 {
     const struct world *world = &core->world;
-    struct handover_evidence evidence = {
+    struct handover_evidence inputs = {
         .is_active = router->status.state == VRRP_ACTIVE,
         .is_other_active = router->status.state == VRRP_BACKUP && router->status.active.family != 0,
-        .is_drained = is_drained_here(world, router),
-        .is_ready_here = is_ready_here(world, router),
+        .is_drained = are_local_registries_stopped(world, router),
+        .is_ready_here = are_local_registries_ready(world, router),
         .hold = holds_get_state(core, router),
     };
 
-    evidence.read = vip_probe_result(router, &evidence.read_text);
-    for (size_t i = 0; i < world->node_count && evidence.peer_count < HANDOVER_PEERS; i++)
+    inputs.read = vip_probe_result(router, &inputs.read_text);
+    for (size_t i = 0; i < world->node_count && inputs.peer_count < HANDOVER_PEERS; i++)
         if (!world->nodes[i]->self && !world->nodes[i]->settings.witness)
-            evidence.peers[evidence.peer_count++] = peer_of(world, router, i, now);
-    return evidence;
+            inputs.peers[inputs.peer_count++] = collect_peer_inputs(world, router, i, now);
+    return inputs;
 }
 
-int core_handover_choose(const struct core *core, const struct world_router *router, int target,
-                         struct monotime now)
+int core_handover_choose_successor(const struct core *core, const struct world_router *router,
+                                   int target, struct monotime now)
 {
-    const struct handover_evidence evidence = evidence_of(core, router->leader, now);
+    const struct handover_evidence inputs = collect_handover_inputs(core, router->leader, now);
 
-    return handover_choose(&evidence, target);
+    return handover_choose(&inputs, target);
 }
 
 static void start_handover(struct core *core, struct world_router *router, int node,
                            struct monotime now)
 {
-    int64_t prepare_ns = PREPARE_MARGIN_NS, drain_ns = DRAIN_MARGIN_NS;
+    int64_t prepare_timeout_ns = PREPARE_MARGIN_NS, drain_timeout_ns = DRAIN_MARGIN_NS;
 
     for (size_t i = 0; i < core->world.registry_count; i++) {
         const struct world_registry *registry = core->world.registries[i];
 
         if (!world_leader_has_registry(router, registry))
             continue;
-        if (registry->settings.start_timeout_ns + PREPARE_MARGIN_NS > prepare_ns)
-            prepare_ns = registry->settings.start_timeout_ns + PREPARE_MARGIN_NS;
-        if (registry->settings.params.drain_ns + DRAIN_MARGIN_NS > drain_ns)
-            drain_ns = registry->settings.params.drain_ns + DRAIN_MARGIN_NS;
+        if (registry->settings.start_timeout_ns + PREPARE_MARGIN_NS > prepare_timeout_ns)
+            prepare_timeout_ns = registry->settings.start_timeout_ns + PREPARE_MARGIN_NS;
+        if (registry->settings.params.drain_ns + DRAIN_MARGIN_NS > drain_timeout_ns)
+            drain_timeout_ns = registry->settings.params.drain_ns + DRAIN_MARGIN_NS;
     }
-    handover_begin(&router->handover, node, prepare_ns, drain_ns, now);
+    handover_begin(&router->handover, node, prepare_timeout_ns, drain_timeout_ns, now);
     vip_probe_start(core, router);
     core->is_dirty = true;
 }
@@ -141,43 +144,46 @@ int core_handover_begin(struct core *core, struct world_router *router,
         return err_set(err, EPERM, "virtual router %s is not held here", name);
     if (handover_is_in_progress(&leader->handover))
         return err_set(err, EALREADY, "a hand-over of virtual router %s is under way", name);
-    if (!request->is_forced && core_handover_choose(core, leader, request->node, now) < 0)
-        return explain_refusal(&core->world, leader, request->node, now, err);
-    start_handover(core, leader, request->node, now);
+    if (!request->is_forced &&
+        core_handover_choose_successor(core, leader, request->target_node, now) < 0)
+        return explain_refusal(&core->world, leader, request->target_node, now, err);
+    start_handover(core, leader, request->target_node, now);
     leader->handover.is_forced = request->is_forced;
     return 0;
 }
 
 /* Logs a phase change with the duration of the previous phase. */
 static void log_phase_change(struct core *core, struct world_router *router,
-                             enum handover_phase before, struct monotime since, struct monotime now)
+                             enum handover_phase previous_phase,
+                             struct monotime previous_phase_start, struct monotime now)
 {
     const struct handover *handover = &router->handover;
     const bool has_failed = handover->phase == HANDOVER_FAILED;
-    const struct journal_entry entry = {WORLD_EVENT_DECISION,
-                                        has_failed ? LOG_LEVEL_WARNING : LOG_LEVEL_INFO,
-                                        router->settings.params.name, handover_phase_name(before),
-                                        handover_phase_name(handover->phase)};
+    const struct journal_entry entry = {
+        WORLD_EVENT_DECISION, has_failed ? LOG_LEVEL_WARNING : LOG_LEVEL_INFO,
+        router->settings.params.name, handover_phase_name(previous_phase),
+        handover_phase_name(handover->phase)};
     const int node = handover_destination(handover);
-    const char *to = node >= 0 ? core->world.nodes[node]->settings.name : "nobody";
+    const char *destination_name = node >= 0 ? core->world.nodes[node]->settings.name : "nobody";
     char duration[DISPLAY_DURATION_BYTES], retry_delay[DISPLAY_DURATION_BYTES] = "";
     const char *reason = handover->failure_reason;
 
-    if (before == HANDOVER_VERIFYING && handover->phase == HANDOVER_DRAINING)
+    if (previous_phase == HANDOVER_VERIFYING && handover->phase == HANDOVER_DRAINING)
         reason = handover->is_verified ? "it answers a read through the address"
                                        : "not verified by a read through the address";
-    if (before == HANDOVER_QUIESCING && handover->was_interrupted)
+    if (previous_phase == HANDOVER_QUIESCING && handover->was_interrupted)
         reason = "what is under way did not end in time and is cut";
     if (has_failed && router->drain_handover_started)
         (void)display_duration(monotime_since(now, handover_retry_time(handover)), retry_delay);
-    journal_add(&core->world, now, &entry, "hand-over to %s, after %s%s%s%s%s", to,
-                display_duration(monotime_since(since, now), duration), reason[0] ? ": " : "",
-                reason, retry_delay[0] ? "; tried again in " : "", retry_delay);
+    journal_add(&core->world, now, &entry, "hand-over to %s, after %s%s%s%s%s", destination_name,
+                display_duration(monotime_since(previous_phase_start, now), duration),
+                reason[0] ? ": " : "", reason, retry_delay[0] ? "; tried again in " : "",
+                retry_delay);
 }
 
 /* Logs a change of successor because the previous one was not ready in time or became unhealthy. */
-static void log_new_successor(struct core *core, struct world_router *router, int previous,
-                              struct monotime now)
+static void log_new_successor(struct core *core, struct world_router *router,
+                              int previous_successor, struct monotime now)
 {
     const struct world *world = &core->world;
     const struct journal_entry entry = {WORLD_EVENT_DECISION, LOG_LEVEL_WARNING,
@@ -185,14 +191,14 @@ static void log_new_successor(struct core *core, struct world_router *router, in
 
     journal_add(&core->world, now, &entry, "hand-over to %s, for %s did not get ready",
                 world->nodes[router->handover.successor]->settings.name,
-                world->nodes[previous]->settings.name);
+                world->nodes[previous_successor]->settings.name);
 }
 
 /*
  * Starts or stops the test reads for the new phase. They use new connections after the addresses
  * have moved, because the old ones lead to the previous Active node.
  */
-static void update_test_reads(struct core *core, struct world_router *router)
+static void update_vip_probes(struct core *core, struct world_router *router)
 {
     const enum handover_phase phase = router->handover.phase;
 
@@ -205,21 +211,22 @@ static void update_test_reads(struct core *core, struct world_router *router)
 static void advance_handover(struct core *core, struct world_router *router, struct monotime now)
 {
     struct handover *handover = &router->handover;
-    const struct handover_evidence evidence = evidence_of(core, router, now);
-    const struct handover before = *handover;
+    const struct handover_evidence inputs = collect_handover_inputs(core, router, now);
+    const struct handover previous_handover = *handover;
 
     /* Whether connections are held depends on the successor. A forced handover holds none. */
     if (handover->phase == HANDOVER_PREPARING)
-        handover->hold_ns = !handover->is_forced && holds_is_possible(core, router)
+        handover->hold_ns = !handover->is_forced && holds_is_needed(core, router)
                                 ? core->world.settings->policy.handover_hold_ns
                                 : 0;
-    if (handover_step(handover, &evidence, now)) {
-        log_phase_change(core, router, before.phase, before.since, now);
-        update_test_reads(core, router);
+    if (handover_step(handover, &inputs, now)) {
+        log_phase_change(core, router, previous_handover.phase, previous_handover.since, now);
+        update_vip_probes(core, router);
         (void)loop_timer_set(core->loop, &core->recheck_timer,
                              now); /* The next step may already be due. */
-    } else if (before.successor >= 0 && handover->successor != before.successor) {
-        log_new_successor(core, router, before.successor, now);
+    } else if (previous_handover.successor >= 0 &&
+               handover->successor != previous_handover.successor) {
+        log_new_successor(core, router, previous_handover.successor, now);
     }
     (void)loop_timer_set(
         core->loop, &core->recheck_timer,
@@ -250,30 +257,30 @@ static void apply_operator_mode(struct core *core, struct world_router *router, 
 }
 
 /* Returns this node's part in a handover that another node has announced in its status. */
-static enum role_handover part_in_remote_handover(const struct world *world,
-                                                  const struct world_router *router,
-                                                  struct monotime now, bool *ret_forced)
+static enum role_handover find_role_in_remote_handover(const struct world *world,
+                                                       const struct world_router *router,
+                                                       struct monotime now, bool *ret_forced)
 {
-    const int self = world->settings->self;
+    const int self_index = world->settings->self;
 
     for (size_t i = 0; i < world->node_count; i++) {
         const struct world_node *node = world->nodes[i];
-        const struct peer_status_router *theirs =
+        const struct peer_status_router *peer_router =
             &node->status.routers[world_leader_number(router)];
 
-        if (node->self || theirs->successor_hash == 0 || !world_node_is_fresh(node, now))
+        if (node->self || peer_router->successor_hash == 0 || !world_node_is_fresh(node, now))
             continue;
-        *ret_forced = theirs->flags & PEER_STATUS_FORCED;
+        *ret_forced = peer_router->flags & PEER_STATUS_FORCED;
         /*
          * That node handed the router to us, but its test reads fail, so it requests the router
          * back.
          */
         if (router->status.state == VRRP_ACTIVE &&
-            theirs->successor_hash == peer_status_hash_name(node->settings.name))
+            peer_router->successor_hash == peer_status_hash_name(node->settings.name))
             return ROLE_HANDOVER_GIVE;
-        return self != SETTINGS_NO_NODE &&
-                       theirs->successor_hash ==
-                           peer_status_hash_name(world->settings->nodes[self].name)
+        return self_index != SETTINGS_NO_NODE &&
+                       peer_router->successor_hash ==
+                           peer_status_hash_name(world->settings->nodes[self_index].name)
                    ? ROLE_HANDOVER_TAKE
                    : ROLE_HANDOVER_ELSEWHERE;
     }
@@ -285,22 +292,22 @@ static enum role_handover part_in_remote_handover(const struct world *world,
  * until the next operator command.
  */
 static void update_pinning(struct core *core, struct world_router *router, bool is_forced,
-                           struct gather *gather, struct monotime now)
+                           struct gathered_inputs *gathered_inputs, struct monotime now)
 {
     struct world_router *leader = router;
 
-    if (gather->evidence.handover == ROLE_HANDOVER_TAKE && is_forced)
+    if (gathered_inputs->inputs.handover == ROLE_HANDOVER_TAKE && is_forced)
         leader->pinned_until = monotime_add(now, core->world.settings->policy.forget_ns);
-    else if (gather->evidence.handover == ROLE_HANDOVER_GIVE)
+    else if (gathered_inputs->inputs.handover == ROLE_HANDOVER_GIVE)
         leader->pinned_until = (struct monotime){0};
-    gather->evidence.is_pinned = !monotime_reached(leader->pinned_until, now);
-    if (gather->evidence.is_pinned)
+    gathered_inputs->inputs.is_pinned = !monotime_reached(leader->pinned_until, now);
+    if (gathered_inputs->inputs.is_pinned)
         (void)loop_timer_set(core->loop, &core->recheck_timer,
                              monotime_earlier(core->recheck_timer.deadline, leader->pinned_until));
 }
 
-void core_handover_advance(struct core *core, struct world_router *router, struct gather *gather,
-                           struct monotime now)
+void core_handover_advance(struct core *core, struct world_router *router,
+                           struct gathered_inputs *gathered_inputs, struct monotime now)
 {
     bool is_forced = false;
 
@@ -308,10 +315,11 @@ void core_handover_advance(struct core *core, struct world_router *router, struc
     if (handover_is_in_progress(&router->handover))
         advance_handover(core, router, now);
     if (router->handover.phase == HANDOVER_RELEASING)
-        gather->evidence.handover = ROLE_HANDOVER_GIVE;
+        gathered_inputs->inputs.handover = ROLE_HANDOVER_GIVE;
     else if (router->handover.phase == HANDOVER_REVERTING)
-        gather->evidence.handover = ROLE_HANDOVER_RETURN;
+        gathered_inputs->inputs.handover = ROLE_HANDOVER_RETURN;
     else
-        gather->evidence.handover = part_in_remote_handover(&core->world, router, now, &is_forced);
-    update_pinning(core, router, is_forced, gather, now);
+        gathered_inputs->inputs.handover =
+            find_role_in_remote_handover(&core->world, router, now, &is_forced);
+    update_pinning(core, router, is_forced, gathered_inputs, now);
 }

@@ -22,11 +22,11 @@
 #ifndef SUPERVISORD_CORE_HANDOVER_HANDOVER_H
 #define SUPERVISORD_CORE_HANDOVER_HANDOVER_H
 
-#include "supervisord/core/evidence/gather.h"
+#include "supervisord/core/inputs/gather.h"
 
 struct core_handover_request {
-    int node;       /* Index of the target node, or HANDOVER_ANY_NODE. */
-    bool is_forced; /* Hand over even if the target is unhealthy. Requires a specific node. */
+    int target_node; /* Index of the target node, or HANDOVER_ANY_NODE. */
+    bool is_forced;  /* Hand over even if the target is unhealthy. Requires a specific node. */
 };
 
 /*
@@ -43,11 +43,11 @@ int core_handover_begin(struct core *core, struct world_router *router,
 /*
  * Returns the node that could take over `router`: `target` or the best candidate; -1 if none can.
  */
-int core_handover_choose(const struct core *core, const struct world_router *router, int target,
-                         struct monotime now);
+int core_handover_choose_successor(const struct core *core, const struct world_router *router,
+                                   int target, struct monotime now);
 
 /* Advances the handover, and records its effect on the role in the evidence. */
-void core_handover_advance(struct core *core, struct world_router *router, struct gather *gather,
-                           struct monotime now);
+void core_handover_advance(struct core *core, struct world_router *router,
+                           struct gathered_inputs *gathered_inputs, struct monotime now);
 
 #endif

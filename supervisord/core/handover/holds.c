@@ -12,16 +12,17 @@
  * The goal is repeated this often, so that the replies show promptly when clients have received all
  * data.
  */
-#define REPEAT_NS (25 * NS_PER_MS)
+#define REPEAT_INTERVAL_NS (25 * NS_PER_MS)
 
-static uint16_t port_of(const struct settings_registry *registry)
+static uint16_t parse_listen_port(const struct settings_registry *registry)
 {
     const char *colon = strrchr(registry->params.listen, ':');
 
     return colon ? url_parse_port(colon + 1, strlen(colon + 1)) : 0;
 }
 
-static bool follows(const struct world_registry *registry, const struct world_router *router)
+static bool registry_tracks_router(const struct world_registry *registry,
+                                   const struct world_router *router)
 {
     return strcmp(registry->settings.follows, router->settings.params.name) == 0;
 }
@@ -30,27 +31,27 @@ static bool follows(const struct world_registry *registry, const struct world_ro
  * Returns the registry's port to hold during this router's handover; 0 if its connections need no
  * hold.
  */
-static uint16_t held_port(const struct world *world, const struct world_registry *registry,
-                          const struct world_router *router)
+static uint16_t find_port_to_hold(const struct world *world, const struct world_registry *registry,
+                                  const struct world_router *router)
 {
-    return shares_survive_move(world, registry, router->leader->handover.successor)
+    return shares_connections_survive_move(world, registry, router->leader->handover.successor)
                ? 0
-               : port_of(&registry->settings);
+               : parse_listen_port(&registry->settings);
 }
 
-bool holds_is_possible(const struct core *core, const struct world_router *router)
+bool holds_is_needed(const struct core *core, const struct world_router *router)
 {
     const struct world *world = &core->world;
 
     for (size_t i = 0; i < world->registry_count; i++)
         if (world_leader_has_registry(router, world->registries[i]) &&
-            held_port(world, world->registries[i], router) != 0)
+            find_port_to_hold(world, world->registries[i], router) != 0)
             return true;
     return false;
 }
 
 /* The leader's handover applies to the whole group. */
-static bool is_holding(const struct world_router *router)
+static bool is_syn_hold_desired(const struct world_router *router)
 {
     const struct handover *handover = &router->leader->handover;
 
@@ -75,30 +76,32 @@ static void add_endpoints(struct kernel_hold_goal *goal, const struct vrrp_param
 static void add_gc_endpoints(const struct world *world, struct kernel_hold_goal *goal)
 {
     const struct world_registry *registry = world_find_registry(world, world->gc_pause.registry);
-    const uint16_t port = registry ? port_of(&registry->settings) : 0;
+    const uint16_t port = registry ? parse_listen_port(&registry->settings) : 0;
 
     for (size_t i = 0; i < world->node_count && port != 0; i++)
         if (world->nodes[i]->self)
             goal->endpoints[goal->endpoint_count++] =
                 (struct kernel_hold_endpoint){world->nodes[i]->settings.address, port};
     for (size_t i = 0; i < world->router_count && port != 0; i++)
-        if (follows(registry, world->routers[i]))
+        if (registry_tracks_router(registry, world->routers[i]))
             add_endpoints(goal, &world->routers[i]->settings.params, port);
 }
 
-void holds_collect(const struct world *world, struct kernel_hold_goal *ret_goal)
+void holds_collect_endpoints(const struct world *world, struct kernel_hold_goal *ret_goal)
 {
     memset(ret_goal, 0, sizeof(*ret_goal));
     if (world->gc_pause.effects & WORLD_GC_HELD)
         add_gc_endpoints(world, ret_goal);
     for (size_t router = 0; router < world->router_count; router++)
-        for (size_t i = 0; i < world->registry_count && is_holding(world->routers[router]); i++)
-            if (follows(world->registries[i], world->routers[router]))
-                add_endpoints(ret_goal, &world->routers[router]->settings.params,
-                              held_port(world, world->registries[i], world->routers[router]));
+        for (size_t i = 0; i < world->registry_count && is_syn_hold_desired(world->routers[router]);
+             i++)
+            if (registry_tracks_router(world->registries[i], world->routers[router]))
+                add_endpoints(
+                    ret_goal, &world->routers[router]->settings.params,
+                    find_port_to_hold(world, world->registries[i], world->routers[router]));
 }
 
-bool holds_is_same(const struct kernel_hold_goal *a, const struct kernel_hold_goal *b)
+bool holds_have_same_endpoints(const struct kernel_hold_goal *a, const struct kernel_hold_goal *b)
 {
     bool is_same = a->endpoint_count == b->endpoint_count;
 
@@ -114,8 +117,8 @@ bool holds_is_same(const struct kernel_hold_goal *a, const struct kernel_hold_go
  */
 static struct monotime next_goal_time(const struct core *core)
 {
-    const struct holds *holds = &core->holds;
-    const bool is_answered = holds->status.serial == holds->sent.serial;
+    const struct syn_hold_state *holds = &core->syn_hold;
+    const bool is_answered = holds->status.serial == holds->sent_goal.serial;
 
     for (size_t i = 0; i < core->world.router_count && is_answered; i++)
         if (core->world.routers[i]->handover.phase == HANDOVER_QUIESCING &&
@@ -123,29 +126,30 @@ static struct monotime next_goal_time(const struct core *core)
             return holds->sent_at;
     /* Fast replies are not needed for a registry that is stopped for garbage collection. */
     const bool needs_fast_reply = is_answered && !(core->world.gc_pause.effects & WORLD_GC_STOPPED);
-    return monotime_add(holds->sent_at, needs_fast_reply ? REPEAT_NS : KERNEL_HOLD_LIFETIME_NS / 4);
+    return monotime_add(holds->sent_at,
+                        needs_fast_reply ? REPEAT_INTERVAL_NS : KERNEL_HOLD_LIFETIME_NS / 4);
 }
 
 void holds_send(struct core *core, struct monotime now)
 {
     struct channel_client *client = core->clients[WORLD_NET];
-    struct holds *holds = &core->holds;
+    struct syn_hold_state *holds = &core->syn_hold;
     struct kernel_hold_goal goal;
 
-    holds_collect(&core->world, &goal);
-    if (goal.endpoint_count == 0 && holds->sent.endpoint_count == 0)
+    holds_collect_endpoints(&core->world, &goal);
+    if (goal.endpoint_count == 0 && holds->sent_goal.endpoint_count == 0)
         return;
-    const bool has_changed = !holds_is_same(&goal, &holds->sent);
+    const bool has_changed = !holds_have_same_endpoints(&goal, &holds->sent_goal);
     if (!channel_client_is_ready(client)) {
-        *holds = (struct holds){.sent_at = {0}};
+        *holds = (struct syn_hold_state){.sent_at = {0}};
         return;
     }
     if (has_changed || monotime_reached(next_goal_time(core), now)) {
-        goal.serial = holds->sent.serial + 1;
+        goal.serial = holds->sent_goal.serial + 1;
         if (channel_client_send_goal(client, &kernel_message_hold_goal, &goal) < 0 ||
             channel_client_commit(client, true) < 0)
             return;
-        holds->sent = goal;
+        holds->sent_goal = goal;
         holds->sent_at = now;
         if (has_changed)
             holds->confirmed_goal_at = (struct monotime){0};
@@ -157,10 +161,10 @@ void holds_send(struct core *core, struct monotime now)
 
 void holds_handle_status(struct core *core, const struct kernel_hold_status *status)
 {
-    struct holds *holds = &core->holds;
+    struct syn_hold_state *holds = &core->syn_hold;
 
     holds->status = *status;
-    if (status->serial == holds->sent.serial && holds->sent.endpoint_count > 0)
+    if (status->serial == holds->sent_goal.serial && holds->sent_goal.endpoint_count > 0)
         holds->confirmed_goal_at = holds->sent_at;
     core->is_dirty = true;
 }
@@ -185,11 +189,11 @@ static bool all_stop_gracefully(const struct core *core, const struct world_rout
 
 struct handover_hold holds_get_state(const struct core *core, const struct world_router *router)
 {
-    const struct holds *holds = &core->holds;
+    const struct syn_hold_state *holds = &core->syn_hold;
     const bool is_held = holds->confirmed_goal_at.ns != 0 && holds->status.held;
 
     return (struct handover_hold){
-        .is_held = is_held && is_holding(router),
+        .is_held = is_held && is_syn_hold_desired(router),
         .has_unsent_data = holds->status.unsent > 0,
         .queried_at = holds->confirmed_goal_at,
         .stops_gracefully = all_stop_gracefully(core, router),

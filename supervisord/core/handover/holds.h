@@ -21,12 +21,12 @@ void holds_handle_status(struct core *core, const struct kernel_hold_status *sta
 struct handover_hold holds_get_state(const struct core *core, const struct world_router *router);
 
 /* Collects the addresses and ports, of all families, whose connections must be held now. */
-void holds_collect(const struct world *world, struct kernel_hold_goal *ret_goal);
+void holds_collect_endpoints(const struct world *world, struct kernel_hold_goal *ret_goal);
 
 /* Whether both goals list the same addresses and ports. */
-bool holds_is_same(const struct kernel_hold_goal *a, const struct kernel_hold_goal *b);
+bool holds_have_same_endpoints(const struct kernel_hold_goal *a, const struct kernel_hold_goal *b);
 
 /* Whether there is anything to hold, that is, a registry with a port follows the router. */
-bool holds_is_possible(const struct core *core, const struct world_router *router);
+bool holds_is_needed(const struct core *core, const struct world_router *router);
 
 #endif

@@ -14,7 +14,7 @@ static bool has_registry(const struct world *world, const struct world_router *r
     return false;
 }
 
-static bool is_node(const struct world *world, const struct address *source)
+static bool is_cluster_node_address(const struct world *world, const struct address *source)
 {
     for (size_t i = 0; i < world->node_count; i++)
         if (world_node_sends_from(world->nodes[i], source))
@@ -31,19 +31,20 @@ static bool is_foreign_router_active(const struct world *world, const struct wor
     for (size_t i = 0; i < world->router_count; i++) {
         const struct address *source = &world->routers[i]->status.active;
 
-        if (world->routers[i]->leader == router && source->family != 0 && !is_node(world, source))
+        if (world->routers[i]->leader == router && source->family != 0 &&
+            !is_cluster_node_address(world, source))
             return true;
     }
     return false;
 }
 
-bool core_preempt_by_election(const struct core *core, const struct world_router *router)
+bool core_preempt_uses_vrrp_election(const struct core *core, const struct world_router *router)
 {
     const struct world *world = &core->world;
     const struct world_router *leader = router->leader;
 
     /* No node hands over to an ineligible one, even if that has the higher priority. */
-    return core->key_count == 0 || !has_registry(world, leader) || !router->eligible ||
+    return core->heartbeat_key_count == 0 || !has_registry(world, leader) || !router->eligible ||
            is_foreign_router_active(world, leader);
 }
 
@@ -60,7 +61,7 @@ static bool may_start_handover(const struct core *core, const struct world_route
     const struct monotime failure_expiry =
         monotime_add(handover->since, world->settings->policy.forget_ns);
 
-    return router->status.state == VRRP_ACTIVE && !core_preempt_by_election(core, router) &&
+    return router->status.state == VRRP_ACTIVE && !core_preempt_uses_vrrp_election(core, router) &&
            world->operator.mode ==
            OPERATOR_READY && !operator_is_paused(&world->operator, world->wall_ns) &&
            monotime_reached(router->pinned_until, now) && !handover_is_in_progress(handover) &&
@@ -77,7 +78,7 @@ static int find_preferred_node(const struct core *core, const struct world_route
                                struct monotime now)
 {
     const struct settings_router *settings = &router->settings;
-    const int node = core_handover_choose(core, router, HANDOVER_ANY_NODE, now);
+    const int node = core_handover_choose_successor(core, router, HANDOVER_ANY_NODE, now);
 
     return node >= 0 &&
                    core->world.nodes[node]->status.settings_hash ==
@@ -91,7 +92,7 @@ static int find_preferred_node(const struct core *core, const struct world_route
 static void start_handover(struct core *core, struct world_router *router, int node,
                            struct monotime now)
 {
-    const struct core_handover_request request = {.node = node};
+    const struct core_handover_request request = {.target_node = node};
     const struct journal_entry entry = {WORLD_EVENT_DECISION, LOG_LEVEL_INFO,
                                         router->settings.params.name, "", ""};
     struct err err;
@@ -103,22 +104,22 @@ static void start_handover(struct core *core, struct world_router *router, int n
 
 void core_preempt_evaluate(struct core *core, struct world_router *router, struct monotime now)
 {
-    struct monotime *since = &router->preferred_node_since;
+    struct monotime *preferred_since = &router->preferred_node_since;
     int64_t delay_ns;
     const bool is_allowed = world_leader_preempts(&core->world, router, &delay_ns) &&
                             may_start_handover(core, router, now);
     const int node = is_allowed ? find_preferred_node(core, router, now) : -1;
 
     if (node < 0) {
-        *since = (struct monotime){0};
+        *preferred_since = (struct monotime){0};
         return;
     }
-    if (since->ns == 0)
-        *since = now;
-    const struct monotime due = monotime_add(*since, delay_ns);
-    if (monotime_reached(due, now))
+    if (preferred_since->ns == 0)
+        *preferred_since = now;
+    const struct monotime handover_due_at = monotime_add(*preferred_since, delay_ns);
+    if (monotime_reached(handover_due_at, now))
         start_handover(core, router, node, now);
     else
         (void)loop_timer_set(core->loop, &core->recheck_timer,
-                             monotime_earlier(core->recheck_timer.deadline, due));
+                             monotime_earlier(core->recheck_timer.deadline, handover_due_at));
 }

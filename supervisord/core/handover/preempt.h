@@ -13,7 +13,7 @@
 #include "supervisord/core/state/state.h"
 
 /* Whether regha-vrrp itself should preempt the Active node of `router`. */
-bool core_preempt_by_election(const struct core *core, const struct world_router *router);
+bool core_preempt_uses_vrrp_election(const struct core *core, const struct world_router *router);
 
 /* On the Active node, starts a handover to a higher-priority node after `preempt_delay`. */
 void core_preempt_evaluate(struct core *core, struct world_router *router, struct monotime now);

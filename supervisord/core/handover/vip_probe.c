@@ -25,8 +25,8 @@ static void handle_result(void *owner, const struct probe_state *state, bool hea
  * Returns the router that the registry follows, in the first family that has an address; NULL if
  * there is none.
  */
-static const struct vrrp_params *followed_router(const struct world *world,
-                                                 const struct settings_registry *registry)
+static const struct vrrp_params *find_tracked_router(const struct world *world,
+                                                     const struct settings_registry *registry)
 {
     for (size_t i = 0; i < world->router_count; i++) {
         const struct vrrp_params *params = &world->routers[i]->settings.params;
@@ -47,12 +47,13 @@ static size_t collect_probes(const struct world *world, const struct world_route
 
     for (size_t i = 0; i < world->registry_count; i++) {
         const struct settings_registry *registry = &world->registries[i]->settings;
-        const struct probe_state *ready = world_ready_probe(world, world->registries[i]);
-        const struct vrrp_params *followed = followed_router(world, registry);
+        const struct probe_state *ready_probe = world_ready_probe(world, world->registries[i]);
+        const struct vrrp_params *tracked_router = find_tracked_router(world, registry);
 
-        if (world_leader_has_registry(router, world->registries[i]) && followed && ready &&
-            count < ROLE_REGISTRIES &&
-            probe_retarget_to(&ready->params, vrrp_params_client_address(followed), &params[count]))
+        if (world_leader_has_registry(router, world->registries[i]) && tracked_router &&
+            ready_probe && count < ROLE_REGISTRIES &&
+            probe_retarget_to(&ready_probe->params, vrrp_params_client_address(tracked_router),
+                              &params[count]))
             count++;
     }
     return count;

@@ -19,20 +19,20 @@
 /* Longer wait for a node that reports that it is starting too. */
 #define PEER_STARTING_WAIT_NS (30 * NS_PER_S)
 /* A node that was isolated has tested all others within this time. */
-#define REJOIN_NS (1500 * NS_PER_MS)
+#define REJOIN_TEST_DURATION_NS (1500 * NS_PER_MS)
 /*
  * A node's last report is kept this long, because the status of a starting reghad lacks its ports.
  */
 #define REPORT_EXPIRY_NS (30 * NS_PER_S)
 /* A restart of regha-net takes less than this. */
-#define NET_RESTART_NS (3 * NS_PER_S)
+#define NET_RESTART_MAX_NS (3 * NS_PER_S)
 /* Every client has sent a keepalive within this time. */
-#define LOSS_WINDOW_NS (60 * NS_PER_S)
+#define RESET_ATTRIBUTION_WINDOW_NS (60 * NS_PER_S)
 
 /* The local node. */
 
 /* Whether this node can serve the port. A probe that an operator has disabled is ignored. */
-static bool is_ready(const struct world *world, const struct world_share *share)
+static bool can_serve_port(const struct world *world, const struct world_share *share)
 {
     const struct world_registry *registry = share->registry;
     const struct probe_state *probe = registry
@@ -68,7 +68,7 @@ static bool readonly_matches_active(const struct world_share *share, struct mono
  * Whether this node is only a reserve. Whatever would cause a failover also stops new connections.
  * So does a new bundle that other nodes already run, so that clients see only one configuration.
  */
-static bool is_reserve(const struct world_share *share, struct monotime now)
+static bool is_reserve_node(const struct world_share *share, struct monotime now)
 {
     const struct world_registry *registry = share->registry;
 
@@ -91,17 +91,18 @@ static uint32_t hash_addresses(const struct vrrp_params *params)
 static struct peer_status_share
 build_own_report(const struct world *world, const struct world_share *share, struct monotime now)
 {
-    const struct world_process *net = &world->processes[WORLD_NET];
+    const struct world_process *net_process = &world->processes[WORLD_NET];
 
     return (struct peer_status_share){
         .id = share->id,
         .is_serving = share->status.state == KERNEL_SHARE_INSTALLED && share->router->link.up &&
-                      (net->connected || monotime_since(net->changed, now) < NET_RESTART_NS) &&
-                      world->operator.mode == OPERATOR_READY && is_ready(world, share) &&
+                      (net_process->connected ||
+                       monotime_since(net_process->changed, now) < NET_RESTART_MAX_NS) &&
+                      world->operator.mode == OPERATOR_READY && can_serve_port(world, share) &&
                       monotime_reached(share->syn_backoff.until, now),
         .address = share->status.state <= KERNEL_SHARE_INSTALLED ? share->status.address
                                                                  : (struct address){0},
-        .is_reserve = is_reserve(share, now),
+        .is_reserve = is_reserve_node(share, now),
         .addresses_hash = hash_addresses(&share->router->settings.params),
         .orphans_reset = share->orphans_reset,
         .connections = share->status.counters.connections,
@@ -115,13 +116,14 @@ build_own_report(const struct world *world, const struct world_share *share, str
 /* Attributes reset connections to the node that was lost last. */
 static void count_reset_connections(struct world_share *share, uint32_t count, struct monotime now)
 {
-    struct world_share_node *last = &share->nodes[0];
+    struct world_share_node *last_lost_node = &share->nodes[0];
 
     for (size_t i = 1; i < share->node_count; i++)
-        if (share->nodes[i].lost_at.ns > last->lost_at.ns)
-            last = &share->nodes[i];
-    if (last->lost_at.ns != 0 && monotime_since(last->lost_at, now) < LOSS_WINDOW_NS)
-        last->lost_connections += count;
+        if (share->nodes[i].lost_at.ns > last_lost_node->lost_at.ns)
+            last_lost_node = &share->nodes[i];
+    if (last_lost_node->lost_at.ns != 0 &&
+        monotime_since(last_lost_node->lost_at, now) < RESET_ATTRIBUTION_WINDOW_NS)
+        last_lost_node->lost_connections += count;
 }
 
 static void apply_report(struct world_share *share, struct world_share_node *node,
@@ -145,15 +147,15 @@ static void apply_report(struct world_share *share, struct world_share_node *nod
  * Whether the node's reghad has been down for long. The node then forwards packets by a ring that
  * is no longer updated.
  */
-static bool is_unmanaged(const struct world *world, const struct world_node *node,
-                         struct monotime now)
+static bool is_reghad_long_down(const struct world *world, const struct world_node *node,
+                                struct monotime now)
 {
     return !node->self && !world_node_is_fresh(node, now) && node->status_at.ns != 0 &&
            monotime_since(node->status_at, now) >
                REPORT_EXPIRY_NS + world->settings->policy.share_drain_ns;
 }
 
-static bool has_regular_server(const struct world_share *share)
+static bool has_non_reserve_server(const struct world_share *share)
 {
     for (size_t i = 0; i < share->node_count; i++)
         if (share->nodes[i].state == SHARE_SERVING && !share->nodes[i].report.is_reserve)
@@ -165,32 +167,33 @@ static enum share_state evaluate_node(const struct world *world, const struct wo
                                       const struct world_share_node *node, struct monotime now)
 {
     const bool is_self = node->node->self;
-    const struct share_evidence evidence = {
+    const struct share_evidence inputs = {
         .has_address = node->report.address.family != 0,
         .reports_serving = node->report.is_serving && node->node->settings.weight > 0,
         .is_skipped =
-            (node->report.is_reserve && has_regular_server(share)) ||
+            (node->report.is_reserve && has_non_reserve_server(share)) ||
             node->report.addresses_hash != hash_addresses(&share->router->settings.params),
-        .has_returned =
-            !is_self && node->lost_at.ns != 0 &&
-            (!share_is_in_ring(node->state) || monotime_since(node->rejoined_at, now) < REJOIN_NS),
+        .has_returned = !is_self && node->lost_at.ns != 0 &&
+                        (!share_is_in_ring(node->state) ||
+                         monotime_since(node->rejoined_at, now) < REJOIN_TEST_DURATION_NS),
         .is_reachable = node->node->reachable,
         .is_late = !is_self && (node->node->is_overdue || !world_node_is_fresh(node->node, now)),
-        .is_unmanaged = is_unmanaged(world, node->node, now),
+        .is_unmanaged = is_reghad_long_down(world, node->node, now),
         .is_starting_up =
             share->started_at.ns == 0 || monotime_since(share->started_at, now) < STARTUP_WAIT_NS,
         .path = is_self ? VRRP_RING_REACHABLE : node->path,
     };
 
-    return share_evaluate(&evidence);
+    return share_evaluate(&inputs);
 }
 
 /*
  * Sets a node's state. Only joining and leaving the ring are logged, because other changes occur
  * with every late heartbeat.
  */
-static void set_state(struct world *world, const struct world_share *share,
-                      struct world_share_node *node, enum share_state state, struct monotime now)
+static void set_node_state(struct world *world, const struct world_share *share,
+                           struct world_share_node *node, enum share_state state,
+                           struct monotime now)
 {
     const bool is_in_ring = share_is_in_ring(state), was_in_ring = share_is_in_ring(node->state);
     const struct journal_entry entry = {
@@ -218,14 +221,14 @@ static bool is_startup_complete(const struct world *world, const struct world_sh
                                 struct monotime now)
 {
     const int64_t age_ns = monotime_since(share->created_at, now);
-    const bool peers_had_time = world->processes[WORLD_VRRP].connected &&
-                                age_ns >= 3 * world->settings->cluster.heartbeat_ns;
+    const bool heartbeat_wait_elapsed = world->processes[WORLD_VRRP].connected &&
+                                        age_ns >= 3 * world->settings->cluster.heartbeat_ns;
 
     for (size_t i = 0; i < share->node_count && age_ns < PEER_STARTING_WAIT_NS; i++) {
         const struct world_node *node = share->nodes[i].node;
 
         if (share->nodes[i].report_at.ns == 0 && !node->settings.witness &&
-            (age_ns < STARTUP_WAIT_NS ? node->reachable || !peers_had_time
+            (age_ns < STARTUP_WAIT_NS ? node->reachable || !heartbeat_wait_elapsed
                                       : node->reachable && node->status.shares_pending))
             return false;
     }
@@ -249,25 +252,25 @@ static void count_failovers(struct world_share *share)
 }
 
 /* Updates this node's own report, the state of each node, and `started_at`. */
-static void share_nodes_evaluate(struct world *world, struct world_share *share,
-                                 struct monotime now)
+static void evaluate_port_nodes(struct world *world, struct world_share *share, struct monotime now)
 {
-    const struct peer_status_share own = build_own_report(world, share, now);
+    const struct peer_status_share own_report = build_own_report(world, share, now);
 
     for (size_t i = 0; i < share->node_count; i++) {
         struct world_share_node *node = &share->nodes[i];
 
         apply_report(share, node,
-                     node->node->self ? &own : peer_status_share(&node->node->status, share->id),
+                     node->node->self ? &own_report
+                                      : peer_status_share(&node->node->status, share->id),
                      now);
         if (!node->report.is_reserve)
-            set_state(world, share, node, evaluate_node(world, share, node, now), now);
+            set_node_state(world, share, node, evaluate_node(world, share, node, now), now);
     }
     /* Reserves depend on the states of the other nodes. */
     for (size_t i = 0; i < share->node_count; i++)
         if (share->nodes[i].report.is_reserve)
-            set_state(world, share, &share->nodes[i],
-                      evaluate_node(world, share, &share->nodes[i], now), now);
+            set_node_state(world, share, &share->nodes[i],
+                           evaluate_node(world, share, &share->nodes[i], now), now);
     count_failovers(share);
     if (share->started_at.ns == 0 && is_startup_complete(world, share, now))
         share->started_at = now;
@@ -276,7 +279,7 @@ static void share_nodes_evaluate(struct world *world, struct world_share *share,
 /* Goals and states of shared ports. */
 
 /* Time from activating a bundle until the settings include its port. */
-#define BUNDLE_APPLY_NS (2 * NS_PER_S)
+#define BUNDLE_APPLY_DELAY_NS (2 * NS_PER_S)
 
 _Static_assert(SETTINGS_SHARES_MAX == KERNEL_SHARES && PEER_STATUS_SHARES_MAX == KERNEL_SHARES,
                "each is sent, and told of");
@@ -289,13 +292,14 @@ _Static_assert(VRRP_PARAMS_ADDRESSES == KERNEL_SHARE_ADDRESSES, "and each addres
  * Computes a port's ID. It omits the router's name, which a reload may change on one node after
  * another.
  */
-static uint32_t id_of(const struct world_router *router, const struct settings_share *settings)
+static uint32_t compute_port_id(const struct world_router *router,
+                                const struct settings_share *settings)
 {
     return (uint32_t)(settings->family == AF_INET6 ? 6 : 4) << 24 |
            (uint32_t)world_leader_number(router) << 16 | settings->port;
 }
 
-static struct world_share *find_share(struct world *world, uint32_t id)
+static struct world_share *find_balanced_port(struct world *world, uint32_t id)
 {
     for (size_t i = 0; i < world->share_count; i++)
         if (world->shares[i].id == id)
@@ -315,17 +319,19 @@ static struct world_share_node *find_node(struct world_share *share, uint32_t id
  * Builds a port's state. A port added by a reload starts at once, because it has no rules to
  * preserve.
  */
-static void make_share(struct core *core, const struct settings_share *settings,
-                       struct world_share *share, struct monotime now)
+static void build_balanced_port(struct core *core, const struct settings_share *settings,
+                                struct world_share *share, struct monotime now)
 {
     struct world *world = &core->world;
     struct world_router *router = world_find_router(world, settings->router, settings->family);
-    struct world_share *previous = router ? find_share(world, id_of(router, settings)) : NULL;
+    struct world_share *previous_port =
+        router ? find_balanced_port(world, compute_port_id(router, settings)) : NULL;
 
-    *share = previous ? *previous
-                      : (struct world_share){.created_at = now,
-                                             .started_at.ns = core->any_share_sent ? now.ns : 0};
-    share->id = router ? id_of(router, settings) : 0;
+    *share = previous_port
+                 ? *previous_port
+                 : (struct world_share){.created_at = now,
+                                        .started_at.ns = core->has_sent_share_goals ? now.ns : 0};
+    share->id = router ? compute_port_id(router, settings) : 0;
     share->settings = *settings;
     share->router = router;
     share->syn_backoff = (struct share_syn_backoff){.counted = share->status.unanswered_syns};
@@ -333,9 +339,10 @@ static void make_share(struct core *core, const struct settings_share *settings,
     share->node_count = world->node_count;
     for (size_t i = 0; i < world->node_count; i++) {
         const uint32_t id = peer_status_hash_name(world->nodes[i]->settings.name);
-        const struct world_share_node *known = find_node(previous, id);
+        const struct world_share_node *previous_node = find_node(previous_port, id);
 
-        share->nodes[i] = known ? *known : (struct world_share_node){.id = id, .since = now};
+        share->nodes[i] =
+            previous_node ? *previous_node : (struct world_share_node){.id = id, .since = now};
         share->nodes[i].node = world->nodes[i];
     }
 }
@@ -348,16 +355,17 @@ void shares_apply(struct core *core, struct monotime now)
 {
     struct world *world = &core->world;
     const struct settings *settings = world->settings;
-    const bool takes_part = settings->self != SETTINGS_NO_NODE && core->key_count > 0 &&
-                            !settings->nodes[settings->self].witness;
+    const bool is_participant = settings->self != SETTINGS_NO_NODE &&
+                                core->heartbeat_key_count > 0 &&
+                                !settings->nodes[settings->self].witness;
     struct world_share shares[SETTINGS_SHARES_MAX];
     size_t count = 0;
 
-    for (size_t i = 0; i < settings->share_count && takes_part; i++) {
-        make_share(core, &settings->shares[i], &shares[count], now);
+    for (size_t i = 0; i < settings->share_count && is_participant; i++) {
+        build_balanced_port(core, &settings->shares[i], &shares[count], now);
         count += shares[count].router != NULL;
     }
-    core->are_shares_sent &= count == world->share_count;
+    core->are_share_goals_current &= count == world->share_count;
     for (size_t i = 0; i < count; i++)
         world->shares[i] = shares[i];
     world->share_count = count;
@@ -368,14 +376,15 @@ void shares_apply(struct core *core, struct monotime now)
 void shares_handle_status(struct core *core, const struct kernel_share_status *status,
                           struct monotime now)
 {
-    struct world_share *share = find_share(&core->world, status->id);
+    struct world_share *share = find_balanced_port(&core->world, status->id);
 
     if (!share)
         return;
-    const struct kernel_share_counters *before = &share->status.counters;
-    const uint64_t bytes = status->counters.sent_bytes + status->counters.received_bytes;
+    const struct kernel_share_counters *previous_counters = &share->status.counters;
+    const uint64_t total_bytes = status->counters.sent_bytes + status->counters.received_bytes;
     if (status->unsent > 0 ||
-        bytes - before->sent_bytes - before->received_bytes >= SHARE_BUSY_BYTES)
+        total_bytes - previous_counters->sent_bytes - previous_counters->received_bytes >=
+            SHARE_BUSY_BYTES)
         share->leave.last_busy = now;
     core->is_dirty |= status->state != share->status.state ||
                       !address_is_same(&status->address, &share->status.address);
@@ -392,9 +401,9 @@ void shares_handle_status(struct core *core, const struct kernel_share_status *s
  * Ignores untested paths, because a restarted regha-vrrp has not yet repeated its predecessor's
  * tests.
  */
-void shares_handle_ring(struct core *core, const struct vrrp_ring_state *state)
+void shares_handle_ring_state(struct core *core, const struct vrrp_ring_state *state)
 {
-    struct world_share *share = find_share(&core->world, state->id);
+    struct world_share *share = find_balanced_port(&core->world, state->id);
 
     if (!share)
         return;
@@ -411,13 +420,13 @@ void shares_handle_ring(struct core *core, const struct vrrp_ring_state *state)
 
 /* The local node. */
 
-static void schedule_recheck(struct core *core, struct monotime when)
+static void schedule_recheck(struct core *core, struct monotime recheck_at)
 {
     (void)loop_timer_set(core->loop, &core->recheck_timer,
-                         monotime_earlier(core->recheck_timer.deadline, when));
+                         monotime_earlier(core->recheck_timer.deadline, recheck_at));
 }
 
-void shares_evaluate_leave(struct core *core, struct monotime now)
+void shares_evaluate_drain(struct core *core, struct monotime now)
 {
     struct world *world = &core->world;
 
@@ -441,7 +450,7 @@ void shares_evaluate_leave(struct core *core, struct monotime now)
 
 /* Sending goals. */
 
-static void make_goal(const struct world_share *share, struct kernel_share_goal *goal)
+static void build_port_goal(const struct world_share *share, struct kernel_share_goal *goal)
 {
     const struct vrrp_params *params = &share->router->settings.params;
 
@@ -493,13 +502,13 @@ static void send_goals(struct core *core, enum world_process_kind kind)
  */
 static bool are_all_ports_known(const struct core *core, struct monotime now)
 {
-    for (size_t i = 0; i < core->world.registry_count && !core->any_share_sent; i++) {
+    for (size_t i = 0; i < core->world.registry_count && !core->has_sent_share_goals; i++) {
         const struct world_registry *registry = core->world.registries[i];
 
         if (registry->settings.mode == RUN_MODE_ACTIVE_ACTIVE && !registry->settings.facts_known &&
             (!world_has_bad_config(registry) ||
              monotime_since(core->world.started, now) <
-                 registry->settings.bundle_wait_ns + BUNDLE_APPLY_NS))
+                 registry->settings.bundle_wait_ns + BUNDLE_APPLY_DELAY_NS))
             return false;
     }
     return true;
@@ -512,22 +521,22 @@ void shares_reconcile(struct core *core, struct monotime now)
     for (size_t i = 0; i < core->world.share_count; i++) {
         struct world_share *share = &core->world.shares[i];
 
-        share_nodes_evaluate(&core->world, share, now);
+        evaluate_port_nodes(&core->world, share, now);
         if (share->started_at.ns == 0)
             schedule_recheck(core, monotime_add(now, core->world.settings->cluster.heartbeat_ns));
-        make_goal(share, &goal);
-        core->are_shares_sent &= memcmp(&goal, &share->sent, sizeof(goal)) == 0;
+        build_port_goal(share, &goal);
+        core->are_share_goals_current &= memcmp(&goal, &share->sent, sizeof(goal)) == 0;
         memcpy(&share->sent, &goal, sizeof(goal));
     }
-    if (core->are_shares_sent || !are_all_ports_known(core, now))
+    if (core->are_share_goals_current || !are_all_ports_known(core, now))
         return;
     send_goals(core, WORLD_NET);
     send_goals(core, WORLD_VRRP);
-    core->are_shares_sent = core->any_share_sent = true;
+    core->are_share_goals_current = core->has_sent_share_goals = true;
 }
 
-const struct world_share *shares_find_finishing(const struct world *world,
-                                                const struct world_registry *registry)
+const struct world_share *shares_find_draining_port(const struct world *world,
+                                                    const struct world_registry *registry)
 {
     for (size_t i = 0; i < world->share_count; i++)
         if (world->shares[i].is_finishing && (!registry || world->shares[i].registry == registry))
@@ -545,9 +554,10 @@ bool shares_are_busy(const struct world *world, const struct world_registry *reg
     return false;
 }
 
-bool shares_survive_move(const struct world *world, const struct world_registry *registry, int node)
+bool shares_connections_survive_move(const struct world *world,
+                                     const struct world_registry *registry, int node)
 {
-    bool any = false;
+    bool has_balanced_port = false;
 
     for (size_t i = 0; i < world->share_count && node >= 0; i++) {
         const struct world_share *share = &world->shares[i];
@@ -557,7 +567,7 @@ bool shares_survive_move(const struct world *world, const struct world_registry 
         if (share->status.state != KERNEL_SHARE_INSTALLED ||
             !share_is_in_ring(share->nodes[node].state))
             return false;
-        any = true;
+        has_balanced_port = true;
     }
-    return any;
+    return has_balanced_port;
 }

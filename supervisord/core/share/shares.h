@@ -22,13 +22,13 @@ void shares_apply(struct core *core, struct monotime now);
 
 void shares_handle_status(struct core *core, const struct kernel_share_status *status,
                           struct monotime now);
-void shares_handle_ring(struct core *core, const struct vrrp_ring_state *state);
+void shares_handle_ring_state(struct core *core, const struct vrrp_ring_state *state);
 
 /*
  * Determines whether this node is leaving and has finished its connections. Call before the
  * registries are evaluated.
  */
-void shares_evaluate_leave(struct core *core, struct monotime now);
+void shares_evaluate_drain(struct core *core, struct monotime now);
 
 /* Evaluates each node and sends the resulting goals. Call after the registries are evaluated. */
 void shares_reconcile(struct core *core, struct monotime now);
@@ -37,14 +37,14 @@ void shares_reconcile(struct core *core, struct monotime now);
  * Returns a port on which this node is still finishing connections, or NULL. A non-NULL `registry`
  * restricts the search.
  */
-const struct world_share *shares_find_finishing(const struct world *world,
-                                                const struct world_registry *registry);
+const struct world_share *shares_find_draining_port(const struct world *world,
+                                                    const struct world_registry *registry);
 
 /*
  * Whether the registry's connections survive a move of its address to the node with index `node`.
  */
-bool shares_survive_move(const struct world *world, const struct world_registry *registry,
-                         int node);
+bool shares_connections_survive_move(const struct world *world,
+                                     const struct world_registry *registry, int node);
 
 /* Whether the registry's shared port on this node has had traffic in the last few seconds. */
 bool shares_are_busy(const struct world *world, const struct world_registry *registry,

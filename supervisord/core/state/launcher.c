@@ -21,8 +21,8 @@ int launcher_send_with_fd(struct core *core, const struct wire_layout *layout, c
     return channel_client_commit(client, true);
 }
 
-int launcher_read_files(struct core *core, struct world_registry *registry, uint32_t *ret_serial,
-                        struct err *err)
+int launcher_request_file_reread(struct core *core, struct world_registry *registry,
+                                 uint32_t *ret_serial, struct err *err)
 {
     struct registry_read_goal goal = {.serial = 0};
 

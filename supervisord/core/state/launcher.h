@@ -22,7 +22,7 @@ int launcher_send_with_fd(struct core *core, const struct wire_layout *layout, c
  * once the registry's status has `ret_serial` or a higher serial. Returns -ENOTCONN if the launcher
  * is unavailable.
  */
-int launcher_read_files(struct core *core, struct world_registry *registry, uint32_t *ret_serial,
-                        struct err *err);
+int launcher_request_file_reread(struct core *core, struct world_registry *registry,
+                                 uint32_t *ret_serial, struct err *err);
 
 #endif

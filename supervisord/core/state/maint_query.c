@@ -9,8 +9,8 @@
 #include "supervisord/settings/model/probe_retarget.h"
 
 /* MinIO waits 10 s for a silent peer; a reply that takes much longer is meaningless. */
-#define TIMEOUT_NS  (12 * NS_PER_S)
-#define INTERVAL_NS (3600 * NS_PER_S)
+#define QUERY_TIMEOUT_NS  (12 * NS_PER_S)
+#define PROBE_INTERVAL_NS (3600 * NS_PER_S)
 
 static void set_result(struct maint_query *query, enum maint_result_kind kind, const char *server,
                        const char *text)
@@ -68,34 +68,34 @@ void maint_query_fini(struct maint_query *query)
  * Whether the probe targets this host. A cluster probe has shared scope by default, even if its URL
  * is local.
  */
-static bool is_local(const struct probe_params *minio)
+static bool targets_local_host(const struct probe_params *minio_probe)
 {
     struct address address;
     struct url url;
 
-    if (minio->scope == PROBE_SCOPE_LOCAL)
+    if (minio_probe->scope == PROBE_SCOPE_LOCAL)
         return true;
-    if (url_parse(minio->url, &url) != URL_OK)
+    if (url_parse(minio_probe->url, &url) != URL_OK)
         return false;
     return strcmp(url.host, "localhost") == 0 ||
            (address_parse(url.host, &address) == 0 && address_is_loopback(&address));
 }
 
 /* Returns the probe of the local MinIO, or else the first MinIO probe. */
-static const struct probe_params *find_minio(const struct settings *settings)
+static const struct probe_params *find_minio_probe(const struct settings *settings)
 {
-    const struct probe_params *found = NULL;
+    const struct probe_params *first_minio_probe = NULL;
 
     for (size_t i = 0; i < settings->probe_count; i++) {
         const struct probe_params *params = &settings->probes[i];
 
         if (params->type != PROBE_TYPE_MINIO)
             continue;
-        if (is_local(params))
+        if (targets_local_host(params))
             return params;
-        found = found ? found : params;
+        first_minio_probe = first_minio_probe ? first_minio_probe : params;
     }
-    return found;
+    return first_minio_probe;
 }
 
 /*
@@ -103,15 +103,15 @@ static const struct probe_params *find_minio(const struct settings *settings)
  * settings name a remote one, this node's address is used with the same port.
  */
 static bool choose_target(struct maint_query *query, const struct settings *settings,
-                          const struct probe_params *minio, struct probe_params *ret_params)
+                          const struct probe_params *minio_probe, struct probe_params *ret_params)
 {
-    query->uses_node_address = !is_local(minio);
+    query->uses_node_address = !targets_local_host(minio_probe);
     if (!query->uses_node_address) {
-        *ret_params = *minio;
+        *ret_params = *minio_probe;
         return true;
     }
     if (settings->self == SETTINGS_NO_NODE ||
-        !probe_retarget_to(minio, &settings->nodes[settings->self].address, ret_params))
+        !probe_retarget_to(minio_probe, &settings->nodes[settings->self].address, ret_params))
         return false;
     /*
      * The certificate may cover only the other name. This is safe, because the node queries itself
@@ -124,7 +124,7 @@ static bool choose_target(struct maint_query *query, const struct settings *sett
 void maint_query_start(struct maint_query *query, const struct settings *settings,
                        struct monotime now)
 {
-    const struct probe_params *minio = find_minio(settings);
+    const struct probe_params *minio_probe = find_minio_probe(settings);
     struct probe_params params;
     struct err err;
 
@@ -132,18 +132,19 @@ void maint_query_start(struct maint_query *query, const struct settings *setting
         return;
     loop_timer_cancel(query->loop, &query->cleanup_timer);
     handle_cleanup(&query->cleanup_timer, now);
-    if (!minio) {
+    if (!minio_probe) {
         *query->result = (struct maint_result){.kind = MAINT_RESULT_NO_SERVER};
         return;
     }
-    if (!choose_target(query, settings, minio, &params)) {
-        set_result(query, MAINT_RESULT_UNKNOWN, minio->url, "this node's own address is not known");
+    if (!choose_target(query, settings, minio_probe, &params)) {
+        set_result(query, MAINT_RESULT_UNKNOWN, minio_probe->url,
+                   "this node's own address is not known");
         return;
     }
     snprintf(params.name, sizeof(params.name), "maintenance");
     params.check = PROBE_CHECK_MAINTENANCE;
-    params.interval_ns = INTERVAL_NS;
-    params.timeout_ns = TIMEOUT_NS;
+    params.interval_ns = PROBE_INTERVAL_NS;
+    params.timeout_ns = QUERY_TIMEOUT_NS;
     query->result->kind = MAINT_RESULT_PENDING;
     int r = probe_set_new(query->loop, handle_result, query, &query->probes, &err);
     if (r == 0)

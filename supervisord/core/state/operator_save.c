@@ -9,21 +9,21 @@
 
 #include "base/file.h"
 
-#define RETRY_NS (5 * NS_PER_S)
+#define RETRY_INTERVAL_NS (5 * NS_PER_S)
 
 /*
  * File format: one record per line, a keyword followed by its values. The first line names the
  * format; the last line shows that the file is complete.
  */
-#define FILE_HEADER  "regha-operator 1"
-#define FILE_TRAILER "end"
-#define FILE_BYTES   4096
-#define TOKENS_MAX   8
+#define FILE_HEADER    "regha-operator 1"
+#define FILE_TRAILER   "end"
+#define FILE_BYTES_MAX 4096
+#define TOKENS_MAX     8
 
 /* Reading. */
 
 struct line {
-    size_t count;
+    size_t token_count;
     char *tokens[TOKENS_MAX];
 };
 
@@ -32,9 +32,9 @@ static struct line split_line(char *text)
     struct line line = {0};
     char *token;
 
-    while (line.count < TOKENS_MAX && (token = strsep(&text, " ")))
+    while (line.token_count < TOKENS_MAX && (token = strsep(&text, " ")))
         if (token[0] != '\0')
-            line.tokens[line.count++] = token;
+            line.tokens[line.token_count++] = token;
     return line;
 }
 
@@ -63,12 +63,13 @@ static bool parse_uid(const char *token, uid_t *ret_uid)
 /* mode NAME WHEN UID [once] */
 static bool parse_mode(const struct line *line, struct operator_state *state)
 {
-    if (line->count < 4 || line->count > 5)
+    if (line->token_count < 4 || line->token_count > 5)
         return false;
     for (int mode = 0; mode < OPERATOR_MODES; mode++)
         if (strcmp(line->tokens[1], operator_mode_name((enum operator_mode)mode)) == 0) {
             state->mode = (enum operator_mode)mode;
-            state->mode_is_transient = line->count == 5 && strcmp(line->tokens[4], "once") == 0;
+            state->mode_is_transient =
+                line->token_count == 5 && strcmp(line->tokens[4], "once") == 0;
             return parse_number(line->tokens[2], INT64_MAX, &state->mode_wall_ns) &&
                    parse_uid(line->tokens[3], &state->mode_uid);
         }
@@ -78,7 +79,7 @@ static bool parse_mode(const struct line *line, struct operator_state *state)
 /* paused UNTIL WHEN UID */
 static bool parse_paused(const struct line *line, struct operator_state *state)
 {
-    return line->count == 4 &&
+    return line->token_count == 4 &&
            parse_number(line->tokens[1], INT64_MAX, &state->paused_until_wall_ns) &&
            parse_number(line->tokens[2], INT64_MAX, &state->paused_wall_ns) &&
            parse_uid(line->tokens[3], &state->paused_uid);
@@ -87,16 +88,17 @@ static bool parse_paused(const struct line *line, struct operator_state *state)
 /* Parses "registry NAME RUN WRITE WHEN UID". */
 static bool parse_registry(const struct line *line, struct operator_state *state)
 {
-    int64_t run, write;
+    int64_t run_override, write_override;
 
-    if (line->count != 6 || !parse_number(line->tokens[2], OPERATOR_RUN_STOP, &run) ||
-        !parse_number(line->tokens[3], OPERATOR_WRITE_READWRITE, &write))
+    if (line->token_count != 6 ||
+        !parse_number(line->tokens[2], OPERATOR_RUN_STOP, &run_override) ||
+        !parse_number(line->tokens[3], OPERATOR_WRITE_READWRITE, &write_override))
         return false;
     struct operator_registry *registry = operator_add_registry(state, line->tokens[1]);
     if (!registry)
         return false;
-    registry->run = (enum operator_run)run;
-    registry->write = (enum operator_write)write;
+    registry->run = (enum operator_run)run_override;
+    registry->write = (enum operator_write)write_override;
     return parse_number(line->tokens[4], INT64_MAX, &registry->wall_ns) &&
            parse_uid(line->tokens[5], &registry->uid);
 }
@@ -106,7 +108,7 @@ static bool parse_probe(const struct line *line, struct operator_state *state)
 {
     struct operator_probe probe = {.name = ""};
 
-    if (line->count != 4 || strlen(line->tokens[1]) >= sizeof(probe.name) ||
+    if (line->token_count != 4 || strlen(line->tokens[1]) >= sizeof(probe.name) ||
         !parse_number(line->tokens[2], INT64_MAX, &probe.wall_ns) ||
         !parse_uid(line->tokens[3], &probe.uid))
         return false;
@@ -118,7 +120,7 @@ static bool parse_line(char *text, struct operator_state *state)
 {
     const struct line line = split_line(text);
 
-    if (line.count == 0)
+    if (line.token_count == 0)
         return true;
     if (strcmp(line.tokens[0], "mode") == 0)
         return parse_mode(&line, state);
@@ -150,18 +152,18 @@ static bool parse_file(char *text, struct operator_state *ret_state)
 int operator_save_read(const char *path, struct operator_state *ret_state, struct err *err)
 {
     struct file file;
-    struct err why;
+    struct err read_error;
 
     *ret_state = (struct operator_state){0};
-    const int r = file_read(path, FILE_BYTES, &file, &why);
+    const int r = file_read(path, FILE_BYTES_MAX, &file, &read_error);
     if (r == -ENOENT)
         return 0;
     if (r < 0)
-        return err_set(err, -r, "%s %s", path, why.text);
-    const bool understood =
+        return err_set(err, -r, "%s %s", path, read_error.text);
+    const bool is_valid =
         strlen(file.bytes) == file.length_bytes && parse_file(file.bytes, ret_state);
     file_free(&file);
-    if (!understood)
+    if (!is_valid)
         return err_set(err, EINVAL, "%s cannot be understood", path);
     return 0;
 }
@@ -170,7 +172,7 @@ int operator_save_read(const char *path, struct operator_state *ret_state, struc
 
 static size_t format_state(const struct operator_state *state, char *text, size_t size_bytes)
 {
-    size_t used = (size_t)snprintf(
+    size_t used_bytes = (size_t)snprintf(
         text, size_bytes, FILE_HEADER "\nmode %s %lld %lu%s\npaused %lld %lld %lu\n",
         operator_mode_name(state->mode), (long long)state->mode_wall_ns,
         (unsigned long)state->mode_uid, state->mode_is_transient ? " once" : "",
@@ -179,22 +181,25 @@ static size_t format_state(const struct operator_state *state, char *text, size_
 
     for (size_t i = 0; i < state->registry_count; i++) {
         const struct operator_registry *registry = &state->registries[i];
-        used += (size_t)snprintf(text + used, size_bytes - used, "registry %s %d %d %lld %lu\n",
-                                 registry->name, (int)registry->run, (int)registry->write,
-                                 (long long)registry->wall_ns, (unsigned long)registry->uid);
+        used_bytes += (size_t)snprintf(text + used_bytes, size_bytes - used_bytes,
+                                       "registry %s %d %d %lld %lu\n", registry->name,
+                                       (int)registry->run, (int)registry->write,
+                                       (long long)registry->wall_ns, (unsigned long)registry->uid);
     }
     for (size_t i = 0; i < state->probe_count; i++)
-        used += (size_t)snprintf(text + used, size_bytes - used, "probe %s %lld %lu\n",
-                                 state->probes[i].name, (long long)state->probes[i].wall_ns,
-                                 (unsigned long)state->probes[i].uid);
-    return used + (size_t)snprintf(text + used, size_bytes - used, FILE_TRAILER "\n");
+        used_bytes +=
+            (size_t)snprintf(text + used_bytes, size_bytes - used_bytes, "probe %s %lld %lu\n",
+                             state->probes[i].name, (long long)state->probes[i].wall_ns,
+                             (unsigned long)state->probes[i].uid);
+    return used_bytes +
+           (size_t)snprintf(text + used_bytes, size_bytes - used_bytes, FILE_TRAILER "\n");
 }
 
 int operator_save_write(const char *path, const struct operator_state *state, struct err *err)
 {
     const struct file_target target = {
         .path = path, .mode = 0600, .flags = FILE_SYNC | FILE_SYNC_DIRECTORY};
-    char text[FILE_BYTES];
+    char text[FILE_BYTES_MAX];
     const int r = file_replace(AT_FDCWD, &target, text, format_state(state, text, sizeof(text)));
 
     return r < 0 ? err_set(err, -r, "cannot write %s: %s", path, strerror(-r)) : 0;
@@ -224,9 +229,9 @@ static void report_result(struct operator_save *save, int result, struct monotim
     save->has_failed = result < 0;
     loop_timer_cancel(save->loop, &save->retry_timer);
     if (result < 0)
-        (void)loop_timer_set(save->loop, &save->retry_timer, monotime_add(now, RETRY_NS));
-    if (should_report && save->done)
-        save->done(save->owner, result, now);
+        (void)loop_timer_set(save->loop, &save->retry_timer, monotime_add(now, RETRY_INTERVAL_NS));
+    if (should_report && save->on_done)
+        save->on_done(save->owner, result, now);
 }
 
 static void handle_retry(struct loop_timer *timer, struct monotime now)
@@ -238,7 +243,7 @@ static void handle_retry(struct loop_timer *timer, struct monotime now)
         report_result(save, r, now);
 }
 
-static void handle_written(void *argument, int status, struct monotime now)
+static void handle_write_result(void *argument, int status, struct monotime now)
 {
     struct operator_save *save = argument;
     int result = status > 0 ? -status : status;
@@ -255,7 +260,7 @@ void operator_save_init(struct operator_save *save, struct loop *loop, const cha
     snprintf(save->path, sizeof(save->path), "%s", path);
     work_init(&save->work, loop, "operator's file");
     save->work.run = write_state;
-    save->work.done = handle_written;
+    save->work.done = handle_write_result;
     save->work.argument = save;
     loop_timer_init(&save->retry_timer, "operator's file again", handle_retry, save);
 }

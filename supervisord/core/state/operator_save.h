@@ -26,7 +26,7 @@ struct operator_save {
      * Called with 0 once the latest state is on disk, or once with a negative errno if it cannot be
      * written yet.
      */
-    void (*done)(void *owner, int result, struct monotime now);
+    void (*on_done)(void *owner, int result, struct monotime now);
     void *owner;
 };
 

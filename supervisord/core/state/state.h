@@ -23,8 +23,8 @@
 
 /* The last hold goal sent to regha-net, and its reply; see handover/holds.h. */
 
-struct holds {
-    struct kernel_hold_goal sent;
+struct syn_hold_state {
+    struct kernel_hold_goal sent_goal;
     struct kernel_hold_status status;
     struct monotime sent_at; /* When the last goal was sent; 0 means never. */
     /* Send time of the goal that `status` answers; 0 if none has been answered. */
@@ -48,17 +48,17 @@ struct core {
     struct service service;
     struct world world;
     struct facts facts;
-    const char *policy_path;         /* File in which root lists what the launcher may run. */
-    struct vrrp_cluster_key keys[2]; /* Subkeys for heartbeats. */
-    size_t key_count;
+    const char *allowlist_path; /* File in which root lists what the launcher may run. */
+    struct vrrp_cluster_key heartbeat_keys[2]; /* Subkeys for heartbeats. */
+    size_t heartbeat_key_count;
     bool missing_key_logged; /* The cluster key is missing, and that has been logged. */
     /* A reload has removed this node from the cluster: it holds no address and runs nothing. */
     bool is_removed;
-    bool is_cluster_sent;
+    bool is_cluster_goal_sent;
     struct requests *requests;
     struct core_request_handler
-        request_handlers[REQUESTS_TYPE_COUNT]; /* Registered during startup. */
-    struct vrrp_cluster_goal cluster_sent;     /* The last cluster goal sent to regha-vrrp. */
+        request_handlers[REQUESTS_TYPE_COUNT];  /* Registered during startup. */
+    struct vrrp_cluster_goal sent_cluster_goal; /* The last cluster goal sent to regha-vrrp. */
     struct breakers *breakers;
     struct bundles *bundles;
     struct gc_coordinator *gc_coordinator;
@@ -66,12 +66,13 @@ struct core {
     struct operator_save operator_save;
     struct monotime store_failed_at; /* When a storage probe last failed; 0 means never. */
     struct maint_query maint_query;
-    struct holds holds;        /* Holds on new connections during a handover. */
-    bool are_shares_sent;      /* The current goals for the shared ports have been sent. */
-    bool any_share_sent;       /* A goal for a shared port has been sent since startup. */
-    struct peer_status status; /* The status last sent to the other nodes. */
-    struct monotime status_at;
-    int64_t wall_ahead_ns; /* Offset of the wall clock from the monotonic clock at the last tick. */
+    struct syn_hold_state syn_hold; /* Holds on new connections during a handover. */
+    bool are_share_goals_current;   /* The current goals for the shared ports have been sent. */
+    bool has_sent_share_goals;      /* A goal for a shared port has been sent since startup. */
+    struct peer_status sent_status; /* The status last sent to the other nodes. */
+    struct monotime status_sent_at;
+    int64_t
+        wall_clock_offset_ns; /* Offset of the wall clock from the monotonic clock at the last tick. */
     struct monotime probing_since; /* When reghad began to collect evidence. */
     bool may_send_goals;           /* Goals may be sent. */
     bool is_dirty;                 /* Something has changed; evaluate at the end of the pass. */
@@ -85,7 +86,7 @@ struct core {
         ready_poll_timer; /* Polls the ready probe of a registry that has just started. */
     struct loop_timer network_scan_timer; /* Rescans this host's networks after a change. */
     /* Called after a settings change, to reopen listeners that have moved. */
-    void (*settings_changed)(void *owner);
+    void (*on_settings_changed)(void *owner);
     void *owner;
 };
 

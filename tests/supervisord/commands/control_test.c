@@ -56,7 +56,7 @@ static struct command_context desk = {.core = &core};
 
 REPLACE(core_reload);
 REPLACE(core_check);
-REPLACE(core_operator_restart);
+REPLACE(core_operator_restart_registry);
 
 /* Moves the socket while the reload command is still being handled. */
 int __wrap_core_reload(struct core *unused_core, struct monotime now, struct err *err)
@@ -75,7 +75,8 @@ int __wrap_core_check(struct core *unused_core, FILE *out)
     return 0;
 }
 
-int __wrap_core_operator_restart(struct core *unused_core, const char *name, struct err *err)
+int __wrap_core_operator_restart_registry(struct core *unused_core, const char *name,
+                                          struct err *err)
 {
     (void)unused_core;
     (void)name;

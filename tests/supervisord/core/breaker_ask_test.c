@@ -26,7 +26,7 @@ struct fixture {
     const char *answer; /* What the peer sends. NULL: nothing; "": it closes the connection. */
     unsigned changes, accepted;
     /* Accepted connections stay open, because closing one counts as an answer. */
-    int accepted_fds[4 * BREAKER_PROBE_MAX];
+    int accepted_fds[4 * BREAKER_PROBE_ATTEMPTS_MAX];
 };
 
 static void handle_changed(void *owner, struct monotime now)
@@ -181,7 +181,7 @@ static void test_silent_peer_is_timed_from_first_probe(void **state)
 
     (void)state;
     fixture_init(&fixture, NULL);
-    for (unsigned i = 0; i < BREAKER_PROBE_MAX + 3; i++) {
+    for (unsigned i = 0; i < BREAKER_PROBE_ATTEMPTS_MAX + 3; i++) {
         const struct monotime now = monotime_now();
 
         breaker_probe_start(&fixture.prober, now);
@@ -191,13 +191,13 @@ static void test_silent_peer_is_timed_from_first_probe(void **state)
             run_briefly(&fixture);
     }
     assert_int_equal(fixture.prober.results.unanswered_since.ns, first.ns);
-    assert_int_equal(fixture.prober.results.attempt_count, BREAKER_PROBE_MAX + 3);
+    assert_int_equal(fixture.prober.results.attempt_count, BREAKER_PROBE_ATTEMPTS_MAX + 3);
     assert_true(fixture.prober.results.second_attempt_at.ns > first.ns);
     assert_true(fixture.prober.results.connected_at.ns > 0);
     assert_int_equal(fixture.prober.results.answered_at.ns, 0);
     /* The first probe must stay open, because it may still be answered. */
     bool first_is_open = false;
-    for (size_t i = 0; i < BREAKER_PROBE_MAX; i++)
+    for (size_t i = 0; i < BREAKER_PROBE_ATTEMPTS_MAX; i++)
         first_is_open |= fixture.prober.attempts[i].io.fd >= 0 &&
                          fixture.prober.attempts[i].started_at.ns == first.ns;
     assert_true(first_is_open);

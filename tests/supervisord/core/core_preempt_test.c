@@ -28,11 +28,12 @@ struct context {
 /* The takeover candidate that the mock of core_handover_choose() returns. */
 static int candidate;
 
-REPLACE(core_handover_choose);
+REPLACE(core_handover_choose_successor);
 REPLACE(core_handover_begin);
 
-int __wrap_core_handover_choose(const struct core *core, const struct world_router *router,
-                                int requested_node, struct monotime now)
+int __wrap_core_handover_choose_successor(const struct core *core,
+                                          const struct world_router *router, int requested_node,
+                                          struct monotime now)
 {
     (void)core;
     (void)router;
@@ -49,7 +50,7 @@ int __wrap_core_handover_begin(struct core *core, struct world_router *router,
     (void)err;
     assert_false(order->is_forced);
     router->handover =
-        (struct handover){.phase = HANDOVER_PREPARING, .target = order->node, .since = now};
+        (struct handover){.phase = HANDOVER_PREPARING, .target = order->target_node, .since = now};
     return 0;
 }
 
@@ -65,7 +66,7 @@ static int setup(void **state)
     fixture->routers[0].settings.params.preempt_delay_ns = DELAY_NS;
     candidate = 0;
     context->core.world = fixture->world;
-    context->core.key_count = 1;
+    context->core.heartbeat_key_count = 1;
     assert_int_equal(loop_new(NS_PER_S, &context->core.loop, &err), 0);
     loop_timer_init(&context->core.recheck_timer, "again", NULL, &context->core);
     *state = context;
@@ -157,9 +158,9 @@ static void no_preemption_unless_all_conditions_hold(void **state)
     context->core.world.operator.mode = OPERATOR_MAINTENANCE;
     assert_false(hands_over_at(context, 1));
     context->core.world.operator.mode = OPERATOR_READY;
-    context->core.key_count = 0; /* Without a key the VRRP election decides. */
+    context->core.heartbeat_key_count = 0; /* Without a key the VRRP election decides. */
     assert_false(hands_over_at(context, 1));
-    context->core.key_count = 1;
+    context->core.heartbeat_key_count = 1;
     /* With other settings the peer might hand the router straight back. */
     context->fixture.peers[0].status.settings_hash = 7;
     assert_false(hands_over_at(context, 1));
@@ -176,22 +177,22 @@ static void preempts_by_election_if_no_handover_applies(void **state)
     struct context *context = *state;
     struct world_router *router = &context->fixture.routers[0];
 
-    assert_false(core_preempt_by_election(&context->core, router));
+    assert_false(core_preempt_uses_vrrp_election(&context->core, router));
     /* No registry follows this router. */
-    assert_true(core_preempt_by_election(&context->core, &context->fixture.routers[1]));
+    assert_true(core_preempt_uses_vrrp_election(&context->core, &context->fixture.routers[1]));
     router->status.state = VRRP_BACKUP;
     router->status.active = context->fixture.peers[0].settings.address;
-    assert_false(core_preempt_by_election(&context->core, router));
+    assert_false(core_preempt_uses_vrrp_election(&context->core, router));
     router->status.active.bytes[3] = 200;
-    assert_true(core_preempt_by_election(&context->core, router));
+    assert_true(core_preempt_uses_vrrp_election(&context->core, router));
     /* An ineligible node gets no handover, but it may be the better of two. */
     router->eligible = false;
     router->status.active = context->fixture.peers[0].settings.address;
-    assert_true(core_preempt_by_election(&context->core, router));
+    assert_true(core_preempt_uses_vrrp_election(&context->core, router));
     router->eligible = true;
     /* No advert received yet; the Active router may be one of our nodes. */
     router->status.active = (struct address){0};
-    assert_false(core_preempt_by_election(&context->core, router));
+    assert_false(core_preempt_uses_vrrp_election(&context->core, router));
 }
 
 #define ROW(test) cmocka_unit_test_setup_teardown(test, setup, teardown)

@@ -62,7 +62,7 @@ static void expect_reload_rejected(struct core *core, size_t row_index)
 
     write_file(core->world.settings_path, nodes, registries,
                rows[row_index].has_error ? "nodez = 1;\n" : "");
-    write_file(core->policy_path, rows[row_index].policy, "", "");
+    write_file(core->allowlist_path, rows[row_index].policy, "", "");
     assert_true(core_reload(core, monotime_now(), &err) < 0);
     if (!strstr(core->world.reload.errors, rows[row_index].message))
         fail_msg("%s: said %s", rows[row_index].rule, core->world.reload.errors);
@@ -101,7 +101,7 @@ static void test_rejected_config_is_never_applied(void **unused)
 {
     char dir[] = "/tmp/regha-core.XXXXXX", path[64], policy[64];
     struct settings running = {.text_hash = RUNNING_HASH};
-    struct core core = {.policy_path = policy, .world = {.settings = &running}};
+    struct core core = {.allowlist_path = policy, .world = {.settings = &running}};
 
     (void)unused;
     assert_non_null(mkdtemp(dir));

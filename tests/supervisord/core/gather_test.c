@@ -11,7 +11,7 @@
 #include <cmocka.h>
 
 #include "base/macro.h"
-#include "supervisord/core/evidence/gather.h"
+#include "supervisord/core/inputs/gather.h"
 #include "tests/supervisord/world_fixture.h"
 
 #define READ_AND_WRITE (ROLE_STORE_READ | ROLE_STORE_WRITE)
@@ -59,7 +59,8 @@ static const struct row {
  * Turns the fixture's last probe into a bucket probe and gathers the evidence. The other probes
  * check MinIO.
  */
-static void gather(const struct row *row, struct world_fixture *fixture, struct gather *got)
+static void gather(const struct row *row, struct world_fixture *fixture,
+                   struct gathered_inputs *got)
 {
     struct core core = {.world = fixture->world};
     struct probe_state *bucket = &fixture->probes.states[fixture->probes.count - 1];
@@ -69,14 +70,14 @@ static void gather(const struct row *row, struct world_fixture *fixture, struct 
     bucket->params.bucket.write_key[0] = row->writes ? 'w' : '\0';
     bucket->health = row->health;
     bucket->readable = row->readable;
-    gather_evidence(&core, &fixture->routers[0], fixture->now, got);
+    gather_inputs(&core, &fixture->routers[0], fixture->now, got);
 }
 
 /* The read state has its own change time, however long writes have been failing. */
 static void test_read_state_has_own_change_time(void **unused)
 {
     struct world_fixture fixture;
-    struct gather got;
+    struct gathered_inputs got;
 
     (void)unused;
     world_fixture_init(&fixture);
@@ -84,46 +85,46 @@ static void test_read_state_has_own_change_time(void **unused)
     bucket->health_changed_at.ns = fixture.now.ns - 300 * NS_PER_S;
     bucket->readable_changed_at.ns = fixture.now.ns - NS_PER_S;
     gather(&rows[1], &fixture, &got);
-    assert_int_equal(got.evidence.stores[2].shared.changed.ns, bucket->health_changed_at.ns);
-    assert_int_equal(got.evidence.stores[3].shared.changed.ns, bucket->readable_changed_at.ns);
+    assert_int_equal(got.inputs.stores[2].shared.changed.ns, bucket->health_changed_at.ns);
+    assert_int_equal(got.inputs.stores[3].shared.changed.ns, bucket->readable_changed_at.ns);
     gather(&rows[2], &fixture, &got);
-    assert_int_equal(got.evidence.stores[3].shared.failure_started.ns,
+    assert_int_equal(got.inputs.stores[3].shared.failure_started.ns,
                      bucket->readable_changed_at.ns);
 }
 
 static void test_full_storage_is_not_write_evidence(void **unused)
 {
     struct world_fixture fixture;
-    struct gather got;
+    struct gathered_inputs got;
 
     (void)unused;
     world_fixture_init(&fixture);
     fixture.probes.states[fixture.probes.count - 1].is_storage_full = true;
     gather(&rows[1], &fixture, &got);
-    assert_int_equal(got.evidence.stores[2].uses, 0);
-    assert_int_equal(got.evidence.stores[3].uses, ROLE_STORE_READ);
+    assert_int_equal(got.inputs.stores[2].uses, 0);
+    assert_int_equal(got.inputs.stores[3].uses, ROLE_STORE_READ);
 }
 
 /* A registry counts as recovered once it has served for some time without a failure. */
 static void test_registry_recovers_after_stable_period(void **unused)
 {
     struct world_fixture fixture;
-    struct gather got;
+    struct gathered_inputs got;
 
     (void)unused;
     world_fixture_init_healthy(&fixture);
     struct core core = {.world = fixture.world};
     struct probe_state *ready = &fixture.probes.states[3];
-    gather_evidence(&core, &fixture.routers[0], fixture.now, &got);
-    assert_int_equal(got.evidence.registry_count, 1);
-    assert_true(got.evidence.registries[0].is_healthy);
+    gather_inputs(&core, &fixture.routers[0], fixture.now, &got);
+    assert_int_equal(got.inputs.registry_count, 1);
+    assert_true(got.inputs.registries[0].is_healthy);
     ready->health_changed_at = monotime_add(fixture.now, -4 * NS_PER_S);
-    gather_evidence(&core, &fixture.routers[0], fixture.now, &got);
-    assert_false(got.evidence.registries[0].is_healthy);
+    gather_inputs(&core, &fixture.routers[0], fixture.now, &got);
+    assert_false(got.inputs.registries[0].is_healthy);
     ready->health_changed_at = monotime_add(fixture.now, -5 * NS_PER_S);
     ready->failure_started_at = fixture.now;
-    gather_evidence(&core, &fixture.routers[0], fixture.now, &got);
-    assert_false(got.evidence.registries[0].is_healthy);
+    gather_inputs(&core, &fixture.routers[0], fixture.now, &got);
+    assert_false(got.inputs.registries[0].is_healthy);
 }
 
 /*
@@ -133,17 +134,17 @@ static void test_registry_recovers_after_stable_period(void **unused)
 static void test_bundle_trial_extends_start_timeout(void **unused)
 {
     struct world_fixture fixture;
-    struct gather got;
+    struct gathered_inputs got;
 
     (void)unused;
     world_fixture_init_healthy(&fixture);
     struct core core = {.world = fixture.world};
     const int64_t usual_ns = fixture.registries[0].settings.start_timeout_ns;
-    gather_evidence(&core, &fixture.routers[0], fixture.now, &got);
-    assert_int_equal(got.evidence.registries[0].start_timeout_ns, usual_ns);
+    gather_inputs(&core, &fixture.routers[0], fixture.now, &got);
+    assert_int_equal(got.inputs.registries[0].start_timeout_ns, usual_ns);
     fixture.registries[0].bundle.trial.state = BUNDLE_ORDER_TRIAL_NEW;
-    gather_evidence(&core, &fixture.routers[0], fixture.now, &got);
-    assert_true(got.evidence.registries[0].start_timeout_ns > usual_ns);
+    gather_inputs(&core, &fixture.routers[0], fixture.now, &got);
+    assert_true(got.inputs.registries[0].start_timeout_ns > usual_ns);
 }
 
 static void test_bucket_probe_yields_read_and_write_evidence(void **unused)
@@ -151,17 +152,17 @@ static void test_bucket_probe_yields_read_and_write_evidence(void **unused)
     (void)unused;
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
         struct world_fixture fixture;
-        struct gather got;
+        struct gathered_inputs got;
 
         world_fixture_init(&fixture);
         gather(&rows[i], &fixture, &got);
         /* Two of the MinIO probes are shared: the write quorum and the read quorum. */
-        if (got.evidence.store_count != 2 + rows[i].count)
-            fail_msg("%s: %zu stores", rows[i].rule, got.evidence.store_count);
-        assert_int_equal(got.evidence.stores[0].uses, ROLE_STORE_WRITE);
-        assert_int_equal(got.evidence.stores[1].uses, ROLE_STORE_READ);
+        if (got.inputs.store_count != 2 + rows[i].count)
+            fail_msg("%s: %zu stores", rows[i].rule, got.inputs.store_count);
+        assert_int_equal(got.inputs.stores[0].uses, ROLE_STORE_WRITE);
+        assert_int_equal(got.inputs.stores[1].uses, ROLE_STORE_READ);
         for (size_t store_index = 0; store_index < rows[i].count; store_index++) {
-            const struct role_store *store = &got.evidence.stores[2 + store_index];
+            const struct role_store *store = &got.inputs.stores[2 + store_index];
 
             if (store->uses != rows[i].wanted[store_index].uses ||
                 store->shared.health != rows[i].wanted[store_index].health)
@@ -177,7 +178,7 @@ static void test_bucket_probe_yields_read_and_write_evidence(void **unused)
 static void test_group_merges_evidence_of_members(void **unused)
 {
     struct world_fixture fixture;
-    struct gather got;
+    struct gathered_inputs got;
 
     (void)unused;
     world_fixture_init(&fixture);
@@ -192,14 +193,14 @@ static void test_group_merges_evidence_of_members(void **unused)
     snprintf(fixture.registries[0].settings.follows, VRRP_PARAMS_NAME_BYTES, "%s",
              other->params.name);
     fixture.registries[0].follows = &fixture.routers[1];
-    gather_evidence(&core, &fixture.routers[0], fixture.now, &got);
-    assert_int_equal(got.evidence.requirement_count, 1);
-    assert_int_equal(got.evidence.registry_count, 0);
+    gather_inputs(&core, &fixture.routers[0], fixture.now, &got);
+    assert_int_equal(got.inputs.requirement_count, 1);
+    assert_int_equal(got.inputs.registry_count, 0);
     fixture.routers[1].leader = &fixture.routers[0];
-    gather_evidence(&core, &fixture.routers[0], fixture.now, &got);
-    assert_int_equal(got.evidence.requirement_count, 2);
-    assert_string_equal(got.requirements[1], other->requires[1]);
-    assert_int_equal(got.evidence.registry_count, 1);
+    gather_inputs(&core, &fixture.routers[0], fixture.now, &got);
+    assert_int_equal(got.inputs.requirement_count, 2);
+    assert_string_equal(got.requirement_names[1], other->requires[1]);
+    assert_int_equal(got.inputs.registry_count, 1);
     assert_ptr_equal(got.registries[0], &fixture.registries[0]);
 }
 
@@ -207,7 +208,7 @@ static void test_group_merges_evidence_of_members(void **unused)
 static void test_stop_override_is_evidence(void **unused)
 {
     struct world_fixture fixture;
-    struct gather got;
+    struct gathered_inputs got;
 
     (void)unused;
     world_fixture_init(&fixture);
@@ -216,28 +217,28 @@ static void test_stop_override_is_evidence(void **unused)
         operator_add_registry(&core.world.operator, fixture.registries[0].settings.params.name);
 
     override->write = OPERATOR_WRITE_READONLY;
-    gather_evidence(&core, &fixture.routers[0], fixture.now, &got);
-    assert_false(got.evidence.registries[0].is_stopped_by_operator);
+    gather_inputs(&core, &fixture.routers[0], fixture.now, &got);
+    assert_false(got.inputs.registries[0].is_stopped_by_operator);
     override->run = OPERATOR_RUN_STOP;
-    gather_evidence(&core, &fixture.routers[0], fixture.now, &got);
-    assert_true(got.evidence.registries[0].is_stopped_by_operator);
+    gather_inputs(&core, &fixture.routers[0], fixture.now, &got);
+    assert_true(got.inputs.registries[0].is_stopped_by_operator);
     fixture.peers[0].reachable = true;
     fixture.peers[0].status_at = fixture.now;
     fixture.peers[0].status.registry_count = 1;
     fixture.peers[0].status.registries[0] = (struct peer_status_registry){
         .name_hash = peer_status_hash_name(override->name), .failed_age_ns = PEER_STATUS_NEVER};
-    gather_evidence(&core, &fixture.routers[0], fixture.now, &got);
-    assert_int_equal(got.evidence.peers[0].stopped_mask, 0);
+    gather_inputs(&core, &fixture.routers[0], fixture.now, &got);
+    assert_int_equal(got.inputs.peers[0].stopped_mask, 0);
     fixture.peers[0].status.registries[0].flags = PEER_STATUS_STOPPED;
-    gather_evidence(&core, &fixture.routers[0], fixture.now, &got);
-    assert_int_equal(got.evidence.peers[0].stopped_mask, 1);
+    gather_inputs(&core, &fixture.routers[0], fixture.now, &got);
+    assert_int_equal(got.inputs.peers[0].stopped_mask, 1);
 }
 
 /* If a peer sends no heartbeats, its adverts still show that it is Active. */
 static void test_adverts_identify_unreachable_active_peer(void **unused)
 {
     struct world_fixture fixture;
-    struct gather got;
+    struct gathered_inputs got;
 
     (void)unused;
     world_fixture_init(&fixture);
@@ -248,15 +249,15 @@ static void test_adverts_identify_unreachable_active_peer(void **unused)
     other->reachable = false;
     other->status.mode = OPERATOR_MAINTENANCE;
     status->state = VRRP_BACKUP;
-    gather_evidence(&core, &fixture.routers[0], fixture.now, &got);
-    assert_false(got.evidence.peers[0].is_active);
-    assert_true(got.evidence.peers[0].is_out_of_service);
+    gather_inputs(&core, &fixture.routers[0], fixture.now, &got);
+    assert_false(got.inputs.peers[0].is_active);
+    assert_true(got.inputs.peers[0].is_out_of_service);
     status->active = other->settings.address;
-    gather_evidence(&core, &fixture.routers[0], fixture.now, &got);
-    assert_true(got.evidence.peers[0].is_active);
-    assert_false(got.evidence.peers[0].is_out_of_service);
-    assert_false(got.evidence.peers[0].is_reachable);
-    assert_false(got.evidence.peers[1].is_active);
+    gather_inputs(&core, &fixture.routers[0], fixture.now, &got);
+    assert_true(got.inputs.peers[0].is_active);
+    assert_false(got.inputs.peers[0].is_out_of_service);
+    assert_false(got.inputs.peers[0].is_reachable);
+    assert_false(got.inputs.peers[1].is_active);
 }
 
 /*
@@ -266,7 +267,7 @@ static void test_adverts_identify_unreachable_active_peer(void **unused)
 static void test_peers_substitute_for_disabled_storage_probe(void **unused)
 {
     struct world_fixture fixture;
-    struct gather got;
+    struct gathered_inputs got;
 
     (void)unused;
     world_fixture_init(&fixture);
@@ -280,22 +281,22 @@ static void test_peers_substitute_for_disabled_storage_probe(void **unused)
              storage_probe->params.name);
     read_probe->failure_started_at = monotime_add(fixture.now, -100 * NS_PER_S);
     storage_probe->health = PROBE_UNKNOWN;
-    gather_evidence(&core, &fixture.routers[0], fixture.now, &got);
-    assert_true(got.evidence.requirements[0].storage_in_doubt);
+    gather_inputs(&core, &fixture.routers[0], fixture.now, &got);
+    assert_true(got.inputs.requirements[0].storage_in_doubt);
     storage_probe->health = PROBE_NOT_APPLICABLE;
-    gather_evidence(&core, &fixture.routers[0], fixture.now, &got);
-    assert_true(got.evidence.requirements[0].storage_in_doubt); /* No node has a result. */
+    gather_inputs(&core, &fixture.routers[0], fixture.now, &got);
+    assert_true(got.inputs.requirements[0].storage_in_doubt); /* No node has a result. */
     other->status_at = fixture.now;
     other->status.probe_count = 1;
     other->status.probes[0] = (struct peer_status_probe){
         peer_status_hash_name(storage_probe->params.name), PROBE_UP, 0, PEER_STATUS_NEVER, 0};
     other->contradicts_since[0] = fixture.now;
-    gather_evidence(&core, &fixture.routers[0], fixture.now, &got);
+    gather_inputs(&core, &fixture.routers[0], fixture.now, &got);
     /* Too recent: what failed together with the storage may still be recovering. */
-    assert_true(got.evidence.requirements[0].storage_in_doubt);
+    assert_true(got.inputs.requirements[0].storage_in_doubt);
     other->contradicts_since[0] = monotime_add(fixture.now, -90 * NS_PER_S);
-    gather_evidence(&core, &fixture.routers[0], fixture.now, &got);
-    assert_false(got.evidence.requirements[0].storage_in_doubt);
+    gather_inputs(&core, &fixture.routers[0], fixture.now, &got);
+    assert_false(got.inputs.requirements[0].storage_in_doubt);
 }
 
 int main(void)

@@ -121,7 +121,7 @@ static void pause_and_stop_registry(void)
     assert_string_equal(send_order(GC_ORDER_CLOSE), PENDING);
     advance_time(NS_PER_MS);
     assert_int_equal(world->gc_pause.effects, WORLD_GC_HELD);
-    core->holds = (struct holds){.status.held = true, .confirmed_goal_at = now};
+    core->syn_hold = (struct syn_hold_state){.status.held = true, .confirmed_goal_at = now};
     advance_time(0);
     advance_time(100 * NS_PER_MS);
     assert_int_equal(world->gc_pause.effects, FULLY_PAUSED);
@@ -229,7 +229,7 @@ static void pause_lasts_from_registry_exit_until_deadline(void **state)
     EXPECT_WITH_VALUE(registry->status.state, REGISTRY_STOPPING, advance_time(0), PENDING);
     EXPECT_WITH_VALUE(registry->status.draining_pid, 1, advance_time(0), PENDING);
     assert_string_equal(advance_time(0), "");
-    holds_collect(world, &goal);
+    holds_collect_endpoints(world, &goal);
     assert_int_equal(goal.endpoint_count, 1 + world->routers[0]->settings.params.address_count);
     EXPECT_PAUSE_REFUSED(order.token, 8, "earlier close");
     EXPECT_WITH_VALUE(order.token, 8, send_order(GC_ORDER_KEEP), "not stayed closed");
@@ -295,7 +295,7 @@ static void round_succeeds_only_if_all_nodes_confirm(void **state)
                 {WORLD_FAILED, "n4: it refuses"},
                 {-ETIMEDOUT, "n4: its reghad does not answer: Connection timed out"},
                 {-EOPNOTSUPP, "n4: its version of regha cannot close a registry; upgrade it"}};
-    struct gc_round_client client = {.done = record_result};
+    struct gc_round_client client = {.on_done = record_result};
 
     (void)state;
     world->nodes[3]->settings.witness = false;

@@ -88,11 +88,11 @@ static void holds_both_families_during_handover(void **state)
     fixture_init(&fixture);
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
         set_handover_phase(&fixture, 0, rows[i].phase);
-        holds_collect(&fixture.world, &goal);
+        holds_collect_endpoints(&fixture.world, &goal);
         assert_int_equal(goal.endpoint_count, rows[i].count);
     }
     set_handover_phase(&fixture, 0, HANDOVER_QUIESCING);
-    holds_collect(&fixture.world, &goal);
+    holds_collect_endpoints(&fixture.world, &goal);
     assert_int_equal(goal.endpoints[0].address.family, AF_INET);
     assert_int_equal(goal.endpoints[1].address.family, AF_INET6);
     assert_int_equal(goal.endpoints[1].port, 5000);
@@ -110,13 +110,13 @@ static void goals_of_different_routers_differ(void **state)
     fixture_init(&fixture);
     fixture.world.routers[1]->settings.params.address_count = 0;
     set_handover_phase(&fixture, 0, HANDOVER_RELEASING);
-    holds_collect(&fixture.world, &one);
-    assert_true(holds_is_same(&one, &one));
+    holds_collect_endpoints(&fixture.world, &one);
+    assert_true(holds_have_same_endpoints(&one, &one));
     set_handover_phase(&fixture, 0, HANDOVER_VERIFYING);
     set_handover_phase(&fixture, 2, HANDOVER_QUIESCING);
-    holds_collect(&fixture.world, &other);
+    holds_collect_endpoints(&fixture.world, &other);
     assert_int_equal(one.endpoint_count, other.endpoint_count);
-    assert_false(holds_is_same(&one, &other));
+    assert_false(holds_have_same_endpoints(&one, &other));
 }
 
 int main(void)

@@ -241,7 +241,7 @@ static struct save_context save_twice(const char *path, struct operator_state *s
 
     assert_int_equal(loop_new(NS_PER_S, &save_context.loop, &err), 0);
     operator_save_init(&save, save_context.loop, path);
-    save.done = handle_done;
+    save.on_done = handle_done;
     save.owner = &save_context;
     state->mode = OPERATOR_READY;
     operator_save_submit(&save, state, monotime_now());
@@ -303,7 +303,7 @@ static void retries_failed_save(void **test_state)
     snprintf(path, sizeof(path), "%s/state", save_context.dir);
     assert_int_equal(loop_new(NS_PER_S, &save_context.loop, &err), 0);
     operator_save_init(&save, save_context.loop, path);
-    save.done = handle_done_and_create_dir;
+    save.on_done = handle_done_and_create_dir;
     save.owner = &save_context;
     save_context.save = &save;
     operator_save_submit(&save, &state, monotime_now());

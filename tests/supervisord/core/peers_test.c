@@ -71,7 +71,7 @@ static struct fixture *fixture_new(int self, char digest)
     world->router_count = world->registry_count = 1;
     world->node_count = 2;
     world_leader_assign(world);
-    fixture->core.key_count = 1;
+    fixture->core.heartbeat_key_count = 1;
     return fixture;
 }
 
@@ -120,7 +120,7 @@ static void measures_peer_clock_offset(void **unused)
     deliver_heartbeat(n1, n2, true);
     assert_int_equal(n2->nodes[0].clock_ahead_ns, 0);
     n1->core.world.wall_ns = 5960 * NS_PER_S;
-    n1->core.status_at.ns = 0; /* Force a new status, as if a second had passed. */
+    n1->core.status_sent_at.ns = 0; /* Force a new status, as if a second had passed. */
     deliver_heartbeat(n1, n2, true);
     assert_int_equal(n2->nodes[0].clock_ahead_ns, 960 * NS_PER_S);
     free(n1);
@@ -326,8 +326,9 @@ static void status_covers_max_routers_and_registries(void **unused)
     assert_int_equal(probe_set_new(loop, NULL, NULL, &n1->core.world.probes, &err), 0);
     deliver_heartbeat(n2, n1, true);
     for (size_t i = 0; i < n1->core.world.router_count; i++)
-        assert_int_equal(
-            core_handover_choose(&n1->core, n1->core.world.routers[i], HANDOVER_ANY_NODE, now), 1);
+        assert_int_equal(core_handover_choose_successor(&n1->core, n1->core.world.routers[i],
+                                                        HANDOVER_ANY_NODE, now),
+                         1);
     for (size_t i = 0; i < SETTINGS_REGISTRIES_MAX; i++)
         assert_int_equal(
             peer_status_registry(status, n1_config->registries[i].settings.params.name)->flags,
@@ -468,7 +469,7 @@ static void no_heartbeat_without_cluster_key(void **unused)
     struct vrrp_cluster_goal goal;
 
     (void)unused;
-    n1->core.key_count = 0;
+    n1->core.heartbeat_key_count = 0;
     assert_false(peers_build_goal(&n1->core, &goal, now));
     free(n1);
 }

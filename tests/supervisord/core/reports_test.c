@@ -144,10 +144,10 @@ static void status_of_disconnected_vrrp_expires(void **test_state)
 
     report_from_vrrp(fixture, &vrrp_message_status, &active);
     reports_handle_channel(&fixture->core, WORLD_VRRP, false, now);
-    reports_expire(&fixture->core, monotime_add(now, 14 * NS_PER_S));
+    reports_expire_router_states(&fixture->core, monotime_add(now, 14 * NS_PER_S));
     assert_int_equal(fixture->router.status.state, VRRP_ACTIVE); /* regha-vrrp may still resume. */
     assert_false(fixture->router.is_decided);
-    reports_expire(&fixture->core, monotime_add(now, 15 * NS_PER_S));
+    reports_expire_router_states(&fixture->core, monotime_add(now, 15 * NS_PER_S));
     assert_int_equal(fixture->router.status.state, VRRP_INITIALIZE);
     assert_true(fixture->router.is_decided);
     assert_int_equal(fixture->router.left_active_at.ns, now.ns + 15 * NS_PER_S);

@@ -129,7 +129,7 @@ static void open_client(struct fixture *fixture, enum world_process_kind kind, c
     const struct channel_client_params params = {
         .path = path,
         .server_user = geteuid(),
-        .state_layouts = reports_launcher_states,
+        .state_layouts = reports_launcher_message_layouts,
         .owner = fixture,
         .received = handle_received,
         .ready = handle_ready,

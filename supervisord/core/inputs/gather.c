@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "supervisord/core/evidence/gather.h"
+#include "supervisord/core/inputs/gather.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -12,15 +12,15 @@
 #include "supervisord/world/ready.h"
 
 /* A storage node that falls silent may stall reads for 18 to 38 s; this adds a margin. */
-#define STALL_NS (60 * NS_PER_S)
+#define STORAGE_STALL_WINDOW_NS (60 * NS_PER_S)
 
 /* A registry counts as recovered after serving for this long. */
-#define RECOVERED_NS (5 * NS_PER_S)
+#define MIN_HEALTHY_DURATION_NS (5 * NS_PER_S)
 
 /* Time that the nodes need to agree on a rollback. */
-#define ROLLBACK_NS (3 * NS_PER_S)
+#define ROLLBACK_AGREEMENT_NS (3 * NS_PER_S)
 
-#define GATEWAY_PROBE "gateway"
+#define GATEWAY_PROBE_NAME "gateway"
 
 _Static_assert(ROLE_REGISTRIES >= SETTINGS_REGISTRIES_MAX, "all may follow one router");
 _Static_assert(ROLE_REQUIREMENTS >= SETTINGS_GROUP_REQUIRES_MAX, "of a group all are judged");
@@ -30,31 +30,36 @@ _Static_assert((int)ROLE_MODE_DRAINED == OPERATOR_DRAINED &&
                "what people say means the same in both");
 
 /* Finds the nodes whose success contradicts our failure, and records since when they do. */
-static void add_peer_successes(struct role_shared_probe *shared, const struct world *world,
+static void add_peer_successes(struct role_shared_probe *shared_probe, const struct world *world,
                                const char *probe, struct monotime now)
 {
     for (size_t i = 0; i < world->node_count; i++) {
         const struct world_node *node = world->nodes[i];
-        const struct peer_status_probe *theirs = NULL;
+        const struct peer_status_probe *peer_probe = NULL;
 
         if (!node->self && world_node_is_fresh(node, now))
-            theirs = peer_status_probe(&node->status, probe);
-        if (!theirs || !peer_status_probe_succeeds(theirs))
+            peer_probe = peer_status_probe(&node->status, probe);
+        if (!peer_probe || !peer_status_probe_succeeds(peer_probe))
             continue;
-        const struct monotime started = monotime_add(node->status_at, -theirs->success_age_ns);
-        const struct monotime since = node->contradicts_since[theirs - node->status.probes];
+        const struct monotime peer_success_started =
+            monotime_add(node->status_at, -peer_probe->success_age_ns);
+        const struct monotime contradicts_since =
+            node->contradicts_since[peer_probe - node->status.probes];
 
-        shared->is_up_elsewhere = true;
-        if (since.ns != 0 && role_store_contradicts(started, shared->failure_started) &&
-            (shared->contradicted_since.ns == 0 || since.ns < shared->contradicted_since.ns))
-            shared->contradicted_since = since;
+        shared_probe->is_up_elsewhere = true;
+        if (contradicts_since.ns != 0 &&
+            role_store_contradicts(peer_success_started, shared_probe->failure_started) &&
+            (shared_probe->contradicted_since.ns == 0 ||
+             contradicts_since.ns < shared_probe->contradicted_since.ns))
+            shared_probe->contradicted_since = contradicts_since;
     }
 }
 
-static struct role_shared_probe shared_of(const struct core *core, const struct probe_state *state,
-                                          struct monotime now)
+static struct role_shared_probe collect_shared_probe_inputs(const struct core *core,
+                                                            const struct probe_state *state,
+                                                            struct monotime now)
 {
-    struct role_shared_probe shared = {
+    struct role_shared_probe shared_probe = {
         .health = state->health,
         .changed = state->health_changed_at,
         .failure_started = state->failure_started_at,
@@ -68,70 +73,73 @@ static struct role_shared_probe shared_of(const struct core *core, const struct 
             state->outcome == PROBE_OUTCOME_FAILURE && state->reason == PROBE_REASON_TIMEOUT,
     };
 
-    add_peer_successes(&shared, &core->world, state->params.name, now);
-    return shared;
+    add_peer_successes(&shared_probe, &core->world, state->params.name, now);
+    return shared_probe;
 }
 
 /*
  * Whether the registry has passed its ready probe without failure for some time, rather than merely
  * restarted.
  */
-static bool is_healthy(const struct world *world, const struct world_registry *registry,
-                       struct monotime now)
+static bool is_registry_healthy(const struct world *world, const struct world_registry *registry,
+                                struct monotime now)
 {
-    const struct probe_state *ready = world_ready_probe(world, registry);
+    const struct probe_state *ready_probe = world_ready_probe(world, registry);
     const struct monotime started = {registry->status.started_ns};
-    const bool is_up = !ready || (ready->health == PROBE_UP && ready->failure_started_at.ns == 0);
+    const bool is_up = !ready_probe ||
+                       (ready_probe->health == PROBE_UP && ready_probe->failure_started_at.ns == 0);
 
     return is_up && world_ready_is_alive(registry) && world_ready_serves(world, registry) &&
-           monotime_since(started, now) >= RECOVERED_NS &&
-           (!ready || monotime_since(ready->health_changed_at, now) >= RECOVERED_NS);
+           monotime_since(started, now) >= MIN_HEALTHY_DURATION_NS &&
+           (!ready_probe ||
+            monotime_since(ready_probe->health_changed_at, now) >= MIN_HEALTHY_DURATION_NS);
 }
 
 /*
  * Returns the start timeout, extended during a bundle trial so that a rollback happens before a
  * failover.
  */
-static int64_t start_timeout_of(const struct world_registry *registry)
+static int64_t effective_start_timeout_ns(const struct world_registry *registry)
 {
-    const uint8_t trial = registry->bundle.trial.state;
-    const bool is_open = trial == BUNDLE_ORDER_TRIAL_NEW || trial == BUNDLE_ORDER_TRIAL_ROLLBACK;
+    const uint8_t trial_state = registry->bundle.trial.state;
+    const bool is_trial_running =
+        trial_state == BUNDLE_ORDER_TRIAL_NEW || trial_state == BUNDLE_ORDER_TRIAL_ROLLBACK;
 
-    return registry->settings.start_timeout_ns + (is_open ? ROLLBACK_NS : 0);
+    return registry->settings.start_timeout_ns + (is_trial_running ? ROLLBACK_AGREEMENT_NS : 0);
 }
 
 static void gather_registries(const struct core *core, const struct world_router *router,
-                              struct monotime now, struct gather *gather)
+                              struct monotime now, struct gathered_inputs *gathered_inputs)
 {
-    struct role_evidence *evidence = &gather->evidence;
+    struct role_evidence *inputs = &gathered_inputs->inputs;
 
     for (size_t i = 0; i < core->world.registry_count; i++) {
         struct world_registry *registry = core->world.registries[i];
 
         if (!world_leader_has_registry(router, registry) ||
-            evidence->registry_count == ROLE_REGISTRIES)
+            inputs->registry_count == ROLE_REGISTRIES)
             continue;
-        gather->registries[evidence->registry_count] = registry;
-        evidence->registries[evidence->registry_count++] = (struct role_registry){
+        gathered_inputs->registries[inputs->registry_count] = registry;
+        inputs->registries[inputs->registry_count++] = (struct role_registry){
             .recovery = &registry->recovery,
             .is_known = registry->is_reported && core->world.processes[WORLD_LAUNCHER].connected,
             .is_lost = world_ready_is_lost(&core->world, registry, now),
             .is_unreadable = registry->bundle.generation == 0 && world_has_bad_config(registry),
             .state = registry->status.state,
             .started = {registry->status.started_ns},
-            .start_timeout_ns = start_timeout_of(registry),
+            .start_timeout_ns = effective_start_timeout_ns(registry),
             .is_stopped_by_operator =
                 operator_has_stopped(&core->world.operator, registry->settings.params.name),
-            .is_healthy = is_healthy(&core->world, registry, now),
+            .is_healthy = is_registry_healthy(&core->world, registry, now),
             .is_cache = registry->settings.is_cache,
         };
     }
 }
 
-static int registry_index_of(const struct gather *gather, const char *probe)
+static int find_registry_by_probe(const struct gathered_inputs *gathered_inputs, const char *probe)
 {
-    for (size_t i = 0; i < gather->evidence.registry_count; i++) {
-        const struct world_registry *registry = gather->registries[i];
+    for (size_t i = 0; i < gathered_inputs->inputs.registry_count; i++) {
+        const struct world_registry *registry = gathered_inputs->registries[i];
         if (strcmp(registry->settings.ready, probe) == 0)
             return (int)i;
     }
@@ -144,11 +152,11 @@ static int registry_index_of(const struct gather *gather, const char *probe)
 static void use_peer_results(const struct core *core, const struct probe_state *state,
                              struct monotime now, struct role_store_backend *backend)
 {
-    struct role_shared_probe shared = {.failure_started = state->failure_started_at};
+    struct role_shared_probe shared_probe = {.failure_started = state->failure_started_at};
 
-    add_peer_successes(&shared, &core->world, state->params.depends, now);
-    backend->health = shared.contradicted_since.ns != 0 ? PROBE_UP : PROBE_UNKNOWN;
-    backend->changed = backend->success_started = shared.contradicted_since;
+    add_peer_successes(&shared_probe, &core->world, state->params.depends, now);
+    backend->health = shared_probe.contradicted_since.ns != 0 ? PROBE_UP : PROBE_UNKNOWN;
+    backend->changed = backend->success_started = shared_probe.contradicted_since;
 }
 
 /* Whether the storage behind the probe's target may have caused the failure. */
@@ -165,45 +173,46 @@ static bool is_storage_in_doubt(const struct core *core, const struct probe_stat
                                        backend->success_started_at, core->store_failed_at};
     if (backend->health == PROBE_NOT_APPLICABLE)
         use_peer_results(core, state, now, &store);
-    const int64_t recover_ns =
+    const int64_t recovery_time_ns =
         params->interval_ns * (params->rise + params->fall) + params->timeout_ns;
-    return role_store_in_doubt(&store, state->failure_started_at, recover_ns, now);
+    return role_store_in_doubt(&store, state->failure_started_at, recovery_time_ns, now);
 }
 
-static bool is_required(const struct gather *gather, const char *name)
+static bool is_required(const struct gathered_inputs *gathered_inputs, const char *name)
 {
-    for (size_t i = 0; i < gather->evidence.requirement_count; i++)
-        if (strcmp(gather->requirements[i], name) == 0)
+    for (size_t i = 0; i < gathered_inputs->inputs.requirement_count; i++)
+        if (strcmp(gathered_inputs->requirement_names[i], name) == 0)
             return true;
     return false;
 }
 
 static void gather_requirements(const struct core *core, const struct world_router *router,
-                                struct gather *gather, struct monotime now)
+                                struct gathered_inputs *gathered_inputs, struct monotime now)
 {
-    struct role_evidence *evidence = &gather->evidence;
+    struct role_evidence *inputs = &gathered_inputs->inputs;
 
     for (size_t i = 0; i < router->settings.require_count; i++) {
         const char *name = router->settings.requires[i];
         const struct probe_state *state = probe_set_find(core->world.probes, name);
 
-        if (!state || evidence->requirement_count == ROLE_REQUIREMENTS || is_required(gather, name))
+        if (!state || inputs->requirement_count == ROLE_REQUIREMENTS ||
+            is_required(gathered_inputs, name))
             continue;
-        gather->requirements[evidence->requirement_count] = name;
-        evidence->requirements[evidence->requirement_count++] = (struct role_requirement){
+        gathered_inputs->requirement_names[inputs->requirement_count] = name;
+        inputs->requirements[inputs->requirement_count++] = (struct role_requirement){
             .health = state->health,
             .scope = state->params.scope,
             .is_storage = probe_params_is_storage_probe(&state->params),
             .reads_storage = state->params.depends[0] != '\0',
             .storage_in_doubt = is_storage_in_doubt(core, state, now),
-            .registry = registry_index_of(gather, name),
-            .shared = shared_of(core, state, now),
+            .registry = find_registry_by_probe(gathered_inputs, name),
+            .shared = collect_shared_probe_inputs(core, state, now),
             .fault = state->fault,
         };
     }
 }
 
-static unsigned uses_of(const struct probe_params *params)
+static unsigned tested_storage_operations(const struct probe_params *params)
 {
     if (params->type == PROBE_TYPE_FILE)
         return ROLE_STORE_READ | ROLE_STORE_WRITE;
@@ -216,15 +225,16 @@ static unsigned uses_of(const struct probe_params *params)
     return params->check == PROBE_CHECK_CLUSTER_READ ? ROLE_STORE_READ : 0;
 }
 
-static void add_store(struct gather *gather, const char *name, unsigned uses,
-                      const struct role_shared_probe *shared)
+static void add_storage_probe(struct gathered_inputs *gathered_inputs, const char *name,
+                              unsigned tested_operations,
+                              const struct role_shared_probe *shared_probe)
 {
-    struct role_evidence *evidence = &gather->evidence;
+    struct role_evidence *inputs = &gathered_inputs->inputs;
 
-    if (evidence->store_count == ROLE_STORES)
+    if (inputs->store_count == ROLE_STORES)
         return;
-    gather->stores[evidence->store_count] = name;
-    evidence->stores[evidence->store_count++] = (struct role_store){uses, *shared};
+    gathered_inputs->storage_probe_names[inputs->store_count] = name;
+    inputs->stores[inputs->store_count++] = (struct role_store){tested_operations, *shared_probe};
 }
 
 /*
@@ -232,28 +242,30 @@ static void add_store(struct gather *gather, const char *name, unsigned uses,
  * read state is known, reads get a separate entry. A full storage does not make registries
  * read-only, because that would also block deletions.
  */
-static void gather_store(const struct core *core, struct gather *gather,
-                         const struct probe_state *state, struct monotime now)
+static void gather_storage_probe(const struct core *core, struct gathered_inputs *gathered_inputs,
+                                 const struct probe_state *state, struct monotime now)
 {
-    const unsigned uses = uses_of(&state->params);
-    struct role_shared_probe shared = shared_of(core, state, now);
+    const unsigned tested_operations = tested_storage_operations(&state->params);
+    struct role_shared_probe shared_probe = collect_shared_probe_inputs(core, state, now);
 
-    if (uses != (ROLE_STORE_READ | ROLE_STORE_WRITE) || state->health != PROBE_DOWN ||
+    if (tested_operations != (ROLE_STORE_READ | ROLE_STORE_WRITE) || state->health != PROBE_DOWN ||
         state->readable == PROBE_ABILITY_UNKNOWN) {
-        add_store(gather, state->params.name, uses, &shared);
+        add_storage_probe(gathered_inputs, state->params.name, tested_operations, &shared_probe);
         return;
     }
-    add_store(gather, state->params.name, state->is_storage_full ? 0 : ROLE_STORE_WRITE, &shared);
-    shared.health = PROBE_DOWN;
-    shared.changed = shared.failure_started = state->readable_changed_at;
+    add_storage_probe(gathered_inputs, state->params.name,
+                      state->is_storage_full ? 0 : ROLE_STORE_WRITE, &shared_probe);
+    shared_probe.health = PROBE_DOWN;
+    shared_probe.changed = shared_probe.failure_started = state->readable_changed_at;
     if (state->readable == PROBE_ABILITY_YES) {
-        shared.health = PROBE_UP;
-        shared.failure_started = (struct monotime){0};
+        shared_probe.health = PROBE_UP;
+        shared_probe.failure_started = (struct monotime){0};
     }
-    add_store(gather, state->params.name, ROLE_STORE_READ, &shared);
+    add_storage_probe(gathered_inputs, state->params.name, ROLE_STORE_READ, &shared_probe);
 }
 
-static void gather_stores(const struct core *core, struct gather *gather, struct monotime now)
+static void gather_storage_probes(const struct core *core, struct gathered_inputs *gathered_inputs,
+                                  struct monotime now)
 {
     const struct probe_set *probes = core->world.probes;
 
@@ -262,28 +274,29 @@ static void gather_stores(const struct core *core, struct gather *gather, struct
 
         if (state->params.scope == PROBE_SCOPE_SHARED &&
             probe_params_is_storage_probe(&state->params))
-            gather_store(core, gather, state, now);
+            gather_storage_probe(core, gathered_inputs, state, now);
     }
 }
 
 /* Extracts the states of the group's registries from a node's status. */
-static void gather_peer_status(const struct core *core, const struct gather *gather,
+static void gather_peer_status(const struct core *core,
+                               const struct gathered_inputs *gathered_inputs,
                                const struct world_node *node, struct monotime now,
                                struct role_peer *peer)
 {
     const int64_t status_age_ns = monotime_since(node->status_at, now);
 
-    for (size_t i = 0; i < gather->evidence.registry_count; i++) {
-        const struct world_registry *registry = gather->registries[i];
-        const struct peer_status_registry *theirs =
+    for (size_t i = 0; i < gathered_inputs->inputs.registry_count; i++) {
+        const struct world_registry *registry = gathered_inputs->registries[i];
+        const struct peer_status_registry *peer_registry =
             peer_status_registry(&node->status, registry->settings.params.name);
 
-        if (theirs && theirs->failed_age_ns >= 0 &&
-            theirs->failed_age_ns + status_age_ns < core->world.settings->policy.forget_ns)
+        if (peer_registry && peer_registry->failed_age_ns >= 0 &&
+            peer_registry->failed_age_ns + status_age_ns < core->world.settings->policy.forget_ns)
             peer->failed_mask |= UINT32_C(1) << i;
-        if (theirs && theirs->flags & PEER_STATUS_STOPPED)
+        if (peer_registry && peer_registry->flags & PEER_STATUS_STOPPED)
             peer->stopped_mask |= UINT32_C(1) << i;
-        if (theirs && theirs->flags & PEER_STATUS_READY)
+        if (peer_registry && peer_registry->flags & PEER_STATUS_READY)
             peer->ready_mask |= UINT32_C(1) << i;
     }
 }
@@ -292,21 +305,22 @@ static void gather_peer_status(const struct core *core, const struct gather *gat
  * Whether the breaker sees a storage peer as silent or cut off. A node that has just fallen silent
  * counts too, because nearly every node hosts a storage peer.
  */
-static bool is_store_silent(const struct world *world, struct monotime now)
+static bool is_storage_node_silent(const struct world *world, struct monotime now)
 {
-    bool silent = world->breakers.in_doubt;
+    bool is_any_silent = world->breakers.in_doubt;
 
     for (size_t i = 0; i < world->node_count; i++) {
         const struct world_node *node = world->nodes[i];
 
-        silent |= !node->self && !node->settings.witness && !node->reachable && !node->leaving &&
-                  node->last_seen.ns != 0 && monotime_since(node->last_seen, now) < STALL_NS;
+        is_any_silent |= !node->self && !node->settings.witness && !node->reachable &&
+                         !node->leaving && node->last_seen.ns != 0 &&
+                         monotime_since(node->last_seen, now) < STORAGE_STALL_WINDOW_NS;
     }
-    return silent;
+    return is_any_silent;
 }
 
 /* Whether the node is Active, according to its heartbeats or, failing those, its adverts. */
-static bool holds_address(const struct world_router *router, const struct world_node *node)
+static bool is_node_active(const struct world_router *router, const struct world_node *node)
 {
     const struct vrrp_status *status = &router->status;
 
@@ -316,35 +330,35 @@ static bool holds_address(const struct world_router *router, const struct world_
 }
 
 static void gather_peers(const struct core *core, const struct world_router *router,
-                         struct monotime now, struct gather *gather)
+                         struct monotime now, struct gathered_inputs *gathered_inputs)
 {
     const struct world *world = &core->world;
-    struct role_evidence *evidence = &gather->evidence;
-    size_t silent = 0;
+    struct role_evidence *inputs = &gathered_inputs->inputs;
+    size_t silent_count = 0;
 
-    evidence->store_unsettled = world->breakers.in_doubt;
+    inputs->store_unsettled = world->breakers.in_doubt;
     for (size_t i = 0; i < world->node_count; i++) {
         const struct world_node *node = world->nodes[i];
 
         if (node->self)
             continue;
-        gather->node_count++;
-        gather->reachable_count += node->reachable;
+        gathered_inputs->node_count++;
+        gathered_inputs->reachable_count += node->reachable;
         const bool is_silent = !node->reachable && !node->leaving && node->last_seen.ns != 0;
-        silent += is_silent;
-        if (node->settings.witness || evidence->peer_count == ROLE_PEERS)
+        silent_count += is_silent;
+        if (node->settings.witness || inputs->peer_count == ROLE_PEERS)
             continue;
-        struct role_peer *peer = &evidence->peers[evidence->peer_count++];
-        const bool is_active = holds_address(router, node);
+        struct role_peer *peer = &inputs->peers[inputs->peer_count++];
+        const bool is_active = is_node_active(router, node);
         *peer = (struct role_peer){
             .is_reachable = world_node_is_fresh(node, now),
             .is_active = is_active,
             .is_out_of_service = node->status.mode != OPERATOR_READY && !is_active,
         };
-        gather_peer_status(core, gather, node, now, peer);
+        gather_peer_status(core, gathered_inputs, node, now, peer);
     }
-    evidence->store_unsettled |= is_store_silent(world, now);
-    evidence->is_alone = silent > 0 && gather->reachable_count == 0;
+    inputs->store_unsettled |= is_storage_node_silent(world, now);
+    inputs->is_alone = silent_count > 0 && gathered_inputs->reachable_count == 0;
 }
 
 /* Counts the non-witness nodes with a higher priority than this one. */
@@ -359,7 +373,7 @@ static size_t count_higher_priority(const struct settings *settings,
     return count;
 }
 
-static struct role_policy policy_of(const struct settings_policy *policy)
+static struct role_policy convert_policy_settings(const struct settings_policy *policy)
 {
     return (struct role_policy){
         .startup_hold_ns = policy->startup_hold_ns,
@@ -376,29 +390,29 @@ static struct role_policy policy_of(const struct settings_policy *policy)
  * Routers that fail over together are evaluated as one: a probe required by any of them counts for
  * all, and so does a keepalived that uses any of their VRIDs.
  */
-static void gather_members(const struct core *core, const struct world_router *router,
-                           struct gather *gather, struct monotime now)
+static void gather_group_members(const struct core *core, const struct world_router *router,
+                                 struct gathered_inputs *gathered_inputs, struct monotime now)
 {
     const struct world *world = &core->world;
 
     for (size_t i = 0; i < world->router_count; i++) {
         if (world->routers[i]->leader != router)
             continue;
-        gather_requirements(core, world->routers[i], gather, now);
-        gather->evidence.vrid_in_use |= import_other_daemon_uses_vrid(
+        gather_requirements(core, world->routers[i], gathered_inputs, now);
+        gathered_inputs->inputs.vrid_in_use |= import_other_daemon_uses_vrid(
             &world->other_daemon, &world->routers[i]->settings.params);
     }
 }
 
-void gather_evidence(const struct core *core, const struct world_router *router,
-                     struct monotime now, struct gather *ret_gather)
+void gather_inputs(const struct core *core, const struct world_router *router, struct monotime now,
+                   struct gathered_inputs *ret_gathered)
 {
     const struct settings *settings = core->world.settings;
     const struct operator_state *overrides = &core->world.operator;
-    const struct probe_state *gateway = probe_set_find(core->world.probes, GATEWAY_PROBE);
+    const struct probe_state *gateway = probe_set_find(core->world.probes, GATEWAY_PROBE_NAME);
 
-    *ret_gather = (struct gather){
-        .evidence =
+    *ret_gathered = (struct gathered_inputs){
+        .inputs =
             {
                 .state = router->status.state,
                 .priority = router->settings.params.priority,
@@ -413,30 +427,33 @@ void gather_evidence(const struct core *core, const struct world_router *router,
                 .is_forced = core->world.operator_forced,
                 .is_paused = operator_is_paused(overrides, core->world.wall_ns),
                 .probing_since = core->probing_since,
-                .policy = policy_of(&settings->policy),
+                .policy = convert_policy_settings(&settings->policy),
             },
     };
-    gather_registries(core, router, now, ret_gather);
-    gather_members(core, router, ret_gather, now);
-    gather_stores(core, ret_gather, now);
-    gather_peers(core, router, now, ret_gather);
+    gather_registries(core, router, now, ret_gathered);
+    gather_group_members(core, router, ret_gathered, now);
+    gather_storage_probes(core, ret_gathered, now);
+    gather_peers(core, router, now, ret_gathered);
     /* This node is not alone if it receives adverts from another Active node. */
-    ret_gather->evidence.is_alone &=
+    ret_gathered->inputs.is_alone &=
         router->status.state == VRRP_ACTIVE || router->status.active.family == 0;
 }
 
-const char *gather_cause_name(const struct gather *gather, const struct role_verdict *verdict)
+const char *gather_cause_name(const struct gathered_inputs *gathered_inputs,
+                              const struct role_verdict *verdict)
 {
-    const size_t cause_index = (size_t)verdict->cause_index, stores = gather->evidence.store_count;
+    const size_t cause_index = (size_t)verdict->cause_index,
+                 storage_probe_count = gathered_inputs->inputs.store_count;
 
     if (verdict->cause_index < 0)
         return "";
     if (verdict->cause == ROLE_STORAGE_LOST)
-        return cause_index < stores ? gather->stores[cause_index]
-                                    : gather->requirements[cause_index - stores];
+        return cause_index < storage_probe_count
+                   ? gathered_inputs->storage_probe_names[cause_index]
+                   : gathered_inputs->requirement_names[cause_index - storage_probe_count];
     if (verdict->cause == ROLE_REQUIREMENT_DOWN || verdict->cause == ROLE_STORAGE_DOWN)
-        return gather->requirements[cause_index];
-    return gather->registries[cause_index]->settings.params.name;
+        return gathered_inputs->requirement_names[cause_index];
+    return gathered_inputs->registries[cause_index]->settings.params.name;
 }
 
 /* A bounded text buffer for describing the evidence. */
@@ -449,14 +466,14 @@ struct text_buffer {
 __attribute__((format(printf, 2, 3))) static void append_text(struct text_buffer *buffer,
                                                               const char *format, ...)
 {
-    const size_t left_bytes = buffer->size_bytes - buffer->used_bytes;
+    const size_t free_bytes = buffer->size_bytes - buffer->used_bytes;
     va_list args;
 
     va_start(args, format);
-    const int length = vsnprintf(buffer->text + buffer->used_bytes, left_bytes, format, args);
+    const int length = vsnprintf(buffer->text + buffer->used_bytes, free_bytes, format, args);
     va_end(args);
     if (length > 0)
-        buffer->used_bytes += (size_t)length < left_bytes ? (size_t)length : left_bytes - 1;
+        buffer->used_bytes += (size_t)length < free_bytes ? (size_t)length : free_bytes - 1;
 }
 
 static void append_probe(struct text_buffer *buffer, const char *name,
@@ -474,34 +491,38 @@ static void append_probe(struct text_buffer *buffer, const char *name,
         append_text(buffer, "(elsewhere up)");
 }
 
-static void append_registries(struct text_buffer *buffer, const struct gather *gather)
+static void append_registries(struct text_buffer *buffer,
+                              const struct gathered_inputs *gathered_inputs)
 {
-    for (size_t i = 0; i < gather->evidence.registry_count; i++) {
-        const struct role_registry *registry = &gather->evidence.registries[i];
+    for (size_t i = 0; i < gathered_inputs->inputs.registry_count; i++) {
+        const struct role_registry *registry = &gathered_inputs->inputs.registries[i];
 
-        append_text(buffer, " %s=%s", gather->registries[i]->settings.params.name,
+        append_text(buffer, " %s=%s", gathered_inputs->registries[i]->settings.params.name,
                     registry->is_known ? registry_message_state_name(registry->state) : "unknown");
     }
 }
 
-void gather_describe(const struct gather *gather, struct monotime now, char *text,
+void gather_describe(const struct gathered_inputs *gathered_inputs, struct monotime now, char *text,
                      size_t size_bytes)
 {
-    const struct role_evidence *evidence = &gather->evidence;
+    const struct role_evidence *inputs = &gathered_inputs->inputs;
     struct text_buffer buffer = {text, 0, size_bytes};
 
     text[0] = '\0';
-    append_text(&buffer, "%s", vrrp_message_state_name(evidence->state));
-    for (size_t i = 0; i < evidence->requirement_count; i++)
-        append_probe(&buffer, gather->requirements[i], &evidence->requirements[i].shared, now);
-    for (size_t i = 0; i < evidence->store_count; i++)
-        append_probe(&buffer, gather->stores[i], &evidence->stores[i].shared, now);
-    append_registries(&buffer, gather);
-    append_text(&buffer, " nodes=%zu/%zu", gather->reachable_count, gather->node_count);
-    if (evidence->store_unsettled)
+    append_text(&buffer, "%s", vrrp_message_state_name(inputs->state));
+    for (size_t i = 0; i < inputs->requirement_count; i++)
+        append_probe(&buffer, gathered_inputs->requirement_names[i],
+                     &inputs->requirements[i].shared, now);
+    for (size_t i = 0; i < inputs->store_count; i++)
+        append_probe(&buffer, gathered_inputs->storage_probe_names[i], &inputs->stores[i].shared,
+                     now);
+    append_registries(&buffer, gathered_inputs);
+    append_text(&buffer, " nodes=%zu/%zu", gathered_inputs->reachable_count,
+                gathered_inputs->node_count);
+    if (inputs->store_unsettled)
         append_text(&buffer, " store=unsettled");
-    if (evidence->is_alone)
-        append_text(&buffer, " gateway=%s", probe_health_name(evidence->gateway));
-    if (evidence->mode != ROLE_MODE_READY)
-        append_text(&buffer, " mode=%s", operator_mode_name((enum operator_mode)evidence->mode));
+    if (inputs->is_alone)
+        append_text(&buffer, " gateway=%s", probe_health_name(inputs->gateway));
+    if (inputs->mode != ROLE_MODE_READY)
+        append_text(&buffer, " mode=%s", operator_mode_name((enum operator_mode)inputs->mode));
 }

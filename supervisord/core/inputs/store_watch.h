@@ -11,8 +11,8 @@
  * - every second while the storage works here but fails on another node, which needs a recent
  *   success from us as proof that it alone is cut off.
  */
-#ifndef SUPERVISORD_CORE_EVIDENCE_STORE_WATCH_H
-#define SUPERVISORD_CORE_EVIDENCE_STORE_WATCH_H
+#ifndef SUPERVISORD_CORE_INPUTS_STORE_WATCH_H
+#define SUPERVISORD_CORE_INPUTS_STORE_WATCH_H
 
 #include "supervisord/core/state/state.h"
 
@@ -33,7 +33,7 @@ void store_watch_handle_ready(struct core *core, const struct world_registry *re
                               struct monotime now);
 
 /* Handles another node's status, and probes now if its probe results have changed. */
-void store_watch_handle_peer_status(struct core *core, const struct peer_status *before,
+void store_watch_handle_peer_status(struct core *core, const struct peer_status *previous_status,
                                     const struct peer_status *status, struct monotime now);
 
 /* Handles a finished attempt of a local probe. */
@@ -44,8 +44,8 @@ void store_watch_handle_result(struct core *core, const struct probe_state *stat
  * Whether another node fails a probe that works here, and our last success is too old to serve it
  * as proof; see role_store_is_lost_here().
  */
-bool store_watch_peer_needs_proof(const struct world *world, const struct probe_state *state,
-                                  struct monotime now);
+bool store_watch_peer_needs_newer_success(const struct world *world,
+                                          const struct probe_state *state, struct monotime now);
 
 /* Call every second. */
 void store_watch_tick(struct core *core, struct monotime now);
