@@ -16,12 +16,13 @@
 /*
  * Delay before retrying connect() after EAGAIN. The backlog is full if reghad is busy or stalled.
  */
-#define RETRY_NS    (50 * NS_PER_MS)
-#define CHUNK_BYTES 65536
+#define CONNECT_RETRY_NS (50 * NS_PER_MS)
+#define CHUNK_BYTES      65536
 
 struct response {
     char *text;
-    size_t used, scanned; /* Bytes received, and bytes already scanned for progress lines. */
+    size_t used_bytes,
+        scanned_bytes; /* Bytes received, and bytes already scanned for progress lines. */
 };
 
 static int set_socket_error(struct err *err, int code, const char *path)
@@ -69,44 +70,44 @@ static int connect_control_socket(const struct ctl_client_params *params, struct
             return set_socket_error(err, errno, params->path);
         if (monotime_reached(deadline, monotime_now()))
             return set_socket_error(err, ETIMEDOUT, params->path);
-        sleep_ns(RETRY_NS);
+        sleep_ns(CONNECT_RETRY_NS);
     }
     return cleanup_take_fd(&fd);
 }
 
 /* Returns 1 once one of `events` occurs, or a negative errno. */
-static int wait_for(int fd, short events, int64_t idle_timeout_ns)
+static int wait_for_events(int fd, short events, int64_t idle_timeout_ns)
 {
     struct pollfd poll_fd = {.fd = fd, .events = events};
-    int ready;
+    int poll_result;
 
     do {
-        ready = poll(&poll_fd, 1, (int)(idle_timeout_ns / NS_PER_MS));
-    } while (ready < 0 && errno == EINTR);
-    if (ready < 0)
+        poll_result = poll(&poll_fd, 1, (int)(idle_timeout_ns / NS_PER_MS));
+    } while (poll_result < 0 && errno == EINTR);
+    if (poll_result < 0)
         return -errno;
-    return ready == 0 ? -ETIMEDOUT : 1;
+    return poll_result == 0 ? -ETIMEDOUT : 1;
 }
 
 static int send_line(int fd, const struct ctl_client_params *params, const char *line)
 {
     const size_t length = strlen(line);
-    size_t sent = 0;
+    size_t sent_bytes = 0;
 
-    while (sent < length) {
-        const ssize_t bytes = send(fd, line + sent, length - sent, MSG_NOSIGNAL);
-        int ready;
+    while (sent_bytes < length) {
+        const ssize_t bytes = send(fd, line + sent_bytes, length - sent_bytes, MSG_NOSIGNAL);
+        int poll_result;
 
         if (bytes >= 0) {
-            sent += (size_t)bytes;
+            sent_bytes += (size_t)bytes;
             continue;
         }
         /* On EPIPE reghad has already refused the request, and its response gives the reason. */
         if (errno != EAGAIN)
             return errno == EPIPE ? 0 : -errno;
-        ready = wait_for(fd, POLLOUT, params->idle_timeout_ns);
-        if (ready < 0)
-            return ready;
+        poll_result = wait_for_events(fd, POLLOUT, params->idle_timeout_ns);
+        if (poll_result < 0)
+            return poll_result;
     }
     return 0;
 }
@@ -121,30 +122,30 @@ static void extract_progress(const struct ctl_client_params *params, struct resp
 {
     char *newline;
 
-    while ((newline = strchr(response->text + response->scanned, '\n')) != NULL) {
-        char *line = response->text + response->scanned;
+    while ((newline = strchr(response->text + response->scanned_bytes, '\n')) != NULL) {
+        char *line = response->text + response->scanned_bytes;
         const size_t length = (size_t)(newline - line) + 1;
 
         if (!is_progress(line)) {
-            response->scanned += length;
+            response->scanned_bytes += length;
             continue;
         }
         *newline = '\0';
         if (params->progress)
             params->progress(params->owner, line + 2);
-        memmove(line, line + length, response->used - response->scanned - length + 1);
-        response->used -= length;
+        memmove(line, line + length, response->used_bytes - response->scanned_bytes - length + 1);
+        response->used_bytes -= length;
     }
 }
 
 static int grow_buffer(struct response *response)
 {
-    char *grown = realloc(response->text, response->used + CHUNK_BYTES + 1);
+    char *new_text = realloc(response->text, response->used_bytes + CHUNK_BYTES + 1);
 
-    if (!grown)
+    if (!new_text)
         return -ENOMEM;
-    response->text = grown;
-    response->text[response->used] = '\0';
+    response->text = new_text;
+    response->text[response->used_bytes] = '\0';
     return 0;
 }
 
@@ -152,30 +153,30 @@ static int receive_response(int fd, const struct ctl_client_params *params,
                             struct response *response)
 {
     for (;;) {
-        ssize_t received;
+        ssize_t received_bytes;
         int result = grow_buffer(response);
 
         if (result == 0)
-            result = wait_for(fd, POLLIN, params->idle_timeout_ns);
+            result = wait_for_events(fd, POLLIN, params->idle_timeout_ns);
         if (result < 0)
             return result;
-        received = recv(fd, response->text + response->used, CHUNK_BYTES, 0);
-        if (received < 0 && (errno == EAGAIN || errno == EINTR))
+        received_bytes = recv(fd, response->text + response->used_bytes, CHUNK_BYTES, 0);
+        if (received_bytes < 0 && (errno == EAGAIN || errno == EINTR))
             continue;
         /*
          * If reghad responds without reading the request, a reset follows the response (see
          * unix(7)).
          */
-        if (received < 0 && errno == ECONNRESET && response->used > 0)
+        if (received_bytes < 0 && errno == ECONNRESET && response->used_bytes > 0)
             return 0;
-        if (received < 0)
+        if (received_bytes < 0)
             return -errno;
-        response->used += (size_t)received;
-        response->text[response->used] = '\0';
+        response->used_bytes += (size_t)received_bytes;
+        response->text[response->used_bytes] = '\0';
         extract_progress(params, response);
-        if (received == 0)
+        if (received_bytes == 0)
             return 0;
-        if (response->used > CTL_CLIENT_RESPONSE_BYTES_MAX)
+        if (response->used_bytes > CTL_CLIENT_RESPONSE_BYTES_MAX)
             return -EMSGSIZE;
     }
 }

@@ -51,10 +51,10 @@ static bool is_blank(char character)
 static bool is_cell(const char *text, size_t bytes, size_t offset, size_t length)
 {
     const size_t end = offset + length;
-    const bool first = offset == 0 || text[offset - 1] == '\n';
-    const bool last = end == bytes || text[end] == '\n';
+    const bool starts_line = offset == 0 || text[offset - 1] == '\n';
+    const bool ends_line = end == bytes || text[end] == '\n';
 
-    return last || first || (end + 1 < bytes && text[end + 1] == ' ');
+    return ends_line || starts_line || (end + 1 < bytes && text[end + 1] == ' ');
 }
 
 void ctl_colour_write(const char *text, size_t bytes, FILE *out)

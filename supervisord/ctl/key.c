@@ -17,7 +17,7 @@
 
 #define KEY_BYTES 32
 /* The digits, plus a newline in the file or a NUL in memory. */
-#define TEXT_BYTES        (2 * KEY_BYTES + 1)
+#define KEY_TEXT_BYTES    (2 * KEY_BYTES + 1)
 #define FINGERPRINT_BYTES 16 /* The shortest output of crypto_generichash(). */
 #define FILE_BYTES        4096
 
@@ -44,14 +44,14 @@ static int generate_key(uint8_t key[KEY_BYTES], struct err *err)
 
 static int chown_to_daemon(int fd, struct err *err)
 {
-    struct err unused;
+    struct err ignored_err;
     uid_t uid;
     gid_t gid;
 
     if (geteuid() != 0)
         return 0;
     /* If regha is not installed the user does not exist, and root may keep the file. */
-    if (confine_lookup_user(PROCESS_REGHAD_USER, &uid, &gid, &unused) < 0)
+    if (confine_lookup_user(PROCESS_REGHAD_USER, &uid, &gid, &ignored_err) < 0)
         return 0;
     if (fchown(fd, uid, gid) < 0)
         return err_errno(err, "cannot give the key to user %s", PROCESS_REGHAD_USER);
@@ -60,11 +60,11 @@ static int chown_to_daemon(int fd, struct err *err)
 
 static int write_key_file(int fd, const uint8_t key[KEY_BYTES], struct err *err)
 {
-    char text[TEXT_BYTES];
+    char text[KEY_TEXT_BYTES];
     int result = 0;
 
     sodium_bin2hex(text, sizeof(text), key, KEY_BYTES);
-    text[TEXT_BYTES - 1] = '\n';
+    text[KEY_TEXT_BYTES - 1] = '\n';
     if (write(fd, text, sizeof(text)) != (ssize_t)sizeof(text))
         result = err_errno(err, "cannot write the key");
     sodium_memzero(text, sizeof(text));
@@ -120,21 +120,21 @@ static int check_file_mode(int fd, const char *path, struct err *err)
 
 static bool has_only_equal_bytes(const uint8_t key[KEY_BYTES])
 {
-    uint8_t different = 0;
+    uint8_t differing_bits = 0;
 
     for (int i = 1; i < KEY_BYTES; i++)
-        different |= (uint8_t)(key[i] ^ key[0]);
-    return different == 0;
+        differing_bits |= (uint8_t)(key[i] ^ key[0]);
+    return differing_bits == 0;
 }
 
 static int decode_key(const char *path, const char *text, size_t bytes, uint8_t key[KEY_BYTES],
                       struct err *err)
 {
     const char *end = NULL;
-    size_t decoded = 0;
+    size_t decoded_bytes = 0;
 
-    if (sodium_hex2bin(key, KEY_BYTES, text, bytes, NULL, &decoded, &end) != 0 ||
-        decoded != KEY_BYTES || end[strspn(end, " \r\n")] != '\0')
+    if (sodium_hex2bin(key, KEY_BYTES, text, bytes, NULL, &decoded_bytes, &end) != 0 ||
+        decoded_bytes != KEY_BYTES || end[strspn(end, " \r\n")] != '\0')
         return err_set(err, EINVAL, "%s is no key: it must hold 64 hexadecimal digits, and no more",
                        path);
     if (has_only_equal_bytes(key))

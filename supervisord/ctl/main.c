@@ -42,9 +42,9 @@ struct options {
     int64_t watch_interval_ns; /* Interval of --watch; 0 runs the command once. */
 };
 
-static int usage_error(const char *what, const char *value)
+static int usage_error(const char *problem, const char *value)
 {
-    fprintf(stderr, "reghactl: %s \"%s\"; see reghactl --help\n", what, value);
+    fprintf(stderr, "reghactl: %s \"%s\"; see reghactl --help\n", problem, value);
     return CTL_RESPONSE_USAGE;
 }
 
@@ -119,7 +119,7 @@ static int parse_options(int argc, char **argv, struct options *options)
     return result;
 }
 
-static int run_key(int count, char **args)
+static int run_key_command(int count, char **args)
 {
     struct err err;
     int result;
@@ -138,7 +138,7 @@ static int run_key(int count, char **args)
     return result == -EACCES ? CTL_RESPONSE_DENIED : CTL_RESPONSE_FAILED;
 }
 
-static bool is_for_systemd(int count, char **args)
+static bool is_systemctl_command(int count, char **args)
 {
     static const char *const verbs[] = {"status", "start", "stop", "restart"};
 
@@ -150,7 +150,7 @@ static bool is_for_systemd(int count, char **args)
 }
 
 /* Replaces this process with systemctl, so its exit status becomes ours. */
-static int run_systemd(const char *verb)
+static int exec_systemctl(const char *verb)
 {
     char program[] = "systemctl", verb_arg[16], unit[] = "reghad.service";
     char *const arguments[] = {program, verb_arg, unit, NULL};
@@ -165,7 +165,7 @@ static int run_systemd(const char *verb)
 }
 
 /* Replaces this process with regha-setup, passing on the arguments after "setup". */
-static int run_setup(char **args)
+static int exec_setup(char **args)
 {
     char path[PATH_MAX];
     struct err err;
@@ -191,11 +191,11 @@ int main(int argc, char **argv)
     if (count == 0)
         return ctl_session_run_stdin(&options.session);
     if (strcmp(args[0], "key") == 0)
-        return run_key(count, args);
+        return run_key_command(count, args);
     if (strcmp(args[0], "setup") == 0)
-        return run_setup(args);
-    if (is_for_systemd(count, args))
-        return run_systemd(args[0]);
+        return exec_setup(args);
+    if (is_systemctl_command(count, args))
+        return exec_systemctl(args[0]);
     if (options.watch_interval_ns > 0)
         return ctl_session_watch(&options.session, args, count, options.watch_interval_ns);
     return ctl_session_run(&options.session, args, count);

@@ -52,9 +52,9 @@ static void clear_progress(bool progress_shown)
 }
 
 /* Errors go to stderr, so that they stay out of pipes. Nagios output always goes to stdout. */
-static FILE *stream_of(int code, bool nagios)
+static FILE *stream_of(int code, bool is_nagios)
 {
-    return code == CTL_RESPONSE_DONE || nagios ? stdout : stderr;
+    return code == CTL_RESPONSE_DONE || is_nagios ? stdout : stderr;
 }
 
 /*
@@ -66,11 +66,11 @@ static void print_part(const struct ctl_response_part *part, FILE *out)
     const size_t width = ctl_table_fit_width(out);
     char *text = NULL;
     size_t bytes = 0;
-    FILE *fitted = width > 0 ? open_memstream(&text, &bytes) : NULL;
+    FILE *fitted_stream = width > 0 ? open_memstream(&text, &bytes) : NULL;
 
-    if (fitted)
-        ctl_table_fit_write(part->text, part->text_bytes, width, fitted);
-    const bool is_fitted = fitted && fclose(fitted) == 0;
+    if (fitted_stream)
+        ctl_table_fit_write(part->text, part->text_bytes, width, fitted_stream);
+    const bool is_fitted = fitted_stream && fclose(fitted_stream) == 0;
     const char *output = is_fitted ? text : part->text;
     const size_t output_bytes = is_fitted ? bytes : part->text_bytes;
     if (ctl_colour_is_enabled(out))
@@ -80,37 +80,38 @@ static void print_part(const struct ctl_response_part *part, FILE *out)
     free(text);
 }
 
-static int print_response(const char *response, bool nagios)
+static int print_response(const char *response, bool is_nagios)
 {
     struct ctl_response_part part;
     size_t offset = 0;
-    int worst = CTL_RESPONSE_TRUNCATED;
+    int worst_code = CTL_RESPONSE_TRUNCATED;
 
     while (ctl_response_next(response, &offset, &part)) {
-        print_part(&part, stream_of(part.code, nagios));
+        print_part(&part, stream_of(part.code, is_nagios));
         if (part.code == CTL_RESPONSE_TRUNCATED) {
-            worst = CTL_RESPONSE_TRUNCATED;
+            worst_code = CTL_RESPONSE_TRUNCATED;
             break;
         }
-        worst = worst == CTL_RESPONSE_TRUNCATED || part.code > worst ? part.code : worst;
+        worst_code =
+            worst_code == CTL_RESPONSE_TRUNCATED || part.code > worst_code ? part.code : worst_code;
     }
-    if (worst != CTL_RESPONSE_TRUNCATED)
-        return worst;
+    if (worst_code != CTL_RESPONSE_TRUNCATED)
+        return worst_code;
     fprintf(stderr, "reghactl: reghad ended the connection within its answer\n");
     return CTL_RESPONSE_NO_DAEMON;
 }
 
 /* Nagios reads standard output, and takes exit status 3 as UNKNOWN. */
-static int report_failure(const struct err *err, int code, bool nagios)
+static int report_failure(const struct err *err, int code, bool is_nagios)
 {
-    if (nagios)
+    if (is_nagios)
         printf("REGHA UNKNOWN - %s\n", err->text);
     else
         fprintf(stderr, "reghactl: %s\n", err->text);
-    return nagios ? 3 : code;
+    return is_nagios ? 3 : code;
 }
 
-static int send_and_print(const struct ctl_session *session, const char *line, bool nagios)
+static int send_and_print(const struct ctl_session *session, const char *line, bool is_nagios)
 {
     bool progress_shown = false;
     const struct ctl_client_params params = {
@@ -126,8 +127,8 @@ static int send_and_print(const struct ctl_session *session, const char *line, b
     const int result = ctl_client_request(&params, line, &response, &err);
     clear_progress(progress_shown);
     if (result < 0)
-        return report_failure(&err, exit_status_of(result), nagios);
-    code = print_response(response, nagios);
+        return report_failure(&err, exit_status_of(result), is_nagios);
+    code = print_response(response, is_nagios);
     free(response);
     if (fflush(stdout) != 0)
         return CTL_RESPONSE_FAILED;
@@ -138,17 +139,18 @@ static int send_and_print(const struct ctl_session *session, const char *line, b
 static bool build_request_line(const struct ctl_session *session, char *const *args, int count,
                                char line[LINE_BYTES])
 {
-    int used = snprintf(line, LINE_BYTES, REQUEST_PREFIX);
+    int used_bytes = snprintf(line, LINE_BYTES, REQUEST_PREFIX);
 
-    for (int i = 0; i < count && used < LINE_BYTES; i++) {
+    for (int i = 0; i < count && used_bytes < LINE_BYTES; i++) {
         if (strpbrk(args[i], "\r\n"))
             return false;
-        used += snprintf(line + used, (size_t)(LINE_BYTES - used), "%s%s", i ? " " : "", args[i]);
+        used_bytes += snprintf(line + used_bytes, (size_t)(LINE_BYTES - used_bytes), "%s%s",
+                               i ? " " : "", args[i]);
     }
-    if (used < LINE_BYTES)
-        used +=
-            snprintf(line + used, (size_t)(LINE_BYTES - used), "%s\n", session->json ? " -j" : "");
-    return used < LINE_BYTES;
+    if (used_bytes < LINE_BYTES)
+        used_bytes += snprintf(line + used_bytes, (size_t)(LINE_BYTES - used_bytes), "%s\n",
+                               session->json ? " -j" : "");
+    return used_bytes < LINE_BYTES;
 }
 
 /* Returns true for commands that only affect the control connection itself. */
@@ -160,7 +162,7 @@ static bool is_connection_command(const char *command)
 
 int ctl_session_run(const struct ctl_session *session, char *const *args, int count)
 {
-    const bool nagios = count == 1 && strcmp(args[0], "nagios") == 0;
+    const bool is_nagios = count == 1 && strcmp(args[0], "nagios") == 0;
     char line[LINE_BYTES];
 
     if (is_connection_command(args[0])) {
@@ -174,21 +176,21 @@ int ctl_session_run(const struct ctl_session *session, char *const *args, int co
         fprintf(stderr, "reghactl: the words are too long, or hold a line break\n");
         return CTL_RESPONSE_USAGE;
     }
-    return send_and_print(session, line, nagios);
+    return send_and_print(session, line, is_nagios);
 }
 
 int ctl_session_watch(const struct ctl_session *session, char *const *args, int count,
                       int64_t interval_ns)
 {
     const struct timespec pause = {interval_ns / NS_PER_S, interval_ns % NS_PER_S};
-    const bool terminal = isatty(STDOUT_FILENO);
+    const bool is_terminal = isatty(STDOUT_FILENO);
     int code;
 
     do {
-        if (terminal)
+        if (is_terminal)
             fputs("\033[H\033[2J", stdout);
         code = ctl_session_run(session, args, count);
-        if (!terminal)
+        if (!is_terminal)
             putchar('\n');
         fflush(stdout);
         if (code == CTL_RESPONSE_USAGE || code == CTL_RESPONSE_DENIED)
@@ -205,13 +207,13 @@ static bool is_quit_command(const char *line)
 
 int ctl_session_run_stdin(const struct ctl_session *session)
 {
-    const bool terminal = isatty(STDIN_FILENO);
-    int worst = CTL_RESPONSE_DONE;
+    const bool is_terminal = isatty(STDIN_FILENO);
+    int worst_code = CTL_RESPONSE_DONE;
     char *line = NULL;
     size_t capacity = 0;
 
     for (;;) {
-        if (terminal)
+        if (is_terminal)
             fputs("regha> ", stdout);
         fflush(stdout);
         if (getline(&line, &capacity, stdin) < 0)
@@ -222,11 +224,11 @@ int ctl_session_run_stdin(const struct ctl_session *session)
         if (line[strspn(line, " \t")] != '\0') {
             const int code = ctl_session_run(session, &line, 1);
 
-            worst = MAX(code, worst);
+            worst_code = MAX(code, worst_code);
         }
     }
-    if (terminal)
+    if (is_terminal)
         putchar('\n');
     free(line);
-    return worst;
+    return worst_code;
 }

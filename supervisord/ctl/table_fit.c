@@ -90,31 +90,31 @@ static size_t last_column_start(const struct line *header)
 }
 
 /* A column ends where two consecutive positions are blank in every line. */
-static void find_columns(struct table *table, size_t last)
+static void find_columns(struct table *table, size_t last_column_offset)
 {
-    bool used[LINE_WIDTH_MAX] = {false};
+    bool is_position_used[LINE_WIDTH_MAX] = {false};
     const char *cursor = table->text;
     struct line line;
 
     while (next_line(table, &cursor, &line))
-        for (size_t pos = 0; pos < line.length && pos < last; pos++)
-            used[pos] |= line.text[pos] != ' ';
-    for (size_t pos = 0; pos < last && table->count + 1 < COLUMNS_MAX;) {
+        for (size_t pos = 0; pos < line.length && pos < last_column_offset; pos++)
+            is_position_used[pos] |= line.text[pos] != ' ';
+    for (size_t pos = 0; pos < last_column_offset && table->count + 1 < COLUMNS_MAX;) {
         size_t end = pos;
 
-        while (end < last && (used[end] || used[end + 1]))
+        while (end < last_column_offset && (is_position_used[end] || is_position_used[end + 1]))
             end++;
         table->columns[table->count++] = (struct column){.start = pos, .width = end - pos};
-        while (end < last && !used[end])
+        while (end < last_column_offset && !is_position_used[end])
             end++;
         pos = end;
     }
-    table->columns[table->count++] = (struct column){.start = last};
+    table->columns[table->count++] = (struct column){.start = last_column_offset};
 }
 
 static void measure_columns(struct table *table)
 {
-    struct column *last = &table->columns[table->count - 1];
+    struct column *last_column = &table->columns[table->count - 1];
 
     for (size_t column_index = 0; column_index < table->count; column_index++) {
         const char *cursor = table->text;
@@ -126,8 +126,8 @@ static void measure_columns(struct table *table)
 
             is_empty &= is_first || (cell.length == 1 && cell.text[0] == '-');
             is_first = false;
-            if (&table->columns[column_index] == last && cell.length > last->width)
-                last->width = cell.length;
+            if (&table->columns[column_index] == last_column && cell.length > last_column->width)
+                last_column->width = cell.length;
         }
         table->columns[column_index].is_empty = is_empty;
     }
@@ -171,15 +171,15 @@ struct band {
     size_t width;    /* Width of the terminal. */
 };
 
-static size_t remaining_width(const struct band *band, size_t used)
+static size_t remaining_width(const struct band *band, size_t used_width)
 {
-    return band->width > used + WRAP_WIDTH_MIN ? band->width - used : WRAP_WIDTH_MIN;
+    return band->width > used_width + WRAP_WIDTH_MIN ? band->width - used_width : WRAP_WIDTH_MIN;
 }
 
 static void write_line(const struct table *table, const struct band *band, const struct line *line,
                        FILE *out)
 {
-    size_t used = 0, written = 0;
+    size_t used_width = 0, written_width = 0;
 
     for (size_t column_index = 0; column_index < band->to; column_index++) {
         const struct column *column = &table->columns[column_index];
@@ -189,14 +189,14 @@ static void write_line(const struct table *table, const struct band *band, const
 
         if ((column_index > 0 && column_index < band->from) || column->is_empty)
             continue;
-        fprintf(out, "%*s", cell.length > 0 ? (int)(used + padding - written) : 0, "");
+        fprintf(out, "%*s", cell.length > 0 ? (int)(used_width + padding - written_width) : 0, "");
         if (column_index + 1 == table->count) {
-            write_wrapped(cell, used, remaining_width(band, used), out);
+            write_wrapped(cell, used_width, remaining_width(band, used_width), out);
             return;
         }
         fprintf(out, "%.*s", (int)cell.length, cell.text);
-        written = cell.length > 0 ? used + padding + cell.length : written;
-        used += column->width + COLUMN_GAP;
+        written_width = cell.length > 0 ? used_width + padding + cell.length : written_width;
+        used_width += column->width + COLUMN_GAP;
     }
     fputc('\n', out);
 }
@@ -207,7 +207,7 @@ static void write_line(const struct table *table, const struct band *band, const
  */
 static size_t end_of_band(const struct table *table, size_t from, size_t width)
 {
-    size_t used = from > 0 ? table->columns[0].width + COLUMN_GAP : 0, to = from;
+    size_t used_width = from > 0 ? table->columns[0].width + COLUMN_GAP : 0, to = from;
 
     for (; to < table->count; to++) {
         const struct column *column = &table->columns[to];
@@ -217,9 +217,9 @@ static size_t end_of_band(const struct table *table, size_t from, size_t width)
 
         if (column->is_empty)
             continue;
-        if (used + min_width > width && to > from)
+        if (used_width + min_width > width && to > from)
             break;
-        used += column->width + COLUMN_GAP;
+        used_width += column->width + COLUMN_GAP;
     }
     return to;
 }
@@ -244,11 +244,11 @@ static size_t max_line_length(const struct table *table)
 {
     const char *cursor = table->text;
     struct line line;
-    size_t longest = 0;
+    size_t longest_length = 0;
 
     while (next_line(table, &cursor, &line))
-        longest = MAX(line.length, longest);
-    return longest;
+        longest_length = MAX(line.length, longest_length);
+    return longest_length;
 }
 
 void ctl_table_fit_write(const char *text, size_t bytes, size_t width, FILE *out)
