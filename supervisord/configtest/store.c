@@ -54,7 +54,7 @@ static void warn_of_bucket(const struct settings *settings,
     struct err ignored_error;
 
     if (host_resolve_registry(&registry->params, NULL, NULL, &storage, &ignored_error) != 0 ||
-        storage.inaccessible[0] != '\0')
+        storage.inaccessible_reason[0] != '\0')
         return;
     for (size_t i = 0; i < settings->probe_count; i++) {
         const struct probe_params *probe = &settings->probes[i];

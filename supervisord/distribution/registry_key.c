@@ -26,8 +26,8 @@
 
 #define LEVELS "error warn info debug"
 
-static const struct registry_key disabled[] = {KEY(ANY, "disabled", FLAG, NOTHING), END};
-static const struct registry_key enabled[] = {KEY(3, "enabled", FLAG, NOTHING), END};
+static const struct registry_key disabled_flag_keys[] = {KEY(ANY, "disabled", FLAG, NOTHING), END};
+static const struct registry_key enabled_flag_keys[] = {KEY(3, "enabled", FLAG, NOTHING), END};
 
 static const struct registry_key smtp[] = {
     KEY(ANY, "addr", TEXT, NOTHING),
@@ -53,7 +53,7 @@ static const struct registry_key hooks[] = {
 };
 
 static const struct registry_key logging[] = {
-    GROUP(ANY, "accesslog", disabled),
+    GROUP(ANY, "accesslog", disabled_flag_keys),
     CHOICE(ANY, "level", CHOICE, LEVELS),
     KEY(ANY, "formatter", TEXT, FORMATTER),
     KEY(ANY, "fields", OPTIONS, NOTHING),
@@ -113,28 +113,23 @@ static const struct registry_key http[] = {
     GROUP(ANY, "tls", tls),
     KEY(ANY, "headers", HEADERS, NOTHING),
     GROUP(ANY, "debug", debug),
-    GROUP(ANY, "http2", disabled),
-    GROUP(3, "h2c", enabled),
+    GROUP(ANY, "http2", disabled_flag_keys),
+    GROUP(3, "h2c", enabled_flag_keys),
     END,
 };
 
-static const struct registry_key ignore[] = {
+static const struct registry_key ignore_keys[] = {
     KEY(ANY, "mediatypes", TEXTS, NOTHING),
     KEY(ANY, "actions", TEXTS, NOTHING),
     END,
 };
 
 static const struct registry_key endpoints[] = {
-    KEY(ANY, "name", TEXT, NOTHING),
-    KEY(ANY, "disabled", FLAG, NOTHING),
-    KEY(ANY, "url", TEXT, NOTIFICATION_URL),
-    KEY(ANY, "headers", HEADERS, NOTHING),
-    KEY(ANY, "timeout", DURATION, NOTHING),
-    KEY(ANY, "threshold", NUMBER, NOTHING),
-    KEY(ANY, "backoff", DURATION, NOTHING),
-    KEY(ANY, "ignoredmediatypes", TEXTS, NOTHING),
-    GROUP(ANY, "ignore", ignore),
-    END,
+    KEY(ANY, "name", TEXT, NOTHING),         KEY(ANY, "disabled", FLAG, NOTHING),
+    KEY(ANY, "url", TEXT, NOTIFICATION_URL), KEY(ANY, "headers", HEADERS, NOTHING),
+    KEY(ANY, "timeout", DURATION, NOTHING),  KEY(ANY, "threshold", NUMBER, NOTHING),
+    KEY(ANY, "backoff", DURATION, NOTHING),  KEY(ANY, "ignoredmediatypes", TEXTS, NOTHING),
+    GROUP(ANY, "ignore", ignore_keys),       END,
 };
 
 static const struct registry_key events[] = {KEY(ANY, "includereferences", FLAG, NOTHING), END};

@@ -22,8 +22,8 @@ enum kind {
 struct option {
     const char *name; /* NULL terminates the table. */
     enum kind kind;
-    uint8_t versions; /* Registry versions that validate this option. */
-    uint8_t required; /* Registry versions that do not start without it. */
+    uint8_t versions;          /* Registry versions that validate this option. */
+    uint8_t required_versions; /* Registry versions that do not start without it. */
     int64_t min, max;
     const char *choices;
 };
@@ -47,7 +47,7 @@ struct plugin {
     {                                                                                              \
         name, kind, REGISTRY_##versions, 0, 0, 0, NULL                                             \
     }
-#define BETWEEN(versions, name, min, max)                                                          \
+#define INTEGER_RANGE(versions, name, min, max)                                                    \
     {                                                                                              \
         name, OPTION_INTEGER, REGISTRY_##versions, 0, min, max, NULL                               \
     }
@@ -56,7 +56,7 @@ struct plugin {
         name, OPTION_CHOICE, REGISTRY_##versions, 0, 0, 0, choices                                 \
     }
 
-#define OLD_CLASSES "NONE STANDARD REDUCED_REDUNDANCY"
+#define V2_STORAGE_CLASSES "NONE STANDARD REDUCED_REDUNDANCY"
 
 static const struct option s3[] = {
     REQUIRED(2, "region", OPTION_ANY),
@@ -69,14 +69,14 @@ static const struct option s3[] = {
     OPTION(3, "usedualstack", OPTION_LOOSE_BOOL),
     OPTION(3, "accelerate", OPTION_LOOSE_BOOL),
     OPTION(3, "usefipsendpoint", OPTION_LOOSE_BOOL),
-    BETWEEN(ANY, "chunksize", 5 * MIB, 5 * 1024 * MIB),
-    BETWEEN(ANY, "multipartcopychunksize", 5 * MIB, 5 * 1024 * MIB),
-    BETWEEN(ANY, "multipartcopymaxconcurrency", 1, INT64_MAX),
-    BETWEEN(ANY, "multipartcopythresholdsize", 0, 5 * 1024 * MIB),
-    ONE_OF(2, "storageclass", OLD_CLASSES),
+    INTEGER_RANGE(ANY, "chunksize", 5 * MIB, 5 * 1024 * MIB),
+    INTEGER_RANGE(ANY, "multipartcopychunksize", 5 * MIB, 5 * 1024 * MIB),
+    INTEGER_RANGE(ANY, "multipartcopymaxconcurrency", 1, INT64_MAX),
+    INTEGER_RANGE(ANY, "multipartcopythresholdsize", 0, 5 * 1024 * MIB),
+    ONE_OF(2, "storageclass", V2_STORAGE_CLASSES),
     ONE_OF(3, "storageclass",
-           OLD_CLASSES " STANDARD_IA ONEZONE_IA INTELLIGENT_TIERING OUTPOSTS GLACIER_IR "
-                       "EXPRESS_ONEZONE"),
+           V2_STORAGE_CLASSES " STANDARD_IA ONEZONE_IA INTELLIGENT_TIERING OUTPOSTS GLACIER_IR "
+                              "EXPRESS_ONEZONE"),
     ONE_OF(ANY, "objectacl",
            "private public-read public-read-write authenticated-read aws-exec-read "
            "bucket-owner-read bucket-owner-full-control"),
@@ -84,7 +84,7 @@ static const struct option s3[] = {
 };
 
 static const struct option filesystem[] = {
-    BETWEEN(ANY, "maxthreads", INT64_MIN, INT64_MAX),
+    INTEGER_RANGE(ANY, "maxthreads", INT64_MIN, INT64_MAX),
     END,
 };
 
@@ -121,7 +121,7 @@ static const struct option htpasswd[] = {
     END,
 };
 
-static const struct option silly[] = {
+static const struct option silly_auth_options[] = {
     REQUIRED(ANY, "realm", OPTION_STRING),
     REQUIRED(ANY, "service", OPTION_STRING),
     END,
@@ -160,7 +160,7 @@ static const struct plugin known_plugins[] = {
     {REGISTRY_OPTION_STORAGE, "swift", REGISTRY_2, swift},
     {REGISTRY_OPTION_STORAGE, "oss", REGISTRY_2, oss},
     {REGISTRY_OPTION_AUTH, "htpasswd", REGISTRY_ANY, htpasswd},
-    {REGISTRY_OPTION_AUTH, "silly", REGISTRY_ANY, silly},
+    {REGISTRY_OPTION_AUTH, "silly", REGISTRY_ANY, silly_auth_options},
     {REGISTRY_OPTION_AUTH, "token", REGISTRY_ANY, token},
     {REGISTRY_OPTION_MIDDLEWARE, "cloudfront", REGISTRY_ANY, cloudfront},
     {REGISTRY_OPTION_MIDDLEWARE, "redirect", REGISTRY_ANY, redirect},
@@ -169,7 +169,7 @@ static const struct plugin known_plugins[] = {
 
 #define KNOWN_PLUGIN_COUNT ARRAY_SIZE(known_plugins)
 
-static struct yaml_value value_of(const struct yaml_tree_node *node)
+static struct yaml_value parse_node_value(const struct yaml_tree_node *node)
 {
     if (!node)
         return (struct yaml_value){.kind = YAML_VALUE_NULL};
@@ -206,7 +206,7 @@ static bool is_choice(const char *choices, const char *text)
 /* Returns NULL if the value is valid, otherwise a description of what it must be. */
 static const char *check_value(const struct option *option, const struct yaml_tree_node *node)
 {
-    const struct yaml_value value = value_of(node);
+    const struct yaml_value value = parse_node_value(node);
     const bool is_scalar = node->kind == YAML_TREE_SCALAR;
 
     switch (option->kind) {
@@ -235,14 +235,14 @@ static void validate_option(struct registry_validator *validator,
     const struct yaml_tree_node *node = yaml_tree_find(plugin->options, option->name);
     const bool is_empty = node && node->kind == YAML_TREE_SCALAR && node->text[0] == '\0';
     const bool is_null =
-        value_of(node).kind == YAML_VALUE_NULL || (is_empty && option->kind == OPTION_ANY);
+        parse_node_value(node).kind == YAML_VALUE_NULL || (is_empty && option->kind == OPTION_ANY);
     const bool is_strict =
         option->kind == OPTION_BOOL || option->kind == OPTION_STRING || option->kind == OPTION_LIST;
     char path[REGISTRY_VALIDATOR_PATH_BYTES];
 
     snprintf(path, sizeof(path), "%s.%s", plugin->path, option->name);
-    if (is_null && option->required) {
-        registry_validator_reject(validator, option->required, node ? node : plugin->node,
+    if (is_null && option->required_versions) {
+        registry_validator_reject(validator, option->required_versions, node ? node : plugin->node,
                                   "%s: is missing", path);
         return;
     }
@@ -294,14 +294,14 @@ const char *registry_option_text(const struct yaml_tree_node *options, const cha
 {
     const struct yaml_tree_node *node = yaml_tree_find(options, name);
 
-    return node && value_of(node).kind != YAML_VALUE_NULL ? node->text : "";
+    return node && parse_node_value(node).kind != YAML_VALUE_NULL ? node->text : "";
 }
 
 bool registry_option_bool(const struct yaml_tree_node *options, const char *name,
                           bool default_value)
 {
     const struct yaml_tree_node *node = yaml_tree_find(options, name);
-    const struct yaml_value value = value_of(node);
+    const struct yaml_value value = parse_node_value(node);
     bool flag = default_value;
 
     if (value.kind == YAML_VALUE_BOOL)

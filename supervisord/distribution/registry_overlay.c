@@ -21,7 +21,7 @@ struct variable {
     const char *assignment; /* NAME=value */
     const char *name;
     char *segments[SEGMENTS_MAX]; /* the name after PREFIX, split at '_' */
-    size_t count;
+    size_t segment_count;
     int error; /* the first failure; later steps do nothing useful, but are safe */
 };
 
@@ -61,9 +61,9 @@ static bool is_null(const struct yaml_tree_node *node)
  * Returns {<<: map, key: value}; `map` may be NULL. Aliases can share `map`, so it must not change.
  * The replaced value stays visible to validation, because the registry parses the file first, too.
  */
-static const struct yaml_tree_node *with_key(struct variable *variable,
-                                             const struct yaml_tree_node *map, const char *key,
-                                             const struct yaml_tree_node *value)
+static const struct yaml_tree_node *overlay_key(struct variable *variable,
+                                                const struct yaml_tree_node *map, const char *key,
+                                                const struct yaml_tree_node *value)
 {
     struct yaml_tree_node *result = new_node(variable, YAML_TREE_MAP, "");
     const struct yaml_tree_node *name = new_node(variable, YAML_TREE_SCALAR, key);
@@ -87,8 +87,9 @@ static const struct yaml_tree_node *parse_value(struct variable *variable)
     char *text = arena_strdup(variable->arena, strchr(variable->assignment, '=') + 1);
 
     /* The launcher replaces "{bundle}" with a directory, so the registry sees no flow mapping. */
-    for (char *word = text; word && (word = strstr(word, REGISTRY_BUNDLE_PLACEHOLDER));)
-        word[0] = word[strlen(REGISTRY_BUNDLE_PLACEHOLDER) - 1] = '/';
+    for (char *placeholder = text;
+         placeholder && (placeholder = strstr(placeholder, REGISTRY_BUNDLE_PLACEHOLDER));)
+        placeholder[0] = placeholder[strlen(REGISTRY_BUNDLE_PLACEHOLDER) - 1] = '/';
     const int r =
         text ? yaml_tree_read_variable(variable->name, text, variable->arena, &value) : -ENOMEM;
     if (r < 0)
@@ -97,7 +98,7 @@ static const struct yaml_tree_node *parse_value(struct variable *variable)
 }
 
 /* A segment selects an existing key only if the segment is in upper case. */
-static bool selects(const char *segment, const char *key)
+static bool segment_matches_key(const char *segment, const char *key)
 {
     while (*key && toupper((unsigned char)*key) == *segment) {
         key++;
@@ -115,7 +116,7 @@ static void match_item(void *owner, const struct yaml_tree_item *item)
 {
     struct search *search = owner;
 
-    if (selects(search->segment, item->name->text))
+    if (segment_matches_key(search->segment, item->name->text))
         search->found = item;
 }
 
@@ -132,18 +133,19 @@ static const struct yaml_tree_node *apply_to_map(struct variable *variable,
 {
     struct search search = {variable->segments[i], NULL};
 
-    if (i + 1 == variable->count)
-        return with_key(variable, map, to_lower(variable->segments[i]), parse_value(variable));
+    if (i + 1 == variable->segment_count)
+        return overlay_key(variable, map, to_lower(variable->segments[i]), parse_value(variable));
     if (map)
         yaml_tree_for_each(map, match_item, &search);
     if (!search.found || is_null(search.found->value))
-        return with_key(variable, map, to_lower(variable->segments[i]),
-                        apply_to_map(variable, NULL, i + 1));
+        return overlay_key(variable, map, to_lower(variable->segments[i]),
+                           apply_to_map(variable, NULL, i + 1));
     const struct yaml_tree_node *child = search.found->value;
     /* The registry cannot descend into an option whose value was parsed from YAML. */
     if (child->kind != YAML_TREE_MAP || (i > 1 && child->line != 0))
         return map;
-    return with_key(variable, map, search.found->name->text, apply_to_map(variable, child, i + 1));
+    return overlay_key(variable, map, search.found->name->text,
+                       apply_to_map(variable, child, i + 1));
 }
 
 static const struct yaml_tree_node *apply_to_storage(struct variable *variable,
@@ -151,15 +153,15 @@ static const struct yaml_tree_node *apply_to_storage(struct variable *variable,
 {
     const struct yaml_tree_node *storage = yaml_tree_find(root, "storage");
 
-    if (variable->count == 1)
-        return with_key(variable, root, "storage", parse_value(variable));
+    if (variable->segment_count == 1)
+        return overlay_key(variable, root, "storage", parse_value(variable));
     if (is_null(storage))
         storage = NULL;
     else if (storage->kind == YAML_TREE_SCALAR)
-        storage = with_key(variable, NULL, storage->text, new_null(variable));
+        storage = overlay_key(variable, NULL, storage->text, new_null(variable));
     else if (storage->kind == YAML_TREE_LIST)
         return root; /* fails validation */
-    return with_key(variable, root, "storage", apply_to_map(variable, storage, 1));
+    return overlay_key(variable, root, "storage", apply_to_map(variable, storage, 1));
 }
 
 /*
@@ -170,20 +172,20 @@ static const struct yaml_tree_node *apply_to_group(struct variable *variable,
                                                    const struct yaml_tree_node *map,
                                                    const struct registry_key *key, size_t i)
 {
-    while (key->name && !selects(variable->segments[i], key->name))
+    while (key->name && !segment_matches_key(variable->segments[i], key->name))
         key++;
     if (!key->name || !(key->versions & variable->versions))
         return map;
     /* Distribution 3 also accepts the keys of redis below the name of an embedded struct. */
-    if (i + 1 < variable->count && (variable->versions & REGISTRY_3) &&
+    if (i + 1 < variable->segment_count && (variable->versions & REGISTRY_3) &&
         strcmp(key->name, "redis") == 0 && strcmp(variable->segments[i + 1], "OPTIONS") == 0)
         i++;
-    if (i + 1 == variable->count)
-        return with_key(variable, with_key(variable, map, key->name, new_null(variable)), key->name,
-                        parse_value(variable));
+    if (i + 1 == variable->segment_count)
+        return overlay_key(variable, overlay_key(variable, map, key->name, new_null(variable)),
+                           key->name, parse_value(variable));
     const struct yaml_tree_node *child =
         key->kind == REGISTRY_GROUP ? apply_to_group(variable, NULL, key->members, i + 1) : NULL;
-    return child ? with_key(variable, map, key->name, child) : map;
+    return child ? overlay_key(variable, map, key->name, child) : map;
 }
 
 static int split_name(struct variable *variable)
@@ -196,12 +198,13 @@ static int split_name(struct variable *variable)
     variable->name = memcpy(name, variable->assignment, length);
     memcpy(rest, name + strlen(PREFIX), length - strlen(PREFIX));
     /* Dropping further segments only flattens a mapping that no driver reads. */
-    while (rest && variable->count < SEGMENTS_MAX)
-        variable->segments[variable->count++] = strsep(&rest, "_");
+    while (rest && variable->segment_count < SEGMENTS_MAX)
+        variable->segments[variable->segment_count++] = strsep(&rest, "_");
     return 0;
 }
 
-static int apply(struct variable *variable, const struct yaml_tree_node **root, struct err *err)
+static int apply_variable(struct variable *variable, const struct yaml_tree_node **root,
+                          struct err *err)
 {
     if (split_name(variable) == 0)
         *root = strcmp(variable->segments[0], "STORAGE") == 0
@@ -215,7 +218,7 @@ static int apply(struct variable *variable, const struct yaml_tree_node **root, 
     return variable->error < 0 ? err_set(err, ENOMEM, "no memory") : 0;
 }
 
-static bool is_covered(const char *assignment)
+static bool is_storage_related_variable(const char *assignment)
 {
     static const char *const sections[] = {PREFIX "STORAGE", PREFIX "REDIS", PREFIX "PROXY"};
     static const char name_characters[] =
@@ -254,7 +257,7 @@ int registry_overlay_apply(const struct yaml_tree_node **root, const char *const
     if (!*root || (*root)->kind != YAML_TREE_MAP)
         return 0; /* fails validation */
     for (size_t i = 0; environment && environment[i]; i++) {
-        if (!is_covered(environment[i]))
+        if (!is_storage_related_variable(environment[i]))
             continue;
         if (count == REGISTRY_OVERLAY_VARIABLES_MAX)
             return err_set(err, EINVAL, "the environment has more than %d storage variables",
@@ -265,7 +268,7 @@ int registry_overlay_apply(const struct yaml_tree_node **root, const char *const
     for (size_t i = 0; i < count && r == 0; i++) {
         struct variable variable = {.arena = arena, .versions = versions, .assignment = sorted[i]};
 
-        r = apply(&variable, root, err);
+        r = apply_variable(&variable, root, err);
     }
     return r;
 }

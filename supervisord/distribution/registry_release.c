@@ -49,7 +49,7 @@ static bool find_section(int fd, ElfW(Shdr) * ret_section)
     return false;
 }
 
-int registry_release_of(const char *path)
+int registry_release_detect(const char *path)
 {
     static const struct {
         const char *package;

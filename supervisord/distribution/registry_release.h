@@ -14,7 +14,7 @@
  * Returns 2 for docker-registry 2.x, 3 for Distribution 3, or 0 for any other or unreadable
  * program.
  */
-int registry_release_of(const char *path);
+int registry_release_detect(const char *path);
 
 /*
  * Checks whether a registry binary includes a storage driver, because packagers omit some. Returns

@@ -8,8 +8,8 @@
 #include "supervisord/distribution/registry_option.h"
 #include "supervisord/distribution/yaml_value.h"
 
-#define TLS_VERSIONS     "tls1.2 tls1.3"
-#define OLD_TLS_VERSIONS "tls1.0 tls1.1 " TLS_VERSIONS
+#define TLS_VERSIONS    "tls1.2 tls1.3"
+#define V2_TLS_VERSIONS "tls1.0 tls1.1 " TLS_VERSIONS
 
 #define CIPHERS                                                                                    \
     "TLS_RSA_WITH_3DES_EDE_CBC_SHA TLS_RSA_WITH_AES_128_CBC_SHA TLS_RSA_WITH_AES_256_CBC_SHA "     \
@@ -21,7 +21,7 @@
     "TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384 TLS_ECDHE_RSA_WITH_CHACHA20_POLY1305_SHA256 "         \
     "TLS_ECDHE_ECDSA_WITH_CHACHA20_POLY1305_SHA256 TLS_AES_128_GCM_SHA256 "                        \
     "TLS_AES_256_GCM_SHA384 TLS_CHACHA20_POLY1305_SHA256"
-#define OLD_CIPHERS                                                                                \
+#define V2_CIPHERS                                                                                 \
     CIPHERS " TLS_RSA_WITH_RC4_128_SHA TLS_RSA_WITH_AES_128_CBC_SHA256 "                           \
             "TLS_ECDHE_ECDSA_WITH_RC4_128_SHA TLS_ECDHE_RSA_WITH_RC4_128_SHA "                     \
             "TLS_ECDHE_ECDSA_WITH_AES_128_CBC_SHA256 TLS_ECDHE_RSA_WITH_AES_128_CBC_SHA256"
@@ -52,8 +52,8 @@ static void collect_choice(void *owner, const struct yaml_tree_item *item)
 {
     struct choice *choice = owner;
 
-    for (const char *const *other = choice->ignored_keys; *other; other++)
-        if (strcmp(*other, item->name->text) == 0)
+    for (const char *const *ignored_key = choice->ignored_keys; *ignored_key; ignored_key++)
+        if (strcmp(*ignored_key, item->name->text) == 0)
             return;
     if (!choice->first || strcmp(choice->first->name->text, item->name->text) == 0)
         choice->first = item;
@@ -61,7 +61,8 @@ static void collect_choice(void *owner, const struct yaml_tree_item *item)
         choice->second = item;
 }
 
-static struct choice choice_of(const struct yaml_tree_node *map, const char *const *ignored_keys)
+static struct choice collect_plugin_names(const struct yaml_tree_node *map,
+                                          const char *const *ignored_keys)
 {
     struct choice choice = {.ignored_keys = ignored_keys};
 
@@ -79,7 +80,7 @@ static const char *find_choice(const struct registry_validator *validator,
                                const struct yaml_tree_node **ret_options)
 {
     const struct yaml_tree_node *node = registry_validator_next(validator, meaning, NULL);
-    const struct choice choice = choice_of(node, ignored_keys);
+    const struct choice choice = collect_plugin_names(node, ignored_keys);
 
     *ret_options =
         choice.first && choice.first->value->kind == YAML_TREE_MAP ? choice.first->value : NULL;
@@ -168,9 +169,9 @@ static void validate_purging(struct registry_validator *validator,
                              const struct yaml_tree_node *purging)
 {
     static const char *const duration_keys[] = {"age", "interval"};
-    const char *fault = NULL;
+    const char *error_text = NULL;
     bool flag = true;
-    int64_t ns;
+    int64_t duration_ns;
 
     if (parse_bool(yaml_tree_find(purging, "enabled"), &flag) && !flag)
         return;
@@ -178,14 +179,14 @@ static void validate_purging(struct registry_validator *validator,
         const struct yaml_tree_node *duration = yaml_tree_find(purging, duration_keys[i]);
         if (!duration ||
             yaml_value_read(duration->text, duration->is_plain).kind != YAML_VALUE_STRING ||
-            !yaml_value_parse_duration(duration->text, &ns))
-            fault = "must have age and interval, each a duration as in \"24h\"";
+            !yaml_value_parse_duration(duration->text, &duration_ns))
+            error_text = "must have age and interval, each a duration as in \"24h\"";
     }
     if (!parse_bool(yaml_tree_find(purging, "dryrun"), &flag))
-        fault = "must have dryrun, true or false";
-    if (fault)
+        error_text = "must have dryrun, true or false";
+    if (error_text)
         registry_validator_reject(validator, REGISTRY_ANY, purging,
-                                  "storage.maintenance.uploadpurging: %s", fault);
+                                  "storage.maintenance.uploadpurging: %s", error_text);
 }
 
 static void validate_maintenance(struct registry_validator *validator,
@@ -207,10 +208,10 @@ static void validate_maintenance(struct registry_validator *validator,
             "storage.maintenance.readonly: must be a mapping with enabled, true or false");
 }
 
-const struct yaml_tree_node *registry_section_cache(const struct registry_validator *reading)
+const struct yaml_tree_node *registry_section_cache(const struct registry_validator *validator)
 {
     const struct yaml_tree_node *cache =
-        yaml_tree_find(registry_validator_next(reading, REGISTRY_MEANS_STORAGE, NULL), "cache");
+        yaml_tree_find(registry_validator_next(validator, REGISTRY_MEANS_STORAGE, NULL), "cache");
     const struct yaml_tree_node *type = yaml_tree_find(cache, "blobdescriptor");
 
     return type ? type : yaml_tree_find(cache, "layerinfo");
@@ -272,7 +273,7 @@ static void validate_storage(struct registry_validator *validator)
 {
     const struct yaml_tree_node *node =
         registry_validator_next(validator, REGISTRY_MEANS_STORAGE, NULL);
-    const struct choice choice = choice_of(node, storage_ignored_keys);
+    const struct choice choice = collect_plugin_names(node, storage_ignored_keys);
     const struct yaml_tree_node *options, *tag = yaml_tree_find(node, "tag");
     const char *driver = registry_section_driver(validator, &options);
 
@@ -300,7 +301,7 @@ static void validate_auth(struct registry_validator *validator)
 {
     const struct yaml_tree_node *node =
         registry_validator_next(validator, REGISTRY_MEANS_AUTH, NULL);
-    const struct choice choice = choice_of(node, no_ignored_keys);
+    const struct choice choice = collect_plugin_names(node, no_ignored_keys);
     const struct yaml_tree_node *options;
     const char *name = registry_section_auth(validator, &options);
 
@@ -347,9 +348,9 @@ static void validate_tls_version(struct registry_validator *validator)
 
     if (!minimum || !*minimum->text)
         return;
-    if (!is_listed(OLD_TLS_VERSIONS, minimum->text))
+    if (!is_listed(V2_TLS_VERSIONS, minimum->text))
         registry_validator_reject(validator, REGISTRY_2, minimum,
-                                  "http.tls.minimumtls: must be one of " OLD_TLS_VERSIONS);
+                                  "http.tls.minimumtls: must be one of " V2_TLS_VERSIONS);
     if (!is_listed(TLS_VERSIONS, minimum->text))
         registry_validator_reject(validator, REGISTRY_3, minimum,
                                   "http.tls.minimumtls: must be one of " TLS_VERSIONS);
@@ -364,7 +365,7 @@ static void validate_ciphers(struct registry_validator *validator)
 
     while ((cipher = registry_validator_next(validator, REGISTRY_MEANS_CIPHER, cipher))) {
         const unsigned versions =
-            (is_listed(OLD_CIPHERS, cipher->text) ? 0 : REGISTRY_2) |
+            (is_listed(V2_CIPHERS, cipher->text) ? 0 : REGISTRY_2) |
             (is_tls13_only || is_listed(CIPHERS, cipher->text) ? 0 : REGISTRY_3);
         if (versions != 0)
             registry_validator_reject(validator, versions, cipher,

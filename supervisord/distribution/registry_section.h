@@ -18,7 +18,7 @@ const char *registry_section_driver(const struct registry_validator *validator,
                                     const struct yaml_tree_node **ret_options);
 
 /* The type of the blob descriptor cache, under its current or its former key; NULL: not set. */
-const struct yaml_tree_node *registry_section_cache(const struct registry_validator *reading);
+const struct yaml_tree_node *registry_section_cache(const struct registry_validator *validator);
 
 /* Returns the name of the authentication backend, or "", and its options. */
 const char *registry_section_auth(const struct registry_validator *validator,

@@ -17,32 +17,33 @@
 #define NUMBER_BYTES 64
 
 struct extraction {
-    const struct registry_validator *reading;
+    const struct registry_validator *validator;
     const char *const *environment;
     const struct yaml_tree_node *options; /* of the driver; may be NULL */
     bool is_version_3;
     struct registry_storage *storage;
 };
 
-__attribute__((format(printf, 2, 3))) static void set_inaccessible(const struct extraction *from,
-                                                                   const char *format, ...)
+__attribute__((format(printf, 2, 3))) static void
+set_inaccessible(const struct extraction *extraction, const char *format, ...)
 {
     va_list args;
 
     va_start(args, format);
-    if (from->storage->inaccessible[0] == '\0')
-        vsnprintf(from->storage->inaccessible, sizeof(from->storage->inaccessible), format, args);
+    if (extraction->storage->inaccessible_reason[0] == '\0')
+        vsnprintf(extraction->storage->inaccessible_reason,
+                  sizeof(extraction->storage->inaccessible_reason), format, args);
     va_end(args);
 }
 
-static void copy(const struct extraction *from, const char *name, const char *value, char *field,
-                 size_t size_bytes)
+static void copy_value(const struct extraction *extraction, const char *name, const char *value,
+                       char *field, size_t size_bytes)
 {
     memset(field, 0, size_bytes); /* models are compared with memcmp() */
     if (strlen(value) < size_bytes)
         memcpy(field, value, strlen(value));
     else
-        set_inaccessible(from, "%s is longer than %zu characters", name, size_bytes - 1);
+        set_inaccessible(extraction, "%s is longer than %zu characters", name, size_bytes - 1);
 }
 
 /* The shortest digits that read back as `number`, with an exponent below 1e-4 and from 1e6. */
@@ -61,7 +62,7 @@ static void format_float(double number, char text[NUMBER_BYTES])
 }
 
 /* For numbers that do not fit int64_t: uint64_t, then double, else the text stays a string. */
-static const char *format_large(const char *text, char buffer[NUMBER_BYTES])
+static const char *format_large_number(const char *text, char buffer[NUMBER_BYTES])
 {
     char digits[NUMBER_BYTES] = "", *end;
     size_t length = 0;
@@ -70,35 +71,35 @@ static const char *format_large(const char *text, char buffer[NUMBER_BYTES])
         if (*c != '_')
             digits[length++] = *c;
     errno = 0;
-    const unsigned long long whole = strtoull(digits, &end, 0);
+    const unsigned long long integer = strtoull(digits, &end, 0);
     const double number = errno == 0 && *end == '\0' && isdigit((unsigned char)digits[0])
                               ? NAN
                               : strtod(digits, NULL);
     if (isinf(number))
         return text;
     if (isnan(number))
-        snprintf(buffer, NUMBER_BYTES, "%llu", whole);
+        snprintf(buffer, NUMBER_BYTES, "%llu", integer);
     else
         format_float(number, buffer);
     return buffer;
 }
 
 /* The drivers format the parsed value, so 010 becomes 8, 1.50 becomes 1.5 and yes becomes true. */
-static const char *format_scalar(const struct yaml_tree_node *node, const char *if_null,
+static const char *format_scalar(const struct yaml_tree_node *node, const char *null_text,
                                  char buffer[NUMBER_BYTES])
 {
     const struct yaml_value value = yaml_value_read(node->text, node->is_plain);
 
     switch (value.kind) {
     case YAML_VALUE_NULL:
-        return if_null;
+        return null_text;
     case YAML_VALUE_BOOL:
         return value.boolean ? "true" : "false";
     case YAML_VALUE_INTEGER:
         snprintf(buffer, NUMBER_BYTES, "%lld", (long long)value.integer);
         return buffer;
     case YAML_VALUE_FLOAT:
-        return format_large(node->text, buffer);
+        return format_large_number(node->text, buffer);
     case YAML_VALUE_STRING:
         break;
     }
@@ -106,157 +107,162 @@ static const char *format_scalar(const struct yaml_tree_node *node, const char *
 }
 
 /* `fallback` is for an option that is missing or null. */
-static void copy_option(const struct extraction *from, const char *name, const char *fallback,
+static void copy_option(const struct extraction *extraction, const char *name, const char *fallback,
                         char *field, size_t size_bytes)
 {
-    const struct yaml_tree_node *node = yaml_tree_find(from->options, name);
+    const struct yaml_tree_node *node = yaml_tree_find(extraction->options, name);
     char buffer[NUMBER_BYTES];
 
     if (node && node->kind != YAML_TREE_SCALAR)
-        set_inaccessible(from, "the storage option %s is a list or a mapping; put it in quotes",
-                         name);
+        set_inaccessible(extraction,
+                         "the storage option %s is a list or a mapping; put it in quotes", name);
     else
-        copy(from, name, node ? format_scalar(node, fallback, buffer) : fallback, field,
-             size_bytes);
+        copy_value(extraction, name, node ? format_scalar(node, fallback, buffer) : fallback, field,
+                   size_bytes);
 }
 
-static const char *find_variable(const struct extraction *from, const char *name)
+static const char *find_variable(const struct extraction *extraction, const char *name)
 {
     const size_t length = name ? strlen(name) : 0;
 
-    for (const char *const *entry = from->environment; name && entry && *entry; entry++)
+    for (const char *const *entry = extraction->environment; name && entry && *entry; entry++)
         if (strncmp(*entry, name, length) == 0 && (*entry)[length] == '=')
             return *entry + length + 1;
     return "";
 }
 
 /* `alias` applies if `name` is unset or empty; it may be NULL. */
-static void copy_variable(const struct extraction *from, const char *name, const char *alias,
+static void copy_variable(const struct extraction *extraction, const char *name, const char *alias,
                           char *field, size_t size_bytes)
 {
-    const char *value = find_variable(from, name);
+    const char *value = find_variable(extraction, name);
 
-    copy(from, name, *value ? value : find_variable(from, alias), field, size_bytes);
+    copy_value(extraction, name, *value ? value : find_variable(extraction, alias), field,
+               size_bytes);
 }
 
-#define COPY_OPTION(from, name, fallback, field)                                                   \
-    copy_option(from, name, fallback, field, sizeof(field))
-#define COPY_VARIABLE(from, name, alias, field)                                                    \
-    copy_variable(from, name, alias, field, sizeof(field))
+#define COPY_OPTION(extraction, name, fallback, field)                                             \
+    copy_option(extraction, name, fallback, field, sizeof(field))
+#define COPY_VARIABLE(extraction, name, alias, field)                                              \
+    copy_variable(extraction, name, alias, field, sizeof(field))
 
 /* Keys count only as a pair. A session token comes only with the pair in the environment. */
-static void extract_credentials(const struct extraction *from, struct s3_config *s3)
+static void extract_credentials(const struct extraction *extraction, struct s3_config *s3)
 {
-    COPY_OPTION(from, "accesskey", "", s3->access_key);
-    COPY_OPTION(from, "secretkey", "", s3->secret_key);
+    COPY_OPTION(extraction, "accesskey", "", s3->access_key);
+    COPY_OPTION(extraction, "secretkey", "", s3->secret_key);
     if (s3->access_key[0] && s3->secret_key[0])
         return;
-    COPY_VARIABLE(from, "AWS_ACCESS_KEY_ID", "AWS_ACCESS_KEY", s3->access_key);
-    COPY_VARIABLE(from, "AWS_SECRET_ACCESS_KEY", "AWS_SECRET_KEY", s3->secret_key);
-    COPY_VARIABLE(from, "AWS_SESSION_TOKEN", NULL, s3->session_token);
+    COPY_VARIABLE(extraction, "AWS_ACCESS_KEY_ID", "AWS_ACCESS_KEY", s3->access_key);
+    COPY_VARIABLE(extraction, "AWS_SECRET_ACCESS_KEY", "AWS_SECRET_KEY", s3->secret_key);
+    COPY_VARIABLE(extraction, "AWS_SESSION_TOKEN", NULL, s3->session_token);
     if (!s3->access_key[0] || !s3->secret_key[0])
-        set_inaccessible(from, "the registry has no keys in accesskey and secretkey or in "
-                               "AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY; regha cannot use an "
-                               "instance role, a web identity or a profile");
+        set_inaccessible(extraction,
+                         "the registry has no keys in accesskey and secretkey or in "
+                         "AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY; regha cannot use an "
+                         "instance role, a web identity or a profile");
 }
 
-static void extract_transport(const struct extraction *from, struct s3_config *s3)
+static void extract_transport(const struct extraction *extraction, struct s3_config *s3)
 {
-    s3->plain_http = !registry_option_bool(from->options, "secure", true);
-    s3->skip_verify = registry_option_bool(from->options, "skipverify", false);
-    COPY_VARIABLE(from, "AWS_CA_BUNDLE", "SSL_CERT_FILE", s3->ca_file);
-    if (!*find_variable(from, "AWS_CA_BUNDLE"))
-        COPY_VARIABLE(from, "SSL_CERT_DIR", NULL, s3->ca_directory);
-    if (from->is_version_3 && *find_variable(from, "AWS_SDK_GO_CLIENT_TLS_CERT"))
-        set_inaccessible(from, "regha does not support AWS_SDK_GO_CLIENT_TLS_CERT");
-    if (s3->skip_verify && !from->is_version_3)
+    s3->plain_http = !registry_option_bool(extraction->options, "secure", true);
+    s3->skip_verify = registry_option_bool(extraction->options, "skipverify", false);
+    COPY_VARIABLE(extraction, "AWS_CA_BUNDLE", "SSL_CERT_FILE", s3->ca_file);
+    if (!*find_variable(extraction, "AWS_CA_BUNDLE"))
+        COPY_VARIABLE(extraction, "SSL_CERT_DIR", NULL, s3->ca_directory);
+    if (extraction->is_version_3 && *find_variable(extraction, "AWS_SDK_GO_CLIENT_TLS_CERT"))
+        set_inaccessible(extraction, "regha does not support AWS_SDK_GO_CLIENT_TLS_CERT");
+    if (s3->skip_verify && !extraction->is_version_3)
         return; /* 2.8 then creates an HTTP transport without proxy support */
-    COPY_VARIABLE(from, "HTTP_PROXY", "http_proxy", s3->http_proxy);
-    COPY_VARIABLE(from, "HTTPS_PROXY", "https_proxy", s3->https_proxy);
-    COPY_VARIABLE(from, "NO_PROXY", "no_proxy", s3->no_proxy);
+    COPY_VARIABLE(extraction, "HTTP_PROXY", "http_proxy", s3->http_proxy);
+    COPY_VARIABLE(extraction, "HTTPS_PROXY", "https_proxy", s3->https_proxy);
+    COPY_VARIABLE(extraction, "NO_PROXY", "no_proxy", s3->no_proxy);
 }
 
-static bool is_enabled(const struct extraction *from, const char *option, const char *variable)
+static bool is_enabled(const struct extraction *extraction, const char *option,
+                       const char *variable)
 {
-    return registry_option_bool(from->options, option, false) ||
-           strcasecmp(find_variable(from, variable), "true") == 0;
+    return registry_option_bool(extraction->options, option, false) ||
+           strcasecmp(find_variable(extraction, variable), "true") == 0;
 }
 
-static void extract_addressing(const struct extraction *from, struct s3_config *s3)
+static void extract_addressing(const struct extraction *extraction, struct s3_config *s3)
 {
-    COPY_OPTION(from, "regionendpoint", "", s3->endpoint);
-    COPY_OPTION(from, "bucket", "", s3->bucket);
-    COPY_OPTION(from, "rootdirectory", "", s3->root_directory);
-    COPY_OPTION(from, "region", REGISTRY_STORAGE_NULL, s3->region);
+    COPY_OPTION(extraction, "regionendpoint", "", s3->endpoint);
+    COPY_OPTION(extraction, "bucket", "", s3->bucket);
+    COPY_OPTION(extraction, "rootdirectory", "", s3->root_directory);
+    COPY_OPTION(extraction, "region", REGISTRY_STORAGE_NULL, s3->region);
     if (s3->region[0] == '\0')
-        COPY_VARIABLE(from, "AWS_REGION", NULL, s3->region);
+        COPY_VARIABLE(extraction, "AWS_REGION", NULL, s3->region);
     if (s3->region[0] == '\0')
-        set_inaccessible(from, "the storage option region is empty");
-    if (!from->is_version_3) {
+        set_inaccessible(extraction, "the storage option region is empty");
+    if (!extraction->is_version_3) {
         s3->virtual_host = s3->endpoint[0] == '\0';
         return;
     }
-    s3->virtual_host = !is_enabled(from, "forcepathstyle", NULL);
-    s3->accelerate = is_enabled(from, "accelerate", NULL);
-    s3->dual_stack = is_enabled(from, "usedualstack", "AWS_USE_DUALSTACK_ENDPOINT");
-    s3->fips = is_enabled(from, "usefipsendpoint", "AWS_USE_FIPS_ENDPOINT");
+    s3->virtual_host = !is_enabled(extraction, "forcepathstyle", NULL);
+    s3->accelerate = is_enabled(extraction, "accelerate", NULL);
+    s3->dual_stack = is_enabled(extraction, "usedualstack", "AWS_USE_DUALSTACK_ENDPOINT");
+    s3->fips = is_enabled(extraction, "usefipsendpoint", "AWS_USE_FIPS_ENDPOINT");
 }
 
-static void extract_s3(const struct extraction *from, struct s3_config *s3)
+static void extract_s3(const struct extraction *extraction, struct s3_config *s3)
 {
-    extract_addressing(from, s3);
-    extract_transport(from, s3);
-    extract_credentials(from, s3);
-    s3->encrypt = registry_option_bool(from->options, "encrypt", false);
-    COPY_OPTION(from, "keyid", "", s3->kms_key_id);
-    COPY_OPTION(from, "objectacl", "private", s3->object_acl);
-    COPY_OPTION(from, "storageclass", "STANDARD", s3->storage_class);
+    extract_addressing(extraction, s3);
+    extract_transport(extraction, s3);
+    extract_credentials(extraction, s3);
+    s3->encrypt = registry_option_bool(extraction->options, "encrypt", false);
+    COPY_OPTION(extraction, "keyid", "", s3->kms_key_id);
+    COPY_OPTION(extraction, "objectacl", "private", s3->object_acl);
+    COPY_OPTION(extraction, "storageclass", "STANDARD", s3->storage_class);
     for (char *c = s3->storage_class; *c; c++)
         *c = (char)toupper((unsigned char)*c);
 }
 
-static void extract_directory(const struct extraction *from)
+static void extract_directory(const struct extraction *extraction)
 {
-    struct registry_storage *storage = from->storage;
-    const bool is_set = yaml_tree_find(from->options, "rootdirectory");
+    struct registry_storage *storage = extraction->storage;
+    const bool is_set = yaml_tree_find(extraction->options, "rootdirectory");
 
-    COPY_OPTION(from, "rootdirectory", is_set ? REGISTRY_STORAGE_NULL : "/var/lib/registry",
+    COPY_OPTION(extraction, "rootdirectory", is_set ? REGISTRY_STORAGE_NULL : "/var/lib/registry",
                 storage->directory);
     if (storage->directory[0] == '\0')
         storage->directory[0] = '/';
     if (storage->directory[0] != '/')
-        set_inaccessible(from, "storage.filesystem.rootdirectory is not an absolute path");
+        set_inaccessible(extraction, "storage.filesystem.rootdirectory is not an absolute path");
 }
 
-static void extract_redis(const struct extraction *from, struct registry_storage_redis *redis)
+static void extract_redis(const struct extraction *extraction, struct registry_storage_redis *redis)
 {
-    static const enum registry_meaning complications[] = {
+    static const enum registry_meaning unsupported_settings[] = {
         REGISTRY_MEANS_REDIS_MASTER, REGISTRY_MEANS_REDIS_CERTIFICATE, REGISTRY_MEANS_REDIS_KEY,
         REGISTRY_MEANS_REDIS_CA, REGISTRY_MEANS_REDIS_OLD_CA};
-    const struct registry_validator *reading = from->reading;
+    const struct registry_validator *validator = extraction->validator;
     const enum registry_meaning addresses =
-        from->is_version_3 ? REGISTRY_MEANS_REDIS_ADDRS : REGISTRY_MEANS_REDIS;
-    const char *database = registry_validator_text(reading, REGISTRY_MEANS_REDIS_DATABASE);
+        extraction->is_version_3 ? REGISTRY_MEANS_REDIS_ADDRS : REGISTRY_MEANS_REDIS;
+    const char *database = registry_validator_text(validator, REGISTRY_MEANS_REDIS_DATABASE);
     const struct {
-        enum registry_meaning means;
+        enum registry_meaning meaning;
         char *field;
         size_t size_bytes;
     } fields[] = {{addresses, redis->address, sizeof(redis->address)},
                   {REGISTRY_MEANS_REDIS_PASSWORD, redis->password, sizeof(redis->password)},
-                  {from->is_version_3 ? REGISTRY_MEANS_REDIS_USER : REGISTRY_MEANS_NOTHING,
+                  {extraction->is_version_3 ? REGISTRY_MEANS_REDIS_USER : REGISTRY_MEANS_NOTHING,
                    redis->user, sizeof(redis->user)}};
 
     for (size_t i = 0; i < ARRAY_SIZE(fields); i++)
-        copy(from, "a value in redis", registry_validator_text(reading, fields[i].means),
-             fields[i].field, fields[i].size_bytes);
+        copy_value(extraction, "a value in redis",
+                   registry_validator_text(validator, fields[i].meaning), fields[i].field,
+                   fields[i].size_bytes);
     snprintf(redis->database, sizeof(redis->database), "%lld",
              (long long)yaml_value_read(database, true).integer);
     redis->is_single_plain_server =
         redis->address[0] &&
-        !registry_validator_next(reading, addresses,
-                                 registry_validator_next(reading, addresses, NULL));
-    for (size_t i = 0; i < ARRAY_SIZE(complications); i++)
-        if (from->is_version_3 && *registry_validator_text(reading, complications[i]))
+        !registry_validator_next(validator, addresses,
+                                 registry_validator_next(validator, addresses, NULL));
+    for (size_t i = 0; i < ARRAY_SIZE(unsupported_settings); i++)
+        if (extraction->is_version_3 &&
+            *registry_validator_text(validator, unsupported_settings[i]))
             redis->is_single_plain_server = false;
 }
 
@@ -265,29 +271,30 @@ static bool is_s3(const char *driver)
     return strcmp(driver, "s3") == 0 || strcmp(driver, "s3aws") == 0;
 }
 
-static void extract(const struct registry_validator *reading, const char *const *environment,
-                    bool is_version_3, struct registry_storage *storage)
+static void extract_for_version(const struct registry_validator *validator,
+                                const char *const *environment, bool is_version_3,
+                                struct registry_storage *storage)
 {
-    struct extraction from = {reading, environment, NULL, is_version_3, storage};
-    const char *driver = registry_section_driver(reading, &from.options);
-    const struct yaml_tree_node *cache = registry_section_cache(reading);
+    struct extraction extraction = {validator, environment, NULL, is_version_3, storage};
+    const char *driver = registry_section_driver(validator, &extraction.options);
+    const struct yaml_tree_node *cache = registry_section_cache(validator);
 
     memset(storage, 0, sizeof(*storage));
-    storage->is_pull_through = *registry_validator_text(reading, REGISTRY_MEANS_REMOTE);
+    storage->is_pull_through = *registry_validator_text(validator, REGISTRY_MEANS_REMOTE);
     if (strcmp(driver, "filesystem") == 0) {
         storage->driver = REGISTRY_STORAGE_FILESYSTEM;
-        extract_directory(&from);
+        extract_directory(&extraction);
     } else if (is_s3(driver)) {
         storage->driver = REGISTRY_STORAGE_S3;
-        extract_s3(&from, &storage->s3);
+        extract_s3(&extraction, &storage->s3);
     } else {
-        set_inaccessible(&from, "the registry's storage is neither s3 nor filesystem");
+        set_inaccessible(&extraction, "the registry's storage is neither s3 nor filesystem");
     }
     if (cache && strcmp(cache->text, "inmemory") == 0)
         storage->cache = REGISTRY_STORAGE_CACHE_INMEMORY;
     if (cache && strcmp(cache->text, "redis") == 0) {
         storage->cache = REGISTRY_STORAGE_CACHE_REDIS;
-        extract_redis(&from, &storage->redis);
+        extract_redis(&extraction, &storage->redis);
     }
 }
 
@@ -306,27 +313,27 @@ static const char *find_difference(const struct registry_storage *v2,
 }
 
 /* 2.8 wraps its HTTP transport to set a user agent, and the SDK then cannot add a CA to it. */
-void registry_storage_validate(struct registry_validator *reading, const char *const *environment)
+void registry_storage_validate(struct registry_validator *validator, const char *const *environment)
 {
     static const struct yaml_tree_node origin = {.variable = "AWS_CA_BUNDLE"};
-    struct extraction from = {.environment = environment};
+    struct extraction extraction = {.environment = environment};
 
-    if (is_s3(registry_section_driver(reading, &from.options)) &&
-        *find_variable(&from, origin.variable))
-        registry_validator_reject(reading, REGISTRY_2, &origin,
+    if (is_s3(registry_section_driver(validator, &extraction.options)) &&
+        *find_variable(&extraction, origin.variable))
+        registry_validator_reject(validator, REGISTRY_2, &origin,
                                   "is not supported; use SSL_CERT_FILE");
 }
 
-void registry_storage_extract(const struct registry_validator *reading,
+void registry_storage_extract(const struct registry_validator *validator,
                               const char *const *environment, unsigned versions,
                               struct registry_storage *ret_storage)
 {
     struct registry_storage v3;
 
-    extract(reading, environment, versions == REGISTRY_3, ret_storage);
+    extract_for_version(validator, environment, versions == REGISTRY_3, ret_storage);
     if (versions != REGISTRY_ANY)
         return;
-    extract(reading, environment, true, &v3);
-    ret_storage->ambiguous = find_difference(ret_storage, &v3);
+    extract_for_version(validator, environment, true, &v3);
+    ret_storage->ambiguous_setting = find_difference(ret_storage, &v3);
     explicit_bzero(&v3, sizeof(v3));
 }

@@ -45,19 +45,20 @@ struct registry_storage {
     struct registry_storage_redis redis;
     bool is_pull_through;
     /* Why regha cannot access the storage although the registry may; empty if it can. */
-    char inaccessible[REGISTRY_STORAGE_REASON_BYTES];
+    char inaccessible_reason[REGISTRY_STORAGE_REASON_BYTES];
     /* The setting that depends on the unknown version; the model then follows 2.8. NULL: none. */
-    const char *ambiguous;
+    const char *ambiguous_setting;
 };
 
 /* Records in `reading` which versions do not start because of the AWS SDK's variables. */
-void registry_storage_validate(struct registry_validator *reading, const char *const *environment);
+void registry_storage_validate(struct registry_validator *validator,
+                               const char *const *environment);
 
 /*
  * Extracts the model from a validated configuration. `versions` is the set of versions that may run
  * it; `environment` is a NULL-terminated list of NAME=value, or NULL.
  */
-void registry_storage_extract(const struct registry_validator *reading,
+void registry_storage_extract(const struct registry_validator *validator,
                               const char *const *environment, unsigned versions,
                               struct registry_storage *ret_storage);
 

@@ -106,21 +106,23 @@ static void reject_value(struct registry_validator *validator, const struct regi
 }
 
 /* Discards the values extracted in this scope for the key and its members. */
-static void discard_found(struct registry_validator *validator, const struct registry_key *key)
+static void discard_extracted_values(struct registry_validator *validator,
+                                     const struct registry_key *key)
 {
-    size_t kept = validator->found_scope_start;
+    size_t kept_count = validator->found_scope_start;
 
-    for (size_t i = kept; i < validator->found_count && key->meaning; i++)
+    for (size_t i = kept_count; i < validator->found_count && key->meaning; i++)
         if (validator->found[i].meaning != key->meaning)
-            validator->found[kept++] = validator->found[i];
+            validator->found[kept_count++] = validator->found[i];
     if (key->meaning)
-        validator->found_count = kept;
+        validator->found_count = kept_count;
     for (const struct registry_key *member = key->members; member && member->name; member++)
-        discard_found(validator, member);
+        discard_extracted_values(validator, member);
 }
 
-static void record_found(struct registry_validator *validator, const struct registry_key *key,
-                         const struct yaml_tree_node *node)
+static void record_extracted_value(struct registry_validator *validator,
+                                   const struct registry_key *key,
+                                   const struct yaml_tree_node *node)
 {
     if (!key->meaning)
         return;
@@ -153,10 +155,10 @@ static bool is_choice(const char *choices, const char *text, bool is_exact)
 static bool validate_duration(struct registry_validator *validator,
                               const struct yaml_tree_node *node, const struct yaml_value *value)
 {
-    int64_t ns;
+    int64_t duration_ns;
 
     if (value->kind == YAML_VALUE_STRING)
-        return yaml_value_parse_duration(node->text, &ns);
+        return yaml_value_parse_duration(node->text, &duration_ns);
     if (value->kind != YAML_VALUE_BOOL && value->integer > 0 && value->integer < NS_PER_MS)
         registry_validator_warn(
             validator, node, "%s: is %.16s, which the registry takes for nanoseconds: write %.16ss",
@@ -212,7 +214,7 @@ static void visit_scalar(struct registry_validator *validator, const struct regi
     else if (expected)
         reject_value(validator, key, node, expected);
     else
-        record_found(validator, key, node);
+        record_extracted_value(validator, key, node);
 }
 
 static void visit_value(struct registry_validator *validator, const struct registry_key *key,
@@ -254,7 +256,7 @@ static void visit_pair(void *owner, const struct yaml_tree_item *item)
              length > 0 ? "." : "", item->name->text);
     /* A repeated key replaces the earlier value, but repeated groups are merged. */
     if (!scope->key && (key->kind != REGISTRY_GROUP || item->value->kind == YAML_TREE_SCALAR))
-        discard_found(validator, key);
+        discard_extracted_values(validator, key);
     visit_value(validator, key, item->value);
     validator->path[length] = '\0';
 }
@@ -270,7 +272,7 @@ static void visit_map(struct registry_validator *validator, const struct registr
     value.meaning = REGISTRY_MEANS_NOTHING;
     if (key->kind != REGISTRY_GROUP)
         scope.key = &value;
-    record_found(validator, key, node);
+    record_extracted_value(validator, key, node);
     if (key->kind != REGISTRY_OPTIONS)
         yaml_tree_for_each(node, visit_pair, &scope);
 }
@@ -285,7 +287,7 @@ static void visit_value(struct registry_validator *validator, const struct regis
     if (node->kind == YAML_TREE_SCALAR)
         visit_scalar(validator, key, node);
     else if (key->kind == REGISTRY_SECTION)
-        record_found(validator, key, node);
+        record_extracted_value(validator, key, node);
     else if (node->kind == YAML_TREE_LIST && is_list)
         visit_list(validator, key, node);
     else if (node->kind == YAML_TREE_MAP && is_map)

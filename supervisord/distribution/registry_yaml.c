@@ -169,7 +169,7 @@ static void extract_addr(struct extractor *extractor)
 }
 
 /* Port 0 is allowed: the debug server then uses a free port, which conflicts with nothing. */
-static void extract_debug(struct extractor *extractor)
+static void extract_debug_addr(struct extractor *extractor)
 {
     const struct yaml_tree_node *node = find_value(extractor, REGISTRY_MEANS_DEBUG);
     struct registry_facts *facts = &extractor->facts;
@@ -203,21 +203,21 @@ static void extract_prefix(struct extractor *extractor)
         prefix[strlen(prefix) - 1] = '\0';
 }
 
-static void extract_drain(struct extractor *extractor)
+static void extract_drain_timeout(struct extractor *extractor)
 {
     const struct yaml_tree_node *node = find_value(extractor, REGISTRY_MEANS_DRAIN);
-    int64_t ns = 0;
+    int64_t timeout_ns = 0;
 
     if (!node)
         return;
     const struct yaml_value value = yaml_value_read(node->text, node->is_plain);
     if (value.kind != YAML_VALUE_STRING)
-        ns = value.integer;
+        timeout_ns = value.integer;
     /* An invalid duration has already been rejected. */
     else
-        (void)yaml_value_parse_duration(node->text, &ns);
+        (void)yaml_value_parse_duration(node->text, &timeout_ns);
     /* A bare number means nanoseconds; treat less than 1 ms as unset. */
-    extractor->facts.drain_ns = ns >= NS_PER_MS ? ns : 0;
+    extractor->facts.drain_ns = timeout_ns >= NS_PER_MS ? timeout_ns : 0;
 }
 
 /* Let's Encrypt issues certificates for names, not for addresses. */
@@ -263,10 +263,10 @@ static void extract_host(struct extractor *extractor)
 
     if (!node)
         return;
-    const size_t first = strcspn(node->text, ":/");
-    const bool has_scheme =
-        node->text[first] == ':' && first > 0 && !(node->text[0] >= '0' && node->text[0] <= '9');
-    if (node->text[first] == ':' && !has_scheme)
+    const size_t delimiter_offset = strcspn(node->text, ":/");
+    const bool has_scheme = node->text[delimiter_offset] == ':' && delimiter_offset > 0 &&
+                            !(node->text[0] >= '0' && node->text[0] <= '9');
+    if (node->text[delimiter_offset] == ':' && !has_scheme)
         reject(extractor, node, "http.host: must be a URL as in \"https://registry.example:5000\"");
     else if (!strstr(node->text, "://"))
         registry_validator_warn(&extractor->validator, node,
@@ -283,29 +283,29 @@ static void extract_host(struct extractor *extractor)
 static void extract_http(struct extractor *extractor)
 {
     extract_addr(extractor);
-    extract_debug(extractor);
+    extract_debug_addr(extractor);
     extract_prefix(extractor);
-    extract_drain(extractor);
+    extract_drain_timeout(extractor);
     extract_host(extractor);
     extract_tls(extractor);
     extractor->facts.has_secret = find_value(extractor, REGISTRY_MEANS_SECRET);
 }
 
 /* take_text() for the value that the driver makes of `option`. */
-static void extract_option(struct extractor *work, const char *option, const char *value,
+static void extract_option(struct extractor *extractor, const char *option, const char *value,
                            char *field, size_t size_bytes)
 {
     const struct yaml_tree_node *options;
     char path[REGISTRY_VALIDATOR_PATH_BYTES];
 
     snprintf(path, sizeof(path), "storage.%s.%s",
-             registry_section_driver(&work->validator, &options), option);
+             registry_section_driver(&extractor->validator, &options), option);
     const struct yaml_tree_node *node = yaml_tree_find(options, option);
     if (!node)
         return;
-    struct yaml_tree_node formatted = *node;
-    formatted.text = value;
-    copy_value(work, &formatted, path, field, size_bytes);
+    struct yaml_tree_node formatted_node = *node;
+    formatted_node.text = value;
+    copy_value(extractor, &formatted_node, path, field, size_bytes);
 }
 
 static bool is_behind_proxy(const char *endpoint, const struct s3_config *s3)
@@ -320,19 +320,19 @@ static bool is_behind_proxy(const char *endpoint, const struct s3_config *s3)
     return proxy[0] && !proxy_is_bypassed(s3->no_proxy, url.host, port);
 }
 
-static void extract_s3(struct extractor *work, const struct s3_config *s3)
+static void extract_s3(struct extractor *extractor, const struct s3_config *s3)
 {
-    struct registry_facts *facts = &work->facts;
-    char bare[REGISTRY_PATH_BYTES - sizeof("https://")] = "";
+    struct registry_facts *facts = &extractor->facts;
+    char endpoint[REGISTRY_PATH_BYTES - sizeof("https://")] = "";
 
-    extract_option(work, "regionendpoint", s3->endpoint, bare, sizeof(bare));
-    while (*bare && bare[strlen(bare) - 1] == '/')
-        bare[strlen(bare) - 1] = '\0';
+    extract_option(extractor, "regionendpoint", s3->endpoint, endpoint, sizeof(endpoint));
+    while (*endpoint && endpoint[strlen(endpoint) - 1] == '/')
+        endpoint[strlen(endpoint) - 1] = '\0';
     const char *scheme = s3->plain_http ? "http://" : "https://";
     snprintf(facts->s3_url, sizeof(facts->s3_url), "%s%s",
-             strstr(bare, "://") || !*bare ? "" : scheme, bare);
+             strstr(endpoint, "://") || !*endpoint ? "" : scheme, endpoint);
     facts->endpoint_has_proxy = is_behind_proxy(facts->s3_url, s3);
-    extract_option(work, "bucket", s3->bucket, facts->bucket, sizeof(facts->bucket));
+    extract_option(extractor, "bucket", s3->bucket, facts->bucket, sizeof(facts->bucket));
     memcpy(facts->region, s3->region, sizeof(facts->region));
     memcpy(facts->root, s3->root_directory, sizeof(facts->root));
     memcpy(facts->ca_file, s3->ca_file, sizeof(facts->ca_file));
@@ -365,7 +365,7 @@ static void extract_storage(struct extractor *extractor)
                          REGISTRY_ENDPOINT_STORE);
     if (strcmp(driver, "gcs") == 0)
         add_file(extractor, yaml_tree_find(options, "keyfile"), "storage.gcs.keyfile");
-    facts->is_accessible = extractor->storage.inaccessible[0] == '\0';
+    facts->is_accessible = extractor->storage.inaccessible_reason[0] == '\0';
     facts->has_inmemory_cache = extractor->storage.cache == REGISTRY_STORAGE_CACHE_INMEMORY;
     memcpy(facts->root, extractor->storage.directory, sizeof(facts->root));
     if (extractor->storage.driver == REGISTRY_STORAGE_S3)
@@ -500,37 +500,37 @@ static int finish_extraction(struct extractor *extractor, struct err *err)
  * alone, because all releases must compute the same digest, and because the captured environment
  * includes the variable that regha derives from the redirect.
  */
-static void extract_bundle_inputs(struct extractor *work, struct extractor *file,
+static void extract_bundle_inputs(struct extractor *extractor, struct extractor *file_extractor,
                                   const struct yaml_tree_node *file_root)
 {
-    struct registry_facts *facts = &work->facts;
+    struct registry_facts *facts = &extractor->facts;
     const struct yaml_tree_node *options;
 
-    registry_validator_run(&file->validator, file_root);
-    extract_all(file);
-    (void)registry_section_driver(&work->validator, &options);
+    registry_validator_run(&file_extractor->validator, file_root);
+    extract_all(file_extractor);
+    (void)registry_section_driver(&extractor->validator, &options);
     const struct yaml_tree_node *endpoint = yaml_tree_find(options, "regionendpoint");
     if (endpoint && registry_endpoint_is_loopback(facts->redirect.host) &&
-        !registry_endpoint_is_loopback(file->facts.redirect.host))
-        registry_validator_warn(&work->validator, endpoint,
+        !registry_endpoint_is_loopback(file_extractor->facts.redirect.host))
+        registry_validator_warn(&extractor->validator, endpoint,
                                 "clients cannot follow redirects to %s: set "
                                 "REGISTRY_STORAGE_REDIRECT_DISABLE=true",
                                 facts->redirect.host);
-    facts->files_bytes = file->facts.files_bytes;
-    memcpy(facts->files, file->facts.files, sizeof(facts->files));
-    memcpy(&facts->redirect, &file->facts.redirect, sizeof(facts->redirect));
-    facts->redirect_is_explicit = file->facts.redirect_is_explicit;
-    facts->has_redirect_endpoint = file->facts.has_redirect_endpoint;
+    facts->files_bytes = file_extractor->facts.files_bytes;
+    memcpy(facts->files, file_extractor->facts.files, sizeof(facts->files));
+    memcpy(&facts->redirect, &file_extractor->facts.redirect, sizeof(facts->redirect));
+    facts->redirect_is_explicit = file_extractor->facts.redirect_is_explicit;
+    facts->has_redirect_endpoint = file_extractor->facts.has_redirect_endpoint;
 }
 
 /* `work` has two zeroed elements; the second is for the file without environment. */
-static int resolve(const struct registry_source *source, bool wants_facts, struct arena *arena,
-                   struct extractor work[2], struct err *err)
+static int parse_and_extract(const struct registry_source *source, bool needs_facts,
+                             struct arena *arena, struct extractor extractors[2], struct err *err)
 {
     const unsigned versions = source->release == 2   ? REGISTRY_2
                               : source->release == 3 ? REGISTRY_3
                                                      : REGISTRY_ANY;
-    struct registry_validator *reading = &work->validator;
+    struct registry_validator *validator = &extractors->validator;
     const struct yaml_tree_node *file_root = NULL;
     int r = yaml_tree_read(source->yaml, source->yaml_bytes, arena, &file_root, err);
     const struct yaml_tree_node *root = file_root;
@@ -539,21 +539,22 @@ static int resolve(const struct registry_source *source, bool wants_facts, struc
         r = registry_overlay_apply(&root, source->environment, versions, arena, err);
     if (r < 0)
         return r;
-    registry_validator_run(reading, root);
-    if (reading->rejected_by != REGISTRY_ANY)
-        registry_section_validate(reading);
-    registry_storage_validate(reading, source->environment);
-    const unsigned accepting = versions & ~reading->rejected_by;
-    if (reading->rejected_by == REGISTRY_ANY || (!wants_facts && accepting == 0))
-        return err_set(err, EINVAL, "%s", reading->first_errors[versions == REGISTRY_3]);
-    registry_storage_extract(reading, source->environment, accepting ? accepting : versions,
-                             &work->storage);
-    if (!wants_facts)
+    registry_validator_run(validator, root);
+    if (validator->rejected_by != REGISTRY_ANY)
+        registry_section_validate(validator);
+    registry_storage_validate(validator, source->environment);
+    const unsigned accepting_versions = versions & ~validator->rejected_by;
+    if (validator->rejected_by == REGISTRY_ANY || (!needs_facts && accepting_versions == 0))
+        return err_set(err, EINVAL, "%s", validator->first_errors[versions == REGISTRY_3]);
+    registry_storage_extract(validator, source->environment,
+                             accepting_versions ? accepting_versions : versions,
+                             &extractors->storage);
+    if (!needs_facts)
         return 0;
-    extract_all(work);
+    extract_all(extractors);
     if (root != file_root)
-        extract_bundle_inputs(work, &work[1], file_root);
-    return finish_extraction(work, err);
+        extract_bundle_inputs(extractors, &extractors[1], file_root);
+    return finish_extraction(extractors, err);
 }
 
 int registry_yaml_resolve(const struct registry_source *source, struct registry_facts *ret_facts,
@@ -565,17 +566,17 @@ int registry_yaml_resolve(const struct registry_source *source, struct registry_
         return err_set(err, EINVAL, "has %zu bytes, must have at most %zu", source->yaml_bytes,
                        REGISTRY_YAML_BYTES_MAX);
     struct arena *arena = arena_new();
-    struct extractor *work = arena ? arena_allocate(arena, 2, sizeof(*work)) : NULL;
-    const int r =
-        work ? resolve(source, ret_facts, arena, work, err) : err_set(err, ENOMEM, "no memory");
+    struct extractor *extractors = arena ? arena_allocate(arena, 2, sizeof(*extractors)) : NULL;
+    const int r = extractors ? parse_and_extract(source, ret_facts, arena, extractors, err)
+                             : err_set(err, ENOMEM, "no memory");
 
     /* memcpy() includes the zeroed padding, because callers compare the results with memcmp(). */
-    if (work && r == 0 && ret_facts)
-        memcpy(ret_facts, &work->facts, sizeof(*ret_facts));
-    if (work && r == 0 && ret_storage)
-        memcpy(ret_storage, &work->storage, sizeof(*ret_storage));
-    if (work)
-        explicit_bzero(&work->storage, sizeof(work->storage));
+    if (extractors && r == 0 && ret_facts)
+        memcpy(ret_facts, &extractors->facts, sizeof(*ret_facts));
+    if (extractors && r == 0 && ret_storage)
+        memcpy(ret_storage, &extractors->storage, sizeof(*ret_storage));
+    if (extractors)
+        explicit_bzero(&extractors->storage, sizeof(extractors->storage));
     arena_free(arena);
     return r;
 }

@@ -10,7 +10,7 @@
 
 #include "base/macro.h"
 
-#define SHOWN_BYTES 64
+#define PROBLEM_TEXT_BYTES_MAX 64
 
 /* A list or map that is still being parsed. */
 struct level {
@@ -30,7 +30,7 @@ struct builder {
     struct err *err;
     const char *variable;
     unsigned line;
-    size_t values;
+    size_t value_count;
     size_t depth;
     struct level levels[YAML_TREE_DEPTH_MAX];
     /* Newest first, so that an anchor shadows older ones of the same name. */
@@ -116,7 +116,7 @@ static int new_node(struct builder *builder, enum yaml_tree_kind kind,
 
     if (!node)
         return fail_out_of_memory(builder);
-    if (++builder->values > YAML_TREE_VALUES_MAX)
+    if (++builder->value_count > YAML_TREE_VALUES_MAX)
         return fail_at_line(builder, "has more than %d values", YAML_TREE_VALUES_MAX);
     *node = (struct yaml_tree_node){
         .kind = kind, .line = builder->line, .variable = builder->variable, .text = ""};
@@ -204,18 +204,18 @@ static int open_level(struct builder *builder, enum yaml_tree_kind kind, const y
 static int close_level(struct builder *builder)
 {
     struct yaml_tree_node *node = builder->levels[--builder->depth].node;
-    unsigned depth = 0, values = 1;
+    unsigned depth = 0, value_count = 1;
 
     for (const struct yaml_tree_item *item = node->first; item; item = item->next) {
         if (item->is_merge && !is_mergeable(item->value))
             return fail_at_line(builder, "<<: must be a mapping or a list of mappings");
         depth = MAX(item->value->depth, depth);
-        values += item->value->value_count + (item->name != NULL);
-        if (values > YAML_TREE_VALUES_MAX)
+        value_count += item->value->value_count + (item->name != NULL);
+        if (value_count > YAML_TREE_VALUES_MAX)
             return fail_at_line(builder, "has more than %d values", YAML_TREE_VALUES_MAX);
     }
     node->depth = depth + 1;
-    node->value_count = values;
+    node->value_count = value_count;
     if (node->depth > YAML_TREE_DEPTH_MAX)
         return fail_at_line(builder, "is nested deeper than %d", YAML_TREE_DEPTH_MAX);
     return 0;
@@ -247,7 +247,7 @@ static int handle_event(struct builder *builder, const yaml_event_t *event)
 }
 
 /* For an invalid byte, libyaml reports the offset but not the line. */
-static unsigned line_of(const yaml_parser_t *parser, const char *bytes, size_t length_bytes)
+static unsigned find_error_line(const yaml_parser_t *parser, const char *bytes, size_t length_bytes)
 {
     unsigned line = 1;
 
@@ -261,7 +261,7 @@ static unsigned line_of(const yaml_parser_t *parser, const char *bytes, size_t l
 /* Reports only libyaml's own message, never the file's content, which may contain secrets. */
 static int fail_syntax(struct builder *builder, const yaml_parser_t *parser)
 {
-    return fail_at_line(builder, "is no YAML: %.*s%s", SHOWN_BYTES,
+    return fail_at_line(builder, "is no YAML: %.*s%s", PROBLEM_TEXT_BYTES_MAX,
                         parser->problem ? parser->problem : "cannot be parsed",
                         parser->error == YAML_READER_ERROR ? "; save the file as UTF-8" : "");
 }
@@ -275,7 +275,7 @@ static int read_events(struct builder *builder, yaml_parser_t *parser, const cha
     while (has_more && result == 0) {
         yaml_event_t event;
         if (!yaml_parser_parse(parser, &event)) {
-            builder->line = line_of(parser, bytes, length_bytes);
+            builder->line = find_error_line(parser, bytes, length_bytes);
             return fail_syntax(builder, parser);
         }
         result = handle_event(builder, &event);
@@ -285,8 +285,8 @@ static int read_events(struct builder *builder, yaml_parser_t *parser, const cha
     return result;
 }
 
-static int build(struct builder *builder, const char *bytes, size_t length_bytes,
-                 const struct yaml_tree_node **ret_root)
+static int build_tree(struct builder *builder, const char *bytes, size_t length_bytes,
+                      const struct yaml_tree_node **ret_root)
 {
     yaml_parser_t parser;
 
@@ -305,7 +305,7 @@ int yaml_tree_read(const char *bytes, size_t length_bytes, struct arena *arena,
 {
     struct builder builder = {.arena = arena, .err = err, .line = 1};
 
-    return build(&builder, bytes, length_bytes, ret_root);
+    return build_tree(&builder, bytes, length_bytes, ret_root);
 }
 
 int yaml_tree_read_variable(const char *name, const char *value, struct arena *arena,
@@ -314,17 +314,17 @@ int yaml_tree_read_variable(const char *name, const char *value, struct arena *a
     struct err unused; /* the message can quote a part of the value, which may be a secret */
     struct builder builder = {.arena = arena, .err = &unused, .variable = name, .line = 1};
 
-    return build(&builder, value, strlen(value), ret_root);
+    return build_tree(&builder, value, strlen(value), ret_root);
 }
 
 /* In a list of merged maps the first one takes precedence, so it is visited last. */
-static void visit_merged(const struct yaml_tree_node *from,
+static void visit_merged(const struct yaml_tree_node *merge_value,
                          void (*visit)(void *owner, const struct yaml_tree_item *item), void *owner)
 {
-    if (from->kind == YAML_TREE_MAP)
-        yaml_tree_for_each(from, visit, owner);
-    for (const struct yaml_tree_item *item = from->last; item && from->kind == YAML_TREE_LIST;
-         item = item->previous)
+    if (merge_value->kind == YAML_TREE_MAP)
+        yaml_tree_for_each(merge_value, visit, owner);
+    for (const struct yaml_tree_item *item = merge_value->last;
+         item && merge_value->kind == YAML_TREE_LIST; item = item->previous)
         yaml_tree_for_each(item->value, visit, owner);
 }
 

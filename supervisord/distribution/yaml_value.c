@@ -18,7 +18,7 @@ static bool is_one_of(const char *text, const char *const *names)
 }
 
 /* Returns the digit's value from 0 to 35, or 99 if it is not a digit in any base. */
-static unsigned digit_of(char byte)
+static unsigned digit_value(char byte)
 {
     if (byte >= '0' && byte <= '9')
         return (unsigned)(byte - '0');
@@ -50,7 +50,7 @@ static bool parse_integer(const char *text, int64_t *ret_integer)
     if (*text == '\0')
         return false;
     for (; *text; text++) {
-        const unsigned digit = digit_of(*text);
+        const unsigned digit = digit_value(*text);
         if (digit >= base || __builtin_mul_overflow(integer, (int64_t)base, &integer) ||
             __builtin_add_overflow(integer, (int64_t)digit, &integer))
             return false;
@@ -118,17 +118,17 @@ static bool parse_float(const char *text, int64_t *ret_integer)
 static struct yaml_value parse_number(const char *text)
 {
     struct yaml_value value = {.kind = YAML_VALUE_STRING};
-    char stripped[NUMBER_BYTES] = "";
+    char digits[NUMBER_BYTES] = "";
     size_t length = 0;
 
-    for (; *text && length < sizeof(stripped) - 1; text++)
+    for (; *text && length < sizeof(digits) - 1; text++)
         if (*text != '_')
-            stripped[length++] = *text;
+            digits[length++] = *text;
     if (*text)
         return value;
-    if (parse_integer(stripped, &value.integer)) {
+    if (parse_integer(digits, &value.integer)) {
         value.kind = YAML_VALUE_INTEGER;
-    } else if (parse_float(stripped, &value.integer)) {
+    } else if (parse_float(digits, &value.integer)) {
         value.kind = YAML_VALUE_FLOAT;
     }
     return value;

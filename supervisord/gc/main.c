@@ -32,13 +32,13 @@ static int check_storage(const struct registry_storage *storage, struct err *err
     if (storage->is_pull_through)
         return err_set(err, ENOTSUP,
                        "the registry is a pull-through cache, which removes its blobs itself");
-    if (storage->inaccessible[0] != '\0')
-        return err_set(err, ENOTSUP, "%s", storage->inaccessible);
-    if (storage->ambiguous)
+    if (storage->inaccessible_reason[0] != '\0')
+        return err_set(err, ENOTSUP, "%s", storage->inaccessible_reason);
+    if (storage->ambiguous_setting)
         return err_set(err, ENOTSUP,
                        "%s has different effects in Distribution 2.8 and 3, and the version of the "
                        "registry's program is unknown; see regha-gc(8)",
-                       storage->ambiguous);
+                       storage->ambiguous_setting);
     if (storage->cache == REGISTRY_STORAGE_CACHE_REDIS && !storage->redis.is_single_plain_server)
         return err_set(err, ENOTSUP,
                        "the registry's cache can be cleared only in one Redis server without TLS");
@@ -61,7 +61,7 @@ static int read_config(int argc, char **argv, struct registry_storage *ret_stora
         return err_set(err, -r, "%.160s %.80s", argv[2], why.text);
     const struct registry_source source = {file.bytes, file.length_bytes,
                                            (const char *const *)environ,
-                                           program ? registry_release_of(program) : 0};
+                                           program ? registry_release_detect(program) : 0};
     r = registry_yaml_resolve(&source, NULL, ret_storage, &why);
     file_free(&file);
     if (r < 0)

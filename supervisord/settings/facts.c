@@ -98,7 +98,7 @@ static bool describe_program(const struct bundle *bundle, struct arena *arena,
         environment[count++] = variable;
     }
     source->environment = environment;
-    source->release = program ? registry_release_of(program) : 0;
+    source->release = program ? registry_release_detect(program) : 0;
     return environment;
 }
 

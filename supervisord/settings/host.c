@@ -126,7 +126,7 @@ static int resolve_with_environment(const struct registry_params *params, const 
     struct registry_environment environment;
     const struct registry_source source = {config->bytes, config->length_bytes,
                                            environment.variables,
-                                           registry_release_of(params->argv)};
+                                           registry_release_detect(params->argv)};
     struct err why;
     const int composed = registry_environment_file_compose(REGISTRY_PARAMS_ENVIRONMENT(params),
                                                            lines, &environment, &why);
@@ -300,7 +300,7 @@ static int check_file_as_user(void *owner, const char *user, const char *path,
 static int find_release(void *owner, const char *path)
 {
     (void)owner;
-    return registry_release_of(path);
+    return registry_release_detect(path);
 }
 
 static bool has_permission(const struct stat *status, const struct passwd *user, mode_t permission)

@@ -38,10 +38,10 @@ static void check_storage(const struct registry_storage *storage)
 {
     const struct s3_config *s3 = &storage->s3;
 
-    assert(IS_TERMINATED(storage->directory) && IS_TERMINATED(storage->inaccessible));
+    assert(IS_TERMINATED(storage->directory) && IS_TERMINATED(storage->inaccessible_reason));
     assert(IS_TERMINATED(s3->bucket) && IS_TERMINATED(s3->root_directory) &&
            IS_TERMINATED(s3->session_token));
-    if (storage->inaccessible[0] != '\0')
+    if (storage->inaccessible_reason[0] != '\0')
         return;
     if (storage->driver == REGISTRY_STORAGE_S3)
         assert(s3->bucket[0] && s3->region[0] && s3->access_key[0] && s3->secret_key[0]);

@@ -47,7 +47,7 @@ static void facts_include_the_environment(void **unused)
     assert_string_equal(facts.s3_url, "http://store:9000");
     assert_true(facts.has_inmemory_cache && facts.is_proxy && storage.is_pull_through);
     assert_false(facts.is_accessible);
-    assert_non_null(strstr(storage.inaccessible, "instance role"));
+    assert_non_null(strstr(storage.inaccessible_reason, "instance role"));
 }
 
 static void errors_name_the_variable_but_not_the_value(void **unused)
@@ -81,17 +81,17 @@ static void unknown_version_is_reported_only_if_it_matters(void **unused)
 {
     (void)unused;
     resolve(S3(NAMED), NULL, 0);
-    assert_true(!storage.ambiguous && !storage.s3.virtual_host);
+    assert_true(!storage.ambiguous_setting && !storage.s3.virtual_host);
     resolve(S3(NAMED), NULL, 3);
-    assert_true(!storage.ambiguous && storage.s3.virtual_host);
+    assert_true(!storage.ambiguous_setting && storage.s3.virtual_host);
     resolve(S3(NAMED), NULL, 2);
-    assert_true(!storage.ambiguous && !storage.s3.virtual_host);
+    assert_true(!storage.ambiguous_setting && !storage.s3.virtual_host);
     resolve(S3(NAMED "forcepathstyle: true"), NULL, 0);
-    assert_null(storage.ambiguous);
+    assert_null(storage.ambiguous_setting);
     resolve(S3("regionendpoint: 'http://192.0.2.1'"), NULL, 0);
-    assert_true(!storage.ambiguous && !storage.s3.virtual_host);
+    assert_true(!storage.ambiguous_setting && !storage.s3.virtual_host);
     resolve(S3("skipverify: true"), ENV("https_proxy=proxy:3128"), 0);
-    assert_non_null(strstr(storage.ambiguous, "skipverify"));
+    assert_non_null(strstr(storage.ambiguous_setting, "skipverify"));
 }
 
 static void redis_includes_the_environment(void **unused)
@@ -102,7 +102,7 @@ static void redis_includes_the_environment(void **unused)
 
     (void)unused;
     resolve(yaml, NULL, 0);
-    assert_string_equal(storage.ambiguous, "the redis section");
+    assert_string_equal(storage.ambiguous_setting, "the redis section");
     resolve(yaml, ENV("REGISTRY_REDIS_DB=010", "REGISTRY_REDIS_addr=ignored:1"), 2);
     assert_string_equal(storage.redis.address, "old:1");
     assert_string_equal(storage.redis.password, "p");
@@ -124,7 +124,7 @@ static void directory_follows_the_driver(void **unused)
     resolve(HEAD "storage: filesystem\n", ENV("REGISTRY_STORAGE_FILESYSTEM_ROOTDIRECTORY=''"), 0);
     assert_string_equal(storage.directory, "/");
     resolve(HEAD "storage: filesystem\n", ENV("REGISTRY_STORAGE_FILESYSTEM_ROOTDIRECTORY="), 0);
-    assert_non_null(strstr(storage.inaccessible, "absolute path"));
+    assert_non_null(strstr(storage.inaccessible_reason, "absolute path"));
 }
 
 static void proxy_use_follows_no_proxy(void **unused)
