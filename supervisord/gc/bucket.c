@@ -12,151 +12,151 @@
 #include "base/macro.h"
 #include "supervisord/gc/lock.h"
 
-#define LANES      8 /* concurrent requests */
-#define POLL_MS    100
-#define UNLOCK_NS  (2 * NS_PER_S)
-#define OWN_FILES  "regha/gc-"
-#define MARKERS    OWN_FILES "markers/"
-#define PEEK_RANGE "Range: bytes=0-63"
+#define REQUEST_SLOTS     8 /* concurrent requests */
+#define POLL_MS           100
+#define UNLOCK_TIMEOUT_NS (2 * NS_PER_S)
+#define OWN_KEY_PREFIX    "regha/gc-"
+#define MARKER_KEY_PREFIX OWN_KEY_PREFIX "markers/"
+#define PEEK_RANGE_HEADER "Range: bytes=0-63"
 
 _Static_assert(GC_STORE_PEEK_BYTES == 64, "PEEK_RANGE must match");
 
-struct product {
+struct s3_product {
     const char *server; /* the Server header, up to a slash or a space */
-    bool is_consistent, may_hide;
+    bool has_consistent_listings, may_hide_directories;
 };
 
 /* MinIO is first. The last row stands for all other stores. */
-static const struct product products[] = {
-    {"MinIO", .is_consistent = true, .may_hide = true},
-    {"Silo", .is_consistent = true, .may_hide = true},
-    {"AmazonS3", .is_consistent = true, .may_hide = false},
-    {NULL, .is_consistent = false, .may_hide = true},
+static const struct s3_product s3_products[] = {
+    {"MinIO", .has_consistent_listings = true, .may_hide_directories = true},
+    {"Silo", .has_consistent_listings = true, .may_hide_directories = true},
+    {"AmazonS3", .has_consistent_listings = true, .may_hide_directories = false},
+    {NULL, .has_consistent_listings = false, .may_hide_directories = true},
 };
 
-struct lane {
+struct slot {
     struct bucket *bucket;
     struct gc_http http;
     struct gc_store_request *request; /* NULL: the lane is free */
     struct gc_page_cursor cursor;
     bool has_entries; /* the listing has shown something below its directory */
-    int tries;
+    int attempt_count;
 };
 
 struct bucket {
     struct gc_store store; /* first, so that the two have the same address */
-    const struct product *product;
+    const struct s3_product *product;
     char prefix[GC_KEY_BYTES];
     bool may_have_versions; /* versioning is enabled, suspended or unknown */
     CURLM *multi;
     const struct gc_store_handlers *handlers;
-    struct lane lanes[LANES];
-    struct gc_http single,
-        cleaner; /* for blocking requests; the second deletes what the first lists */
+    struct slot slots[REQUEST_SLOTS];
+    struct gc_http blocking_http,
+        cleanup_http; /* for blocking requests; the second deletes what the first lists */
     struct gc_lock lock;
 };
 
 /* Makes the key relative to the store's prefix. Returns false if it is outside `requested`. */
 static bool strip_prefix(const struct bucket *bucket, struct gc_store_entry *entry,
-                         const char *requested)
+                         const char *requested_prefix)
 {
     if (strncmp(entry->key, bucket->prefix, strlen(bucket->prefix)) != 0)
         return false;
     entry->key += strlen(bucket->prefix);
-    return strncmp(entry->key, requested, strlen(requested)) == 0;
+    return strncmp(entry->key, requested_prefix, strlen(requested_prefix)) == 0;
 }
 
-static int incomplete_listing(const struct bucket *bucket, const char *key)
+static int fail_incomplete_listing(const struct bucket *bucket, const char *key)
 {
     return err_set(bucket->store.err, EBADMSG, "the listing of %.160s is incomplete", key);
 }
 
 /* Queued requests. */
 
-static enum gc_http_listing listing_of(const struct lane *lane)
+static enum gc_http_listing get_listing_kind(const struct slot *slot)
 {
-    const enum gc_store_verb verb = lane->request->verb;
+    const enum gc_store_verb verb = slot->request->verb;
 
     if (verb == GC_STORE_LIST_VERSIONS ||
-        (verb == GC_STORE_LIST_LEVEL && lane->bucket->store.lists_versions))
+        (verb == GC_STORE_LIST_LEVEL && slot->bucket->store.must_list_versions))
         return GC_HTTP_VERSIONS;
     return verb == GC_STORE_LIST || verb == GC_STORE_LIST_LEVEL ? GC_HTTP_OBJECTS
                                                                 : GC_HTTP_NO_LISTING;
 }
 
-static int send_lane(struct lane *lane)
+static int send_slot_request(struct slot *slot)
 {
-    struct gc_store *store = &lane->bucket->store;
-    const enum gc_store_verb verb = lane->request->verb;
+    struct gc_store *store = &slot->bucket->store;
+    const enum gc_store_verb verb = slot->request->verb;
     const struct gc_http_request request = {
         .method = verb == GC_STORE_DELETE ? "DELETE" : "GET",
-        .key = lane->request->key,
-        .listing = listing_of(lane),
+        .key = slot->request->key,
+        .listing = get_listing_kind(slot),
         .is_one_level = verb == GC_STORE_LIST_LEVEL,
-        .cursor = &lane->cursor,
-        .header = verb == GC_STORE_PEEK || verb == GC_STORE_FIND ? PEEK_RANGE : NULL,
+        .cursor = &slot->cursor,
+        .header = verb == GC_STORE_PEEK || verb == GC_STORE_FIND ? PEEK_RANGE_HEADER : NULL,
         .must_expire = verb == GC_STORE_DELETE,
     };
-    int r = gc_store_admit(store);
+    int r = gc_store_begin_request(store);
 
     if (r == 0)
-        r = gc_http_prepare(&lane->http, &request);
+        r = gc_http_prepare(&slot->http, &request);
     if (r < 0)
         return r;
-    if (curl_multi_add_handle(lane->bucket->multi, lane->http.easy) != CURLM_OK)
+    if (curl_multi_add_handle(slot->bucket->multi, slot->http.easy) != CURLM_OK)
         return err_set(store->err, ENOMEM, "out of memory");
-    lane->tries++;
-    store->unanswered += verb == GC_STORE_DELETE;
+    slot->attempt_count++;
+    store->unanswered_deletes += verb == GC_STORE_DELETE;
     return 0;
 }
 
-static void free_lane(struct lane *lane)
+static void release_slot(struct slot *slot)
 {
-    if (lane->http.easy)
-        curl_multi_remove_handle(lane->bucket->multi, lane->http.easy);
-    free(lane->request);
-    lane->request = NULL;
-    lane->cursor.token[0] = '\0';
-    lane->has_entries = false;
-    lane->tries = 0;
+    if (slot->http.easy)
+        curl_multi_remove_handle(slot->bucket->multi, slot->http.easy);
+    free(slot->request);
+    slot->request = NULL;
+    slot->cursor.token[0] = '\0';
+    slot->has_entries = false;
+    slot->attempt_count = 0;
 }
 
 static int handle_entry(void *owner, struct gc_store_entry *entry)
 {
-    struct lane *lane = owner;
-    const struct gc_store_handlers *handlers = lane->bucket->handlers;
+    struct slot *slot = owner;
+    const struct gc_store_handlers *handlers = slot->bucket->handlers;
 
-    if (!strip_prefix(lane->bucket, entry, lane->request->key))
+    if (!strip_prefix(slot->bucket, entry, slot->request->key))
         return -EBADMSG;
-    lane->has_entries |= strcmp(entry->key, lane->request->key) != 0;
-    return handlers->listed(handlers->owner, lane->request, entry);
+    slot->has_entries |= strcmp(entry->key, slot->request->key) != 0;
+    return handlers->on_entry(handlers->owner, slot->request, entry);
 }
 
-static int handle_page(struct lane *lane)
+static int handle_page(struct slot *slot)
 {
-    const struct gc_http_response *response = &lane->http.response;
+    const struct gc_http_response *response = &slot->http.response;
     const struct gc_page page = {response->body, response->body_bytes,
-                                 listing_of(lane) == GC_HTTP_VERSIONS};
-    const struct bucket *bucket = lane->bucket;
+                                 get_listing_kind(slot) == GC_HTTP_VERSIONS};
+    const struct bucket *bucket = slot->bucket;
     struct gc_page_cursor next;
 
     if (response->status != 200)
-        return gc_http_explain(&lane->http, lane->request->key, "listed");
-    const int r = gc_page_parse(&page, handle_entry, lane, &next);
+        return gc_http_set_error(&slot->http, slot->request->key, "listed");
+    const int r = gc_page_parse(&page, handle_entry, slot, &next);
     if (r < 0)
-        return r == -EBADMSG ? incomplete_listing(bucket, lane->request->key) : r;
-    if (next.token[0] != '\0' && strcmp(next.token, lane->cursor.token) == 0 &&
-        strcmp(next.version_id, lane->cursor.version_id) == 0)
-        return incomplete_listing(bucket, lane->request->key);
-    lane->cursor = next;
-    lane->tries = 0;
-    if (next.token[0] != '\0' || lane->has_entries || !bucket->store.may_hide)
+        return r == -EBADMSG ? fail_incomplete_listing(bucket, slot->request->key) : r;
+    if (next.token[0] != '\0' && strcmp(next.token, slot->cursor.token) == 0 &&
+        strcmp(next.version_id, slot->cursor.version_id) == 0)
+        return fail_incomplete_listing(bucket, slot->request->key);
+    slot->cursor = next;
+    slot->attempt_count = 0;
+    if (next.token[0] != '\0' || slot->has_entries || !bucket->store.may_hide_directories)
         return 0;
-    return bucket->handlers->listed_nothing(bucket->handlers->owner, lane->request);
+    return bucket->handlers->on_empty_listing(bucket->handlers->owner, slot->request);
 }
 
 /* Status 416 stands for an empty object, which has no first byte. */
-static int handle_found(struct lane *lane)
+static int handle_found(struct slot *lane)
 {
     const struct gc_store_handlers *handlers = lane->bucket->handlers;
     const struct gc_http_response *response = &lane->http.response;
@@ -164,89 +164,90 @@ static int handle_found(struct lane *lane)
 
     if (!response->is_delete_marker && response->status / 100 != 2 && response->status != 416)
         return gc_http_is_missing(&lane->http) ? 0
-                                               : gc_http_explain(&lane->http, entry.key, "read");
+                                               : gc_http_set_error(&lane->http, entry.key, "read");
     memcpy(entry.version_id, response->version_id, sizeof(entry.version_id));
-    return handlers->listed(handlers->owner, lane->request, &entry);
+    return handlers->on_entry(handlers->owner, lane->request, &entry);
 }
 
-static int handle_response(struct lane *lane)
+static int handle_response(struct slot *slot)
 {
-    const struct gc_store_handlers *handlers = lane->bucket->handlers;
-    const struct gc_store_request *request = lane->request;
-    const struct gc_http_response *response = &lane->http.response;
-    const bool is_missing = gc_http_is_missing(&lane->http),
+    const struct gc_store_handlers *handlers = slot->bucket->handlers;
+    const struct gc_store_request *request = slot->request;
+    const struct gc_http_response *response = &slot->http.response;
+    const bool is_missing = gc_http_is_missing(&slot->http),
                is_peek = request->verb == GC_STORE_PEEK;
 
     if (request->verb == GC_STORE_DELETE)
         return response->status == 204 || response->status == 200 || is_missing
                    ? 0
-                   : gc_http_explain(&lane->http, request->key, "deleted");
-    if (listing_of(lane) != GC_HTTP_NO_LISTING)
-        return handle_page(lane);
+                   : gc_http_set_error(&slot->http, request->key, "deleted");
+    if (get_listing_kind(slot) != GC_HTTP_NO_LISTING)
+        return handle_page(slot);
     if (request->verb == GC_STORE_FIND)
-        return handle_found(lane);
+        return handle_found(slot);
     if (is_peek && response->status == 416) /* an empty object has no first byte */
-        return handlers->read(handlers->owner, request, "", 0);
+        return handlers->on_read(handlers->owner, request, "", 0);
     if (response->status != 200 && !is_missing && !(is_peek && response->status == 206))
-        return gc_http_explain(&lane->http, request->key, "read");
-    return handlers->read(handlers->owner, request, is_missing ? NULL : response->body,
-                          response->body_bytes);
+        return gc_http_set_error(&slot->http, request->key, "read");
+    return handlers->on_read(handlers->owner, request, is_missing ? NULL : response->body,
+                             response->body_bytes);
 }
 
 /* After an error from a gateway, the store behind it may still execute the request. */
-static bool is_final(const struct gc_http_response *response)
+static bool is_final_response(const struct gc_http_response *response)
 {
     return response->status != 0 && (response->status < 500 || strstr(response->body, "<Code>"));
 }
 
-static int finish_lane(struct lane *lane)
+static int finish_slot_request(struct slot *slot)
 {
-    if (lane->request->verb == GC_STORE_DELETE && !is_final(&lane->http.response))
-        return gc_http_explain(&lane->http, lane->request->key, "deleted");
-    if (gc_http_is_transient(&lane->http) && lane->tries < GC_HTTP_TRIES) {
-        gc_store_sleep(monotime_add(monotime_now(), lane->tries * GC_HTTP_RETRY_NS));
-        return send_lane(lane);
+    if (slot->request->verb == GC_STORE_DELETE && !is_final_response(&slot->http.response))
+        return gc_http_set_error(&slot->http, slot->request->key, "deleted");
+    if (gc_http_is_transient(&slot->http) && slot->attempt_count < GC_HTTP_ATTEMPTS_MAX) {
+        gc_store_sleep_until(monotime_add(monotime_now(), slot->attempt_count * GC_HTTP_RETRY_NS));
+        return send_slot_request(slot);
     }
-    const int r = handle_response(lane);
-    if (r == 0 && lane->cursor.token[0] != '\0')
-        return send_lane(lane);
-    free_lane(lane);
+    const int r = handle_response(slot);
+    if (r == 0 && slot->cursor.token[0] != '\0')
+        return send_slot_request(slot);
+    release_slot(slot);
     return r;
 }
 
 /* Returns the number of busy lanes, or a negative errno. */
-static int fill_lanes(struct bucket *bucket)
+static int fill_slots(struct bucket *bucket)
 {
-    int busy = 0, r = 0;
+    int busy_count = 0, r = 0;
 
-    for (struct lane *lane = bucket->lanes; lane < bucket->lanes + LANES && r == 0; lane++) {
-        if (!lane->request && (lane->request = gc_store_take(&bucket->store)))
-            r = send_lane(lane);
-        busy += lane->request != NULL;
+    for (struct slot *slot = bucket->slots; slot < bucket->slots + REQUEST_SLOTS && r == 0;
+         slot++) {
+        if (!slot->request && (slot->request = gc_store_dequeue(&bucket->store)))
+            r = send_slot_request(slot);
+        busy_count += slot->request != NULL;
     }
-    return r < 0 ? r : busy;
+    return r < 0 ? r : busy_count;
 }
 
 /* Returns the next lane whose transfer has ended, or NULL. */
-static struct lane *next_finished(struct bucket *bucket)
+static struct slot *next_finished_slot(struct bucket *bucket)
 {
     int count;
     const CURLMsg *message = curl_multi_info_read(bucket->multi, &count);
-    struct lane *lane = bucket->lanes;
+    struct slot *slot = bucket->slots;
 
     if (!message)
         return NULL;
-    while (lane->http.easy != message->easy_handle)
-        lane++;
-    gc_http_finish(&lane->http, message->data.result);
-    curl_multi_remove_handle(bucket->multi, lane->http.easy);
-    bucket->store.unanswered -=
-        lane->request->verb == GC_STORE_DELETE && is_final(&lane->http.response);
-    return lane;
+    while (slot->http.easy != message->easy_handle)
+        slot++;
+    gc_http_finish(&slot->http, message->data.result);
+    curl_multi_remove_handle(bucket->multi, slot->http.easy);
+    bucket->store.unanswered_deletes -=
+        slot->request->verb == GC_STORE_DELETE && is_final_response(&slot->http.response);
+    return slot;
 }
 
 /* Returns the number of transfers still in progress, or -1. */
-static int transfer(struct bucket *bucket)
+static int poll_transfers(struct bucket *bucket)
 {
     int count;
 
@@ -259,35 +260,35 @@ static int transfer(struct bucket *bucket)
 /* After an error. An unanswered DELETE would keep the nodes paused for gc.settle. */
 static void await_deletes(struct bucket *bucket)
 {
-    while (bucket->store.unanswered > 0 && transfer(bucket) > 0)
+    while (bucket->store.unanswered_deletes > 0 && poll_transfers(bucket) > 0)
         continue;
-    while (next_finished(bucket))
+    while (next_finished_slot(bucket))
         continue;
 }
 
-static int advance(struct bucket *bucket)
+static int process_transfers(struct bucket *bucket)
 {
-    struct lane *lane;
-    int r = bucket->store.heartbeat(bucket->store.owner);
+    struct slot *slot;
+    int r = bucket->store.on_progress(bucket->store.owner);
 
-    if (r == 0 && transfer(bucket) < 0)
+    if (r == 0 && poll_transfers(bucket) < 0)
         return err_set(bucket->store.err, EIO, "libcurl cannot continue its transfers");
-    while (r == 0 && (lane = next_finished(bucket)))
-        r = finish_lane(lane);
+    while (r == 0 && (slot = next_finished_slot(bucket)))
+        r = finish_slot_request(slot);
     return r;
 }
 
-static int run(struct gc_store *store, const struct gc_store_handlers *handlers)
+static int run_requests(struct gc_store *store, const struct gc_store_handlers *handlers)
 {
     struct bucket *bucket = (struct bucket *)store;
     int r;
 
     bucket->handlers = handlers;
-    while ((r = fill_lanes(bucket)) > 0 && (r = advance(bucket)) == 0)
+    while ((r = fill_slots(bucket)) > 0 && (r = process_transfers(bucket)) == 0)
         continue;
     await_deletes(bucket);
-    for (size_t i = 0; i < LANES; i++)
-        free_lane(&bucket->lanes[i]);
+    for (size_t i = 0; i < REQUEST_SLOTS; i++)
+        release_slot(&bucket->slots[i]);
     return r;
 }
 
@@ -298,7 +299,7 @@ struct own_listing {
     const char *prefix;
     enum gc_http_listing kind;
     int (*visit)(struct own_listing *listing, const struct gc_store_entry *entry); /* or NULL */
-    const char *wanted_key;
+    const char *expected_key;
     unsigned count; /* of the entries that visit() has found or deleted */
 };
 
@@ -312,9 +313,9 @@ static int handle_own_entry(void *owner, struct gc_store_entry *entry)
 }
 
 /* Lists the first page. Returns 1 if there are more, -EBADMSG if the store sends no valid page. */
-static int list_own(struct own_listing *listing)
+static int list_own_objects(struct own_listing *listing)
 {
-    struct gc_http *http = &listing->bucket->single;
+    struct gc_http *http = &listing->bucket->blocking_http;
     struct gc_page_cursor next;
     int r = gc_http_perform(
         http, &(struct gc_http_request){.key = listing->prefix, .listing = listing->kind});
@@ -323,14 +324,14 @@ static int list_own(struct own_listing *listing)
     if (r < 0)
         return r;
     if (http->response.status != 200) {
-        (void)gc_http_explain(http, listing->prefix, "listed");
+        (void)gc_http_set_error(http, listing->prefix, "listed");
         return -EBADMSG;
     }
     const struct gc_page page = {http->response.body, http->response.body_bytes,
                                  listing->kind == GC_HTTP_VERSIONS};
     r = gc_page_parse(&page, handle_own_entry, listing, &next);
     if (r < 0)
-        return r == -EBADMSG ? incomplete_listing(listing->bucket, listing->prefix) : r;
+        return r == -EBADMSG ? fail_incomplete_listing(listing->bucket, listing->prefix) : r;
     return next.token[0] != '\0';
 }
 
@@ -338,15 +339,15 @@ static int delete_entry(struct own_listing *listing, const struct gc_store_entry
 {
     struct bucket *bucket = listing->bucket;
 
-    if (!gc_http_try_delete(&bucket->cleaner, entry->key,
+    if (!gc_http_try_delete(&bucket->cleanup_http, entry->key,
                             entry->version_id[0] != '\0' ? entry->version_id : NULL))
         return -EBADMSG;
     listing->count++;
-    return bucket->store.heartbeat(bucket->store.owner);
+    return bucket->store.on_progress(bucket->store.owner);
 }
 
 /* Needs no lock: only deleting the current version could make an older one current again. */
-static int delete_if_noncurrent(struct own_listing *listing, const struct gc_store_entry *entry)
+static int delete_if_old_version(struct own_listing *listing, const struct gc_store_entry *entry)
 {
     return !entry->is_latest && gc_lock_is_unique_version(entry->version_id)
                ? delete_entry(listing, entry)
@@ -354,44 +355,47 @@ static int delete_if_noncurrent(struct own_listing *listing, const struct gc_sto
 }
 
 /* Keys that may not list or delete versions leave them in the bucket, which is no error. */
-static int purge(struct own_listing listing)
+static int purge_listing(struct own_listing listing)
 {
     int r;
 
     do
-        r = list_own(&listing);
+        r = list_own_objects(&listing);
     while (r > 0 && listing.count > 0);
     return r > 0 || r == -EBADMSG ? 0 : r;
 }
 
-static int purge_noncurrent(struct bucket *bucket, const char *prefix)
+static int purge_old_versions(struct bucket *bucket, const char *prefix)
 {
-    return bucket->may_have_versions ? purge((struct own_listing){bucket, prefix, GC_HTTP_VERSIONS,
-                                                                  .visit = delete_if_noncurrent})
-                                     : 0;
+    return bucket->may_have_versions
+               ? purge_listing((struct own_listing){bucket, prefix, GC_HTTP_VERSIONS,
+                                                    .visit = delete_if_old_version})
+               : 0;
 }
 
 /* A collector that died may have left markers. */
 static int purge_markers(struct bucket *bucket)
 {
-    struct own_listing listing = {bucket, MARKERS, GC_HTTP_VERSIONS, .visit = delete_entry};
-    const int r = bucket->may_have_versions ? purge(listing) : 0;
+    struct own_listing listing = {bucket, MARKER_KEY_PREFIX, GC_HTTP_VERSIONS,
+                                  .visit = delete_entry};
+    const int r = bucket->may_have_versions ? purge_listing(listing) : 0;
 
     listing.kind = GC_HTTP_OBJECTS;
-    return r < 0 ? r : purge(listing);
+    return r < 0 ? r : purge_listing(listing);
 }
 
 /* Properties of the store. */
 
 static int get_bucket_setting(struct bucket *bucket, const char *name)
 {
-    return gc_http_perform(&bucket->single, &(struct gc_http_request){.parameter = {name, ""}});
+    return gc_http_perform(&bucket->blocking_http,
+                           &(struct gc_http_request){.parameter = {name, ""}});
 }
 
 /* Keys with the registry's minimal policy get 403 here, which leaves the state unknown. */
 static int read_versioning(struct bucket *bucket)
 {
-    const struct gc_http_response *response = &bucket->single.response;
+    const struct gc_http_response *response = &bucket->blocking_http.response;
     const int r = get_bucket_setting(bucket, "versioning");
 
     if (r < 0)
@@ -405,33 +409,34 @@ static int read_versioning(struct bucket *bucket)
 /* A reverse proxy may replace the Server header, but passes on MinIO's header for HEAD errors. */
 static int identify_product(struct bucket *bucket)
 {
-    const struct gc_http_response *response = &bucket->single.response;
+    const struct gc_http_response *response = &bucket->blocking_http.response;
     const size_t length = strcspn(response->server, "/ ");
-    const struct product *product = products;
+    const struct s3_product *product = s3_products;
     int r = 0;
 
     while (product->server && (strlen(product->server) != length ||
                                strncasecmp(product->server, response->server, length) != 0))
         product++;
     if (!product->server) {
-        r = gc_http_perform(&bucket->single,
-                            &(struct gc_http_request){"HEAD", .key = OWN_FILES "absent"});
-        product = r == 0 && response->has_minio_error ? products : product;
+        r = gc_http_perform(&bucket->blocking_http,
+                            &(struct gc_http_request){"HEAD", .key = OWN_KEY_PREFIX "absent"});
+        product = r == 0 && response->has_minio_error ? s3_products : product;
     }
     bucket->product = product;
-    bucket->store.is_consistent = product->is_consistent;
-    bucket->store.may_hide = product->may_hide;
-    bucket->store.is_minio = product->server && product->may_hide;
+    bucket->store.has_consistent_listings = product->has_consistent_listings;
+    bucket->store.may_hide_directories = product->may_hide_directories;
+    bucket->store.is_minio = product->server && product->may_hide_directories;
     return r;
 }
 
 /* MinIO lists versions for every key that may list objects, so a store that refuses is another one. */
 static int enable_version_listings(struct bucket *bucket)
 {
-    if (!bucket->store.may_hide || !bucket->may_have_versions)
+    if (!bucket->store.may_hide_directories || !bucket->may_have_versions)
         return 0;
-    const int r = list_own(&(struct own_listing){bucket, MARKERS, .kind = GC_HTTP_VERSIONS});
-    bucket->store.lists_versions = r >= 0;
+    const int r = list_own_objects(
+        &(struct own_listing){bucket, MARKER_KEY_PREFIX, .kind = GC_HTTP_VERSIONS});
+    bucket->store.must_list_versions = r >= 0;
     if (r != -EBADMSG)
         return MIN(r, 0);
     if (!bucket->product->server)
@@ -439,10 +444,10 @@ static int enable_version_listings(struct bucket *bucket)
     return err_set(
         bucket->store.err, EACCES,
         "versions cannot be listed (status %ld), so a delete marker could hide images on %s; allow the registry's keys s3:ListBucket and s3:ListBucketVersions",
-        bucket->single.response.status, bucket->product->server);
+        bucket->blocking_http.response.status, bucket->product->server);
 }
 
-static int inspect(struct gc_store *store)
+static int inspect_bucket(struct gc_store *store)
 {
     struct bucket *bucket = (struct bucket *)store;
     int r = read_versioning(bucket);
@@ -454,54 +459,57 @@ static int inspect(struct gc_store *store)
 
 /* The check that listings are current. */
 
-static int count_wanted(struct own_listing *listing, const struct gc_store_entry *entry)
+static int count_expected_key(struct own_listing *listing, const struct gc_store_entry *entry)
 {
-    listing->count += strcmp(entry->key, listing->wanted_key) == 0;
+    listing->count += strcmp(entry->key, listing->expected_key) == 0;
     return 0;
 }
 
 /* There is no retry: a store that shows the marker later may show a manifest later still. */
 static int expect_marker(struct own_listing listing)
 {
-    const int r = list_own(&listing);
+    const int r = list_own_objects(&listing);
 
     if (r < 0 || listing.count > 0)
         return MIN(r, 0);
     return err_set(
         listing.bucket->store.err, ESTALE,
-        "the store's listings lag behind its writes: a new object in " MARKERS
+        "the store's listings lag behind its writes: a new object in " MARKER_KEY_PREFIX
         " was not listed; bypass any cache or proxy that delays listings; see regha-gc(8)");
 }
 
 static void delete_marker(struct bucket *bucket, const char *key, const char *version_id)
 {
     if (!bucket->may_have_versions ||
-        !gc_http_try_delete(&bucket->cleaner, key, version_id[0] != '\0' ? version_id : "null"))
-        (void)gc_http_try_delete(&bucket->cleaner, key, NULL);
+        !gc_http_try_delete(&bucket->cleanup_http, key,
+                            version_id[0] != '\0' ? version_id : "null"))
+        (void)gc_http_try_delete(&bucket->cleanup_http, key, NULL);
 }
 
 /* The listing of objects always has the same URL, so that it also exposes a caching proxy. */
 static int check_listing(struct gc_store *store)
 {
     struct bucket *bucket = (struct bucket *)store;
-    char key[sizeof(MARKERS) + 16], version_id[GC_STORE_ID_BYTES];
+    char key[sizeof(MARKER_KEY_PREFIX) + 16], version_id[GC_STORE_ID_BYTES];
     int r = 0;
 
-    if (store->may_hide &&
+    if (store->may_hide_directories &&
         !bucket->may_have_versions) { /* versioning may have been enabled since */
         r = read_versioning(bucket);
         r = r < 0 ? r : enable_version_listings(bucket);
     }
-    snprintf(key, sizeof(key), MARKERS "%08x%08x", randombytes_random(), randombytes_random());
+    snprintf(key, sizeof(key), MARKER_KEY_PREFIX "%08x%08x", randombytes_random(),
+             randombytes_random());
     if (r == 0)
-        r = gc_http_put(&bucket->single, key, "", NULL);
+        r = gc_http_put(&bucket->blocking_http, key, "", NULL);
     if (r < 0)
         return r;
-    memcpy(version_id, bucket->single.response.version_id, sizeof(version_id));
-    r = expect_marker((struct own_listing){bucket, MARKERS, GC_HTTP_OBJECTS, count_wanted, key, 0});
-    if (r == 0 && store->lists_versions)
+    memcpy(version_id, bucket->blocking_http.response.version_id, sizeof(version_id));
+    r = expect_marker((struct own_listing){bucket, MARKER_KEY_PREFIX, GC_HTTP_OBJECTS,
+                                           count_expected_key, key, 0});
+    if (r == 0 && store->must_list_versions)
         r = expect_marker(
-            (struct own_listing){bucket, key, GC_HTTP_VERSIONS, count_wanted, key, 0});
+            (struct own_listing){bucket, key, GC_HTTP_VERSIONS, count_expected_key, key, 0});
     delete_marker(bucket, key, version_id);
     return r;
 }
@@ -511,15 +519,15 @@ static int check_listing(struct gc_store *store)
 static int write_object(struct gc_store *store, const char *key, const char *content)
 {
     struct bucket *bucket = (struct bucket *)store;
-    const int r = gc_http_put(&bucket->single, key, content, NULL);
+    const int r = gc_http_put(&bucket->blocking_http, key, content, NULL);
 
-    return r < 0 ? r : purge_noncurrent(bucket, key);
+    return r < 0 ? r : purge_old_versions(bucket, key);
 }
 
 static int read_clock(struct gc_store *store, int64_t *ret_ns)
 {
-    struct gc_http *http = &((struct bucket *)store)->single;
-    const int r = gc_http_perform(http, &(struct gc_http_request){.key = GC_STORE_LOCK});
+    struct gc_http *http = &((struct bucket *)store)->blocking_http;
+    const int r = gc_http_perform(http, &(struct gc_http_request){.key = GC_STORE_LOCK_KEY});
 
     if (r == 0 && (http->response.date_s <= 0 ||
                    __builtin_mul_overflow(http->response.date_s, NS_PER_S, ret_ns)))
@@ -527,23 +535,23 @@ static int read_clock(struct gc_store *store, int64_t *ret_ns)
     return r;
 }
 
-static int lock(struct gc_store *store, const char *holder, int64_t lifetime_ns)
+static int acquire_lock(struct gc_store *store, const char *holder, int64_t lifetime_ns)
 {
     struct bucket *bucket = (struct bucket *)store;
-    const struct gc_http_response *response = &bucket->single.response;
+    const struct gc_http_response *response = &bucket->blocking_http.response;
     int r = get_bucket_setting(bucket, "replication");
 
     if (r == 0 && response->status == 200 && strstr(response->body, "<Rule>"))
         return err_set(store->err, ENOTSUP,
                        "the bucket is replicated, and writers at the other end cannot be paused");
     if (r == 0) /* first, because a lock at the store's limit of versions cannot be written */
-        r = purge_noncurrent(bucket, OWN_FILES);
+        r = purge_old_versions(bucket, OWN_KEY_PREFIX);
     if (r == 0)
         r = gc_lock_acquire(&bucket->lock, holder, lifetime_ns);
     return r < 0 ? r : purge_markers(bucket);
 }
 
-static int renew(struct gc_store *store)
+static int renew_lock(struct gc_store *store)
 {
     return gc_lock_renew(&((struct bucket *)store)->lock);
 }
@@ -552,13 +560,13 @@ static void close_bucket(struct gc_store *store)
 {
     struct bucket *bucket = (struct bucket *)store;
 
-    store->deadline = monotime_add(monotime_now(), UNLOCK_NS);
-    if (store->unanswered == 0)
+    store->deadline = monotime_add(monotime_now(), UNLOCK_TIMEOUT_NS);
+    if (store->unanswered_deletes == 0)
         gc_lock_release(&bucket->lock);
-    for (size_t i = 0; i < LANES; i++)
-        gc_http_fini(&bucket->lanes[i].http);
-    gc_http_fini(&bucket->single);
-    gc_http_fini(&bucket->cleaner);
+    for (size_t i = 0; i < REQUEST_SLOTS; i++)
+        gc_http_fini(&bucket->slots[i].http);
+    gc_http_fini(&bucket->blocking_http);
+    gc_http_fini(&bucket->cleanup_http);
     gc_http_fini(&bucket->lock.http);
     curl_multi_cleanup(bucket->multi);
     free(bucket);
@@ -577,8 +585,9 @@ static bool make_prefix(const char *root_directory, char ret_prefix[GC_KEY_BYTES
 
 int gc_bucket_open(const struct s3_config *config, struct gc_store **ret_store, struct err *err)
 {
-    static const struct gc_store_driver driver = {
-        inspect, run, write_object, lock, renew, check_listing, read_clock, close_bucket};
+    static const struct gc_store_driver driver = {inspect_bucket, run_requests, write_object,
+                                                  acquire_lock,   renew_lock,   check_listing,
+                                                  read_clock,     close_bucket};
     struct bucket *bucket = calloc(1, sizeof(*bucket));
 
     if (!bucket || !make_prefix(config->root_directory, bucket->prefix) ||
@@ -592,10 +601,10 @@ int gc_bucket_open(const struct s3_config *config, struct gc_store **ret_store, 
                                       .deadline = MONOTIME_NEVER,
                                       .bucket = config->bucket,
                                       .prefix = bucket->prefix};
-    bucket->single = bucket->cleaner = bucket->lock.http = http;
-    for (size_t i = 0; i < LANES; i++) {
-        bucket->lanes[i].bucket = bucket;
-        bucket->lanes[i].http = http;
+    bucket->blocking_http = bucket->cleanup_http = bucket->lock.http = http;
+    for (size_t i = 0; i < REQUEST_SLOTS; i++) {
+        bucket->slots[i].bucket = bucket;
+        bucket->slots[i].http = http;
     }
     *ret_store = &bucket->store;
     return 0;

@@ -12,14 +12,14 @@
 #include "base/file.h"
 #include "base/wall_clock.h"
 
-#define TEMPORARY "regha/gc-new"
+#define TEMPORARY_PATH "regha/gc-new"
 
 struct directory {
     struct gc_store store; /* first, so that the two have the same address */
-    int lock;
+    int lock_fd;
 };
 
-static int64_t written_ns(const struct stat *status)
+static int64_t get_mtime_ns(const struct stat *status)
 {
     const int64_t seconds = status->st_mtim.tv_sec;
 
@@ -32,7 +32,7 @@ static int64_t written_ns(const struct stat *status)
  * Opens each directory on the path, because only that makes NFS revalidate its entries (nfs(5),
  * close-to-open). Returns a descriptor or a negative errno.
  */
-static int open_fresh(const char *key)
+static int open_revalidated(const char *key)
 {
     char path[GC_KEY_BYTES + 2], *rest = path;
     int fd = AT_FDCWD;
@@ -49,8 +49,8 @@ static int open_fresh(const char *key)
     return fd;
 }
 
-static int list_name(struct gc_store *store, const struct gc_store_request *request,
-                     const struct gc_store_handlers *handlers, int fd, const char *name)
+static int list_entry(struct gc_store *store, const struct gc_store_request *request,
+                      const struct gc_store_handlers *handlers, int fd, const char *name)
 {
     char key[GC_KEY_BYTES];
     struct stat status;
@@ -64,23 +64,23 @@ static int list_name(struct gc_store *store, const struct gc_store_request *requ
         GC_KEY_BYTES)
         return err_set(store->err, ENAMETOOLONG, "a path is too long: %.160s", key);
     if (is_directory && request->verb == GC_STORE_LIST)
-        return gc_store_add(store, GC_STORE_LIST, request->context, "%s", key);
+        return gc_store_enqueue(store, GC_STORE_LIST, request->context, "%s", key);
     struct gc_store_entry entry = {.key = key,
                                    .size_bytes = (uint64_t)status.st_size,
-                                   .written_ns = written_ns(&status),
+                                   .written_ns = get_mtime_ns(&status),
                                    .is_special = !is_directory && !S_ISREG(status.st_mode)};
     snprintf(entry.etag, sizeof(entry.etag), "%llu", (unsigned long long)status.st_ino);
-    return handlers->listed(handlers->owner, request, &entry);
+    return handlers->on_entry(handlers->owner, request, &entry);
 }
 
-static int list(struct gc_store *store, const struct gc_store_request *request,
-                const struct gc_store_handlers *handlers)
+static int list_directory(struct gc_store *store, const struct gc_store_request *request,
+                          const struct gc_store_handlers *handlers)
 {
-    const int fd = open_fresh(request->key);
-    DIR *names = fd < 0 ? NULL : fdopendir(fd);
+    const int fd = open_revalidated(request->key);
+    DIR *dir = fd < 0 ? NULL : fdopendir(fd);
     int r = 0;
 
-    if (!names) {
+    if (!dir) {
         const int code = fd < 0 ? -fd : errno;
 
         cleanup_close(&fd);
@@ -90,30 +90,30 @@ static int list(struct gc_store *store, const struct gc_store_request *request,
     }
     while (r == 0) {
         errno = 0;
-        const struct dirent *name = readdir(names);
+        const struct dirent *name = readdir(dir);
         if (!name && errno == 0)
             break;
-        r = name ? list_name(store, request, handlers, fd, name->d_name)
+        r = name ? list_entry(store, request, handlers, fd, name->d_name)
                  : err_errno(store->err, "%.160s cannot be listed", request->key);
     }
-    closedir(names);
+    closedir(dir);
     return r;
 }
 
 static int read_file(struct gc_store *store, const struct gc_store_request *request,
                      const struct gc_store_handlers *handlers)
 {
-    const int parent = open_fresh(request->key);
+    const int parent = open_revalidated(request->key);
     struct file file;
-    struct err why;
-    int r = file_read(request->key, GC_STORE_BODY_BYTES, &file, &why);
+    struct err read_err;
+    int r = file_read(request->key, GC_STORE_BODY_BYTES, &file, &read_err);
 
     cleanup_close(&parent);
     if (r == -ENOENT)
-        return handlers->read(handlers->owner, request, NULL, 0);
+        return handlers->on_read(handlers->owner, request, NULL, 0);
     if (r < 0)
-        return err_set(store->err, -r, "%.160s %.80s", request->key, why.text);
-    r = handlers->read(handlers->owner, request, file.bytes, file.length_bytes);
+        return err_set(store->err, -r, "%.160s %.80s", request->key, read_err.text);
+    r = handlers->on_read(handlers->owner, request, file.bytes, file.length_bytes);
     file_free(&file);
     return r;
 }
@@ -121,18 +121,18 @@ static int read_file(struct gc_store *store, const struct gc_store_request *requ
 static int peek_file(struct gc_store *store, const struct gc_store_request *request,
                      const struct gc_store_handlers *handlers)
 {
-    const int parent = open_fresh(request->key);
+    const int parent = open_revalidated(request->key);
     char bytes[GC_STORE_PEEK_BYTES];
 
     cleanup_close(&parent);
     CLEANUP(cleanup_close)
     int fd = open(request->key, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
     if (fd < 0 && errno == ENOENT)
-        return handlers->read(handlers->owner, request, NULL, 0);
+        return handlers->on_read(handlers->owner, request, NULL, 0);
     const ssize_t length = fd < 0 ? -1 : read(fd, bytes, sizeof(bytes));
     if (length < 0)
         return err_errno(store->err, "%.160s cannot be read", request->key);
-    return handlers->read(handlers->owner, request, bytes, (size_t)length);
+    return handlers->on_read(handlers->owner, request, bytes, (size_t)length);
 }
 
 static int read_clock(struct gc_store *store, int64_t *ret_ns)
@@ -140,13 +140,13 @@ static int read_clock(struct gc_store *store, int64_t *ret_ns)
     const struct directory *directory = (struct directory *)store;
     struct stat status;
 
-    if (directory->lock < 0) { /* a dry run writes nothing */
+    if (directory->lock_fd < 0) { /* a dry run writes nothing */
         *ret_ns = wall_clock_ns();
         return 0;
     }
-    if (futimens(directory->lock, NULL) < 0 || fstat(directory->lock, &status) < 0)
+    if (futimens(directory->lock_fd, NULL) < 0 || fstat(directory->lock_fd, &status) < 0)
         return err_errno(store->err, "the time of the registry's directory cannot be read");
-    *ret_ns = written_ns(&status);
+    *ret_ns = get_mtime_ns(&status);
     gc_store_record_time(store, *ret_ns);
     return 0;
 }
@@ -174,19 +174,20 @@ static int delete_file(struct gc_store *store, char *key)
     if (r < 0)
         return r;
     if (unlink(key) < 0 && errno != ENOENT) {
-        store->unanswered += errno == EIO || errno == ETIMEDOUT; /* a soft mount timed out */
+        store->unanswered_deletes +=
+            errno == EIO || errno == ETIMEDOUT; /* a soft mount timed out */
         return err_errno(store->err, "%.160s cannot be deleted", key);
     }
     remove_empty_directories(key);
     return 0;
 }
 
-static int run(struct gc_store *store, const struct gc_store_handlers *handlers)
+static int run_requests(struct gc_store *store, const struct gc_store_handlers *handlers)
 {
     int r = 0;
 
-    while (r == 0 && store->queue && (r = gc_store_admit(store)) == 0) {
-        struct gc_store_request *request = gc_store_take(store);
+    while (r == 0 && store->queue && (r = gc_store_begin_request(store)) == 0) {
+        struct gc_store_request *request = gc_store_dequeue(store);
 
         if (request->verb == GC_STORE_DELETE)
             r = delete_file(store, request->key);
@@ -195,7 +196,7 @@ static int run(struct gc_store *store, const struct gc_store_handlers *handlers)
         else if (request->verb == GC_STORE_PEEK)
             r = peek_file(store, request, handlers);
         else
-            r = list(store, request, handlers);
+            r = list_directory(store, request, handlers);
         free(request);
     }
     return r;
@@ -204,7 +205,7 @@ static int run(struct gc_store *store, const struct gc_store_handlers *handlers)
 static int write_file(struct gc_store *store, const char *key, const char *content)
 {
     const struct file_target target = {
-        .path = key, .temporary_path = TEMPORARY, .mode = 0644, .flags = FILE_SYNC};
+        .path = key, .temporary_path = TEMPORARY_PATH, .mode = 0644, .flags = FILE_SYNC};
     const int r = file_replace(AT_FDCWD, &target, content, strlen(content));
 
     return r < 0 ? err_set(store->err, -r, "%s cannot be written: %s", key, strerror(-r)) : 0;
@@ -212,54 +213,55 @@ static int write_file(struct gc_store *store, const char *key, const char *conte
 
 static int try_lock(int fd)
 {
-    struct flock whole = {.l_type = F_WRLCK};
+    struct flock whole_file = {.l_type = F_WRLCK};
 
-    if (fcntl(fd, F_OFD_SETLK, &whole) == 0)
+    if (fcntl(fd, F_OFD_SETLK, &whole_file) == 0)
         return 0;
     return errno == EAGAIN || errno == EACCES ? -EBUSY : -ENOLCK;
 }
 
 /* The file stays empty, so that it needs no space on a full disk. Its mtime is the store time. */
-static int renew(struct gc_store *store)
+static int renew_lock(struct gc_store *store)
 {
     const struct directory *directory = (struct directory *)store;
-    struct stat ours, current;
+    struct stat locked_stat, path_stat;
 
-    if (futimens(directory->lock, NULL) < 0 || fstat(directory->lock, &ours) < 0 ||
-        stat(GC_STORE_LOCK, &current) < 0)
+    if (futimens(directory->lock_fd, NULL) < 0 || fstat(directory->lock_fd, &locked_stat) < 0 ||
+        stat(GC_STORE_LOCK_KEY, &path_stat) < 0)
         return err_errno(store->err, "the lock cannot be renewed");
-    if (ours.st_ino != current.st_ino || try_lock(directory->lock) < 0)
+    if (locked_stat.st_ino != path_stat.st_ino || try_lock(directory->lock_fd) < 0)
         return err_set(store->err, EBUSY, "another collector has taken the lock");
-    gc_store_record_time(store, written_ns(&ours));
+    gc_store_record_time(store, get_mtime_ns(&locked_stat));
     return 0;
 }
 
-static int lock(struct gc_store *store, const char *holder, int64_t lifetime_ns)
+static int acquire_lock(struct gc_store *store, const char *holder, int64_t lifetime_ns)
 {
     struct directory *directory = (struct directory *)store;
 
     (void)holder;
     (void)lifetime_ns;
     if (mkdir("regha", 0755) == 0 || errno == EEXIST)
-        directory->lock = open(GC_STORE_LOCK, O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0644);
-    if (directory->lock < 0 && errno == EROFS)
+        directory->lock_fd =
+            open(GC_STORE_LOCK_KEY, O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0644);
+    if (directory->lock_fd < 0 && errno == EROFS)
         return err_set(
             store->err, EROFS,
             "the registry's directory is read-only for the collector; under systemd add it to ReadWritePaths= of regha-launcher.service, see regha-gc(8)");
-    if (directory->lock < 0)
-        return err_errno(store->err, GC_STORE_LOCK " cannot be written");
+    if (directory->lock_fd < 0)
+        return err_errno(store->err, GC_STORE_LOCK_KEY " cannot be written");
     CLEANUP(cleanup_close)
-    int second = open(GC_STORE_LOCK, O_RDWR | O_CLOEXEC);
-    const int r = try_lock(directory->lock);
+    int second_fd = open(GC_STORE_LOCK_KEY, O_RDWR | O_CLOEXEC);
+    const int r = try_lock(directory->lock_fd);
     if (r == -EBUSY)
         return err_set(store->err, EBUSY, "another collector has the lock");
-    if (r < 0 || try_lock(second) != -EBUSY)
+    if (r < 0 || try_lock(second_fd) != -EBUSY)
         return err_set(store->err, ENOLCK, "the directory's file system has no working lock");
-    return renew(store);
+    return renew_lock(store);
 }
 
 /* A file system has no properties to determine, and open_fresh() makes its listings current. */
-static int nothing_to_check(struct gc_store *store)
+static int skip_check(struct gc_store *store)
 {
     (void)store;
     return 0;
@@ -269,23 +271,26 @@ static void close_directory(struct gc_store *store)
 {
     struct directory *directory = (struct directory *)store;
 
-    cleanup_close(&directory->lock);
+    cleanup_close(&directory->lock_fd);
     free(directory);
 }
 
 int gc_directory_open(const char *root, struct gc_store **ret_store, struct err *err)
 {
-    static const struct gc_store_driver driver = {
-        nothing_to_check, run,        write_file,     lock, renew,
-        nothing_to_check, read_clock, close_directory};
+    static const struct gc_store_driver driver = {skip_check,   run_requests,   write_file,
+                                                  acquire_lock, renew_lock,     skip_check,
+                                                  read_clock,   close_directory};
 
     if (chdir(root) < 0 || chdir("docker/registry/v2") < 0)
         return err_errno(err, "%.160s/docker/registry/v2 cannot be entered", root);
     struct directory *directory = malloc(sizeof(*directory));
     if (!directory)
         return err_set(err, ENOMEM, "out of memory");
-    *directory = (struct directory){
-        {.driver = &driver, .err = err, .deadline = MONOTIME_NEVER, .is_consistent = true}, -1};
+    *directory = (struct directory){{.driver = &driver,
+                                     .err = err,
+                                     .deadline = MONOTIME_NEVER,
+                                     .has_consistent_listings = true},
+                                    -1};
     *ret_store = &directory->store;
     return 0;
 }

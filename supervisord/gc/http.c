@@ -19,10 +19,10 @@
  */
 static void limit_lifetime(struct s3_request *s3, const struct gc_store *store)
 {
-    const int64_t left_s = (store->time_limit_ns - store->time_ns) / NS_PER_S;
+    const int64_t remaining_s = (store->time_limit_ns - store->time_ns) / NS_PER_S;
 
     s3->time_s = store->time_ns / NS_PER_S;
-    s3->expires_s = (unsigned)(left_s < 1 ? 1 : MIN(left_s, EXPIRES_MAX_S));
+    s3->expires_s = (unsigned)(remaining_s < 1 ? 1 : MIN(remaining_s, EXPIRES_MAX_S));
 }
 
 static const char *null_if_empty(const char *string)
@@ -30,8 +30,8 @@ static const char *null_if_empty(const char *string)
     return string[0] != '\0' ? string : NULL;
 }
 
-static void set_listing(struct s3_request *s3, const struct gc_http_request *request,
-                        const char *prefix)
+static void set_listing_query(struct s3_request *s3, const struct gc_http_request *request,
+                              const char *prefix)
 {
     const struct gc_page_cursor *cursor = request->cursor;
     const char *token = cursor ? null_if_empty(cursor->token) : NULL;
@@ -62,7 +62,7 @@ static int set_request(struct gc_http *http, const struct gc_http_request *reque
                          request->key ? request->key : "") >= sizeof(key))
         return err_set(store->err, ENAMETOOLONG, "an object key is too long");
     if (request->listing != GC_HTTP_NO_LISTING)
-        set_listing(&s3, request, key);
+        set_listing_query(&s3, request, key);
     else if (request->key)
         s3.key = key;
     if (request->must_expire && store->time_limit_ns != 0 && s3_uses_proxy(http->config))
@@ -76,15 +76,16 @@ static int set_request(struct gc_http *http, const struct gc_http_request *reque
 static size_t receive_body(const char *bytes, size_t size, size_t count, void *owner)
 {
     struct gc_http_response *response = owner;
-    const size_t total = response->body_bytes + size * count;
-    char *body = total <= GC_STORE_BODY_BYTES ? realloc(response->body, total + 1) : NULL;
+    const size_t total_bytes = response->body_bytes + size * count;
+    char *body =
+        total_bytes <= GC_STORE_BODY_BYTES ? realloc(response->body, total_bytes + 1) : NULL;
 
     if (!body)
         return 0;
     memcpy(body + response->body_bytes, bytes, size * count);
-    body[total] = '\0';
+    body[total_bytes] = '\0';
     response->body = body;
-    response->body_bytes = total;
+    response->body_bytes = total_bytes;
     return size * count;
 }
 
@@ -123,18 +124,19 @@ static size_t receive_header(const char *bytes, size_t size, size_t count, void 
  */
 static int discard_on_close(void *owner, curl_socket_t socket, curlsocktype purpose)
 {
-    const struct linger none = {.l_onoff = 1, .l_linger = 0};
+    const struct linger no_linger = {.l_onoff = 1, .l_linger = 0};
 
     (void)owner;
     (void)purpose;
-    return setsockopt(socket, SOL_SOCKET, SO_LINGER, &none, sizeof(none)) < 0 ? CURL_SOCKOPT_ERROR
-                                                                              : CURL_SOCKOPT_OK;
+    return setsockopt(socket, SOL_SOCKET, SO_LINGER, &no_linger, sizeof(no_linger)) < 0
+               ? CURL_SOCKOPT_ERROR
+               : CURL_SOCKOPT_OK;
 }
 
-static void set_transport(struct gc_http *http)
+static void set_transport_options(struct gc_http *http)
 {
-    const int64_t left_ns = monotime_since(monotime_now(), http->store->deadline);
-    const long timeout_ms = (long)(MIN(left_ns, TIMEOUT_NS) / NS_PER_MS);
+    const int64_t remaining_ns = monotime_since(monotime_now(), http->store->deadline);
+    const long timeout_ms = (long)(MIN(remaining_ns, TIMEOUT_NS) / NS_PER_MS);
     CURL *easy = http->easy;
 
     curl_easy_setopt(easy, CURLOPT_TIMEOUT_MS, MAX(timeout_ms, 1L));
@@ -157,7 +159,7 @@ int gc_http_prepare(struct gc_http *http, const struct gc_http_request *request)
     if (!http->response.body || (!http->easy && !(http->easy = curl_easy_init())))
         return err_set(http->store->err, ENOMEM, "out of memory");
     curl_easy_reset(http->easy);
-    set_transport(http);
+    set_transport_options(http);
     return set_request(http, request);
 }
 
@@ -174,22 +176,22 @@ void gc_http_finish(struct gc_http *http, CURLcode code)
 
 int gc_http_perform(struct gc_http *http, const struct gc_http_request *request)
 {
-    for (int i = 0; i == 0 || (i < GC_HTTP_TRIES && gc_http_is_transient(http)); i++) {
-        gc_store_sleep(monotime_add(monotime_now(), i * GC_HTTP_RETRY_NS));
+    for (int i = 0; i == 0 || (i < GC_HTTP_ATTEMPTS_MAX && gc_http_is_transient(http)); i++) {
+        gc_store_sleep_until(monotime_add(monotime_now(), i * GC_HTTP_RETRY_NS));
         const int r = gc_http_prepare(http, request);
         if (r < 0)
             return r;
-        http->store->requests++;
+        http->store->request_count++;
         gc_http_finish(http, curl_easy_perform(http->easy));
     }
     if (http->response.status != 0 && !gc_http_is_transient(http))
         return 0;
-    return gc_http_explain(http, request->key ? request->key : "the bucket",
-                           request->body ? "written" : "read");
+    return gc_http_set_error(http, request->key ? request->key : "the bucket",
+                             request->body ? "written" : "read");
 }
 
 /* The drives are full, or a quota is reached. */
-static bool is_full(const struct gc_http_response *response)
+static bool is_storage_full(const struct gc_http_response *response)
 {
     return response->status == 507 ||
            (response->status >= 400 && strstr(response->body, "QuotaExceeded</Code>"));
@@ -207,21 +209,21 @@ int gc_http_put(struct gc_http *http, const char *key, const char *content, cons
         return err_set(
             http->store->err, EBUSY,
             "another collector has taken the lock, or the store failed while it was written");
-    if (is_full(response))
+    if (is_storage_full(response))
         return err_set(
             http->store->err, ENOSPC,
             "the store is full and refuses even %.40s (status %ld); make a little room or raise its quota, and run gc again; see regha-gc(8)",
             key, response->status);
-    return gc_http_explain(http, key, "written");
+    return gc_http_set_error(http, key, "written");
 }
 
 bool gc_http_try_delete(struct gc_http *http, const char *key, const char *version_id)
 {
     const struct gc_http_request request = {"DELETE", key, .parameter = {"versionId", version_id}};
-    const struct err saved = *http->store->err;
+    const struct err saved_err = *http->store->err;
     const int r = gc_http_perform(http, &request);
 
-    *http->store->err = saved;
+    *http->store->err = saved_err;
     return r == 0 && http->response.status / 100 == 2;
 }
 
@@ -237,10 +239,10 @@ bool gc_http_is_transient(const struct gc_http *http)
     if (response->status == 0)
         return response->code != CURLE_OPERATION_TIMEDOUT;
     return response->status == 409 || response->status == 429 ||
-           (response->status >= 500 && response->status != 501 && !is_full(response));
+           (response->status >= 500 && response->status != 501 && !is_storage_full(response));
 }
 
-int gc_http_explain(const struct gc_http *http, const char *key, const char *action)
+int gc_http_set_error(const struct gc_http *http, const char *key, const char *action)
 {
     const struct gc_http_response *response = &http->response;
     const char *element = strstr(response->body, "<Code>");

@@ -11,8 +11,8 @@
 #include "base/net/s3.h"
 #include "supervisord/gc/page.h"
 
-#define GC_HTTP_TRIES    4
-#define GC_HTTP_RETRY_NS (20 * NS_PER_MS) /* multiplied by the number of tries so far */
+#define GC_HTTP_ATTEMPTS_MAX 4
+#define GC_HTTP_RETRY_NS     (20 * NS_PER_MS) /* multiplied by the number of tries so far */
 
 /* Headers that were not sent are empty or 0. */
 struct gc_http_response {
@@ -68,7 +68,7 @@ bool gc_http_is_missing(const struct gc_http *http);   /* the store itself repor
 bool gc_http_is_transient(const struct gc_http *http); /* an error that is worth a retry */
 
 /* Returns a negative errno, with the reason why `key` could not be `action`, such as "read". */
-int gc_http_explain(const struct gc_http *http, const char *key, const char *action);
+int gc_http_set_error(const struct gc_http *http, const char *key, const char *action);
 
 void gc_http_fini(struct gc_http *http);
 

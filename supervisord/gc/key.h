@@ -24,11 +24,11 @@
 enum gc_key_kind {
     GC_KEY_OTHER,     /* keeps no blob and is never deleted: uploads, stray files */
     GC_KEY_DIRECTORY, /* the name, without a slash, of a directory that can contain the keys below */
-    GC_KEY_DATA,      /* blobs/sha256/HE/HEX/data */
-    GC_KEY_LAYER,     /* repositories/NAME/_layers/ALGORITHM/HEX/link */
-    GC_KEY_REVISION,  /* repositories/NAME/_manifests/revisions/ALGORITHM/HEX/link */
-    GC_KEY_TAG,       /* repositories/NAME/_manifests/tags/TAG/current/link */
-    GC_KEY_HISTORY,   /* repositories/NAME/_manifests/tags/TAG/index/ALGORITHM/HEX/link */
+    GC_KEY_BLOB_DATA,   /* blobs/sha256/HE/HEX/data */
+    GC_KEY_LAYER,       /* repositories/NAME/_layers/ALGORITHM/HEX/link */
+    GC_KEY_REVISION,    /* repositories/NAME/_manifests/revisions/ALGORITHM/HEX/link */
+    GC_KEY_TAG,         /* repositories/NAME/_manifests/tags/TAG/current/link */
+    GC_KEY_TAG_HISTORY, /* repositories/NAME/_manifests/tags/TAG/index/ALGORITHM/HEX/link */
 };
 
 struct gc_key {

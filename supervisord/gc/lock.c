@@ -7,8 +7,8 @@
 
 #include <sodium.h>
 
-#define IF_ABSENT "If-None-Match: *"
-#define IF_OTHER  "If-Match: \"00000000000000000000000000000000\""
+#define IF_ABSENT_HEADER     "If-None-Match: *"
+#define IF_WRONG_ETAG_HEADER "If-Match: \"00000000000000000000000000000000\""
 
 bool gc_lock_is_unique_version(const char *version_id)
 {
@@ -18,64 +18,65 @@ bool gc_lock_is_unique_version(const char *version_id)
 /* Stores limit the number of versions of an object. Only a replaced version is ever deleted. */
 static void delete_replaced_version(struct gc_lock *lock)
 {
-    char replaced[sizeof(lock->version_id)];
+    char replaced_version_id[sizeof(lock->version_id)];
 
-    memcpy(replaced, lock->version_id, sizeof(replaced));
+    memcpy(replaced_version_id, lock->version_id, sizeof(replaced_version_id));
     memcpy(lock->version_id, lock->http.response.version_id, sizeof(lock->version_id));
-    if (!lock->keeps_versions && gc_lock_is_unique_version(replaced) &&
-        strcmp(replaced, lock->version_id) != 0 &&
-        !gc_http_try_delete(&lock->http, GC_STORE_LOCK, replaced))
-        lock->keeps_versions = lock->http.response.status == 403;
+    if (!lock->cannot_delete_versions && gc_lock_is_unique_version(replaced_version_id) &&
+        strcmp(replaced_version_id, lock->version_id) != 0 &&
+        !gc_http_try_delete(&lock->http, GC_STORE_LOCK_KEY, replaced_version_id))
+        lock->cannot_delete_versions = lock->http.response.status == 403;
 }
 
-static int write_lock(struct gc_lock *lock, const char *condition)
+static int write_lock(struct gc_lock *lock, const char *write_condition)
 {
     char line[GC_LOCK_HOLDER_BYTES + 48];
 
     /* The nonce makes every ETag unique. */
     snprintf(line, sizeof(line), "%ld %08x%08x %s\n", lock->lifetime_s, randombytes_random(),
              randombytes_random(), lock->holder);
-    const int r = gc_http_put(&lock->http, GC_STORE_LOCK, line, condition);
+    const int r = gc_http_put(&lock->http, GC_STORE_LOCK_KEY, line, write_condition);
     if (r < 0)
         return r;
-    snprintf(lock->condition, sizeof(lock->condition), "If-Match: %s", lock->http.response.etag);
+    snprintf(lock->write_condition, sizeof(lock->write_condition), "If-Match: %s",
+             lock->http.response.etag);
     delete_replaced_version(lock);
     return 0;
 }
 
 /* A node runs one collector at a time, so a lock with its own name belongs to a dead collector. */
-static int take_over(struct gc_lock *lock)
+static int take_over_lock(struct gc_lock *lock)
 {
     const struct gc_http_response *response = &lock->http.response;
-    char holder[GC_LOCK_HOLDER_BYTES], condition[GC_LOCK_CONDITION_BYTES];
+    char holder[GC_LOCK_HOLDER_BYTES], write_condition[GC_LOCK_CONDITION_BYTES];
     struct err *err = lock->http.store->err;
     int lifetime_s;
 
     if (response->status != 200)
-        return gc_http_explain(&lock->http, GC_STORE_LOCK, "read");
+        return gc_http_set_error(&lock->http, GC_STORE_LOCK_KEY, "read");
     if (sscanf(response->body, "%6d %*16s %127[ -~]", &lifetime_s, holder) != 2 ||
         response->date_s <= 0 || response->modified_s <= 0)
-        return err_set(err, EPROTO, GC_STORE_LOCK " in the store is not understood");
-    const int64_t left_s = response->modified_s + lifetime_s + 1 - response->date_s;
-    if (lifetime_s != 0 && left_s > 0 && strcmp(holder, lock->holder) != 0)
+        return err_set(err, EPROTO, GC_STORE_LOCK_KEY " in the store is not understood");
+    const int64_t remaining_s = response->modified_s + lifetime_s + 1 - response->date_s;
+    if (lifetime_s != 0 && remaining_s > 0 && strcmp(holder, lock->holder) != 0)
         return err_set(err, EBUSY,
                        "the collector of %s has the lock; if it is dead, the lock ends in %lld s",
-                       holder, (long long)left_s);
-    snprintf(condition, sizeof(condition), "If-Match: %s", response->etag);
+                       holder, (long long)remaining_s);
+    snprintf(write_condition, sizeof(write_condition), "If-Match: %s", response->etag);
     memcpy(lock->version_id, response->version_id, sizeof(lock->version_id));
-    const int r = write_lock(lock, condition);
+    const int r = write_lock(lock, write_condition);
     /* After a network partition, MinIO can answer every conditional write with NoSuchKey. */
-    return r < 0 && gc_http_is_missing(&lock->http) ? write_lock(lock, IF_ABSENT) : r;
+    return r < 0 && gc_http_is_missing(&lock->http) ? write_lock(lock, IF_ABSENT_HEADER) : r;
 }
 
-static int expect_refusal(struct gc_lock *lock, const char *condition)
+static int expect_write_refused(struct gc_lock *lock, const char *write_condition)
 {
-    const int r = write_lock(lock, condition);
+    const int r = write_lock(lock, write_condition);
 
     if (r == 0)
         return err_set(lock->http.store->err, ENOLCK,
                        "the store has no working lock: it ignores %.*s",
-                       (int)strcspn(condition, ":"), condition);
+                       (int)strcspn(write_condition, ":"), write_condition);
     return r == -EBUSY ? 0 : r;
 }
 
@@ -83,22 +84,23 @@ int gc_lock_acquire(struct gc_lock *lock, const char *holder, int64_t lifetime_n
 {
     snprintf(lock->holder, sizeof(lock->holder), "%s", holder);
     lock->lifetime_s = (long)(lifetime_ns / NS_PER_S) + 1;
-    int r = gc_http_perform(&lock->http, &(struct gc_http_request){.key = GC_STORE_LOCK});
+    int r = gc_http_perform(&lock->http, &(struct gc_http_request){.key = GC_STORE_LOCK_KEY});
     if (r == 0)
-        r = gc_http_is_missing(&lock->http) ? write_lock(lock, IF_ABSENT) : take_over(lock);
+        r = gc_http_is_missing(&lock->http) ? write_lock(lock, IF_ABSENT_HEADER)
+                                            : take_over_lock(lock);
     if (r == 0)
-        r = expect_refusal(lock, IF_ABSENT);
-    return r < 0 ? r : expect_refusal(lock, IF_OTHER);
+        r = expect_write_refused(lock, IF_ABSENT_HEADER);
+    return r < 0 ? r : expect_write_refused(lock, IF_WRONG_ETAG_HEADER);
 }
 
 int gc_lock_renew(struct gc_lock *lock)
 {
-    return write_lock(lock, lock->condition);
+    return write_lock(lock, lock->write_condition);
 }
 
 void gc_lock_release(struct gc_lock *lock)
 {
     lock->lifetime_s = 0;
-    if (lock->condition[0] != '\0')
+    if (lock->write_condition[0] != '\0')
         (void)gc_lock_renew(lock);
 }

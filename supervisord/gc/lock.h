@@ -20,9 +20,10 @@ struct gc_lock {
     struct gc_http http; /* its own connection, because it is renewed while other requests run */
     char holder[GC_LOCK_HOLDER_BYTES];
     long lifetime_s;
-    char condition[GC_LOCK_CONDITION_BYTES]; /* for the next write; empty: the lock is not held */
-    char version_id[GC_STORE_ID_BYTES];      /* of the version that the next write replaces */
-    bool keeps_versions;                     /* the store has refused to delete an old version */
+    char write_condition
+        [GC_LOCK_CONDITION_BYTES];      /* for the next write; empty: the lock is not held */
+    char version_id[GC_STORE_ID_BYTES]; /* of the version that the next write replaces */
+    bool cannot_delete_versions;        /* the store has refused to delete an old version */
 };
 
 /* Also verifies that the store enforces the conditions of writes. */

@@ -50,26 +50,26 @@ static int read_config(int argc, char **argv, struct registry_storage *ret_stora
 {
     const char *program = getenv(REGISTRY_ENVIRONMENT_PROGRAM);
     struct file file;
-    struct err why;
+    struct err cause;
 
     if (argc != 3 || strcmp(argv[1], "serve") != 0)
         return err_set(
             err, ENOTSUP,
             "the registry's command is not PROGRAM serve FILE, so its storage is not known for sure");
-    int r = file_read(argv[2], REGISTRY_YAML_BYTES_MAX, &file, &why);
+    int r = file_read(argv[2], REGISTRY_YAML_BYTES_MAX, &file, &cause);
     if (r < 0)
-        return err_set(err, -r, "%.160s %.80s", argv[2], why.text);
+        return err_set(err, -r, "%.160s %.80s", argv[2], cause.text);
     const struct registry_source source = {file.bytes, file.length_bytes,
                                            (const char *const *)environ,
                                            program ? registry_release_detect(program) : 0};
-    r = registry_yaml_resolve(&source, NULL, ret_storage, &why);
+    r = registry_yaml_resolve(&source, NULL, ret_storage, &cause);
     file_free(&file);
     if (r < 0)
-        return err_set(err, -r, "the registry's configuration is invalid: %.200s", why.text);
+        return err_set(err, -r, "the registry's configuration is invalid: %.200s", cause.text);
     return check_storage(ret_storage, err);
 }
 
-static int run(int argc, char **argv)
+static int run_job(int argc, char **argv)
 {
     struct gc_report report = {.phase = GC_PHASE_STARTING};
     struct registry_storage config = {.driver = REGISTRY_STORAGE_OTHER};
@@ -99,9 +99,9 @@ static int run(int argc, char **argv)
 int main(int argc, char **argv)
 {
     enum log_level unused;
-    struct stat input;
+    struct stat stdin_stat;
 
-    if (fstat(STDIN_FILENO, &input) < 0 || !S_ISSOCK(input.st_mode)) {
+    if (fstat(STDIN_FILENO, &stdin_stat) < 0 || !S_ISSOCK(stdin_stat.st_mode)) {
         if (options_parse(argc, argv, PROGRAM,
                           "Collects the garbage in a registry's storage, for reghactl gc.",
                           &unused) == OPTIONS_DONE)
@@ -110,5 +110,5 @@ int main(int argc, char **argv)
         return OPTIONS_USAGE;
     }
     (void)prctl(PR_SET_DUMPABLE, 0, 0, 0, 0); /* the process holds the store's credentials */
-    return sodium_init() < 0 ? EXIT_FAILURE : run(argc, argv);
+    return sodium_init() < 0 ? EXIT_FAILURE : run_job(argc, argv);
 }

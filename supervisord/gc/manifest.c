@@ -15,7 +15,7 @@
 enum role { ROLE_OTHER, ROLE_ROOT, ROLE_INDEX, ROLE_CHILD, ROLE_SUBJECT, ROLE_ANNOTATIONS };
 
 /* An open object or array. */
-struct frame {
+struct container {
     uint32_t digest_offset; /* of the string of the last valid digest member; 0: none */
     uint8_t role;
     bool is_object, has_manifest_type;
@@ -28,7 +28,7 @@ struct scanner {
     char key[STRING_BYTES]; /* of the current member, in lower case; empty in an array */
     bool is_schema1, is_schema2, has_known_type, has_unknown_type;
     size_t depth;
-    struct frame frames[DEPTH_MAX];
+    struct container containers[DEPTH_MAX];
 };
 
 static bool is_manifest_type(const char *media_type)
@@ -50,26 +50,26 @@ static bool is_manifest_type(const char *media_type)
 
 /* Tokens. */
 
-static bool is_next(const struct scanner *scanner, const char *set)
+static bool next_char_is_in(const struct scanner *scanner, const char *set)
 {
     return scanner->cursor < scanner->end && *scanner->cursor && strchr(set, *scanner->cursor);
 }
 
-static size_t skip_all(struct scanner *scanner, const char *set)
+static size_t skip_chars(struct scanner *scanner, const char *set)
 {
     const char *start = scanner->cursor;
 
-    while (is_next(scanner, set))
+    while (next_char_is_in(scanner, set))
         scanner->cursor++;
     return (size_t)(scanner->cursor - start);
 }
 
 static void skip_space(struct scanner *scanner)
 {
-    (void)skip_all(scanner, " \t\r\n");
+    (void)skip_chars(scanner, " \t\r\n");
 }
 
-static bool accept(struct scanner *scanner, const char *token)
+static bool consume_token(struct scanner *scanner, const char *token)
 {
     const size_t length = strlen(token);
 
@@ -86,12 +86,12 @@ static int read_escape(struct scanner *scanner)
     static const char names[] = "\"\\/bfnrt", values[] = "\"\\/\b\f\n\r\t";
     int code = 0;
 
-    if (is_next(scanner, names))
+    if (next_char_is_in(scanner, names))
         return values[strchr(names, *scanner->cursor++) - names];
-    if (!accept(scanner, "u"))
+    if (!consume_token(scanner, "u"))
         return -1;
     for (int i = 0; i < 4; i++) {
-        if (!is_next(scanner, "0123456789abcdefABCDEF"))
+        if (!next_char_is_in(scanner, "0123456789abcdefABCDEF"))
             return -1;
         const int digit = *scanner->cursor++;
         code = code * 16 + (digit <= '9' ? digit - '0' : (digit | 0x20) - 'a' + 10);
@@ -100,39 +100,40 @@ static int read_escape(struct scanner *scanner)
 }
 
 /* Reads one character of a string. Returns it as ASCII, NOT_ASCII, or -1 for a syntax error. */
-static int read_character(struct scanner *scanner, bool folds_case)
+static int read_character(struct scanner *scanner, bool fold_case)
 {
     /* The letters outside ASCII that Unicode case mapping equates with ASCII letters. */
     static const struct {
         int code;
         char utf8[4], ascii;
-    } folds[] = {{0x17f, "\xc5\xbf", 's'},
-                 {0x212a, "\xe2\x84\xaa", 'k'},
-                 {0x130, "\xc4\xb0", 'i'},
-                 {0x131, "\xc4\xb1", 'i'}};
+    } case_foldings[] = {{0x17f, "\xc5\xbf", 's'},
+                         {0x212a, "\xe2\x84\xaa", 'k'},
+                         {0x130, "\xc4\xb0", 'i'},
+                         {0x131, "\xc4\xb1", 'i'}};
 
     if (scanner->cursor == scanner->end || (unsigned char)*scanner->cursor < ' ')
         return -1;
-    const bool is_escape = accept(scanner, "\\");
+    const bool is_escape = consume_token(scanner, "\\");
     const int code = is_escape ? read_escape(scanner) : (unsigned char)*scanner->cursor;
-    for (size_t i = 0; folds_case && code >= 0x80 && i < ARRAY_SIZE(folds); i++)
-        if (is_escape ? code == folds[i].code : accept(scanner, folds[i].utf8))
-            return folds[i].ascii;
+    for (size_t i = 0; fold_case && code >= 0x80 && i < ARRAY_SIZE(case_foldings); i++)
+        if (is_escape ? code == case_foldings[i].code
+                      : consume_token(scanner, case_foldings[i].utf8))
+            return case_foldings[i].ascii;
     scanner->cursor += !is_escape;
-    if (folds_case && code >= 'A' && code <= 'Z')
+    if (fold_case && code >= 'A' && code <= 'Z')
         return code | 0x20;
     return code == 0 || code >= 0x80 ? NOT_ASCII : code;
 }
 
 /* A string that is too long ends with NOT_ASCII, so that it matches nothing. */
-static bool read_string(struct scanner *scanner, bool folds_case, char ret_string[STRING_BYTES])
+static bool read_string(struct scanner *scanner, bool fold_case, char ret_string[STRING_BYTES])
 {
     size_t length = 0;
 
-    if (!accept(scanner, "\""))
+    if (!consume_token(scanner, "\""))
         return false;
-    while (!accept(scanner, "\"")) {
-        const int character = read_character(scanner, folds_case);
+    while (!consume_token(scanner, "\"")) {
+        const int character = read_character(scanner, fold_case);
 
         if (character < 0)
             return false;
@@ -147,40 +148,40 @@ static bool read_string(struct scanner *scanner, bool folds_case, char ret_strin
 
 /* Members. */
 
-static bool is_key(const struct scanner *scanner, const char *key)
+static bool is_member_named(const struct scanner *scanner, const char *key)
 {
     return strcmp(scanner->key, key) == 0;
 }
 
-static struct frame *innermost(struct scanner *scanner)
+static struct container *current_container(struct scanner *scanner)
 {
-    return &scanner->frames[scanner->depth - 1];
+    return &scanner->containers[scanner->depth - 1];
 }
 
 static int read_string_value(struct scanner *scanner)
 {
-    struct frame *frame = innermost(scanner);
+    struct container *container = current_container(scanner);
     const uint32_t offset = (uint32_t)(scanner->cursor - scanner->start);
     char value[STRING_BYTES], digest[GC_KEY_DIGEST_BYTES];
 
     if (!read_string(scanner, false, value))
         return -EBADMSG;
-    if (is_key(scanner, "mediatype")) {
+    if (is_member_named(scanner, "mediatype")) {
         const bool is_known = is_manifest_type(value);
 
-        frame->has_manifest_type |= is_known;
-        scanner->has_known_type |= frame->role == ROLE_ROOT && (is_known || value[0] == '\0');
-        scanner->has_unknown_type |= frame->role == ROLE_ROOT && !is_known;
+        container->has_manifest_type |= is_known;
+        scanner->has_known_type |= container->role == ROLE_ROOT && (is_known || value[0] == '\0');
+        scanner->has_unknown_type |= container->role == ROLE_ROOT && !is_known;
     }
-    if (!scanner->callback || frame->role == ROLE_ANNOTATIONS ||
-        !(is_key(scanner, "digest") || is_key(scanner, "blobsum")) ||
+    if (!scanner->callback || container->role == ROLE_ANNOTATIONS ||
+        !(is_member_named(scanner, "digest") || is_member_named(scanner, "blobsum")) ||
         !gc_key_parse_digest(value, strlen(value), digest))
         return 0;
-    if (frame->role == ROLE_SUBJECT)
+    if (container->role == ROLE_SUBJECT)
         return scanner->callback(scanner->owner, digest, GC_REFERENCE_SUBJECT);
-    if (frame->role == ROLE_CHILD)
+    if (container->role == ROLE_CHILD)
         return scanner->callback(scanner->owner, digest, GC_REFERENCE_CHILD);
-    frame->digest_offset = offset;
+    container->digest_offset = offset;
     return scanner->callback(scanner->owner, digest, GC_REFERENCE_BLOB);
 }
 
@@ -189,12 +190,13 @@ static int read_scalar(struct scanner *scanner)
 {
     const char *start = scanner->cursor;
 
-    if (accept(scanner, "true") || accept(scanner, "false") || accept(scanner, "null"))
+    if (consume_token(scanner, "true") || consume_token(scanner, "false") ||
+        consume_token(scanner, "null"))
         return 0;
-    if (!is_next(scanner, "-0123456789"))
+    if (!next_char_is_in(scanner, "-0123456789"))
         return -EBADMSG;
-    if (skip_all(scanner, "+-.eE0123456789") == 1 && scanner->depth == 1 &&
-        is_key(scanner, "schemaversion")) {
+    if (skip_chars(scanner, "+-.eE0123456789") == 1 && scanner->depth == 1 &&
+        is_member_named(scanner, "schemaversion")) {
         scanner->is_schema1 |= *start == '1';
         scanner->is_schema2 |= *start == '2';
     }
@@ -202,38 +204,38 @@ static int read_scalar(struct scanner *scanner)
 }
 
 /* The role of an object or array that starts at the cursor. */
-static enum role role_of_value(struct scanner *scanner)
+static enum role get_value_role(struct scanner *scanner)
 {
-    const enum role parent = innermost(scanner)->role;
+    const enum role parent = current_container(scanner)->role;
 
-    if (parent == ROLE_ANNOTATIONS || is_key(scanner, "annotations"))
+    if (parent == ROLE_ANNOTATIONS || is_member_named(scanner, "annotations"))
         return ROLE_ANNOTATIONS;
     if (parent == ROLE_INDEX)
         return ROLE_CHILD;
-    if (parent == ROLE_ROOT && is_key(scanner, "manifests"))
+    if (parent == ROLE_ROOT && is_member_named(scanner, "manifests"))
         return ROLE_INDEX;
-    return parent == ROLE_ROOT && is_key(scanner, "subject") ? ROLE_SUBJECT : ROLE_OTHER;
+    return parent == ROLE_ROOT && is_member_named(scanner, "subject") ? ROLE_SUBJECT : ROLE_OTHER;
 }
 
-static int open_frame(struct scanner *scanner, enum role role)
+static int open_container(struct scanner *scanner, enum role role)
 {
     if (scanner->depth == DEPTH_MAX)
         return -EBADMSG;
-    scanner->frames[scanner->depth++] =
-        (struct frame){.role = (uint8_t)role, .is_object = *scanner->cursor++ == '{'};
+    scanner->containers[scanner->depth++] =
+        (struct container){.role = (uint8_t)role, .is_object = *scanner->cursor++ == '{'};
     return 0;
 }
 
 /* The media type can follow the digest, so only the end of a descriptor shows what it is. */
-static int close_frame(struct scanner *scanner)
+static int close_container(struct scanner *scanner)
 {
-    const struct frame *frame = &scanner->frames[--scanner->depth];
+    const struct container *container = &scanner->containers[--scanner->depth];
     const char *cursor = scanner->cursor;
     char digest[STRING_BYTES];
 
-    if (!frame->has_manifest_type || frame->digest_offset == 0)
+    if (!container->has_manifest_type || container->digest_offset == 0)
         return 0;
-    scanner->cursor = scanner->start + frame->digest_offset;
+    scanner->cursor = scanner->start + container->digest_offset;
     const bool is_read = read_string(scanner, false, digest);
     scanner->cursor = cursor;
     return is_read ? scanner->callback(scanner->owner, digest, GC_REFERENCE_CHILD) : -EBADMSG;
@@ -244,36 +246,36 @@ static int read_member(struct scanner *scanner)
 {
     scanner->key[0] = '\0';
     skip_space(scanner);
-    if (innermost(scanner)->is_object) {
+    if (current_container(scanner)->is_object) {
         if (!read_string(scanner, true, scanner->key))
             return -EBADMSG;
         skip_space(scanner);
-        if (!accept(scanner, ":"))
+        if (!consume_token(scanner, ":"))
             return -EBADMSG;
         skip_space(scanner);
     }
     /* Distribution 2.8 stores a schema 1 manifest without checking its schemaVersion. */
-    scanner->is_schema1 |= scanner->depth == 1 && is_key(scanner, "fslayers");
-    if (is_next(scanner, "{["))
-        return open_frame(scanner, role_of_value(scanner));
-    return is_next(scanner, "\"") ? read_string_value(scanner) : read_scalar(scanner);
+    scanner->is_schema1 |= scanner->depth == 1 && is_member_named(scanner, "fslayers");
+    if (next_char_is_in(scanner, "{["))
+        return open_container(scanner, get_value_role(scanner));
+    return next_char_is_in(scanner, "\"") ? read_string_value(scanner) : read_scalar(scanner);
 }
 
-static int scan(struct scanner *scanner)
+static int scan_document(struct scanner *scanner)
 {
     bool is_first = true;
 
     scanner->cursor = scanner->start;
     skip_space(scanner);
-    int r = is_next(scanner, "{") ? open_frame(scanner, ROLE_ROOT) : -EBADMSG;
+    int r = next_char_is_in(scanner, "{") ? open_container(scanner, ROLE_ROOT) : -EBADMSG;
     while (r == 0 && scanner->depth > 0) {
         const size_t depth = scanner->depth;
 
         skip_space(scanner);
-        if (accept(scanner, innermost(scanner)->is_object ? "}" : "]"))
-            r = close_frame(scanner);
+        if (consume_token(scanner, current_container(scanner)->is_object ? "}" : "]"))
+            r = close_container(scanner);
         else
-            r = is_first || accept(scanner, ",") ? read_member(scanner) : -EBADMSG;
+            r = is_first || consume_token(scanner, ",") ? read_member(scanner) : -EBADMSG;
         is_first = scanner->depth > depth;
     }
     skip_space(scanner);
@@ -284,10 +286,10 @@ int gc_manifest_parse(const char *bytes, size_t length, gc_manifest_callback *ca
 {
     struct scanner scanner;
 
-    memset(&scanner, 0, offsetof(struct scanner, frames));
+    memset(&scanner, 0, offsetof(struct scanner, containers));
     scanner.start = bytes;
     scanner.end = bytes + length;
-    const int r = length <= UINT32_MAX ? scan(&scanner) : -EBADMSG;
+    const int r = length <= UINT32_MAX ? scan_document(&scanner) : -EBADMSG;
     if (r < 0)
         return r;
     if (!scanner.is_schema1 &&
@@ -295,5 +297,5 @@ int gc_manifest_parse(const char *bytes, size_t length, gc_manifest_callback *ca
         return -ENOTSUP;
     scanner.callback = callback;
     scanner.owner = owner;
-    return scan(&scanner);
+    return scan_document(&scanner);
 }

@@ -16,7 +16,7 @@
 #define KEYS_MAX 20000000
 
 /* A larger blob that may be a layer is only read if it starts like JSON. */
-#define READ_UNSEEN_BYTES (16 * 1024)
+#define READ_WITHOUT_PEEK_BYTES (16 * 1024)
 
 /* One request costs about as much as this number of keys in a listing. */
 #define KEYS_PER_REQUEST        16
@@ -39,17 +39,17 @@ static int compare_first_members(const void *a, const void *b)
     return strcmp(*(const char *const *)a, *(const char *const *)b);
 }
 
-static void leave_to_arena(void *node)
+static void skip_free(void *node)
 {
     (void)node;
 }
 
-static int no_memory(const struct gc_mark *mark)
+static int fail_no_memory(const struct gc_mark *mark)
 {
     return err_set(mark->store->err, ENOMEM, "out of memory, or more than %d keys", KEYS_MAX);
 }
 
-static void *allocate(const struct gc_mark *mark, size_t size_bytes)
+static void *allocate_node(const struct gc_mark *mark, size_t size_bytes)
 {
     return mark->blob_count + mark->link_count + mark->bad_key_count < KEYS_MAX
                ? arena_allocate(mark->arena, 1, size_bytes)
@@ -58,16 +58,16 @@ static void *allocate(const struct gc_mark *mark, size_t size_bytes)
 
 static struct gc_blob *find_blob(const struct gc_mark *mark, const char *digest)
 {
-    char *const *found = tfind(digest, &mark->blob_tree, compare_strings);
+    char *const *tree_node = tfind(digest, &mark->blob_tree, compare_strings);
 
-    return found ? (void *)(*found - offsetof(struct gc_blob, digest)) : NULL;
+    return tree_node ? (void *)(*tree_node - offsetof(struct gc_blob, digest)) : NULL;
 }
 
 static void *find_by_key(void *const *tree, const char *key)
 {
-    void *const *found = tfind(&key, tree, compare_first_members);
+    void *const *tree_node = tfind(&key, tree, compare_first_members);
 
-    return found ? *found : NULL;
+    return tree_node ? *tree_node : NULL;
 }
 
 /* The ensure_ functions find or create an object. They return NULL if there is no memory. */
@@ -76,7 +76,7 @@ static struct gc_blob *ensure_blob(struct gc_mark *mark, const char *digest)
     struct gc_blob *blob = find_blob(mark, digest);
     const size_t size_bytes = strlen(digest) + 1;
 
-    if (blob || !(blob = allocate(mark, sizeof(*blob) + size_bytes)))
+    if (blob || !(blob = allocate_node(mark, sizeof(*blob) + size_bytes)))
         return blob;
     memcpy(blob->digest, digest, size_bytes);
     blob->next = mark->graph.blobs;
@@ -93,7 +93,7 @@ static struct gc_repository *ensure_repository(struct gc_mark *mark, const char 
     struct gc_repository *repository = find_by_key(&mark->repository_tree, prefix);
     if (repository)
         return repository;
-    repository = allocate(mark, sizeof(*repository));
+    repository = allocate_node(mark, sizeof(*repository));
     mark->repository_count++;
     return repository && (repository->prefix = arena_strdup(mark->arena, prefix)) &&
                    tsearch(repository, &mark->repository_tree, compare_first_members)
@@ -105,7 +105,7 @@ static struct gc_link *create_link(struct gc_mark *mark, const char *key,
                                    const struct gc_key *parsed, enum gc_key_kind kind)
 {
     struct gc_link *link =
-        allocate(mark, kind == GC_KEY_TAG ? sizeof(struct gc_tag) : sizeof(*link));
+        allocate_node(mark, kind == GC_KEY_TAG ? sizeof(struct gc_tag) : sizeof(*link));
 
     if (!link || !(link->key = arena_strdup(mark->arena, key)) ||
         !(link->repository = ensure_repository(mark, key, parsed->repository_length)))
@@ -120,12 +120,12 @@ static struct gc_link *create_link(struct gc_mark *mark, const char *key,
 /* `key` is any key inside the tag's directory. */
 static struct gc_tag *ensure_tag(struct gc_mark *mark, const char *key, const struct gc_key *parsed)
 {
-    char current[GC_KEY_BYTES], subject[GC_KEY_DIGEST_BYTES];
+    char current_key[GC_KEY_BYTES], subject[GC_KEY_DIGEST_BYTES];
 
-    snprintf(current, sizeof(current), "%.*s/current/link",
+    snprintf(current_key, sizeof(current_key), "%.*s/current/link",
              (int)(parsed->tag_offset + parsed->tag_length), key);
-    struct gc_tag *tag = find_by_key(&mark->link_tree, current);
-    if (tag || !(tag = (struct gc_tag *)create_link(mark, current, parsed, GC_KEY_TAG)))
+    struct gc_tag *tag = find_by_key(&mark->link_tree, current_key);
+    if (tag || !(tag = (struct gc_tag *)create_link(mark, current_key, parsed, GC_KEY_TAG)))
         return tag;
     tag->next = mark->graph.tags;
     mark->graph.tags = tag;
@@ -134,8 +134,8 @@ static struct gc_tag *ensure_tag(struct gc_mark *mark, const char *key, const st
     tag->subject = ensure_blob(mark, subject);
     if (!tag->subject)
         return NULL;
-    tag->next_signature = tag->subject->signatures;
-    tag->subject->signatures = tag;
+    tag->next_signature = tag->subject->signature_tags;
+    tag->subject->signature_tags = tag;
     return tag;
 }
 
@@ -166,13 +166,13 @@ static struct gc_link *ensure_link(struct gc_mark *mark, const char *key,
     if (!blob || !(link = create_link(mark, key, parsed, parsed->kind)))
         return NULL;
     attach_link(link, blob);
-    if (parsed->kind != GC_KEY_HISTORY)
+    if (parsed->kind != GC_KEY_TAG_HISTORY)
         return link;
     struct gc_tag *tag = ensure_tag(mark, key, parsed);
-    struct gc_history *history = allocate(mark, sizeof(*history));
+    struct gc_history_entry *history = allocate_node(mark, sizeof(*history));
     if (!tag || !history)
         return NULL;
-    *history = (struct gc_history){link, tag->history};
+    *history = (struct gc_history_entry){link, tag->history};
     tag->history = history;
     return link;
 }
@@ -180,10 +180,10 @@ static struct gc_link *ensure_link(struct gc_mark *mark, const char *key,
 static int add_reference(struct gc_mark *mark, struct gc_blob *from, struct gc_blob *to,
                          enum gc_reference_kind kind)
 {
-    struct gc_reference *ref = allocate(mark, sizeof(*ref));
+    struct gc_reference *ref = allocate_node(mark, sizeof(*ref));
 
     if (!ref || !to)
-        return no_memory(mark);
+        return fail_no_memory(mark);
     *ref = (struct gc_reference){from->references, to, kind};
     from->references = ref;
     return 0;
@@ -192,14 +192,14 @@ static int add_reference(struct gc_mark *mark, struct gc_blob *from, struct gc_b
 static int add_bad_key(struct gc_mark *mark, enum gc_bad_key_reason reason, const char *key,
                        const char *version_id)
 {
-    struct gc_bad_key *bad = allocate(mark, sizeof(*bad));
+    struct gc_bad_key *bad_key = allocate_node(mark, sizeof(*bad_key));
 
-    if (!bad || !(bad->key = arena_strdup(mark->arena, key)) ||
-        !(bad->version_id = arena_strdup(mark->arena, version_id)))
-        return no_memory(mark);
-    bad->reason = reason;
-    bad->next = mark->bad_keys;
-    mark->bad_keys = bad;
+    if (!bad_key || !(bad_key->key = arena_strdup(mark->arena, key)) ||
+        !(bad_key->version_id = arena_strdup(mark->arena, version_id)))
+        return fail_no_memory(mark);
+    bad_key->reason = reason;
+    bad_key->next = mark->bad_keys;
+    mark->bad_keys = bad_key;
     mark->bad_key_count++;
     return 0;
 }
@@ -207,30 +207,31 @@ static int add_bad_key(struct gc_mark *mark, enum gc_bad_key_reason reason, cons
 /* Listed objects. */
 
 /* Returns true if the link was written during this gc run. */
-static bool restamp(struct gc_mark *mark, struct gc_link *link, const struct gc_store_entry *entry)
+static bool update_fingerprint(struct gc_mark *mark, struct gc_link *link,
+                               const struct gc_store_entry *entry)
 {
     uint8_t key[crypto_shorthash_KEYBYTES] = {0}, hash[crypto_shorthash_BYTES];
 
     integer_put_le(key, sizeof(entry->written_ns), (uint64_t)entry->written_ns);
     crypto_shorthash(hash, (const uint8_t *)entry->etag, strlen(entry->etag), key);
-    const uint64_t stamp = integer_get_le(hash, sizeof(hash)) | 1;
-    link->update = mark->update;
-    if (stamp == link->stamp)
+    const uint64_t fingerprint = integer_get_le(hash, sizeof(hash)) | 1;
+    link->listed_update = mark->update_number;
+    if (fingerprint == link->fingerprint)
         return false;
-    link->stamp = stamp;
+    link->fingerprint = fingerprint;
     link->is_read = false;
-    if (entry->written_ns >= mark->newest_ns) {
-        mark->newest = link->key;
-        mark->newest_ns = entry->written_ns;
+    if (entry->written_ns >= mark->newest_link_ns) {
+        mark->newest_link_key = link->key;
+        mark->newest_link_ns = entry->written_ns;
     }
-    return mark->update > 0;
+    return mark->update_number > 0;
 }
 
-static int queue_link(const struct gc_mark *mark, struct gc_link *link)
+static int queue_link_read(const struct gc_mark *mark, struct gc_link *link)
 {
-    return link->is_read || link->kind == GC_KEY_HISTORY
+    return link->is_read || link->kind == GC_KEY_TAG_HISTORY
                ? 0
-               : gc_store_add(mark->store, GC_STORE_READ, link, "%s", link->key);
+               : gc_store_enqueue(mark->store, GC_STORE_READ, link, "%s", link->key);
 }
 
 static int record_tag(struct gc_mark *mark, const struct gc_store_entry *entry,
@@ -239,19 +240,19 @@ static int record_tag(struct gc_mark *mark, const struct gc_store_entry *entry,
     struct gc_tag *tag = ensure_tag(mark, entry->key, parsed);
 
     if (!tag)
-        return no_memory(mark);
-    tag->is_fresh |= restamp(mark, &tag->current, entry);
+        return fail_no_memory(mark);
+    tag->is_fresh |= update_fingerprint(mark, &tag->current_link, entry);
     tag->written_ns = MAX(tag->written_ns, entry->written_ns);
-    return queue_link(mark, &tag->current);
+    return queue_link_read(mark, &tag->current_link);
 }
 
-static int record_data(struct gc_mark *mark, const struct gc_store_entry *entry,
-                       const struct gc_key *parsed)
+static int record_blob_data(struct gc_mark *mark, const struct gc_store_entry *entry,
+                            const struct gc_key *parsed)
 {
     struct gc_blob *blob = ensure_blob(mark, parsed->digest);
 
     if (!blob)
-        return no_memory(mark);
+        return fail_no_memory(mark);
     blob->written_ns = MAX(blob->written_ns, entry->written_ns);
     blob->size_bytes = entry->size_bytes;
     blob->is_stored = true;
@@ -268,39 +269,41 @@ static int record_link(struct gc_mark *mark, const struct gc_store_entry *entry,
     struct gc_link *link = ensure_link(mark, entry->key, parsed);
 
     if (!link)
-        return no_memory(mark);
+        return fail_no_memory(mark);
     struct gc_blob *blob = link->blob;
-    const bool is_fresh = restamp(mark, link, entry), is_sha256 = gc_key_is_sha256(parsed->digest);
+    const bool is_fresh = update_fingerprint(mark, link, entry),
+               is_sha256 = gc_key_is_sha256(parsed->digest);
     blob->written_ns = MAX(blob->written_ns, entry->written_ns);
     blob->is_fresh |= is_fresh;
     if (link->kind == GC_KEY_REVISION) {
         blob->is_manifest = true;
-        mark->lists_aliases |= !is_sha256;
+        mark->must_list_aliases |= !is_sha256;
         if (is_fresh)
-            link->repository->changed_update = mark->update;
+            link->repository->changed_update = mark->update_number;
     }
-    return is_sha256 && strcmp(blob->digest, parsed->digest) == 0 ? 0 : queue_link(mark, link);
+    return is_sha256 && strcmp(blob->digest, parsed->digest) == 0 ? 0 : queue_link_read(mark, link);
 }
 
 /* Versions only serve to estimate the cost of a listing. */
 static int record_version(struct gc_mark *mark, const struct gc_store_entry *entry,
                           const struct gc_key *parsed)
 {
-    if (mark->update > 0 || parsed->repository_length == 0)
+    if (mark->update_number > 0 || parsed->repository_length == 0)
         return 0;
     mark->version_count++;
-    return ensure_repository(mark, entry->key, parsed->repository_length) ? 0 : no_memory(mark);
+    return ensure_repository(mark, entry->key, parsed->repository_length) ? 0
+                                                                          : fail_no_memory(mark);
 }
 
 /* The directory walk of an update. It skips the layer links, which are most of the keys. */
 
-static int queue_tree(struct gc_store *store, const char *directory)
+static int queue_tree_listing(struct gc_store *store, const char *directory)
 {
-    const int r = gc_store_add(store, GC_STORE_LIST, NULL, "%s", directory);
+    const int r = gc_store_enqueue(store, GC_STORE_LIST, NULL, "%s", directory);
 
-    return r < 0 || !store->lists_versions
+    return r < 0 || !store->must_list_versions
                ? r
-               : gc_store_add(store, GC_STORE_LIST_VERSIONS, NULL, "%s", directory);
+               : gc_store_enqueue(store, GC_STORE_LIST_VERSIONS, NULL, "%s", directory);
 }
 
 /*
@@ -313,47 +316,47 @@ static int visit_revision(struct gc_mark *mark, const char *parent, const char *
 
     snprintf(key, sizeof(key), "%slink", directory);
     struct gc_link *link = find_by_key(&mark->link_tree, key);
-    if (link && link->stamp != 0 && !(mark->is_paused && link->blob->is_chosen)) {
-        link->update = mark->update;
+    if (link && link->fingerprint != 0 && !(mark->is_paused && link->blob->is_selected)) {
+        link->listed_update = mark->update_number;
         return 0;
     }
     struct gc_repository *repository =
         ensure_repository(mark, parent, (size_t)(strstr(parent, "/_") + 1 - parent));
     if (!repository)
-        return no_memory(mark);
-    if (repository->lookup_update != mark->update)
+        return fail_no_memory(mark);
+    if (repository->lookup_update != mark->update_number)
         repository->lookup_count = 0;
-    repository->lookup_update = mark->update;
-    if (repository->listed_update == mark->update)
+    repository->lookup_update = mark->update_number;
+    if (repository->listed_update == mark->update_number)
         return 0;
     if (++repository->lookup_count <= 2 + repository->revision_count / KEYS_PER_REQUEST)
-        return gc_store_add(mark->store, GC_STORE_LIST, mark, "%s", directory);
-    repository->listed_update = mark->update;
-    return gc_store_add(mark->store, GC_STORE_LIST, NULL, "%s", parent);
+        return gc_store_enqueue(mark->store, GC_STORE_LIST, mark, "%s", directory);
+    repository->listed_update = mark->update_number;
+    return gc_store_enqueue(mark->store, GC_STORE_LIST, NULL, "%s", parent);
 }
 
 static int visit_directory(struct gc_mark *mark, const char *parent, const char *directory)
 {
     struct gc_store *store = mark->store;
-    const char *name = directory + strlen(parent), *inside = strstr(parent, "/_");
+    const char *name = directory + strlen(parent), *repository_suffix = strstr(parent, "/_");
 
-    if (inside && strcmp(inside, "/" GC_KEY_REVISIONS "sha256/") == 0)
+    if (repository_suffix && strcmp(repository_suffix, "/" GC_KEY_REVISIONS "sha256/") == 0)
         return visit_revision(mark, parent, directory);
-    if (inside) /* `name` is an algorithm in _layers or revisions */
-        return strcmp(name, "sha256/") == 0 ? 0 : queue_tree(store, directory);
+    if (repository_suffix) /* `name` is an algorithm in _layers or revisions */
+        return strcmp(name, "sha256/") == 0 ? 0 : queue_tree_listing(store, directory);
     if (name[0] != '_')
-        return gc_store_add(store, GC_STORE_LIST_LEVEL, NULL, "%s", directory);
-    if (strcmp(name, GC_KEY_LAYERS) == 0 && mark->lists_aliases)
-        return gc_store_add(store, GC_STORE_LIST_LEVEL, NULL, "%s", directory);
+        return gc_store_enqueue(store, GC_STORE_LIST_LEVEL, NULL, "%s", directory);
+    if (strcmp(name, GC_KEY_LAYERS) == 0 && mark->must_list_aliases)
+        return gc_store_enqueue(store, GC_STORE_LIST_LEVEL, NULL, "%s", directory);
     if (strcmp(name, GC_KEY_MANIFESTS) != 0)
         return 0;
-    int r = gc_store_add(store, GC_STORE_LIST_LEVEL, NULL, "%srevisions/sha256/", directory);
+    int r = gc_store_enqueue(store, GC_STORE_LIST_LEVEL, NULL, "%srevisions/sha256/", directory);
     /* The walk skips the parent, whose listing would show an object that hides a part of this one. */
     if (r == 0 && store->is_minio && mark->is_first_of_pause)
-        r = gc_store_add(store, GC_STORE_FIND, NULL, "%srevisions/sha256", directory);
-    return r < 0 || !mark->lists_aliases
+        r = gc_store_enqueue(store, GC_STORE_FIND, NULL, "%srevisions/sha256", directory);
+    return r < 0 || !mark->must_list_aliases
                ? r
-               : gc_store_add(store, GC_STORE_LIST_LEVEL, NULL, "%srevisions/", directory);
+               : gc_store_enqueue(store, GC_STORE_LIST_LEVEL, NULL, "%srevisions/", directory);
 }
 
 static bool is_subdirectory(const char *parent, const char *key)
@@ -370,31 +373,32 @@ static int queue_parent(struct gc_mark *mark, const char *key)
 
     while (length > 0 && key[length - 1] != '/')
         length--;
-    return gc_store_add(mark->store, GC_STORE_LIST_LEVEL, mark, "%.*s", (int)length, key);
+    return gc_store_enqueue(mark->store, GC_STORE_LIST_LEVEL, mark, "%.*s", (int)length, key);
 }
 
 /*
  * A listing has a context if it is a spot check: a LIST of a directory that may well be empty, or a
  * LIST_LEVEL that only looks for an object that hides a directory.
  */
-static int handle_listed(void *owner, const struct gc_store_request *request,
-                         const struct gc_store_entry *entry)
+static int handle_listing_entry(void *owner, const struct gc_store_request *request,
+                                const struct gc_store_entry *entry)
 {
     struct gc_mark *mark = owner;
 
     if (entry->is_special)
-        return add_bad_key(mark, GC_BAD_KEY_SPECIAL, entry->key, "");
+        return add_bad_key(mark, GC_BAD_KEY_SPECIAL_FILE, entry->key, "");
     if (request->verb == GC_STORE_LIST_LEVEL && is_subdirectory(request->key, entry->key))
         return request->context ? 0 : visit_directory(mark, request->key, entry->key);
     if (request->verb == GC_STORE_FIND) { /* the parent's listing adds the older versions */
         const int r = queue_parent(mark, request->key);
 
-        return r < 0 ? r : add_bad_key(mark, GC_BAD_KEY_HIDES, entry->key, entry->version_id);
+        return r < 0 ? r
+                     : add_bad_key(mark, GC_BAD_KEY_HIDES_DIRECTORY, entry->key, entry->version_id);
     }
     const struct gc_key parsed = gc_key_parse(entry->key);
     if (parsed.kind == GC_KEY_DIRECTORY)
-        return mark->store->may_hide
-                   ? add_bad_key(mark, GC_BAD_KEY_HIDES, entry->key, entry->version_id)
+        return mark->store->may_hide_directories
+                   ? add_bad_key(mark, GC_BAD_KEY_HIDES_DIRECTORY, entry->key, entry->version_id)
                    : 0;
     if (request->verb == GC_STORE_LIST_VERSIONS)
         return record_version(mark, entry, &parsed);
@@ -402,15 +406,15 @@ static int handle_listed(void *owner, const struct gc_store_request *request,
         return 0;
     if (parsed.kind == GC_KEY_TAG)
         return record_tag(mark, entry, &parsed);
-    return parsed.kind == GC_KEY_DATA ? record_data(mark, entry, &parsed)
-                                      : record_link(mark, entry, &parsed);
+    return parsed.kind == GC_KEY_BLOB_DATA ? record_blob_data(mark, entry, &parsed)
+                                           : record_link(mark, entry, &parsed);
 }
 
 /*
  * MinIO lists a directory as empty if an object has the same name. Only the listing of the parent
  * shows that object. Objects further up do not affect a listing that starts below them.
  */
-static int handle_listed_nothing(void *owner, const struct gc_store_request *request)
+static int handle_empty_listing(void *owner, const struct gc_store_request *request)
 {
     struct gc_mark *mark = owner;
 
@@ -419,7 +423,7 @@ static int handle_listed_nothing(void *owner, const struct gc_store_request *req
         return 0;
     if (request->key[0] != '\0')
         return queue_parent(mark, request->key);
-    mark->is_root_unlisted = true;
+    mark->is_root_listing_empty = true;
     return 0;
 }
 
@@ -441,7 +445,7 @@ static int record_alias(struct gc_mark *mark, struct gc_link *link, struct gc_bl
 }
 
 /* A tag alone makes its target a manifest, so a listing must lack two keys to lose a tagged image. */
-static void record_target(struct gc_tag *tag, struct gc_blob *target)
+static void record_tag_target(struct gc_tag *tag, struct gc_blob *target)
 {
     if (tag->target && tag->target != target)
         tag->target->was_tagged = true;
@@ -449,15 +453,15 @@ static void record_target(struct gc_tag *tag, struct gc_blob *target)
     target->is_manifest = true;
 }
 
-static int handle_link(void *owner, const struct gc_store_request *request, const char *bytes,
-                       size_t length)
+static int handle_link_content(void *owner, const struct gc_store_request *request,
+                               const char *bytes, size_t length)
 {
     struct gc_mark *mark = owner;
     struct gc_link *link = request->context;
     char digest[GC_KEY_DIGEST_BYTES];
 
     if (!bytes && !mark->is_paused)
-        link->stamp = 0; /* a client has deleted the link */
+        link->fingerprint = 0; /* a client has deleted the link */
     if ((!bytes || length == 0) && (!mark->is_paused || link->kind != GC_KEY_TAG))
         return 0; /* being written, or useless to the registry */
     link->is_read = true;
@@ -465,17 +469,18 @@ static int handle_link(void *owner, const struct gc_store_request *request, cons
         return add_bad_key(mark, GC_BAD_KEY_NO_DIGEST, link->key, "");
     struct gc_blob *target = ensure_blob(mark, digest);
     if (!target)
-        return no_memory(mark);
+        return fail_no_memory(mark);
     if (link->kind != GC_KEY_TAG)
         return record_alias(mark, link, target);
-    record_target((struct gc_tag *)link, target);
+    record_tag_target((struct gc_tag *)link, target);
     return 0;
 }
 
 static int run_listings(struct gc_mark *mark)
 {
-    return gc_store_run(mark->store, &(struct gc_store_handlers){mark, handle_listed, handle_link,
-                                                                 handle_listed_nothing});
+    return gc_store_run(mark->store,
+                        &(struct gc_store_handlers){mark, handle_listing_entry, handle_link_content,
+                                                    handle_empty_listing});
 }
 
 /* Passes the roles of an alias on to the blobs behind it. */
@@ -507,7 +512,7 @@ static int resolve_aliases(struct gc_mark *mark)
             !(blob->is_referenced || blob->is_manifest))
             continue;
         for (struct gc_link *link = blob->links; link && r == 0; link = link->next)
-            r = link->stamp != 0 ? queue_link(mark, link) : 0;
+            r = link->fingerprint != 0 ? queue_link_read(mark, link) : 0;
     }
     if (r == 0)
         r = run_listings(mark);
@@ -519,16 +524,16 @@ static int resolve_aliases(struct gc_mark *mark)
 
 /* Manifests. */
 
-struct reading {
+struct manifest_context {
     struct gc_mark *mark;
     struct gc_blob *manifest;
 };
 
 static int record_reference(void *owner, const char *digest, enum gc_reference_kind kind)
 {
-    const struct reading *reading = owner;
-    struct gc_blob *blob = ensure_blob(reading->mark, digest);
-    const int r = add_reference(reading->mark, reading->manifest, blob, kind);
+    const struct manifest_context *manifest_context = owner;
+    struct gc_blob *blob = ensure_blob(manifest_context->mark, digest);
+    const int r = add_reference(manifest_context->mark, manifest_context->manifest, blob, kind);
 
     if (r < 0)
         return r;
@@ -536,7 +541,7 @@ static int record_reference(void *owner, const char *digest, enum gc_reference_k
     blob->is_child |= kind == GC_REFERENCE_CHILD;
     /* The child of a new index may have been uploaded since it was found absent. */
     if (kind == GC_REFERENCE_CHILD && blob->content == GC_CONTENT_ABSENT && !blob->is_manifest &&
-        reading->mark->update > 0)
+        manifest_context->mark->update_number > 0)
         blob->content = GC_CONTENT_UNREAD;
     return 0;
 }
@@ -559,35 +564,37 @@ static bool matches_digest(const struct gc_blob *blob, const char *bytes, size_t
            strcmp(hex, blob->digest + strlen(GC_KEY_SHA256)) == 0;
 }
 
-static int parse_manifest(struct reading *reading, const char *bytes, size_t length)
+static int parse_manifest(struct manifest_context *manifest_context, const char *bytes,
+                          size_t length)
 {
-    const int r = gc_manifest_parse(bytes, length, record_reference, reading);
+    const int r = gc_manifest_parse(bytes, length, record_reference, manifest_context);
 
     if (r == -ENOMEM)
         return r;
-    reading->manifest->content = r == 0          ? GC_CONTENT_MANIFEST
-                                 : r == -ENOTSUP ? GC_CONTENT_UNKNOWN_FORMAT
-                                                 : GC_CONTENT_NOT_JSON;
-    reading->mark->manifest_count += r == 0;
+    manifest_context->manifest->content = r == 0          ? GC_CONTENT_MANIFEST
+                                          : r == -ENOTSUP ? GC_CONTENT_UNKNOWN_FORMAT
+                                                          : GC_CONTENT_NOT_JSON;
+    manifest_context->mark->manifest_count += r == 0;
     return 0;
 }
 
 static int handle_manifest(void *owner, const struct gc_store_request *request, const char *bytes,
                            size_t length)
 {
-    struct reading reading = {owner, request->context};
-    struct gc_blob *blob = reading.manifest;
+    struct manifest_context manifest_context = {owner, request->context};
+    struct gc_blob *blob = manifest_context.manifest;
 
     if (!bytes)
         blob->content = GC_CONTENT_ABSENT;
     else if (!blob->is_manifest && !starts_like_json(bytes, length))
         blob->content = GC_CONTENT_NOT_JSON;
     else if (request->verb == GC_STORE_PEEK)
-        return gc_store_add_data(reading.mark->store, GC_STORE_READ, blob, blob->digest);
+        return gc_store_enqueue_blob(manifest_context.mark->store, GC_STORE_READ, blob,
+                                     blob->digest);
     else if (!matches_digest(blob, bytes, length))
         blob->content = GC_CONTENT_DAMAGED;
     else
-        return parse_manifest(&reading, bytes, length);
+        return parse_manifest(&manifest_context, bytes, length);
     return 0;
 }
 
@@ -598,16 +605,16 @@ static int queue_manifests(struct gc_mark *mark)
 
     for (struct gc_blob *blob = mark->graph.blobs; blob; blob = blob->next) {
         if (blob->content != GC_CONTENT_UNREAD ||
-            !(blob->is_manifest || blob->is_child || (blob->signatures && blob->is_stored)))
+            !(blob->is_manifest || blob->is_child || (blob->signature_tags && blob->is_stored)))
             continue;
         if (blob->size_bytes > GC_STORE_BODY_BYTES) {
             blob->content = GC_CONTENT_TOO_LARGE;
             continue;
         }
-        const bool reads_all =
-            blob->is_manifest || (blob->is_stored && blob->size_bytes <= READ_UNSEEN_BYTES);
-        const int r = gc_store_add_data(mark->store, reads_all ? GC_STORE_READ : GC_STORE_PEEK,
-                                        blob, blob->digest);
+        const bool should_read_whole =
+            blob->is_manifest || (blob->is_stored && blob->size_bytes <= READ_WITHOUT_PEEK_BYTES);
+        const int r = gc_store_enqueue_blob(
+            mark->store, should_read_whole ? GC_STORE_READ : GC_STORE_PEEK, blob, blob->digest);
         if (r < 0)
             return r;
         count++;
@@ -625,8 +632,8 @@ static int read_manifests(struct gc_mark *mark)
     int r = queue_manifests(mark);
     do {
         if (r >= 0)
-            r = gc_store_run(mark->store,
-                             &(struct gc_store_handlers){.owner = mark, .read = handle_manifest});
+            r = gc_store_run(mark->store, &(struct gc_store_handlers){.owner = mark,
+                                                                      .on_read = handle_manifest});
         if (r == 0)
             r = resolve_aliases(mark);
         if (r == 0)
@@ -643,15 +650,15 @@ static int read_manifests(struct gc_mark *mark)
  */
 static int queue_top_lookup(struct gc_store *store, const char *directory)
 {
-    return store->is_minio ? gc_store_add(store, GC_STORE_FIND, NULL, "%.*s",
-                                          (int)strlen(directory) - 1, directory)
+    return store->is_minio ? gc_store_enqueue(store, GC_STORE_FIND, NULL, "%.*s",
+                                              (int)strlen(directory) - 1, directory)
                            : 0;
 }
 
 static int check_root(struct gc_mark *mark)
 {
-    return mark->is_root_unlisted && mark->blob_count > 0
-               ? add_bad_key(mark, GC_BAD_KEY_HIDES, "", "")
+    return mark->is_root_listing_empty && mark->blob_count > 0
+               ? add_bad_key(mark, GC_BAD_KEY_HIDES_DIRECTORY, "", "")
                : 0;
 }
 
@@ -667,9 +674,10 @@ static bool is_flat_listing_cheaper(const struct gc_mark *mark)
 int gc_mark_all(struct gc_mark *mark)
 {
     mark->arena = arena_new();
-    int r = mark->arena ? queue_tree(mark->store, GC_KEY_REPOSITORIES) : no_memory(mark);
+    int r =
+        mark->arena ? queue_tree_listing(mark->store, GC_KEY_REPOSITORIES) : fail_no_memory(mark);
     if (r == 0)
-        r = queue_tree(mark->store, GC_KEY_BLOBS);
+        r = queue_tree_listing(mark->store, GC_KEY_BLOBS);
     if (r == 0)
         r = queue_top_lookup(mark->store, GC_KEY_REPOSITORIES);
     if (r == 0)
@@ -686,23 +694,23 @@ int gc_mark_all(struct gc_mark *mark)
 }
 
 /* Queues a listing of the manifests and tags of each repository that contains this manifest. */
-static int queue_repositories(struct gc_mark *mark, const struct gc_blob *manifest)
+static int queue_repository_listings(struct gc_mark *mark, const struct gc_blob *manifest)
 {
     int r = 0;
 
     for (const struct gc_link *link = manifest->links; link && r == 0; link = link->next) {
-        if (link->repository->listed_update == mark->update)
+        if (link->repository->listed_update == mark->update_number)
             continue;
-        link->repository->listed_update = mark->update;
-        r = gc_store_add(mark->store, GC_STORE_LIST, NULL, "%s" GC_KEY_MANIFESTS,
-                         link->repository->prefix);
+        link->repository->listed_update = mark->update_number;
+        r = gc_store_enqueue(mark->store, GC_STORE_LIST, NULL, "%s" GC_KEY_MANIFESTS,
+                             link->repository->prefix);
     }
     return r;
 }
 
-static bool may_be_removed(const struct gc_tag *tag)
+static bool tag_may_be_removed(const struct gc_tag *tag)
 {
-    return tag->target && (tag->is_chosen || (tag->subject && tag->subject->is_chosen));
+    return tag->target && (tag->is_selected || (tag->subject && tag->subject->is_selected));
 }
 
 /* A new signature is a new manifest, so only repositories that have changed can have a new one. */
@@ -711,33 +719,34 @@ static int queue_new_signatures(struct gc_mark *mark, const struct gc_blob *mani
     int r = 0;
 
     for (const struct gc_link *link = manifest->links; link; link = link->next) {
-        if (link->kind != GC_KEY_REVISION || link->repository->changed_update != mark->update)
+        if (link->kind != GC_KEY_REVISION ||
+            link->repository->changed_update != mark->update_number)
             continue;
         for (size_t i = 0; gc_key_signature_suffix(i) && r == 0; i++)
-            r = gc_store_add(mark->store, GC_STORE_LIST, mark, "%s" GC_KEY_TAGS "sha256-%s%s/",
-                             link->repository->prefix, manifest->digest + strlen(GC_KEY_SHA256),
-                             gc_key_signature_suffix(i));
+            r = gc_store_enqueue(mark->store, GC_STORE_LIST, mark, "%s" GC_KEY_TAGS "sha256-%s%s/",
+                                 link->repository->prefix, manifest->digest + strlen(GC_KEY_SHA256),
+                                 gc_key_signature_suffix(i));
     }
     return r;
 }
 
-static int list_chosen_tags(struct gc_mark *mark)
+static int list_selected_tags(struct gc_mark *mark)
 {
     int r = 0;
 
     for (const struct gc_tag *tag = mark->graph.tags; tag && r == 0; tag = tag->next)
-        if (may_be_removed(tag))
-            r = gc_store_add(mark->store, GC_STORE_LIST, mark, "%.*s",
-                             (int)(strlen(tag->current.key) - strlen("current/link")),
-                             tag->current.key);
+        if (tag_may_be_removed(tag))
+            r = gc_store_enqueue(mark->store, GC_STORE_LIST, mark, "%.*s",
+                                 (int)(strlen(tag->current_link.key) - strlen("current/link")),
+                                 tag->current_link.key);
     for (const struct gc_blob *blob = mark->graph.blobs; blob && r == 0; blob = blob->next)
-        if (blob->is_chosen)
+        if (blob->is_selected)
             r = queue_new_signatures(mark, blob);
     return r < 0 ? r : run_listings(mark);
 }
 
-static int handle_unlisted(void *owner, const struct gc_store_request *request, const char *bytes,
-                           size_t length)
+static int handle_unlisted_link(void *owner, const struct gc_store_request *request,
+                                const char *bytes, size_t length)
 {
     const struct gc_mark *mark = owner;
     struct gc_link *link = request->context;
@@ -747,19 +756,19 @@ static int handle_unlisted(void *owner, const struct gc_store_request *request, 
         return err_set(mark->store->err, EBADMSG,
                        "the store's listing is incomplete: it lacks %.200s", link->key);
     if (!bytes)
-        link->stamp = 0;
+        link->fingerprint = 0;
     return 0;
 }
 
 static int queue_if_unlisted(const struct gc_mark *mark, struct gc_link *link)
 {
-    return link->stamp != 0 && link->update != mark->update
-               ? gc_store_add(mark->store, GC_STORE_READ, link, "%s", link->key)
+    return link->fingerprint != 0 && link->listed_update != mark->update_number
+               ? gc_store_enqueue(mark->store, GC_STORE_READ, link, "%s", link->key)
                : 0;
 }
 
 /* A listing that lacks a known link, which no client has deleted, may lack a new one too. */
-static int check_unlisted(struct gc_mark *mark)
+static int check_unlisted_links(struct gc_mark *mark)
 {
     int r = 0;
 
@@ -767,10 +776,11 @@ static int check_unlisted(struct gc_mark *mark)
         for (struct gc_link *link = blob->links; link && r == 0; link = link->next)
             r = link->kind == GC_KEY_REVISION ? queue_if_unlisted(mark, link) : 0;
     for (struct gc_tag *tag = mark->graph.tags; tag && r == 0; tag = tag->next)
-        r = mark->is_paused && may_be_removed(tag) ? queue_if_unlisted(mark, &tag->current) : 0;
+        r = mark->is_paused && tag_may_be_removed(tag) ? queue_if_unlisted(mark, &tag->current_link)
+                                                       : 0;
     return r < 0 ? r
-                 : gc_store_run(mark->store, &(struct gc_store_handlers){.owner = mark,
-                                                                         .read = handle_unlisted});
+                 : gc_store_run(mark->store, &(struct gc_store_handlers){
+                                                 .owner = mark, .on_read = handle_unlisted_link});
 }
 
 static bool has_unresolved_alias(const struct gc_mark *mark)
@@ -782,22 +792,22 @@ static bool has_unresolved_alias(const struct gc_mark *mark)
     return false;
 }
 
-static int walk(struct gc_mark *mark)
+static int walk_repositories(struct gc_mark *mark)
 {
     int r = mark->lists_flat
-                ? queue_tree(mark->store, GC_KEY_REPOSITORIES)
-                : gc_store_add(mark->store, GC_STORE_LIST_LEVEL, NULL, GC_KEY_REPOSITORIES);
+                ? queue_tree_listing(mark->store, GC_KEY_REPOSITORIES)
+                : gc_store_enqueue(mark->store, GC_STORE_LIST_LEVEL, NULL, GC_KEY_REPOSITORIES);
 
     if (r == 0)
         r = queue_top_lookup(mark->store, GC_KEY_REPOSITORIES);
     if (r == 0)
         r = run_listings(mark);
     if (r == 0 && mark->is_paused)
-        r = list_chosen_tags(mark);
+        r = list_selected_tags(mark);
     if (r == 0)
         r = check_root(mark);
     if (r == 0 && !mark->bad_keys) /* a bad key explains missing links better */
-        r = check_unlisted(mark);
+        r = check_unlisted_links(mark);
     return r < 0 ? r : read_manifests(mark);
 }
 
@@ -805,21 +815,21 @@ int gc_mark_update(struct gc_mark *mark, bool is_paused)
 {
     int r = 0;
 
-    mark->update++;
+    mark->update_number++;
     mark->is_first_of_pause = is_paused && !mark->is_paused;
     mark->is_paused = is_paused;
-    mark->newest = NULL;
-    mark->newest_ns = 0;
+    mark->newest_link_key = NULL;
+    mark->newest_link_ns = 0;
     for (const struct gc_blob *blob = mark->graph.blobs; blob && r == 0; blob = blob->next)
         if (!is_paused && blob->is_manifest && blob->is_garbage)
-            r = queue_repositories(mark, blob);
+            r = queue_repository_listings(mark, blob);
     if (r == 0)
-        r = walk(mark);
-    if (r < 0 || mark->lists_aliases || !has_unresolved_alias(mark))
+        r = walk_repositories(mark);
+    if (r < 0 || mark->must_list_aliases || !has_unresolved_alias(mark))
         return r;
     /* The alias may be a new name for an old blob that the plan considers garbage. */
-    mark->lists_aliases = true;
-    return walk(mark);
+    mark->must_list_aliases = true;
+    return walk_repositories(mark);
 }
 
 int gc_mark_relist_deleted(struct gc_mark *mark)
@@ -830,8 +840,8 @@ int gc_mark_relist_deleted(struct gc_mark *mark)
         const char *hex = strchr(blob->digest, ':') + 1;
 
         if (blob->is_deleted && blob->is_needed && !blob->is_stored)
-            r = gc_store_add(mark->store, GC_STORE_LIST, mark, GC_KEY_BLOBS "sha256/%.2s/%s/", hex,
-                             hex);
+            r = gc_store_enqueue(mark->store, GC_STORE_LIST, mark, GC_KEY_BLOBS "sha256/%.2s/%s/",
+                                 hex, hex);
     }
     return r < 0 ? r : run_listings(mark);
 }
@@ -842,21 +852,22 @@ void gc_mark_parse_untagged(const struct gc_mark *mark, const char *bytes, size_
 {
     for (size_t i = 0; i + UNTAGGED_LINE_BYTES <= length; i += UNTAGGED_LINE_BYTES) {
         char line[UNTAGGED_LINE_BYTES + 1] = "", digest[GC_KEY_DIGEST_BYTES] = GC_KEY_SHA256;
-        char written[UNTAGGED_DIGITS + 1], since[UNTAGGED_DIGITS + 1];
+        char written_text[UNTAGGED_DIGITS + 1], since_text[UNTAGGED_DIGITS + 1];
 
         memcpy(line, bytes + i, UNTAGGED_LINE_BYTES);
-        if (sscanf(line, "%64[0-9a-f] %19[0-9] %19[0-9]", digest + strlen(GC_KEY_SHA256), written,
-                   since) != 3)
+        if (sscanf(line, "%64[0-9a-f] %19[0-9] %19[0-9]", digest + strlen(GC_KEY_SHA256),
+                   written_text, since_text) != 3)
             return;
         struct gc_blob *blob = find_blob(mark, digest);
-        const int64_t since_ns = strtoll(since, NULL, 10);
-        if (blob && blob->written_ns == strtoll(written, NULL, 10) && since_ns >= blob->written_ns)
-            blob->untagged_ns = since_ns;
+        const int64_t since_ns = strtoll(since_text, NULL, 10);
+        if (blob && blob->written_ns == strtoll(written_text, NULL, 10) &&
+            since_ns >= blob->written_ns)
+            blob->untagged_since_ns = since_ns;
     }
 }
 
-static int handle_untagged(void *owner, const struct gc_store_request *request, const char *bytes,
-                           size_t length)
+static int handle_untagged_file(void *owner, const struct gc_store_request *request,
+                                const char *bytes, size_t length)
 {
     (void)request;
     if (bytes)
@@ -866,8 +877,8 @@ static int handle_untagged(void *owner, const struct gc_store_request *request, 
 
 int gc_mark_load_untagged(struct gc_mark *mark)
 {
-    const struct gc_store_handlers handlers = {.owner = mark, .read = handle_untagged};
-    const int r = gc_store_add(mark->store, GC_STORE_READ, NULL, UNTAGGED_KEY);
+    const struct gc_store_handlers handlers = {.owner = mark, .on_read = handle_untagged_file};
+    const int r = gc_store_enqueue(mark->store, GC_STORE_READ, NULL, UNTAGGED_KEY);
 
     return r < 0 ? r : gc_store_run(mark->store, &handlers);
 }
@@ -878,7 +889,7 @@ static void write_untagged(const struct gc_mark *mark, int64_t now_ns, FILE *out
 
     for (const struct gc_blob *blob = mark->graph.blobs; blob && lines_left > 0;
          blob = blob->next) {
-        const int64_t since_ns = blob->untagged_ns > 0 ? blob->untagged_ns : now_ns;
+        const int64_t since_ns = blob->untagged_since_ns > 0 ? blob->untagged_since_ns : now_ns;
 
         if (!blob->is_untagged || !gc_key_is_sha256(blob->digest))
             continue;
@@ -894,7 +905,7 @@ int gc_mark_save_untagged(const struct gc_mark *mark)
     char *content = NULL;
     size_t length;
     int64_t now_ns;
-    int r = store->driver->clock(store, &now_ns);
+    int r = store->driver->read_clock(store, &now_ns);
 
     if (r < 0)
         return r;
@@ -914,8 +925,8 @@ int gc_mark_save_untagged(const struct gc_mark *mark)
 
 void gc_mark_fini(struct gc_mark *mark)
 {
-    tdestroy(mark->blob_tree, leave_to_arena);
-    tdestroy(mark->link_tree, leave_to_arena);
-    tdestroy(mark->repository_tree, leave_to_arena);
+    tdestroy(mark->blob_tree, skip_free);
+    tdestroy(mark->link_tree, skip_free);
+    tdestroy(mark->repository_tree, skip_free);
     arena_free(mark->arena);
 }

@@ -15,9 +15,9 @@
 #include "supervisord/gc/store.h"
 
 enum gc_bad_key_reason {
-    GC_BAD_KEY_HIDES,     /* named like a directory, whose content listings may therefore omit */
-    GC_BAD_KEY_NO_DIGEST, /* a link with invalid content */
-    GC_BAD_KEY_SPECIAL,   /* a symbolic link or another special file */
+    GC_BAD_KEY_HIDES_DIRECTORY, /* named like a directory, whose content listings may therefore omit */
+    GC_BAD_KEY_NO_DIGEST,       /* a link with invalid content */
+    GC_BAD_KEY_SPECIAL_FILE,    /* a symbolic link or another special file */
 };
 
 struct gc_bad_key {
@@ -37,16 +37,16 @@ struct gc_mark {
     uint64_t blob_count, link_count, manifest_count, bad_key_count;
     uint64_t repository_count, live_repository_count; /* the latter have revision links */
     uint64_t version_count; /* listed versions and delete markers in repositories */
-    uint32_t update;        /* the number of the current update; 0 during gc_mark_all() */
+    uint32_t update_number; /* the number of the current update; 0 during gc_mark_all() */
     bool is_paused;
     bool
         is_first_of_pause; /* the update that deleting relies on; a second one only finds writers */
     bool lists_flat;       /* updates list all keys of all repositories instead of walking them */
-    bool lists_aliases;    /* updates also list the links that are not named by sha256 */
-    bool is_root_unlisted; /* the listing of docker/registry/v2/ was empty */
+    bool must_list_aliases;     /* updates also list the links that are not named by sha256 */
+    bool is_root_listing_empty; /* the listing of docker/registry/v2/ was empty */
     /* The most recently written of the links that the last update found to be new. */
-    const char *newest;
-    int64_t newest_ns;
+    const char *newest_link_key;
+    int64_t newest_link_ns;
 };
 
 /* Lists everything, and reads all tags and manifests. Clients may write meanwhile. */

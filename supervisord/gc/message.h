@@ -17,39 +17,40 @@
 #include "registry-launcher/params.h"
 #include "supervisord/settings/model/gc.h"
 
-#define GC_MESSAGE_NODE_BYTES  32
-#define GC_MESSAGE_SPAN_MAX_NS (2 * NS_PER_HOUR)
-#define GC_MESSAGE_ANSWER_NS   (3 * NS_PER_S) /* for all orders but CLOSE, which has a duration */
+#define GC_MESSAGE_NODE_BYTES      32
+#define GC_MESSAGE_DURATION_MAX_NS (2 * NS_PER_HOUR)
+#define GC_MESSAGE_REPLY_TIMEOUT_NS                                                                \
+    (3 * NS_PER_S) /* for all orders but CLOSE, which has a duration */
 
 struct gc_job {
     struct settings_gc settings;
     bool dry_run, readonly;
-    bool has_peers;     /* other nodes may run the registry */
-    int64_t restart_ns; /* maximum duration of a registry restart */
-    char node[GC_MESSAGE_NODE_BYTES];
-    char cluster[DIGEST_TEXT_BYTES]; /* same as in gc_order */
+    bool has_peers;             /* other nodes may run the registry */
+    int64_t restart_timeout_ns; /* maximum duration of a registry restart */
+    char node_name[GC_MESSAGE_NODE_BYTES];
+    char cluster_digest[DIGEST_TEXT_BYTES]; /* same as in gc_order */
     bool remove_dangling_tags;
 };
 
-enum gc_order_kind {
-    GC_ORDER_ASK,   /* check the preconditions of a gc run */
-    GC_ORDER_CLOSE, /* pause; answered once no registry process can write */
-    GC_ORDER_KEEP,  /* confirm an unbroken pause, and stay paused even across a reboot */
-    GC_ORDER_OPEN,
+enum gc_request_kind {
+    GC_REQUEST_CHECK,  /* check the preconditions of a gc run */
+    GC_REQUEST_PAUSE,  /* pause; answered once no registry process can write */
+    GC_REQUEST_EXTEND, /* confirm an unbroken pause, and stay paused even across a reboot */
+    GC_REQUEST_RESUME,
 };
 
-struct gc_order {
+struct gc_request {
     uint8_t kind;
-    bool readonly;   /* pause only pushes */
-    uint64_t token;  /* identifies one pause */
-    int64_t span_ns; /* a node resumes by itself this long after the order */
+    bool readonly;       /* pause only pushes */
+    uint64_t pause_id;   /* identifies one pause */
+    int64_t duration_ns; /* a node resumes by itself this long after the order */
     /* Filled in by reghad. */
     char registry[REGISTRY_NAME_BYTES];
-    char bundle[DIGEST_TEXT_BYTES];
-    char cluster[DIGEST_TEXT_BYTES]; /* digest of the list of nodes */
+    char bundle_digest[DIGEST_TEXT_BYTES];
+    char cluster_digest[DIGEST_TEXT_BYTES]; /* digest of the list of nodes */
 };
 
-struct gc_answer {
+struct gc_reply {
     char refusal[ERR_TEXT_BYTES]; /* empty: every node has executed the order */
 };
 
@@ -60,22 +61,22 @@ enum gc_phase {
     GC_PHASE_SWEEPING,
     GC_PHASE_DONE,
     GC_PHASE_FAILED,
-    GC_PHASES,
+    GC_PHASE_COUNT,
 };
 
-struct gc_amount {
+struct gc_totals {
     uint64_t blobs, bytes;
     uint64_t manifests; /* the number of these blobs that are manifests */
 };
 
 struct gc_report {
     uint8_t phase;
-    struct gc_amount stored, garbage, deleted;
-    uint64_t spared;   /* unreferenced blobs that are younger than gc.grace */
-    uint64_t untagged; /* untagged manifests that are kept */
-    uint64_t requests, closes;
-    int64_t closed_ns;           /* the longest pause */
-    bool has_deleted;            /* a DELETE may have been sent */
+    struct gc_totals stored, garbage, deleted;
+    uint64_t young_blobs;        /* unreferenced blobs that are younger than gc.grace */
+    uint64_t untagged_manifests; /* untagged manifests that are kept */
+    uint64_t request_count, pause_count;
+    int64_t longest_pause_ns;    /* the longest pause */
+    bool may_have_deleted;       /* a DELETE may have been sent */
     bool is_versioned;           /* the bucket keeps deleted objects as old versions */
     char reason[ERR_TEXT_BYTES]; /* for GC_PHASE_FAILED */
 };
@@ -88,7 +89,7 @@ struct gc_offender {
     char remedy[1536];
 };
 
-extern const struct wire_layout gc_message_job, gc_message_order, gc_message_answer,
+extern const struct wire_layout gc_message_job, gc_message_request, gc_message_reply,
     gc_message_report, gc_message_offender;
 
 /* Never blocks. Returns 0 or a negative errno. */

@@ -16,7 +16,7 @@ typedef int gc_offender_callback(void *owner, const struct gc_offender *offender
  * Reports every offender to `callback`. Returns 0 if there is none. Otherwise returns a negative
  * errno, with the count and the first offender in the store's `err`. Call it after gc_plan_make().
  */
-int gc_offender_check(const struct gc_mark *mark, bool allows_dangling,
+int gc_offender_check(const struct gc_mark *mark, bool allow_dangling_tags,
                       gc_offender_callback *callback, void *owner);
 
 /* Fails if a new manifest references a blob that this gc run has deleted. */

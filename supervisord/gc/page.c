@@ -16,7 +16,7 @@ struct slice {
     const char *begin, *end;
 };
 
-static const char *find(struct slice slice, const char *string)
+static const char *find_string(struct slice slice, const char *string)
 {
     return memmem(slice.begin, (size_t)(slice.end - slice.begin), string, strlen(string));
 }
@@ -27,12 +27,12 @@ static bool next_element(struct slice *rest, const char *name, struct slice *ret
     char tag[32];
 
     snprintf(tag, sizeof(tag), "<%s>", name);
-    const char *begin = find(*rest, tag);
+    const char *begin = find_string(*rest, tag);
     if (!begin)
         return false;
     begin += strlen(tag);
     snprintf(tag, sizeof(tag), "</%s>", name);
-    const char *end = find((struct slice){begin, rest->end}, tag);
+    const char *end = find_string((struct slice){begin, rest->end}, tag);
     if (!end)
         return false;
     *ret_content = (struct slice){begin, end};
@@ -41,7 +41,7 @@ static bool next_element(struct slice *rest, const char *name, struct slice *ret
 }
 
 /* A reference such as "&#xA;" or "&#34;". Stores use them only for ASCII. */
-static char next_reference(struct slice *rest)
+static char decode_character_reference(struct slice *rest)
 {
     char reference[8] = "", *end;
 
@@ -57,7 +57,7 @@ static char next_reference(struct slice *rest)
 }
 
 /* Returns NUL for markup and for unknown entities. */
-static char next_character(struct slice *rest)
+static char decode_character(struct slice *rest)
 {
     static const struct {
         const char *name;
@@ -76,7 +76,7 @@ static char next_character(struct slice *rest)
             return entities[i].character;
         }
     }
-    return next_reference(rest);
+    return decode_character_reference(rest);
 }
 
 /* Returns false if the element is missing, empty, too long or not plain text. */
@@ -88,7 +88,7 @@ static bool read_string(struct slice slice, const char *name, char *ret_string, 
     if (!next_element(&slice, name, &content))
         return false;
     while (content.begin < content.end && used + 1 < size_bytes)
-        if ((ret_string[used++] = next_character(&content)) == '\0')
+        if ((ret_string[used++] = decode_character(&content)) == '\0')
             return false;
     ret_string[used] = '\0';
     return used > 0 && content.begin == content.end;
@@ -128,7 +128,7 @@ enum entry_kind { ENTRY_DIRECTORY, ENTRY_OBJECT, ENTRY_VERSION };
 /* A version only counts as noncurrent if the page states that, because it may then be deleted. */
 static void read_version(struct slice element, struct gc_store_entry *entry)
 {
-    entry->is_latest = !find(element, "<IsLatest>false</IsLatest>");
+    entry->is_latest = !find_string(element, "<IsLatest>false</IsLatest>");
     if (!read_string(element, "VersionId", entry->version_id, sizeof(entry->version_id)))
         entry->version_id[0] = '\0';
 }
@@ -152,7 +152,7 @@ static int parse_entry(struct slice element, enum entry_kind kind, gc_page_callb
 
 static bool read_cursor(struct slice page, bool has_versions, struct gc_page_cursor *ret_next)
 {
-    char truncated[8];
+    char is_truncated_text[8];
     const bool has_token =
         read_string(page, has_versions ? "NextKeyMarker" : "NextContinuationToken", ret_next->token,
                     sizeof(ret_next->token));
@@ -162,9 +162,9 @@ static bool read_cursor(struct slice page, bool has_versions, struct gc_page_cur
     if (!has_versions || !read_string(page, "NextVersionIdMarker", ret_next->version_id,
                                       sizeof(ret_next->version_id)))
         ret_next->version_id[0] = '\0';
-    return find(page, has_versions ? "</ListVersionsResult>" : "</ListBucketResult>") &&
-           read_string(page, "IsTruncated", truncated, sizeof(truncated)) &&
-           strcmp(truncated, has_token ? "true" : "false") == 0;
+    return find_string(page, has_versions ? "</ListVersionsResult>" : "</ListBucketResult>") &&
+           read_string(page, "IsTruncated", is_truncated_text, sizeof(is_truncated_text)) &&
+           strcmp(is_truncated_text, has_token ? "true" : "false") == 0;
 }
 
 int gc_page_parse(const struct gc_page *page, gc_page_callback *callback, void *owner,
@@ -177,20 +177,20 @@ int gc_page_parse(const struct gc_page *page, gc_page_callback *callback, void *
                     {"Version", ENTRY_VERSION},
                     {"DeleteMarker", ENTRY_VERSION},
                     {"CommonPrefixes", ENTRY_DIRECTORY}};
-    const struct slice whole = {page->bytes, page->bytes + page->length};
-    uint64_t announced = 0, count = 0;
+    const struct slice whole_page = {page->bytes, page->bytes + page->length};
+    uint64_t announced_count = 0, count = 0;
     int r = 0;
 
-    if (!read_cursor(whole, page->has_versions, ret_next) ||
-        (!page->has_versions && !read_number(whole, "KeyCount", &announced)))
+    if (!read_cursor(whole_page, page->has_versions, ret_next) ||
+        (!page->has_versions && !read_number(whole_page, "KeyCount", &announced_count)))
         return -EBADMSG;
     for (size_t i = 0; i < ARRAY_SIZE(elements); i++) {
-        struct slice rest = whole, element;
+        struct slice rest = whole_page, element;
 
         if (elements[i].kind == (page->has_versions ? ENTRY_OBJECT : ENTRY_VERSION))
             continue;
         for (; r == 0 && next_element(&rest, elements[i].name, &element); count++)
             r = parse_entry(element, elements[i].kind, callback, owner);
     }
-    return r == 0 && !page->has_versions && count != announced ? -EBADMSG : r;
+    return r == 0 && !page->has_versions && count != announced_count ? -EBADMSG : r;
 }

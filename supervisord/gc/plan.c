@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "supervisord/gc/plan.h"
 
-static bool is_parsed(const struct gc_blob *blob)
+static bool is_parsed_manifest(const struct gc_blob *blob)
 {
     return blob->content == GC_CONTENT_MANIFEST;
 }
 
-struct gc_blob *gc_plan_resolve(struct gc_blob *blob)
+struct gc_blob *gc_plan_resolve_alias(struct gc_blob *blob)
 {
-    return blob->canonical && !is_parsed(blob) ? blob->canonical : blob;
+    return blob->canonical && !is_parsed_manifest(blob) ? blob->canonical : blob;
 }
 
 static void append_reached(struct gc_blob **last, struct gc_blob *blob)
@@ -21,7 +21,7 @@ static void append_reached(struct gc_blob **last, struct gc_blob *blob)
     *last = blob;
 }
 
-struct gc_blob *gc_plan_reach(struct gc_blob *root, bool follows_signatures)
+struct gc_blob *gc_plan_list_reachable(struct gc_blob *root, bool follow_signatures)
 {
     struct gc_blob *last = root;
 
@@ -30,8 +30,8 @@ struct gc_blob *gc_plan_reach(struct gc_blob *root, bool follows_signatures)
     for (const struct gc_blob *blob = root; blob; blob = blob->next_reached) {
         for (const struct gc_reference *ref = blob->references; ref; ref = ref->next)
             append_reached(&last, ref->kind == GC_REFERENCE_SUBJECT ? NULL : ref->blob);
-        for (const struct gc_tag *tag = blob->signatures; tag; tag = tag->next_signature)
-            append_reached(&last, follows_signatures ? tag->target : NULL);
+        for (const struct gc_tag *tag = blob->signature_tags; tag; tag = tag->next_signature)
+            append_reached(&last, follow_signatures ? tag->target : NULL);
     }
     for (struct gc_blob *blob = root; blob; blob = blob->next_reached)
         blob->is_reached = false;
@@ -40,7 +40,7 @@ struct gc_blob *gc_plan_reach(struct gc_blob *root, bool follows_signatures)
 
 bool gc_plan_is_dangling(const struct gc_tag *tag)
 {
-    const struct gc_blob *manifest = tag->target ? gc_plan_resolve(tag->target) : NULL;
+    const struct gc_blob *manifest = tag->target ? gc_plan_resolve_alias(tag->target) : NULL;
 
     return manifest && manifest->content == GC_CONTENT_ABSENT && !manifest->is_stored &&
            !manifest->is_fresh && !tag->is_fresh;
@@ -48,7 +48,7 @@ bool gc_plan_is_dangling(const struct gc_tag *tag)
 
 static bool leads_to(struct gc_blob *from, const struct gc_blob *to, bool follows_signatures)
 {
-    for (const struct gc_blob *blob = gc_plan_reach(from, follows_signatures); blob;
+    for (const struct gc_blob *blob = gc_plan_list_reachable(from, follows_signatures); blob;
          blob = blob->next_reached)
         if (blob == to)
             return true;
@@ -58,102 +58,105 @@ static bool leads_to(struct gc_blob *from, const struct gc_blob *to, bool follow
 /* A tag on the image in its own name, on an index of it or on one of its children is a user's tag. */
 static bool is_signature(const struct gc_tag *tag)
 {
-    return tag->subject && tag->subject->is_stored && is_parsed(tag->subject) && tag->target &&
-           is_parsed(tag->target) && !leads_to(tag->target, tag->subject, true) &&
+    return tag->subject && tag->subject->is_stored && is_parsed_manifest(tag->subject) &&
+           tag->target && is_parsed_manifest(tag->target) &&
+           !leads_to(tag->target, tag->subject, true) &&
            !leads_to(tag->subject, tag->target, false);
 }
 
 /* Returns true if the blob was not needed before and can make other blobs needed. */
-static bool keep(struct gc_blob *blob)
+static bool mark_needed(struct gc_blob *blob)
 {
     const bool was_needed = blob->is_needed;
 
     blob->is_needed = true;
-    return !was_needed && (blob->references || blob->signatures || blob->is_manifest);
+    return !was_needed && (blob->references || blob->signature_tags || blob->is_manifest);
 }
 
 /* A referrer and its subject keep each other, but a subject that was deleted stays deleted. */
 static bool propagate_subject(struct gc_blob *referrer, struct gc_blob *subject)
 {
     if (referrer->is_needed && subject->is_manifest)
-        return keep(subject);
+        return mark_needed(subject);
     return referrer->is_manifest && subject->is_needed &&
-           (subject->is_manifest || is_parsed(subject)) && keep(referrer);
+           (subject->is_manifest || is_parsed_manifest(subject)) && mark_needed(referrer);
 }
 
-static bool propagate_from(struct gc_blob *blob)
+static bool propagate_from_blob(struct gc_blob *blob)
 {
     bool has_changed = false;
 
     for (const struct gc_reference *ref = blob->references; ref; ref = ref->next) {
         if (ref->kind == GC_REFERENCE_SUBJECT)
-            has_changed |= propagate_subject(blob, gc_plan_resolve(ref->blob));
+            has_changed |= propagate_subject(blob, gc_plan_resolve_alias(ref->blob));
         else if (blob->is_needed)
-            has_changed |= keep(ref->blob);
+            has_changed |= mark_needed(ref->blob);
     }
-    for (const struct gc_tag *tag = blob->signatures; tag; tag = tag->next_signature)
-        has_changed |= blob->is_needed && tag->is_signature && keep(tag->target);
+    for (const struct gc_tag *tag = blob->signature_tags; tag; tag = tag->next_signature)
+        has_changed |= blob->is_needed && tag->is_signature && mark_needed(tag->target);
     return has_changed;
 }
 
-static void propagate(struct gc_blob *blobs)
+static void propagate_needed(struct gc_blob *blobs)
 {
     for (bool has_changed = true; has_changed;) {
         has_changed = false;
         for (struct gc_blob *blob = blobs; blob; blob = blob->next)
-            has_changed |= propagate_from(blob);
+            has_changed |= propagate_from_blob(blob);
     }
 }
 
-static bool is_young(const struct gc_blob *blob, const struct settings_gc *settings, int64_t now_ns)
+static bool is_in_grace_period(const struct gc_blob *blob, const struct settings_gc *settings,
+                               int64_t now_ns)
 {
     return blob->is_fresh || now_ns - blob->written_ns < settings->grace_ns;
 }
 
 /* Returns true if a blob without a tag must stay together with everything that it references. */
-static bool is_root(const struct gc_blob *blob, const struct settings_gc *settings, int64_t now_ns)
+static bool is_gc_root(const struct gc_blob *blob, const struct settings_gc *settings,
+                       int64_t now_ns)
 {
-    if (!blob->is_manifest && !is_parsed(blob))
+    if (!blob->is_manifest && !is_parsed_manifest(blob))
         return false;
-    if (!is_parsed(blob) || !blob->is_stored || is_young(blob, settings, now_ns))
+    if (!is_parsed_manifest(blob) || !blob->is_stored || is_in_grace_period(blob, settings, now_ns))
         return true;
-    return blob->is_manifest && (settings->untagged_ns == 0 || blob->untagged_ns == 0 ||
-                                 now_ns - blob->untagged_ns < settings->untagged_ns);
+    return blob->is_manifest && (settings->untagged_ns == 0 || blob->untagged_since_ns == 0 ||
+                                 now_ns - blob->untagged_since_ns < settings->untagged_ns);
 }
 
 /* An alias is never deleted by itself, so its users count for the canonical blob. */
-static void count_users(const struct gc_blob *manifest, int delta)
+static void adjust_reference_counts(const struct gc_blob *manifest, int delta)
 {
     for (const struct gc_reference *ref = manifest->references; ref; ref = ref->next) {
         if (ref->kind == GC_REFERENCE_SUBJECT || ref->kind == GC_REFERENCE_ALIAS)
             continue;
-        ref->blob->users += (uint32_t)delta;
+        ref->blob->reference_count += (uint32_t)delta;
         if (ref->blob->canonical)
-            ref->blob->canonical->users += (uint32_t)delta;
+            ref->blob->canonical->reference_count += (uint32_t)delta;
     }
 }
 
-static void add_amount(struct gc_amount *amount, const struct gc_blob *blob)
+static void add_to_totals(struct gc_totals *totals, const struct gc_blob *blob)
 {
-    amount->blobs++;
-    amount->bytes += blob->size_bytes;
-    amount->manifests += blob->is_manifest;
+    totals->blobs++;
+    totals->bytes += blob->size_bytes;
+    totals->manifests += blob->is_manifest;
 }
 
 static void mark_tagged(const struct gc_graph *graph)
 {
     for (struct gc_blob *blob = graph->blobs; blob; blob = blob->next) {
         blob->is_needed = blob->was_tagged;
-        blob->users = 0;
+        blob->reference_count = 0;
     }
     for (struct gc_tag *tag = graph->tags; tag; tag = tag->next) {
         tag->is_signature = is_signature(tag);
         if (tag->is_signature)
-            tag->target->users++;
+            tag->target->reference_count++;
         else if (tag->target)
             tag->target->is_needed = true;
     }
-    propagate(graph->blobs);
+    propagate_needed(graph->blobs);
 }
 
 void gc_plan_make(const struct gc_graph *graph, const struct settings_gc *settings, int64_t now_ns,
@@ -162,91 +165,93 @@ void gc_plan_make(const struct gc_graph *graph, const struct settings_gc *settin
     mark_tagged(graph);
     for (struct gc_blob *blob = graph->blobs; blob; blob = blob->next) {
         blob->is_untagged = blob->is_manifest && !blob->is_needed;
-        blob->is_needed |= is_root(blob, settings, now_ns);
-        count_users(blob, 1);
+        blob->is_needed |= is_gc_root(blob, settings, now_ns);
+        adjust_reference_counts(blob, 1);
     }
     for (const struct gc_tag *tag = graph->tags; tag; tag = tag->next)
         if (tag->is_signature && (tag->is_fresh || now_ns - tag->written_ns < settings->grace_ns))
             tag->subject->is_needed = true;
-    propagate(graph->blobs);
+    propagate_needed(graph->blobs);
     report->stored = report->garbage = report->deleted;
-    report->spared = report->untagged = 0;
+    report->young_blobs = report->untagged_manifests = 0;
     for (struct gc_blob *blob = graph->blobs; blob; blob = blob->next) {
         const bool is_unused = blob->is_stored && !blob->is_needed;
 
-        blob->is_garbage = is_unused && !is_young(blob, settings, now_ns);
+        blob->is_garbage = is_unused && !is_in_grace_period(blob, settings, now_ns);
         if (blob->is_stored)
-            add_amount(&report->stored, blob);
+            add_to_totals(&report->stored, blob);
         if (blob->is_garbage)
-            add_amount(&report->garbage, blob);
-        report->spared += is_unused && !blob->is_garbage;
+            add_to_totals(&report->garbage, blob);
+        report->young_blobs += is_unused && !blob->is_garbage;
         /* The tag of a manifest that was pushed during the gc run may not have been listed. */
-        report->untagged += blob->is_untagged && blob->is_needed && !blob->is_fresh;
+        report->untagged_manifests += blob->is_untagged && blob->is_needed && !blob->is_fresh;
     }
 }
 
-static bool is_candidate(const struct gc_blob *blob)
+static bool is_garbage_manifest(const struct gc_blob *blob)
 {
-    return blob->is_garbage && is_parsed(blob);
+    return blob->is_garbage && is_parsed_manifest(blob);
 }
 
 /* Returns true if one of the two manifests was chosen and the other one is chosen now too. */
-static bool choose_together(struct gc_blob *manifest, struct gc_blob *relative)
+static bool select_together(struct gc_blob *manifest, struct gc_blob *related_manifest)
 {
-    if (!is_candidate(relative) || relative->is_chosen == manifest->is_chosen)
+    if (!is_garbage_manifest(related_manifest) ||
+        related_manifest->is_selected == manifest->is_selected)
         return false;
-    relative->is_chosen = manifest->is_chosen = true;
+    related_manifest->is_selected = manifest->is_selected = true;
     return true;
 }
 
-static bool choose_relatives(struct gc_blob *manifest)
+static bool select_related_manifests(struct gc_blob *manifest)
 {
     bool has_changed = false;
 
     for (const struct gc_reference *ref = manifest->references; ref; ref = ref->next)
-        has_changed |= choose_together(manifest, gc_plan_resolve(ref->blob));
-    for (const struct gc_tag *tag = manifest->signatures; tag; tag = tag->next_signature)
-        has_changed |= tag->is_signature && choose_together(manifest, tag->target);
+        has_changed |= select_together(manifest, gc_plan_resolve_alias(ref->blob));
+    for (const struct gc_tag *tag = manifest->signature_tags; tag; tag = tag->next_signature)
+        has_changed |= tag->is_signature && select_together(manifest, tag->target);
     return has_changed;
 }
 
-void gc_plan_choose(const struct gc_graph *graph, uint64_t count)
+void gc_plan_select(const struct gc_graph *graph, uint64_t count)
 {
     uint64_t manifests_left = count, tags_left = count;
 
     for (struct gc_tag *tag = graph->tags; tag; tag = tag->next) {
-        tag->is_chosen = tags_left > 0 && gc_plan_is_dangling(tag);
-        tags_left -= tag->is_chosen;
+        tag->is_selected = tags_left > 0 && gc_plan_is_dangling(tag);
+        tags_left -= tag->is_selected;
     }
     for (struct gc_blob *blob = graph->blobs; blob; blob = blob->next) {
-        blob->is_chosen = manifests_left > 0 && is_candidate(blob);
-        manifests_left -= blob->is_chosen;
+        blob->is_selected = manifests_left > 0 && is_garbage_manifest(blob);
+        manifests_left -= blob->is_selected;
     }
     for (bool has_changed = true; has_changed;) {
         has_changed = false;
         for (struct gc_blob *blob = graph->blobs; blob; blob = blob->next)
-            has_changed |= is_candidate(blob) && choose_relatives(blob);
+            has_changed |= is_garbage_manifest(blob) && select_related_manifests(blob);
     }
 }
 
 bool gc_plan_may_delete(const struct gc_blob *blob)
 {
-    return blob->is_garbage && blob->users == 0 && (!is_parsed(blob) || blob->is_chosen);
+    return blob->is_garbage && blob->reference_count == 0 &&
+           (!is_parsed_manifest(blob) || blob->is_selected);
 }
 
-void gc_plan_record_deleted(struct gc_blob *blob, struct gc_amount *deleted)
+void gc_plan_record_deleted(struct gc_blob *blob, struct gc_totals *deleted)
 {
-    add_amount(deleted, blob);
-    count_users(blob, -1);
+    add_to_totals(deleted, blob);
+    adjust_reference_counts(blob, -1);
     blob->references = NULL;
     blob->content = GC_CONTENT_UNREAD;
     blob->is_stored = blob->is_manifest = blob->is_child = blob->is_garbage = false;
     blob->is_deleted = true;
 }
 
-void gc_plan_record_removed(struct gc_tag *tag)
+void gc_plan_record_tag_removed(struct gc_tag *tag)
 {
-    tag->target->users -= tag->is_signature;
+    tag->target->reference_count -= tag->is_signature;
     tag->target = NULL;
-    tag->is_signature = tag->is_chosen = false;
+    tag->is_signature = tag->is_selected = false;
 }

@@ -25,29 +25,29 @@ struct gc_repository {
 struct gc_link {
     const char *key;
     struct gc_repository *repository;
-    struct gc_blob *blob; /* NULL in a tag */
-    struct gc_link *next; /* of the same blob */
-    uint64_t stamp;       /* hash of its time and ETag in the last listing; 0: deleted */
-    uint32_t update;      /* the last update that listed it */
-    uint8_t kind;         /* enum gc_key_kind */
-    bool is_read;         /* its content was read since it got this stamp */
+    struct gc_blob *blob;   /* NULL in a tag */
+    struct gc_link *next;   /* of the same blob */
+    uint64_t fingerprint;   /* hash of its time and ETag in the last listing; 0: deleted */
+    uint32_t listed_update; /* the last update that listed it */
+    uint8_t kind;           /* enum gc_key_kind */
+    bool is_read;           /* its content was read since it got this stamp */
 };
 
-struct gc_history {
+struct gc_history_entry {
     struct gc_link *link;
-    struct gc_history *next;
+    struct gc_history_entry *next;
 };
 
 struct gc_tag {
-    struct gc_link current; /* first, so that the link's address is the tag's */
-    struct gc_history *history;
+    struct gc_link current_link; /* first, so that the link's address is the tag's */
+    struct gc_history_entry *history;
     struct gc_blob *target;  /* NULL: not read, or removed */
     struct gc_blob *subject; /* the digest in a name like that of a signature tag; else NULL */
     struct gc_tag *next, *next_signature, *next_in_batch;
     int64_t written_ns;
     bool is_fresh;     /* written during this gc run */
     bool is_signature; /* by the plan: belongs to `subject` and keeps nothing by itself */
-    bool is_chosen;    /* a dangling tag that the next pause may remove */
+    bool is_selected;  /* a dangling tag that the next pause may remove */
 };
 
 struct gc_reference {
@@ -72,12 +72,13 @@ struct gc_blob {
     struct gc_blob *next, *next_reached;
     struct gc_reference *references;
     struct gc_link *links;
-    struct gc_tag *signatures; /* the tags whose `subject` is this blob */
+    struct gc_tag *signature_tags; /* the tags whose `subject` is this blob */
     struct gc_blob *canonical; /* for an alias such as a sha512 digest: the blob with the data */
     uint64_t size_bytes;
-    int64_t written_ns;  /* the latest time of its data and links */
-    int64_t untagged_ns; /* when a gc run first found no tag leading to it; 0: none did */
-    uint32_t users;      /* references and signature tags that must be deleted before this blob */
+    int64_t written_ns;        /* the latest time of its data and links */
+    int64_t untagged_since_ns; /* when a gc run first found no tag leading to it; 0: none did */
+    uint32_t
+        reference_count; /* references and signature tags that must be deleted before this blob */
     uint8_t content;     /* enum gc_content */
     bool is_stored;      /* its data was listed */
     bool is_manifest;    /* has a revision link or a tag */
@@ -93,7 +94,7 @@ struct gc_blob {
     bool is_untagged; /* a manifest that no tag leads to */
     bool is_needed;
     bool is_garbage;
-    bool is_chosen; /* a manifest that the next pause may delete */
+    bool is_selected; /* a manifest that the next pause may delete */
 
     char digest[]; /* ALGORITHM:HEX */
 };
@@ -108,13 +109,13 @@ void gc_plan_make(const struct gc_graph *graph, const struct settings_gc *settin
                   struct gc_report *report);
 
 /* The blob that the registry serves for this digest. */
-struct gc_blob *gc_plan_resolve(struct gc_blob *blob);
+struct gc_blob *gc_plan_resolve_alias(struct gc_blob *blob);
 
 /*
  * Chains `root` and every blob that it leads to by `next_reached`, and returns the first. Subjects
  * are not followed. The chain is valid until the next call.
  */
-struct gc_blob *gc_plan_reach(struct gc_blob *root, bool follows_signatures);
+struct gc_blob *gc_plan_list_reachable(struct gc_blob *root, bool follow_signatures);
 
 /* Returns true if the data of the tag's manifest is gone, and was already gone before this gc run. */
 bool gc_plan_is_dangling(const struct gc_tag *tag);
@@ -123,12 +124,12 @@ bool gc_plan_is_dangling(const struct gc_tag *tag);
  * A pause must check that each manifest was not tagged again, which costs a request. It therefore
  * takes only `count` garbage manifests, with all their relatives, and `count` dangling tags.
  */
-void gc_plan_choose(const struct gc_graph *graph, uint64_t count);
+void gc_plan_select(const struct gc_graph *graph, uint64_t count);
 
 /* A blob is deleted after everything that references it, so a sweep can safely end anywhere. */
 bool gc_plan_may_delete(const struct gc_blob *blob);
 
-void gc_plan_record_deleted(struct gc_blob *blob, struct gc_amount *deleted);
-void gc_plan_record_removed(struct gc_tag *tag);
+void gc_plan_record_deleted(struct gc_blob *blob, struct gc_totals *deleted);
+void gc_plan_record_tag_removed(struct gc_tag *tag);
 
 #endif

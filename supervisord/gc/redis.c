@@ -35,11 +35,11 @@ static int read_reply(int fd, const char *command, struct err *err)
 }
 
 /* `second` may be NULL. */
-static int execute(int fd, const char *command, const char *first, const char *second,
-                   struct err *err)
+static int run_command(int fd, const char *command, const char *first_arg, const char *second_arg,
+                       struct err *err)
 {
-    const char *const arguments[] = {command, first, second};
-    const int count = second ? 3 : 2;
+    const char *const arguments[] = {command, first_arg, second_arg};
+    const int count = second_arg ? 3 : 2;
     char *request = NULL;
     size_t length = 0;
     FILE *out = open_memstream(&request, &length);
@@ -80,61 +80,61 @@ static int connect_to(const struct addrinfo *address, const struct gc_job *job, 
 static int open_redis(const char *address, const struct gc_job *job, struct err *err)
 {
     const struct addrinfo hints = {.ai_socktype = SOCK_STREAM};
-    struct registry_endpoint place = {.port = 0};
-    const bool is_place = registry_endpoint_parse(address, &place);
-    struct addrinfo *found = NULL;
+    struct registry_endpoint endpoint = {.port = 0};
+    const bool is_valid_endpoint = registry_endpoint_parse(address, &endpoint);
+    struct addrinfo *addresses = NULL;
     char port[8];
     int fd = -ENOENT;
 
-    snprintf(port, sizeof(port), "%u", place.port);
-    if (!is_place || getaddrinfo(place.host, port, &hints, &found) != 0)
+    snprintf(port, sizeof(port), "%u", endpoint.port);
+    if (!is_valid_endpoint || getaddrinfo(endpoint.host, port, &hints, &addresses) != 0)
         return err_set(err, ENOENT, "the address of Redis cannot be found");
-    for (const struct addrinfo *entry = found; entry && fd < 0; entry = entry->ai_next)
+    for (const struct addrinfo *entry = addresses; entry && fd < 0; entry = entry->ai_next)
         fd = connect_to(entry, job, err);
-    freeaddrinfo(found);
+    freeaddrinfo(addresses);
     return fd;
 }
 
-static int forget_digest(int fd, const char *digest, struct err *err)
+static int evict_digest(int fd, const char *digest, struct err *err)
 {
     char key[GC_KEY_DIGEST_BYTES + 8];
 
     snprintf(key, sizeof(key), "blobs::%s", digest);
-    return execute(fd, "DEL", key, NULL, err);
+    return run_command(fd, "DEL", key, NULL, err);
 }
 
-static int forget_in_repository(int fd, const struct gc_repository *repository, const char *digest,
-                                struct err *err)
+static int evict_from_repository(int fd, const struct gc_repository *repository, const char *digest,
+                                 struct err *err)
 {
     const char *name = repository->prefix + strlen(GC_KEY_REPOSITORIES);
-    char set[GC_KEY_BYTES + 32], key[sizeof(set) + GC_KEY_DIGEST_BYTES + 2];
+    char set_key[GC_KEY_BYTES + 32], key[sizeof(set_key) + GC_KEY_DIGEST_BYTES + 2];
 
-    snprintf(set, sizeof(set), "repository::%.*s::blobs", (int)strlen(name) - 1, name);
-    snprintf(key, sizeof(key), "%s::%s", set, digest);
-    const int r = execute(fd, "SREM", set, digest, err);
-    return r < 0 ? r : execute(fd, "DEL", key, NULL, err);
+    snprintf(set_key, sizeof(set_key), "repository::%.*s::blobs", (int)strlen(name) - 1, name);
+    snprintf(key, sizeof(key), "%s::%s", set_key, digest);
+    const int r = run_command(fd, "SREM", set_key, digest, err);
+    return r < 0 ? r : run_command(fd, "DEL", key, NULL, err);
 }
 
 /* A blob is cached under its own digest and under the digest in the name of each link. */
-static int forget(int fd, const struct gc_blob *blob, struct err *err)
+static int evict_blob(int fd, const struct gc_blob *blob, struct err *err)
 {
-    int r = forget_digest(fd, blob->digest, err);
+    int r = evict_digest(fd, blob->digest, err);
 
     for (const struct gc_link *link = blob->links; link && r == 0; link = link->next) {
         const struct gc_key key = gc_key_parse(link->key);
 
-        r = forget_in_repository(fd, link->repository, blob->digest, err);
+        r = evict_from_repository(fd, link->repository, blob->digest, err);
         if (r < 0 || strcmp(key.digest, blob->digest) == 0)
             continue;
-        r = forget_digest(fd, key.digest, err);
+        r = evict_digest(fd, key.digest, err);
         if (r == 0)
-            r = forget_in_repository(fd, link->repository, key.digest, err);
+            r = evict_from_repository(fd, link->repository, key.digest, err);
     }
     return r;
 }
 
-int gc_redis_forget(const struct registry_storage_redis *redis, const struct gc_job *job,
-                    struct gc_blob *const *blobs, size_t count, struct err *err)
+int gc_redis_evict(const struct registry_storage_redis *redis, const struct gc_job *job,
+                   struct gc_blob *const *blobs, size_t count, struct err *err)
 {
     if (!redis->address[0])
         return 0;
@@ -146,11 +146,11 @@ int gc_redis_forget(const struct registry_storage_redis *redis, const struct gc_
     int fd = open_redis(redis->address, job, err);
     int r = fd < 0 ? fd : 0;
     if (r == 0 && redis->password[0])
-        r = redis->user[0] ? execute(fd, "AUTH", redis->user, redis->password, err)
-                           : execute(fd, "AUTH", redis->password, NULL, err);
+        r = redis->user[0] ? run_command(fd, "AUTH", redis->user, redis->password, err)
+                           : run_command(fd, "AUTH", redis->password, NULL, err);
     if (r == 0)
-        r = execute(fd, "SELECT", redis->database, NULL, err);
+        r = run_command(fd, "SELECT", redis->database, NULL, err);
     for (size_t i = 0; i < count && r == 0; i++)
-        r = forget(fd, blobs[i], err);
+        r = evict_blob(fd, blobs[i], err);
     return r;
 }

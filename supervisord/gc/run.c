@@ -15,18 +15,19 @@
 #include "supervisord/gc/offender.h"
 #include "supervisord/gc/redis.h"
 
-#define REGHAD_TIMEOUT_NS (10 * NS_PER_S) /* in addition to the time that reghad gives the nodes */
-#define REPORT_NS         (250 * NS_PER_MS)
-#define RENEW_NS          (2 * NS_PER_S)  /* the lock, and the nodes' precondition check */
-#define READONLY_NS       (10 * NS_PER_S) /* each renewal extends a read-only pause by this much */
-#define FINISH_NS         (2 * NS_PER_S)
-#define KILL_NS           (1 * NS_PER_S)
-#define REST_FACTOR       3 /* times gc.closed between pauses, so that waiting clients get through */
-#define CLOCK_STEP_NS     NS_PER_S /* the resolution of store time */
-#define IDLE_PAUSES_MAX   3        /* consecutive pauses that delete nothing */
-#define BATCH_BLOBS       16
-#define BATCH_LINKS       64 /* between two checks of the deadline */
-#define CHOSEN_MIN        32 /* manifests per pause, plus twice what the last pause deleted */
+#define REGHAD_TIMEOUT_NS  (10 * NS_PER_S) /* in addition to the time that reghad gives the nodes */
+#define REPORT_INTERVAL_NS (250 * NS_PER_MS)
+#define RENEW_INTERVAL_NS  (2 * NS_PER_S) /* the lock, and the nodes' precondition check */
+#define READONLY_EXTENSION_NS                                                                      \
+    (10 * NS_PER_S) /* each renewal extends a read-only pause by this much */
+#define RESPONSE_WAIT_NS       (2 * NS_PER_S)
+#define KILL_DELAY_NS          (1 * NS_PER_S)
+#define PAUSE_GAP_FACTOR       3 /* times gc.closed between pauses, so that waiting clients get through */
+#define CLOCK_RESOLUTION_NS    NS_PER_S /* the resolution of store time */
+#define IDLE_PAUSES_MAX        3        /* consecutive pauses that delete nothing */
+#define BATCH_BLOBS            16
+#define BATCH_LINKS            64 /* between two checks of the deadline */
+#define SELECTED_MANIFESTS_MIN 32 /* manifests per pause, plus twice what the last pause deleted */
 
 struct run {
     int socket;
@@ -39,12 +40,12 @@ struct run {
     int64_t start_ns; /* in store time; all ages are relative to it */
     struct monotime next_report, next_renewal;
     timer_t kill_timer;
-    uint64_t removed_tags;
-    uint64_t last_deleted; /* manifests and tags that the last pause deleted */
-    uint64_t token;        /* of the pause; 0: the registries are running */
-    struct monotime end;   /* of the pause */
+    uint64_t removed_tag_count;
+    uint64_t last_deleted_count; /* manifests and tags that the last pause deleted */
+    uint64_t pause_id;           /* of the pause; 0: the registries are running */
+    struct monotime pause_end;   /* of the pause */
     bool is_locked;
-    bool is_confirmed; /* the nodes have confirmed the pause, and nothing was deleted since */
+    bool is_pause_confirmed; /* the nodes have confirmed the pause, and nothing was deleted since */
 };
 
 /* Deleted in the order of `enum stage`, followed by the data of the blobs. */
@@ -59,7 +60,7 @@ struct batch {
  * gone before its signature tags are. Its data remains, so the next run still removes those tags.
  * The registry would list a tag that has only history links left.
  */
-enum stage { STAGE_BLOB_LINKS, STAGE_TAG_HISTORY, STAGE_TAG_CURRENT };
+enum delete_stage { STAGE_BLOB_LINKS, STAGE_TAG_HISTORY, STAGE_TAG_CURRENT };
 
 /* Messages to and from reghad. */
 
@@ -70,27 +71,28 @@ static int disconnect(int socket, struct err *err)
     return err_set(err, EPIPE, "reghad does not answer, or is of another version");
 }
 
-static bool wait_for(int socket, short event, int64_t extra_ns)
+static bool wait_for_socket(int socket, short event, int64_t extra_timeout_ns)
 {
     struct pollfd entry = {.fd = socket, .events = event};
 
-    return poll(&entry, 1, (int)((extra_ns + REGHAD_TIMEOUT_NS) / NS_PER_MS)) == 1;
+    return poll(&entry, 1, (int)((extra_timeout_ns + REGHAD_TIMEOUT_NS) / NS_PER_MS)) == 1;
 }
 
 static int send_message(int socket, const struct wire_layout *layout, const void *value,
                         struct err *err)
 {
-    return wait_for(socket, POLLOUT, 0) && gc_message_send(socket, layout, value) == 0
+    return wait_for_socket(socket, POLLOUT, 0) && gc_message_send(socket, layout, value) == 0
                ? 0
                : disconnect(socket, err);
 }
 
 static int receive_message(int socket, const struct wire_layout *layout, void *value,
-                           int64_t extra_ns, struct err *err)
+                           int64_t extra_timeout_ns, struct err *err)
 {
     uint8_t bytes[WIRE_MESSAGE_BYTES];
-    const ssize_t length =
-        wait_for(socket, POLLIN, extra_ns) ? recv(socket, bytes, sizeof(bytes), MSG_DONTWAIT) : -1;
+    const ssize_t length = wait_for_socket(socket, POLLIN, extra_timeout_ns)
+                               ? recv(socket, bytes, sizeof(bytes), MSG_DONTWAIT)
+                               : -1;
 
     if (length <= 0 || wire_decode(layout, bytes, (size_t)length, value, layout->struct_bytes) < 0)
         return disconnect(socket, err);
@@ -115,8 +117,8 @@ static int send_progress(struct run *run)
         report->stored.blobs = run->mark.blob_count;
         report->stored.manifests = run->mark.manifest_count;
     }
-    report->requests = run->store->requests;
-    run->next_report = monotime_add(monotime_now(), REPORT_NS);
+    report->request_count = run->store->request_count;
+    run->next_report = monotime_add(monotime_now(), REPORT_INTERVAL_NS);
     return gc_run_send_report(run->socket, report, run->err);
 }
 
@@ -128,19 +130,19 @@ static int send_offender(void *owner, const struct gc_offender *offender)
 }
 
 /* Returns 0 if every node has executed the order, -EAGAIN if one refused or did not answer. */
-static int send_order(const struct run *run, enum gc_order_kind kind, int64_t duration_ns,
-                      struct err *err)
+static int send_request(const struct run *run, enum gc_request_kind kind, int64_t duration_ns,
+                        struct err *err)
 {
-    const struct gc_order order = {.kind = (uint8_t)kind,
-                                   .readonly = run->job->readonly,
-                                   .token = run->token,
-                                   .span_ns = duration_ns};
-    struct gc_answer answer = {""};
-    int r = send_message(run->socket, &gc_message_order, &order, err);
+    const struct gc_request request = {.kind = (uint8_t)kind,
+                                       .readonly = run->job->readonly,
+                                       .pause_id = run->pause_id,
+                                       .duration_ns = duration_ns};
+    struct gc_reply reply = {""};
+    int r = send_message(run->socket, &gc_message_request, &request, err);
 
     if (r == 0)
-        r = receive_message(run->socket, &gc_message_answer, &answer, duration_ns, err);
-    return r == 0 && answer.refusal[0] ? err_set(err, EAGAIN, "%s", answer.refusal) : r;
+        r = receive_message(run->socket, &gc_message_reply, &reply, duration_ns, err);
+    return r == 0 && reply.refusal[0] ? err_set(err, EAGAIN, "%s", reply.refusal) : r;
 }
 
 /* Deadlines and renewals. */
@@ -158,7 +160,7 @@ static int arm_kill_timer(const struct run *run, struct monotime when)
                : 0;
 }
 
-static int too_slow(const struct run *run)
+static int fail_too_slow(const struct run *run)
 {
     if (run->job->readonly)
         return err_set(run->err, EIO, "the storage did not answer in time");
@@ -168,17 +170,18 @@ static int too_slow(const struct run *run)
         (long long)(run->job->settings.closed_ns / NS_PER_MS));
 }
 
-static struct monotime kill_time(struct monotime end)
+static struct monotime get_kill_time(struct monotime end)
 {
-    return monotime_add(end, FINISH_NS + KILL_NS);
+    return monotime_add(end, RESPONSE_WAIT_NS + KILL_DELAY_NS);
 }
 
-static int send_keep(struct run *run, struct monotime end)
+static int send_extend_request(struct run *run, struct monotime end)
 {
-    const int64_t left_ns = monotime_since(monotime_now(), kill_time(end));
-    const int r = send_order(run, GC_ORDER_KEEP, left_ns + run->job->settings.settle_ns, run->err);
+    const int64_t remaining_ns = monotime_since(monotime_now(), get_kill_time(end));
+    const int r =
+        send_request(run, GC_REQUEST_EXTEND, remaining_ns + run->job->settings.settle_ns, run->err);
 
-    run->is_confirmed = r == 0;
+    run->is_pause_confirmed = r == 0;
     return r;
 }
 
@@ -189,34 +192,34 @@ static int extend_pause(struct run *run, struct monotime end)
     const struct monotime start = monotime_now();
 
     store->time_ns = 0;
-    store->deadline = monotime_add(run->end, FINISH_NS);
-    int r = store->driver->renew(store);
+    store->deadline = monotime_add(run->pause_end, RESPONSE_WAIT_NS);
+    int r = store->driver->renew_lock(store);
     if (r == 0 && monotime_reached(end, monotime_now()))
-        r = too_slow(run);
+        r = fail_too_slow(run);
     if (r == 0)
-        r = send_keep(run, end);
+        r = send_extend_request(run, end);
     if (r < 0)
         return r;
-    run->end = end;
-    store->deadline = monotime_add(end, FINISH_NS);
+    run->pause_end = end;
+    store->deadline = monotime_add(end, RESPONSE_WAIT_NS);
     /* The store time was read before KEEP was sent, so a suspension since then is counted. */
     if (__builtin_add_overflow(store->time_ns,
-                               monotime_since(start, store->deadline) + CLOCK_STEP_NS,
+                               monotime_since(start, store->deadline) + CLOCK_RESOLUTION_NS,
                                &store->time_limit_ns))
         return err_set(run->err, EPROTO, "the store reports an invalid time");
-    return arm_kill_timer(run, kill_time(end));
+    return arm_kill_timer(run, get_kill_time(end));
 }
 
-static int renew(struct run *run, struct monotime now)
+static int renew_lock_and_pause(struct run *run, struct monotime now)
 {
-    run->next_renewal = monotime_add(now, RENEW_NS);
-    if (run->token != 0)
-        return run->job->readonly ? extend_pause(run, monotime_add(now, READONLY_NS)) : 0;
-    const int r = send_order(run, GC_ORDER_ASK, 0, run->err);
-    return r < 0 || !run->is_locked ? r : run->store->driver->renew(run->store);
+    run->next_renewal = monotime_add(now, RENEW_INTERVAL_NS);
+    if (run->pause_id != 0)
+        return run->job->readonly ? extend_pause(run, monotime_add(now, READONLY_EXTENSION_NS)) : 0;
+    const int r = send_request(run, GC_REQUEST_CHECK, 0, run->err);
+    return r < 0 || !run->is_locked ? r : run->store->driver->renew_lock(run->store);
 }
 
-static int heartbeat(void *owner)
+static int run_periodic_tasks(void *owner)
 {
     struct run *run = owner;
     const struct monotime now = monotime_now();
@@ -225,24 +228,24 @@ static int heartbeat(void *owner)
     if (monotime_reached(run->next_report, now))
         r = send_progress(run);
     /* A refusal must not abort DELETE requests, or the nodes would stay paused for them. */
-    if (r == 0 && monotime_reached(run->next_renewal, now) && run->store->unanswered == 0)
-        r = renew(run, now);
+    if (r == 0 && monotime_reached(run->next_renewal, now) && run->store->unanswered_deletes == 0)
+        r = renew_lock_and_pause(run, now);
     return r;
 }
 
-static int rest(struct run *run, int64_t duration_ns)
+static int sleep_with_renewals(struct run *run, int64_t duration_ns)
 {
     const struct monotime end = monotime_add(monotime_now(), duration_ns);
     int r = 0;
 
     while (r == 0 && !monotime_reached(end, monotime_now())) {
-        gc_store_sleep(monotime_earlier(end, run->next_report));
-        r = heartbeat(run);
+        gc_store_sleep_until(monotime_earlier(end, run->next_report));
+        r = run_periodic_tasks(run);
     }
     return r;
 }
 
-static int plan(struct run *run)
+static int make_plan(struct run *run)
 {
     gc_plan_make(&run->mark.graph, &run->job->settings, run->start_ns, run->report);
     return gc_offender_check(&run->mark, run->job->remove_dangling_tags, send_offender, run);
@@ -257,7 +260,7 @@ static bool has_work(const struct run *run)
     return run->report->garbage.blobs > run->report->deleted.blobs;
 }
 
-static int send_dangling(struct run *run, const struct gc_tag *tag, const char *outcome)
+static int report_dangling_tag(struct run *run, const struct gc_tag *tag, const char *outcome)
 {
     struct gc_offender offender;
 
@@ -277,56 +280,57 @@ static int confirm_pause(struct run *run)
     int64_t unused_ns;
     int r = 0;
 
-    if (run->job->has_peers && !run->is_confirmed)
-        r = send_keep(run, run->end);
-    run->is_confirmed = false;
+    if (run->job->has_peers && !run->is_pause_confirmed)
+        r = send_extend_request(run, run->pause_end);
+    run->is_pause_confirmed = false;
     if (r == 0)
-        r = store->driver->clock(store, &unused_ns);
+        r = store->driver->read_clock(store, &unused_ns);
     return r < 0 ? r : gc_store_check_time(store);
 }
 
 /* `*count` is the number of queued links, or a negative errno. */
-static void queue_link(struct gc_store *store, struct gc_link *link, int *count)
+static void queue_link_deletion(struct gc_store *store, struct gc_link *link, int *count)
 {
-    if (link->stamp == 0 || *count < 0 || *count == BATCH_LINKS)
+    if (link->fingerprint == 0 || *count < 0 || *count == BATCH_LINKS)
         return;
-    const int r = gc_store_add(store, GC_STORE_DELETE, NULL, "%s", link->key);
-    link->stamp = 0;
+    const int r = gc_store_enqueue(store, GC_STORE_DELETE, NULL, "%s", link->key);
+    link->fingerprint = 0;
     *count = r < 0 ? r : *count + 1;
 }
 
 /* Queues some of the stage's remaining links. Returns their number, or a negative errno. */
-static int queue_links(struct gc_store *store, const struct batch *batch, enum stage stage)
+static int queue_link_deletions(struct gc_store *store, const struct batch *batch,
+                                enum delete_stage stage)
 {
     int count = 0;
 
     for (size_t i = 0; stage == STAGE_BLOB_LINKS && i < batch->blob_count; i++)
         for (struct gc_link *link = batch->blobs[i]->links; link; link = link->next)
-            queue_link(store, link, &count);
+            queue_link_deletion(store, link, &count);
     for (struct gc_tag *tag = batch->tags; tag; tag = tag->next_in_batch) {
-        for (const struct gc_history *entry = tag->history; entry && stage == STAGE_TAG_HISTORY;
-             entry = entry->next)
-            queue_link(store, entry->link, &count);
+        for (const struct gc_history_entry *entry = tag->history;
+             entry && stage == STAGE_TAG_HISTORY; entry = entry->next)
+            queue_link_deletion(store, entry->link, &count);
         if (stage == STAGE_TAG_CURRENT)
-            queue_link(store, &tag->current, &count);
+            queue_link_deletion(store, &tag->current_link, &count);
     }
     return count;
 }
 
 /* Returns 1 if the pause ends first, as it can with a layer in a thousand repositories. */
-static int delete_links(struct run *run, const struct batch *batch, enum stage stage)
+static int delete_links(struct run *run, const struct batch *batch, enum delete_stage stage)
 {
     int count = BATCH_LINKS, r = 0;
 
     while (r == 0 && count == BATCH_LINKS) {
-        if (monotime_reached(run->end, monotime_now()))
+        if (monotime_reached(run->pause_end, monotime_now()))
             return 1;
         r = confirm_pause(run);
-        if (r == 0 && !run->report->has_deleted) {
-            run->report->has_deleted = true;
+        if (r == 0 && !run->report->may_have_deleted) {
+            run->report->may_have_deleted = true;
             r = send_progress(run);
         }
-        count = r < 0 ? r : queue_links(run->store, batch, stage);
+        count = r < 0 ? r : queue_link_deletions(run->store, batch, stage);
         r = count < 0 ? count : gc_store_run(run->store, NULL);
     }
     return r;
@@ -340,23 +344,23 @@ static int remove_tags(struct run *run, const struct batch *batch)
         r = delete_links(run, batch, STAGE_TAG_CURRENT);
     for (struct gc_tag *tag = batch->tags; tag && r == 0; tag = tag->next_in_batch) {
         if (!tag->is_signature)
-            r = send_dangling(run, tag, "none needed, the tag was removed");
-        gc_plan_record_removed(tag);
-        run->removed_tags++;
+            r = report_dangling_tag(run, tag, "none needed, the tag was removed");
+        gc_plan_record_tag_removed(tag);
+        run->removed_tag_count++;
     }
     return r;
 }
 
 static int delete_batch(struct run *run, const struct batch *batch)
 {
-    int r = gc_redis_forget(run->redis, run->job, batch->blobs, batch->blob_count, run->err);
+    int r = gc_redis_evict(run->redis, run->job, batch->blobs, batch->blob_count, run->err);
 
     if (r == 0 && batch->blob_count > 0)
         r = delete_links(run, batch, STAGE_BLOB_LINKS);
     if (r == 0 && batch->tags)
         r = remove_tags(run, batch);
     for (size_t i = 0; i < batch->blob_count && r == 0; i++)
-        r = gc_store_add_data(run->store, GC_STORE_DELETE, NULL, batch->blobs[i]->digest);
+        r = gc_store_enqueue_blob(run->store, GC_STORE_DELETE, NULL, batch->blobs[i]->digest);
     if (r == 0)
         r = gc_store_run(run->store, NULL);
     for (size_t i = 0; i < batch->blob_count && r == 0; i++)
@@ -371,20 +375,22 @@ static void add_tag(struct batch *batch, struct gc_tag *tag)
 }
 
 /* Takes work from `rest` and advances it. Returns false if there was none. */
-static bool fill_batch(struct gc_graph *rest, struct batch *batch)
+static bool fill_batch(struct gc_graph *remaining, struct batch *batch)
 {
     *batch = (struct batch){.blob_count = 0};
-    for (size_t count = 0; rest->tags && count < BATCH_BLOBS; rest->tags = rest->tags->next) {
-        if (!rest->tags->is_chosen || !gc_plan_is_dangling(rest->tags))
+    for (size_t count = 0; remaining->tags && count < BATCH_BLOBS;
+         remaining->tags = remaining->tags->next) {
+        if (!remaining->tags->is_selected || !gc_plan_is_dangling(remaining->tags))
             continue;
-        add_tag(batch, rest->tags);
+        add_tag(batch, remaining->tags);
         count++;
     }
-    for (; rest->blobs && batch->blob_count < BATCH_BLOBS; rest->blobs = rest->blobs->next) {
-        if (!gc_plan_may_delete(rest->blobs))
+    for (; remaining->blobs && batch->blob_count < BATCH_BLOBS;
+         remaining->blobs = remaining->blobs->next) {
+        if (!gc_plan_may_delete(remaining->blobs))
             continue;
-        batch->blobs[batch->blob_count++] = rest->blobs;
-        for (struct gc_tag *tag = rest->blobs->signatures; tag; tag = tag->next_signature)
+        batch->blobs[batch->blob_count++] = remaining->blobs;
+        for (struct gc_tag *tag = remaining->blobs->signature_tags; tag; tag = tag->next_signature)
             if (tag->is_signature)
                 add_tag(batch, tag);
     }
@@ -394,7 +400,7 @@ static bool fill_batch(struct gc_graph *rest, struct batch *batch)
 /* Starts another batch as long as twice the duration of the last one is left. */
 static int delete_garbage(struct run *run)
 {
-    struct gc_graph rest = run->mark.graph;
+    struct gc_graph remaining = run->mark.graph;
     struct batch batch;
     int64_t batch_ns = 0;
     int r = 0;
@@ -402,12 +408,13 @@ static int delete_garbage(struct run *run)
     while (r == 0) {
         const struct monotime now = monotime_now();
 
-        if (!fill_batch(&rest, &batch)) {
-            rest.blobs = run->mark.graph.blobs; /* deleted manifests have released earlier blobs */
-            if (!fill_batch(&rest, &batch))
+        if (!fill_batch(&remaining, &batch)) {
+            remaining.blobs =
+                run->mark.graph.blobs; /* deleted manifests have released earlier blobs */
+            if (!fill_batch(&remaining, &batch))
                 break;
         }
-        if (monotime_reached(run->end, monotime_add(now, 2 * batch_ns)))
+        if (monotime_reached(run->pause_end, monotime_add(now, 2 * batch_ns)))
             break;
         r = delete_batch(run, &batch);
         batch_ns = monotime_since(now, monotime_now());
@@ -420,44 +427,45 @@ static int delete_garbage(struct run *run)
 static int pause_nodes(struct run *run)
 {
     const struct gc_job *job = run->job;
-    const int64_t duration_ns = job->readonly ? job->restart_ns : job->settings.closed_ns;
+    const int64_t duration_ns = job->readonly ? job->restart_timeout_ns : job->settings.closed_ns;
 
-    randombytes_buf(&run->token, sizeof(run->token));
-    run->token |= 1;
-    run->store->deadline = run->end = monotime_add(monotime_now(), duration_ns);
-    run->store->rate = 0;
-    int r = send_order(run, GC_ORDER_CLOSE, duration_ns, run->err);
+    randombytes_buf(&run->pause_id, sizeof(run->pause_id));
+    run->pause_id |= 1;
+    run->store->deadline = run->pause_end = monotime_add(monotime_now(), duration_ns);
+    run->store->rate_limit = 0;
+    int r = send_request(run, GC_REQUEST_PAUSE, duration_ns, run->err);
     if (r < 0 || !job->readonly)
         return r;
     /* The restart may have interrupted a request of the registry that the store still executes. */
-    r = renew(run, monotime_now());
-    return r < 0 ? r : rest(run, job->settings.settle_ns);
+    r = renew_lock_and_pause(run, monotime_now());
+    return r < 0 ? r : sleep_with_renewals(run, job->settings.settle_ns);
 }
 
 /* Another writer shows in the time of a link, or in a second update if there is time for one. */
-static int update_paused(struct run *run)
+static int update_while_paused(struct run *run)
 {
     struct gc_mark *mark = &run->mark;
-    int64_t paused_ns = 0;
-    int r = run->store->driver->clock(run->store, &paused_ns);
+    int64_t pause_start_ns = 0;
+    int r = run->store->driver->read_clock(run->store, &pause_start_ns);
 
     if (r == 0)
         r = run->store->driver->check_listing(run->store);
     const struct monotime start = monotime_now();
     if (r == 0)
         r = gc_mark_update(mark, true);
-    bool is_foreign = mark->newest_ns - paused_ns > CLOCK_STEP_NS;
+    bool has_other_writer = mark->newest_link_ns - pause_start_ns > CLOCK_RESOLUTION_NS;
     const struct monotime now = monotime_now();
-    if (r == 0 && !is_foreign &&
-        (run->job->readonly || 3 * monotime_since(start, now) < monotime_since(now, run->end))) {
+    if (r == 0 && !has_other_writer &&
+        (run->job->readonly ||
+         3 * monotime_since(start, now) < monotime_since(now, run->pause_end))) {
         r = gc_mark_update(mark, true);
-        is_foreign = mark->newest != NULL;
+        has_other_writer = mark->newest_link_key != NULL;
     }
-    if (r == 0 && is_foreign)
+    if (r == 0 && has_other_writer)
         return err_set(run->err, EBUSY,
                        "another writer uses the store: while all nodes were paused it wrote %.180s",
-                       mark->newest);
-    return r == -ETIME ? too_slow(run) : r;
+                       mark->newest_link_key);
+    return r == -ETIME ? fail_too_slow(run) : r;
 }
 
 static void resume_nodes(struct run *run)
@@ -465,53 +473,56 @@ static void resume_nodes(struct run *run)
     struct err unused;
 
     (void)arm_kill_timer(run, (struct monotime){0});
-    if (run->store->unanswered == 0)
-        (void)send_order(run, GC_ORDER_OPEN, 0, &unused); /* each node has its own deadline */
-    run->token = 0;
+    if (run->store->unanswered_deletes == 0)
+        (void)send_request(run, GC_REQUEST_RESUME, 0, &unused); /* each node has its own deadline */
+    run->pause_id = 0;
     run->store->deadline = MONOTIME_NEVER;
     run->store->time_limit_ns = 0;
-    run->store->rate = run->job->settings.rate;
+    run->store->rate_limit = run->job->settings.rate;
 }
 
 /* Returns -EAGAIN if nothing was deleted and another pause may do better. */
 static int sweep_once(struct run *run)
 {
     struct gc_report *report = run->report;
-    const struct gc_amount before = report->deleted;
-    const uint64_t tags_before = run->removed_tags;
+    const struct gc_totals deleted_before = report->deleted;
+    const uint64_t tags_before = run->removed_tag_count;
 
-    gc_plan_choose(&run->mark.graph,
-                   run->job->readonly ? UINT64_MAX : CHOSEN_MIN + 2 * run->last_deleted);
+    gc_plan_select(&run->mark.graph, run->job->readonly
+                                         ? UINT64_MAX
+                                         : SELECTED_MANIFESTS_MIN + 2 * run->last_deleted_count);
     const struct monotime start = monotime_now();
     int r = pause_nodes(run);
     if (r == 0)
-        r = update_paused(run);
+        r = update_while_paused(run);
     if (r == 0)
-        r = plan(run);
+        r = make_plan(run);
     if (r == 0)
-        r = extend_pause(run, run->end);
+        r = extend_pause(run, run->pause_end);
     if (r == 0 && delete_garbage(run) < 0)
         r = -EIO; /* no further pause, because the graph no longer matches the store */
     const int64_t duration_ns = monotime_since(start, monotime_now());
     resume_nodes(run);
-    const uint64_t tags = run->removed_tags - tags_before;
-    run->last_deleted = MAX(report->deleted.manifests - before.manifests, tags);
-    report->closes++;
-    report->closed_ns = MAX(report->closed_ns, duration_ns);
-    return r == 0 && report->deleted.blobs == before.blobs && tags == 0 && has_work(run)
-               ? too_slow(run)
+    const uint64_t tags_removed = run->removed_tag_count - tags_before;
+    run->last_deleted_count =
+        MAX(report->deleted.manifests - deleted_before.manifests, tags_removed);
+    report->pause_count++;
+    report->longest_pause_ns = MAX(report->longest_pause_ns, duration_ns);
+    return r == 0 && report->deleted.blobs == deleted_before.blobs && tags_removed == 0 &&
+                   has_work(run)
+               ? fail_too_slow(run)
                : r;
 }
 
 /* The whole run. */
 
 /* Updates the graph while the registries run, so that the next pause has little to read. */
-static int catch_up(struct run *run)
+static int update_while_running(struct run *run)
 {
     int r = gc_mark_update(&run->mark, false);
 
     if (r == 0)
-        r = plan(run);
+        r = make_plan(run);
     if (r == 0)
         r = gc_mark_relist_deleted(&run->mark);
     return r < 0 ? r : gc_offender_check_deleted(&run->mark);
@@ -519,8 +530,8 @@ static int catch_up(struct run *run)
 
 static int sweep(struct run *run)
 {
-    const int64_t rest_ns = run->job->readonly ? 0 : run->job->settings.closed_ns * REST_FACTOR;
-    int idle_pauses = 0, r = catch_up(run);
+    const int64_t gap_ns = run->job->readonly ? 0 : run->job->settings.closed_ns * PAUSE_GAP_FACTOR;
+    int idle_pauses = 0, r = update_while_running(run);
 
     while (r == 0 && has_work(run)) {
         r = sweep_once(run);
@@ -528,28 +539,29 @@ static int sweep(struct run *run)
         if (r == -EAGAIN && idle_pauses < IDLE_PAUSES_MAX && !run->job->readonly)
             r = 0;
         if (r == 0 && has_work(run))
-            r = rest(run, rest_ns);
+            r = sleep_with_renewals(run, gap_ns);
         if (r == 0)
-            r = catch_up(run);
+            r = update_while_running(run);
     }
     return r;
 }
 
 /* The lock outlives the longest KEEP that can follow a renewal. */
-static int lock(struct run *run)
+static int acquire_lock(struct run *run)
 {
     const struct gc_job *job = run->job;
     struct gc_store *store = run->store;
     char holder[GC_MESSAGE_NODE_BYTES + 32];
 
-    if (!store->is_consistent && !job->settings.consistent_listing)
+    if (!store->has_consistent_listings && !job->settings.consistent_listing)
         return err_set(
             run->err, ENOTSUP,
             "the store is not MinIO, Silo or Amazon S3, so its listings may lag behind writes; if they are strongly consistent across all endpoints, set gc.consistent_listing = true in regha.conf; see regha-gc(8)");
-    snprintf(holder, sizeof(holder), "%s in cluster %.12s", job->node, job->cluster);
-    const int r = store->driver->lock(store, holder,
-                                      job->settings.closed_ns + READONLY_NS + FINISH_NS + KILL_NS +
-                                          job->settings.settle_ns);
+    snprintf(holder, sizeof(holder), "%s in cluster %.12s", job->node_name, job->cluster_digest);
+    const int r =
+        store->driver->acquire_lock(store, holder,
+                                    job->settings.closed_ns + READONLY_EXTENSION_NS +
+                                        RESPONSE_WAIT_NS + KILL_DELAY_NS + job->settings.settle_ns);
     run->is_locked = r == 0;
     return r < 0 ? r : store->driver->check_listing(store);
 }
@@ -560,28 +572,28 @@ static int finish_dry_run(struct run *run)
 
     for (const struct gc_tag *tag = run->mark.graph.tags; tag && r == 0; tag = tag->next)
         if (gc_plan_is_dangling(tag))
-            r = send_dangling(run, tag, "none needed, the tag would be removed");
+            r = report_dangling_tag(run, tag, "none needed, the tag would be removed");
     return r;
 }
 
-static int collect(struct run *run)
+static int collect_garbage(struct run *run)
 {
-    int r = send_order(run, GC_ORDER_ASK, 0, run->err);
+    int r = send_request(run, GC_REQUEST_CHECK, 0, run->err);
 
     if (r == 0)
-        r = gc_redis_forget(run->redis, run->job, NULL, 0, run->err);
+        r = gc_redis_evict(run->redis, run->job, NULL, 0, run->err);
     if (r == 0)
         r = run->store->driver->inspect(run->store);
     if (r == 0 && !run->job->dry_run)
-        r = lock(run);
+        r = acquire_lock(run);
     if (r == 0)
-        r = run->store->driver->clock(run->store, &run->start_ns);
+        r = run->store->driver->read_clock(run->store, &run->start_ns);
     if (r == 0)
         r = gc_mark_all(&run->mark);
     if (r == 0)
         r = gc_mark_load_untagged(&run->mark);
     if (r == 0)
-        r = plan(run);
+        r = make_plan(run);
     if (r < 0 || run->job->dry_run)
         return r < 0 ? r : finish_dry_run(run);
     run->report->phase = GC_PHASE_SWEEPING;
@@ -603,18 +615,18 @@ int gc_run_execute(int socket, const struct gc_job *job, struct gc_store *store,
         .report = report,
         .err = store->err,
         .mark = {.store = store},
-        .next_renewal = monotime_add(monotime_now(), RENEW_NS),
+        .next_renewal = monotime_add(monotime_now(), RENEW_INTERVAL_NS),
     };
 
     if (timer_create(CLOCK_MONOTONIC, &event, &run.kill_timer) < 0)
         return err_errno(store->err, "cannot create a timer");
-    store->heartbeat = heartbeat;
+    store->on_progress = run_periodic_tasks;
     store->owner = &run;
-    store->rate = job->settings.rate;
+    store->rate_limit = job->settings.rate;
     report->phase = GC_PHASE_MARKING;
-    const int r = collect(&run);
+    const int r = collect_garbage(&run);
     store->owner = NULL;
-    report->requests = store->requests;
+    report->request_count = store->request_count;
     report->is_versioned = store->is_versioned;
     gc_mark_fini(&run.mark);
     timer_delete(run.kill_timer);

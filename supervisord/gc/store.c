@@ -8,15 +8,15 @@
 #include <string.h>
 #include <time.h>
 
-int gc_store_add(struct gc_store *store, enum gc_store_verb verb, void *context, const char *format,
-                 ...)
+int gc_store_enqueue(struct gc_store *store, enum gc_store_verb verb, void *context,
+                     const char *format, ...)
 {
     char key[GC_KEY_BYTES];
-    va_list list;
+    va_list args;
 
-    va_start(list, format);
-    const size_t length = (size_t)vsnprintf(key, sizeof(key), format, list);
-    va_end(list);
+    va_start(args, format);
+    const size_t length = (size_t)vsnprintf(key, sizeof(key), format, args);
+    va_end(args);
     if (length >= sizeof(key))
         return err_set(store->err, ENAMETOOLONG, "a key is too long: %.160s", key);
     struct gc_store_request *request = malloc(sizeof(*request) + length + 1);
@@ -28,17 +28,17 @@ int gc_store_add(struct gc_store *store, enum gc_store_verb verb, void *context,
     return 0;
 }
 
-int gc_store_add_data(struct gc_store *store, enum gc_store_verb verb, void *context,
-                      const char *digest)
+int gc_store_enqueue_blob(struct gc_store *store, enum gc_store_verb verb, void *context,
+                          const char *digest)
 {
     const int algorithm_length = (int)strcspn(digest, ":");
     const char *hex = digest + algorithm_length + 1;
 
-    return gc_store_add(store, verb, context, GC_KEY_BLOBS "%.*s/%.2s/%s/data", algorithm_length,
-                        digest, hex, hex);
+    return gc_store_enqueue(store, verb, context, GC_KEY_BLOBS "%.*s/%.2s/%s/data",
+                            algorithm_length, digest, hex, hex);
 }
 
-struct gc_store_request *gc_store_take(struct gc_store *store)
+struct gc_store_request *gc_store_dequeue(struct gc_store *store)
 {
     struct gc_store_request *request = store->queue;
 
@@ -50,7 +50,7 @@ struct gc_store_request *gc_store_take(struct gc_store *store)
 static void drop_queue(struct gc_store *store)
 {
     while (store->queue)
-        free(gc_store_take(store));
+        free(gc_store_dequeue(store));
 }
 
 int gc_store_run(struct gc_store *store, const struct gc_store_handlers *handlers)
@@ -69,7 +69,7 @@ void gc_store_close(struct gc_store *store)
     store->driver->close(store);
 }
 
-void gc_store_sleep(struct monotime until)
+void gc_store_sleep_until(struct monotime until)
 {
     const struct timespec end = {until.ns / NS_PER_S, until.ns % NS_PER_S};
 
@@ -92,19 +92,19 @@ int gc_store_check_time(const struct gc_store *store)
         "by the storage's clock the pause is over: this machine was paused, or that clock has jumped; see CAVEATS in regha-gc(8)");
 }
 
-int gc_store_admit(struct gc_store *store)
+int gc_store_begin_request(struct gc_store *store)
 {
-    if (store->rate > 0) {
-        gc_store_sleep(store->next_request);
-        store->next_request = monotime_add(monotime_now(), NS_PER_S / store->rate);
+    if (store->rate_limit > 0) {
+        gc_store_sleep_until(store->next_request_at);
+        store->next_request_at = monotime_add(monotime_now(), NS_PER_S / store->rate_limit);
     }
-    int r = store->heartbeat(store->owner);
+    int r = store->on_progress(store->owner);
     if (r == 0)
         r = gc_store_check_time(store);
     if (r < 0)
         return r;
     if (monotime_reached(store->deadline, monotime_now()))
         return err_set(store->err, ETIME, "the storage did not answer in time");
-    store->requests++;
+    store->request_count++;
     return 0;
 }

@@ -14,7 +14,7 @@
 #include "base/monotime.h"
 #include "supervisord/gc/key.h"
 
-#define GC_STORE_LOCK       "regha/gc-lock"
+#define GC_STORE_LOCK_KEY   "regha/gc-lock"
 #define GC_STORE_BODY_BYTES ((size_t)64 * 1024 * 1024)
 #define GC_STORE_PEEK_BYTES 64
 #define GC_STORE_ID_BYTES   128 /* an ETag or a version ID */
@@ -49,13 +49,13 @@ struct gc_store_entry {
 
 struct gc_store_handlers {
     void *owner;
-    int (*listed)(void *owner, const struct gc_store_request *request,
-                  const struct gc_store_entry *entry);
+    int (*on_entry)(void *owner, const struct gc_store_request *request,
+                    const struct gc_store_entry *entry);
     /* `bytes` is NULL if the store reports that the object does not exist. */
-    int (*read)(void *owner, const struct gc_store_request *request, const char *bytes,
-                size_t length);
+    int (*on_read)(void *owner, const struct gc_store_request *request, const char *bytes,
+                   size_t length);
     /* Called after a listing that showed nothing below its directory, if the store `may_hide`. */
-    int (*listed_nothing)(void *owner, const struct gc_store_request *request);
+    int (*on_empty_listing)(void *owner, const struct gc_store_request *request);
 };
 
 struct gc_store;
@@ -66,12 +66,12 @@ struct gc_store_driver {
     int (*run)(struct gc_store *store, const struct gc_store_handlers *handlers);
     int (*write)(struct gc_store *store, const char *key, const char *content);
     /* Takes the lock for `lifetime_ns`, and verifies that it would exclude another collector. */
-    int (*lock)(struct gc_store *store, const char *holder, int64_t lifetime_ns);
-    int (*renew)(struct gc_store *store); /* updates `time_ns` */
+    int (*acquire_lock)(struct gc_store *store, const char *holder, int64_t lifetime_ns);
+    int (*renew_lock)(struct gc_store *store); /* updates `time_ns` */
     /* Fails unless listings show a write that has just completed. */
     int (*check_listing)(struct gc_store *store);
     /* Reads the store's clock, rounded down, and updates `time_ns`. */
-    int (*clock)(struct gc_store *store, int64_t *ret_ns);
+    int (*read_clock)(struct gc_store *store, int64_t *ret_ns);
     void (*close)(struct gc_store *store); /* unlocks and frees */
 };
 
@@ -82,28 +82,29 @@ struct gc_store {
     struct monotime deadline; /* requests fail with -ETIME after it */
     int64_t time_ns;          /* store time: the latest timestamp in a response */
     int64_t time_limit_ns;    /* requests fail with -ESTALE once `time_ns` is later; 0: no limit */
-    uint32_t rate;            /* requests per second; 0: no limit */
-    struct monotime next_request;
-    uint64_t requests;
-    unsigned unanswered;           /* delete requests that the store may still execute */
-    int (*heartbeat)(void *owner); /* called often during long operations; an error ends them */
+    uint32_t rate_limit;      /* requests per second; 0: no limit */
+    struct monotime next_request_at;
+    uint64_t request_count;
+    unsigned unanswered_deletes;     /* delete requests that the store may still execute */
+    int (*on_progress)(void *owner); /* called often during long operations; an error ends them */
     void *owner;
 
-    const char *bucket, *prefix; /* of an S3 store, for messages */
-    bool is_consistent;          /* listings are known to show every completed write */
-    bool may_hide; /* an object named like a directory may hide that directory from listings */
-    bool lists_versions; /* so may a delete marker, which only listings of versions show */
+    const char *bucket, *prefix;  /* of an S3 store, for messages */
+    bool has_consistent_listings; /* listings are known to show every completed write */
+    bool
+        may_hide_directories; /* an object named like a directory may hide that directory from listings */
+    bool must_list_versions; /* so may a delete marker, which only listings of versions show */
     bool is_minio;
     bool is_versioned;
 };
 
-__attribute__((format(printf, 4, 5))) int gc_store_add(struct gc_store *store,
-                                                       enum gc_store_verb verb, void *context,
-                                                       const char *format, ...);
+__attribute__((format(printf, 4, 5))) int gc_store_enqueue(struct gc_store *store,
+                                                           enum gc_store_verb verb, void *context,
+                                                           const char *format, ...);
 
 /* Queues a request for the data of the blob with this ALGORITHM:HEX. */
-int gc_store_add_data(struct gc_store *store, enum gc_store_verb verb, void *context,
-                      const char *digest);
+int gc_store_enqueue_blob(struct gc_store *store, enum gc_store_verb verb, void *context,
+                          const char *digest);
 
 /* Leaves the queue empty. Delete requests need no handlers. */
 int gc_store_run(struct gc_store *store, const struct gc_store_handlers *handlers);
@@ -117,11 +118,11 @@ int gc_store_check_time(const struct gc_store *store);
 void gc_store_record_time(struct gc_store *store, int64_t time_ns);
 
 /* For drivers: dequeues a request, which the caller frees. NULL: the queue is empty. */
-struct gc_store_request *gc_store_take(struct gc_store *store);
+struct gc_store_request *gc_store_dequeue(struct gc_store *store);
 
 /* For drivers, before each queued request: applies the rate limit and checks the deadlines. */
-int gc_store_admit(struct gc_store *store);
+int gc_store_begin_request(struct gc_store *store);
 
-void gc_store_sleep(struct monotime until);
+void gc_store_sleep_until(struct monotime until);
 
 #endif

@@ -16,7 +16,7 @@ static void write_count(FILE *out, const char *prefix, uint64_t count, const cha
     fprintf(out, "%s%" PRIu64 " %s%s", prefix, count, noun, count == 1 ? "" : "s");
 }
 
-static void write_amount(FILE *out, const char *prefix, const struct gc_amount *amount)
+static void write_amount(FILE *out, const char *prefix, const struct gc_totals *amount)
 {
     static const char *const units[] = {"B", "KiB", "MiB", "GiB", "TiB", "PiB", "EiB"};
     double size = (double)amount->bytes;
@@ -30,20 +30,20 @@ static void write_amount(FILE *out, const char *prefix, const struct gc_amount *
 
 static void write_result(FILE *out, const struct gc_report *report, bool dry_run)
 {
-    const struct gc_amount *freed = dry_run ? &report->garbage : &report->deleted;
+    const struct gc_totals *freed = dry_run ? &report->garbage : &report->deleted;
 
     write_amount(out, dry_run ? "would free " : "freed ", freed);
     if (freed->manifests > 0)
         write_count(out, " with ", freed->manifests, "untagged manifest");
     write_amount(out, ", of ", &report->stored);
-    if (report->closes > 0) {
-        write_count(out, "; ", report->closes, "close");
-        fprintf(out, " of at most %.1f s", (double)report->closed_ns / (double)NS_PER_S);
+    if (report->pause_count > 0) {
+        write_count(out, "; ", report->pause_count, "close");
+        fprintf(out, " of at most %.1f s", (double)report->longest_pause_ns / (double)NS_PER_S);
     }
-    if (report->spared > 0)
-        write_count(out, "; kept for gc.grace: ", report->spared, "blob");
-    if (report->untagged > 0)
-        write_count(out, "; kept without a tag: ", report->untagged, "manifest");
+    if (report->young_blobs > 0)
+        write_count(out, "; kept for gc.grace: ", report->young_blobs, "blob");
+    if (report->untagged_manifests > 0)
+        write_count(out, "; kept without a tag: ", report->untagged_manifests, "manifest");
     if (report->is_versioned)
         fputs("; the bucket is versioned, so the space comes when its old versions expire", out);
 }
@@ -62,7 +62,7 @@ static void write_summary(FILE *out, const struct world_gc *gc)
         write_amount(out, "; so far ", &report->deleted);
     } else if (report->phase == GC_PHASE_DONE) {
         write_result(out, report, gc->dry_run);
-    } else if (report->phase == GC_PHASE_FAILED && report->has_deleted) {
+    } else if (report->phase == GC_PHASE_FAILED && report->may_have_deleted) {
         write_amount(out, "ended after freeing at least ", &report->deleted);
         fprintf(out, ": %s", report->reason);
     } else if (report->phase == GC_PHASE_FAILED) {

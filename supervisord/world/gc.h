@@ -14,7 +14,7 @@ struct world_gc {
     struct gc_report report; /* Report of the running collection, or else of the last one. */
     bool is_running, dry_run;
     /* Finished collections by final phase (DONE or FAILED), excluding dry runs. */
-    uint64_t outcomes[GC_PHASES];
+    uint64_t outcomes[GC_PHASE_COUNT];
     uint64_t freed_bytes; /* Total for all collections. */
     int64_t done_wall_ns; /* Time of the last successful collection; 0 if none. */
     int64_t next_wall_ns; /* Time of the next scheduled collection; 0 if none. */

@@ -61,7 +61,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t length)
     struct arena *arena = arena_new();
     struct gc_page_cursor next;
     struct gc_offender offender;
-    struct gc_order order;
+    struct gc_request order;
     bool has_references = false;
 
     assert(text && arena);
@@ -74,7 +74,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t length)
     assert(r == 0 || !has_references);
     gc_mark_parse_untagged(&(struct gc_mark){.arena = arena}, raw, length);
     (void)wire_decode(&gc_message_offender, bytes, length, &offender, sizeof(offender));
-    (void)wire_decode(&gc_message_order, bytes, length, &order, sizeof(order));
+    (void)wire_decode(&gc_message_request, bytes, length, &order, sizeof(order));
     arena_free(arena);
     free(text);
     return 0;

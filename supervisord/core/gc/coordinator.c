@@ -21,7 +21,7 @@ struct gc_coordinator {
     struct gc_gate *gate;
     struct loop_io io; /* Socket to the collector; its fd is -1 if none is running. */
     /* Template for all orders, filled in at the start of the collection. */
-    struct gc_order order_template;
+    struct gc_request order_template;
     struct gc_round_client round_client;
     struct monotime last_message_at;
     bool is_stop_requested;
@@ -109,23 +109,23 @@ static void record_offender(struct gc_coordinator *coordinator, struct gc_offend
 static void reply_to_collector(void *owner, const char *refusal)
 {
     struct gc_coordinator *coordinator = owner;
-    struct gc_answer reply = {""};
+    struct gc_reply reply = {""};
 
     snprintf(reply.refusal, sizeof(reply.refusal), "%s", refusal);
     coordinator->last_message_at = monotime_now();
-    (void)gc_message_send(coordinator->io.fd, &gc_message_answer,
+    (void)gc_message_send(coordinator->io.fd, &gc_message_reply,
                           &reply); /* If the reply is lost, the collector gives up. */
 }
 
-static void handle_order(struct gc_coordinator *coordinator, const struct gc_order *received_order,
-                         struct monotime now)
+static void handle_order(struct gc_coordinator *coordinator,
+                         const struct gc_request *received_order, struct monotime now)
 {
-    struct gc_order order = coordinator->order_template;
+    struct gc_request order = coordinator->order_template;
 
     order.kind = received_order->kind;
-    order.token = received_order->token;
-    order.span_ns = received_order->span_ns;
-    if (coordinator->is_stop_requested && order.kind != GC_ORDER_OPEN)
+    order.pause_id = received_order->pause_id;
+    order.duration_ns = received_order->duration_ns;
+    if (coordinator->is_stop_requested && order.kind != GC_REQUEST_RESUME)
         reply_to_collector(coordinator, "it was stopped by gc --stop");
     else
         gc_round_start(&coordinator->round_client, coordinator->core, coordinator->gate, &order,
@@ -138,7 +138,7 @@ static void handle_message(struct loop_io *io, unsigned events, struct monotime 
     uint8_t bytes[WIRE_MESSAGE_BYTES];
     struct gc_report report;
     struct gc_offender offender;
-    struct gc_order order;
+    struct gc_request order;
     const ssize_t length = recv(io->fd, bytes, sizeof(bytes), MSG_DONTWAIT);
 
     (void)events;
@@ -155,7 +155,7 @@ static void handle_message(struct loop_io *io, unsigned events, struct monotime 
                          sizeof(offender)) == 0)
         record_offender(coordinator, &offender);
     else if (!coordinator->round_client.round &&
-             wire_decode(&gc_message_order, bytes, (size_t)length, &order, sizeof(order)) == 0)
+             wire_decode(&gc_message_request, bytes, (size_t)length, &order, sizeof(order)) == 0)
         handle_order(coordinator, &order, now);
     else
         finish_collection(coordinator, "the collector is of another version than reghad", now);
@@ -191,7 +191,7 @@ int gc_coordinator_start(struct core *core, struct world_registry *registry, str
     struct gc_coordinator *coordinator = core->gc_coordinator;
     const struct settings *settings = core->world.settings;
     /* Neither mode needs to drain the registry. */
-    struct gc_order order = {.readonly = job.readonly || job.dry_run};
+    struct gc_request order = {.readonly = job.readonly || job.dry_run};
 
     gc_precondition_fill_order(&core->world, registry, &order);
     int r = gc_precondition_check(core, &order, err);
@@ -205,10 +205,11 @@ int gc_coordinator_start(struct core *core, struct world_registry *registry, str
     coordinator->offenders.count = 0;
     coordinator->last_message_at = now;
     job.has_peers = settings->node_count > 1;
-    job.restart_ns = registry->settings.params.drain_ns + registry->settings.start_timeout_ns;
-    snprintf(job.node, sizeof(job.node), "%s",
+    job.restart_timeout_ns =
+        registry->settings.params.drain_ns + registry->settings.start_timeout_ns;
+    snprintf(job.node_name, sizeof(job.node_name), "%s",
              settings->self == SETTINGS_NO_NODE ? "a node" : settings->nodes[settings->self].name);
-    memcpy(job.cluster, order.cluster, sizeof(job.cluster));
+    memcpy(job.cluster_digest, order.cluster_digest, sizeof(job.cluster_digest));
     r = launch_collector(coordinator, &job, err);
     if (r < 0)
         return r;

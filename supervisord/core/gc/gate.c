@@ -32,7 +32,7 @@ struct gc_gate {
     struct core *core;
     enum state state;
     struct monotime state_since;
-    struct gc_order order; /* The order that started the pause. */
+    struct gc_request order; /* The order that started the pause. */
     /* The pause was restored from the marker file; this reghad has not seen the registry stop. */
     bool is_restored;
     /* Token of the last resume order, which may arrive before its pause order. */
@@ -210,7 +210,7 @@ static void handle_timer(struct loop_timer *timer, struct monotime now)
 
 /* Handling orders. */
 
-static int handle_pause_order(struct gc_gate *gate, const struct gc_order *order,
+static int handle_pause_order(struct gc_gate *gate, const struct gc_request *order,
                               struct monotime now, struct err *err)
 {
     struct world *world = &gate->core->world;
@@ -218,8 +218,8 @@ static int handle_pause_order(struct gc_gate *gate, const struct gc_order *order
 
     if (is_pause_in_effect(gate))
         return err_set(err, EBUSY, "an earlier close for gc has not ended; see show gc there");
-    if (order->token == 0 || order->token == gate->resumed_token ||
-        order->token == gate->order.token)
+    if (order->pause_id == 0 || order->pause_id == gate->resumed_token ||
+        order->pause_id == gate->order.pause_id)
         return err_set(err, EALREADY, "that close is over");
     if (registry->status.draining_pid != 0)
         return err_set(err, EBUSY, "a former process of the registry still serves a request");
@@ -228,41 +228,41 @@ static int handle_pause_order(struct gc_gate *gate, const struct gc_order *order
     gate->hold_confirmed_at = (struct monotime){0};
     gate->query_serial = 0;
     gate->exit_count_before_pause = count_exits(&registry->status);
-    world->gc_pause.until = monotime_add(now, order->span_ns);
+    world->gc_pause.until = monotime_add(now, order->duration_ns);
     enter_state(gate, order->readonly ? GC_GATE_REGISTRY_STOPPING : GC_GATE_HOLDING_SYNS, now);
     return 0;
 }
 
-static int handle_extend_order(struct gc_gate *gate, const struct gc_order *order,
+static int handle_extend_order(struct gc_gate *gate, const struct gc_request *order,
                                struct monotime now, struct err *err)
 {
     struct world *world = &gate->core->world;
 
     if (gate->state != GC_GATE_REGISTRY_PAUSED || gate->is_restored || gate->client.on_reply ||
-        order->token != gate->order.token ||
+        order->pause_id != gate->order.pause_id ||
         !is_registry_unable_to_write(gate, world_find_registry(world, order->registry)))
         return err_set(err, ESTALE, "it has not stayed closed");
-    world->gc_pause.until = monotime_add(now, order->span_ns);
+    world->gc_pause.until = monotime_add(now, order->duration_ns);
     gc_marker_set(&gate->marker, order, now);
     return 0;
 }
 
-void gc_gate_handle_order(struct gc_gate *gate, const struct gc_order *order,
+void gc_gate_handle_order(struct gc_gate *gate, const struct gc_request *order,
                           struct gc_gate_client client, struct monotime now)
 {
     struct err err = {""};
-    int r = order->kind == GC_ORDER_OPEN ? 0 : gc_precondition_check(gate->core, order, &err);
+    int r = order->kind == GC_REQUEST_RESUME ? 0 : gc_precondition_check(gate->core, order, &err);
 
-    if (r == 0 && order->kind == GC_ORDER_CLOSE)
+    if (r == 0 && order->kind == GC_REQUEST_PAUSE)
         r = handle_pause_order(gate, order, now, &err);
-    if (r == 0 && order->kind == GC_ORDER_KEEP)
+    if (r == 0 && order->kind == GC_REQUEST_EXTEND)
         r = handle_extend_order(gate, order, now, &err);
-    if (order->kind == GC_ORDER_OPEN) {
-        gate->resumed_token = order->token;
-        if (is_pause_in_effect(gate) && order->token == gate->order.token)
+    if (order->kind == GC_REQUEST_RESUME) {
+        gate->resumed_token = order->pause_id;
+        if (is_pause_in_effect(gate) && order->pause_id == gate->order.pause_id)
             resume_registry(gate, "the collector gave the close up", now);
     }
-    if (r < 0 || order->kind == GC_ORDER_ASK || order->kind == GC_ORDER_OPEN)
+    if (r < 0 || order->kind == GC_REQUEST_CHECK || order->kind == GC_REQUEST_RESUME)
         client.on_reply(client.owner, client.call_id, err.text);
     else
         gate->client = client;
@@ -280,9 +280,9 @@ static void reply_to_node(void *owner, uint64_t call, const char *refusal)
 static void handle_remote_order(void *owner, const struct requests_call *call, struct monotime now)
 {
     struct gc_gate *gate = owner;
-    struct gc_order order;
+    struct gc_request order;
 
-    if (wire_decode(&gc_message_order, call->body, call->body_bytes, &order, sizeof(order)) < 0)
+    if (wire_decode(&gc_message_request, call->body, call->body_bytes, &order, sizeof(order)) < 0)
         reply_to_node(gate->core, call->call_id, "the order is not understood");
     else
         gc_gate_handle_order(
@@ -299,10 +299,10 @@ struct gc_gate *gc_gate_new(struct core *core, const char *dir, struct monotime 
     core->request_handlers[REQUESTS_GC] = (struct core_request_handler){handle_remote_order, gate};
     loop_timer_init(&gate->timer, "close for gc", handle_timer, gate);
     gc_marker_init(&gate->marker, core->loop, dir);
-    if (gate->marker.written_order.token != 0) {
+    if (gate->marker.written_order.pause_id != 0) {
         gate->order = gate->marker.written_order;
         gate->is_restored = true;
-        core->world.gc_pause.until = monotime_add(now, gate->order.span_ns);
+        core->world.gc_pause.until = monotime_add(now, gate->order.duration_ns);
         enter_state(gate, GC_GATE_REGISTRY_PAUSED, now);
         gc_gate_step(gate, now);
     }

@@ -33,7 +33,7 @@ struct gc_gate_client {
 struct gc_gate *gc_gate_new(struct core *core, const char *dir, struct monotime now);
 void gc_gate_free(struct gc_gate *gate); /* Accepts NULL. */
 
-void gc_gate_handle_order(struct gc_gate *gate, const struct gc_order *order,
+void gc_gate_handle_order(struct gc_gate *gate, const struct gc_request *order,
                           struct gc_gate_client client, struct monotime now);
 
 /* Advances the state machine as far as possible. The gate's own timer calls this. */

@@ -19,13 +19,14 @@ static int write_file(void *argument)
         .path = MARKER_FILE, .mode = 0600, .flags = FILE_SYNC | FILE_SYNC_DIRECTORY};
     const struct gc_marker *marker = argument;
     uint8_t bytes[WIRE_MESSAGE_BYTES];
-    const int length = wire_encode(&gc_message_order, &marker->pending_order, bytes, sizeof(bytes));
+    const int length =
+        wire_encode(&gc_message_request, &marker->pending_order, bytes, sizeof(bytes));
     CLEANUP(cleanup_close)
     int dir_fd = open(marker->dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 
     if (dir_fd < 0 || length < 0)
         return dir_fd < 0 ? errno : -length;
-    if (marker->pending_order.token == 0)
+    if (marker->pending_order.pause_id == 0)
         return unlinkat(dir_fd, MARKER_FILE, 0) < 0 && errno != ENOENT ? errno : 0;
     return -file_replace(dir_fd, &target, bytes, (size_t)length);
 }
@@ -33,8 +34,8 @@ static int write_file(void *argument)
 bool gc_marker_is_written(const struct gc_marker *marker)
 {
     return !work_is_busy(&marker->work) &&
-           marker->written_order.token == marker->desired_order.token &&
-           marker->written_order.span_ns >= marker->desired_order.span_ns;
+           marker->written_order.pause_id == marker->desired_order.pause_id &&
+           marker->written_order.duration_ns >= marker->desired_order.duration_ns;
 }
 
 static void write_if_needed(struct gc_marker *marker, struct monotime now)
@@ -56,9 +57,9 @@ static void handle_write_result(void *argument, int status, struct monotime now)
     write_if_needed(marker, now);
 }
 
-void gc_marker_set(struct gc_marker *marker, const struct gc_order *order, struct monotime now)
+void gc_marker_set(struct gc_marker *marker, const struct gc_request *order, struct monotime now)
 {
-    marker->desired_order = order ? *order : (struct gc_order){.token = 0};
+    marker->desired_order = order ? *order : (struct gc_request){.pause_id = 0};
     marker->error = 0;
     write_if_needed(marker, now);
 }
@@ -77,7 +78,7 @@ void gc_marker_init(struct gc_marker *marker, struct loop *loop, const char *dir
     snprintf(path, sizeof(path), "%s/" MARKER_FILE, dir);
     int r = file_read(path, WIRE_MESSAGE_BYTES, &file, &ignored_error);
     if (r == 0) {
-        r = wire_decode(&gc_message_order, (const uint8_t *)file.bytes, file.length_bytes,
+        r = wire_decode(&gc_message_request, (const uint8_t *)file.bytes, file.length_bytes,
                         &marker->written_order, sizeof(marker->written_order));
         file_free(&file);
     }

@@ -14,7 +14,7 @@
 struct gc_marker {
     const char *dir;
     struct work work;
-    struct gc_order desired_order, pending_order, written_order; /* A token of 0 means no file. */
+    struct gc_request desired_order, pending_order, written_order; /* A token of 0 means no file. */
     int error; /* errno of the last attempt; 0 on success. */
 };
 
@@ -23,7 +23,7 @@ void gc_marker_init(struct gc_marker *marker, struct loop *loop, const char *dir
 void gc_marker_fini(struct gc_marker *marker);
 
 /* Starts writing `order` to the file, or removing the file if `order` is NULL. */
-void gc_marker_set(struct gc_marker *marker, const struct gc_order *order, struct monotime now);
+void gc_marker_set(struct gc_marker *marker, const struct gc_request *order, struct monotime now);
 
 /* Whether the file holds the wanted pause, with at least its duration. */
 bool gc_marker_is_written(const struct gc_marker *marker);

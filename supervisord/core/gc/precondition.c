@@ -28,13 +28,13 @@ static void digest_nodes(const struct world *world, char ret_digest[DIGEST_TEXT_
 }
 
 void gc_precondition_fill_order(const struct world *world, const struct world_registry *registry,
-                                struct gc_order *order)
+                                struct gc_request *order)
 {
     memcpy(order->registry, registry->settings.params.name, sizeof(order->registry));
-    memcpy(order->bundle,
+    memcpy(order->bundle_digest,
            registry->bundle.digest[0] ? registry->bundle.digest : registry->status.captured_digest,
-           sizeof(order->bundle));
-    digest_nodes(world, order->cluster);
+           sizeof(order->bundle_digest));
+    digest_nodes(world, order->cluster_digest);
 }
 
 static int check_nodes(const struct world *world, struct err *err)
@@ -130,11 +130,11 @@ static int check_other_registries(const struct core *core, const struct world_re
     return 0;
 }
 
-int gc_precondition_check(const struct core *core, const struct gc_order *order, struct err *err)
+int gc_precondition_check(const struct core *core, const struct gc_request *order, struct err *err)
 {
     const struct world *world = &core->world;
     const struct world_registry *registry = world_find_registry(world, order->registry);
-    struct gc_order local_order;
+    struct gc_request local_order;
     int r = check_nodes(world, err);
 
     if (r < 0)
@@ -142,9 +142,10 @@ int gc_precondition_check(const struct core *core, const struct gc_order *order,
     if (!registry || !registry->is_reported || !core->may_send_goals || world->waiting_for_address)
         return err_set(err, EAGAIN, "the state of the registry is not known");
     gc_precondition_fill_order(world, registry, &local_order);
-    if (strcmp(local_order.cluster, order->cluster) != 0)
+    if (strcmp(local_order.cluster_digest, order->cluster_digest) != 0)
         return err_set(err, EAGAIN, "its list of nodes is not the collector's");
-    if (!local_order.bundle[0] || strcmp(local_order.bundle, order->bundle) != 0)
+    if (!local_order.bundle_digest[0] ||
+        strcmp(local_order.bundle_digest, order->bundle_digest) != 0)
         return err_set(err, EAGAIN, "its bundle is not the collector's; see show bundle");
     if (registry->status.pid == 0 && registry->status.cause == REGISTRY_CAUSE_PORT_TAKEN)
         return err_set(err, EAGAIN, "another program might write: %s", registry->status.detail);

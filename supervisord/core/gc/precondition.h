@@ -9,9 +9,9 @@
 
 /* Fills in the order's `registry`, `bundle` and `cluster` with this node's values. */
 void gc_precondition_fill_order(const struct world *world, const struct world_registry *registry,
-                                struct gc_order *order);
+                                struct gc_request *order);
 
 /* Returns 0 if all preconditions are met, or a negative errno with the reason in `err`. */
-int gc_precondition_check(const struct core *core, const struct gc_order *order, struct err *err);
+int gc_precondition_check(const struct core *core, const struct gc_request *order, struct err *err);
 
 #endif

@@ -57,18 +57,18 @@ static void handle_reply(void *owner, const struct requests_reply *reply, struct
 }
 
 static void send_to_node(struct gc_round *round, struct requests *requests, size_t node,
-                         const struct gc_order *order, struct monotime now)
+                         const struct gc_request *order, struct monotime now)
 {
     uint8_t bytes[WIRE_MESSAGE_BYTES];
-    const int length = wire_encode(&gc_message_order, order, bytes, sizeof(bytes));
+    const int length = wire_encode(&gc_message_request, order, bytes, sizeof(bytes));
     const struct requests_outgoing request = {
         .node = node,
         .type = REQUESTS_GC,
         .body = bytes,
         .body_bytes = (size_t)length,
-        .deadline =
-            monotime_add(now, order->kind == GC_ORDER_CLOSE ? order->span_ns + REFUSAL_GRACE_NS
-                                                            : GC_MESSAGE_ANSWER_NS),
+        .deadline = monotime_add(now, order->kind == GC_REQUEST_PAUSE
+                                          ? order->duration_ns + REFUSAL_GRACE_NS
+                                          : GC_MESSAGE_REPLY_TIMEOUT_NS),
         .on_reply = handle_reply,
         .owner = round,
     };
@@ -79,7 +79,7 @@ static void send_to_node(struct gc_round *round, struct requests *requests, size
 }
 
 void gc_round_start(struct gc_round_client *client, struct core *core, struct gc_gate *gate,
-                    const struct gc_order *order, struct monotime now)
+                    const struct gc_request *order, struct monotime now)
 {
     const struct world *world = &core->world;
     struct gc_round *round = calloc(1, sizeof(*round));

@@ -23,7 +23,7 @@ struct gc_round_client {
 };
 
 void gc_round_start(struct gc_round_client *client, struct core *core, struct gc_gate *gate,
-                    const struct gc_order *order, struct monotime now);
+                    const struct gc_request *order, struct monotime now);
 
 /* Abandons the round; done() will not be called. */
 void gc_round_abandon(struct gc_round_client *client);

@@ -165,7 +165,7 @@ DEFINE_CHANGE(returned, REGISTRY.bundle.differs = true;
 DEFINE_CHANGE(gc, (REGISTRY.gc = (struct world_gc){.report = {.phase = GC_PHASE_SWEEPING,
                                                               .stored.bytes = 900,
                                                               .garbage.bytes = 300,
-                                                              .closed_ns = 2 * NS_PER_S},
+                                                              .longest_pause_ns = 2 * NS_PER_S},
                                                    .is_running = true,
                                                    .outcomes[GC_PHASE_FAILED] = 1,
                                                    .freed_bytes = 200,

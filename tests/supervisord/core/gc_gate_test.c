@@ -34,7 +34,7 @@ static struct core *const core = &core_fixture.core;
 static struct world *const world = &core_fixture.core.world;
 static struct world_registry *const registry = &core_fixture.world.registries[0];
 static struct gc_gate *gate;
-static struct gc_order order;
+static struct gc_request order;
 static struct monotime now;
 static char last_reply[ERR_TEXT_BYTES], dir[32], marker_path[48];
 static int collectors; /* Number of collectors requested from the launcher. */
@@ -63,7 +63,7 @@ static void record_reply(void *owner, uint64_t call, const char *refusal)
     record_result(owner, refusal);
 }
 
-static const char *send_order(enum gc_order_kind kind)
+static const char *send_order(enum gc_request_kind kind)
 {
     order.kind = (uint8_t)kind;
     record_result(NULL, PENDING);
@@ -97,7 +97,7 @@ static int set_up(void **state)
     assert_int_equal(loop_new(NS_PER_S, &core->loop, &err), 0);
     now = monotime_now();
     gate = gc_gate_new(core, dir, now);
-    order = (struct gc_order){.token = 7, .span_ns = NS_PER_HOUR};
+    order = (struct gc_request){.pause_id = 7, .duration_ns = NS_PER_HOUR};
     gc_precondition_fill_order(world, registry, &order);
     return 0;
 }
@@ -118,7 +118,7 @@ static int tear_down(void **state)
  */
 static void pause_and_stop_registry(void)
 {
-    assert_string_equal(send_order(GC_ORDER_CLOSE), PENDING);
+    assert_string_equal(send_order(GC_REQUEST_PAUSE), PENDING);
     advance_time(NS_PER_MS);
     assert_int_equal(world->gc_pause.effects, WORLD_GC_HELD);
     core->syn_hold = (struct syn_hold_state){.status.held = true, .confirmed_goal_at = now};
@@ -136,7 +136,7 @@ static void pause_and_stop_registry(void)
 
 static const char *send_keep_order(void)
 {
-    for (send_order(GC_ORDER_KEEP); strcmp(last_reply, PENDING) == 0;)
+    for (send_order(GC_REQUEST_EXTEND); strcmp(last_reply, PENDING) == 0;)
         loop_run(core->loop);
     return last_reply;
 }
@@ -149,7 +149,7 @@ static const char *send_keep_order(void)
         lvalue = saved;                                                                            \
     } while (0)
 #define EXPECT_PAUSE_REFUSED(lvalue, value, message)                                               \
-    EXPECT_WITH_VALUE(lvalue, value, send_order(GC_ORDER_CLOSE), message)
+    EXPECT_WITH_VALUE(lvalue, value, send_order(GC_REQUEST_PAUSE), message)
 
 static void pause_is_refused_if_any_precondition_fails(void **state)
 {
@@ -157,7 +157,7 @@ static void pause_is_refused_if_any_precondition_fails(void **state)
     struct world_registry other = *registry, *both[] = {registry, &other};
 
     (void)state;
-    assert_string_equal(send_order(GC_ORDER_ASK), "");
+    assert_string_equal(send_order(GC_REQUEST_CHECK), "");
     probe->params.type = PROBE_TYPE_MINIO;
     EXPECT_PAUSE_REFUSED(probe->health, PROBE_DOWN, "is down");
     EXPECT_PAUSE_REFUSED(probe->healing_drives, 1, "healing");
@@ -168,7 +168,7 @@ static void pause_is_refused_if_any_precondition_fails(void **state)
     EXPECT_PAUSE_REFUSED(world->nodes[2]->settings.witness, true, "list of nodes");
     EXPECT_PAUSE_REFUSED(world->processes[WORLD_LAUNCHER].connected, false, "is away");
     EXPECT_PAUSE_REFUSED(world->routers[0]->handover.phase, HANDOVER_RELEASING, "handed over");
-    EXPECT_PAUSE_REFUSED(order.bundle[0], 'x', "bundle");
+    EXPECT_PAUSE_REFUSED(order.bundle_digest[0], 'x', "bundle");
     EXPECT_PAUSE_REFUSED(order.registry[0], 'x', "not known");
     EXPECT_PAUSE_REFUSED(registry->settings.drains, false, "draintimeout");
     EXPECT_PAUSE_REFUSED(registry->status.draining_pid, 1, "former process");
@@ -176,8 +176,8 @@ static void pause_is_refused_if_any_precondition_fails(void **state)
     EXPECT_PAUSE_REFUSED(registry->status.cause, REGISTRY_CAUSE_PORT_TAKEN, "another program");
     world->registries = both;
     EXPECT_PAUSE_REFUSED(world->registry_count, 2, "same storage");
-    send_order(GC_ORDER_OPEN);
-    assert_string_equal(send_order(GC_ORDER_CLOSE), "that close is over");
+    send_order(GC_REQUEST_RESUME);
+    assert_string_equal(send_order(GC_REQUEST_PAUSE), "that close is over");
     assert_int_equal(world->gc_pause.effects, 0);
 }
 
@@ -216,7 +216,7 @@ static void second_writer_is_found_through_the_environment(void **state)
     EXPECT_PAUSE_REFUSED(world->registry_count, 2, "same storage");
     run_on_bucket("/other.yml", "images", "elsewhere");
     world->registry_count = 2;
-    assert_string_equal(send_order(GC_ORDER_ASK), "");
+    assert_string_equal(send_order(GC_REQUEST_CHECK), "");
     world->registry_count = 1;
 }
 
@@ -231,12 +231,12 @@ static void pause_lasts_from_registry_exit_until_deadline(void **state)
     assert_string_equal(advance_time(0), "");
     holds_collect_endpoints(world, &goal);
     assert_int_equal(goal.endpoint_count, 1 + world->routers[0]->settings.params.address_count);
-    EXPECT_PAUSE_REFUSED(order.token, 8, "earlier close");
-    EXPECT_WITH_VALUE(order.token, 8, send_order(GC_ORDER_KEEP), "not stayed closed");
-    EXPECT_WITH_VALUE(order.token, 8, send_order(GC_ORDER_OPEN), "");
+    EXPECT_PAUSE_REFUSED(order.pause_id, 8, "earlier close");
+    EXPECT_WITH_VALUE(order.pause_id, 8, send_order(GC_REQUEST_EXTEND), "not stayed closed");
+    EXPECT_WITH_VALUE(order.pause_id, 8, send_order(GC_REQUEST_RESUME), "");
     assert_int_equal(world->gc_pause.effects, FULLY_PAUSED);
-    advance_time(order.span_ns);
-    assert_string_equal(send_order(GC_ORDER_KEEP), "it has not stayed closed");
+    advance_time(order.duration_ns);
+    assert_string_equal(send_order(GC_REQUEST_EXTEND), "it has not stayed closed");
     advance_time(NS_PER_MINUTE);
     assert_int_equal(world->gc_pause.effects, 0);
 }
@@ -246,7 +246,7 @@ static void readonly_pause_waits_for_readonly_registry(void **state)
     (void)state;
     order.readonly = true;
     registry->status.read_serial = UINT32_MAX;
-    assert_string_equal(send_order(GC_ORDER_CLOSE), PENDING);
+    assert_string_equal(send_order(GC_REQUEST_PAUSE), PENDING);
     assert_int_equal(world->gc_pause.effects, WORLD_GC_READONLY);
     EXPECT_WITH_VALUE(registry->status.readonly, true, advance_time(0),
                       PENDING); /* The goal has not been sent to the launcher yet. */
@@ -255,10 +255,10 @@ static void readonly_pause_waits_for_readonly_registry(void **state)
     registry->status.readonly = true;
     EXPECT_WITH_VALUE(registry->status.draining_pid, 1, advance_time(0), PENDING);
     assert_string_equal(advance_time(0), "");
-    EXPECT_WITH_VALUE(registry->status.readonly, false, send_order(GC_ORDER_KEEP),
+    EXPECT_WITH_VALUE(registry->status.readonly, false, send_order(GC_REQUEST_EXTEND),
                       "not stayed closed");
     assert_string_equal(send_keep_order(), "");
-    send_order(GC_ORDER_OPEN);
+    send_order(GC_REQUEST_RESUME);
     assert_int_equal(world->gc_pause.effects, 0);
 }
 
@@ -279,9 +279,9 @@ static void pause_survives_reghad_restart(void **state)
     gc_gate_free(gate);
     world->gc_pause = (struct world_gc_pause){.effects = 0};
     gate = gc_gate_new(core, dir, now);
-    advance_time(order.span_ns - 1);
+    advance_time(order.duration_ns - 1);
     assert_int_equal(world->gc_pause.effects, FULLY_PAUSED);
-    assert_string_equal(send_order(GC_ORDER_KEEP), "it has not stayed closed");
+    assert_string_equal(send_order(GC_REQUEST_EXTEND), "it has not stayed closed");
     advance_time(1);
     assert_int_equal(world->gc_pause.effects, WORLD_GC_HELD);
 }
