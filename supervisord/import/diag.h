@@ -32,7 +32,7 @@ enum import_diag_kind {
     IMPORT_DIAG_MANUAL,   /* Needs manual completion or a decision. */
     IMPORT_DIAG_REFUSED,  /* reghad -t would reject the output. */
     IMPORT_DIAG_INVALID,  /* Invalid even for keepalived. */
-    IMPORT_DIAG_KINDS,
+    IMPORT_DIAG_KIND_COUNT,
 };
 
 struct import_diag {
@@ -48,7 +48,7 @@ struct import_diag_list {
     struct arena *arena;
     struct import_diag *first, *last;
     size_t count;
-    size_t count_by_kind[IMPORT_DIAG_KINDS];
+    size_t count_by_kind[IMPORT_DIAG_KIND_COUNT];
 };
 
 /* Copies the strings. If memory or the limit is exhausted, the diagnostic is only counted. */

@@ -35,9 +35,9 @@ struct import_sequence_sink {
     unsigned depth;
 };
 
-#define NUMBERS_MAX 3
-#define NUMBER_MAX  0xffffff /* Larger than any VRID or address component. */
-#define NOT_IN_NAME " \t,(){}"
+#define NUMBERS_MAX        3
+#define NUMBER_MAX         0xffffff /* Larger than any VRID or address component. */
+#define INVALID_NAME_CHARS " \t,(){}"
 
 /*
  * Copies the text up to one of `delimiters`, trimming whitespace. Returns NULL if it is empty, too
@@ -80,7 +80,7 @@ static const char *read_parts(const char *text, char parts[][IMPORT_SEQUENCE_BYT
 }
 
 /* Returns the text after the closing parenthesis, or NULL if there is none. */
-static const char *sequence_body(const char *text)
+static const char *find_sequence_body(const char *text)
 {
     const char *const end = strchr(text, ')');
 
@@ -90,14 +90,14 @@ static const char *sequence_body(const char *text)
 static bool has_valid_names(const struct import_sequence_step *step)
 {
     for (size_t i = 0; i < step->count; i++)
-        if (strpbrk(step->names[i], NOT_IN_NAME) != NULL)
+        if (strpbrk(step->names[i], INVALID_NAME_CHARS) != NULL)
             return false;
     return true;
 }
 
-static bool run_list(const char *text, const struct import_sequence_sink *sink)
+static bool expand_list_sequence(const char *text, const struct import_sequence_sink *sink)
 {
-    struct import_sequence_step step = {.line = sequence_body(text), .depth = sink->depth};
+    struct import_sequence_step step = {.line = find_sequence_body(text), .depth = sink->depth};
     const char *cursor = read_parts(text, step.names, &step.count);
     size_t count = 0;
 
@@ -149,11 +149,11 @@ static bool parse_range(const char *cursor, struct range *ret_range)
     return step != 0;
 }
 
-static bool run_numbers(const char *text, bool is_hexadecimal,
-                        const struct import_sequence_sink *sink)
+static bool expand_numeric_sequence(const char *text, bool is_hexadecimal,
+                                    const struct import_sequence_sink *sink)
 {
     struct import_sequence_step step = {
-        .count = 1, .line = sequence_body(text), .depth = sink->depth};
+        .count = 1, .line = find_sequence_body(text), .depth = sink->depth};
     const char *const cursor = read_part(text, ",)", step.names[0]);
     struct range range;
 
@@ -178,10 +178,10 @@ static bool run_numbers(const char *text, bool is_hexadecimal,
 static bool import_sequence_run(const char *text, const struct import_sequence_sink *sink)
 {
     if (strncmp(text, "~LST(", 5) == 0)
-        return run_list(text + 5, sink);
+        return expand_list_sequence(text + 5, sink);
     if (strncmp(text, "~SEQ(", 5) == 0)
-        return run_numbers(text + 5, false, sink);
-    return strncmp(text, "~SEQx(", 6) == 0 && run_numbers(text + 6, true, sink);
+        return expand_numeric_sequence(text + 5, false, sink);
+    return strncmp(text, "~SEQx(", 6) == 0 && expand_numeric_sequence(text + 6, true, sink);
 }
 
 /* Expansion of lines. */
@@ -205,8 +205,8 @@ static char *allocate_string(struct import_expand *expand, size_t length_bytes)
 {
     char *buffer = NULL;
 
-    expand->bytes += length_bytes + 1;
-    if (expand->bytes <= IMPORT_EXPAND_BYTES_MAX)
+    expand->allocated_bytes += length_bytes + 1;
+    if (expand->allocated_bytes <= IMPORT_EXPAND_BYTES_MAX)
         buffer = arena_allocate(expand->arena, 1, length_bytes + 1);
     if (buffer == NULL)
         abort_expansion(expand, "the definitions make too much text: what follows is not read");
@@ -381,11 +381,11 @@ static void expand_sequence(struct import_expand *expand, const char *text, unsi
                         "carried");
 }
 
-static void emit(struct import_expand *expand, const char *text)
+static void emit_expanded_line(struct import_expand *expand, const char *text)
 {
     if (*text == '\0')
         return;
-    if (++expand->lines > IMPORT_EXPAND_LINES_MAX)
+    if (++expand->line_count > IMPORT_EXPAND_LINES_MAX)
         abort_expansion(expand, "more than 20000 lines: what follows is not read");
     else
         expand->emit_line(expand->owner, expand->loc, text);
@@ -409,7 +409,7 @@ static void expand_text(struct import_expand *expand, const char *text, unsigned
         } else if (parse_definition(expand, text)) {
             return;
         } else if (!find_reference(expand, text, &reference)) {
-            emit(expand, text);
+            emit_expanded_line(expand, text);
             return;
         } else {
             char *const expanded = substitute(expand, text, &reference);

@@ -34,8 +34,8 @@ struct import_expand {
     struct import_expand_name *names;
     size_t name_count;
     struct import_location loc; /* Location of the line being expanded. */
-    size_t lines;
-    size_t bytes;
+    size_t line_count;
+    size_t allocated_bytes;
     bool is_aborted; /* A limit was exceeded; no further lines are emitted. */
 };
 

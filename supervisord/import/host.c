@@ -51,7 +51,7 @@ static int find_program(void *owner, const char *name, char path[IMPORT_HOST_PAT
     return -ENOENT;
 }
 
-static bool is_usable(const struct ifaddrs *entry, const char *interface)
+static bool is_primary_ipv4_candidate(const struct ifaddrs *entry, const char *interface)
 {
     const struct sockaddr_in *const mask = (const void *)entry->ifa_netmask;
 
@@ -70,7 +70,7 @@ static int find_address(void *owner, const char *interface, struct address *ret_
         return -errno;
     for (const struct ifaddrs *entry = entries; entry != NULL && result < 0;
          entry = entry->ifa_next) {
-        if (!is_usable(entry, interface))
+        if (!is_primary_ipv4_candidate(entry, interface))
             continue;
         *ret_address =
             address_from_ipv4(((const struct sockaddr_in *)(void *)entry->ifa_addr)->sin_addr);

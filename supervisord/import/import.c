@@ -20,7 +20,7 @@ struct writer {
 };
 
 /* The keys of announce{} are written separately. */
-static const char *const keys[IMPORT_KEYS] = {
+static const char *const keys[IMPORT_KEY_COUNT] = {
     [IMPORT_KEY_INTERFACE] = "interface",
     [IMPORT_KEY_VERSION] = "version",
     [IMPORT_KEY_ADVERT_INTERVAL] = "advert_interval",
@@ -92,9 +92,9 @@ static void write_router(const struct writer *writer, const struct import_router
         write_list(writer, &router->priorities);
     }
     write_announce(writer, router);
-    if (router->requires.count > 0) {
+    if (router->required_probes.count > 0) {
         fputs("    requires = ", out);
-        write_list(writer, &router->requires);
+        write_list(writer, &router->required_probes);
     }
     if (program != NULL)
         fprintf(out, "    on_transition = ( %s );\n", program);
@@ -165,9 +165,9 @@ static void write_sections(const struct import_diag_list *diags, const char *pre
         if (diags->count_by_kind[sections[i].kind] == 0)
             continue;
         fprintf(out, "%s%s%s:\n", i > 0 && *prefix ? "#\n" : "", prefix, sections[i].heading);
-        char indented[8];
-        snprintf(indented, sizeof(indented), "%s  ", prefix);
-        import_diag_write(diags, sections[i].kind, indented, out);
+        char indented_prefix[8];
+        snprintf(indented_prefix, sizeof(indented_prefix), "%s  ", prefix);
+        import_diag_write(diags, sections[i].kind, indented_prefix, out);
     }
 }
 
@@ -340,10 +340,10 @@ static int write_all(const struct import_config *config, struct import_diag_list
     free(text);
     import_write_diags(diags, true, streams[0]);
     import_write_diags(diags, false, streams[1]);
-    const size_t open_count = diags->count_by_kind[IMPORT_DIAG_MANUAL] +
-                              diags->count_by_kind[IMPORT_DIAG_REFUSED] +
-                              diags->count_by_kind[IMPORT_DIAG_INVALID];
-    return open_count > 0 ? IMPORT_INCOMPLETE : IMPORT_DONE;
+    const size_t unresolved_count = diags->count_by_kind[IMPORT_DIAG_MANUAL] +
+                                    diags->count_by_kind[IMPORT_DIAG_REFUSED] +
+                                    diags->count_by_kind[IMPORT_DIAG_INVALID];
+    return unresolved_count > 0 ? IMPORT_INCOMPLETE : IMPORT_DONE;
 }
 
 static int run_import(struct arena *arena, const struct import_host *host, const char *const *args,

@@ -52,9 +52,10 @@ static void check_address_interface(struct import_source *source, const struct i
     const char *const router_interface = router->values[IMPORT_KEY_INTERFACE].text;
 
     if (router_interface == NULL || strcmp(router_interface, quoted) != 0)
-        import_rule_diag(source, IMPORT_DIAG_MANUAL, line,
-                         "dev: addresses are on the interface of the adverts; on another one they "
-                         "need a virtual router of their own, in the same group");
+        import_rule_report(
+            source, IMPORT_DIAG_MANUAL, line,
+            "dev: addresses are on the interface of the adverts; on another one they "
+            "need a virtual router of their own, in the same group");
 }
 
 static void check_address_options(struct import_source *source, const struct import_node *line,
@@ -64,12 +65,12 @@ static void check_address_options(struct import_source *source, const struct imp
         const char *const token = line->tokens[i++];
         const struct option *const option = find_option(token);
         if (option != NULL) {
-            import_rule_diag(source, option->kind, line, option->reason);
+            import_rule_report(source, option->kind, line, option->reason);
             i += option->value_count;
         } else if (strcmp(token, "dev") == 0 && i < line->token_count) {
             check_address_interface(source, line, router, line->tokens[i++]);
         } else {
-            import_rule_diag(source, IMPORT_DIAG_LEFT_OUT, line, "what follows the address");
+            import_rule_report(source, IMPORT_DIAG_LEFT_OUT, line, "what follows the address");
             return;
         }
     }
@@ -86,12 +87,12 @@ static bool read_address(struct import_source *source, const struct import_node 
     if (address_parse(token, ret_address) == 0)
         return true;
     if (host == NULL || address_parse(host, ret_address) < 0) {
-        import_rule_diag(source, IMPORT_DIAG_INVALID, line, "is no address, and is left out");
+        import_rule_report(source, IMPORT_DIAG_INVALID, line, "is no address, and is left out");
         return false;
     }
-    import_rule_diag(source, IMPORT_DIAG_CHANGED, line,
-                     "without its prefix, which is a number up to 32, or 128 of IPv6: keepalived "
-                     "does without it, too");
+    import_rule_report(source, IMPORT_DIAG_CHANGED, line,
+                       "without its prefix, which is a number up to 32, or 128 of IPv6: keepalived "
+                       "does without it, too");
     return true;
 }
 
@@ -108,24 +109,24 @@ static void handle_address_line(struct import_source *source, const struct impor
     if (!is_excluded && router->family == 0)
         router->family = address.family;
     if (!is_excluded && router->family != address.family) {
-        import_rule_diag(source, IMPORT_DIAG_MANUAL, line,
-                         "left out, as by keepalived: an instance has the family of its first "
-                         "address; add it to the addresses once no keepalived is left");
+        import_rule_report(source, IMPORT_DIAG_MANUAL, line,
+                           "left out, as by keepalived: an instance has the family of its first "
+                           "address; add it to the addresses once no keepalived is left");
         return;
     }
-    struct import_list *const list = is_excluded ? &router->excluded : &router->addresses;
+    struct import_list *const list = is_excluded ? &router->excluded_addresses : &router->addresses;
     router->has_ipv6 = router->has_ipv6 || (!is_excluded && address.family == AF_INET6);
     const char *const formatted = address_format(&address, text);
     if (!import_model_append(source->arena, list, import_model_quote(source->arena, formatted),
                              line->loc))
-        import_rule_diag(source, IMPORT_DIAG_MANUAL, line,
-                         "is there already: keepalived names it twice, and drops adverts that do "
-                         "not; take it out of every keepalived.conf before you migrate");
+        import_rule_report(source, IMPORT_DIAG_MANUAL, line,
+                           "is there already: keepalived names it twice, and drops adverts that do "
+                           "not; take it out of every keepalived.conf before you migrate");
     check_address_options(source, line, 1, router);
 }
 
-static void import_address_handle(struct import_source *source, const struct import_node *node,
-                                  void *target)
+static void handle_virtual_addresses(struct import_source *source, const struct import_node *node,
+                                     void *target)
 {
     for (const struct import_node *line = node->first; line != NULL; line = line->next)
         handle_address_line(source, line, target);
@@ -134,7 +135,7 @@ static void import_address_handle(struct import_source *source, const struct imp
 /* The vrrp_instance block. */
 
 #define PASSWORD_LENGTH_MAX  8 /* RFC 2338 section 5.3.10 */
-#define REPEAT_MAX           20
+#define GARP_REPEAT_MAX      20
 #define INTERVAL_MIN_US      10000
 #define INTERVAL_MAX_US      255000000
 #define PREEMPT_DELAY_MAX_US 1000000000
@@ -148,10 +149,10 @@ static void handle_vrid(struct import_source *source, const struct import_node *
     struct import_router *const router = target;
     int64_t vrid;
 
-    if (!import_rule_number(source, node, &vrid))
+    if (!import_rule_parse_number(source, node, &vrid))
         return;
     if (vrid < 1 || vrid > VRID_MAX)
-        import_rule_diag(source, IMPORT_DIAG_INVALID, node, "must be 1 to 255");
+        import_rule_report(source, IMPORT_DIAG_INVALID, node, "must be 1 to 255");
     else
         import_model_set(&router->vrid, import_model_number(source->arena, vrid), node->loc);
 }
@@ -165,25 +166,25 @@ static void handle_priority(struct import_source *source, const struct import_no
     struct import_router *const router = target;
     int64_t priority;
 
-    if (!import_rule_number(source, node, &priority))
+    if (!import_rule_parse_number(source, node, &priority))
         priority = PRIORITY_DEFAULT; /* This default applies regardless of "state". */
     router->original_priority = priority;
     router->is_owner = priority == PRIORITY_OWNER;
     if (router->is_owner) {
-        import_rule_diag(
+        import_rule_report(
             source, IMPORT_DIAG_CHANGED, node,
             "254: 255 says that the node owns the addresses and takes them whenever it starts; "
             "write 255 if it does");
         priority = VRRP_PRIORITY_MAX;
     }
     if (priority < 1 || priority > PRIORITY_OWNER) {
-        import_rule_diag(source, IMPORT_DIAG_CHANGED, node,
-                         "100: it must be 1 to 255, and keepalived takes its default instead");
+        import_rule_report(source, IMPORT_DIAG_CHANGED, node,
+                           "100: it must be 1 to 255, and keepalived takes its default instead");
         router->original_priority = priority = PRIORITY_DEFAULT;
     }
     if (priority < VRRP_PRIORITY_MIN) {
-        import_rule_diag(source, IMPORT_DIAG_CHANGED, node,
-                         "9: lower ones say that a node is degraded");
+        import_rule_report(source, IMPORT_DIAG_CHANGED, node,
+                           "9: lower ones say that a node is degraded");
         priority = VRRP_PRIORITY_MIN;
     }
     import_model_set(&router->priority, import_model_number(source->arena, priority), node->loc);
@@ -195,11 +196,11 @@ static void handle_interval(struct import_source *source, const struct import_no
     struct import_router *const router = target;
     int64_t interval_us;
 
-    if (!import_rule_seconds(source, node, &interval_us))
+    if (!import_rule_parse_seconds(source, node, &interval_us))
         return;
     if (interval_us < INTERVAL_MIN_US || interval_us > INTERVAL_MAX_US) {
-        import_rule_diag(source, IMPORT_DIAG_LEFT_OUT, node,
-                         "it must be 0.01 to 255 seconds, and keepalived ignores it");
+        import_rule_report(source, IMPORT_DIAG_LEFT_OUT, node,
+                           "it must be 0.01 to 255 seconds, and keepalived ignores it");
         return;
     }
     router->interval_us = interval_us;
@@ -231,10 +232,10 @@ static void handle_preempt_delay(struct import_source *source, const struct impo
     struct import_router *const router = target;
     int64_t delay_us;
 
-    if (import_token_seconds(import_tree_token(node, 1) ? node->tokens[1] : "", &delay_us) &&
+    if (import_token_parse_seconds(import_tree_token(node, 1) ? node->tokens[1] : "", &delay_us) &&
         delay_us > PREEMPT_DELAY_MAX_US)
-        import_rule_diag(source, IMPORT_DIAG_LEFT_OUT, node,
-                         "keepalived ignores more than 1000 seconds");
+        import_rule_report(source, IMPORT_DIAG_LEFT_OUT, node,
+                           "keepalived ignores more than 1000 seconds");
     else
         import_rule_read_delay(source, node, &router->values[IMPORT_KEY_PREEMPT_DELAY]);
 }
@@ -270,8 +271,8 @@ static void handle_password(struct import_source *source, const struct import_no
     if (token == NULL)
         return;
     if (strlen(token) > PASSWORD_LENGTH_MAX)
-        import_rule_diag_secret(source, IMPORT_DIAG_CHANGED, node,
-                                "cut to the 8 characters that were ever sent");
+        import_rule_report_secret(source, IMPORT_DIAG_CHANGED, node,
+                                  "cut to the 8 characters that were ever sent");
     import_model_set(
         &router->values[IMPORT_KEY_LEGACY_PASSWORD],
         import_model_quote(source->arena, import_model_format(source->arena, "%.8s", token)),
@@ -289,12 +290,13 @@ static void handle_auth_type(struct import_source *source, const struct import_n
     if (router->auth_type == NULL || strcmp(token, "PASS") == 0 || strcmp(token, "AH") == 0)
         router->auth_type = token;
     if (strcmp(token, "AH") == 0)
-        import_rule_diag(source, IMPORT_DIAG_MANUAL, node,
-                         "authentication by IPsec AH is refused, for no VRRP since 2004 has it: "
-                         "change every keepalived.conf to PASS or to none before you migrate, else "
-                         "two nodes are Active");
+        import_rule_report(
+            source, IMPORT_DIAG_MANUAL, node,
+            "authentication by IPsec AH is refused, for no VRRP since 2004 has it: "
+            "change every keepalived.conf to PASS or to none before you migrate, else "
+            "two nodes are Active");
     else if (strcmp(token, "PASS") != 0)
-        import_rule_diag(
+        import_rule_report(
             source, IMPORT_DIAG_LEFT_OUT, node,
             "neither PASS nor AH, so keepalived ignores it: a password is sent only with PASS");
 }
@@ -322,14 +324,14 @@ static void check_authentication(struct import_source *source, const struct impo
         if (strcmp(line->tokens[0], "authentication") == 0)
             node = line;
     if (type == NULL && router->values[IMPORT_KEY_LEGACY_PASSWORD].text != NULL)
-        import_rule_diag(source, IMPORT_DIAG_LEFT_OUT, node,
-                         "its password: without an auth_type keepalived sends none");
+        import_rule_report(source, IMPORT_DIAG_LEFT_OUT, node,
+                           "its password: without an auth_type keepalived sends none");
     if (type == NULL || strcmp(type, "PASS") != 0)
         router->values[IMPORT_KEY_LEGACY_PASSWORD].text = NULL;
     if (router->values[IMPORT_KEY_LEGACY_PASSWORD].text != NULL && !source->is_strict)
-        import_rule_diag(source, IMPORT_DIAG_CHANGED, node,
-                         "legacy_password, in clear as it was: it travels in clear, too, and "
-                         "protects from nothing; leave it out once no keepalived is left");
+        import_rule_report(source, IMPORT_DIAG_CHANGED, node,
+                           "legacy_password, in clear as it was: it travels in clear, too, and "
+                           "protects from nothing; leave it out once no keepalived is left");
 }
 
 /*
@@ -345,15 +347,15 @@ static const char *parse_host_address(struct import_source *source, const struct
     struct address address;
 
     if (token == NULL || address_parse(token, &address) < 0) {
-        import_rule_diag(source, IMPORT_DIAG_INVALID, node, "is no address, and is left out");
+        import_rule_report(source, IMPORT_DIAG_INVALID, node, "is no address, and is left out");
         return NULL;
     }
     if (router->family == 0)
         router->family = address.family;
     if (router->family != address.family) {
-        import_rule_diag(source, IMPORT_DIAG_INVALID, node,
-                         "left out, as by keepalived: it is not of the family of the instance's "
-                         "first address");
+        import_rule_report(source, IMPORT_DIAG_INVALID, node,
+                           "left out, as by keepalived: it is not of the family of the instance's "
+                           "first address");
         return NULL;
     }
     return arena_strdup(source->arena, address_format_host(&address, text));
@@ -370,8 +372,8 @@ static void handle_unicast_peers(struct import_source *source, const struct impo
             continue;
         import_model_append(source->arena, &router->peers, host, peer->loc);
         if (peer->token_count > 1)
-            import_rule_diag(source, IMPORT_DIAG_LEFT_OUT, peer,
-                             "what follows the address: packets must have TTL 255");
+            import_rule_report(source, IMPORT_DIAG_LEFT_OUT, peer,
+                               "what follows the address: packets must have TTL 255");
     }
     if (router->peers.count > 0)
         import_model_set(&router->values[IMPORT_KEY_TRANSPORT], "\"unicast\"", node->loc);
@@ -383,11 +385,11 @@ static void handle_unicast_ttl(struct import_source *source, const struct import
     struct import_router *const router = target;
 
     /* An invalid number has already produced a diagnostic. */
-    (void)import_rule_number(source, node, &router->unicast_ttl);
+    (void)import_rule_parse_number(source, node, &router->unicast_ttl);
 }
 
-static void handle_own_address(struct import_source *source, const struct import_node *node,
-                               void *target)
+static void handle_source_address(struct import_source *source, const struct import_node *node,
+                                  void *target)
 {
     struct import_router *const router = target;
 
@@ -401,21 +403,21 @@ static void handle_virtual_mac(struct import_source *source, const struct import
 
     import_model_set(&router->values[IMPORT_KEY_VIRTUAL_MAC], "true", node->loc);
     if (node->token_count > 1)
-        import_rule_diag(source, IMPORT_DIAG_CHANGED, node,
-                         "virtual_mac: the interface and its MAC have fixed names");
+        import_rule_report(source, IMPORT_DIAG_CHANGED, node,
+                           "virtual_mac: the interface and its MAC have fixed names");
 }
 
-static void handle_repeat(struct import_source *source, const struct import_node *node,
-                          void *target)
+static void handle_garp_repeat(struct import_source *source, const struct import_node *node,
+                               void *target)
 {
     struct import_router *const router = target;
     int64_t repeat;
 
-    if (!import_rule_number(source, node, &repeat))
+    if (!import_rule_parse_number(source, node, &repeat))
         return;
-    if (repeat < 1 || repeat > REPEAT_MAX)
-        import_rule_diag(source, IMPORT_DIAG_CHANGED, node, "must be 1 to 20");
-    repeat = repeat < 1 ? 1 : repeat > REPEAT_MAX ? REPEAT_MAX : repeat;
+    if (repeat < 1 || repeat > GARP_REPEAT_MAX)
+        import_rule_report(source, IMPORT_DIAG_CHANGED, node, "must be 1 to 20");
+    repeat = repeat < 1 ? 1 : repeat > GARP_REPEAT_MAX ? GARP_REPEAT_MAX : repeat;
     import_model_set(&router->values[IMPORT_KEY_ANNOUNCE_REPEAT],
                      import_model_number(source->arena, repeat), node->loc);
 }
@@ -431,16 +433,16 @@ static const struct import_rule instance_rules[] = {
     {"preempt", .handle = handle_preempt},
     {"preempt_delay", .handle = handle_preempt_delay},
     {"authentication", .handle = handle_authentication, .has_block = true},
-    {"auth_hmac*", .handle = import_rule_hmac, .may_have_block = true},
-    {"virtual_ipaddress virtual_ipaddress_excluded", .handle = import_address_handle,
+    {"auth_hmac*", .handle = import_rule_handle_hmac, .may_have_block = true},
+    {"virtual_ipaddress virtual_ipaddress_excluded", .handle = handle_virtual_addresses,
      .has_block = true},
     {"no_virtual_ipaddress", .kind = IMPORT_DIAG_MANUAL,
      .reason = "a virtual router has one address at least"},
     {"unicast_peer", .handle = handle_unicast_peers, .has_block = true},
-    {"unicast_src_ip", .handle = handle_own_address},
+    {"unicast_src_ip", .handle = handle_source_address},
     {"unicast_ttl", .handle = handle_unicast_ttl},
-    {"mcast_src_ip", .handle = handle_own_address},
-    {"mcast_dst_ip", .handle = import_rule_group_address},
+    {"mcast_src_ip", .handle = handle_source_address},
+    {"mcast_dst_ip", .handle = import_rule_handle_multicast_group},
     {"track_interface", .handle = import_track_interfaces, .has_block = true},
     {"track_script track_process", .handle = import_track_scripts, .has_block = true},
     {"track_file", .kind = IMPORT_DIAG_MANUAL, .has_block = true,
@@ -456,7 +458,7 @@ static const struct import_rule instance_rules[] = {
     {"use_vmac_addr", .reason = "with virtual_mac all addresses are on the virtual MAC"},
     {"vmac_xmit_base", .reason = "adverts choose their way by themselves"},
     {"use_ipvlan", .kind = IMPORT_DIAG_MANUAL, .reason = "no ipvlan: virtual_mac is the nearest"},
-    {"garp_master_repeat", .handle = handle_repeat},
+    {"garp_master_repeat", .handle = handle_garp_repeat},
     {"garp_master_refresh", .read = import_rule_read_duration, .key = IMPORT_KEY_ANNOUNCE_REFRESH},
     {"garp_*", .reason = "announcements are repeated and paced by themselves"},
     {"notify notify_master notify_backup notify_fault notify_stop", .handle = import_notify_handle},
@@ -516,10 +518,10 @@ static const char *choose_name(struct import_source *source, const struct import
                                  : default_name(source, node);
 
     if (name != NULL && strcmp(name, original_name) != 0)
-        import_rule_diag(source, IMPORT_DIAG_CHANGED, node,
-                         "a name has 31 letters, digits, '.', '_' and '-' at most");
+        import_rule_report(source, IMPORT_DIAG_CHANGED, node,
+                           "a name has 31 letters, digits, '.', '_' and '-' at most");
     if (name != NULL && is_name_taken(source, name))
-        import_rule_diag(source, IMPORT_DIAG_MANUAL, node, "another one has this name");
+        import_rule_report(source, IMPORT_DIAG_MANUAL, node, "another one has this name");
     return name;
 }
 
@@ -531,15 +533,16 @@ static bool is_accepted_instance(struct import_source *source, const struct impo
     const struct import_router *other = source->routers;
 
     if (node->token_count != 2) {
-        import_rule_diag(source, IMPORT_DIAG_INVALID, node,
-                         "left out, as by keepalived: an instance has a name of one word");
+        import_rule_report(source, IMPORT_DIAG_INVALID, node,
+                           "left out, as by keepalived: an instance has a name of one word");
         return false;
     }
     while (other != NULL && strcmp(other->original_name, node->tokens[1]) != 0)
         other = other->next;
     if (other != NULL)
-        import_rule_diag(source, IMPORT_DIAG_INVALID, node,
-                         "left out, as by keepalived: there is an instance of this name before it");
+        import_rule_report(
+            source, IMPORT_DIAG_INVALID, node,
+            "left out, as by keepalived: there is an instance of this name before it");
     return other == NULL;
 }
 
@@ -555,7 +558,7 @@ void import_instance_handle(struct import_source *source, const struct import_no
     for (const struct import_router *other = source->routers; other != NULL; other = other->next)
         count++;
     if (router == NULL || count == ROUTERS_MAX) {
-        import_rule_diag(source, IMPORT_DIAG_MANUAL, node, "more than 255 instances: left out");
+        import_rule_report(source, IMPORT_DIAG_MANUAL, node, "more than 255 instances: left out");
         return;
     }
     router->name = choose_name(source, node);

@@ -28,8 +28,8 @@ static struct import_cluster_node *add_node(struct import_config *config, struct
  * If the file belongs to this machine, returns the address of the router's interface; otherwise
  * NULL.
  */
-static const char *local_address(const struct import_source *source,
-                                 const struct import_router *router)
+static const char *find_local_address(const struct import_source *source,
+                                      const struct import_router *router)
 {
     const char *const quoted = router->values[IMPORT_KEY_INTERFACE].text;
     char interface[IMPORT_HOST_NAME_BYTES], text[ADDRESS_TEXT_BYTES];
@@ -83,11 +83,12 @@ static void import_nodes_add(struct import_config *config, const struct import_s
         add_node_address(source, node, router->address);
     for (const struct import_router *router = source->routers; router; router = router->next)
         if (router->address.text == NULL && !router->has_ipv6)
-            add_node_address(source, node,
-                             (struct import_value){local_address(source, router), router->loc});
+            add_node_address(
+                source, node,
+                (struct import_value){find_local_address(source, router), router->loc});
 }
 
-static bool is_node(const struct import_config *config, const char *address)
+static bool is_known_node_address(const struct import_config *config, const char *address)
 {
     for (const struct import_cluster_node *node = config->nodes; node != NULL; node = node->next)
         if ((node->address.text != NULL && strcmp(node->address.text, address) == 0) ||
@@ -119,7 +120,8 @@ static struct import_value infer_node_address(const struct import_config *config
         for (const struct import_router *router = sources[i].routers; i != own_index && router;
              router = router->next)
             for (const struct import_item *peer = router->peers.first; peer; peer = peer->next) {
-                if (is_peer_of(&sources[own_index], peer->text) || is_node(config, peer->text) ||
+                if (is_peer_of(&sources[own_index], peer->text) ||
+                    is_known_node_address(config, peer->text) ||
                     (found.text != NULL && strcmp(found.text, peer->text) == 0))
                     continue;
                 if (found.text != NULL)
@@ -187,7 +189,7 @@ static void import_nodes_add_peers(struct import_config *config, const struct im
 {
     for (const struct import_router *router = source->routers; router; router = router->next)
         for (const struct import_item *peer = router->peers.first; peer; peer = peer->next)
-            if (!is_node(config, peer->text)) {
+            if (!is_known_node_address(config, peer->text)) {
                 add_peer(config, source, peer);
                 check_peer(source, router, peer);
             }
@@ -204,7 +206,7 @@ struct merge {
     bool has_interface_conflict; /* Some node would need more than one interface override. */
 };
 
-static const char *const key_keywords[IMPORT_KEYS] = {
+static const char *const key_keywords[IMPORT_KEY_COUNT] = {
     [IMPORT_KEY_INTERFACE] = "interface",
     [IMPORT_KEY_VERSION] = "version",
     [IMPORT_KEY_ADVERT_INTERVAL] = "advert_int",
@@ -245,8 +247,8 @@ static void compare_value(struct merge *merge, const char *keyword, struct impor
         report_difference(merge, keyword, first.loc, other.loc, first.text == NULL);
 }
 
-static struct import_value value_of(const struct import_router *router,
-                                    const struct import_value *value)
+static struct import_value value_with_location(const struct import_router *router,
+                                               const struct import_value *value)
 {
     return (struct import_value){value->text, value->loc.file ? value->loc : router->loc};
 }
@@ -255,14 +257,14 @@ static struct import_value value_of(const struct import_router *router,
 static void compare_values(struct merge *merge, const struct import_router *first,
                            const struct import_router *other)
 {
-    for (size_t key = 0; key < IMPORT_KEYS; key++)
+    for (size_t key = 0; key < IMPORT_KEY_COUNT; key++)
         if (key != IMPORT_KEY_INTERFACE)
-            compare_value(merge, key_keywords[key], value_of(first, &first->values[key]),
-                          value_of(other, &other->values[key]));
-    for (size_t state = 0; state < IMPORT_STATES; state++)
+            compare_value(merge, key_keywords[key], value_with_location(first, &first->values[key]),
+                          value_with_location(other, &other->values[key]));
+    for (size_t state = 0; state < IMPORT_STATE_COUNT; state++)
         compare_value(merge, import_notify_keyword((enum import_state)state),
-                      value_of(first, &first->scripts[state]),
-                      value_of(other, &other->scripts[state]));
+                      value_with_location(first, &first->scripts[state]),
+                      value_with_location(other, &other->scripts[state]));
 }
 
 static void compare_lists(struct merge *merge, const char *keyword, const struct import_list *first,
@@ -358,7 +360,7 @@ static struct import_router *merge_router(struct merge *merge, struct import_rou
     compare_values(merge, first, router);
     compare_interface(first, router);
     compare_lists(merge, "virtual_ipaddress", &first->addresses, &router->addresses);
-    compare_lists(merge, "track_script", &first->requires, &router->requires);
+    compare_lists(merge, "track_script", &first->required_probes, &router->required_probes);
     return first;
 }
 
@@ -392,8 +394,8 @@ static void merge_probe(struct merge *merge, struct import_probe *probe)
  * Returns the first router of the group, whose priority applies because a group has a single
  * election.
  */
-static const struct import_router *group_leader(const struct import_source *source,
-                                                const struct import_router *router)
+static const struct import_router *find_group_leader(const struct import_source *source,
+                                                     const struct import_router *router)
 {
     const char *const group = router->values[IMPORT_KEY_GROUP].text;
     const struct import_router *leader = source->routers;
@@ -409,15 +411,15 @@ static void assign_priorities(struct merge *merge, const struct import_source *s
                               const struct import_cluster_node *node)
 {
     for (const struct import_router *router = source->routers; router; router = router->next) {
-        const char *const priority = group_leader(source, router)->priority.text;
+        const char *const priority = find_group_leader(source, router)->priority.text;
 
         if (!import_diag_streq(router->priority.text, priority))
             import_diag_add(merge->diags, IMPORT_DIAG_MANUAL, router->priority.loc,
                             router->original_name,
                             "its priority differs from that of its group's first instance, and a "
                             "group has one election: that one is taken");
-        if (router->merged != NULL && !import_diag_streq(priority, node->priority.text))
-            import_model_append(merge->arena, &router->merged->priorities,
+        if (router->merged_router != NULL && !import_diag_streq(priority, node->priority.text))
+            import_model_append(merge->arena, &router->merged_router->priorities,
                                 import_model_format(merge->arena, "{ node = %s; priority = %s; }",
                                                     import_model_quote(merge->arena, node->name),
                                                     priority),
@@ -431,7 +433,8 @@ static void compare_priorities(struct merge *merge, const struct import_source *
 {
     for (const struct import_router *a = first->routers; a != NULL; a = a->next)
         for (const struct import_router *b = other->routers; b != NULL; b = b->next)
-            if (a->merged == b->merged && a->original_priority != b->original_priority &&
+            if (a->merged_router == b->merged_router &&
+                a->original_priority != b->original_priority &&
                 import_diag_streq(a->priority.text, b->priority.text))
                 import_diag_add(merge->diags, IMPORT_DIAG_MANUAL, b->priority.loc, b->original_name,
                                 "two nodes have one priority now, which keepalived told apart: "
@@ -444,7 +447,7 @@ static void assign_interfaces(struct merge *merge, const struct import_source *s
 {
     for (const struct import_router *router = source->routers; router != NULL;
          router = router->next) {
-        const struct import_router *const first = router->merged;
+        const struct import_router *const first = router->merged_router;
         const struct import_value *const node_interface = &router->values[IMPORT_KEY_INTERFACE];
         if (first == NULL || node_interface->text == NULL ||
             first->values[IMPORT_KEY_INTERFACE].loc.file != NULL)
@@ -484,15 +487,15 @@ static bool has_same_items(const struct import_list *a, const struct import_list
 
 static bool has_same_settings(const struct import_router *a, const struct import_router *b)
 {
-    bool same = has_same_items(&a->priorities, &b->priorities) &&
-                has_same_items(&a->requires, &b->requires) &&
-                a->addresses.count + b->addresses.count <= VRRP_PARAMS_ADDRESSES;
+    bool is_same = has_same_items(&a->priorities, &b->priorities) &&
+                   has_same_items(&a->required_probes, &b->required_probes) &&
+                   a->addresses.count + b->addresses.count <= VRRP_PARAMS_ADDRESSES;
 
-    for (size_t key = 0; key < IMPORT_KEYS; key++)
-        same &= import_diag_streq(a->values[key].text, b->values[key].text);
-    for (size_t state = 0; state < IMPORT_STATES; state++)
-        same &= import_diag_streq(a->scripts[state].text, b->scripts[state].text);
-    return same;
+    for (size_t key = 0; key < IMPORT_KEY_COUNT; key++)
+        is_same &= import_diag_streq(a->values[key].text, b->values[key].text);
+    for (size_t state = 0; state < IMPORT_STATE_COUNT; state++)
+        is_same &= import_diag_streq(a->scripts[state].text, b->scripts[state].text);
+    return is_same;
 }
 
 /* Joins an IPv4 and an IPv6 instance with the same VRID and settings into one virtual router. */
@@ -506,7 +509,7 @@ static void join_families(struct merge *merge, struct import_router *router,
                     "has both");
 }
 
-static void join_all(struct merge *merge)
+static void join_dual_stack_routers(struct merge *merge)
 {
     for (struct import_router *router = merge->config->routers; router; router = router->next) {
         struct import_router **link = &router->next;
@@ -548,7 +551,7 @@ void import_merge_all(struct import_source *sources, size_t count, struct import
                 return;
             *copy = *router;
             copy->next = NULL;
-            router->merged = merge_router(&merge, copy, i == 0 ? NULL : &sources[i]);
+            router->merged_router = merge_router(&merge, copy, i == 0 ? NULL : &sources[i]);
         }
         for (struct import_probe *probe = sources[i].probes; probe; probe = probe->next) {
             struct import_probe *const copy = arena_allocate(merge.arena, 1, sizeof(*copy));
@@ -566,6 +569,6 @@ void import_merge_all(struct import_source *sources, size_t count, struct import
         for (size_t j = 0; j < i; j++)
             compare_priorities(&merge, &sources[j], &sources[i]);
     }
-    join_all(&merge);
+    join_dual_stack_routers(&merge);
     drop_interfaces(&merge);
 }

@@ -73,15 +73,15 @@ static bool is_name_byte(char byte)
 const char *import_model_name(struct arena *arena, const char *text)
 {
     char name[NAME_LENGTH_MAX + 1];
-    size_t used = 0;
+    size_t length = 0;
 
-    for (; *text != '\0' && used < NAME_LENGTH_MAX; text++) {
+    for (; *text != '\0' && length < NAME_LENGTH_MAX; text++) {
         const char byte = is_name_byte(*text) ? *text : '-';
-        if (used > 0 || (byte != '-' && byte != '.'))
-            name[used++] = byte;
+        if (length > 0 || (byte != '-' && byte != '.'))
+            name[length++] = byte;
     }
-    name[used] = '\0';
-    return arena_strdup(arena, used > 0 ? name : "unnamed");
+    name[length] = '\0';
+    return arena_strdup(arena, length > 0 ? name : "unnamed");
 }
 
 bool import_model_has_name(const char *text)

@@ -32,7 +32,7 @@ enum import_key {
     IMPORT_KEY_GROUP,
     IMPORT_KEY_ANNOUNCE_REPEAT,
     IMPORT_KEY_ANNOUNCE_REFRESH,
-    IMPORT_KEYS,
+    IMPORT_KEY_COUNT,
 };
 
 struct import_value {
@@ -58,7 +58,7 @@ enum import_state {
     IMPORT_STATE_FAULT,
     IMPORT_STATE_STOP,
     IMPORT_STATE_ANY,
-    IMPORT_STATES,
+    IMPORT_STATE_COUNT,
 };
 
 struct import_router {
@@ -68,28 +68,29 @@ struct import_router {
     struct import_value vrid;
     struct import_value priority;
     struct import_value address; /* The node's own source address. */
-    struct import_value values[IMPORT_KEYS];
+    struct import_value values[IMPORT_KEY_COUNT];
     struct import_list peers;
     struct import_list addresses;
-    struct import_list excluded; /* virtual_ipaddress_excluded: addresses not listed in adverts. */
-    int64_t interval_us;         /* Advert interval. */
-    int64_t unicast_ttl;         /* TTL of unicast adverts; 0 if not set. */
-    struct import_list requires; /* Names of the required probes. */
-    struct import_value scripts[IMPORT_STATES];
-    const char *script_user[IMPORT_STATES]; /* NULL means the global script_user. */
+    struct import_list
+        excluded_addresses; /* virtual_ipaddress_excluded: addresses not listed in adverts. */
+    int64_t interval_us;    /* Advert interval. */
+    int64_t unicast_ttl;    /* TTL of unicast adverts; 0 if not set. */
+    struct import_list required_probes; /* Names of the required probes. */
+    struct import_value scripts[IMPORT_STATE_COUNT];
+    const char *script_user[IMPORT_STATE_COUNT]; /* NULL means the global script_user. */
     uint8_t family;        /* Family of the first address; 0 if there is none yet. */
     const char *auth_type; /* The effective auth_type; NULL if not set. */
     bool has_ipv6;
-    bool has_state, is_master;   /* "state" is present; it is "state MASTER". */
-    bool is_owner;               /* The priority is 255. */
-    int64_t original_priority;   /* The priority in keepalived, before clamping. */
-    bool has_group_weights;      /* The router's group has sync_group_tracking_weight. */
-    struct import_list weighted; /* Tracked scripts that have a weight. */
+    bool has_state, is_master;           /* "state" is present; it is "state MASTER". */
+    bool is_owner;                       /* The priority is 255. */
+    int64_t original_priority;           /* The priority in keepalived, before clamping. */
+    bool has_group_weights;              /* The router's group has sync_group_tracking_weight. */
+    struct import_list weighted_scripts; /* Tracked scripts that have a weight. */
     /* The instance's strict_mode, and whether it is set; overrides vrrp_strict. */
     bool is_strict, has_strict_mode;
     /* Overrides for nodes whose priority here differs from their default. */
     struct import_list priorities;
-    struct import_router *merged; /* The corresponding router in the merged configuration. */
+    struct import_router *merged_router; /* The corresponding router in the merged configuration. */
     struct import_router *next;
 };
 

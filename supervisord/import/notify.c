@@ -13,7 +13,7 @@
 static const struct {
     const char *keyword;
     const char *pattern; /* Shell pattern that matches the third argument. */
-} states[IMPORT_STATES] = {
+} states[IMPORT_STATE_COUNT] = {
     [IMPORT_STATE_MASTER] = {"notify_master", "MASTER"},
     [IMPORT_STATE_BACKUP] = {"notify_backup", "BACKUP"},
     [IMPORT_STATE_FAULT] = {"notify_fault", "FAULT"},
@@ -26,11 +26,11 @@ const char *import_notify_keyword(enum import_state state)
     return states[state].keyword;
 }
 
-static size_t state_of(const char *keyword)
+static size_t find_state_by_keyword(const char *keyword)
 {
     size_t i = 0;
 
-    while (i < IMPORT_STATES && strcmp(states[i].keyword, keyword) != 0)
+    while (i < IMPORT_STATE_COUNT && strcmp(states[i].keyword, keyword) != 0)
         i++;
     return i;
 }
@@ -61,41 +61,45 @@ void import_notify_handle(struct import_source *source, const struct import_node
                           void *target)
 {
     struct import_router *const router = target;
-    const size_t state = state_of(node->tokens[0]);
+    const size_t state = find_state_by_keyword(node->tokens[0]);
     const char *const command = import_tree_token(node, 1);
 
-    if (command == NULL || command[0] == '\0' || state == IMPORT_STATES || !is_printable(command)) {
-        import_rule_diag(source, IMPORT_DIAG_INVALID, node, "names no script");
+    if (command == NULL || command[0] == '\0' || state == IMPORT_STATE_COUNT ||
+        !is_printable(command)) {
+        import_rule_report(source, IMPORT_DIAG_INVALID, node, "names no script");
         return;
     }
     if (import_token_has_curly_quote(command)) {
-        import_rule_diag(source, IMPORT_DIAG_INVALID, node, IMPORT_TOKEN_CURLY_QUOTES);
+        import_rule_report(source, IMPORT_DIAG_INVALID, node, IMPORT_TOKEN_CURLY_QUOTES);
         return;
     }
     if (is_state_name(import_tree_token(node, 2))) {
-        import_rule_diag(source, IMPORT_DIAG_INVALID, node,
-                         "left out, as by keepalived: its second word is a user, and there is none "
-                         "of this name; a command with arguments stands in quotes");
+        import_rule_report(
+            source, IMPORT_DIAG_INVALID, node,
+            "left out, as by keepalived: its second word is a user, and there is none "
+            "of this name; a command with arguments stands in quotes");
         return;
     }
     if (router->scripts[state].text != NULL) {
-        import_rule_diag(source, IMPORT_DIAG_LEFT_OUT, node,
-                         "keepalived ignores it: the first line of the kind counts");
+        import_rule_report(source, IMPORT_DIAG_LEFT_OUT, node,
+                           "keepalived ignores it: the first line of the kind counts");
         return;
     }
     router->scripts[state] = (struct import_value){command, node->loc};
     router->script_user[state] = import_tree_token(node, 2);
     if (node->token_count > 2)
-        import_rule_diag(source, IMPORT_DIAG_CHANGED, node,
-                         "its user: all programs run as hook_user, regha-hook if nothing is said; "
-                         "where there is no such user keepalived ignores the line");
+        import_rule_report(
+            source, IMPORT_DIAG_CHANGED, node,
+            "its user: all programs run as hook_user, regha-hook if nothing is said; "
+            "where there is no such user keepalived ignores the line");
 }
 
-static const char *plain_notify(const struct import_router *router)
+static const char *plain_notify_path(const struct import_router *router)
 {
-    const char *const any = router->scripts[IMPORT_STATE_ANY].text;
+    const char *const script = router->scripts[IMPORT_STATE_ANY].text;
 
-    return any != NULL && any[0] == '/' && strpbrk(any, " \t'\"\\$;|&<>") == NULL ? any : NULL;
+    return script != NULL && script[0] == '/' && strpbrk(script, " \t'\"\\$;|&<>") == NULL ? script
+                                                                                           : NULL;
 }
 
 /* Returns true if the router needs a generated wrapper script. */
@@ -104,15 +108,15 @@ static bool needs_wrapper(const struct import_router *router)
     for (size_t i = 0; i < IMPORT_STATE_ANY; i++)
         if (router->scripts[i].text != NULL)
             return true;
-    return router->scripts[IMPORT_STATE_ANY].text != NULL && plain_notify(router) == NULL;
+    return router->scripts[IMPORT_STATE_ANY].text != NULL && plain_notify_path(router) == NULL;
 }
 
 const char *import_notify_path(struct arena *arena, const struct import_router *router)
 {
     if (needs_wrapper(router))
         return import_model_format(arena, "\"" WRAPPER_PATH "\"", router->name);
-    const char *const plain = plain_notify(router);
-    return plain != NULL ? import_model_quote(arena, plain) : NULL;
+    const char *const plain_path = plain_notify_path(router);
+    return plain_path != NULL ? import_model_quote(arena, plain_path) : NULL;
 }
 
 void import_notify_check(const struct import_config *config, const struct import_host *host,

@@ -20,7 +20,7 @@
 #define LINE_BYTES    512
 #define ROWS_MAX      4096
 
-static const char *const tables[] = {"/proc/self/net/raw", "/proc/self/net/raw6"};
+static const char *const raw_socket_tables[] = {"/proc/self/net/raw", "/proc/self/net/raw6"};
 
 /*
  * The row format is "sl local:protocol remote:port st tx:rx tr:when retransmits uid ..."; see
@@ -36,13 +36,13 @@ bool import_other_daemon_has_socket(const char *row, unsigned protocol, unsigned
     return socket_protocol == protocol && socket_uid != uid;
 }
 
-static bool find_socket(unsigned uid)
+static bool has_other_vrrp_socket(unsigned uid)
 {
     char line[LINE_BYTES];
     bool found = false;
 
-    for (size_t i = 0; i < ARRAY_SIZE(tables) && !found; i++) {
-        FILE *const in = fopen(tables[i], "re");
+    for (size_t i = 0; i < ARRAY_SIZE(raw_socket_tables) && !found; i++) {
+        FILE *const in = fopen(raw_socket_tables[i], "re");
         for (unsigned row = 0; in && row < ROWS_MAX && !found && fgets(line, sizeof(line), in);
              row++)
             found = import_other_daemon_has_socket(line, PROTOCOL_VRRP, uid);
@@ -91,15 +91,15 @@ static void parse_statement(const struct import_node *node, struct import_vrid *
         return;
     } else if (strcmp(keyword, "interface") == 0 && strlen(token) < IFNAMSIZ) {
         memcpy(vrid->interface, token, strlen(token) + 1);
-    } else if (strcmp(keyword, "virtual_router_id") == 0 && import_token_number(token, &number) &&
-               number >= 1 && number <= UINT8_MAX) {
+    } else if (strcmp(keyword, "virtual_router_id") == 0 &&
+               import_token_parse_number(token, &number) && number >= 1 && number <= UINT8_MAX) {
         vrid->vrid = (uint8_t)number;
     }
 }
 
 /* Returns the next statement in file order within `block`, or NULL. */
-static const struct import_node *find_next(const struct import_node *node,
-                                           const struct import_node *block)
+static const struct import_node *find_next_statement(const struct import_node *node,
+                                                     const struct import_node *block)
 {
     if (node->first != NULL)
         return node->first;
@@ -128,12 +128,12 @@ int import_other_daemon_read(const struct import_host *host, const char *path,
     const struct import_node *const root = import_text_read(&params, err);
     ret_vrids->count = 0;
     for (const struct import_node *node = root; node != NULL && ret_vrids->count < IMPORT_VRIDS_MAX;
-         node = find_next(node, root)) {
+         node = find_next_statement(node, root)) {
         struct import_vrid vrid = {.family = AF_INET};
         if (!is_instance(node))
             continue;
         for (const struct import_node *line = node->first; line != NULL && !is_instance(line);
-             line = find_next(line, node))
+             line = find_next_statement(line, node))
             parse_statement(line, &vrid);
         if (vrid.vrid != 0)
             ret_vrids->list[ret_vrids->count++] = vrid;
@@ -142,46 +142,48 @@ int import_other_daemon_read(const struct import_host *host, const char *path,
     return root != NULL ? 0 : -EACCES;
 }
 
-static bool reload_vrids(struct import_other_daemon *other)
+static bool reload_vrids(struct import_other_daemon *daemon_state)
 {
     const int64_t current_mtime_ns = config_mtime_ns();
     const struct import_host host = import_host_local();
     struct err err;
 
-    if (other->is_running && other->has_vrids && other->read_mtime_ns == current_mtime_ns)
+    if (daemon_state->is_running && daemon_state->has_vrids &&
+        daemon_state->config_read_mtime_ns == current_mtime_ns)
         return false;
-    const bool had_vrids = other->has_vrids;
-    other->has_vrids =
+    const bool had_vrids = daemon_state->has_vrids;
+    daemon_state->has_vrids =
         current_mtime_ns != 0 &&
-        import_other_daemon_read(&host, IMPORT_KEEPALIVED_CONF, &other->vrids, &err) == 0;
-    other->read_mtime_ns = current_mtime_ns;
-    return other->has_vrids || had_vrids;
+        import_other_daemon_read(&host, IMPORT_KEEPALIVED_CONF, &daemon_state->vrids, &err) == 0;
+    daemon_state->config_read_mtime_ns = current_mtime_ns;
+    return daemon_state->has_vrids || had_vrids;
 }
 
-bool import_other_daemon_poll(struct import_other_daemon *other)
+bool import_other_daemon_poll(struct import_other_daemon *daemon_state)
 {
-    const bool was_running = other->is_running;
+    const bool was_running = daemon_state->is_running;
 
-    if (!other->has_uid)
-        other->uid = lookup_vrrp_uid(); /* Looked up only once, because the lookup may be slow. */
-    other->has_uid = true;
+    if (!daemon_state->has_uid)
+        daemon_state->uid =
+            lookup_vrrp_uid(); /* Looked up only once, because the lookup may be slow. */
+    daemon_state->has_uid = true;
     /* Without that user, regha-vrrp's sockets cannot be distinguished from another daemon's. */
-    if (other->uid == NO_UID || !find_socket(other->uid)) {
-        other->is_running = other->has_vrids = false;
+    if (daemon_state->uid == NO_UID || !has_other_vrrp_socket(daemon_state->uid)) {
+        daemon_state->is_running = daemon_state->has_vrids = false;
         return was_running;
     }
-    const bool has_changed = reload_vrids(other);
-    other->is_running = true;
+    const bool has_changed = reload_vrids(daemon_state);
+    daemon_state->is_running = true;
     return has_changed || !was_running;
 }
 
-bool import_other_daemon_uses_vrid(const struct import_other_daemon *other,
+bool import_other_daemon_uses_vrid(const struct import_other_daemon *daemon_state,
                                    const struct vrrp_params *params)
 {
-    if (!other->is_running || !other->has_vrids)
+    if (!daemon_state->is_running || !daemon_state->has_vrids)
         return false;
-    for (size_t i = 0; i < other->vrids.count; i++) {
-        const struct import_vrid *const entry = &other->vrids.list[i];
+    for (size_t i = 0; i < daemon_state->vrids.count; i++) {
+        const struct import_vrid *const entry = &daemon_state->vrids.list[i];
         if (entry->vrid == params->vrid && router_family_count(params, entry->family) > 0 &&
             (entry->interface[0] == '\0' || params->interface[0] == '\0' ||
              strcmp(entry->interface, params->interface) == 0))

@@ -29,9 +29,9 @@ struct import_vrids {
 struct import_other_daemon {
     bool has_uid; /* `uid` has been looked up: regha-vrrp's, or -1 if that user does not exist. */
     unsigned uid;
-    bool is_running;       /* Another VRRP daemon is running. */
-    bool has_vrids;        /* `vrids` is valid. */
-    int64_t read_mtime_ns; /* mtime of the file when it was read; 0 if it was not. */
+    bool is_running;              /* Another VRRP daemon is running. */
+    bool has_vrids;               /* `vrids` is valid. */
+    int64_t config_read_mtime_ns; /* mtime of the file when it was read; 0 if it was not. */
     struct import_vrids vrids;
 };
 
@@ -45,10 +45,10 @@ int import_other_daemon_read(const struct import_host *host, const char *path,
                              struct import_vrids *ret_vrids, struct err *err);
 
 /* Refreshes the state. Returns true if anything changed. */
-bool import_other_daemon_poll(struct import_other_daemon *other);
+bool import_other_daemon_poll(struct import_other_daemon *daemon_state);
 
 /* Returns true if the other daemon uses the VRID of `params` with the same family and interface. */
-bool import_other_daemon_uses_vrid(const struct import_other_daemon *other,
+bool import_other_daemon_uses_vrid(const struct import_other_daemon *daemon_state,
                                    const struct vrrp_params *params);
 
 #endif

@@ -24,9 +24,9 @@ static void apply_default_priority(struct import_source *source, struct import_r
     router->original_priority = router->is_master ? PRIORITY_OWNER : PRIORITY_DEFAULT;
     router->priority = (struct import_value){router->is_master ? "254" : "100", router->loc};
     if (router->is_master)
-        import_rule_diag(source, IMPORT_DIAG_CHANGED, node,
-                         "priority 254: without one keepalived gives \"state MASTER\" 255, which "
-                         "says that the node owns the addresses; write 255 if it does");
+        import_rule_report(source, IMPORT_DIAG_CHANGED, node,
+                           "priority 254: without one keepalived gives \"state MASTER\" 255, which "
+                           "says that the node owns the addresses; write 255 if it does");
 }
 
 /* Fills in missing values from global_defs, or else from keepalived's defaults. */
@@ -39,7 +39,7 @@ static void apply_defaults(struct import_source *source, struct import_router *r
     if (values[IMPORT_KEY_VERSION].text == NULL && router->has_ipv6)
         values[IMPORT_KEY_VERSION] = (struct import_value){
             "3", globals[IMPORT_KEY_VERSION].text ? globals[IMPORT_KEY_VERSION].loc : router->loc};
-    for (size_t key = 0; key < IMPORT_KEYS; key++)
+    for (size_t key = 0; key < IMPORT_KEY_COUNT; key++)
         if (values[key].text == NULL && globals[key].text != NULL)
             values[key] = globals[key];
     if (values[IMPORT_KEY_VERSION].text == NULL)
@@ -54,8 +54,8 @@ static void round_interval(struct import_source *source, struct import_router *r
                            const struct import_node *node)
 {
     struct import_value *const value = &router->values[IMPORT_KEY_ADVERT_INTERVAL];
-    const bool whole_seconds = strcmp(router->values[IMPORT_KEY_VERSION].text, "2") == 0;
-    const int64_t step_us = whole_seconds ? US_PER_S : US_PER_CS;
+    const bool uses_whole_seconds = strcmp(router->values[IMPORT_KEY_VERSION].text, "2") == 0;
+    const int64_t step_us = uses_whole_seconds ? US_PER_S : US_PER_CS;
     const int64_t configured_us = router->interval_us > 0 ? router->interval_us : US_PER_S;
     int64_t interval_us = (configured_us + step_us / 2) / step_us * step_us;
 
@@ -63,10 +63,10 @@ static void round_interval(struct import_source *source, struct import_router *r
         interval_us = step_us;
     if (interval_us != configured_us)
         import_diag_add(source->diags, IMPORT_DIAG_CHANGED, value->loc, "advert_int",
-                        whole_seconds ? "a whole second, which is what version 2 counts"
-                                      : "a multiple of 10ms");
+                        uses_whole_seconds ? "a whole second, which is what version 2 counts"
+                                           : "a multiple of 10ms");
     if (interval_us * 1000 > VRRP_PARAMS_ADVERT_INTERVAL_MAX_NS)
-        import_rule_diag(source, IMPORT_DIAG_MANUAL, node, "advert_int must be at most 40s");
+        import_rule_report(source, IMPORT_DIAG_MANUAL, node, "advert_int must be at most 40s");
     if (value->loc.file == NULL)
         value->loc = router->loc;
     value->text = import_model_duration(source->arena, interval_us);
@@ -78,7 +78,7 @@ static void round_interval(struct import_source *source, struct import_router *r
  */
 static void check_excluded(struct import_source *source, const struct import_router *router)
 {
-    for (const struct import_item *item = router->excluded.first; item; item = item->next)
+    for (const struct import_item *item = router->excluded_addresses.first; item; item = item->next)
         import_diag_add(source->diags, IMPORT_DIAG_MANUAL, item->loc, item->text,
                         (strchr(item->text, ':') != NULL) != router->has_ipv6
                             ? "excluded: left out, for a keepalived instance has adverts of one "
@@ -100,14 +100,15 @@ static void check_unicast(struct import_source *source, const struct import_rout
     if (router->peers.count == 0 || router->unicast_ttl == REQUIRED_TTL)
         return;
     if (router->unicast_ttl == 0 && router->has_ipv6)
-        import_rule_diag(source, IMPORT_DIAG_MANUAL, node,
-                         "unicast over IPv6 leaves with the hop limit of the host, mostly 64, and "
-                         "regha drops it, so two nodes are Active: write unicast_ttl 255 in every "
-                         "keepalived.conf before you migrate");
+        import_rule_report(
+            source, IMPORT_DIAG_MANUAL, node,
+            "unicast over IPv6 leaves with the hop limit of the host, mostly 64, and "
+            "regha drops it, so two nodes are Active: write unicast_ttl 255 in every "
+            "keepalived.conf before you migrate");
     if (router->unicast_ttl != 0)
-        import_rule_diag(source, IMPORT_DIAG_MANUAL, node,
-                         "unicast_ttl must be 255, or regha drops its adverts, so two nodes are "
-                         "Active: change it in every keepalived.conf before you migrate");
+        import_rule_report(source, IMPORT_DIAG_MANUAL, node,
+                           "unicast_ttl must be 255, or regha drops its adverts, so two nodes are "
+                           "Active: change it in every keepalived.conf before you migrate");
 }
 
 /* keepalived ignores nopreempt and preempt_delay if they conflict with other settings. */
@@ -120,9 +121,10 @@ static void check_preempt(struct import_source *source, struct import_router *ro
     struct import_value *const delay = &router->values[IMPORT_KEY_PREEMPT_DELAY];
 
     if ((begins_as_master || router->is_owner) && import_diag_streq(preempt->text, "false")) {
-        import_rule_diag(source, IMPORT_DIAG_CHANGED, node,
-                         "preempt = true: with \"state MASTER\" or priority 255 keepalived ignores "
-                         "nopreempt");
+        import_rule_report(
+            source, IMPORT_DIAG_CHANGED, node,
+            "preempt = true: with \"state MASTER\" or priority 255 keepalived ignores "
+            "nopreempt");
         preempt->text = "true";
     }
     if (delay->text == NULL ||
@@ -145,39 +147,42 @@ static void check_instance(struct import_source *source, struct import_router *r
     const bool is_strict = router->has_strict_mode ? router->is_strict : source->is_strict;
 
     if (password->text != NULL && is_strict) {
-        import_rule_diag(source, IMPORT_DIAG_LEFT_OUT, node,
-                         "its password: in strict mode keepalived 2 sends none; one that still "
-                         "does is seen in \"reghactl show errors\" as authentication");
+        import_rule_report(source, IMPORT_DIAG_LEFT_OUT, node,
+                           "its password: in strict mode keepalived 2 sends none; one that still "
+                           "does is seen in \"reghactl show errors\" as authentication");
         password->text = NULL;
     }
     check_preempt(source, router, node, is_strict);
-    if (router->requires.count > 0 && router->scripts[IMPORT_STATE_FAULT].text != NULL)
-        import_rule_diag(source, IMPORT_DIAG_CHANGED, node,
-                         "notify_fault is told when the link is lost; a node whose check fails is "
-                         "a Backup, and notify_backup is told");
+    if (router->required_probes.count > 0 && router->scripts[IMPORT_STATE_FAULT].text != NULL)
+        import_rule_report(
+            source, IMPORT_DIAG_CHANGED, node,
+            "notify_fault is told when the link is lost; a node whose check fails is "
+            "a Backup, and notify_backup is told");
     round_interval(source, router, node);
     check_excluded(source, router);
     check_unicast(source, router, node);
     if (password->text != NULL && strcmp(router->values[IMPORT_KEY_VERSION].text, "2") != 0) {
-        import_rule_diag(source, IMPORT_DIAG_LEFT_OUT, node,
-                         "its authentication: version 3 has none, keepalived did not send it");
+        import_rule_report(source, IMPORT_DIAG_LEFT_OUT, node,
+                           "its authentication: version 3 has none, keepalived did not send it");
         password->text = NULL;
     }
     if (router->values[IMPORT_KEY_INTERFACE].text == NULL && router->peers.count == 0)
-        import_rule_diag(source, IMPORT_DIAG_MANUAL, node,
-                         "names no interface, and keepalived does not start with it: see that this "
-                         "is the file in use, with the node's name as in its @ lines, and name the "
-                         "interface; else it is the one whose network has the first address");
+        import_rule_report(
+            source, IMPORT_DIAG_MANUAL, node,
+            "names no interface, and keepalived does not start with it: see that this "
+            "is the file in use, with the node's name as in its @ lines, and name the "
+            "interface; else it is the one whose network has the first address");
     if (router->vrid.text == NULL)
-        import_rule_diag(source, IMPORT_DIAG_MANUAL, node, "has no virtual_router_id");
+        import_rule_report(source, IMPORT_DIAG_MANUAL, node, "has no virtual_router_id");
     if (router->has_ipv6 && strcmp(router->values[IMPORT_KEY_VERSION].text, "2") == 0)
-        import_rule_diag(source, IMPORT_DIAG_MANUAL, node, "version 2 has no IPv6: say version 3");
+        import_rule_report(source, IMPORT_DIAG_MANUAL, node,
+                           "version 2 has no IPv6: say version 3");
     if (router->addresses.count == 0)
-        import_rule_diag(source, IMPORT_DIAG_MANUAL, node, "has no address");
+        import_rule_report(source, IMPORT_DIAG_MANUAL, node, "has no address");
     if (router->addresses.count > VRRP_PARAMS_ADDRESSES)
-        import_rule_diag(source, IMPORT_DIAG_MANUAL, node,
-                         "has more than 20 addresses: make two virtual routers of it, once no "
-                         "keepalived is left");
+        import_rule_report(source, IMPORT_DIAG_MANUAL, node,
+                           "has more than 20 addresses: make two virtual routers of it, once no "
+                           "keepalived is left");
 }
 
 void import_resolve_instance(struct import_source *source, struct import_router *router,
@@ -193,7 +198,7 @@ void import_resolve_weights(struct import_source *source)
     for (const struct import_router *router = source->routers; router; router = router->next) {
         const bool is_grouped =
             router->values[IMPORT_KEY_GROUP].text != NULL && !router->has_group_weights;
-        for (const struct import_item *item = router->weighted.first;
+        for (const struct import_item *item = router->weighted_scripts.first;
              item != NULL && (router->is_owner || is_grouped); item = item->next)
             import_diag_add(source->diags, IMPORT_DIAG_CHANGED, item->loc, item->text,
                             "required: keepalived ignores a script with a weight where the "

@@ -6,12 +6,12 @@
 
 #include "supervisord/import/token.h"
 
-#define SHOWN_BYTES 128
+#define QUOTED_TEXT_BYTES 128
 
-void import_rule_diag(struct import_source *source, enum import_diag_kind kind,
-                      const struct import_node *node, const char *reason)
+void import_rule_report(struct import_source *source, enum import_diag_kind kind,
+                        const struct import_node *node, const char *reason)
 {
-    char tokens[SHOWN_BYTES], subject[SHOWN_BYTES + 32];
+    char tokens[QUOTED_TEXT_BYTES], subject[QUOTED_TEXT_BYTES + 32];
 
     import_tree_join_tokens(node, 0, tokens, sizeof(tokens));
     if (node->is_block && node->last_line > node->loc.line)
@@ -21,8 +21,8 @@ void import_rule_diag(struct import_source *source, enum import_diag_kind kind,
     import_diag_add(source->diags, kind, node->loc, subject, reason);
 }
 
-void import_rule_diag_secret(struct import_source *source, enum import_diag_kind kind,
-                             const struct import_node *node, const char *reason)
+void import_rule_report_secret(struct import_source *source, enum import_diag_kind kind,
+                               const struct import_node *node, const char *reason)
 {
     import_diag_add(source->diags, kind, node->loc, import_tree_token(node, 0), reason);
 }
@@ -79,7 +79,7 @@ static void report_unknown(struct import_source *source, const struct import_nod
     if (may_be_secret(node))
         import_diag_add(source->diags, kind, node->loc, "authentication", reason);
     else
-        import_rule_diag(source, kind, node, reason);
+        import_rule_report(source, kind, node, reason);
 }
 
 void import_rule_apply(const struct import_rule *rules, struct import_source *source,
@@ -98,7 +98,7 @@ void import_rule_apply(const struct import_rule *rules, struct import_source *so
     if (has_unexpected_block)
         report_unknown(source, node);
     if (rule->has_block && !node->is_block)
-        import_rule_diag(
+        import_rule_report(
             source, IMPORT_DIAG_INVALID, node,
             "has no \"{ ... }\": keepalived takes what follows for it, and may not start");
     if (rule->handle != NULL)
@@ -106,7 +106,7 @@ void import_rule_apply(const struct import_rule *rules, struct import_source *so
     if (rule->read != NULL)
         rule->read(source, node, &((struct import_router *)target)->values[rule->key]);
     if (rule->reason != NULL && !has_unexpected_block)
-        import_rule_diag(source, rule->kind, node, rule->reason);
+        import_rule_report(source, rule->kind, node, rule->reason);
 }
 
 void import_rule_apply_all(const struct import_rule *rules, struct import_source *source,
@@ -116,27 +116,27 @@ void import_rule_apply_all(const struct import_rule *rules, struct import_source
         import_rule_apply(rules, source, node, target);
 }
 
-bool import_rule_number(struct import_source *source, const struct import_node *node,
-                        int64_t *ret_number)
+bool import_rule_parse_number(struct import_source *source, const struct import_node *node,
+                              int64_t *ret_number)
 {
     const char *const token = import_tree_token(node, 1);
 
-    if (token != NULL && import_token_number(token, ret_number))
+    if (token != NULL && import_token_parse_number(token, ret_number))
         return true;
-    import_rule_diag(source, IMPORT_DIAG_INVALID, node,
-                     "must have a whole number, and is left out");
+    import_rule_report(source, IMPORT_DIAG_INVALID, node,
+                       "must have a whole number, and is left out");
     return false;
 }
 
-bool import_rule_seconds(struct import_source *source, const struct import_node *node,
-                         int64_t *ret_us)
+bool import_rule_parse_seconds(struct import_source *source, const struct import_node *node,
+                               int64_t *ret_us)
 {
     const char *const token = import_tree_token(node, 1);
 
-    if (token != NULL && import_token_seconds(token, ret_us))
+    if (token != NULL && import_token_parse_seconds(token, ret_us))
         return true;
-    import_rule_diag(source, IMPORT_DIAG_INVALID, node,
-                     "must have a time in seconds, and is left out");
+    import_rule_report(source, IMPORT_DIAG_INVALID, node,
+                       "must have a time in seconds, and is left out");
     return false;
 }
 
@@ -145,13 +145,13 @@ void import_rule_read_version(struct import_source *source, const struct import_
 {
     int64_t number;
 
-    if (!import_rule_number(source, node, &number))
+    if (!import_rule_parse_number(source, node, &number))
         return;
     if (number == 2 || number == 3)
         import_model_set(value, import_model_number(source->arena, number), node->loc);
     else
-        import_rule_diag(source, IMPORT_DIAG_LEFT_OUT, node,
-                         "neither 2 nor 3, and keepalived ignores it");
+        import_rule_report(source, IMPORT_DIAG_LEFT_OUT, node,
+                           "neither 2 nor 3, and keepalived ignores it");
 }
 
 void import_rule_read_duration(struct import_source *source, const struct import_node *node,
@@ -159,7 +159,7 @@ void import_rule_read_duration(struct import_source *source, const struct import
 {
     int64_t duration_us;
 
-    if (import_rule_seconds(source, node, &duration_us))
+    if (import_rule_parse_seconds(source, node, &duration_us))
         import_model_set(value, import_model_duration(source->arena, duration_us), node->loc);
 }
 
@@ -168,7 +168,7 @@ void import_rule_read_delay(struct import_source *source, const struct import_no
 {
     int64_t delay_us;
 
-    if (import_rule_seconds(source, node, &delay_us) && delay_us > 0)
+    if (import_rule_parse_seconds(source, node, &delay_us) && delay_us > 0)
         import_model_set(value, import_model_duration(source->arena, delay_us), node->loc);
 }
 
@@ -181,23 +181,24 @@ void import_rule_read_text(struct import_source *source, const struct import_nod
         import_model_set(value, import_model_quote(source->arena, token), node->loc);
 }
 
-void import_rule_group_address(struct import_source *source, const struct import_node *node,
-                               void *target)
+void import_rule_handle_multicast_group(struct import_source *source,
+                                        const struct import_node *node, void *target)
 {
     const char *const token = import_tree_token(node, 1);
 
     (void)target;
     if (token != NULL && strcmp(token, "224.0.0.18") != 0 && strcmp(token, "ff02::12") != 0)
-        import_rule_diag(source, IMPORT_DIAG_MANUAL, node,
-                         "the group is always 224.0.0.18 or ff02::12: change it in every "
-                         "keepalived.conf before you migrate");
+        import_rule_report(source, IMPORT_DIAG_MANUAL, node,
+                           "the group is always 224.0.0.18 or ff02::12: change it in every "
+                           "keepalived.conf before you migrate");
 }
 
-void import_rule_hmac(struct import_source *source, const struct import_node *node, void *target)
+void import_rule_handle_hmac(struct import_source *source, const struct import_node *node,
+                             void *target)
 {
     (void)target;
-    import_rule_diag_secret(source, IMPORT_DIAG_MANUAL, node,
-                            "adverts with such a trailer are refused, and none is sent: leave it "
-                            "out in every keepalived.conf before you migrate, else two nodes are "
-                            "Active");
+    import_rule_report_secret(source, IMPORT_DIAG_MANUAL, node,
+                              "adverts with such a trailer are refused, and none is sent: leave it "
+                              "out in every keepalived.conf before you migrate, else two nodes are "
+                              "Active");
 }

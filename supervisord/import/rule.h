@@ -40,30 +40,30 @@ void import_rule_apply_all(const struct import_rule *rules, struct import_source
                            const struct import_node *block, void *target);
 
 /* Adds a diagnostic that quotes this statement. */
-void import_rule_diag(struct import_source *source, enum import_diag_kind kind,
-                      const struct import_node *node, const char *reason);
+void import_rule_report(struct import_source *source, enum import_diag_kind kind,
+                        const struct import_node *node, const char *reason);
 
 /* Like import_rule_diag(), but quotes only the keyword because the statement contains a secret. */
-void import_rule_diag_secret(struct import_source *source, enum import_diag_kind kind,
-                             const struct import_node *node, const char *reason);
+void import_rule_report_secret(struct import_source *source, enum import_diag_kind kind,
+                               const struct import_node *node, const char *reason);
 
 /*
  * Parse the keyword's argument as an integer or as seconds. On error they add a diagnostic and
  * return false.
  */
-bool import_rule_number(struct import_source *source, const struct import_node *node,
-                        int64_t *ret_number);
-bool import_rule_seconds(struct import_source *source, const struct import_node *node,
-                         int64_t *ret_us);
+bool import_rule_parse_number(struct import_source *source, const struct import_node *node,
+                              int64_t *ret_number);
+bool import_rule_parse_seconds(struct import_source *source, const struct import_node *node,
+                               int64_t *ret_us);
 
 /* Readers for a VRRP version, a duration, a duration that is ignored if zero, and a string. */
 import_rule_reader import_rule_read_version, import_rule_read_duration, import_rule_read_delay,
     import_rule_read_text;
 
 /* Handles a multicast group setting. regha supports only the standard group of each family. */
-import_rule_handler import_rule_group_address;
+import_rule_handler import_rule_handle_multicast_group;
 
 /* Handles the advert HMAC of keepalived 2.4, which regha does not support. The key is not shown. */
-import_rule_handler import_rule_hmac;
+import_rule_handler import_rule_handle_hmac;
 
 #endif

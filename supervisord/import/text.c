@@ -20,9 +20,9 @@ struct text {
     unsigned file_count;
     struct import_location include_loc; /* Location of the current include statement. */
     const char *dir;                    /* Directory of the current file. */
-    char *joined;                       /* The continuation lines collected so far. */
-    size_t joined_bytes;
-    struct import_location joined_loc;
+    char *continuation;                 /* The continuation lines collected so far. */
+    size_t continuation_bytes;
+    struct import_location continuation_loc;
 };
 
 static int read_path(struct text *text, const char *path, struct err *err);
@@ -44,7 +44,7 @@ static void add_line(void *owner, struct import_location loc, const char *line)
  * Returns the pattern of an "include" statement or one of its variants such as "includer",
  * otherwise NULL.
  */
-static const char *include_pattern(const char *line)
+static const char *parse_include_pattern(const char *line)
 {
     static const char keyword[] = "include";
 
@@ -95,27 +95,27 @@ static void append_continuation(struct text *text, struct import_location loc, c
 {
     const size_t line_bytes = strlen(line);
 
-    if (text->joined_bytes == 0)
-        text->joined_loc = loc;
-    if (text->joined_bytes + line_bytes + 2 > LINE_BYTES) {
+    if (text->continuation_bytes == 0)
+        text->continuation_loc = loc;
+    if (text->continuation_bytes + line_bytes + 2 > LINE_BYTES) {
         report_invalid(text, loc, "", "a definition of more than 65535 bytes: cut");
         return;
     }
-    if (text->joined_bytes > 0)
-        text->joined[text->joined_bytes++] = '\n';
-    memcpy(text->joined + text->joined_bytes, line, line_bytes + 1);
-    text->joined_bytes += line_bytes;
+    if (text->continuation_bytes > 0)
+        text->continuation[text->continuation_bytes++] = '\n';
+    memcpy(text->continuation + text->continuation_bytes, line, line_bytes + 1);
+    text->continuation_bytes += line_bytes;
 }
 
 static void flush_continuation(struct text *text)
 {
-    if (text->joined_bytes > 0)
-        import_expand_line(&text->expand, text->joined_loc, text->joined);
-    text->joined_bytes = 0;
+    if (text->continuation_bytes > 0)
+        import_expand_line(&text->expand, text->continuation_loc, text->continuation);
+    text->continuation_bytes = 0;
 }
 
 /* Returns true if the line ends with an unescaped backslash. */
-static bool has_backslash(const char *line)
+static bool ends_with_backslash(const char *line)
 {
     const size_t length_bytes = strlen(line);
     size_t backslashes = 0;
@@ -127,35 +127,36 @@ static bool has_backslash(const char *line)
 
 static void read_definition(struct text *text, struct import_location loc, char *line)
 {
-    const bool continues = has_backslash(line);
+    const bool is_continued = ends_with_backslash(line);
 
-    if (continues)
+    if (is_continued)
         line[strlen(line) - 1] = '\0';
     append_continuation(text, loc, line);
-    if (!continues)
+    if (!is_continued)
         flush_continuation(text);
 }
 
 static void read_line(struct text *text, struct import_location loc, char *line)
 {
     const char *const backslash = strrchr(line, '\\');
-    const bool continues = backslash != NULL && *import_token_skip_blanks(backslash + 1) == '\0';
+    const bool is_continued = backslash != NULL && *import_token_skip_blanks(backslash + 1) == '\0';
 
     import_token_strip_comment(line);
-    const char *const pattern = include_pattern(line);
+    const char *const pattern = parse_include_pattern(line);
 
-    if (*line == '\0' && continues)
+    if (*line == '\0' && is_continued)
         return; /* An empty or comment line ends a definition, unless it ends with a backslash. */
     if (strstr(line, "auth_pass") && (strstr(line, "_HASH") || strstr(line, "_BANG")))
         report_invalid(
             text, loc, "auth_pass",
             "keepalived 2.2.7 may end its password at $_HASH or $_BANG: see with tcpdump -v "
             "which one it sends, and write that");
-    if (text->joined_bytes > 0 || (has_backslash(line) && import_expand_is_definition(line))) {
+    if (text->continuation_bytes > 0 ||
+        (ends_with_backslash(line) && import_expand_is_definition(line))) {
         read_definition(text, loc, line);
         return;
     }
-    if (has_backslash(line))
+    if (ends_with_backslash(line))
         report_invalid(
             text, loc, "\\",
             "joins lines only in a definition: keepalived takes it for a part of the word "
@@ -179,7 +180,7 @@ static void read_lines(struct text *text, const char *path, char *bytes)
 }
 
 /* Returns the directory part of `path` including the slash, or "". */
-static char *dir_of(struct arena *arena, const char *path)
+static char *copy_dirname(struct arena *arena, const char *path)
 {
     char *const dir = arena_strdup(arena, path);
     char *const slash = dir != NULL ? strrchr(dir, '/') : NULL;
@@ -207,7 +208,7 @@ static void set_dir(struct text *text, const char *dir)
  * Returns a message if the file's encoding or line endings would make keepalived misread it,
  * otherwise NULL.
  */
-static const char *encoding_problem(const struct file *file)
+static const char *find_encoding_error(const struct file *file)
 {
     const bool has_nul = memchr(file->bytes, '\0', file->length_bytes) != NULL;
 
@@ -234,8 +235,8 @@ static int read_path(struct text *text, const char *path, struct err *err)
     if (r < 0)
         return r;
     const char *const path_copy = arena_strdup(params->arena, path);
-    char *const dir = dir_of(params->arena, path);
-    const char *const reason = encoding_problem(&file);
+    char *const dir = copy_dirname(params->arena, path);
+    const char *const reason = find_encoding_error(&file);
     if (reason != NULL) {
         report_invalid(text, (struct import_location){path_copy, 1}, "", reason);
     } else if (path_copy != NULL && dir != NULL) {
@@ -254,10 +255,10 @@ const struct import_node *import_text_read(const struct import_text_params *para
     struct text text = {
         .params = params,
         .expand = {.arena = params->arena, .diags = params->diags, .id = params->id},
-        .joined = arena_allocate(params->arena, 1, LINE_BYTES),
+        .continuation = arena_allocate(params->arena, 1, LINE_BYTES),
     };
 
-    if (text.joined == NULL || !import_tree_init(&text.tree, params->arena, params->diags)) {
+    if (text.continuation == NULL || !import_tree_init(&text.tree, params->arena, params->diags)) {
         err_set(err, ENOMEM, "no memory");
         return NULL;
     }

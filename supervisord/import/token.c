@@ -73,7 +73,7 @@ const char *import_token_find_brace(const char *text)
     return text;
 }
 
-static unsigned digit_of(char byte)
+static unsigned hex_digit_value(char byte)
 {
     if (is_digit(byte))
         return (unsigned)(byte - '0');
@@ -89,28 +89,28 @@ static char parse_numeric_escape(const char **rest, unsigned base, size_t max_di
 {
     unsigned value = 0;
 
-    for (size_t count = 0; count < max_digits && digit_of(**rest) < base; count++, (*rest)++)
-        value = (value * base + digit_of(**rest)) & 0xff;
+    for (size_t count = 0; count < max_digits && hex_digit_value(**rest) < base; count++, (*rest)++)
+        value = (value * base + hex_digit_value(**rest)) & 0xff;
     return (char)value;
 }
 
 /* Decodes the escape at `*rest`, which points just after the backslash. */
 static char parse_escape(const char **rest)
 {
-    static const char names[] = "abEfnrtv";
-    static const char meanings[] = "\a\b\x1b\f\n\r\t\v";
+    static const char escape_letters[] = "abEfnrtv";
+    static const char escaped_bytes[] = "\a\b\x1b\f\n\r\t\v";
     const char byte = **rest;
 
     if (byte >= '0' && byte <= '7')
         return parse_numeric_escape(rest, 8, OCTAL_DIGITS);
     (*rest)++;
-    if (byte == 'x' && digit_of(**rest) < 16)
+    if (byte == 'x' && hex_digit_value(**rest) < 16)
         return parse_numeric_escape(rest, 16, SIZE_MAX);
     if (byte == 'c' && **rest != '\0')
         return (char)(*(*rest)++ & 0x1f);
-    for (size_t i = 0; i < sizeof(names) - 1; i++)
-        if (names[i] == byte)
-            return meanings[i];
+    for (size_t i = 0; i < sizeof(escape_letters) - 1; i++)
+        if (escape_letters[i] == byte)
+            return escaped_bytes[i];
     return byte;
 }
 
@@ -201,7 +201,7 @@ static const char *read_digits(const char *text, int64_t *ret_number)
     return text;
 }
 
-bool import_token_number(const char *text, int64_t *ret_number)
+bool import_token_parse_number(const char *text, int64_t *ret_number)
 {
     const bool is_negative = *text == '-';
     int64_t number;
@@ -213,10 +213,10 @@ bool import_token_number(const char *text, int64_t *ret_number)
     return true;
 }
 
-bool import_token_seconds(const char *text, int64_t *ret_us)
+bool import_token_parse_seconds(const char *text, int64_t *ret_us)
 {
-    int64_t whole = 0, fraction_us = 0, unit_us = US_PER_S / 10;
-    const char *end = *text == '.' && is_digit(text[1]) ? text : read_digits(text, &whole);
+    int64_t whole_seconds = 0, fraction_us = 0, unit_us = US_PER_S / 10;
+    const char *end = *text == '.' && is_digit(text[1]) ? text : read_digits(text, &whole_seconds);
 
     if (end == NULL)
         return false;
@@ -225,7 +225,7 @@ bool import_token_seconds(const char *text, int64_t *ret_us)
             fraction_us += (*end - '0') * unit_us;
     if (*end != '\0')
         return false;
-    *ret_us = whole * US_PER_S + fraction_us;
+    *ret_us = whole_seconds * US_PER_S + fraction_us;
     return true;
 }
 

@@ -47,10 +47,10 @@ enum import_token_kind import_token_next_plain(const char **rest, char *token, s
 const char *import_token_skip_blanks(const char *text);
 
 /* Parses a string that consists only of an integer. */
-bool import_token_number(const char *text, int64_t *ret_number);
+bool import_token_parse_number(const char *text, int64_t *ret_number);
 
 /* Parses seconds with an optional fraction, such as 2.71828, truncated to microseconds. */
-bool import_token_seconds(const char *text, int64_t *ret_us);
+bool import_token_parse_seconds(const char *text, int64_t *ret_us);
 
 /* Returns true for "on", "true", "yes" and NULL. */
 bool import_token_is_on(const char *text);

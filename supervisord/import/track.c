@@ -19,7 +19,7 @@
     "; keepalived 2 has no shell there, and hands these characters to the program as arguments"
 
 /* Appends an argument to the probe's command. */
-static void import_command_add(struct import_source *source, struct import_probe *probe,
+static void add_probe_argument(struct import_source *source, struct import_probe *probe,
                                const char *argument, const struct import_node *node)
 {
     struct import_item *const item = arena_allocate(source->arena, 1, sizeof(*item));
@@ -30,8 +30,8 @@ static void import_command_add(struct import_source *source, struct import_probe
     *item =
         (struct import_item){.text = import_model_quote(source->arena, argument), .loc = node->loc};
     if (probe->arguments.count++ == ARGUMENTS_MAX)
-        import_rule_diag(source, IMPORT_DIAG_MANUAL, node,
-                         "more than 16 arguments: write a program that calls it");
+        import_rule_report(source, IMPORT_DIAG_MANUAL, node,
+                           "more than 16 arguments: write a program that calls it");
     if (probe->arguments.last != NULL)
         probe->arguments.last->next = item;
     else
@@ -74,14 +74,14 @@ static void use_shell(struct import_source *source, struct import_probe *probe, 
     const bool is_bash = needs_bash(command);
 
     probe->program = is_bash ? "/bin/bash" : "/bin/sh";
-    import_command_add(source, probe, "-c", node);
-    import_command_add(source, probe, command, node);
+    add_probe_argument(source, probe, "-c", node);
+    add_probe_argument(source, probe, command, node);
     /* keepalived also passes a command that starts with a redirection to a shell. */
     const char *const reason =
         import_model_format(source->arena, "run by %s -c%s", probe->program,
                             strchr("<>", command[0]) ? "" : NO_SHELL_WARNING);
     if (reason != NULL)
-        import_rule_diag(source, IMPORT_DIAG_CHANGED, node, reason);
+        import_rule_report(source, IMPORT_DIAG_CHANGED, node, reason);
 }
 
 static void use_program(struct import_source *source, struct import_probe *probe, const char *name,
@@ -98,8 +98,8 @@ static void use_program(struct import_source *source, struct import_probe *probe
         return;
     }
     probe->program = import_model_format(source->arena, "/COMPLETE/%s", name);
-    import_rule_diag(source, IMPORT_DIAG_MANUAL, node,
-                     "this program is not on this machine: complete its path");
+    import_rule_report(source, IMPORT_DIAG_MANUAL, node,
+                       "this program is not on this machine: complete its path");
 }
 
 /* Returns the part of a path after its last slash. */
@@ -112,12 +112,12 @@ static const char *base_name(const char *path)
 
 /* Makes the probe check whether a process with this name is running. */
 /* pgrep -x compares against the truncated process name. */
-static void import_command_use_pgrep(struct import_source *source, struct import_probe *probe,
-                                     const char *name, const struct import_node *node)
+static void use_pgrep(struct import_source *source, struct import_probe *probe, const char *name,
+                      const struct import_node *node)
 {
     probe->program = "/usr/bin/pgrep";
-    import_command_add(source, probe, "-x", node);
-    import_command_add(source, probe,
+    add_probe_argument(source, probe, "-x", node);
+    add_probe_argument(source, probe,
                        import_model_format(source->arena, "%.*s", COMM_LENGTH_MAX, base_name(name)),
                        node);
 }
@@ -176,13 +176,13 @@ static void convert_command(struct import_source *source, struct import_probe *p
     probe->arguments = (struct import_list){0};
     probe->script = NULL;
     if (import_token_has_curly_quote(command)) {
-        import_rule_diag(source, IMPORT_DIAG_INVALID, node, IMPORT_TOKEN_CURLY_QUOTES);
+        import_rule_report(source, IMPORT_DIAG_INVALID, node, IMPORT_TOKEN_CURLY_QUOTES);
         return;
     }
     probe->tcp_url = match_port_check(source, command);
     if (probe->tcp_url != NULL) {
         probe->program = probe->tcp_url;
-        import_rule_diag(source, IMPORT_DIAG_CHANGED, node, "a probe of type tcp");
+        import_rule_report(source, IMPORT_DIAG_CHANGED, node, "a probe of type tcp");
         return;
     }
     if (needs_shell(command)) {
@@ -192,7 +192,7 @@ static void convert_command(struct import_source *source, struct import_probe *p
     }
     const char *const process = match_process_check(command, token);
     if (process != NULL) {
-        import_command_use_pgrep(source, probe, process, node);
+        use_pgrep(source, probe, process, node);
         return;
     }
     if (import_token_next(&rest, token, sizeof(token)) == IMPORT_TOKEN_END)
@@ -200,7 +200,7 @@ static void convert_command(struct import_source *source, struct import_probe *p
     probe->script = arena_strdup(source->arena, command);
     use_program(source, probe, token, node);
     while (import_token_next(&rest, token, sizeof(token)) != IMPORT_TOKEN_END)
-        import_command_add(source, probe, token, node);
+        add_probe_argument(source, probe, token, node);
 }
 
 /*
@@ -208,7 +208,7 @@ static void convert_command(struct import_source *source, struct import_probe *p
  * whitespace are quoted again.
  */
 /* Handles a "script" statement; `target` is the probe. */
-static void import_command_handle(struct import_source *source, const struct import_node *node,
+static void handle_script_command(struct import_source *source, const struct import_node *node,
                                   void *target)
 {
     const char *command = import_tree_token(node, 1);
@@ -221,9 +221,9 @@ static void import_command_handle(struct import_source *source, const struct imp
         command = import_model_format(source->arena, "%s %s%s%s", command, quote, token, quote);
     }
     if (node->token_count > 2)
-        import_rule_diag(source, IMPORT_DIAG_CHANGED, node,
-                         "the whole line: keepalived 2 runs its first word alone, for a command "
-                         "with arguments stands in quotes");
+        import_rule_report(source, IMPORT_DIAG_CHANGED, node,
+                           "the whole line: keepalived 2 runs its first word alone, for a command "
+                           "with arguments stands in quotes");
     if (command != NULL)
         convert_command(source, target, command, node);
 }
@@ -255,8 +255,8 @@ static struct import_probe *new_probe(struct import_source *source, const struct
         .fall = 1,
     };
     if (probe->name != NULL && strcmp(probe->name, original_name) != 0)
-        import_rule_diag(source, IMPORT_DIAG_CHANGED, node,
-                         "a name has 31 letters, digits, '.', '_' and '-' at most");
+        import_rule_report(source, IMPORT_DIAG_CHANGED, node,
+                           "a name has 31 letters, digits, '.', '_' and '-' at most");
     return probe->name != NULL ? probe : NULL;
 }
 
@@ -279,7 +279,7 @@ static void handle_interval(struct import_source *source, const struct import_no
     struct import_probe *const probe = target;
     int64_t interval_us;
 
-    if (import_rule_seconds(source, node, &interval_us) && interval_us > 0)
+    if (import_rule_parse_seconds(source, node, &interval_us) && interval_us > 0)
         probe->interval_us = clamp(interval_us, INTERVAL_MIN_US, INTERVAL_MAX_US);
 }
 
@@ -289,7 +289,7 @@ static void handle_timeout(struct import_source *source, const struct import_nod
     struct import_probe *const probe = target;
     int64_t timeout_us;
 
-    if (!import_rule_seconds(source, node, &timeout_us) || timeout_us == 0)
+    if (!import_rule_parse_seconds(source, node, &timeout_us) || timeout_us == 0)
         return;
     probe->timeout_us = timeout_us;
     probe->has_timeout = true;
@@ -300,7 +300,7 @@ static void parse_rise_fall(struct import_source *source, const struct import_no
 {
     int64_t count;
 
-    if (import_rule_number(source, node, &count))
+    if (import_rule_parse_number(source, node, &count))
         *ret_count = clamp(count, 1, RISE_FALL_MAX);
 }
 
@@ -323,16 +323,16 @@ static bool is_reverse(const struct import_node *node, size_t i)
 
 static void report_weight(struct import_source *source, const struct import_node *node)
 {
-    import_rule_diag(source, IMPORT_DIAG_CHANGED, node,
-                     "no weights: while a probe that is required fails, the node is degraded and "
-                     "any healthy one takes over, whatever the priorities are");
+    import_rule_report(source, IMPORT_DIAG_CHANGED, node,
+                       "no weights: while a probe that is required fails, the node is degraded and "
+                       "any healthy one takes over, whatever the priorities are");
 }
 
 static void report_reverse(struct import_source *source, const struct import_node *node)
 {
-    import_rule_diag(source, IMPORT_DIAG_MANUAL, node,
-                     "no reverse: write a program that exits the other way round; it is not in "
-                     "requires");
+    import_rule_report(source, IMPORT_DIAG_MANUAL, node,
+                       "no reverse: write a program that exits the other way round; it is not in "
+                       "requires");
 }
 
 static void handle_weight(struct import_source *source, const struct import_node *node,
@@ -341,7 +341,7 @@ static void handle_weight(struct import_source *source, const struct import_node
     struct import_probe *const probe = target;
     int64_t weight;
 
-    if (!import_rule_number(source, node, &weight))
+    if (!import_rule_parse_number(source, node, &weight))
         return;
     probe->weight = weight;
     probe->is_reverse = is_reverse(node, 2);
@@ -363,12 +363,12 @@ static void finish_probe(struct import_source *source, struct import_probe *prob
     probe->timeout_us = clamp(probe->timeout_us, TIMEOUT_MIN_US, TIMEOUT_MAX_US);
     if (probe->timeout_us > probe->interval_us) {
         probe->interval_us = probe->timeout_us;
-        import_rule_diag(source, IMPORT_DIAG_CHANGED, node,
-                         "its interval is its timeout: one attempt ends before the next one");
+        import_rule_report(source, IMPORT_DIAG_CHANGED, node,
+                           "its interval is its timeout: one attempt ends before the next one");
     }
     if (probe->program == NULL) {
         probe->program = "/COMPLETE";
-        import_rule_diag(source, IMPORT_DIAG_MANUAL, node, "names no program");
+        import_rule_report(source, IMPORT_DIAG_MANUAL, node, "names no program");
     }
 }
 
@@ -379,14 +379,14 @@ static void handle_process_name(struct import_source *source, const struct impor
 
     if (name == NULL)
         return;
-    import_command_use_pgrep(source, target, name, node);
+    use_pgrep(source, target, name, node);
     if (node->token_count > 2)
-        import_rule_diag(source, IMPORT_DIAG_CHANGED, node,
-                         "pgrep -x looks for the name alone; with its arguments: pgrep -f");
+        import_rule_report(source, IMPORT_DIAG_CHANGED, node,
+                           "pgrep -x looks for the name alone; with its arguments: pgrep -f");
 }
 
 static const struct import_rule script_rules[] = {
-    {"script", .handle = import_command_handle},
+    {"script", .handle = handle_script_command},
     {"interval", .handle = handle_interval},
     {"timeout", .handle = handle_timeout},
     {"rise", .handle = handle_rise},
@@ -424,8 +424,8 @@ static void handle_probe(struct import_source *source, const struct import_node 
         new_probe(source, node, original_name ? original_name : fallback);
 
     if (original_name == NULL)
-        import_rule_diag(source, IMPORT_DIAG_INVALID, node,
-                         "has no name, and keepalived 2 does not start with it");
+        import_rule_report(source, IMPORT_DIAG_INVALID, node,
+                           "has no name, and keepalived 2 does not start with it");
     if (probe == NULL)
         return;
     probe->is_script = rules == script_rules;
@@ -465,12 +465,12 @@ static bool is_defined_later(const struct import_probe *probe, const struct impo
 }
 
 /* Returns the weight from "name weight -20", or else the script's own weight. */
-static int64_t weight_of(const struct import_node *line, const struct import_probe *probe)
+static int64_t effective_weight(const struct import_node *line, const struct import_probe *probe)
 {
     int64_t weight = probe->weight;
 
     if (line->token_count > 2 && strcmp(line->tokens[1], "weight") == 0)
-        (void)import_token_number(line->tokens[2], &weight);
+        (void)import_token_parse_number(line->tokens[2], &weight);
     return weight;
 }
 
@@ -480,27 +480,29 @@ static void track_script(struct import_source *source, const struct import_node 
     const struct import_probe *const probe = find_probe(source, line->tokens[0]);
 
     if (probe == NULL) {
-        import_rule_diag(source, IMPORT_DIAG_INVALID, line, "is defined nowhere, and is left out");
+        import_rule_report(source, IMPORT_DIAG_INVALID, line,
+                           "is defined nowhere, and is left out");
         return;
     }
     if (is_defined_later(probe, line))
-        import_rule_diag(
+        import_rule_report(
             source, IMPORT_DIAG_CHANGED, line,
             "required: keepalived ignores a script that is defined after the instance");
     if (line->token_count > 1 && strcmp(line->tokens[1], "weight") != 0)
-        import_rule_diag(source, IMPORT_DIAG_INVALID, line,
-                         "its first word is required: keepalived ignores the whole line, for each "
-                         "script has a line of its own");
+        import_rule_report(
+            source, IMPORT_DIAG_INVALID, line,
+            "its first word is required: keepalived ignores the whole line, for each "
+            "script has a line of its own");
     if (is_reverse(line, 3))
         report_reverse(source, line);
-    else if (line->token_count > 1 && weight_of(line, probe) != 0)
+    else if (line->token_count > 1 && effective_weight(line, probe) != 0)
         report_weight(source, line);
     if (is_reverse(line, 3) || probe->is_reverse)
         return;
-    import_model_append(source->arena, &router->requires,
+    import_model_append(source->arena, &router->required_probes,
                         import_model_quote(source->arena, probe->name), line->loc);
-    if (weight_of(line, probe) != 0)
-        import_model_append(source->arena, &router->weighted, line->tokens[0], line->loc);
+    if (effective_weight(line, probe) != 0)
+        import_model_append(source->arena, &router->weighted_scripts, line->tokens[0], line->loc);
 }
 
 void import_track_scripts(struct import_source *source, const struct import_node *node,
@@ -514,8 +516,8 @@ void import_track_scripts(struct import_source *source, const struct import_node
  * There is no probe type for links, so this creates an exec probe that reads the interface's
  * operstate.
  */
-static const struct import_probe *link_probe(struct import_source *source,
-                                             const struct import_node *line)
+static const struct import_probe *get_link_probe(struct import_source *source,
+                                                 const struct import_node *line)
 {
     static const char *const grep_args[] = {"-qx", "-e", "up", "-e", "unknown"};
     const char *const interface = line->tokens[0];
@@ -531,8 +533,8 @@ static const struct import_probe *link_probe(struct import_source *source,
     probe->timeout_us = US_PER_S;
     /* A tunnel has the operstate "unknown" while it is up. */
     for (size_t i = 0; i < ARRAY_SIZE(grep_args); i++)
-        import_command_add(source, probe, grep_args[i], line);
-    import_command_add(source, probe,
+        add_probe_argument(source, probe, grep_args[i], line);
+    add_probe_argument(source, probe,
                        import_model_format(source->arena, "/sys/class/net/%s/operstate", interface),
                        line);
     import_model_add_probe(&source->probes, probe);
@@ -546,8 +548,9 @@ static void track_interface(struct import_source *source, const struct import_no
 
     if (router_interface != NULL &&
         strcmp(router_interface, import_model_quote(source->arena, line->tokens[0])) == 0) {
-        import_rule_diag(source, IMPORT_DIAG_LEFT_OUT, line,
-                         "its own interface is always watched: without a link it is no candidate");
+        import_rule_report(
+            source, IMPORT_DIAG_LEFT_OUT, line,
+            "its own interface is always watched: without a link it is no candidate");
         return;
     }
     if (is_reverse(line, 3)) {
@@ -556,9 +559,9 @@ static void track_interface(struct import_source *source, const struct import_no
     }
     if (line->token_count > 1)
         report_weight(source, line);
-    const struct import_probe *const probe = link_probe(source, line);
+    const struct import_probe *const probe = get_link_probe(source, line);
     if (probe != NULL)
-        import_model_append(source->arena, &router->requires,
+        import_model_append(source->arena, &router->required_probes,
                             import_model_quote(source->arena, probe->name), line->loc);
 }
 

@@ -20,23 +20,23 @@
     "as root it could signal other users' processes, read files that are root's alone and change " \
     "the host"
 
-static bool is_below(const char *path, const char *dir)
+static bool is_in_directory(const char *path, const char *dir)
 {
     return strncmp(path, dir, strlen(dir)) == 0;
 }
 
 /* Returns the reason why a script at this path cannot be run by the launcher, or NULL. */
-static const char *path_problem(const char *path)
+static const char *find_script_path_error(const char *path)
 {
-    if (is_below(path, "/root/"))
+    if (is_in_directory(path, "/root/"))
         return "it may not enter /root: move it";
-    if (is_below(path, "/tmp/") || is_below(path, "/var/tmp/"))
+    if (is_in_directory(path, "/tmp/") || is_in_directory(path, "/var/tmp/"))
         return "regha-launcher has a /tmp of its own: move it";
     return NULL;
 }
 
 /* In this case keepalived 2 has no default user and skips all scripts that name none. */
-static bool has_no_user(const struct import_source *source)
+static bool lacks_default_script_user(const struct import_source *source)
 {
     return source->script_security.file != NULL && source->script_user == NULL &&
            !source->host->has_script_user;
@@ -49,7 +49,7 @@ static bool has_script_without_user(const struct import_source *source)
     for (const struct import_probe *probe = source->probes; probe != NULL; probe = probe->next)
         found |= probe->is_script && probe->user == NULL;
     for (const struct import_router *router = source->routers; router; router = router->next)
-        for (size_t state = 0; state < IMPORT_STATES; state++)
+        for (size_t state = 0; state < IMPORT_STATE_COUNT; state++)
             found |= router->scripts[state].text != NULL && router->script_user[state] == NULL;
     return found;
 }
@@ -58,10 +58,10 @@ static void check_script_user(struct import_source *source, struct import_locati
                               const char *command, const char *user)
 {
     const char *const effective_user = user != NULL ? user : source->script_user;
-    const bool was_root = effective_user != NULL
-                              ? strcmp(effective_user, "root") == 0
-                              : !source->host->has_script_user && !has_no_user(source);
-    const char *const reason = path_problem(command);
+    const bool was_root = effective_user != NULL ? strcmp(effective_user, "root") == 0
+                                                 : !source->host->has_script_user &&
+                                                       !lacks_default_script_user(source);
+    const char *const reason = find_script_path_error(command);
 
     if (!was_root && reason == NULL)
         return;
@@ -74,9 +74,9 @@ static void check_script_user(struct import_source *source, struct import_locati
 }
 
 /* Adds the diagnostics. Call this after all statements of the file are translated. */
-static void import_user_check(struct import_source *source)
+static void check_script_users(struct import_source *source)
 {
-    if (has_no_user(source) && has_script_without_user(source))
+    if (lacks_default_script_user(source) && has_script_without_user(source))
         import_diag_add(source->diags, IMPORT_DIAG_MANUAL, source->script_security,
                         "enable_script_security",
                         "scripts run here: keepalived 2 ignores all that name no user, where there "
@@ -86,7 +86,7 @@ static void import_user_check(struct import_source *source)
         if (probe->script != NULL)
             check_script_user(source, probe->loc, probe->script, probe->user);
     for (const struct import_router *router = source->routers; router; router = router->next)
-        for (size_t state = 0; state < IMPORT_STATES; state++)
+        for (size_t state = 0; state < IMPORT_STATE_COUNT; state++)
             if (router->scripts[state].text != NULL)
                 check_script_user(source, router->scripts[state].loc, router->scripts[state].text,
                                   router->script_user[state]);
@@ -113,10 +113,10 @@ static void handle_members(struct import_source *source, const struct import_nod
         for (size_t i = 0; i < line->token_count; i++) {
             struct import_router *const router = find_router(source, line->tokens[i]);
             if (router == NULL)
-                import_rule_diag(source, IMPORT_DIAG_INVALID, line, "names no vrrp_instance");
+                import_rule_report(source, IMPORT_DIAG_INVALID, line, "names no vrrp_instance");
             else if (router->values[IMPORT_KEY_GROUP].text != NULL)
-                import_rule_diag(source, IMPORT_DIAG_LEFT_OUT, line,
-                                 "is in a group already, and the first one counts");
+                import_rule_report(source, IMPORT_DIAG_LEFT_OUT, line,
+                                   "is in a group already, and the first one counts");
             else
                 router->values[IMPORT_KEY_GROUP] = (struct import_value){group, line->loc};
         }
@@ -155,8 +155,8 @@ static void apply_group_weights(struct import_source *source, const struct impor
             has_weights && import_diag_streq(router->values[IMPORT_KEY_GROUP].text, group);
 }
 
-static void import_group_handle(struct import_source *source, const struct import_node *node,
-                                void *target)
+static void handle_sync_group(struct import_source *source, const struct import_node *node,
+                              void *target)
 {
     const char *const original_name = import_tree_token(node, 1);
     const char *const name =
@@ -175,16 +175,16 @@ static void import_group_handle(struct import_source *source, const struct impor
 
 /* Global definitions, and the passes over the tree. */
 
-#define REPEAT_MAX 20
+#define GARP_REPEAT_MAX 20
 
-static void read_repeat(struct import_source *source, const struct import_node *node,
-                        struct import_value *value)
+static void read_garp_repeat(struct import_source *source, const struct import_node *node,
+                             struct import_value *value)
 {
     int64_t repeat;
 
-    if (!import_rule_number(source, node, &repeat))
+    if (!import_rule_parse_number(source, node, &repeat))
         return;
-    repeat = repeat < 1 ? 1 : repeat > REPEAT_MAX ? REPEAT_MAX : repeat;
+    repeat = repeat < 1 ? 1 : repeat > GARP_REPEAT_MAX ? GARP_REPEAT_MAX : repeat;
     import_model_set(value, import_model_number(source->arena, repeat), node->loc);
 }
 
@@ -195,8 +195,8 @@ static void handle_script_user(struct import_source *source, const struct import
     source->script_user = import_tree_token(node, 1);
 }
 
-static void handle_security(struct import_source *source, const struct import_node *node,
-                            void *target)
+static void handle_script_security(struct import_source *source, const struct import_node *node,
+                                   void *target)
 {
     (void)target;
     source->script_security = node->loc;
@@ -208,33 +208,34 @@ static void handle_strict(struct import_source *source, const struct import_node
     (void)target;
     source->is_strict = true;
     if (!import_token_is_on(import_tree_token(node, 1)))
-        import_rule_diag(source, IMPORT_DIAG_MANUAL, node,
-                         "taken as on, as by keepalived 2.2.7, which then sends no password; for "
-                         "2.3.0 and later it is off: if yours is one of them, delete the line and "
-                         "import again, else write vrrp_strict alone");
+        import_rule_report(
+            source, IMPORT_DIAG_MANUAL, node,
+            "taken as on, as by keepalived 2.2.7, which then sends no password; for "
+            "2.3.0 and later it is off: if yours is one of them, delete the line and "
+            "import again, else write vrrp_strict alone");
 }
 
-#define NO_LVS                                                                                     \
+#define REASON_NO_LVS                                                                              \
     "no LVS: leave it to a keepalived without vrrp_instance on this machine, or to "               \
     "HAProxy"
-#define NO_MAIL "no mail is sent: alert rules for Prometheus are shipped"
-#define AS_USER "scripts run as hook_user, regha-hook if nothing is said, never as root"
+#define REASON_NO_MAIL   "no mail is sent: alert rules for Prometheus are shipped"
+#define REASON_HOOK_USER "scripts run as hook_user, regha-hook if nothing is said, never as root"
 
 static const struct import_rule global_rules[] = {
     {"router_id", .reason = "the names are those of nodes"},
     {"vrrp_version", .read = import_rule_read_version, .key = IMPORT_KEY_VERSION},
-    {"vrrp_garp_master_repeat", .read = read_repeat, .key = IMPORT_KEY_ANNOUNCE_REPEAT},
+    {"vrrp_garp_master_repeat", .read = read_garp_repeat, .key = IMPORT_KEY_ANNOUNCE_REPEAT},
     {"vrrp_garp_master_refresh", .read = import_rule_read_duration,
      .key = IMPORT_KEY_ANNOUNCE_REFRESH},
     {"vrrp_garp_*", .reason = "announcements are repeated and paced by themselves"},
     {"vrrp_gna_interval", .reason = "announcements are paced by themselves"},
     {"vrrp_min_garp", .reason = "announce.repeat"},
-    {"vrrp_mcast_group*", .handle = import_rule_group_address},
-    {"auth_hmac*", .handle = import_rule_hmac, .may_have_block = true},
-    {"script_user", .handle = handle_script_user, .reason = AS_USER},
-    {"enable_script_security", .handle = handle_security, .reason = AS_USER},
-    {"notification_email", .reason = NO_MAIL, .has_block = true},
-    {"notification_email* smtp_* no_email_faults", .reason = NO_MAIL},
+    {"vrrp_mcast_group*", .handle = import_rule_handle_multicast_group},
+    {"auth_hmac*", .handle = import_rule_handle_hmac, .may_have_block = true},
+    {"script_user", .handle = handle_script_user, .reason = REASON_HOOK_USER},
+    {"enable_script_security", .handle = handle_script_security, .reason = REASON_HOOK_USER},
+    {"notification_email", .reason = REASON_NO_MAIL, .has_block = true},
+    {"notification_email* smtp_* no_email_faults", .reason = REASON_NO_MAIL},
     {"vrrp_strict", .handle = handle_strict,
      .reason = "RFC 9568 is kept, and addresses are always answered for"},
     {"vrrp_skip_check_adv_addr", .reason = "lists are compared and counted without delay"},
@@ -264,7 +265,7 @@ static const struct import_rule global_rules[] = {
     {"reload_*", .reason = "a reload is checked in full, and refused if it is wrong"},
     {"startup_script*", .reason = "a unit of systemd before reghad.service"},
     {"shutdown_script*", .reason = "a unit of systemd"},
-    {"lvs_* checker_*", .reason = NO_LVS},
+    {"lvs_* checker_*", .reason = REASON_NO_LVS},
     {"bfd_*", .reason = "no BFD: a short advert_interval finds a silent node as fast"},
     {.keyword = NULL},
 };
@@ -276,7 +277,8 @@ static void handle_globals(struct import_source *source, const struct import_nod
     import_rule_apply_all(global_rules, source, node, &source->globals);
 }
 
-#define NO_STATIC "not moved by regha: ifupdown, systemd-networkd or whatever sets your network"
+#define REASON_NO_STATIC                                                                           \
+    "not moved by regha: ifupdown, systemd-networkd or whatever sets your network"
 
 /* First pass: globals, scripts and everything else that instances refer to. */
 static const struct import_rule first_pass_rules[] = {
@@ -289,9 +291,9 @@ static const struct import_rule first_pass_rules[] = {
      .reason =
          "no number in a file changes a priority: a probe of type file looks at a file's age, one "
          "of type exec at anything"},
-    {"virtual_server*", .kind = IMPORT_DIAG_MANUAL, .reason = NO_LVS},
-    {"SSL", .reason = NO_LVS},
-    {"static_*", .kind = IMPORT_DIAG_MANUAL, .reason = NO_STATIC},
+    {"virtual_server*", .kind = IMPORT_DIAG_MANUAL, .reason = REASON_NO_LVS},
+    {"SSL", .reason = REASON_NO_LVS},
+    {"static_*", .kind = IMPORT_DIAG_MANUAL, .reason = REASON_NO_STATIC},
     {"track_group", .reason = "no such groups"},
     {"bfd_instance", .reason = "no BFD: a short advert_interval finds a silent node as fast"},
     {"garp_group", .reason = "announcements are paced by themselves"},
@@ -316,7 +318,7 @@ static const struct import_rule second_pass_rules[] = {
 };
 
 static const struct import_rule third_pass_rules[] = {
-    {"vrrp_sync_group", .handle = import_group_handle},
+    {"vrrp_sync_group", .handle = handle_sync_group},
     {.keyword = "*"},
     {.keyword = NULL},
 };
@@ -342,7 +344,7 @@ static void report_nested_blocks(struct import_source *source, const struct impo
         if (!is_supported_block(node))
             report_nested_blocks(source, node);
         else if (block->parent != NULL)
-            import_rule_diag(
+            import_rule_report(
                 source, IMPORT_DIAG_INVALID, node,
                 "left out, for it stands within another block; keepalived reads it "
                 "all the same if it does not know that one: move it out, and import again");
@@ -356,7 +358,7 @@ void import_translate_all(struct import_source *source, const struct import_node
     import_rule_apply_all(third_pass_rules, source, root, NULL);
     report_nested_blocks(source, root);
     import_resolve_weights(source);
-    import_user_check(source);
+    check_script_users(source);
     if (source->routers == NULL)
         import_diag_add(source->diags, IMPORT_DIAG_MANUAL, root->loc, source->node,
                         "has no vrrp_instance");

@@ -64,7 +64,7 @@ static void end_statement(struct import_tree *tree, struct statement *statement)
     tree->last_statement = node;
 }
 
-static unsigned depth_of(const struct import_node *node)
+static unsigned nesting_depth(const struct import_node *node)
 {
     unsigned depth = 0;
 
@@ -89,7 +89,7 @@ static struct import_node *add_nameless_block(struct import_tree *tree, struct i
 static void open_block(struct import_tree *tree, struct statement *statement)
 {
     end_statement(tree, statement);
-    if (tree->excess_depth > 0 || depth_of(tree->open_block) >= IMPORT_TREE_DEPTH_MAX) {
+    if (tree->excess_depth > 0 || nesting_depth(tree->open_block) >= IMPORT_TREE_DEPTH_MAX) {
         if (tree->excess_depth++ == 0)
             report_invalid(tree, statement->loc, "{", "blocks within blocks, too deep: not read");
         return;
@@ -174,11 +174,11 @@ void import_tree_add(struct import_tree *tree, struct import_location loc, const
     const char *brace;
 
     while ((brace = import_token_find_brace(line)) != NULL) {
-        const size_t before_bytes = (size_t)(brace - line);
-        char *const before = arena_allocate(tree->arena, before_bytes + 1, 1);
-        if (before == NULL)
+        const size_t segment_bytes = (size_t)(brace - line);
+        char *const segment = arena_allocate(tree->arena, segment_bytes + 1, 1);
+        if (segment == NULL)
             return;
-        add_tokens(tree, &statement, memcpy(before, line, before_bytes));
+        add_tokens(tree, &statement, memcpy(segment, line, segment_bytes));
         line = brace + 1;
         if (is_in_password(&statement, brace)) {
             report_invalid(tree, loc, "auth_pass",
@@ -218,11 +218,12 @@ const char *import_tree_token(const struct import_node *node, size_t i)
 const char *import_tree_join_tokens(const struct import_node *node, size_t i, char *text,
                                     size_t size_bytes)
 {
-    size_t used = 0;
+    size_t used_bytes = 0;
 
     text[0] = '\0';
-    for (; i < node->token_count && used < size_bytes; i++) /* Truncates if the buffer is full. */
-        used += (size_t)snprintf(text + used, size_bytes - used, "%s%s", used > 0 ? " " : "",
-                                 node->tokens[i]);
+    for (; i < node->token_count && used_bytes < size_bytes;
+         i++) /* Truncates if the buffer is full. */
+        used_bytes += (size_t)snprintf(text + used_bytes, size_bytes - used_bytes, "%s%s",
+                                       used_bytes > 0 ? " " : "", node->tokens[i]);
     return text;
 }

@@ -136,7 +136,7 @@ static void test_parses_fractional_seconds(void **state)
     (void)state;
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
         int64_t us = -1;
-        assert_int_equal(import_token_seconds(rows[i].text, &us), rows[i].us >= 0);
+        assert_int_equal(import_token_parse_seconds(rows[i].text, &us), rows[i].us >= 0);
         if (us != rows[i].us)
             fail_msg("%s: %lld", rows[i].text, (long long)us);
     }
@@ -147,12 +147,12 @@ static void test_parses_signed_integers(void **state)
     int64_t number = 7;
 
     (void)state;
-    assert_true(import_token_number("-30", &number) && number == -30);
-    assert_true(import_token_number("+30", &number) && number == 30);
-    assert_false(import_token_number("", &number));
-    assert_false(import_token_number("-", &number));
-    assert_false(import_token_number("30x", &number));
-    assert_false(import_token_number("99999999999999999999", &number));
+    assert_true(import_token_parse_number("-30", &number) && number == -30);
+    assert_true(import_token_parse_number("+30", &number) && number == 30);
+    assert_false(import_token_parse_number("", &number));
+    assert_false(import_token_parse_number("-", &number));
+    assert_false(import_token_parse_number("30x", &number));
+    assert_false(import_token_parse_number("99999999999999999999", &number));
     assert_int_equal(number, 30);
 }
 
