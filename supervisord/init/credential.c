@@ -83,10 +83,10 @@ static int copy_secret(const struct target *target, const char *path, const char
 /* Whether the configuration can refer to this name; a half-written copy has a different name. */
 static bool is_valid_name(const char *name)
 {
-    static const char allowed[] =
+    static const char allowed_chars[] =
         "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-";
 
-    return name[0] != '.' && name[0] != '-' && name[strspn(name, allowed)] == '\0';
+    return name[0] != '.' && name[0] != '-' && name[strspn(name, allowed_chars)] == '\0';
 }
 
 /* A secret that other users can read is rejected here, because reghad sees only the copy. */
@@ -105,18 +105,18 @@ static int check_mode(const char *path, struct err *err)
 
 static int copy_probe_secret(const struct target *target, const char *name, struct err *err)
 {
-    char path[sizeof(INIT_CREDENTIAL_PROBES) + NAME_MAX + 1];
-    char copy[sizeof(PROBE_PREFIX) + NAME_MAX];
+    char path[sizeof(INIT_CREDENTIAL_PROBES_DIR) + NAME_MAX + 1];
+    char copy_name[sizeof(PROBE_PREFIX) + NAME_MAX];
     int result;
 
-    (void)snprintf(path, sizeof(path), INIT_CREDENTIAL_PROBES "/%s", name);
-    (void)snprintf(copy, sizeof(copy), PROBE_PREFIX "%s", name);
+    (void)snprintf(path, sizeof(path), INIT_CREDENTIAL_PROBES_DIR "/%s", name);
+    (void)snprintf(copy_name, sizeof(copy_name), PROBE_PREFIX "%s", name);
     result = check_mode(path, err);
     if (result < 0) {
-        (void)unlinkat(target->dir_fd, copy, 0);
+        (void)unlinkat(target->dir_fd, copy_name, 0);
         return result;
     }
-    return copy_secret(target, path, copy, err);
+    return copy_secret(target, path, copy_name, err);
 }
 
 static void remove_probe_copies(const struct target *target)
@@ -133,7 +133,7 @@ static void remove_probe_copies(const struct target *target)
 static int copy_probe_secrets(const struct target *target, struct err *err)
 {
     CLEANUP(cleanup_dir)
-    DIR *dir = opendir(INIT_CREDENTIAL_PROBES);
+    DIR *dir = opendir(INIT_CREDENTIAL_PROBES_DIR);
     int result = 0, count = 0;
 
     remove_probe_copies(target);
@@ -144,7 +144,7 @@ static int copy_probe_secrets(const struct target *target, struct err *err)
             continue;
         r = count++ < SECRETS_MAX
                 ? copy_probe_secret(target, entry->d_name, err)
-                : err_set(err, E2BIG, INIT_CREDENTIAL_PROBES " has more than %d secrets",
+                : err_set(err, E2BIG, INIT_CREDENTIAL_PROBES_DIR " has more than %d secrets",
                           SECRETS_MAX);
         if (r < 0)
             result = r;
@@ -166,6 +166,6 @@ int init_credential_renew(struct err *err)
         return dir_fd;
     target.dir_fd = dir_fd;
     probes_result = copy_probe_secrets(&target, err);
-    result = copy_secret(&target, INIT_CREDENTIAL_SOURCE, KEY_NAME, err);
+    result = copy_secret(&target, INIT_CREDENTIAL_KEY_PATH, KEY_NAME, err);
     return result < 0 ? result : probes_result;
 }

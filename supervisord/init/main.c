@@ -28,8 +28,8 @@ struct options {
     char config[PATH_MAX];
     char *log_level;
     enum log_level level;
-    bool is_wanted[INIT_TREE_PROGRAMS];
-    bool has_only;
+    bool is_selected[INIT_TREE_PROGRAMS];
+    bool has_only_option;
     bool is_policy_only;
 };
 
@@ -57,12 +57,12 @@ static int print_usage_hint(void)
 
 static int select_only(struct options *options, const char *name)
 {
-    if (!options->has_only)
-        memset(options->is_wanted, 0, sizeof(options->is_wanted));
-    options->has_only = true;
+    if (!options->has_only_option)
+        memset(options->is_selected, 0, sizeof(options->is_selected));
+    options->has_only_option = true;
     for (size_t i = 0; init_tree_name(i) != NULL; i++)
         if (strcmp(name, init_tree_name(i)) == 0) {
-            options->is_wanted[i] = true;
+            options->is_selected[i] = true;
             return 0;
         }
     fprintf(stderr, "regha-init: --only is \"%s\", which is none of its programs\n", name);
@@ -106,7 +106,7 @@ static int handle_option(int option, struct options *options)
 /* Returns 0 to continue, -1 to exit successfully, or the exit status. */
 static int parse_options(int argc, char **argv, struct options *options)
 {
-    static const struct option names[] = {
+    static const struct option long_options[] = {
         {"config", required_argument, NULL, 'c'}, {"libexec", required_argument, NULL, 'l'},
         {"only", required_argument, NULL, 'o'},   {"log-level", required_argument, NULL, 'L'},
         {"write-policy", no_argument, NULL, 'w'}, {"help", no_argument, NULL, 'h'},
@@ -114,7 +114,7 @@ static int parse_options(int argc, char **argv, struct options *options)
     };
     int option;
 
-    while ((option = getopt_long(argc, argv, "c:h", names, NULL)) != -1) {
+    while ((option = getopt_long(argc, argv, "c:h", long_options, NULL)) != -1) {
         if (option == 'h' || option == 'V') {
             fputs(option == 'h' ? usage : "regha-init " REGHA_VERSION "\n", stdout);
             return -1;
@@ -157,7 +157,7 @@ static int run(struct options *options)
     struct err err = {"memory is short"};
     int status = EXIT_FAILURE;
 
-    memcpy(params.is_wanted, options->is_wanted, sizeof(params.is_wanted));
+    memcpy(params.is_selected, options->is_selected, sizeof(params.is_selected));
     if (tree != NULL && prepare_host(&params.pidfile_fd, &err) == 0 &&
         loop_new(STALL_NS, &loop, &err) == 0 && init_tree_start(tree, loop, &params, &err) == 0)
         status = loop_run(loop);
@@ -168,7 +168,7 @@ static int run(struct options *options)
     return status;
 }
 
-static void handle_child(void *owner, int signo, struct monotime now)
+static void handle_sigchld(void *owner, int signo, struct monotime now)
 {
     int wait_status;
     pid_t pid;
@@ -178,14 +178,14 @@ static void handle_child(void *owner, int signo, struct monotime now)
         (void)init_policy_handle_exit(owner, pid, wait_status, now);
 }
 
-static void handle_done(void *owner, int status, struct monotime now)
+static void handle_policy_done(void *owner, int status, struct monotime now)
 {
     (void)now;
     loop_stop(owner, status);
 }
 
 /* Returns 0, reghad's exit status, or a negative errno and `err`. */
-static int run_policy(struct loop *loop, struct options *options, struct err *err)
+static int generate_policy(struct loop *loop, struct options *options, struct err *err)
 {
     static const int signals[] = {SIGCHLD, 0};
     struct init_policy *policy = calloc(1, sizeof(*policy));
@@ -195,7 +195,7 @@ static int run_policy(struct loop *loop, struct options *options, struct err *er
         return err_set(err, ENOMEM, "memory is short");
     int status = process_find_program(options->dir, "reghad", path, err);
     if (status == 0) {
-        status = loop_signals(loop, signals, handle_child, policy);
+        status = loop_signals(loop, signals, handle_sigchld, policy);
         if (status < 0)
             err_set(err, -status, "cannot take signals: %s", strerror(-status));
     }
@@ -205,7 +205,7 @@ static int run_policy(struct loop *loop, struct options *options, struct err *er
                                        .config = options->config,
                                        .path = INIT_POLICY_PATH,
                                        .owner = loop,
-                                       .done = handle_done};
+                                       .done = handle_policy_done};
         init_policy_start(policy, false, monotime_now());
         status = loop_run(loop);
     }
@@ -221,7 +221,7 @@ static int write_policy(struct options *options)
     int status = loop_new(STALL_NS, &loop, &err);
 
     if (status == 0)
-        status = run_policy(loop, options, &err);
+        status = generate_policy(loop, options, &err);
     loop_free(loop);
     if (status >= 0)
         return status;
@@ -233,7 +233,7 @@ int main(int argc, char **argv)
 {
     struct options options = {.config = "/etc/regha/regha.conf", .level = LOG_LEVEL_INFO};
 
-    memset(options.is_wanted, true, sizeof(options.is_wanted));
+    memset(options.is_selected, true, sizeof(options.is_selected));
     const int status = parse_options(argc, argv, &options);
     if (status != 0)
         return status < 0 ? EXIT_SUCCESS : status;

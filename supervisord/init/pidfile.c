@@ -35,13 +35,13 @@ static void kill_leftover(pid_t pid, int64_t start_ticks)
         log_err("a program of a former regha-init does not end", "pid=%d", (int)pid);
 }
 
-static void kill_listed(const char *list)
+static void kill_listed_processes(const char *list)
 {
     long long pid;
     long long start_ticks;
-    int used;
+    int used_bytes;
 
-    for (; sscanf(list, "%lld %lld\n%n", &pid, &start_ticks, &used) == 2; list += used)
+    for (; sscanf(list, "%lld %lld\n%n", &pid, &start_ticks, &used_bytes) == 2; list += used_bytes)
         if (pid > 1 && pid <= INT_MAX)
             kill_leftover((pid_t)pid, start_ticks);
 }
@@ -56,24 +56,25 @@ int init_pidfile_open(const char *path, struct err *err)
         return err_errno(err, "cannot open %s", path);
     if (flock(fd, LOCK_EX | LOCK_NB) < 0 && errno == EWOULDBLOCK)
         return err_set(err, EBUSY, "another regha-init runs here: it holds %s", path);
-    const ssize_t used = pread(fd, list, sizeof(list) - 1, 0);
-    if (used < 0)
+    const ssize_t used_bytes = pread(fd, list, sizeof(list) - 1, 0);
+    if (used_bytes < 0)
         return err_errno(err, "cannot read %s", path);
-    list[used] = '\0';
-    kill_listed(list);
+    list[used_bytes] = '\0';
+    kill_listed_processes(list);
     return cleanup_take_fd(&fd);
 }
 
 void init_pidfile_write(int fd, const pid_t *pids, size_t count)
 {
     char list[LIST_BYTES];
-    size_t used = 0;
+    size_t used_bytes = 0;
 
-    for (size_t i = 0; i < count && used + 64 < sizeof(list); i++)
+    for (size_t i = 0; i < count && used_bytes + 64 < sizeof(list); i++)
         if (pids[i] != 0)
-            used += (size_t)snprintf(list + used, sizeof(list) - used, "%d %" PRId64 "\n",
-                                     (int)pids[i], process_start_ticks(pids[i]));
-    if (ftruncate(fd, 0) < 0 || pwrite(fd, list, used, 0) < 0)
+            used_bytes +=
+                (size_t)snprintf(list + used_bytes, sizeof(list) - used_bytes, "%d %" PRId64 "\n",
+                                 (int)pids[i], process_start_ticks(pids[i]));
+    if (ftruncate(fd, 0) < 0 || pwrite(fd, list, used_bytes, 0) < 0)
         log_warning("cannot write the list of running programs" LOG_ID("cannot note what runs"),
                     "path=%s reason=\"%s\"", INIT_PIDFILE_PATH, strerror(errno));
 }

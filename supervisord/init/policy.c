@@ -82,13 +82,13 @@ static void handle_output(struct loop_io *io, unsigned events, struct monotime n
     struct init_policy *policy = io->owner;
 
     (void)events;
-    const ssize_t used =
+    const ssize_t read_bytes =
         read(io->fd, policy->text + policy->used_bytes, INIT_POLICY_BYTES - policy->used_bytes);
-    if (used < 0 && (errno == EAGAIN || errno == EINTR))
+    if (read_bytes < 0 && (errno == EAGAIN || errno == EINTR))
         return;
-    if (used > 0)
-        policy->used_bytes += (size_t)used;
-    if (used > 0 && policy->used_bytes < INIT_POLICY_BYTES)
+    if (read_bytes > 0)
+        policy->used_bytes += (size_t)read_bytes;
+    if (read_bytes > 0 && policy->used_bytes < INIT_POLICY_BYTES)
         return;
     close_output(policy);
     finish_if_done(policy, now);

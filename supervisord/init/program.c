@@ -36,7 +36,7 @@ static void handle_restart_timer(struct loop_timer *timer, struct monotime now)
 
 static void schedule_restart(struct init_program *program, struct monotime now)
 {
-    const int64_t wait_ns = init_restart_wait_ns(&program->restart, program->started_at, now);
+    const int64_t wait_ns = init_restart_next_delay_ns(&program->restart, program->started_at, now);
 
     loop_timer_init(&program->restart_timer, program->name, handle_restart_timer, program);
     if (wait_ns > 0)
@@ -60,10 +60,10 @@ void init_program_start(struct init_program *program, struct monotime now)
         schedule_restart(program, now);
         return;
     }
-    program->starts++;
+    program->start_count++;
     set_oom_score(program);
     log_info("a program was started", "program=%s pid=%d starts=%u", program->name,
-             (int)program->pid, program->starts);
+             (int)program->pid, program->start_count);
 }
 
 void init_program_kill(const struct init_program *program, int signo)
@@ -92,7 +92,7 @@ void init_program_handle_exit(struct init_program *program, int wait_status, boo
     if (is_stopping)
         return;
     program->is_misconfigured =
-        WIFEXITED(wait_status) && WEXITSTATUS(wait_status) == INIT_PROGRAM_MISCONFIGURED;
+        WIFEXITED(wait_status) && WEXITSTATUS(wait_status) == INIT_PROGRAM_EXIT_MISCONFIGURED;
     if (program->is_misconfigured)
         log_err("a program is misconfigured and not started again before a reload", "program=%s",
                 program->name);

@@ -16,7 +16,7 @@
 #define INIT_PROGRAM_ARGUMENTS_MAX 8
 
 /* Exit status for an invalid configuration (EX_CONFIG); restarting would not help. */
-#define INIT_PROGRAM_MISCONFIGURED 78
+#define INIT_PROGRAM_EXIT_MISCONFIGURED 78
 
 struct init_program {
     const char *name;
@@ -28,7 +28,7 @@ struct init_program {
     char *argv[INIT_PROGRAM_ARGUMENTS_MAX + 1];
     char *extra_env;       /* Extra environment variable; see spawn.h. */
     pid_t pid;             /* 0 while not running. */
-    uint32_t starts;       /* Number of successful starts. */
+    uint32_t start_count;  /* Number of successful starts. */
     bool is_misconfigured; /* It is misconfigured and waits for a new configuration. */
     struct monotime started_at;
     struct init_restart restart;

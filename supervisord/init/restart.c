@@ -6,10 +6,10 @@
 /* Caps the shift, which would otherwise overflow. */
 #define DOUBLINGS_MAX 16
 
-int64_t init_restart_wait_ns(struct init_restart *restart, struct monotime started,
-                             struct monotime now)
+int64_t init_restart_next_delay_ns(struct init_restart *restart, struct monotime started_at,
+                                   struct monotime now)
 {
-    if (monotime_since(started, now) >= INIT_RESTART_RESET_NS)
+    if (monotime_since(started_at, now) >= INIT_RESTART_RESET_NS)
         restart->exit_count = 0;
     if (restart->exit_count < DOUBLINGS_MAX)
         restart->exit_count++;

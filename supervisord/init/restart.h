@@ -22,7 +22,7 @@ struct init_restart {
 };
 
 /* Returns the restart delay for a program that was started at `started` and exited `now`. */
-int64_t init_restart_wait_ns(struct init_restart *restart, struct monotime started,
-                             struct monotime now);
+int64_t init_restart_next_delay_ns(struct init_restart *restart, struct monotime started_at,
+                                   struct monotime now);
 
 #endif

@@ -14,28 +14,29 @@
 
 static bool is_manager_variable(const char *variable)
 {
-    static const char *const names[] = {"NOTIFY_SOCKET=", "WATCHDOG_", "LISTEN_", "INVOCATION_ID="};
+    static const char *const prefixes[] = {"NOTIFY_SOCKET=", "WATCHDOG_", "LISTEN_",
+                                           "INVOCATION_ID="};
 
-    for (size_t i = 0; i < ARRAY_SIZE(names); i++)
-        if (strncmp(variable, names[i], strlen(names[i])) == 0)
+    for (size_t i = 0; i < ARRAY_SIZE(prefixes); i++)
+        if (strncmp(variable, prefixes[i], strlen(prefixes[i])) == 0)
             return true;
     return false;
 }
 
 /* The caller frees the array, but not the strings. */
-static char **child_environment(char *extra_env)
+static char **build_child_environment(char *extra_env)
 {
     size_t count = 0;
-    size_t kept = 0;
+    size_t kept_count = 0;
 
     while (environ[count] != NULL)
         count++;
     char **list = calloc(count + 2, sizeof(*list));
     for (size_t i = 0; list != NULL && i < count; i++)
         if (!is_manager_variable(environ[i]))
-            list[kept++] = environ[i];
+            list[kept_count++] = environ[i];
     if (list != NULL && extra_env != NULL)
-        list[kept++] = extra_env;
+        list[kept_count++] = extra_env;
     return list;
 }
 
@@ -52,13 +53,13 @@ static int set_actions(posix_spawn_file_actions_t *actions, const struct init_sp
 
 static void set_attributes(posix_spawnattr_t *attributes)
 {
-    sigset_t all;
-    sigset_t none;
+    sigset_t all_signals;
+    sigset_t no_signals;
 
-    sigfillset(&all);
-    sigemptyset(&none);
-    posix_spawnattr_setsigdefault(attributes, &all);
-    posix_spawnattr_setsigmask(attributes, &none);
+    sigfillset(&all_signals);
+    sigemptyset(&no_signals);
+    posix_spawnattr_setsigdefault(attributes, &all_signals);
+    posix_spawnattr_setsigmask(attributes, &no_signals);
     posix_spawnattr_setpgroup(attributes, 0);
     posix_spawnattr_setflags(attributes, POSIX_SPAWN_SETSIGDEF | POSIX_SPAWN_SETSIGMASK |
                                              POSIX_SPAWN_SETPGROUP);
@@ -68,7 +69,7 @@ int init_spawn_start(const struct init_spawn *spawn, pid_t *ret_pid)
 {
     posix_spawn_file_actions_t actions;
     posix_spawnattr_t attributes;
-    char **environment = child_environment(spawn->extra_env);
+    char **environment = build_child_environment(spawn->extra_env);
 
     if (environment == NULL)
         return -ENOMEM;

@@ -14,7 +14,7 @@
 #include "supervisord/init/credential.h"
 #include "supervisord/init/pidfile.h"
 
-#define REGHAD         3
+#define REGHAD_INDEX   3
 #define STOP_PHASES    3 /* Stop phases of the programs; one more follows for orphaned processes. */
 #define ORPHAN_STOP_NS (5 * NS_PER_S)
 
@@ -35,10 +35,10 @@ static const struct init_program program_defaults[INIT_TREE_PROGRAMS] = {
      .stop_phase = 2,
      .stop_timeout_ns = 90 * NS_PER_S,
      .oom_score_adjust = -500},
-    [REGHAD] = {.name = "reghad",
-                .stop_phase = 0,
-                .stop_timeout_ns = 5 * NS_PER_S,
-                .oom_score_adjust = -500},
+    [REGHAD_INDEX] = {.name = "reghad",
+                      .stop_phase = 0,
+                      .stop_timeout_ns = 5 * NS_PER_S,
+                      .oom_score_adjust = -500},
 };
 
 const char *init_tree_name(size_t program_index)
@@ -100,12 +100,12 @@ static int64_t phase_timeout_ns(const struct init_tree *tree)
 
 static void begin_stop_phase(struct init_tree *tree, struct monotime now)
 {
-    tree->has_killed = false;
+    tree->has_sent_sigkill = false;
     signal_phase(tree, SIGTERM);
     (void)loop_timer_set(tree->loop, &tree->stop_timer, monotime_add(now, phase_timeout_ns(tree)));
 }
 
-static void advance_stop(struct init_tree *tree, struct monotime now)
+static void advance_stop_phase(struct init_tree *tree, struct monotime now)
 {
     if (!is_phase_done(tree))
         return;
@@ -127,7 +127,7 @@ static void kill_phase(struct init_tree *tree)
         if (tree->programs[i].stop_phase == tree->stop_phase && tree->programs[i].pid != 0)
             log_warning("a program does not stop in time and is killed", "program=%s pid=%d",
                         tree->programs[i].name, (int)tree->programs[i].pid);
-    tree->has_killed = true;
+    tree->has_sent_sigkill = true;
     signal_phase(tree, SIGKILL);
 }
 
@@ -138,7 +138,7 @@ static void handle_stop_deadline(struct loop_timer *timer, struct monotime now)
     kill_phase(tree);
     /* A killed program's orphans are adopted only now, and each round may produce more. */
     (void)loop_timer_set(tree->loop, timer, monotime_add(now, NS_PER_S));
-    advance_stop(tree, now);
+    advance_stop_phase(tree, now);
 }
 
 static void begin_stop(struct init_tree *tree, int status, struct monotime now)
@@ -150,7 +150,7 @@ static void begin_stop(struct init_tree *tree, int status, struct monotime now)
     for (size_t i = 0; i < INIT_TREE_PROGRAMS; i++)
         loop_timer_cancel(tree->loop, &tree->programs[i].restart_timer);
     begin_stop_phase(tree, now);
-    advance_stop(tree, now);
+    advance_stop_phase(tree, now);
 }
 
 /* The container engine may already have provided the credentials. */
@@ -161,7 +161,7 @@ static void renew_credential(struct init_tree *tree)
 
     if (getenv("CREDENTIALS_DIRECTORY") != NULL)
         return;
-    tree->programs[REGHAD].extra_env = variable;
+    tree->programs[REGHAD_INDEX].extra_env = variable;
     if (init_credential_renew(&err) < 0)
         log_err("reghad did not get all secrets" LOG_ID("not all secrets are handed to reghad"),
                 "reason=\"%s\"", err.text);
@@ -172,7 +172,7 @@ static void start_programs(struct init_tree *tree, struct monotime now)
     tree->is_started = true;
     renew_credential(tree);
     for (size_t i = 0; i < INIT_TREE_PROGRAMS; i++)
-        if (tree->is_wanted[i])
+        if (tree->is_selected[i])
             init_program_start(&tree->programs[i], now);
     service_ready(&tree->service);
 }
@@ -180,17 +180,17 @@ static void start_programs(struct init_tree *tree, struct monotime now)
 /* A misconfigured program is restarted with each new configuration. */
 static void apply_reload(struct init_tree *tree, struct monotime now)
 {
-    const bool was_misconfigured = tree->programs[REGHAD].is_misconfigured;
+    const bool was_misconfigured = tree->programs[REGHAD_INDEX].is_misconfigured;
 
     renew_credential(tree);
     for (size_t i = 0; i < INIT_TREE_PROGRAMS; i++)
         if (tree->programs[i].is_misconfigured)
             init_program_start(&tree->programs[i], now);
     if (!was_misconfigured)
-        init_program_kill(&tree->programs[REGHAD], SIGHUP);
+        init_program_kill(&tree->programs[REGHAD_INDEX], SIGHUP);
 }
 
-static void handle_policy(void *owner, int status, struct monotime now)
+static void handle_policy_done(void *owner, int status, struct monotime now)
 {
     struct init_tree *tree = owner;
 
@@ -221,14 +221,16 @@ static void reload(struct init_tree *tree, struct monotime now)
 static void handle_program_exit(struct init_tree *tree, struct init_program *program,
                                 int wait_status, struct monotime now)
 {
-    const bool is_first_reghad = program == &tree->programs[REGHAD] && program->starts == 1;
+    const bool is_first_reghad =
+        program == &tree->programs[REGHAD_INDEX] && program->start_count == 1;
 
     init_program_handle_exit(program, wait_status, tree->is_stopping, now);
     if (is_first_reghad && program->is_misconfigured)
-        begin_stop(tree, INIT_PROGRAM_MISCONFIGURED, now);
+        begin_stop(tree, INIT_PROGRAM_EXIT_MISCONFIGURED, now);
 }
 
-static void reap_one(struct init_tree *tree, pid_t pid, int wait_status, struct monotime now)
+static void handle_child_exit(struct init_tree *tree, pid_t pid, int wait_status,
+                              struct monotime now)
 {
     for (size_t i = 0; i < INIT_TREE_PROGRAMS; i++)
         if (tree->programs[i].pid == pid) {
@@ -239,15 +241,15 @@ static void reap_one(struct init_tree *tree, pid_t pid, int wait_status, struct 
         log_debug("an orphan ended", "pid=%d", (int)pid);
 }
 
-static void reap(struct init_tree *tree, struct monotime now)
+static void reap_children(struct init_tree *tree, struct monotime now)
 {
     int wait_status;
     pid_t pid;
 
     while ((pid = waitpid(-1, &wait_status, WNOHANG)) > 0)
-        reap_one(tree, pid, wait_status, now);
+        handle_child_exit(tree, pid, wait_status, now);
     if (tree->is_stopping)
-        advance_stop(tree, now);
+        advance_stop_phase(tree, now);
 }
 
 static void handle_pass_end(void *owner, struct monotime now)
@@ -269,12 +271,12 @@ static void handle_signal(void *owner, int signo, struct monotime now)
     struct init_tree *tree = owner;
 
     if (signo == SIGCHLD)
-        reap(tree, now);
+        reap_children(tree, now);
     else if (signo == SIGHUP)
         reload(tree, now);
     else if (!tree->is_stopping)
         begin_stop(tree, 0, now);
-    else if (!tree->has_killed)
+    else if (!tree->has_sent_sigkill)
         kill_phase(tree); /* A second signal kills the current phase immediately. */
 }
 
@@ -287,7 +289,7 @@ static int set_up_program(struct init_tree *tree, size_t program_index,
     *program = program_defaults[program_index];
     program->loop = tree->loop;
     loop_timer_init(&program->restart_timer, program->name, NULL, program);
-    if (!tree->is_wanted[program_index])
+    if (!tree->is_selected[program_index])
         return 0;
     const int r = process_find_program(params->dir, program->name, program->path, err);
     if (r < 0)
@@ -298,7 +300,7 @@ static int set_up_program(struct init_tree *tree, size_t program_index,
         program->argv[count++] = option;
         program->argv[count++] = params->log_level;
     }
-    if (program_index == REGHAD) {
+    if (program_index == REGHAD_INDEX) {
         static char option[] = "-c";
         program->argv[count++] = option;
         program->argv[count++] = params->config;
@@ -313,13 +315,13 @@ int init_tree_start(struct init_tree *tree, struct loop *loop,
     int r = 0;
 
     *tree = (struct init_tree){.loop = loop, .pidfile_fd = params->pidfile_fd};
-    memcpy(tree->is_wanted, params->is_wanted, sizeof(tree->is_wanted));
+    memcpy(tree->is_selected, params->is_selected, sizeof(tree->is_selected));
     loop_timer_init(&tree->stop_timer, "stop", handle_stop_deadline, tree);
     for (size_t i = 0; i < INIT_TREE_PROGRAMS && r == 0; i++)
         r = set_up_program(tree, i, params, err);
     if (r == 0)
-        r = process_find_program(params->dir, program_defaults[REGHAD].name, tree->reghad_path,
-                                 err);
+        r = process_find_program(params->dir, program_defaults[REGHAD_INDEX].name,
+                                 tree->reghad_path, err);
     if (r < 0)
         return r;
     r = loop_signals(loop, signals, handle_signal, tree);
@@ -332,7 +334,7 @@ int init_tree_start(struct init_tree *tree, struct loop *loop,
                                         .config = params->config,
                                         .path = INIT_POLICY_PATH,
                                         .owner = tree,
-                                        .done = handle_policy};
+                                        .done = handle_policy_done};
     init_policy_start(&tree->policy, false, monotime_now());
     return 0;
 }

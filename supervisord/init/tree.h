@@ -23,15 +23,15 @@ struct init_tree_params {
     char *dir;    /* Directory of the programs. */
     char *config; /* An absolute path. */
     char *log_level;
-    bool is_wanted[INIT_TREE_PROGRAMS]; /* Indexed like init_tree_name(). */
-    int pidfile_fd;                     /* Returned by init_pidfile_open(). */
+    bool is_selected[INIT_TREE_PROGRAMS]; /* Indexed like init_tree_name(). */
+    int pidfile_fd;                       /* Returned by init_pidfile_open(). */
 };
 
 struct init_tree {
     struct loop *loop;
     struct service service;
     struct init_program programs[INIT_TREE_PROGRAMS];
-    bool is_wanted[INIT_TREE_PROGRAMS];
+    bool is_selected[INIT_TREE_PROGRAMS];
     struct init_policy policy;
     char reghad_path[PATH_MAX];
     int pidfile_fd; /* See pidfile.h. */
@@ -39,7 +39,7 @@ struct init_tree {
     bool is_started;
     bool must_reload; /* A reload was requested while the policy was still being written. */
     bool is_stopping;
-    bool has_killed; /* SIGKILL was sent in the current stop phase. */
+    bool has_sent_sigkill; /* SIGKILL was sent in the current stop phase. */
     int stop_phase;
     int status; /* Exit status of regha-init. */
     struct loop_timer stop_timer;

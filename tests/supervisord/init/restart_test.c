@@ -39,7 +39,7 @@ static void restart_delay_backs_off_and_resets(void **state)
         struct init_restart restart = {row->exits_before};
 
         const int64_t wait_ns =
-            init_restart_wait_ns(&restart, started, monotime_add(started, row->uptime_ns));
+            init_restart_next_delay_ns(&restart, started, monotime_add(started, row->uptime_ns));
         if (wait_ns != row->wait_ns || restart.exit_count != row->exits_after)
             fail_msg("%s: waits %lld ns after %u deaths", row->description, (long long)wait_ns,
                      restart.exit_count);
