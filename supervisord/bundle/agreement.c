@@ -72,7 +72,7 @@ struct blob *agreement_find_blob(const struct agreement *agreement, const char *
 static void apply_saved_state(struct agreement *agreement, const struct bundle_store_state *saved)
 {
     struct bundle_order *order = &agreement->state.order;
-    struct bundle_order_report *saved_report = &order->reports[order->self];
+    struct bundle_order_report *saved_report = &order->reports[order->self_index];
     struct world_bundle *bundle_view = &agreement->registry->bundle;
 
     *saved_report = saved->own_report;
@@ -86,7 +86,7 @@ static void handle_save_result(void *owner, int result, struct monotime now)
 {
     struct agreement *agreement = owner;
     struct bundle_step_state *state = &agreement->state;
-    const struct bundle_order_report *saved_report = &state->order.reports[state->order.self];
+    const struct bundle_order_report *saved_report = &state->order.reports[state->order.self_index];
     char previous_message[sizeof(agreement->disk_message)];
 
     agreement->is_dirty = true;
@@ -134,7 +134,7 @@ static void add_to_history(struct bundle_store_state *state, int64_t wall_ns)
 void agreement_save(struct agreement *agreement, struct monotime now)
 {
     struct bundle_step_state *state = &agreement->state;
-    const struct bundle_order_report *saved_report = &state->order.reports[state->order.self];
+    const struct bundle_order_report *saved_report = &state->order.reports[state->order.self_index];
     const struct world_bundle *bundle_view = &agreement->registry->bundle;
     struct bundle_store_job *job = &agreement->store.job;
 
@@ -143,12 +143,13 @@ void agreement_save(struct agreement *agreement, struct monotime now)
     memcpy(job->state.history, bundle_view->history, sizeof(bundle_view->history));
     add_to_history(&job->state, agreement->bundles->world->wall_ns);
     job->bundles[0] =
-        bundle_order_is_same(&saved_report->acknowledged, &state->own_report.acknowledged)
+        bundle_order_is_same_version(&saved_report->acknowledged, &state->own_report.acknowledged)
             ? NULL
             : agreement_find_blob(agreement, state->own_report.acknowledged.digest);
-    job->bundles[1] = bundle_order_is_same(&saved_report->current, &state->own_report.current)
-                          ? NULL
-                          : agreement_find_blob(agreement, state->own_report.current.digest);
+    job->bundles[1] =
+        bundle_order_is_same_version(&saved_report->current, &state->own_report.current)
+            ? NULL
+            : agreement_find_blob(agreement, state->own_report.current.digest);
     state->is_saving = true;
     const int r = bundle_store_start_write(&agreement->store, now);
     if (r < 0)
@@ -214,12 +215,12 @@ static void record_replaced_files(struct agreement *agreement)
     if (own_report->files_digest[0] == '\0')
         return;
     if (agreement->must_record_replaced_files)
-        memcpy(own_report->replaced_files, own_report->files_digest,
+        memcpy(own_report->replaced_files_digest, own_report->files_digest,
                sizeof(own_report->files_digest));
     agreement->must_record_replaced_files = false;
-    if (strcmp(own_report->replaced_files, own_report->files_digest) != 0 ||
+    if (strcmp(own_report->replaced_files_digest, own_report->files_digest) != 0 ||
         strcmp(own_report->current.digest, own_report->files_digest) == 0)
-        memset(own_report->replaced_files, 0, sizeof(own_report->replaced_files));
+        memset(own_report->replaced_files_digest, 0, sizeof(own_report->replaced_files_digest));
 }
 
 void agreement_set_files(struct agreement *agreement, struct blob *files)
@@ -228,7 +229,7 @@ void agreement_set_files(struct agreement *agreement, struct blob *files)
 
     blob_set(&agreement->files_blob, files);
     memcpy(agreement->state.own_report.files_digest, files->digest, sizeof(files->digest));
-    memcpy(order->reports[order->self].files_digest, files->digest, sizeof(files->digest));
+    memcpy(order->reports[order->self_index].files_digest, files->digest, sizeof(files->digest));
     record_replaced_files(agreement);
     agreement->is_dirty = true;
 }
@@ -250,7 +251,7 @@ void agreement_commit(struct agreement *agreement, const struct bundle_order_ver
         return;
     agreement_log(agreement, LOG_LEVEL_INFO, now, "generation %llu is current: %.12s",
                   (unsigned long long)version->generation, version->digest);
-    own_report->trial = bundle_order_is_same(&agreement->state.ballot.version, version)
+    own_report->trial = bundle_order_is_same_version(&agreement->state.ballot.version, version)
                             ? agreement->state.proposed_trial
                             : bundle_trial_guess(own_report, version);
     own_report->current = *version;
@@ -281,7 +282,7 @@ void agreement_begin_proposal(struct agreement *agreement,
     struct world_bundle_attempt *attempt = &agreement->registry->bundle.attempt;
     const unsigned long long generation = version->generation;
 
-    bundle_order_begin_ballot(&state->ballot, state->order.count, version);
+    bundle_order_begin_ballot(&state->ballot, state->order.node_count, version);
     state->is_proposing = true;
     state->is_offered = false;
     state->deadline = monotime_add(now, PROPOSAL_TIMEOUT_NS);
@@ -298,7 +299,7 @@ void agreement_begin_proposal(struct agreement *agreement,
         agreement_log(agreement, LOG_LEVEL_INFO, now,
                       "generation %llu is offered to all nodes: %.12s", generation,
                       version->digest);
-    if (bundle_step_check_offer(state, version) == BUNDLE_ORDER_YES)
+    if (bundle_step_check_offer(state, version) == BUNDLE_ORDER_VOTE_YES)
         agreement_vote(agreement, version, blob);
 }
 

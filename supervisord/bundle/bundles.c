@@ -197,19 +197,19 @@ static void handle_vote_reply(void *owner, const struct requests_reply *reply, s
     struct bundle_order_version version;
     struct agreement *agreement = release_request_context(owner, &version);
     const bool is_yes_vote =
-        reply->result == BUNDLE_ORDER_YES || reply->result == BUNDLE_ORDER_DUPLICATE;
+        reply->result == BUNDLE_ORDER_VOTE_YES || reply->result == BUNDLE_ORDER_VOTE_DUPLICATE;
 
     (void)now;
     if (!agreement || !agreement->state.is_proposing ||
-        reply->node >= agreement->state.ballot.count ||
-        !bundle_order_is_same(&agreement->state.ballot.version, &version))
+        reply->node >= agreement->state.ballot.node_count ||
+        !bundle_order_is_same_version(&agreement->state.ballot.version, &version))
         return;
     struct bundle_order_report *report = &agreement->state.order.reports[reply->node];
     if (!is_yes_vote)
         snprintf(agreement->refusal, sizeof(agreement->refusal), "%s: %s",
                  agreement->bundles->world->nodes[reply->node]->settings.name,
                  reply->result < 0 ? strerror(-reply->result)
-                 : reply->result < BUNDLE_ORDER_VOTES
+                 : reply->result < BUNDLE_ORDER_VOTE_COUNT
                      ? bundle_order_vote_text((enum bundle_order_vote)reply->result)
                      : "refuses it");
     else if (version.generation > report->acknowledged.generation)
@@ -226,15 +226,15 @@ static void send_offer(struct agreement *agreement, struct monotime now)
 
     (void)now; /* The proposal has its own deadline. */
     state->is_offered = true;
-    bundle_order_record_vote(&state->ballot, state->order.self, true);
-    for (size_t node = 0; node < state->order.count; node++) {
+    bundle_order_record_vote(&state->ballot, state->order.self_index, true);
+    for (size_t node = 0; node < state->order.node_count; node++) {
         struct requests_outgoing request = {.node = node,
                                             .type = REQUESTS_BUNDLE_OFFER,
                                             .uid = agreement->proposer_uid,
                                             .deadline = state->deadline,
                                             .on_reply = handle_vote_reply};
 
-        if (node != state->order.self &&
+        if (node != state->order.self_index &&
             (!blob || !send_version_request(agreement, &state->ballot.version, blob, &request)))
             bundle_order_record_vote(&state->ballot, node, false);
     }
@@ -255,14 +255,14 @@ static void handle_commit_reply(void *owner, const struct requests_reply *reply,
 static void send_commit(struct agreement *agreement, const struct bundle_order_version *version,
                         struct monotime now)
 {
-    for (size_t node = 0; node < agreement->state.order.count; node++) {
+    for (size_t node = 0; node < agreement->state.order.node_count; node++) {
         struct requests_outgoing request = {.node = node,
                                             .type = REQUESTS_BUNDLE_COMMIT,
                                             .uid = getuid(),
                                             .deadline = monotime_add(now, REPLY_TIMEOUT_NS),
                                             .on_reply = handle_commit_reply};
 
-        if (node != agreement->state.order.self)
+        if (node != agreement->state.order.self_index)
             (void)send_version_request(agreement, version, NULL, &request);
     }
 }
@@ -303,8 +303,8 @@ static void fetch_bundle(struct agreement *agreement, const struct bundle_order_
 {
     struct bundle_step_state *state = &agreement->state;
 
-    for (size_t attempt = 0; attempt < state->order.count && !state->is_fetching; attempt++) {
-        const size_t node = (agreement->last_fetch_node + 1) % state->order.count;
+    for (size_t attempt = 0; attempt < state->order.node_count && !state->is_fetching; attempt++) {
+        const size_t node = (agreement->last_fetch_node + 1) % state->order.node_count;
         struct requests_outgoing request = {.node = node,
                                             .type = REQUESTS_BUNDLE_FETCH,
                                             .uid = getuid(),
@@ -312,7 +312,7 @@ static void fetch_bundle(struct agreement *agreement, const struct bundle_order_
                                             .on_reply = handle_fetch_reply};
 
         agreement->last_fetch_node = node;
-        state->is_fetching = node != state->order.self &&
+        state->is_fetching = node != state->order.self_index &&
                              has_bundle(&state->order.reports[node], version->digest) &&
                              send_version_request(agreement, version, NULL, &request);
     }
@@ -359,14 +359,14 @@ static bool lacks_referenced_file(const struct agreement *agreement)
     return false;
 }
 
-static struct bundle_step_evidence gather_inputs(const struct agreement *agreement,
-                                                 struct monotime now)
+static struct bundle_step_inputs gather_inputs(const struct agreement *agreement,
+                                               struct monotime now)
 {
     const struct bundles *bundles = agreement->bundles;
     const struct world_registry *registry = agreement->registry;
     const struct settings_registry *settings = &registry->settings;
 
-    return (struct bundle_step_evidence){
+    return (struct bundle_step_inputs){
         .wait_expired =
             monotime_reached(monotime_add(bundles->world->started, settings->bundle_wait_ns), now),
         .is_standalone = bundles->blocked_reason != NULL,
@@ -375,13 +375,14 @@ static struct bundle_step_evidence gather_inputs(const struct agreement *agreeme
         .auto_publish = settings->publish == SETTINGS_PUBLISH_WHEN_ALL_AGREE &&
                         !lacks_referenced_file(agreement),
         .is_paused = operator_is_paused(&bundles->world->operator, bundles->world->wall_ns),
-        .has_error = registry->facts_error[0] != '\0',
+        .has_config_error = registry->facts_error[0] != '\0',
         .should_run = registry->should_run,
         .running_digest = registry->status.pid != 0 ? registry->status.digest : "",
-        .settle_ns = bundles->auto_publish_delay_ns,
-        .restart_delay_ns = settings->mode == RUN_MODE_ACTIVE_ACTIVE
-                                ? (int64_t)agreement->state.order.self * settings->start_timeout_ns
-                                : 0,
+        .auto_publish_delay_ns = bundles->auto_publish_delay_ns,
+        .restart_delay_ns =
+            settings->mode == RUN_MODE_ACTIVE_ACTIVE
+                ? (int64_t)agreement->state.order.self_index * settings->start_timeout_ns
+                : 0,
         .trial = bundle_rollback_gather_inputs(agreement, now),
     };
 }
@@ -412,7 +413,8 @@ static void step_abort(struct agreement *agreement, struct monotime now)
 
 static void step_adopt_current(struct agreement *agreement, struct monotime now)
 {
-    const struct bundle_order_version current = bundle_order_current(&agreement->state.order);
+    const struct bundle_order_version current =
+        bundle_order_current_version(&agreement->state.order);
     struct blob *blob = agreement_find_blob(agreement, current.digest);
 
     if (blob)
@@ -437,7 +439,7 @@ static void step_restart(struct agreement *agreement, struct monotime now)
 static void step_propose(struct agreement *agreement, struct monotime now)
 {
     struct bundle_step_state *state = &agreement->state;
-    const struct bundle_order_version version = bundle_step_version(state);
+    const struct bundle_order_version version = bundle_step_version_to_propose(state);
     struct blob *blob = agreement_find_blob(agreement, version.digest);
 
     state->proposed_trial =
@@ -455,10 +457,14 @@ static void step_resume_voting(struct agreement *agreement, struct monotime now)
 
 static void (*const step_handlers[BUNDLE_STEP_NONE])(struct agreement *agreement,
                                                      struct monotime now) = {
-    [BUNDLE_STEP_SAVE] = agreement_save,       [BUNDLE_STEP_REPLY] = bundle_server_reply_to_offer,
-    [BUNDLE_STEP_OFFER] = send_offer,          [BUNDLE_STEP_COMMIT] = step_commit,
-    [BUNDLE_STEP_ABORT] = step_abort,          [BUNDLE_STEP_FOLLOW] = step_adopt_current,
-    [BUNDLE_STEP_REJOIN] = step_resume_voting, [BUNDLE_STEP_PROPOSE] = step_propose,
+    [BUNDLE_STEP_SAVE] = agreement_save,
+    [BUNDLE_STEP_REPLY] = bundle_server_reply_to_offer,
+    [BUNDLE_STEP_OFFER] = send_offer,
+    [BUNDLE_STEP_COMMIT] = step_commit,
+    [BUNDLE_STEP_ABORT] = step_abort,
+    [BUNDLE_STEP_ADOPT_CURRENT] = step_adopt_current,
+    [BUNDLE_STEP_RESUME_VOTING] = step_resume_voting,
+    [BUNDLE_STEP_PROPOSE] = step_propose,
     [BUNDLE_STEP_RESTART] = step_restart,
 };
 
@@ -521,7 +527,7 @@ static void evaluate_agreement(struct agreement *agreement, struct bundles_chang
                                struct monotime now)
 {
     const struct bundle_order_trial previous_trial = agreement->state.own_report.trial;
-    struct bundle_step_evidence inputs = gather_inputs(agreement, now);
+    struct bundle_step_inputs inputs = gather_inputs(agreement, now);
     enum bundle_step step;
     unsigned done_steps_mask = 0;
 
@@ -634,11 +640,11 @@ static bool update_node_digests(struct bundles *bundles)
 static void reset_peer_reports(struct agreement *agreement, size_t self, struct monotime now)
 {
     struct bundle_order *order = &agreement->state.order;
-    struct bundle_order_report own = order->reports[order->self];
+    struct bundle_order_report own = order->reports[order->self_index];
 
     memset(order, 0, sizeof(*order));
-    order->self = self;
-    order->count = agreement->bundles->world->node_count;
+    order->self_index = self;
+    order->node_count = agreement->bundles->world->node_count;
     own.is_reachable = agreement->state.own_report.is_reachable = true;
     order->reports[self] = own;
     if (agreement->state.is_proposing)
@@ -664,9 +670,9 @@ void bundles_apply_settings(struct bundles *bundles, bool has_key, struct monoti
 
         if (!agreement->bundles)
             agreement_open(agreement, bundles, now);
-        if (nodes_changed || order->count == 0 || order->self != self)
+        if (nodes_changed || order->node_count == 0 || order->self_index != self)
             reset_peer_reports(agreement, self, now);
-        for (size_t node = 0; node < order->count; node++)
+        for (size_t node = 0; node < order->node_count; node++)
             order->reports[node].has_files = !world->nodes[node]->settings.witness;
         agreement->state.own_report.has_files = order->reports[self].has_files;
         agreement->is_dirty = true;

@@ -13,7 +13,7 @@ static const struct wire_field registry_fields[] = {
     WIRE_TEXT(bundle_message_registry, report.current.digest),
     WIRE_TEXT(bundle_message_registry, report.files_digest),
     WIRE_TEXT(bundle_message_registry, report.binary_digest),
-    WIRE_INT(bundle_message_registry, report.highest_seen),
+    WIRE_INT(bundle_message_registry, report.highest_seen_generation),
     WIRE_INT(bundle_message_registry, report.store_id),
     WIRE_INT(bundle_message_registry, requester_store_id),
     WIRE_END,
@@ -22,8 +22,8 @@ static const struct wire_field registry_fields[] = {
 static const struct wire_field trial_fields[] = {
     WIRE_INT(bundle_message_registry, report.trial.generation),
     WIRE_INT(bundle_message_registry, report.trial.state),
-    WIRE_INT(bundle_message_registry, report.trial.other.generation),
-    WIRE_TEXT(bundle_message_registry, report.trial.other.digest),
+    WIRE_INT(bundle_message_registry, report.trial.other_version.generation),
+    WIRE_TEXT(bundle_message_registry, report.trial.other_version.digest),
     WIRE_TEXT(bundle_message_registry, report.trial.reason),
     WIRE_END,
 };
@@ -68,7 +68,7 @@ static bool is_valid_trial(const struct bundle_order_trial *trial)
     for (const char *cursor = trial->reason; *cursor != '\0'; cursor++)
         if ((unsigned char)*cursor < ' ' || *cursor == '\x7f')
             return false;
-    return is_valid_version(&trial->other);
+    return is_valid_version(&trial->other_version);
 }
 
 /* Returns the size of the first message, including its header; 0 if it is truncated. */

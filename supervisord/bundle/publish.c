@@ -15,12 +15,12 @@
 static int check_majority(const struct bundle_order *order, struct err *err)
 {
     const size_t reachable = bundle_order_count_reachable(order),
-                 majority = bundle_order_majority(order->count);
+                 majority = bundle_order_majority_size(order->node_count);
 
     return reachable >= majority
                ? 0
                : err_set(err, EPERM, "%zu of %zu nodes are heard, %zu must be: a majority decides",
-                         reachable, order->count, majority);
+                         reachable, order->node_count, majority);
 }
 
 static int check_can_publish(const struct agreement *agreement, struct err *err)
@@ -36,16 +36,16 @@ static int check_can_publish(const struct agreement *agreement, struct err *err)
         return err_set(err, EPERM,
                        "this node has no record of its votes, and %zu of %zu nodes are heard: all "
                        "must be, or see bundle forget",
-                       bundle_order_count_reachable(order), order->count);
+                       bundle_order_count_reachable(order), order->node_count);
     if (state->is_proposing)
         return err_set(err, EBUSY, "generation %llu is being published",
                        (unsigned long long)state->ballot.version.generation);
     if (bundle_show_describe_lost_votes(agreement, err->text, sizeof(err->text)))
         return -EPERM;
     const int r = check_majority(order, err);
-    if (r == 0 && bundle_order_undecided(order).generation > 0)
+    if (r == 0 && bundle_order_undecided_version(order).generation > 0)
         return err_set(err, EAGAIN, "generation %llu is being settled first, try again",
-                       (unsigned long long)bundle_order_undecided(order).generation);
+                       (unsigned long long)bundle_order_undecided_version(order).generation);
     return r;
 }
 
@@ -74,7 +74,7 @@ int bundle_publish_begin(struct world_registry *registry, uint64_t generation, u
 {
     struct agreement *agreement = registry->agreement;
     struct bundle_step_state *state = &agreement->state;
-    const struct bundle_order_version current = bundle_order_current(&state->order);
+    const struct bundle_order_version current = bundle_order_current_version(&state->order);
     const enum bundle_trial_cause cause =
         generation > 0 ? BUNDLE_TRIAL_BY_ROLLBACK : BUNDLE_TRIAL_BY_PUBLISH;
     struct bundle_order_version version = {bundle_order_next_generation(&state->order), ""};
@@ -92,7 +92,7 @@ int bundle_publish_begin(struct world_registry *registry, uint64_t generation, u
     /* Publishing a bundle again while it is on trial accepts it. */
     const bool is_current = strcmp(version.digest, current.digest) == 0 &&
                             !bundle_order_is_disputed(&state->order, &current) &&
-                            !bundle_trial_is_open(&state->own_report);
+                            !bundle_trial_is_in_progress(&state->own_report);
     if (!is_current)
         state->proposed_trial = bundle_trial_begin(&state->own_report, &version, cause);
     if (!is_current)
@@ -120,7 +120,7 @@ int bundle_publish_forget(struct world_registry *registry, uid_t uid, struct err
         agreement, LOG_LEVEL_WARNING, now,
         "uid %u lets this node vote again without a record of its votes; %zu of %zu nodes "
         "are heard",
-        (unsigned)uid, bundle_order_count_reachable(order), order->count);
+        (unsigned)uid, bundle_order_count_reachable(order), order->node_count);
     agreement_resume_voting(agreement,
                             bundle_step_highest_seen(&agreement->state) + SKIPPED_GENERATIONS, now);
     return 0;

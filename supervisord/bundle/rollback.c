@@ -47,19 +47,19 @@ static bool is_down(const struct world *world, const struct world_registry *regi
  */
 static void add_bucket_inputs(const struct probe_state *bucket,
                               const struct registry_status *status,
-                              struct bundle_trial_evidence *inputs)
+                              struct bundle_trial_inputs *inputs)
 {
     const bool bucket_probe_failed =
         bucket->started_at.ns > status->started_ns && bucket->outcome == PROBE_OUTCOME_FAILURE;
 
-    inputs->serves = bucket->success_started_at.ns > status->started_ns;
+    inputs->is_serving = bucket->success_started_at.ns > status->started_ns;
     inputs->has_errors |= bucket_probe_failed && is_error_reply(bucket);
-    inputs->is_unproven = !inputs->serves && !bucket_probe_failed;
+    inputs->is_unproven = !inputs->is_serving && !bucket_probe_failed;
     inputs->is_down |= bucket_probe_failed && bucket->health == PROBE_DOWN;
 }
 
-struct bundle_trial_evidence bundle_rollback_gather_inputs(const struct agreement *agreement,
-                                                           struct monotime now)
+struct bundle_trial_inputs bundle_rollback_gather_inputs(const struct agreement *agreement,
+                                                         struct monotime now)
 {
     const struct world *world = agreement->bundles->world;
     const struct world_registry *registry = agreement->registry;
@@ -67,20 +67,20 @@ struct bundle_trial_evidence bundle_rollback_gather_inputs(const struct agreemen
     const struct probe_state *probe = world_ready_probe(world, registry);
     const bool was_probed = probe && probe->started_at.ns > status->started_ns;
     const struct probe_state *bucket = world_ready_bucket_probe(world, registry);
-    struct bundle_trial_evidence inputs = {
+    struct bundle_trial_inputs inputs = {
         .is_known = registry->is_reported && world->processes[WORLD_LAUNCHER].connected,
-        .serves = status->pid != 0 && world_ready_is_alive(registry) &&
-                  world_ready_serves(world, registry),
+        .is_serving = status->pid != 0 && world_ready_is_alive(registry) &&
+                      world_ready_serves(world, registry),
         .has_errors = status->pid != 0 && was_probed && is_error_reply(probe),
         .is_unproven = status->state == REGISTRY_RUNNING && was_probed &&
                        probe->outcome == PROBE_OUTCOME_UNKNOWN,
         .is_crashing = is_crashing(status),
         .is_down = probe && is_down(world, registry, probe, now),
-        .starts = status->starts,
+        .start_count = status->starts,
         .start_timeout_ns = registry->settings.start_timeout_ns,
     };
 
-    if (bucket && inputs.serves)
+    if (bucket && inputs.is_serving)
         add_bucket_inputs(bucket, status, &inputs);
     return inputs;
 }
@@ -151,7 +151,7 @@ void bundle_rollback_log_success(const struct agreement *agreement,
                           previous_trial->state == BUNDLE_ORDER_TRIAL_ROLLBACK;
 
     if (was_open && previous_trial->generation == own->trial.generation &&
-        !bundle_trial_is_open(own) && agreement->state.watch.version.generation != 0)
+        !bundle_trial_is_in_progress(own) && agreement->state.trial_monitor.version.generation != 0)
         agreement_log(agreement, LOG_LEVEL_INFO, now, "generation %llu serves",
                       (unsigned long long)own->current.generation);
 }

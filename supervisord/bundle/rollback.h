@@ -8,8 +8,8 @@
 
 #include "supervisord/bundle/agreement.h"
 
-struct bundle_trial_evidence bundle_rollback_gather_inputs(const struct agreement *agreement,
-                                                           struct monotime now);
+struct bundle_trial_inputs bundle_rollback_gather_inputs(const struct agreement *agreement,
+                                                         struct monotime now);
 
 /* Starts publishing the previous bundle, with the reason why the current one has failed. */
 void bundle_rollback_begin(struct agreement *agreement, const struct bundle_order_version *version,

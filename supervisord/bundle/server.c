@@ -20,12 +20,12 @@ static void send_state(const struct bundles *bundles, const struct requests_call
         struct bundle_message_registry *registry = &state.registries[state.count++];
 
         memcpy(registry->name, world->registries[i]->settings.params.name, sizeof(registry->name));
-        registry->report = order->reports[order->self];
-        registry->report.highest_seen = bundle_step_highest_seen(&agreement->state);
+        registry->report = order->reports[order->self_index];
+        registry->report.highest_seen_generation = bundle_step_highest_seen(&agreement->state);
         memcpy(registry->report.binary_digest, world->registries[i]->status.binary_digest,
                sizeof(registry->report.binary_digest));
         registry->requester_store_id =
-            call->node < order->count ? order->reports[call->node].store_id : 0;
+            call->node < order->node_count ? order->reports[call->node].store_id : 0;
     }
     int length = bundle_message_encode_state(&state, bytes);
     const int trials_bytes = length < 0 || call->body_bytes == 0
@@ -41,10 +41,12 @@ static void log_offer(struct agreement *agreement, const struct requests_call *c
                       const struct bundle_order_version *offer, int result, struct monotime now)
 {
     const struct world *world = agreement->bundles->world;
-    const bool is_accepted = result == BUNDLE_ORDER_YES || result == BUNDLE_ORDER_DUPLICATE;
+    const bool is_accepted =
+        result == BUNDLE_ORDER_VOTE_YES || result == BUNDLE_ORDER_VOTE_DUPLICATE;
 
     agreement->registry->bundle.offers[result < 0 ? WORLD_BUNDLE_OFFER_FAILED : result]++;
-    if (bundle_order_is_same(&agreement->logged_offer, offer) && agreement->logged_result == result)
+    if (bundle_order_is_same_version(&agreement->logged_offer, offer) &&
+        agreement->logged_result == result)
         return;
     agreement->logged_offer = *offer;
     agreement->logged_result = result;
@@ -75,7 +77,7 @@ static int validate_offer(struct agreement *agreement, size_t node,
         return -EROFS;
     if (strcmp(offer->node_list_digest, agreement->bundles->node_list_digest) != 0)
         return BUNDLE_ORDER_NODES_DIFFER;
-    if (node >= order->count ||
+    if (node >= order->node_count ||
         (order->reports[node].store_id != 0 && order->reports[node].store_id != offer->store_id))
         return BUNDLE_ORDER_STALE_SENDER;
     return (int)bundle_step_check_offer(&agreement->state, &offer->version);
@@ -89,14 +91,14 @@ static int handle_offer(struct agreement *agreement, const struct requests_call 
     struct blob *blob = blob_new(call->body + header_bytes, call->body_bytes - header_bytes);
     const int result = validate_offer(agreement, call->node, offer, blob);
     const struct bundle_order *order = &agreement->state.order;
-    const bool is_saved =
-        bundle_order_is_same(&order->reports[order->self].acknowledged, &offer->version);
+    const bool is_saved = bundle_order_is_same_version(
+        &order->reports[order->self_index].acknowledged, &offer->version);
 
     log_offer(agreement, call, &offer->version, result, now);
-    if (result == BUNDLE_ORDER_YES)
+    if (result == BUNDLE_ORDER_VOTE_YES)
         agreement_vote(agreement, &offer->version, blob);
     blob_unref(blob);
-    if (result != BUNDLE_ORDER_YES && (result != BUNDLE_ORDER_DUPLICATE || is_saved))
+    if (result != BUNDLE_ORDER_VOTE_YES && (result != BUNDLE_ORDER_VOTE_DUPLICATE || is_saved))
         return result;
     if (agreement->offer_request_id != 0)
         requests_send_reply(agreement->bundles->requests, agreement->offer_request_id, -EAGAIN,
@@ -110,11 +112,11 @@ static int handle_offer(struct agreement *agreement, const struct requests_call 
 void bundle_server_reply_to_offer(struct agreement *agreement, struct monotime now)
 {
     struct bundle_step_state *state = &agreement->state;
-    const struct bundle_order_report *saved_report = &state->order.reports[state->order.self];
-    const int result = bundle_order_is_same(&saved_report->acknowledged, &state->offer)
-                           ? BUNDLE_ORDER_YES
+    const struct bundle_order_report *saved_report = &state->order.reports[state->order.self_index];
+    const int result = bundle_order_is_same_version(&saved_report->acknowledged, &state->offer)
+                           ? BUNDLE_ORDER_VOTE_YES
                        : agreement->disk_error < 0 ? agreement->disk_error
-                                                   : BUNDLE_ORDER_TOO_OLD;
+                                                   : BUNDLE_ORDER_VOTE_TOO_OLD;
 
     (void)now;
     requests_send_reply(agreement->bundles->requests, agreement->offer_request_id, result, NULL, 0);
@@ -132,7 +134,7 @@ static int handle_commit(struct agreement *agreement, size_t node,
 
     if (strcmp(message->node_list_digest, agreement->bundles->node_list_digest) != 0)
         return BUNDLE_ORDER_NODES_DIFFER;
-    if (node < order->count &&
+    if (node < order->node_count &&
         message->version.generation > order->reports[node].current.generation)
         order->reports[node].current = message->version;
     agreement->is_dirty = true;

@@ -16,10 +16,10 @@ static void count_other_binaries(const struct agreement *agreement,
     memcpy(bundle_view->binary_digest, agreement->registry->status.binary_digest,
            sizeof(bundle_view->binary_digest));
     bundle_view->other_binaries = 0;
-    for (size_t i = 0; i < order->count; i++) {
+    for (size_t i = 0; i < order->node_count; i++) {
         const struct bundle_order_report *report = &order->reports[i];
 
-        if (i == order->self || !report->is_reachable || report->binary_digest[0] == '\0' ||
+        if (i == order->self_index || !report->is_reachable || report->binary_digest[0] == '\0' ||
             bundle_view->binary_digest[0] == '\0' ||
             strcmp(report->binary_digest, bundle_view->binary_digest) == 0)
             continue;
@@ -35,10 +35,10 @@ bool bundle_show_describe_lost_votes(const struct agreement *agreement, char *me
     const struct bundle_order *order = &agreement->state.order;
 
     if (bundle_order_has_majority(order) ||
-        bundle_order_count_reachable(order) < bundle_order_majority(order->count))
+        bundle_order_count_reachable(order) < bundle_order_majority_size(order->node_count))
         return false;
-    for (size_t i = 0; i < order->count; i++) {
-        if (i == order->self || !order->reports[i].is_reachable ||
+    for (size_t i = 0; i < order->node_count; i++) {
+        if (i == order->self_index || !order->reports[i].is_reachable ||
             !order->reports[i].lacks_vote_record)
             continue;
         snprintf(message, size_bytes,
@@ -57,7 +57,7 @@ static void describe_issue(const struct agreement *agreement, char *message, siz
     size_t mismatched_node = 0;
 
     message[0] = '\0';
-    while (mismatched_node < agreement->state.order.count &&
+    while (mismatched_node < agreement->state.order.node_count &&
            !bundles->peers[mismatched_node].node_list_differs)
         mismatched_node++;
     if (agreement->disk_message[0] != '\0')
@@ -66,7 +66,7 @@ static void describe_issue(const struct agreement *agreement, char *message, siz
         snprintf(message, size_bytes, "%s", bundles->blocked_reason);
     else if (agreement->delay_reason)
         snprintf(message, size_bytes, "%s", agreement->delay_reason);
-    else if (mismatched_node < agreement->state.order.count)
+    else if (mismatched_node < agreement->state.order.node_count)
         snprintf(message, size_bytes, "%s has another list of nodes, and does not count",
                  bundles->world->nodes[mismatched_node]->settings.name);
     else if (agreement->state.own_report.lacks_vote_record)
@@ -92,11 +92,11 @@ void bundle_show_update(struct agreement *agreement)
                            strcmp(bundle_view->digest, bundle_view->files_digest) != 0;
     count_other_binaries(agreement, bundle_view);
     bundle_view->lacks_vote_record = state->own_report.lacks_vote_record;
-    bundle_view->undecided = bundle_order_undecided(&state->order).generation;
+    bundle_view->undecided = bundle_order_undecided_version(&state->order).generation;
     bundle_view->reachable = bundle_order_count_reachable(&state->order);
-    bundle_view->nodes = state->order.count;
+    bundle_view->nodes = state->order.node_count;
     bundle_view->mismatched_nodes = 0;
-    for (size_t i = 0; i < state->order.count; i++)
+    for (size_t i = 0; i < state->order.node_count; i++)
         bundle_view->mismatched_nodes += agreement->bundles->peers[i].node_list_differs;
     bundle_view->trial = state->own_report.trial;
     bundle_view->trial.state = (uint8_t)bundle_trial_state(&state->own_report);

@@ -37,11 +37,11 @@ static const struct wire_field state_fields[] = {
     WIRE_INT(bundle_store_state, own_report.store_id),
     WIRE_BOOL(bundle_store_state, own_report.lacks_vote_record),
     WIRE_INT(bundle_store_state, own_report.vote_floor),
-    WIRE_TEXT(bundle_store_state, own_report.replaced_files),
+    WIRE_TEXT(bundle_store_state, own_report.replaced_files_digest),
     WIRE_INT(bundle_store_state, own_report.trial.generation),
     WIRE_INT(bundle_store_state, own_report.trial.state),
-    WIRE_INT(bundle_store_state, own_report.trial.other.generation),
-    WIRE_TEXT(bundle_store_state, own_report.trial.other.digest),
+    WIRE_INT(bundle_store_state, own_report.trial.other_version.generation),
+    WIRE_TEXT(bundle_store_state, own_report.trial.other_version.digest),
     WIRE_TEXT(bundle_store_state, own_report.trial.reason),
     WIRE_GROWS,
 };
@@ -70,7 +70,7 @@ static bool parse_state(const struct file *file, struct bundle_store_state *ret_
                     sizeof(state)) < 0 ||
         state.own_report.store_id == 0 || !is_valid_version(&state.own_report.acknowledged) ||
         !is_valid_version(&state.own_report.current) ||
-        !is_valid_version(&state.own_report.trial.other))
+        !is_valid_version(&state.own_report.trial.other_version))
         return false;
     *ret_state = state;
     return true;
@@ -161,7 +161,7 @@ static bool is_referenced(const struct bundle_store_state *state, const char *na
     const size_t length = DIGEST_TEXT_BYTES - 1;
     bool is_kept = strncmp(name, state->own_report.acknowledged.digest, length) == 0 ||
                    strncmp(name, state->own_report.current.digest, length) == 0 ||
-                   strncmp(name, state->own_report.trial.other.digest, length) == 0;
+                   strncmp(name, state->own_report.trial.other_version.digest, length) == 0;
 
     for (size_t i = 0; i < state->history_count; i++)
         is_kept |= strncmp(name, state->history[i].digest, length) == 0;

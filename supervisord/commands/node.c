@@ -151,7 +151,7 @@ static const struct world_router *find_failed_handover(const struct world *world
 {
     for (size_t i = 0; i < world->router_count; i++)
         if (world->routers[i]->handover.phase == HANDOVER_FAILED &&
-            world->routers[i]->handover.since.ns >= since.ns &&
+            world->routers[i]->handover.phase_started_at.ns >= since.ns &&
             world->routers[i]->status.state == VRRP_ACTIVE)
             return world->routers[i];
     return NULL;

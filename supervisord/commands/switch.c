@@ -331,7 +331,8 @@ static int poll_handover(struct command_call *call)
     if (router->handover.phase == HANDOVER_FAILED)
         return report_handover_failure(call, router);
     if (router->handover.phase == HANDOVER_DONE && router->handover.successor >= 0) {
-        const struct monotime deadline = monotime_add(router->handover.since, CONFIRM_TIMEOUT_NS);
+        const struct monotime deadline =
+            monotime_add(router->handover.phase_started_at, CONFIRM_TIMEOUT_NS);
         const bool is_confirmed =
             is_confirmed_by(world, router, world->nodes[router->handover.successor]);
 

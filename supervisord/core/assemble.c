@@ -139,7 +139,7 @@ static void abort_handover(struct world_router *router, const char *reason)
     *handover = (struct handover){
         .phase = in_progress ? HANDOVER_FAILED : HANDOVER_NONE,
         .successor = -1,
-        .since = handover->since,
+        .phase_started_at = handover->phase_started_at,
         .started_at = handover->started_at,
     };
     if (in_progress)

@@ -71,7 +71,7 @@ static void fill_router_fields(const struct world *world, const struct world_rou
 static void set_hook_state(struct registry_hook_goal *goal, const struct hook_state *state)
 {
     goal->state = state->state;
-    goal->previous_state = state->previous;
+    goal->previous_state = state->previous_state;
     goal->since_ns = state->since_ns;
 }
 

@@ -118,7 +118,8 @@ static struct operator_registry *get_registry_override(struct core *core, const 
     }
     registry = operator_add_registry(&core->world.operator, name);
     if (!registry) {
-        err_set(err, ENOSPC, "something was said of %d registries already", OPERATOR_REGISTRIES);
+        err_set(err, ENOSPC, "something was said of %d registries already",
+                OPERATOR_REGISTRIES_MAX);
         return NULL;
     }
     registry->wall_ns = wall_clock_ns();
@@ -143,7 +144,7 @@ int core_operator_set_run_override(struct core *core, const char *name, enum ope
 
     if (!registry)
         return -ENOENT;
-    registry->run = run;
+    registry->run_override = run;
     log_and_save(core, name, run == OPERATOR_RUN_STOP ? "stop" : "start", uid);
     return 0;
 }
@@ -156,7 +157,7 @@ int core_operator_set_write_override(struct core *core, const char *name, enum o
 
     if (!registry)
         return -ENOENT;
-    registry->write = write;
+    registry->write_override = write;
     log_and_save(core, name, action_names[write], uid);
     return 0;
 }
@@ -174,7 +175,7 @@ int core_operator_enable_probe(struct core *core, const char *name, bool enabled
     if (enabled)
         operator_enable_probe(state, name);
     else if (!operator_disable_probe(state, &probe))
-        return err_set(err, ENOSPC, "%d probes are disabled already", OPERATOR_PROBES);
+        return err_set(err, ENOSPC, "%d probes are disabled already", OPERATOR_PROBES_MAX);
     log_and_save(core, name, enabled ? "probe enabled" : "probe disabled", uid);
     return 0;
 }
@@ -205,7 +206,7 @@ void core_operator_clear_write_override(struct core *core, const char *name, str
 
     if (!registry)
         return;
-    registry->write = OPERATOR_WRITE_AUTO;
+    registry->write_override = OPERATOR_WRITE_AUTO;
     operator_prune(&core->world.operator);
     save_overrides(core, now);
 }

@@ -105,7 +105,8 @@ static void collect_registries(const struct core *core, struct peer_status *stat
             registry->flags |= PEER_STATUS_READY;
         if (local_status->readonly)
             registry->flags |= PEER_STATUS_READONLY;
-        if (operator_has_stopped(&world->operator, world->registries[i]->settings.params.name))
+        if (operator_has_stopped_registry(&world->operator,
+                                          world->registries[i]->settings.params.name))
             registry->flags |= PEER_STATUS_STOPPED;
     }
 }
@@ -160,7 +161,7 @@ static void collect_routers(const struct world *world, struct peer_status *statu
             entry->successor_hash = hash_node_name(world, handover->successor);
         if (handover->is_forced && entry->successor_hash != 0)
             entry->flags |= PEER_STATUS_FORCED;
-        if (handover->phase == HANDOVER_REVERTING && handover->requests_return)
+        if (handover->phase == HANDOVER_REVERTING && handover->is_requesting_return)
             entry->successor_hash = hash_node_name(world, world->settings->self);
     }
 }
@@ -243,8 +244,8 @@ static void update_contradictions(const struct probe_set *local_probes, struct w
             monotime_add(node->status_at, -peer_probe->success_age_ns);
 
         if (!peer_status_probe_succeeds(peer_probe) ||
-            !role_store_contradicts(peer_success_started,
-                                    local_failure_start(local_probes, peer_probe->name_hash)))
+            !role_store_is_success_newer(peer_success_started,
+                                         local_failure_start(local_probes, peer_probe->name_hash)))
             continue;
         if (!had_status_gap)
             contradicts_since[i] = previous_contradiction_start(node, peer_probe->name_hash);
@@ -258,7 +259,7 @@ static void store_status(struct world_node *node, const struct peer_status *stat
 {
     node->status = *status;
     /* Treat an unknown mode from a later version as unavailable. */
-    if (node->status.mode >= OPERATOR_MODES)
+    if (node->status.mode >= OPERATOR_MODE_COUNT)
         node->status.mode = OPERATOR_MAINTENANCE;
     memcpy(node->version, status->version, sizeof(node->version));
     memcpy(node->digest, status->registries[0].digest, sizeof(node->digest));

@@ -37,9 +37,9 @@ static struct vrrp_goal build_router_goal(const struct core *core,
     struct vrrp_goal goal = {
         .params = router->settings.params,
         .priority = verdict->priority,
-        .candidate = verdict->candidate,
-        .yield = verdict->yield,
-        .successor = verdict->successor,
+        .candidate = verdict->is_candidate,
+        .yield = verdict->should_yield,
+        .successor = verdict->is_successor,
         .orphan_grace_ns = core->world.settings->policy.orphan_grace_ns,
     };
 
@@ -198,7 +198,7 @@ static void log_decision(struct core *core, struct world_router *router,
 
     gather_describe(gathered_inputs, now, inputs_text, sizeof(inputs_text));
     journal_add(&core->world, now, &entry, "%s%scandidate=%s priority=%u after=\"%s\": %s",
-                cause_name, cause_name[0] ? " " : "", verdict->candidate ? "yes" : "no",
+                cause_name, cause_name[0] ? " " : "", verdict->is_candidate ? "yes" : "no",
                 verdict->priority,
                 previous_change_at.ns != 0
                     ? display_duration(monotime_since(previous_change_at, now), duration)
@@ -213,7 +213,7 @@ static void log_decision(struct core *core, struct world_router *router,
  */
 static bool is_eligible(const struct role_verdict *verdict)
 {
-    return verdict->candidate &&
+    return verdict->is_candidate &&
            (verdict->cause == ROLE_HEALTHY || verdict->cause == ROLE_STEPPING_ASIDE);
 }
 
@@ -230,7 +230,7 @@ static void record_verdict(struct core *core, struct world_router *router,
              router->eligible ? "" : role_cause_text(verdict->cause), cause_name[0] ? ": " : "",
              cause_name);
     if (verdict->cause != previous_verdict->cause ||
-        verdict->candidate != previous_verdict->candidate)
+        verdict->is_candidate != previous_verdict->is_candidate)
         log_decision(core, router, gathered_inputs, verdict, now);
     router->verdict = *verdict;
 }
@@ -241,9 +241,9 @@ static bool should_be_readonly(struct core *core, const char *name,
 {
     const struct operator_registry *override = operator_registry(&core->world.operator, name);
 
-    if (!override || override->write == OPERATOR_WRITE_AUTO)
+    if (!override || override->write_override == OPERATOR_WRITE_AUTO)
         return verdict->readonly;
-    if (override->write == OPERATOR_WRITE_READONLY)
+    if (override->write_override == OPERATOR_WRITE_READONLY)
         return true;
     /* The storage is healthy again, so the override has expired. */
     if (!verdict->readonly)
@@ -323,33 +323,33 @@ static void apply_verdict_to_registries(struct core *core,
     }
 }
 
-static struct run_policy_evidence collect_run_inputs(const struct core *core,
-                                                     const struct world_registry *registry,
-                                                     struct monotime now)
+static struct run_policy_inputs collect_run_inputs(const struct core *core,
+                                                   const struct world_registry *registry,
+                                                   struct monotime now)
 {
     const struct world_router *router = registry->follows->leader;
 
-    return (struct run_policy_evidence){
+    return (struct run_policy_inputs){
         .mode = registry->settings.mode,
-        .is_decided = router->is_decided,
+        .is_router_state_known = router->is_decided,
         .is_electing = router->status.state != VRRP_ACTIVE && router->status.active.family == 0,
-        .in_startup_hold = router->verdict.cause == ROLE_STARTING,
-        .run = router->verdict.run,
-        .candidate = router->verdict.candidate,
-        .store_stop = router->verdict.store_stop,
+        .is_in_startup_wait = router->verdict.cause == ROLE_STARTING,
+        .role_requires_run = router->verdict.should_run_registries,
+        .is_candidate = router->verdict.is_candidate,
+        .is_stopped_for_storage = router->verdict.is_stopped_for_storage,
         .is_lingering =
             router->handover.phase == HANDOVER_VERIFYING ||
             (router->left_active_at.ns != 0 &&
              !monotime_reached(monotime_add(router->left_active_at, REGISTRY_LINGER_NS), now)),
-        .facts_pending = !registry->facts_known && !world_has_bad_config(registry),
+        .is_config_pending = !registry->facts_known && !world_has_bad_config(registry),
         .bundle_pending = core->bundles && !registry->bundle.is_ready,
         .is_gc_paused = world_gc_has_effect(&core->world.gc_pause, registry->settings.params.name,
                                             WORLD_GC_STOPPED),
         .is_stopped_by_operator =
-            operator_has_stopped(&core->world.operator, registry->settings.params.name),
-        .stops_for_handover = router->handover.stop_local,
+            operator_has_stopped_registry(&core->world.operator, registry->settings.params.name),
+        .stops_for_handover = router->handover.must_stop_registries,
         .is_finishing = shares_find_draining_port(&core->world, registry),
-        .wanted = registry->should_run,
+        .was_run_desired = registry->should_run,
         .found_running = registry->is_reported && registry->status.run,
     };
 }
@@ -388,10 +388,10 @@ static void describe_run_reason(const struct core *core, struct world_registry *
     case RUN_HANDED_OVER:
         snprintf(text, size_bytes, "%s is handed over", router_name);
         return;
-    case RUN_AS_FOUND:
+    case RUN_KEEPS_EXISTING_STATE:
         snprintf(text, size_bytes, "as found: %s is not elected yet", router_name);
         return;
-    case RUN_AWAITS_FACTS:
+    case RUN_AWAITS_CONFIG:
         snprintf(text, size_bytes, "its configuration is being read");
         return;
     case RUN_AWAITS_ELECTION:
@@ -401,7 +401,7 @@ static void describe_run_reason(const struct core *core, struct world_registry *
         snprintf(text, size_bytes,
                  "waits until a majority of the nodes says which bundle is current");
         return;
-    case RUN_FINISHING:
+    case RUN_FINISHING_CONNECTIONS:
         snprintf(text, size_bytes, "this node leaves, and finishes the connections that it has");
         return;
     case RUN_LINGERING:
@@ -410,9 +410,9 @@ static void describe_run_reason(const struct core *core, struct world_registry *
         snprintf(text, size_bytes, "%s%s is %s here%s",
                  registry->settings.mode == RUN_MODE_ACTIVE_ACTIVE ? "on every node; " : "",
                  router_name, vrrp_message_state_name(router->status.state),
-                 router->verdict.store_stop ? "; the storage is out of order"
-                 : registry->facts_error[0] ? "; its configuration cannot be understood"
-                                            : "");
+                 router->verdict.is_stopped_for_storage ? "; the storage is out of order"
+                 : registry->facts_error[0]             ? "; its configuration cannot be understood"
+                                                        : "");
         return;
     }
 }
@@ -420,10 +420,10 @@ static void describe_run_reason(const struct core *core, struct world_registry *
 static void update_should_run(struct core *core, struct world_registry *registry,
                               struct monotime now)
 {
-    const struct run_policy_evidence inputs = collect_run_inputs(core, registry, now);
+    const struct run_policy_inputs inputs = collect_run_inputs(core, registry, now);
     const struct run_decision decision = run_policy_evaluate(&inputs);
 
-    registry->should_run = decision.wanted;
+    registry->should_run = decision.should_run;
     describe_run_reason(core, registry, decision.reason);
     if (decision.reason == RUN_LINGERING)
         schedule_linger_end(core, registry->follows->leader, now);
@@ -446,11 +446,11 @@ static void update_upload_purging(struct core *core, struct world_registry *regi
         .is_active = is_active,
         .is_running = registry->is_reported && registry->should_run &&
                       registry->status.state == REGISTRY_RUNNING,
-        .no_purging = registry->status.no_purging,
+        .is_purging_disabled = registry->status.no_purging,
         .restarts_gracefully = registry->settings.params.handover,
         .is_busy = shares_are_busy(&core->world, registry, now),
         .is_paused = operator_is_paused(&core->world.operator, core->world.wall_ns),
-        .since = monotime_later(last_restart, router_state_since),
+        .router_state_since = monotime_later(last_restart, router_state_since),
     };
     struct monotime next_check;
 

@@ -13,7 +13,7 @@
  * as long as the slowest took; where all answer at once answer_timeout is long enough.
  */
 
-#define WINDOW_NS (10 * NS_PER_S)
+#define RESPONSE_WINDOW_NS (10 * NS_PER_S)
 /*
  * The timeout is SLOW_FACTOR times the slowest response, but at most MAX_FACTOR times
  * answer_timeout.
@@ -26,8 +26,8 @@ void breaker_timeout_record(struct breaker_timeout *history, int64_t response_ns
 {
     const int64_t age_ns = monotime_since(history->window_start, now);
 
-    if (age_ns >= WINDOW_NS) {
-        history->previous_slowest_ns = age_ns >= 2 * WINDOW_NS ? 0 : history->slowest_ns;
+    if (age_ns >= RESPONSE_WINDOW_NS) {
+        history->previous_slowest_ns = age_ns >= 2 * RESPONSE_WINDOW_NS ? 0 : history->slowest_ns;
         history->slowest_ns = 0;
         history->window_start = now;
     }
@@ -40,14 +40,14 @@ int64_t breaker_timeout_slowest_ns(const struct breaker_timeout *history)
 }
 
 /* Returns how long a peer with a reachable host may fail to reply before it is cut off. */
-static int64_t breaker_timeout_ns(const struct breaker_evidence *evidence)
+static int64_t breaker_timeout_ns(const struct breaker_inputs *inputs)
 {
-    const int64_t min_ns = evidence->params.answer_timeout_ns;
+    const int64_t min_ns = inputs->params.answer_timeout_ns;
     int64_t slowest_ns = 0;
 
-    for (size_t i = 0; i < evidence->peer_count; i++)
-        if (!evidence->peers[i].is_excluded)
-            slowest_ns = MAX(slowest_ns, evidence->peers[i].slowest_ns);
+    for (size_t i = 0; i < inputs->peer_count; i++)
+        if (!inputs->peers[i].is_excluded)
+            slowest_ns = MAX(slowest_ns, inputs->peers[i].slowest_response_ns);
     if (slowest_ns >= min_ns * MAX_FACTOR / SLOW_FACTOR)
         return min_ns * MAX_FACTOR;
     return MAX(min_ns, slowest_ns * SLOW_FACTOR);
@@ -56,69 +56,75 @@ static int64_t breaker_timeout_ns(const struct breaker_evidence *evidence)
 /* The circuit breaker. */
 
 /* Evaluation interval while all peers answer; short enough to detect our own stalls. */
-#define TICK_NS        (250 * NS_PER_MS)
-#define TICK_URGENT_NS (25 * NS_PER_MS)
+#define EVALUATION_INTERVAL_NS        (250 * NS_PER_MS)
+#define URGENT_EVALUATION_INTERVAL_NS (25 * NS_PER_MS)
 /*
  * Time allowed for the final probes. A link that recovers just as the silence period ends answers
  * within this time. Because clocks differ, a second probe follows after half of it, and covers a
  * link that was down that much longer.
  */
-#define FINAL_PROBE_NS (10 * NS_PER_MS)
-#define URGENT_NS      (5 * NS_PER_S)
+#define FINAL_PROBE_NS   (10 * NS_PER_MS)
+#define URGENT_PERIOD_NS (5 * NS_PER_S)
 /* A second connection attempt shortly after the first distinguishes packet loss from silence. */
-#define TRIES_MIN 2
+#define CONNECT_ATTEMPTS_MIN 2
 /* A reply within this many probe intervals prevents opening the breaker. */
-#define VETO_INTERVALS   2
-#define BACKOFF_FIRST_NS (1 * NS_PER_S)
-#define BACKOFF_MAX_NS   (60 * NS_PER_S)
+#define RECENT_REPLY_INTERVALS 2
+#define BACKOFF_FIRST_NS       (1 * NS_PER_S)
+#define BACKOFF_MAX_NS         (60 * NS_PER_S)
 /* The backoff is reset once the breaker has been closed for this long. */
 #define BACKOFF_RESET_NS (120 * NS_PER_S)
 /* Probe intervals for which a half-open peer must answer before its breaker closes. */
-#define TRUST_INTERVALS 1
+#define HALF_OPEN_INTERVALS 1
 
-static const char *const state_names[BREAKER_STATES] = {
+static const char *const state_names[BREAKER_STATE_COUNT] = {
     [BREAKER_CLOSED] = "closed",
     [BREAKER_OPEN] = "open",
     [BREAKER_HALF_OPEN] = "half-open",
 };
 
-static const char *const reason_names[BREAKER_REASONS] = {
-    [BREAKER_REASON_NONE] = "none",          [BREAKER_REASON_HOST] = "host-silent",
-    [BREAKER_REASON_FROZEN] = "host-frozen", [BREAKER_REASON_NO_ANSWER] = "no-answer",
-    [BREAKER_REASON_EARLY] = "early",        [BREAKER_REASON_EXCLUDED] = "this-host",
-    [BREAKER_REASON_ALONE] = "alone",        [BREAKER_REASON_LIMIT] = "limit",
-    [BREAKER_REASON_BACKOFF] = "backoff",    [BREAKER_REASON_OFF] = "off",
+static const char *const reason_names[BREAKER_REASON_COUNT] = {
+    [BREAKER_REASON_NONE] = "none",
+    [BREAKER_REASON_HOST_SILENT] = "host-silent",
+    [BREAKER_REASON_HOST_FROZEN] = "host-frozen",
+    [BREAKER_REASON_NO_ANSWER] = "no-answer",
+    [BREAKER_REASON_TOO_EARLY] = "early",
+    [BREAKER_REASON_EXCLUDED] = "this-host",
+    [BREAKER_REASON_NO_PEER_ANSWERS] = "alone",
+    [BREAKER_REASON_LIMIT] = "limit",
+    [BREAKER_REASON_BACKOFF] = "backoff",
+    [BREAKER_REASON_DISABLED] = "off",
 };
 
 const char *breaker_state_name(enum breaker_state state)
 {
-    return state < BREAKER_STATES ? state_names[state] : "unknown";
+    return state < BREAKER_STATE_COUNT ? state_names[state] : "unknown";
 }
 
 const char *breaker_reason_name(enum breaker_reason reason)
 {
-    return reason < BREAKER_REASONS ? reason_names[reason] : "unknown";
+    return reason < BREAKER_REASON_COUNT ? reason_names[reason] : "unknown";
 }
 
-unsigned breaker_limit(const struct breaker_params *params)
+unsigned breaker_max_unavailable_peers(const struct breaker_params *params)
 {
     if (params->drives_per_node == 0 || params->drives_per_set == 0 || params->read_quorum == 0)
         return MIN(params->max_open, 1);
     if (params->drives_per_set <= params->read_quorum)
         return 0;
-    const unsigned spare = (params->drives_per_set - params->read_quorum) / params->drives_per_node;
-    return MIN(spare, params->max_open);
+    const unsigned spare_nodes =
+        (params->drives_per_set - params->read_quorum) / params->drives_per_node;
+    return MIN(spare_nodes, params->max_open);
 }
 
 /*
  * Returns how long the peer has not answered; 0 if it answered the last probe. Time in which this
  * process stalled is excluded, because it could not have received a reply then.
  */
-static int64_t unanswered_ns(const struct breaker *breaker, const struct breaker_evidence *evidence,
+static int64_t unanswered_ns(const struct breaker *breaker, const struct breaker_inputs *inputs,
                              size_t i, struct monotime now)
 {
     const struct breaker_peer_state *peer_state = &breaker->peers[i];
-    const struct monotime unanswered_since = evidence->peers[i].unanswered_since;
+    const struct monotime unanswered_since = inputs->peers[i].unanswered_since;
 
     if (unanswered_since.ns == 0)
         return 0;
@@ -133,17 +139,17 @@ static bool is_refusing(const struct breaker_peer *peer)
     return peer->refused_at.ns > peer->answered_at.ns;
 }
 
-static bool is_silent(const struct breaker *breaker, const struct breaker_evidence *evidence,
-                      size_t i, struct monotime now)
+static bool is_silent(const struct breaker *breaker, const struct breaker_inputs *inputs, size_t i,
+                      struct monotime now)
 {
-    return unanswered_ns(breaker, evidence, i, now) >= evidence->params.connect_timeout_ns;
+    return unanswered_ns(breaker, inputs, i, now) >= inputs->params.connect_timeout_ns;
 }
 
 /* Whether not even a TCP connection succeeds. A busy peer still connects, but replies late. */
-static bool is_unreachable(const struct breaker *breaker, const struct breaker_evidence *evidence,
+static bool is_unreachable(const struct breaker *breaker, const struct breaker_inputs *inputs,
                            size_t i, struct monotime now)
 {
-    return evidence->peers[i].connected_at.ns == 0 && is_silent(breaker, evidence, i, now);
+    return inputs->peers[i].connected_at.ns == 0 && is_silent(breaker, inputs, i, now);
 }
 
 /* Whether the peer has answered or refused a probe that started at or after `since`. */
@@ -153,7 +159,7 @@ static bool has_responded(const struct breaker_peer *peer, struct monotime since
            (peer->refused_at.ns != 0 && peer->refused_probe_start.ns >= since.ns);
 }
 
-static struct monotime last_response(const struct breaker_peer *peer)
+static struct monotime last_response_time(const struct breaker_peer *peer)
 {
     return monotime_later(peer->answered_at, peer->refused_at);
 }
@@ -163,19 +169,18 @@ static struct monotime last_response(const struct breaker_peer *peer)
  * our node and network work. If our own link fails, all peers fall silent together, although their
  * timeouts do not all expire at once.
  */
-static bool other_peer_responds(const struct breaker_evidence *evidence, size_t i,
-                                struct monotime now)
+static bool other_peer_responds(const struct breaker_inputs *inputs, size_t i, struct monotime now)
 {
-    const struct breaker_peer *peer = &evidence->peers[i];
+    const struct breaker_peer *peer = &inputs->peers[i];
     struct monotime since = peer->unanswered_since;
 
-    if (peer->host == BREAKER_HOST_SILENT && peer->missed_at.ns > since.ns)
-        since = peer->missed_at;
-    for (size_t other = 0; other < evidence->peer_count; other++)
-        if (other != i && !evidence->peers[other].is_excluded &&
-            has_responded(&evidence->peers[other], since) &&
-            monotime_since(last_response(&evidence->peers[other]), now) <
-                VETO_INTERVALS * evidence->params.interval_ns)
+    if (peer->host_reachability == BREAKER_HOST_SILENT && peer->heartbeat_missed_at.ns > since.ns)
+        since = peer->heartbeat_missed_at;
+    for (size_t other = 0; other < inputs->peer_count; other++)
+        if (other != i && !inputs->peers[other].is_excluded &&
+            has_responded(&inputs->peers[other], since) &&
+            monotime_since(last_response_time(&inputs->peers[other]), now) <
+                RECENT_REPLY_INTERVALS * inputs->params.interval_ns)
             return true;
     return false;
 }
@@ -193,13 +198,13 @@ static bool other_peer_responds(const struct breaker_evidence *evidence, size_t 
  * missing heartbeat or advert was due; any earlier would be unsafe. From an Active node, one is due
  * every half advert interval.
  */
-static struct monotime silence_end(const struct breaker_params *params,
-                                   const struct breaker_peer *peer, int64_t elapsed_ns,
-                                   struct monotime now)
+static struct monotime silence_period_end(const struct breaker_params *params,
+                                          const struct breaker_peer *peer, int64_t elapsed_ns,
+                                          struct monotime now)
 {
-    const int64_t overdue_ns = monotime_since(peer->missed_at, now);
+    const int64_t overdue_ns = monotime_since(peer->heartbeat_missed_at, now);
 
-    if (peer->host != BREAKER_HOST_SILENT || peer->missed_at.ns == 0)
+    if (peer->host_reachability != BREAKER_HOST_SILENT || peer->heartbeat_missed_at.ns == 0)
         return MONOTIME_NEVER;
     return monotime_add(now,
                         params->silence_ns - (overdue_ns - elapsed_ns <= params->suspect_interval_ns
@@ -209,9 +214,9 @@ static struct monotime silence_end(const struct breaker_params *params,
 
 static int64_t cap_to_elapsed(int64_t duration_ns, struct monotime since, struct monotime now)
 {
-    const int64_t other_ns = monotime_since(since, now);
+    const int64_t elapsed_ns = monotime_since(since, now);
 
-    return since.ns != 0 && duration_ns > other_ns ? other_ns : duration_ns;
+    return since.ns != 0 && duration_ns > elapsed_ns ? elapsed_ns : duration_ns;
 }
 
 /*
@@ -219,10 +224,10 @@ static int64_t cap_to_elapsed(int64_t duration_ns, struct monotime since, struct
  * node may have been isolated then.
  */
 static int64_t counted_silence_ns(const struct breaker *breaker,
-                                  const struct breaker_evidence *evidence, size_t i,
+                                  const struct breaker_inputs *inputs, size_t i,
                                   struct monotime now)
 {
-    return cap_to_elapsed(unanswered_ns(breaker, evidence, i, now), breaker->last_isolated, now);
+    return cap_to_elapsed(unanswered_ns(breaker, inputs, i, now), breaker->last_isolated_at, now);
 }
 
 /*
@@ -230,10 +235,11 @@ static int64_t counted_silence_ns(const struct breaker *breaker,
  * to complete.
  */
 static bool final_probes_done(const struct breaker *breaker, const struct breaker_peer *peer,
-                              struct monotime end, struct monotime now)
+                              struct monotime silence_end_at, struct monotime now)
 {
-    return monotime_reached(monotime_add(end, FINAL_PROBE_NS / 2), peer->last_attempt_at) &&
-           monotime_reached(breaker->last_stall, peer->last_attempt_at) &&
+    return monotime_reached(monotime_add(silence_end_at, FINAL_PROBE_NS / 2),
+                            peer->last_attempt_at) &&
+           monotime_reached(breaker->last_stall_at, peer->last_attempt_at) &&
            monotime_since(peer->last_attempt_at, now) >= FINAL_PROBE_NS / 2;
 }
 
@@ -242,26 +248,26 @@ static bool final_probes_done(const struct breaker *breaker, const struct breake
  * because regha-vrrp may have stalled as well and not read the heartbeats that arrived.
  */
 static int64_t counted_host_silence_ns(const struct breaker *breaker,
-                                       const struct breaker_evidence *evidence, size_t i,
+                                       const struct breaker_inputs *inputs, size_t i,
                                        struct monotime now)
 {
-    return cap_to_elapsed(counted_silence_ns(breaker, evidence, i, now), breaker->last_stall, now);
+    return cap_to_elapsed(counted_silence_ns(breaker, inputs, i, now), breaker->last_stall_at, now);
 }
 
 /* Whether both the peer's host and its storage port are silent. */
-static bool is_dead(const struct breaker *breaker, const struct breaker_evidence *evidence,
-                    size_t i, struct monotime now)
+static bool is_dead(const struct breaker *breaker, const struct breaker_inputs *inputs, size_t i,
+                    struct monotime now)
 {
-    const struct breaker_params *params = &evidence->params;
-    const struct breaker_peer *peer = &evidence->peers[i];
-    const int64_t silent_ns = counted_host_silence_ns(breaker, evidence, i, now);
+    const struct breaker_params *params = &inputs->params;
+    const struct breaker_peer *peer = &inputs->peers[i];
+    const int64_t silent_ns = counted_host_silence_ns(breaker, inputs, i, now);
 
     if (silent_ns < params->connect_timeout_ns ||
-        !final_probes_done(breaker, peer, silence_end(params, peer, silent_ns, now), now))
+        !final_probes_done(breaker, peer, silence_period_end(params, peer, silent_ns, now), now))
         return false;
     /* A peer that has just recovered accepts connections at once, but replies a little later. */
     return peer->connected_at.ns == 0 ||
-           cap_to_elapsed(monotime_since(peer->connected_at, now), breaker->last_stall, now) >=
+           cap_to_elapsed(monotime_since(peer->connected_at, now), breaker->last_stall_at, now) >=
                2 * params->connect_timeout_ns;
 }
 
@@ -270,90 +276,96 @@ static bool is_dead(const struct breaker *breaker, const struct breaker_evidence
  * BREAKER_REASON_NONE if the peer answers.
  */
 static enum breaker_reason classify_silence(const struct breaker *breaker,
-                                            const struct breaker_evidence *evidence, size_t i,
+                                            const struct breaker_inputs *inputs, size_t i,
                                             struct monotime now)
 {
-    const struct breaker_params *params = &evidence->params;
-    const struct breaker_peer *peer = &evidence->peers[i];
-    const int64_t silent_ns = counted_silence_ns(breaker, evidence, i, now);
+    const struct breaker_params *params = &inputs->params;
+    const struct breaker_peer *peer = &inputs->peers[i];
+    const int64_t silent_ns = counted_silence_ns(breaker, inputs, i, now);
     const int64_t reply_age_ns = monotime_since(peer->answered_at, now);
     const bool has_ever_answered = peer->answered_at.ns != 0;
 
-    if (!is_silent(breaker, evidence, i, now))
+    if (!is_silent(breaker, inputs, i, now))
         return BREAKER_REASON_NONE;
     if (silent_ns < params->connect_timeout_ns)
-        return BREAKER_REASON_EARLY;
-    if (peer->attempt_count < TRIES_MIN ||
+        return BREAKER_REASON_TOO_EARLY;
+    if (peer->attempt_count < CONNECT_ATTEMPTS_MIN ||
         monotime_since(peer->second_attempt_at, now) < params->connect_timeout_ns / 2)
-        return BREAKER_REASON_EARLY;
-    if ((!has_ever_answered || reply_age_ns >= VETO_INTERVALS * params->suspect_interval_ns) &&
-        is_dead(breaker, evidence, i, now))
-        return peer->connected_at.ns == 0 ? BREAKER_REASON_HOST : BREAKER_REASON_FROZEN;
-    if (silent_ns >= breaker_timeout_ns(evidence) &&
-        (!has_ever_answered || reply_age_ns >= VETO_INTERVALS * params->interval_ns))
+        return BREAKER_REASON_TOO_EARLY;
+    if ((!has_ever_answered ||
+         reply_age_ns >= RECENT_REPLY_INTERVALS * params->suspect_interval_ns) &&
+        is_dead(breaker, inputs, i, now))
+        return peer->connected_at.ns == 0 ? BREAKER_REASON_HOST_SILENT : BREAKER_REASON_HOST_FROZEN;
+    if (silent_ns >= breaker_timeout_ns(inputs) &&
+        (!has_ever_answered || reply_age_ns >= RECENT_REPLY_INTERVALS * params->interval_ns))
         return BREAKER_REASON_NO_ANSWER;
-    return BREAKER_REASON_EARLY;
+    return BREAKER_REASON_TOO_EARLY;
 }
 
-static bool is_hung(const struct breaker *breaker, const struct breaker_evidence *evidence,
-                    size_t i, struct monotime now)
+static bool is_hung(const struct breaker *breaker, const struct breaker_inputs *inputs, size_t i,
+                    struct monotime now)
 {
-    return unanswered_ns(breaker, evidence, i, now) >= evidence->params.answer_timeout_ns;
+    return unanswered_ns(breaker, inputs, i, now) >= inputs->params.answer_timeout_ns;
 }
 
 /* Counts the other peers that are, or may soon be, unavailable to the storage. */
-static unsigned count_lost(const struct breaker *breaker, const struct breaker_evidence *evidence,
-                           size_t i, struct monotime now)
+static unsigned count_possibly_unavailable(const struct breaker *breaker,
+                                           const struct breaker_inputs *inputs, size_t i,
+                                           struct monotime now)
 {
-    unsigned lost = 0;
+    unsigned unavailable_count = 0;
 
-    for (size_t other = 0; other < evidence->peer_count; other++) {
-        const struct breaker_peer *peer = &evidence->peers[other];
+    for (size_t other = 0; other < inputs->peer_count; other++) {
+        const struct breaker_peer *peer = &inputs->peers[other];
         if (other == i || peer->is_excluded)
             continue;
-        lost += breaker->peers[other].state == BREAKER_OPEN || is_refusing(peer) ||
-                is_unreachable(breaker, evidence, other, now) ||
-                is_hung(breaker, evidence, other, now) ||
-                (peer->host == BREAKER_HOST_SILENT && is_silent(breaker, evidence, other, now));
+        unavailable_count += breaker->peers[other].state == BREAKER_OPEN || is_refusing(peer) ||
+                             is_unreachable(breaker, inputs, other, now) ||
+                             is_hung(breaker, inputs, other, now) ||
+                             (peer->host_reachability == BREAKER_HOST_SILENT &&
+                              is_silent(breaker, inputs, other, now));
     }
-    return lost;
+    return unavailable_count;
 }
 
 /*
  * Like count_lost(), for a breaker that is already open: peers that are merely slow must not close
  * it.
  */
-static unsigned count_gone(const struct breaker *breaker, const struct breaker_evidence *evidence,
-                           size_t i, struct monotime now)
+static unsigned count_certainly_unavailable(const struct breaker *breaker,
+                                            const struct breaker_inputs *inputs, size_t i,
+                                            struct monotime now)
 {
-    unsigned gone = 0;
+    unsigned unavailable_count = 0;
 
-    for (size_t other = 0; other < evidence->peer_count; other++)
-        gone += other != i && !evidence->peers[other].is_excluded &&
-                (breaker->peers[other].state == BREAKER_OPEN ||
-                 is_refusing(&evidence->peers[other]) || is_hung(breaker, evidence, other, now));
-    return gone;
+    for (size_t other = 0; other < inputs->peer_count; other++)
+        unavailable_count +=
+            other != i && !inputs->peers[other].is_excluded &&
+            (breaker->peers[other].state == BREAKER_OPEN || is_refusing(&inputs->peers[other]) ||
+             is_hung(breaker, inputs, other, now));
+    return unavailable_count;
 }
 
 static enum breaker_reason decide_open(const struct breaker *breaker,
-                                       const struct breaker_evidence *evidence, size_t i,
+                                       const struct breaker_inputs *inputs, size_t i,
                                        struct monotime now)
 {
-    const enum breaker_reason reason = classify_silence(breaker, evidence, i, now);
+    const enum breaker_reason reason = classify_silence(breaker, inputs, i, now);
     const struct breaker_peer_state *peer_state = &breaker->peers[i];
 
-    if (reason == BREAKER_REASON_NONE || reason == BREAKER_REASON_EARLY)
+    if (reason == BREAKER_REASON_NONE || reason == BREAKER_REASON_TOO_EARLY)
         return reason;
-    if (evidence->peers[i].is_excluded)
+    if (inputs->peers[i].is_excluded)
         return BREAKER_REASON_EXCLUDED;
-    if (evidence->is_off)
-        return BREAKER_REASON_OFF;
-    if (!other_peer_responds(evidence, i, now))
-        return BREAKER_REASON_ALONE;
-    if (evidence->peers[i].unanswered_since.ns < peer_state->reset_at.ns ||
+    if (inputs->is_disabled)
+        return BREAKER_REASON_DISABLED;
+    if (!other_peer_responds(inputs, i, now))
+        return BREAKER_REASON_NO_PEER_ANSWERS;
+    if (inputs->peers[i].unanswered_since.ns < peer_state->reset_at.ns ||
         !monotime_reached(peer_state->backoff_until, now))
         return BREAKER_REASON_BACKOFF;
-    if (count_lost(breaker, evidence, i, now) + 1 > breaker_limit(&evidence->params))
+    if (count_possibly_unavailable(breaker, inputs, i, now) + 1 >
+        breaker_max_unavailable_peers(&inputs->params))
         return BREAKER_REASON_LIMIT;
     return reason;
 }
@@ -362,13 +374,13 @@ static void set_state(struct breaker_peer_state *peer_state, enum breaker_state 
                       struct monotime now)
 {
     peer_state->state = state;
-    peer_state->since = now;
+    peer_state->state_entered_at = now;
 }
 
 static void open_breaker(struct breaker_peer_state *peer_state, enum breaker_reason reason,
                          struct monotime now)
 {
-    if (monotime_since(peer_state->since, now) >= BACKOFF_RESET_NS)
+    if (monotime_since(peer_state->state_entered_at, now) >= BACKOFF_RESET_NS)
         peer_state->open_streak = 0;
     peer_state->open_streak++;
     peer_state->open_counts[reason]++;
@@ -395,53 +407,54 @@ static void release_peer(struct breaker_peer_state *peer_state, enum breaker_sta
 }
 
 static enum breaker_reason evaluate_closed(struct breaker *breaker,
-                                           const struct breaker_evidence *evidence, size_t i,
+                                           const struct breaker_inputs *inputs, size_t i,
                                            struct monotime now)
 {
     struct breaker_peer_state *peer_state = &breaker->peers[i];
-    const enum breaker_reason reason = decide_open(breaker, evidence, i, now);
+    const enum breaker_reason reason = decide_open(breaker, inputs, i, now);
 
-    if (reason >= BREAKER_REASON_HOST && reason <= BREAKER_REASON_NO_ANSWER)
+    if (reason >= BREAKER_REASON_HOST_SILENT && reason <= BREAKER_REASON_NO_ANSWER)
         open_breaker(peer_state, reason, now);
     else if (peer_state->state == BREAKER_HALF_OPEN && reason == BREAKER_REASON_NONE &&
-             monotime_since(peer_state->since, now) >=
-                 TRUST_INTERVALS * evidence->params.interval_ns &&
-             evidence->peers[i].unanswered_since.ns == 0)
+             monotime_since(peer_state->state_entered_at, now) >=
+                 HALF_OPEN_INTERVALS * inputs->params.interval_ns &&
+             inputs->peers[i].unanswered_since.ns == 0)
         set_state(peer_state, BREAKER_CLOSED, now);
     return reason;
 }
 
 static enum breaker_reason evaluate_open(struct breaker *breaker,
-                                         const struct breaker_evidence *evidence, size_t i,
+                                         const struct breaker_inputs *inputs, size_t i,
                                          struct monotime now)
 {
     struct breaker_peer_state *peer_state = &breaker->peers[i];
-    const struct breaker_peer *peer = &evidence->peers[i];
+    const struct breaker_peer *peer = &inputs->peers[i];
 
-    if (peer->is_excluded || evidence->is_off) {
+    if (peer->is_excluded || inputs->is_disabled) {
         release_peer(peer_state, BREAKER_CLOSED, now);
-        return peer->is_excluded ? BREAKER_REASON_EXCLUDED : BREAKER_REASON_OFF;
+        return peer->is_excluded ? BREAKER_REASON_EXCLUDED : BREAKER_REASON_DISABLED;
     }
-    if (has_responded(peer, peer_state->since)) {
+    if (has_responded(peer, peer_state->state_entered_at)) {
         release_peer(peer_state, BREAKER_HALF_OPEN, now);
         return BREAKER_REASON_NONE;
     }
-    if (count_gone(breaker, evidence, i, now) + 1 > breaker_limit(&evidence->params)) {
+    if (count_certainly_unavailable(breaker, inputs, i, now) + 1 >
+        breaker_max_unavailable_peers(&inputs->params)) {
         release_peer(peer_state, BREAKER_CLOSED, now);
         return BREAKER_REASON_LIMIT;
     }
-    return classify_silence(breaker, evidence, i, now);
+    return classify_silence(breaker, inputs, i, now);
 }
 
 static bool all_peers_unreachable(const struct breaker *breaker,
-                                  const struct breaker_evidence *evidence, struct monotime now)
+                                  const struct breaker_inputs *inputs, struct monotime now)
 {
     bool is_any_unreachable = false;
 
-    for (size_t i = 0; i < evidence->peer_count; i++) {
-        if (evidence->peers[i].is_excluded)
+    for (size_t i = 0; i < inputs->peer_count; i++) {
+        if (inputs->peers[i].is_excluded)
             continue;
-        if (!is_unreachable(breaker, evidence, i, now))
+        if (!is_unreachable(breaker, inputs, i, now))
             return false;
         is_any_unreachable = true;
     }
@@ -462,125 +475,129 @@ static void add_stall_time(struct breaker_peer_state *peer_state, struct monotim
  * Detects that this process stalled, in which case silence in that period may be our own fault.
  * After a long stall, the kernel rules of the open breakers have expired.
  */
-static bool detect_stall(struct breaker *breaker, const struct breaker_evidence *evidence,
-                         size_t count, struct monotime now)
+static bool detect_stall(struct breaker *breaker, const struct breaker_inputs *inputs, size_t count,
+                         struct monotime now)
 {
     const bool has_stalled = breaker->evaluated_at.ns != 0 &&
-                             monotime_since(breaker->next_check, now) >= BREAKER_STALL_NS;
+                             monotime_since(breaker->next_check, now) >= BREAKER_STALL_THRESHOLD_NS;
     const int64_t duration_ns = has_stalled ? monotime_since(breaker->evaluated_at, now) : 0;
 
     if (has_stalled)
-        breaker->last_stall = now;
+        breaker->last_stall_at = now;
     for (size_t i = 0; i < count; i++) {
-        add_stall_time(&breaker->peers[i], evidence->peers[i].unanswered_since, duration_ns);
+        add_stall_time(&breaker->peers[i], inputs->peers[i].unanswered_since, duration_ns);
         if (duration_ns >= BREAKER_RULE_LIFETIME_NS && breaker->peers[i].state == BREAKER_OPEN)
             set_state(&breaker->peers[i], BREAKER_CLOSED, now);
     }
     return has_stalled;
 }
 
-static struct monotime earlier_if_future(struct monotime next, struct monotime candidate,
+static struct monotime earlier_if_future(struct monotime next_check_at, struct monotime candidate,
                                          struct monotime now)
 {
-    return monotime_reached(candidate, now) ? next : monotime_earlier(next, candidate);
+    return monotime_reached(candidate, now) ? next_check_at
+                                            : monotime_earlier(next_check_at, candidate);
 }
 
 /*
  * Returns when to evaluate this peer next, because the periodic tick may miss the deciding moments.
  */
 static struct monotime schedule_next_check(const struct breaker *breaker,
-                                           const struct breaker_evidence *evidence, size_t i,
+                                           const struct breaker_inputs *inputs, size_t i,
                                            struct breaker_peer_verdict *verdict,
                                            struct monotime now)
 {
-    const struct breaker_params *params = &evidence->params;
-    const struct breaker_peer *peer = &evidence->peers[i];
-    const int64_t silent_ns = counted_silence_ns(breaker, evidence, i, now);
-    const struct monotime end =
-        silence_end(params, peer, counted_host_silence_ns(breaker, evidence, i, now), now);
-    struct monotime next = earlier_if_future(MONOTIME_NEVER, end, now);
+    const struct breaker_params *params = &inputs->params;
+    const struct breaker_peer *peer = &inputs->peers[i];
+    const int64_t silent_ns = counted_silence_ns(breaker, inputs, i, now);
+    const struct monotime silence_end_at =
+        silence_period_end(params, peer, counted_host_silence_ns(breaker, inputs, i, now), now);
+    struct monotime next_check_at = earlier_if_future(MONOTIME_NEVER, silence_end_at, now);
 
-    if (verdict->state == BREAKER_OPEN || verdict->reason != BREAKER_REASON_EARLY)
-        return next;
-    next =
-        earlier_if_future(next, monotime_add(now, breaker_timeout_ns(evidence) - silent_ns), now);
-    if (!monotime_reached(end, now))
-        return next;
-    const struct monotime last = monotime_add(end, FINAL_PROBE_NS / 2);
+    if (verdict->state == BREAKER_OPEN || verdict->reason != BREAKER_REASON_TOO_EARLY)
+        return next_check_at;
+    next_check_at = earlier_if_future(
+        next_check_at, monotime_add(now, breaker_timeout_ns(inputs) - silent_ns), now);
+    if (!monotime_reached(silence_end_at, now))
+        return next_check_at;
+    const struct monotime second_probe_at = monotime_add(silence_end_at, FINAL_PROBE_NS / 2);
     verdict->probe_now =
-        !monotime_reached(monotime_reached(last, now) ? last : end, peer->last_attempt_at);
+        !monotime_reached(monotime_reached(second_probe_at, now) ? second_probe_at : silence_end_at,
+                          peer->last_attempt_at);
     const struct monotime probe_time = verdict->probe_now ? now : peer->last_attempt_at;
-    next = earlier_if_future(
-        next,
-        monotime_reached(last, probe_time) ? monotime_add(probe_time, FINAL_PROBE_NS / 2) : last,
-        now);
+    next_check_at = earlier_if_future(next_check_at,
+                                      monotime_reached(second_probe_at, probe_time)
+                                          ? monotime_add(probe_time, FINAL_PROBE_NS / 2)
+                                          : second_probe_at,
+                                      now);
     return peer->connected_at.ns == 0
-               ? next
-               : earlier_if_future(
-                     next, monotime_add(peer->connected_at, 2 * params->connect_timeout_ns), now);
+               ? next_check_at
+               : earlier_if_future(next_check_at,
+                                   monotime_add(peer->connected_at, 2 * params->connect_timeout_ns),
+                                   now);
 }
 
-static void evaluate_peer(struct breaker *breaker, const struct breaker_evidence *evidence,
-                          size_t i, struct breaker_verdict *verdict, struct monotime now)
+static void evaluate_peer(struct breaker *breaker, const struct breaker_inputs *inputs, size_t i,
+                          struct breaker_verdict *verdict, struct monotime now)
 {
     struct breaker_peer_state *peer_state = &breaker->peers[i];
     struct breaker_peer_verdict *peer = &verdict->peers[i];
 
-    peer->reason = peer_state->state == BREAKER_OPEN ? evaluate_open(breaker, evidence, i, now)
-                                                     : evaluate_closed(breaker, evidence, i, now);
+    peer->reason = peer_state->state == BREAKER_OPEN ? evaluate_open(breaker, inputs, i, now)
+                                                     : evaluate_closed(breaker, inputs, i, now);
     peer->state = peer_state->state;
     peer->is_suspect = peer_state->state != BREAKER_CLOSED || peer->reason != BREAKER_REASON_NONE ||
-                       (evidence->peers[i].missed_at.ns != 0 &&
-                        evidence->peers[i].answered_at.ns < evidence->peers[i].missed_at.ns);
+                       (inputs->peers[i].heartbeat_missed_at.ns != 0 &&
+                        inputs->peers[i].answered_at.ns < inputs->peers[i].heartbeat_missed_at.ns);
     verdict->open_count += peer_state->state == BREAKER_OPEN;
     verdict->is_urgent |= peer_state->state != BREAKER_OPEN && peer->is_suspect &&
-                          monotime_since(evidence->peers[i].unanswered_since, now) < URGENT_NS;
-    verdict->is_suspect |= peer->is_suspect && !evidence->peers[i].is_excluded;
+                          monotime_since(inputs->peers[i].unanswered_since, now) < URGENT_PERIOD_NS;
+    verdict->has_suspect_peer |= peer->is_suspect && !inputs->peers[i].is_excluded;
     verdict->next_check =
-        monotime_earlier(verdict->next_check, schedule_next_check(breaker, evidence, i, peer, now));
+        monotime_earlier(verdict->next_check, schedule_next_check(breaker, inputs, i, peer, now));
 }
 
 struct breaker_verdict breaker_evaluate(struct breaker *breaker,
-                                        const struct breaker_evidence *evidence,
-                                        struct monotime now)
+                                        const struct breaker_inputs *inputs, struct monotime now)
 {
-    const size_t count = MIN(evidence->peer_count, BREAKER_PEERS);
-    enum breaker_state before[BREAKER_PEERS];
+    const size_t count = MIN(inputs->peer_count, BREAKER_PEERS_MAX);
+    enum breaker_state previous_states[BREAKER_PEERS_MAX];
     struct breaker_verdict verdict;
 
     memset(&verdict, 0, sizeof(verdict));
     for (size_t i = 0; i < count; i++)
-        before[i] = breaker->peers[i].state;
-    verdict.has_stalled = detect_stall(breaker, evidence, count, now);
-    if (all_peers_unreachable(breaker, evidence, now))
-        breaker->last_isolated = now;
-    verdict.limit = breaker_limit(&evidence->params);
+        previous_states[i] = breaker->peers[i].state;
+    verdict.has_stalled = detect_stall(breaker, inputs, count, now);
+    if (all_peers_unreachable(breaker, inputs, now))
+        breaker->last_isolated_at = now;
+    verdict.unavailable_limit = breaker_max_unavailable_peers(&inputs->params);
     verdict.next_check = MONOTIME_NEVER;
     /* Evaluate open breakers first, because closing one may allow another to open. */
     for (size_t i = 0; i < count; i++)
         if (breaker->peers[i].state == BREAKER_OPEN)
-            evaluate_peer(breaker, evidence, i, &verdict, now);
+            evaluate_peer(breaker, inputs, i, &verdict, now);
         else
-            verdict.peers[i].state = BREAKER_STATES; /* Marks the peer for the second pass. */
+            verdict.peers[i].state = BREAKER_STATE_COUNT; /* Marks the peer for the second pass. */
     for (size_t i = 0; i < count; i++)
-        if (verdict.peers[i].state == BREAKER_STATES)
-            evaluate_peer(breaker, evidence, i, &verdict, now);
+        if (verdict.peers[i].state == BREAKER_STATE_COUNT)
+            evaluate_peer(breaker, inputs, i, &verdict, now);
     for (size_t i = 0; i < count; i++)
-        verdict.peers[i].has_changed = before[i] != breaker->peers[i].state;
+        verdict.peers[i].has_changed = previous_states[i] != breaker->peers[i].state;
     breaker->evaluated_at = now;
     breaker->next_check = monotime_earlier(
-        verdict.next_check, monotime_add(now, verdict.is_urgent ? TICK_URGENT_NS : TICK_NS));
+        verdict.next_check, monotime_add(now, verdict.is_urgent ? URGENT_EVALUATION_INTERVAL_NS
+                                                                : EVALUATION_INTERVAL_NS));
     verdict.next_check = breaker->next_check;
     return verdict;
 }
 
 void breaker_remap(struct breaker *breaker, const size_t *old_index, size_t count)
 {
-    struct breaker_peer_state moved[BREAKER_PEERS];
+    struct breaker_peer_state remapped_states[BREAKER_PEERS_MAX];
 
-    memset(moved, 0, sizeof(moved));
-    for (size_t i = 0; i < count && i < BREAKER_PEERS; i++)
-        if (old_index[i] < BREAKER_PEERS)
-            moved[i] = breaker->peers[old_index[i]];
-    memcpy(breaker->peers, moved, sizeof(moved));
+    memset(remapped_states, 0, sizeof(remapped_states));
+    for (size_t i = 0; i < count && i < BREAKER_PEERS_MAX; i++)
+        if (old_index[i] < BREAKER_PEERS_MAX)
+            remapped_states[i] = breaker->peers[old_index[i]];
+    memcpy(breaker->peers, remapped_states, sizeof(remapped_states));
 }

@@ -24,10 +24,10 @@
 
 /* The observations of the storage peers that the circuit breaker evaluates. */
 
-#define BREAKER_PEERS 64
+#define BREAKER_PEERS_MAX 64
 
 /* If this process stalls for this long, the results of earlier probes are unreliable. */
-#define BREAKER_STALL_NS (100 * NS_PER_MS)
+#define BREAKER_STALL_THRESHOLD_NS (100 * NS_PER_MS)
 /* The kernel rule of an open breaker expires after this time unless it is renewed. */
 #define BREAKER_RULE_LIFETIME_NS (900 * NS_PER_MS)
 
@@ -53,8 +53,9 @@ struct breaker_params {
 /* The results of our own probes of one peer. A timestamp of 0 means never. */
 struct breaker_peer {
     bool is_excluded; /* The peer is a loopback address or an address of this host. */
-    enum breaker_host host;
-    struct monotime missed_at; /* When the host's first missing heartbeat or advert was due. */
+    enum breaker_host host_reachability;
+    struct monotime
+        heartbeat_missed_at; /* When the host's first missing heartbeat or advert was due. */
     struct monotime unanswered_since; /* Start of the first unanswered probe; 0 if there is none. */
     unsigned attempt_count;           /* Connection attempts since then, including the first. */
     struct monotime second_attempt_at; /* Start of the second attempt. */
@@ -64,14 +65,14 @@ struct breaker_peer {
         answered_at; /* Start and end of the latest probe that got any reply. */
     /* Start and end of the latest probe that was refused. */
     struct monotime refused_probe_start, refused_at;
-    int64_t slowest_ns; /* Longest recent response time while the peer was not cut off. */
+    int64_t slowest_response_ns; /* Longest recent response time while the peer was not cut off. */
 };
 
-struct breaker_evidence {
+struct breaker_inputs {
     struct breaker_params params;
-    bool is_off; /* Never open a breaker: without a cluster key there are no heartbeats. */
+    bool is_disabled; /* Never open a breaker: without a cluster key there are no heartbeats. */
     size_t peer_count;
-    struct breaker_peer peers[BREAKER_PEERS];
+    struct breaker_peer peers[BREAKER_PEERS_MAX];
 };
 
 /* The slowest response times of one peer in two consecutive windows. Initially all zero. */
@@ -94,7 +95,7 @@ enum breaker_state {
     BREAKER_CLOSED,
     BREAKER_OPEN,      /* The peer is cut off. */
     BREAKER_HALF_OPEN, /* The peer answers again: no longer cut off, but not trusted yet. */
-    BREAKER_STATES,
+    BREAKER_STATE_COUNT,
 };
 
 /*
@@ -103,41 +104,41 @@ enum breaker_state {
  */
 enum breaker_reason {
     BREAKER_REASON_NONE,
-    BREAKER_REASON_HOST,   /* The host is silent and connection attempts get no response. */
-    BREAKER_REASON_FROZEN, /* The host is silent; connections succeed but get no reply. */
+    BREAKER_REASON_HOST_SILENT, /* The host is silent and connection attempts get no response. */
+    BREAKER_REASON_HOST_FROZEN, /* The host is silent; connections succeed but get no reply. */
     /* Only the storage port is unresponsive, and the longer timeout has expired. */
     BREAKER_REASON_NO_ANSWER,
     /* Reasons for not opening the breaker: */
-    BREAKER_REASON_EARLY,    /* The peer may still answer. */
-    BREAKER_REASON_EXCLUDED, /* The peer is this host. */
-    BREAKER_REASON_ALONE,    /* No other peer answers either, so the fault is local or global. */
-    BREAKER_REASON_LIMIT,    /* The storage cannot spare another peer. */
-    BREAKER_REASON_BACKOFF,  /* The peer was cut off only recently. */
-    BREAKER_REASON_OFF,      /* Disabled because the nodes cannot exchange heartbeats. */
-    BREAKER_REASONS,
+    BREAKER_REASON_TOO_EARLY,       /* The peer may still answer. */
+    BREAKER_REASON_EXCLUDED,        /* The peer is this host. */
+    BREAKER_REASON_NO_PEER_ANSWERS, /* No other peer answers either, so the fault is local or global. */
+    BREAKER_REASON_LIMIT,           /* The storage cannot spare another peer. */
+    BREAKER_REASON_BACKOFF,         /* The peer was cut off only recently. */
+    BREAKER_REASON_DISABLED,        /* Disabled because the nodes cannot exchange heartbeats. */
+    BREAKER_REASON_COUNT,
 };
 
 /* Per-peer state kept between evaluations. Initially all zero. */
 struct breaker_peer_state {
     enum breaker_state state;
-    struct monotime since;         /* When the current state was entered. */
-    unsigned open_streak;          /* Number of times the breaker opened in quick succession. */
-    struct monotime backoff_until; /* The breaker does not open again before this time. */
-    struct monotime reset_at;      /* Probe failures that began before this time no longer count. */
+    struct monotime state_entered_at; /* When the current state was entered. */
+    unsigned open_streak;             /* Number of times the breaker opened in quick succession. */
+    struct monotime backoff_until;    /* The breaker does not open again before this time. */
+    struct monotime reset_at; /* Probe failures that began before this time no longer count. */
     /* Start of the first unanswered probe, as of the last evaluation. */
     struct monotime unanswered_since;
     int64_t stalled_ns; /* How long this process has stalled since unanswered_since. */
-    uint64_t open_counts[BREAKER_REASONS];
+    uint64_t open_counts[BREAKER_REASON_COUNT];
 };
 
 /* Breaker state for one storage cluster. Peers are identified by their array index. */
 struct breaker {
-    struct breaker_peer_state peers[BREAKER_PEERS];
+    struct breaker_peer_state peers[BREAKER_PEERS_MAX];
     struct monotime evaluated_at,
         next_check; /* Time of the last evaluation, and when the next was due; 0 means never. */
-    struct monotime last_stall; /* When this process last stalled; 0 means never. */
+    struct monotime last_stall_at; /* When this process last stalled; 0 means never. */
     /* When all peers were last unreachable at once; 0 means never. */
-    struct monotime last_isolated;
+    struct monotime last_isolated_at;
 };
 
 struct breaker_peer_verdict {
@@ -150,11 +151,11 @@ struct breaker_peer_verdict {
 };
 
 struct breaker_verdict {
-    struct breaker_peer_verdict peers[BREAKER_PEERS];
+    struct breaker_peer_verdict peers[BREAKER_PEERS_MAX];
     size_t open_count;
-    unsigned limit;  /* Maximum number of peers that may be cut off or lost at once. */
-    bool is_suspect; /* At least one peer is suspect. */
-    bool is_urgent;  /* A peer may be cut off soon. */
+    unsigned unavailable_limit; /* Maximum number of peers that may be cut off or lost at once. */
+    bool has_suspect_peer;      /* At least one peer is suspect. */
+    bool is_urgent;             /* A peer may be cut off soon. */
     /* This process stalled: probe all peers again, because probes in flight are unreliable. */
     bool has_stalled;
     struct monotime next_check; /* Latest time for the next evaluation. */
@@ -165,8 +166,7 @@ struct breaker_verdict {
  * as in the previous call, unless breaker_remap() was called in between.
  */
 struct breaker_verdict breaker_evaluate(struct breaker *breaker,
-                                        const struct breaker_evidence *evidence,
-                                        struct monotime now);
+                                        const struct breaker_inputs *inputs, struct monotime now);
 
 /*
  * Adapts the state to a new peer list. Peer `i` had index `old_index[i]` before, or is new if that
@@ -175,7 +175,7 @@ struct breaker_verdict breaker_evaluate(struct breaker *breaker,
 void breaker_remap(struct breaker *breaker, const size_t *old_index, size_t count);
 
 /* Returns how many peers may be unavailable at the same time. */
-unsigned breaker_limit(const struct breaker_params *params);
+unsigned breaker_max_unavailable_peers(const struct breaker_params *params);
 
 const char *breaker_state_name(enum breaker_state state);    /* For example "half-open". */
 const char *breaker_reason_name(enum breaker_reason reason); /* For example "host-silent". */

@@ -26,7 +26,7 @@
 
 #include "base/digest.h"
 
-#define BUNDLE_ORDER_NODES 32
+#define BUNDLE_ORDER_NODES_MAX 32
 
 struct bundle_order_version {
     uint64_t generation; /* Counts from 1; 0 means none. */
@@ -46,7 +46,7 @@ enum bundle_order_trial_state {
     /* The new bundle again, because the previous one (`other`) failed too. */
     BUNDLE_ORDER_TRIAL_BOTH_FAILED,
     BUNDLE_ORDER_TRIAL_ACCEPTED, /* The bundle has served, or an operator chose it. */
-    BUNDLE_ORDER_TRIAL_STATES,
+    BUNDLE_ORDER_TRIAL_STATE_COUNT,
 };
 
 #define BUNDLE_ORDER_REASON_BYTES 192
@@ -55,7 +55,7 @@ struct bundle_order_trial {
     /* The generation on trial. The trial is ignored unless this is the current generation. */
     uint64_t generation;
     uint8_t state;
-    struct bundle_order_version other;
+    struct bundle_order_version other_version;
     char reason[BUNDLE_ORDER_REASON_BYTES]; /* Why the new bundle failed; empty if unknown. */
 };
 
@@ -68,7 +68,7 @@ struct bundle_order_report {
     bool has_files; /* The node runs the registry, so its files count for "when-all-agree". */
     struct bundle_order_version acknowledged;
     struct bundle_order_version current;
-    uint64_t highest_seen; /* Highest generation the node has seen from any source. */
+    uint64_t highest_seen_generation; /* Highest generation the node has seen from any source. */
     /* Own report only: generations up to this one are no longer acknowledged. */
     uint64_t vote_floor;
     /* Digest of the node's local files; empty while unknown. */
@@ -81,17 +81,17 @@ struct bundle_order_report {
      * Own report only: digest of our files when another bundle became current. These files do not
      * count as new and are not published automatically.
      */
-    char replaced_files[DIGEST_TEXT_BYTES];
+    char replaced_files_digest[DIGEST_TEXT_BYTES];
     struct bundle_order_trial trial; /* Trial of the `current` version. */
 };
 
 struct bundle_order {
-    size_t count; /* Number of nodes, including this one. */
-    size_t self;
-    struct bundle_order_report reports[BUNDLE_ORDER_NODES];
+    size_t node_count; /* Number of nodes, including this one. */
+    size_t self_index;
+    struct bundle_order_report reports[BUNDLE_ORDER_NODES_MAX];
 };
 
-size_t bundle_order_majority(size_t count);
+size_t bundle_order_majority_size(size_t count);
 size_t bundle_order_count_reachable(const struct bundle_order *order); /* Includes this node. */
 
 /* Whether the reachable nodes that have a vote record form a majority. */
@@ -104,35 +104,35 @@ uint64_t bundle_order_highest_seen(const struct bundle_order *order);
  * Whether this node has no vote record but may vote again, for generations above
  * bundle_order_highest_seen().
  */
-bool bundle_order_may_rejoin(const struct bundle_order *order);
+bool bundle_order_may_resume_voting(const struct bundle_order *order);
 
 /* A node's response to an offered version. */
 enum bundle_order_vote {
-    BUNDLE_ORDER_YES,
-    BUNDLE_ORDER_DUPLICATE, /* The node has already acknowledged this version. */
-    BUNDLE_ORDER_TOO_OLD,   /* The node has acknowledged a newer generation. */
-    BUNDLE_ORDER_CONFLICT,  /* The node has acknowledged another digest in this generation. */
+    BUNDLE_ORDER_VOTE_YES,
+    BUNDLE_ORDER_VOTE_DUPLICATE, /* The node has already acknowledged this version. */
+    BUNDLE_ORDER_VOTE_TOO_OLD,   /* The node has acknowledged a newer generation. */
+    BUNDLE_ORDER_VOTE_CONFLICT,  /* The node has acknowledged another digest in this generation. */
     /* The node has no vote record and has not reached all other nodes yet. */
     BUNDLE_ORDER_NO_VOTE_RECORD,
     BUNDLE_ORDER_NODES_DIFFER, /* The sender has a different node list. */
     /* The offer appears to date from before the sender lost its state. */
     BUNDLE_ORDER_STALE_SENDER,
-    BUNDLE_ORDER_VOTES,
+    BUNDLE_ORDER_VOTE_COUNT,
 };
 
 enum bundle_order_vote bundle_order_check_offer(const struct bundle_order *order,
-                                                const struct bundle_order_version *offered);
+                                                const struct bundle_order_version *offered_version);
 const char *bundle_order_vote_name(enum bundle_order_vote vote); /* For example "nodes-differ". */
 const char *bundle_order_vote_text(enum bundle_order_vote vote);
 
 /* Returns the highest version known to be current; generation 0 if there is none. */
-struct bundle_order_version bundle_order_current(const struct bundle_order *order);
+struct bundle_order_version bundle_order_current_version(const struct bundle_order *order);
 
 /*
  * Returns a version newer than the current one that a majority may have acknowledged, going by the
  * reachable nodes. It must be offered again before any other. Generation 0 means none.
  */
-struct bundle_order_version bundle_order_undecided(const struct bundle_order *order);
+struct bundle_order_version bundle_order_undecided_version(const struct bundle_order *order);
 
 /*
  * Returns the undecided version as it must be offered again; generation 0 means none. It keeps its
@@ -155,7 +155,7 @@ bool bundle_order_is_disputed(const struct bundle_order *order,
  * Returns the digest of the local files if they are identical on all nodes and new, that is, some
  * node has a different current bundle. Returns NULL otherwise, or if a node is unreachable.
  */
-const char *bundle_order_common_files(const struct bundle_order *order);
+const char *bundle_order_common_files_digest(const struct bundle_order *order);
 
 /*
  * Whether all nodes are reachable and have the same votes, current bundle and files as this node,
@@ -171,10 +171,10 @@ bool bundle_order_is_publisher(const struct bundle_order *order);
 
 /* Which bundle a registry starts with. */
 enum bundle_order_start {
-    BUNDLE_ORDER_WAIT,        /* Wait for a majority, or for an undecided version to be settled. */
-    BUNDLE_ORDER_CURRENT,     /* The current bundle, confirmed by a majority. */
-    BUNDLE_ORDER_UNCONFIRMED, /* The last bundle that this node knew to be current. */
-    BUNDLE_ORDER_FILES,       /* This node's local files, because nothing was ever published. */
+    BUNDLE_ORDER_START_WAIT, /* Wait for a majority, or for an undecided version to be settled. */
+    BUNDLE_ORDER_START_WITH_CURRENT,     /* The current bundle, confirmed by a majority. */
+    BUNDLE_ORDER_START_WITH_UNCONFIRMED, /* The last bundle that this node knew to be current. */
+    BUNDLE_ORDER_START_WITH_LOCAL_FILES, /* This node's local files, because nothing was ever published. */
 };
 
 /* `wait_expired` is true once bundle_wait has elapsed. */
@@ -183,15 +183,15 @@ enum bundle_order_start bundle_order_start(const struct bundle_order *order, boo
 /* The votes on one attempt to make a version current. */
 struct bundle_order_ballot {
     struct bundle_order_version version;
-    size_t count;
-    bool is_acknowledged[BUNDLE_ORDER_NODES];
-    bool is_refused[BUNDLE_ORDER_NODES]; /* The node refused or is unreachable. */
+    size_t node_count;
+    bool is_acknowledged[BUNDLE_ORDER_NODES_MAX];
+    bool is_refused[BUNDLE_ORDER_NODES_MAX]; /* The node refused or is unreachable. */
 };
 
 enum bundle_order_outcome {
-    BUNDLE_ORDER_PENDING,
-    BUNDLE_ORDER_WON,  /* The version is now current. */
-    BUNDLE_ORDER_LOST, /* Too few nodes remain to reach a majority. */
+    BUNDLE_ORDER_BALLOT_PENDING,
+    BUNDLE_ORDER_BALLOT_WON,  /* The version is now current. */
+    BUNDLE_ORDER_BALLOT_LOST, /* Too few nodes remain to reach a majority. */
 };
 
 void bundle_order_begin_ballot(struct bundle_order_ballot *ballot, size_t count,
@@ -202,7 +202,7 @@ enum bundle_order_outcome bundle_order_outcome(const struct bundle_order_ballot 
 /* Returns how many of `count` nodes may fail without losing the majority, for example 1 of 4. */
 size_t bundle_order_tolerated_failures(size_t count);
 
-bool bundle_order_is_same(const struct bundle_order_version *a,
-                          const struct bundle_order_version *b);
+bool bundle_order_is_same_version(const struct bundle_order_version *a,
+                                  const struct bundle_order_version *b);
 
 #endif

@@ -40,8 +40,8 @@ struct bundle_step_state {
     bool is_confirmed; /* A majority currently confirms that bundle. */
 
     /* Digest of new files that all nodes have; empty if there are none. */
-    char common_files[DIGEST_TEXT_BYTES];
-    struct monotime common_since;
+    char common_files_digest[DIGEST_TEXT_BYTES];
+    struct monotime common_files_since;
     /* The version that the registry must be restarted with. */
     struct bundle_order_version restart_version;
     struct monotime restart_due_since;
@@ -51,37 +51,38 @@ struct bundle_step_state {
     struct bundle_order_version restarted_version;
 
     /* Tracks how the local registry does with the current bundle. */
-    struct bundle_trial_watch watch;
+    struct bundle_trial_watch trial_monitor;
     bool has_failed; /* The local registry fails to serve with the current bundle. */
 };
 
 /* The inputs from the rest of the node. */
-struct bundle_step_evidence {
+struct bundle_step_inputs {
     bool wait_expired;     /* The time that a start waits for a majority has expired. */
     bool is_standalone;    /* There is no cluster key, or this host is not in the node list. */
     bool has_voted_bundle; /* The content of the last acknowledged bundle is stored locally. */
     bool auto_publish;     /* New files that all nodes have are published automatically. */
     bool is_paused;        /* Nothing changes unless an operator requests it. */
-    bool has_error;        /* The local files are invalid. */
+    bool has_config_error; /* The local files are invalid. */
     bool should_run;       /* The registry should run on this node. */
     /* Digest of the registry's bundle; empty if it is not running or has no bundle. */
     const char *running_digest;
-    int64_t settle_ns; /* New files are published after staying unchanged for this long. */
+    int64_t
+        auto_publish_delay_ns; /* New files are published after staying unchanged for this long. */
     /* Delay of this node's registry restart relative to the first node's. */
     int64_t restart_delay_ns;
-    struct bundle_trial_evidence trial;
+    struct bundle_trial_inputs trial;
 };
 
 enum bundle_step {
-    BUNDLE_STEP_SAVE,    /* Write pending changes to disk. */
-    BUNDLE_STEP_REPLY,   /* Reply to the offer that waited for the save. */
-    BUNDLE_STEP_OFFER,   /* Offer our version to the other nodes. */
-    BUNDLE_STEP_COMMIT,  /* A majority has acknowledged our proposal. */
-    BUNDLE_STEP_ABORT,   /* Our proposal has failed. */
-    BUNDLE_STEP_FOLLOW,  /* Adopt the version that the nodes report as current. */
-    BUNDLE_STEP_REJOIN,  /* Resume voting after this node lost its state. */
-    BUNDLE_STEP_PROPOSE, /* Propose the version from bundle_step_version(). */
-    BUNDLE_STEP_RESTART, /* Restart the registry with the active bundle. */
+    BUNDLE_STEP_SAVE,          /* Write pending changes to disk. */
+    BUNDLE_STEP_REPLY,         /* Reply to the offer that waited for the save. */
+    BUNDLE_STEP_OFFER,         /* Offer our version to the other nodes. */
+    BUNDLE_STEP_COMMIT,        /* A majority has acknowledged our proposal. */
+    BUNDLE_STEP_ABORT,         /* Our proposal has failed. */
+    BUNDLE_STEP_ADOPT_CURRENT, /* Adopt the version that the nodes report as current. */
+    BUNDLE_STEP_RESUME_VOTING, /* Resume voting after this node lost its state. */
+    BUNDLE_STEP_PROPOSE,       /* Propose the version from bundle_step_version(). */
+    BUNDLE_STEP_RESTART,       /* Restart the registry with the active bundle. */
     BUNDLE_STEP_NONE,
 };
 
@@ -90,19 +91,18 @@ enum bundle_step {
  * repeated at once. Also updates `active`, its flags and the timestamps.
  */
 enum bundle_step bundle_step_next(struct bundle_step_state *state,
-                                  const struct bundle_step_evidence *evidence, unsigned done,
+                                  const struct bundle_step_inputs *inputs, unsigned done_steps_mask,
                                   struct monotime now);
 
 /*
  * Returns the version to propose. In order of precedence: an undecided version, the rollback target
  * if the current bundle has failed, or the new files that all nodes have.
  */
-struct bundle_order_version bundle_step_version(const struct bundle_step_state *state);
+struct bundle_order_version bundle_step_version_to_propose(const struct bundle_step_state *state);
 
 /* Returns why a due publication or registry restart is being delayed, or NULL. */
 const char *bundle_step_delay_reason(const struct bundle_step_state *state,
-                                     const struct bundle_step_evidence *evidence,
-                                     struct monotime now);
+                                     const struct bundle_step_inputs *inputs, struct monotime now);
 
 /* Whether the registry runs with a bundle other than the active one and still needs a restart. */
 bool bundle_step_awaits_restart(const struct bundle_step_state *state, const char *running_digest);
@@ -117,7 +117,7 @@ bool bundle_step_is_idle(const struct bundle_step_state *state);
  * Like bundle_order_check_offer() and bundle_order_highest_seen(), but including unsaved changes.
  */
 enum bundle_order_vote bundle_step_check_offer(const struct bundle_step_state *state,
-                                               const struct bundle_order_version *offered);
+                                               const struct bundle_order_version *offered_version);
 uint64_t bundle_step_highest_seen(const struct bundle_step_state *state);
 
 #endif

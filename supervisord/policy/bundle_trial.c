@@ -14,12 +14,12 @@ enum bundle_order_trial_state bundle_trial_state(const struct bundle_order_repor
 
     /* A later release may define more states. */
     return report->current.generation > 0 && trial->generation == report->current.generation &&
-                   trial->state < BUNDLE_ORDER_TRIAL_STATES
+                   trial->state < BUNDLE_ORDER_TRIAL_STATE_COUNT
                ? (enum bundle_order_trial_state)trial->state
                : BUNDLE_ORDER_TRIAL_NONE;
 }
 
-bool bundle_trial_is_open(const struct bundle_order_report *report)
+bool bundle_trial_is_in_progress(const struct bundle_order_report *report)
 {
     const enum bundle_order_trial_state state = bundle_trial_state(report);
 
@@ -31,47 +31,48 @@ bool bundle_trial_has_failed(const struct bundle_order_report *report, const cha
     const enum bundle_order_trial_state state = bundle_trial_state(report);
 
     return (state == BUNDLE_ORDER_TRIAL_ROLLBACK || state == BUNDLE_ORDER_TRIAL_ROLLED_BACK) &&
-           is_same_digest(report->trial.other.digest, digest);
+           is_same_digest(report->trial.other_version.digest, digest);
 }
 
 struct bundle_order_trial bundle_trial_begin(const struct bundle_order_report *report,
-                                             const struct bundle_order_version *next,
+                                             const struct bundle_order_version *next_version,
                                              enum bundle_trial_cause cause)
 {
     const enum bundle_order_trial_state state = bundle_trial_state(report);
-    const bool matches_other = state != BUNDLE_ORDER_TRIAL_NONE &&
-                               state != BUNDLE_ORDER_TRIAL_ACCEPTED &&
-                               is_same_digest(report->trial.other.digest, next->digest);
-    struct bundle_order_trial trial = {.generation = next->generation,
+    const bool is_other_version =
+        state != BUNDLE_ORDER_TRIAL_NONE && state != BUNDLE_ORDER_TRIAL_ACCEPTED &&
+        is_same_digest(report->trial.other_version.digest, next_version->digest);
+    struct bundle_order_trial trial = {.generation = next_version->generation,
                                        .state = BUNDLE_ORDER_TRIAL_ACCEPTED};
 
     if (report->current.generation == 0 || cause == BUNDLE_TRIAL_BY_ROLLBACK ||
-        is_same_digest(report->current.digest, next->digest) ||
-        (cause == BUNDLE_TRIAL_BY_PUBLISH && matches_other))
+        is_same_digest(report->current.digest, next_version->digest) ||
+        (cause == BUNDLE_TRIAL_BY_PUBLISH && is_other_version))
         return trial;
     trial.state = BUNDLE_ORDER_TRIAL_NEW;
-    trial.other = report->current;
-    if (matches_other && state == BUNDLE_ORDER_TRIAL_NEW) {
+    trial.other_version = report->current;
+    if (is_other_version && state == BUNDLE_ORDER_TRIAL_NEW) {
         trial.state = BUNDLE_ORDER_TRIAL_ROLLBACK;
-    } else if (matches_other && state == BUNDLE_ORDER_TRIAL_ROLLBACK) {
+    } else if (is_other_version && state == BUNDLE_ORDER_TRIAL_ROLLBACK) {
         trial.state = BUNDLE_ORDER_TRIAL_BOTH_FAILED;
         memcpy(trial.reason, report->trial.reason, sizeof(trial.reason));
     } else if (state == BUNDLE_ORDER_TRIAL_NEW) {
-        trial.other = report->trial.other; /* The last bundle known to have served. */
+        trial.other_version =
+            report->trial.other_version; /* The last bundle known to have served. */
     }
     return trial;
 }
 
 struct bundle_order_trial bundle_trial_guess(const struct bundle_order_report *report,
-                                             const struct bundle_order_version *next)
+                                             const struct bundle_order_version *next_version)
 {
     const struct bundle_order_trial trial =
-        bundle_trial_begin(report, next, BUNDLE_TRIAL_AUTOMATIC);
+        bundle_trial_begin(report, next_version, BUNDLE_TRIAL_AUTOMATIC);
 
     /* An operator may have republished a bundle of the previous trial. */
     if (trial.state != BUNDLE_ORDER_TRIAL_NEW ||
-        is_same_digest(report->trial.other.digest, next->digest))
-        return (struct bundle_order_trial){.generation = next->generation};
+        is_same_digest(report->trial.other_version.digest, next_version->digest))
+        return (struct bundle_order_trial){.generation = next_version->generation};
     return trial;
 }
 
@@ -79,60 +80,64 @@ struct bundle_order_trial bundle_trial_guess(const struct bundle_order_report *r
  * Whether their trial state supersedes ours. A node that was down may have an outdated rollback
  * target.
  */
-static bool has_newer_trial(const struct bundle_order_report *theirs,
-                            const struct bundle_order_report *ours)
+static bool has_newer_trial(const struct bundle_order_report *peer_report,
+                            const struct bundle_order_report *own_report)
 {
-    const struct bundle_order_trial *a = &theirs->trial, *b = &ours->trial;
+    const struct bundle_order_trial *peer_trial = &peer_report->trial,
+                                    *own_trial = &own_report->trial;
 
-    if (bundle_trial_state(theirs) != bundle_trial_state(ours))
-        return bundle_trial_state(theirs) > bundle_trial_state(ours);
-    if (bundle_trial_state(ours) == BUNDLE_ORDER_TRIAL_NONE)
+    if (bundle_trial_state(peer_report) != bundle_trial_state(own_report))
+        return bundle_trial_state(peer_report) > bundle_trial_state(own_report);
+    if (bundle_trial_state(own_report) == BUNDLE_ORDER_TRIAL_NONE)
         return false;
-    return a->other.generation != b->other.generation
-               ? a->other.generation > b->other.generation
-               : a->reason[0] != '\0' && b->reason[0] == '\0';
+    return peer_trial->other_version.generation != own_trial->other_version.generation
+               ? peer_trial->other_version.generation > own_trial->other_version.generation
+               : peer_trial->reason[0] != '\0' && own_trial->reason[0] == '\0';
 }
 
-void bundle_trial_merge(const struct bundle_order *order, struct bundle_order_report *own)
+void bundle_trial_merge(const struct bundle_order *order, struct bundle_order_report *own_report)
 {
-    for (size_t i = 0; i < order->count; i++) {
+    for (size_t i = 0; i < order->node_count; i++) {
         const struct bundle_order_report *report = &order->reports[i];
 
-        if (i != order->self && report->is_reachable &&
-            bundle_order_is_same(&report->current, &own->current) && has_newer_trial(report, own))
-            own->trial = report->trial;
+        if (i != order->self_index && report->is_reachable &&
+            bundle_order_is_same_version(&report->current, &own_report->current) &&
+            has_newer_trial(report, own_report))
+            own_report->trial = report->trial;
     }
 }
 
 /* Ends the trial because the bundle serves; no rollback follows. */
-static void accept_bundle(struct bundle_order_report *own)
+static void accept_bundle(struct bundle_order_report *own_report)
 {
-    const enum bundle_order_trial_state state = bundle_trial_state(own);
+    const enum bundle_order_trial_state state = bundle_trial_state(own_report);
 
     if (state == BUNDLE_ORDER_TRIAL_ROLLBACK)
-        own->trial.state = BUNDLE_ORDER_TRIAL_ROLLED_BACK;
+        own_report->trial.state = BUNDLE_ORDER_TRIAL_ROLLED_BACK;
     else if (state == BUNDLE_ORDER_TRIAL_NEW || state == BUNDLE_ORDER_TRIAL_BOTH_FAILED)
-        own->trial.state = BUNDLE_ORDER_TRIAL_ACCEPTED;
+        own_report->trial.state = BUNDLE_ORDER_TRIAL_ACCEPTED;
 }
 
-bool bundle_trial_watch(struct bundle_trial_watch *watch, struct bundle_order_report *own,
-                        const struct bundle_trial_evidence *evidence, struct monotime now)
+bool bundle_trial_watch(struct bundle_trial_watch *watch, struct bundle_order_report *own_report,
+                        const struct bundle_trial_inputs *inputs, struct monotime now)
 {
-    if (!bundle_order_is_same(&watch->version, &own->current))
-        *watch = (struct bundle_trial_watch){
-            .version = own->current, .since = now, .starts = evidence->starts};
-    if (!evidence->has_errors)
+    if (!bundle_order_is_same_version(&watch->version, &own_report->current))
+        *watch = (struct bundle_trial_watch){.version = own_report->current,
+                                             .started_at = now,
+                                             .initial_start_count = inputs->start_count};
+    if (!inputs->has_errors)
         watch->errors_since = (struct monotime){0};
     else if (watch->errors_since.ns == 0)
         watch->errors_since = now;
-    const bool has_timed_out = monotime_since(watch->since, now) >= evidence->start_timeout_ns;
+    const bool has_timed_out = monotime_since(watch->started_at, now) >= inputs->start_timeout_ns;
 
-    if (evidence->serves || (has_timed_out && evidence->is_unproven)) {
-        accept_bundle(own);
+    if (inputs->is_serving || (has_timed_out && inputs->is_unproven)) {
+        accept_bundle(own_report);
         return false;
     }
     /* The first start may still have used the previous bundle. */
-    return has_timed_out || (evidence->is_crashing && evidence->starts - watch->starts >= 2) ||
+    return has_timed_out ||
+           (inputs->is_crashing && inputs->start_count - watch->initial_start_count >= 2) ||
            (watch->errors_since.ns != 0 &&
-            monotime_since(watch->errors_since, now) >= BUNDLE_TRIAL_ERRORS_NS);
+            monotime_since(watch->errors_since, now) >= BUNDLE_TRIAL_ERROR_PERIOD_NS);
 }

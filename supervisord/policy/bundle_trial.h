@@ -21,7 +21,7 @@
 #include "supervisord/policy/bundle_order.h"
 
 /* The trial fails if the ready probe returns only errors for this long. */
-#define BUNDLE_TRIAL_ERRORS_NS (5 * NS_PER_S)
+#define BUNDLE_TRIAL_ERROR_PERIOD_NS (5 * NS_PER_S)
 
 /* What caused a bundle to be published. */
 enum bundle_trial_cause {
@@ -32,7 +32,7 @@ enum bundle_trial_cause {
 
 /* Returns the initial trial of `next`, the successor of `report->current`. */
 struct bundle_order_trial bundle_trial_begin(const struct bundle_order_report *report,
-                                             const struct bundle_order_version *next,
+                                             const struct bundle_order_version *next_version,
                                              enum bundle_trial_cause cause);
 
 /*
@@ -40,41 +40,41 @@ struct bundle_order_trial bundle_trial_begin(const struct bundle_order_report *r
  * report replaces the guess, but the node may be down or may not support trials.
  */
 struct bundle_order_trial bundle_trial_guess(const struct bundle_order_report *report,
-                                             const struct bundle_order_version *next);
+                                             const struct bundle_order_version *next_version);
 
 /* Returns the trial state of the current generation, as far as it is known. */
 enum bundle_order_trial_state bundle_trial_state(const struct bundle_order_report *report);
 
 /* Whether the current generation has not served yet and may still be rolled back. */
-bool bundle_trial_is_open(const struct bundle_order_report *report);
+bool bundle_trial_is_in_progress(const struct bundle_order_report *report);
 
 /* Whether the bundle with this digest failed and was rolled back. */
 bool bundle_trial_has_failed(const struct bundle_order_report *report, const char *digest);
 
 /* Merges the other nodes' knowledge about the trial of our current generation. */
-void bundle_trial_merge(const struct bundle_order *order, struct bundle_order_report *own);
+void bundle_trial_merge(const struct bundle_order *order, struct bundle_order_report *own_report);
 
 /*
  * The local registry's state according to its ready probe and the launcher. If the ready probe does
  * not read from the storage, the bucket probe is taken into account too.
  */
-struct bundle_trial_evidence {
+struct bundle_trial_inputs {
     bool is_known;    /* The launcher has reported the registry's state. */
-    bool serves;      /* The registry has passed its ready probe since it started. */
+    bool is_serving;  /* The registry has passed its ready probe since it started. */
     bool has_errors;  /* The last probe reply was an error. */
     bool is_unproven; /* The probe is inconclusive; the registry is only known to be running. */
     bool is_crashing; /* The last process exited by itself, and the restart is pending. */
     bool is_down;     /* The probe has failed long enough to count as down. */
     /* Total number of starts. Only processes started during the trial count for it. */
-    uint32_t starts;
+    uint32_t start_count;
     int64_t start_timeout_ns;
 };
 
 /* The progress of a bundle's trial on this node. Initially all zero. */
 struct bundle_trial_watch {
     struct bundle_order_version version; /* The version on trial; generation 0 if none. */
-    struct monotime since;
-    uint32_t starts; /* Number of registry starts before the trial began. */
+    struct monotime started_at;
+    uint32_t initial_start_count; /* Number of registry starts before the trial began. */
     /* Since when the probe has returned only errors; 0 if it does not. */
     struct monotime errors_since;
 };
@@ -83,7 +83,7 @@ struct bundle_trial_watch {
  * Updates a trial that runs on this node. Returns true if the bundle has failed; ends the trial if
  * the bundle serves.
  */
-bool bundle_trial_watch(struct bundle_trial_watch *watch, struct bundle_order_report *own,
-                        const struct bundle_trial_evidence *evidence, struct monotime now);
+bool bundle_trial_watch(struct bundle_trial_watch *watch, struct bundle_order_report *own_report,
+                        const struct bundle_trial_inputs *inputs, struct monotime now);
 
 #endif

@@ -18,7 +18,7 @@ static enum registry_hook_state from_vrrp_state(enum vrrp_state state)
 
 static void set_state(struct hook_state *hook_state, unsigned new_state, int64_t since_ns)
 {
-    hook_state->previous = hook_state->state;
+    hook_state->previous_state = hook_state->state;
     hook_state->state = (uint8_t)new_state;
     hook_state->since_ns = since_ns;
 }

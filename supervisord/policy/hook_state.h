@@ -18,7 +18,7 @@
 /* All zero while no state is known. */
 struct hook_state {
     uint8_t state; /* An enum registry_hook_state. */
-    uint8_t previous;
+    uint8_t previous_state;
     int64_t since_ns; /* Together with `state`, uniquely identifies the transition. */
 };
 

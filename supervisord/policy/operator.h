@@ -16,7 +16,7 @@ enum operator_mode {
     OPERATOR_READY,
     OPERATOR_DRAINED,     /* Hands over its routers and holds none until it is set to ready. */
     OPERATOR_MAINTENANCE, /* Like drained, after checking with MinIO that the node may go down. */
-    OPERATOR_MODES,
+    OPERATOR_MODE_COUNT,
 };
 
 #define OPERATOR_FOREVER INT64_MAX
@@ -34,14 +34,14 @@ enum operator_write {
     OPERATOR_WRITE_READWRITE,
 };
 
-#define OPERATOR_NAME_BYTES 32
-#define OPERATOR_REGISTRIES 16
-#define OPERATOR_PROBES     24
+#define OPERATOR_NAME_BYTES     32
+#define OPERATOR_REGISTRIES_MAX 16
+#define OPERATOR_PROBES_MAX     24
 
 struct operator_registry {
     char name[OPERATOR_NAME_BYTES];
-    enum operator_run run;
-    enum operator_write write;
+    enum operator_run run_override;
+    enum operator_write write_override;
     int64_t wall_ns;
     uid_t uid;
 };
@@ -63,9 +63,9 @@ struct operator_state {
     int64_t paused_wall_ns;
     uid_t paused_uid;
     size_t registry_count; /* Number of registries that have an override. */
-    struct operator_registry registries[OPERATOR_REGISTRIES];
+    struct operator_registry registries[OPERATOR_REGISTRIES_MAX];
     size_t probe_count; /* Number of disabled probes. */
-    struct operator_probe probes[OPERATOR_PROBES];
+    struct operator_probe probes[OPERATOR_PROBES_MAX];
 };
 
 bool operator_is_paused(const struct operator_state *state, int64_t wall_ns);
@@ -75,7 +75,7 @@ const struct operator_registry *operator_registry(const struct operator_state *s
                                                   const char *name);
 
 /* Whether an operator has stopped this registry on this node. */
-bool operator_has_stopped(const struct operator_state *state, const char *name);
+bool operator_has_stopped_registry(const struct operator_state *state, const char *name);
 
 /*
  * Returns the registry's entry for modification, creating it if needed; NULL if the table is full.

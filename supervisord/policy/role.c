@@ -20,41 +20,40 @@
 /*
  * A failure that persists on the Active node is reported again after this fraction of its lifetime.
  */
-#define RENEWAL_DIVISOR 4
+#define FAILURE_RENEWAL_DIVISOR 4
 
 /*
  * Whether this requirement's confirmed failure is caused by a dependency of the registry. A read
  * that hangs while the storage is known to be readable is the registry's own fault.
  */
-static bool role_dependency_is_cause(const struct role_requirement *requirement)
+static bool is_caused_by_dependency(const struct role_requirement *requirement)
 {
     return requirement->fault == PROBE_FAULT_READ_FAILS ||
            (requirement->fault == PROBE_FAULT_READ_HANGS && !requirement->reads_storage);
 }
 
-static bool has_failed_elsewhere(const struct role_evidence *evidence, size_t registry)
+static bool has_failed_elsewhere(const struct role_inputs *inputs, size_t registry)
 {
-    for (size_t i = 0; i < evidence->peer_count; i++)
-        if (evidence->peers[i].is_reachable && evidence->peers[i].failed_mask & UINT32_C(1)
-                                                                                    << registry)
+    for (size_t i = 0; i < inputs->peer_count; i++)
+        if (inputs->peers[i].is_reachable && inputs->peers[i].failed_mask & UINT32_C(1) << registry)
             return true;
     return false;
 }
 
-static bool is_failing(const struct role_evidence *evidence, size_t registry)
+static bool is_registry_failing(const struct role_inputs *inputs, size_t registry)
 {
-    for (size_t i = 0; i < evidence->requirement_count; i++)
-        if (evidence->requirements[i].registry == (int)registry &&
-            evidence->requirements[i].health == PROBE_DOWN)
+    for (size_t i = 0; i < inputs->requirement_count; i++)
+        if (inputs->requirements[i].registry_index == (int)registry &&
+            inputs->requirements[i].health == PROBE_DOWN)
             return true;
     return false;
 }
 
-static bool do_others_serve(const struct role_evidence *evidence, size_t registry)
+static bool does_other_registry_serve(const struct role_inputs *inputs, size_t registry)
 {
-    for (size_t i = 0; i < evidence->registry_count; i++)
-        if (i != registry && evidence->registries[i].is_known &&
-            evidence->registries[i].state == REGISTRY_RUNNING && !is_failing(evidence, i))
+    for (size_t i = 0; i < inputs->registry_count; i++)
+        if (i != registry && inputs->registries[i].is_known &&
+            inputs->registries[i].state == REGISTRY_RUNNING && !is_registry_failing(inputs, i))
             return true;
     return false;
 }
@@ -62,32 +61,32 @@ static bool do_others_serve(const struct role_evidence *evidence, size_t registr
 /*
  * Whether this node keeps the addresses although the registry fails. Stores the result in `memory`.
  */
-static bool role_dependency_stays_active(const struct role_evidence *evidence,
-                                         struct role_memory *memory, size_t registry)
+static bool decide_stay_active(const struct role_inputs *inputs, struct role_memory *memory,
+                               size_t registry)
 {
-    if (evidence->state != VRRP_ACTIVE) {
+    if (inputs->state != VRRP_ACTIVE) {
         memory->failed_elsewhere = memory->stays_active = false;
         return false;
     }
-    memory->failed_elsewhere |= has_failed_elsewhere(evidence, registry);
-    memory->stays_active = memory->failed_elsewhere || do_others_serve(evidence, registry);
+    memory->failed_elsewhere |= has_failed_elsewhere(inputs, registry);
+    memory->stays_active = memory->failed_elsewhere || does_other_registry_serve(inputs, registry);
     return memory->stays_active;
 }
 
 /* State of the registry on the Active node. */
-enum active_result {
+enum active_node_result {
     ACTIVE_RESULT_UNKNOWN,
     ACTIVE_RESULT_FAILS,  /* It would fail here too. */
     ACTIVE_RESULT_SERVES, /* The shared dependency has recovered. */
 };
 
-static enum active_result result_on_active_node(const struct role_evidence *evidence,
-                                                size_t registry)
+static enum active_node_result result_on_active_node(const struct role_inputs *inputs,
+                                                     size_t registry)
 {
     const uint32_t bit = UINT32_C(1) << registry;
 
-    for (size_t i = 0; i < evidence->peer_count; i++) {
-        const struct role_peer *peer = &evidence->peers[i];
+    for (size_t i = 0; i < inputs->peer_count; i++) {
+        const struct role_peer *peer = &inputs->peers[i];
 
         if (!peer->is_reachable || !peer->is_active)
             continue;
@@ -102,13 +101,13 @@ static enum active_result result_on_active_node(const struct role_evidence *evid
  * Returns the index of the registry whose failure is recorded, or registry_count if it no longer
  * follows the router.
  */
-static size_t role_dependency_failed_registry(const struct role_evidence *evidence,
-                                              const struct role_memory *memory)
+static size_t find_failed_registry(const struct role_inputs *inputs,
+                                   const struct role_memory *memory)
 {
     size_t registry = 0;
 
-    while (registry < evidence->registry_count &&
-           evidence->registries[registry].recovery != memory->failed_registry)
+    while (registry < inputs->registry_count &&
+           inputs->registries[registry].recovery != memory->failed_registry)
         registry++;
     return registry;
 }
@@ -117,51 +116,50 @@ static size_t role_dependency_failed_registry(const struct role_evidence *eviden
  * Clears an expired failure. A dependency failure lasts as long as it persists on the Active node,
  * and ends when the registry serves there.
  */
-static void role_dependency_expire_failure(const struct role_evidence *evidence,
-                                           struct role_memory *memory, struct role_verdict *verdict,
-                                           struct monotime now)
+static void expire_recorded_failure(const struct role_inputs *inputs, struct role_memory *memory,
+                                    struct role_verdict *verdict, struct monotime now)
 {
-    const int64_t forget_ns = evidence->policy.forget_ns;
-    const size_t registry = role_dependency_failed_registry(evidence, memory);
-    enum active_result on_active = ACTIVE_RESULT_UNKNOWN;
+    const int64_t failure_lifetime_ns = inputs->policy.failure_lifetime_ns;
+    const size_t registry = find_failed_registry(inputs, memory);
+    enum active_node_result active_node_outcome = ACTIVE_RESULT_UNKNOWN;
 
     memory->failure_expired = false;
     if (memory->failed_until.ns == 0)
         return;
-    if (memory->is_dependency_failure && registry < evidence->registry_count)
-        on_active = result_on_active_node(evidence, registry);
-    if (on_active == ACTIVE_RESULT_FAILS) {
-        memory->failed_until = monotime_add(now, forget_ns);
+    if (memory->is_dependency_failure && registry < inputs->registry_count)
+        active_node_outcome = result_on_active_node(inputs, registry);
+    if (active_node_outcome == ACTIVE_RESULT_FAILS) {
+        memory->failed_until = monotime_add(now, failure_lifetime_ns);
         /* The next node to take over must see this failure. */
         verdict->failed_mask |= UINT32_C(1) << registry;
-        verdict->next_check =
-            monotime_earlier(verdict->next_check, monotime_add(now, forget_ns / RENEWAL_DIVISOR));
+        verdict->next_check = monotime_earlier(
+            verdict->next_check, monotime_add(now, failure_lifetime_ns / FAILURE_RENEWAL_DIVISOR));
         return;
     }
-    if (on_active != ACTIVE_RESULT_SERVES && !monotime_reached(memory->failed_until, now))
+    if (active_node_outcome != ACTIVE_RESULT_SERVES && !monotime_reached(memory->failed_until, now))
         return;
     memory->failure_expired = true;
     memory->failed_until = (struct monotime){0};
-    if (on_active == ACTIVE_RESULT_SERVES)
+    if (active_node_outcome == ACTIVE_RESULT_SERVES)
         verdict->recovered_mask |= UINT32_C(1) << registry;
 }
 
 /* Returns how many nodes could take over and have not had the same failure within `forget`. */
-static size_t role_dependency_untried_nodes(const struct role_evidence *evidence, size_t registry,
-                                            size_t *ret_others)
+static size_t count_untried_nodes(const struct role_inputs *inputs, size_t registry,
+                                  size_t *ret_peer_count)
 {
-    size_t untried = 0;
+    size_t untried_count = 0;
 
-    *ret_others = 0;
-    for (size_t i = 0; i < evidence->peer_count; i++) {
-        const struct role_peer *peer = &evidence->peers[i];
+    *ret_peer_count = 0;
+    for (size_t i = 0; i < inputs->peer_count; i++) {
+        const struct role_peer *peer = &inputs->peers[i];
 
         if (!peer->is_reachable || peer->is_out_of_service)
             continue;
-        untried += !(peer->failed_mask & UINT32_C(1) << registry);
-        (*ret_others)++;
+        untried_count += !(peer->failed_mask & UINT32_C(1) << registry);
+        (*ret_peer_count)++;
     }
-    return untried;
+    return untried_count;
 }
 
 /* The role decision. */
@@ -171,20 +169,21 @@ static size_t role_dependency_untried_nodes(const struct role_evidence *evidence
  * preserve the configured order, so that a cold cluster without a healthy node still elects the
  * node with the highest priority.
  */
-#define BAND_LOCAL_FAULT 6 /* 6 to 8: something local is down, but not the storage. */
-#define BAND_STORAGE     3 /* 3 to 5: the storage is unreachable from this node. */
-#define BAND_FAILED      2 /* A registry failed on this node; ranks last. */
-#define BAND_STEPS       ((size_t)3)
+#define DEGRADED_PRIORITY_LOCAL_FAULT     6 /* 6 to 8: something local is down, but not the storage. */
+#define DEGRADED_PRIORITY_STORAGE         3 /* 3 to 5: the storage is unreachable from this node. */
+#define DEGRADED_PRIORITY_REGISTRY_FAILED 2 /* A registry failed on this node; ranks last. */
+#define DEGRADED_PRIORITY_STEPS           ((size_t)3)
 
 /* Retry interval for a registry that no node can run, because an operator may be repairing it. */
-#define RETRY_NS (30 * NS_PER_S)
+#define REGISTRY_RETRY_INTERVAL_NS (30 * NS_PER_S)
 
-static uint8_t band_priority(uint8_t lowest, size_t higher_priority_nodes)
+static uint8_t degraded_priority(uint8_t base_priority, size_t higher_priority_nodes)
 {
-    const size_t step =
-        higher_priority_nodes < BAND_STEPS ? BAND_STEPS - 1 - higher_priority_nodes : 0;
+    const size_t step = higher_priority_nodes < DEGRADED_PRIORITY_STEPS
+                            ? DEGRADED_PRIORITY_STEPS - 1 - higher_priority_nodes
+                            : 0;
 
-    return (uint8_t)(lowest + step);
+    return (uint8_t)(base_priority + step);
 }
 
 static bool is_running(const struct role_registry *registry)
@@ -196,38 +195,38 @@ static bool is_running(const struct role_registry *registry)
  * Whether a probe's result counts. A registry's probe counts only after its start_timeout, and not
  * while the registry is stopping.
  */
-static bool requirement_counts(const struct role_evidence *evidence,
-                               const struct role_requirement *requirement, struct monotime now)
+static bool is_requirement_relevant(const struct role_inputs *inputs,
+                                    const struct role_requirement *requirement, struct monotime now)
 {
     if (requirement->health == PROBE_UNKNOWN || requirement->health == PROBE_NOT_APPLICABLE)
         return false;
-    if (requirement->registry == ROLE_NO_REGISTRY)
+    if (requirement->registry_index == ROLE_NO_REGISTRY)
         return true;
-    const struct role_registry *registry = &evidence->registries[requirement->registry];
+    const struct role_registry *registry = &inputs->registries[requirement->registry_index];
     return registry->is_known && is_running(registry) &&
-           monotime_reached(monotime_add(registry->started, registry->start_timeout_ns), now);
+           monotime_reached(monotime_add(registry->started_at, registry->start_timeout_ns), now);
 }
 
 /* If the interface was guessed, the node first waits to learn whether another node is Active. */
-static bool awaits_peers(const struct role_evidence *evidence)
+static bool awaits_peers(const struct role_inputs *inputs)
 {
-    bool peer_seen = evidence->receives_adverts || evidence->peer_count == 0;
+    bool peer_seen = inputs->receives_adverts || inputs->peer_count == 0;
 
-    for (size_t i = 0; i < evidence->peer_count; i++)
-        peer_seen |= evidence->peers[i].is_reachable;
-    return evidence->interface_guessed && !peer_seen;
+    for (size_t i = 0; i < inputs->peer_count; i++)
+        peer_seen |= inputs->peers[i].is_reachable;
+    return inputs->interface_guessed && !peer_seen;
 }
 
-static bool awaits_first_results(const struct role_evidence *evidence)
+static bool awaits_first_results(const struct role_inputs *inputs)
 {
-    if (awaits_peers(evidence))
+    if (awaits_peers(inputs))
         return true;
-    for (size_t i = 0; i < evidence->requirement_count; i++)
-        if (evidence->requirements[i].health == PROBE_UNKNOWN &&
-            evidence->requirements[i].registry == ROLE_NO_REGISTRY)
+    for (size_t i = 0; i < inputs->requirement_count; i++)
+        if (inputs->requirements[i].health == PROBE_UNKNOWN &&
+            inputs->requirements[i].registry_index == ROLE_NO_REGISTRY)
             return true;
-    for (size_t i = 0; i < evidence->registry_count; i++)
-        if (!evidence->registries[i].is_known)
+    for (size_t i = 0; i < inputs->registry_count; i++)
+        if (!inputs->registries[i].is_known)
             return true;
     return false;
 }
@@ -236,20 +235,20 @@ static bool awaits_first_results(const struct role_evidence *evidence)
  * Whether the election still waits for the first evidence. A router that is already Active does not
  * wait.
  */
-static bool is_in_startup_hold(const struct role_evidence *evidence, struct role_memory *memory,
+static bool is_in_startup_wait(const struct role_inputs *inputs, struct role_memory *memory,
                                struct monotime now)
 {
-    const struct monotime end =
-        monotime_add(evidence->probing_since, evidence->policy.startup_hold_ns);
+    const struct monotime wait_end =
+        monotime_add(inputs->probing_since, inputs->policy.startup_hold_ns);
 
-    if (evidence->state == VRRP_ACTIVE || !awaits_first_results(evidence) ||
-        monotime_reached(end, now))
-        memory->startup_hold_over = true;
-    return !memory->startup_hold_over;
+    if (inputs->state == VRRP_ACTIVE || !awaits_first_results(inputs) ||
+        monotime_reached(wait_end, now))
+        memory->is_startup_wait_over = true;
+    return !memory->is_startup_wait_over;
 }
 
-static void degrade(struct role_verdict *verdict, enum role_cause cause, uint8_t priority,
-                    size_t cause_index)
+static void degrade_priority(struct role_verdict *verdict, enum role_cause cause, uint8_t priority,
+                             size_t cause_index)
 {
     if (verdict->cause != ROLE_HEALTHY && verdict->priority <= priority)
         return; /* Only the worst cause is reported. */
@@ -258,12 +257,12 @@ static void degrade(struct role_verdict *verdict, enum role_cause cause, uint8_t
     verdict->cause_index = (int)cause_index;
 }
 
-static void record_failure(const struct role_evidence *evidence, struct role_memory *memory,
+static void record_failure(const struct role_inputs *inputs, struct role_memory *memory,
                            size_t registry, struct role_verdict *verdict, struct monotime now)
 {
     verdict->failed_mask |= UINT32_C(1) << registry;
-    memory->failed_until = monotime_add(now, evidence->policy.forget_ns);
-    memory->failed_registry = evidence->registries[registry].recovery;
+    memory->failed_until = monotime_add(now, inputs->policy.failure_lifetime_ns);
+    memory->failed_registry = inputs->registries[registry].recovery;
     memory->is_dependency_failure = false;
 }
 
@@ -271,19 +270,19 @@ static void record_failure(const struct role_evidence *evidence, struct role_mem
  * Handles a failure of the storage behind a registry: once it has lasted a while, one other node
  * gets a try.
  */
-static void evaluate_dependency_failure(const struct role_evidence *evidence,
+static void evaluate_dependency_failure(const struct role_inputs *inputs,
                                         struct role_memory *memory,
                                         const struct role_requirement *requirement,
                                         struct role_verdict *verdict, struct monotime now)
 {
-    const struct monotime due =
-        monotime_add(requirement->shared.failure_started, ROLE_DEPENDENCY_GRACE_NS);
+    const struct monotime due_at =
+        monotime_add(requirement->shared_probe.failure_started, ROLE_DEPENDENCY_GRACE_NS);
 
-    if (!monotime_reached(due, now)) {
-        verdict->next_check = monotime_earlier(verdict->next_check, due);
+    if (!monotime_reached(due_at, now)) {
+        verdict->next_check = monotime_earlier(verdict->next_check, due_at);
         return;
     }
-    record_failure(evidence, memory, (size_t)requirement->registry, verdict, now);
+    record_failure(inputs, memory, (size_t)requirement->registry_index, verdict, now);
     memory->is_dependency_failure = true;
 }
 
@@ -291,102 +290,108 @@ static void evaluate_dependency_failure(const struct role_evidence *evidence,
  * Handles a failing registry probe: restart the registry once, and if that does not help, fail
  * over.
  */
-static void evaluate_registry_probe(const struct role_evidence *evidence,
-                                    struct role_memory *memory, size_t registry,
-                                    struct role_verdict *verdict, struct monotime now)
+static void evaluate_registry_probe(const struct role_inputs *inputs, struct role_memory *memory,
+                                    size_t registry, struct role_verdict *verdict,
+                                    struct monotime now)
 {
-    struct monotime *restarted = &evidence->registries[registry].recovery->restarted_at;
+    struct monotime *restarted_at = &inputs->registries[registry].recovery->restarted_at;
 
-    if (restarted->ns == 0 ||
-        monotime_reached(monotime_add(*restarted, evidence->policy.forget_ns), now)) {
-        *restarted = now;
+    if (restarted_at->ns == 0 ||
+        monotime_reached(monotime_add(*restarted_at, inputs->policy.failure_lifetime_ns), now)) {
+        *restarted_at = now;
         verdict->restart_mask |= UINT32_C(1) << registry;
         return;
     }
-    if (monotime_since(*restarted, evidence->registries[registry].started) < 0)
+    if (monotime_since(*restarted_at, inputs->registries[registry].started_at) < 0)
         return; /* The probe still sees the process from before the restart. */
-    record_failure(evidence, memory, registry, verdict, now);
+    record_failure(inputs, memory, registry, verdict, now);
 }
 
-static void evaluate_requirements(const struct role_evidence *evidence, struct role_memory *memory,
+static void evaluate_requirements(const struct role_inputs *inputs, struct role_memory *memory,
                                   struct role_verdict *verdict, struct monotime now)
 {
-    const bool unsettled = role_store_is_unsettled(evidence, memory, now, &verdict->next_check);
+    const bool is_storage_unsettled =
+        role_store_is_unsettled(inputs, memory, now, &verdict->next_check);
 
-    for (size_t i = 0; i < evidence->requirement_count; i++) {
-        const struct role_requirement *requirement = &evidence->requirements[i];
-        const bool is_registry = requirement->registry != ROLE_NO_REGISTRY;
+    for (size_t i = 0; i < inputs->requirement_count; i++) {
+        const struct role_requirement *requirement = &inputs->requirements[i];
+        const bool is_registry = requirement->registry_index != ROLE_NO_REGISTRY;
 
-        if (!requirement_counts(evidence, requirement, now) ||
-            !role_store_is_local_fault(requirement, unsettled))
+        if (!is_requirement_relevant(inputs, requirement, now) ||
+            !role_store_is_local_fault(requirement, is_storage_unsettled))
             continue;
-        if (is_registry && role_dependency_is_cause(requirement))
-            evaluate_dependency_failure(evidence, memory, requirement, verdict, now);
+        if (is_registry && is_caused_by_dependency(requirement))
+            evaluate_dependency_failure(inputs, memory, requirement, verdict, now);
         else if (is_registry)
-            evaluate_registry_probe(evidence, memory, (size_t)requirement->registry, verdict, now);
+            evaluate_registry_probe(inputs, memory, (size_t)requirement->registry_index, verdict,
+                                    now);
         else if (requirement->is_storage)
-            degrade(verdict, ROLE_STORAGE_DOWN,
-                    band_priority(BAND_STORAGE, evidence->higher_priority_nodes), i);
+            degrade_priority(
+                verdict, ROLE_STORAGE_DOWN,
+                degraded_priority(DEGRADED_PRIORITY_STORAGE, inputs->higher_priority_nodes), i);
         else
-            degrade(verdict, ROLE_REQUIREMENT_DOWN,
-                    band_priority(BAND_LOCAL_FAULT, evidence->higher_priority_nodes), i);
+            degrade_priority(
+                verdict, ROLE_REQUIREMENT_DOWN,
+                degraded_priority(DEGRADED_PRIORITY_LOCAL_FAULT, inputs->higher_priority_nodes), i);
     }
 }
 
 /* Whether the registry has failed on all other nodes too, so that a failover would not help. */
-static bool failed_everywhere(const struct role_evidence *evidence, size_t registry)
+static bool has_failed_everywhere(const struct role_inputs *inputs, size_t registry)
 {
-    size_t others;
+    size_t peer_count;
 
-    return role_dependency_untried_nodes(evidence, registry, &others) == 0 && others > 0;
+    return count_untried_nodes(inputs, registry, &peer_count) == 0 && peer_count > 0;
 }
 
 /*
  * Handles a registry that the launcher gave up on. Once the failure expires, the registry is
  * retried and gets its start timeout.
  */
-static void evaluate_failed_registry(const struct role_evidence *evidence,
-                                     struct role_memory *memory, size_t i,
-                                     struct role_verdict *verdict, struct monotime now)
+static void evaluate_failed_registry(const struct role_inputs *inputs, struct role_memory *memory,
+                                     size_t i, struct role_verdict *verdict, struct monotime now)
 {
-    const struct role_registry *registry = &evidence->registries[i];
+    const struct role_registry *registry = &inputs->registries[i];
     const struct monotime retried_at = registry->recovery->retried_at;
 
     if (retried_at.ns != 0 &&
         !monotime_reached(monotime_add(retried_at, registry->start_timeout_ns), now))
         return;
-    size_t others;
+    size_t peer_count;
     const bool is_last_resort =
-        evidence->state == VRRP_ACTIVE && memory->failed_until.ns != 0 &&
-        (role_dependency_untried_nodes(evidence, i, &others) == 0 ||
+        inputs->state == VRRP_ACTIVE && memory->failed_until.ns != 0 &&
+        (count_untried_nodes(inputs, i, &peer_count) == 0 ||
          (memory->is_dependency_failure && memory->stays_active)) &&
-        (retried_at.ns == 0 || monotime_reached(monotime_add(retried_at, RETRY_NS), now));
+        (retried_at.ns == 0 ||
+         monotime_reached(monotime_add(retried_at, REGISTRY_RETRY_INTERVAL_NS), now));
 
     if (memory->failure_expired || is_last_resort) {
         verdict->retry_mask |= UINT32_C(1) << i;
         registry->recovery->retried_at = now;
     } else if (memory->failed_until.ns == 0) {
-        record_failure(evidence, memory, i, verdict, now);
+        record_failure(inputs, memory, i, verdict, now);
         memory->is_dependency_failure = registry->is_cache;
     }
 }
 
-static void evaluate_registries(const struct role_evidence *evidence, struct role_memory *memory,
+static void evaluate_registries(const struct role_inputs *inputs, struct role_memory *memory,
                                 struct role_verdict *verdict, struct monotime now)
 {
-    for (size_t i = 0; i < evidence->registry_count; i++) {
-        const struct role_registry *registry = &evidence->registries[i];
+    for (size_t i = 0; i < inputs->registry_count; i++) {
+        const struct role_registry *registry = &inputs->registries[i];
 
         if (registry->is_healthy)
             verdict->recovered_mask |= UINT32_C(1) << i;
         /* An unavailable launcher does not matter on a node where the registry already runs. */
-        if (!registry->is_known && (evidence->state != VRRP_ACTIVE || registry->is_lost))
-            degrade(verdict, ROLE_REGISTRY_UNKNOWN,
-                    band_priority(BAND_LOCAL_FAULT, evidence->higher_priority_nodes), i);
-        if (registry->is_known && registry->is_unreadable && !is_running(registry))
-            degrade(verdict, ROLE_REGISTRY_UNREADABLE, BAND_FAILED, i);
+        if (!registry->is_known && (inputs->state != VRRP_ACTIVE || registry->is_lost))
+            degrade_priority(
+                verdict, ROLE_REGISTRY_UNKNOWN,
+                degraded_priority(DEGRADED_PRIORITY_LOCAL_FAULT, inputs->higher_priority_nodes), i);
+        if (registry->is_known && registry->is_config_unreadable && !is_running(registry))
+            degrade_priority(verdict, ROLE_REGISTRY_UNREADABLE, DEGRADED_PRIORITY_REGISTRY_FAILED,
+                             i);
         if (registry->is_known && registry->state == REGISTRY_FAILED)
-            evaluate_failed_registry(evidence, memory, i, verdict, now);
+            evaluate_failed_registry(inputs, memory, i, verdict, now);
     }
 }
 
@@ -394,23 +399,25 @@ static void evaluate_registries(const struct role_evidence *evidence, struct rol
  * Degrades this node for a registry failure, unless it is Active and all other nodes have failed
  * too. In that case it keeps the addresses.
  */
-static void apply_recorded_failure(const struct role_evidence *evidence, struct role_memory *memory,
+static void apply_recorded_failure(const struct role_inputs *inputs, struct role_memory *memory,
                                    struct role_verdict *verdict)
 {
-    const size_t registry = role_dependency_failed_registry(evidence, memory);
+    const size_t registry = find_failed_registry(inputs, memory);
 
     /* The registry no longer follows this router, or has recovered. */
-    if (registry == evidence->registry_count || evidence->registries[registry].is_healthy)
+    if (registry == inputs->registry_count || inputs->registries[registry].is_healthy)
         memory->failed_until = (struct monotime){0};
     if (memory->failed_until.ns == 0)
         return;
     verdict->next_check = monotime_earlier(verdict->next_check, memory->failed_until);
-    const bool stays =
-        memory->is_dependency_failure && role_dependency_stays_active(evidence, memory, registry);
-    if (!stays && (evidence->state != VRRP_ACTIVE || !failed_everywhere(evidence, registry))) {
-        degrade(verdict, ROLE_REGISTRY_FAILED, BAND_FAILED, registry);
+    const bool stays_active =
+        memory->is_dependency_failure && decide_stay_active(inputs, memory, registry);
+    if (!stays_active &&
+        (inputs->state != VRRP_ACTIVE || !has_failed_everywhere(inputs, registry))) {
+        degrade_priority(verdict, ROLE_REGISTRY_FAILED, DEGRADED_PRIORITY_REGISTRY_FAILED,
+                         registry);
     } else if (verdict->cause == ROLE_HEALTHY) {
-        verdict->cause = stays ? ROLE_READS_FAIL : ROLE_FAILED_EVERYWHERE;
+        verdict->cause = stays_active ? ROLE_READS_FAIL : ROLE_FAILED_EVERYWHERE;
         verdict->cause_index = (int)registry;
     }
 }
@@ -419,38 +426,40 @@ static void apply_recorded_failure(const struct role_evidence *evidence, struct 
  * Yields once if the shared storage fails here but works elsewhere. If the addresses return within
  * `forget`, they stay, because the failover did not help.
  */
-static void evaluate_lost_storage(const struct role_evidence *evidence, struct role_memory *memory,
+static void evaluate_lost_storage(const struct role_inputs *inputs, struct role_memory *memory,
                                   struct role_verdict *verdict, struct monotime now)
 {
-    const int lost = role_store_find_lost(evidence, now, &verdict->next_check);
+    const int lost_probe_index = role_store_find_local_failure(inputs, now, &verdict->next_check);
     const bool may_yield =
         memory->yielded_at.ns == 0 ||
-        monotime_reached(monotime_add(memory->yielded_at, evidence->policy.forget_ns), now);
+        monotime_reached(monotime_add(memory->yielded_at, inputs->policy.failure_lifetime_ns), now);
 
-    if (lost < 0 || evidence->state != VRRP_ACTIVE)
+    if (lost_probe_index < 0 || inputs->state != VRRP_ACTIVE)
         memory->is_yielding = false;
-    if (lost < 0)
+    if (lost_probe_index < 0)
         return;
-    if (evidence->state == VRRP_ACTIVE && !memory->is_yielding && may_yield) {
+    if (inputs->state == VRRP_ACTIVE && !memory->is_yielding && may_yield) {
         memory->is_yielding = true;
         memory->yielded_at = now;
     }
-    if (evidence->state != VRRP_ACTIVE || memory->is_yielding)
-        degrade(verdict, ROLE_STORAGE_LOST,
-                band_priority(BAND_STORAGE, evidence->higher_priority_nodes), (size_t)lost);
+    if (inputs->state != VRRP_ACTIVE || memory->is_yielding)
+        degrade_priority(
+            verdict, ROLE_STORAGE_LOST,
+            degraded_priority(DEGRADED_PRIORITY_STORAGE, inputs->higher_priority_nodes),
+            (size_t)lost_probe_index);
 }
 
 /*
  * Whether this node counts as isolated. If all other nodes are unreachable and the gateway is too,
  * the fault is on our side.
  */
-static bool is_isolated(const struct role_evidence *evidence)
+static bool is_isolated(const struct role_inputs *inputs)
 {
-    if (!evidence->is_alone)
+    if (!inputs->is_alone)
         return false;
-    switch (evidence->policy.on_isolated) {
+    switch (inputs->policy.on_isolated) {
     case ROLE_ON_ISOLATED_HOLD_IF_GATEWAY:
-        return evidence->gateway == PROBE_DOWN;
+        return inputs->gateway_health == PROBE_DOWN;
     case ROLE_ON_ISOLATED_RELEASE:
         return true;
     case ROLE_ON_ISOLATED_HOLD:
@@ -464,43 +473,43 @@ static bool is_isolated(const struct role_evidence *evidence)
  * it. That node is on the addresses' real network, and this node would cause a split brain by
  * becoming Active too.
  */
-static bool is_on_wrong_network(const struct role_evidence *evidence)
+static bool is_on_wrong_network(const struct role_inputs *inputs)
 {
-    bool is_active = false;
+    bool is_any_peer_active = false;
 
-    for (size_t i = 0; i < evidence->peer_count; i++)
-        is_active |= evidence->peers[i].is_active;
-    return evidence->interface_guessed && !evidence->receives_adverts && is_active &&
-           evidence->state != VRRP_ACTIVE;
+    for (size_t i = 0; i < inputs->peer_count; i++)
+        is_any_peer_active |= inputs->peers[i].is_active;
+    return inputs->interface_guessed && !inputs->receives_adverts && is_any_peer_active &&
+           inputs->state != VRRP_ACTIVE;
 }
 
 static void withdraw_candidacy(struct role_verdict *verdict, enum role_cause cause)
 {
-    verdict->candidate = false;
+    verdict->is_candidate = false;
     verdict->cause = cause;
     verdict->cause_index = -1;
 }
 
-static struct role_verdict evaluate_health(const struct role_evidence *evidence,
+static struct role_verdict evaluate_health(const struct role_inputs *inputs,
                                            struct role_memory *memory, struct monotime now)
 {
     struct role_verdict verdict = {
-        .candidate = true,
-        .priority = evidence->priority,
+        .is_candidate = true,
+        .priority = inputs->priority,
         .cause = ROLE_HEALTHY,
         .cause_index = -1,
         .next_check = MONOTIME_NEVER,
     };
 
-    role_dependency_expire_failure(evidence, memory, &verdict, now);
-    evaluate_requirements(evidence, memory, &verdict, now);
-    evaluate_registries(evidence, memory, &verdict, now);
-    apply_recorded_failure(evidence, memory, &verdict);
-    evaluate_lost_storage(evidence, memory, &verdict, now);
-    role_store_evaluate(evidence, memory, now, &verdict.next_check);
-    if (is_isolated(evidence))
+    expire_recorded_failure(inputs, memory, &verdict, now);
+    evaluate_requirements(inputs, memory, &verdict, now);
+    evaluate_registries(inputs, memory, &verdict, now);
+    apply_recorded_failure(inputs, memory, &verdict);
+    evaluate_lost_storage(inputs, memory, &verdict, now);
+    role_store_evaluate(inputs, memory, now, &verdict.next_check);
+    if (is_isolated(inputs))
         withdraw_candidacy(&verdict, ROLE_ISOLATED);
-    if (evidence->interface_missing || is_on_wrong_network(evidence))
+    if (inputs->interface_missing || is_on_wrong_network(inputs))
         withdraw_candidacy(&verdict, ROLE_WRONG_NETWORK);
     return verdict;
 }
@@ -511,22 +520,22 @@ static struct role_verdict evaluate_health(const struct role_evidence *evidence,
  * because their registries may still run. A node whose reghad is down must not block a takeover
  * among the others.
  */
-static bool may_run_elsewhere(const struct role_evidence *evidence, size_t registry)
+static bool may_run_elsewhere(const struct role_inputs *inputs, size_t registry)
 {
-    bool any_reachable = false, any_runs = false;
+    bool any_reachable = false, any_may_run = false;
 
-    for (size_t i = 0; i < evidence->peer_count; i++) {
-        const struct role_peer *peer = &evidence->peers[i];
-        const bool runs = !(peer->stopped_mask & UINT32_C(1) << registry);
+    for (size_t i = 0; i < inputs->peer_count; i++) {
+        const struct role_peer *peer = &inputs->peers[i];
+        const bool may_run = !(peer->stopped_mask & UINT32_C(1) << registry);
 
         if (peer->is_out_of_service)
             continue;
-        if ((peer->is_reachable || peer->is_active) && runs)
+        if ((peer->is_reachable || peer->is_active) && may_run)
             return true;
         any_reachable |= peer->is_reachable;
-        any_runs |= runs;
+        any_may_run |= may_run;
     }
-    return any_runs && !any_reachable;
+    return any_may_run && !any_reachable;
 }
 
 /*
@@ -534,60 +543,61 @@ static bool may_run_elsewhere(const struct role_evidence *evidence, size_t regis
  * preferred. If the registry is stopped everywhere, nothing changes, because other registries may
  * use the same address.
  */
-static void apply_operator_stop(const struct role_evidence *evidence, struct role_verdict *verdict)
+static void apply_operator_stop(const struct role_inputs *inputs, struct role_verdict *verdict)
 {
-    for (size_t i = 0; i < evidence->registry_count; i++)
-        if (evidence->registries[i].is_stopped_by_operator && verdict->candidate &&
-            may_run_elsewhere(evidence, i))
-            degrade(verdict, ROLE_REGISTRY_STOPPED, BAND_FAILED, i);
+    for (size_t i = 0; i < inputs->registry_count; i++)
+        if (inputs->registries[i].is_stopped_by_operator && verdict->is_candidate &&
+            may_run_elsewhere(inputs, i))
+            degrade_priority(verdict, ROLE_REGISTRY_STOPPED, DEGRADED_PRIORITY_REGISTRY_FAILED, i);
 }
 
 /* Applies operator overrides and handovers, which take precedence over health and over a pause. */
-static void apply_overrides(const struct role_evidence *evidence, struct role_verdict *verdict)
+static void apply_overrides(const struct role_inputs *inputs, struct role_verdict *verdict)
 {
     /* A drained node takes the router back only if no other node serves. */
     const bool is_out_of_service =
-        evidence->mode != ROLE_MODE_READY && evidence->handover != ROLE_HANDOVER_RETURN;
+        inputs->mode != ROLE_MODE_READY && inputs->handover != ROLE_HANDOVER_REVERTING;
     const bool is_taking_over =
-        evidence->handover == ROLE_HANDOVER_TAKE || evidence->handover == ROLE_HANDOVER_RETURN;
+        inputs->handover == ROLE_HANDOVER_INCOMING || inputs->handover == ROLE_HANDOVER_REVERTING;
 
-    apply_operator_stop(evidence, verdict);
-    if (evidence->handover == ROLE_HANDOVER_GIVE && evidence->state == VRRP_ACTIVE) {
+    apply_operator_stop(inputs, verdict);
+    if (inputs->handover == ROLE_HANDOVER_OUTGOING && inputs->state == VRRP_ACTIVE) {
         withdraw_candidacy(verdict, ROLE_HANDING_OVER);
-        verdict->yield = true;
+        verdict->should_yield = true;
     }
     /*
      * An operator forced the router onto this node, regardless of the probes. The cause is still
      * shown.
      */
-    if (evidence->is_pinned && verdict->candidate)
-        verdict->priority = evidence->priority;
-    verdict->successor = is_taking_over && verdict->candidate &&
-                         (verdict->cause == ROLE_HEALTHY || evidence->is_pinned);
-    if (evidence->handover == ROLE_HANDOVER_ELSEWHERE && evidence->state != VRRP_ACTIVE &&
-        verdict->candidate) {
-        degrade(verdict, ROLE_STEPPING_ASIDE,
-                band_priority(BAND_LOCAL_FAULT, evidence->higher_priority_nodes), 0);
+    if (inputs->is_pinned && verdict->is_candidate)
+        verdict->priority = inputs->priority;
+    verdict->is_successor = is_taking_over && verdict->is_candidate &&
+                            (verdict->cause == ROLE_HEALTHY || inputs->is_pinned);
+    if (inputs->handover == ROLE_HANDOVER_ELSEWHERE && inputs->state != VRRP_ACTIVE &&
+        verdict->is_candidate) {
+        degrade_priority(
+            verdict, ROLE_STEPPING_ASIDE,
+            degraded_priority(DEGRADED_PRIORITY_LOCAL_FAULT, inputs->higher_priority_nodes), 0);
         verdict->cause_index = verdict->cause == ROLE_STEPPING_ASIDE ? -1 : verdict->cause_index;
     }
-    if (is_out_of_service && (evidence->state != VRRP_ACTIVE || evidence->is_forced))
+    if (is_out_of_service && (inputs->state != VRRP_ACTIVE || inputs->is_forced))
         withdraw_candidacy(verdict,
-                           evidence->mode == ROLE_MODE_DRAINED ? ROLE_DRAINED : ROLE_MAINTENANCE);
+                           inputs->mode == ROLE_MODE_DRAINED ? ROLE_DRAINED : ROLE_MAINTENANCE);
 }
 
 /* Returns when the next start timeout of a running registry expires. */
-static struct monotime next_start_timeout(const struct role_evidence *evidence, struct monotime now)
+static struct monotime next_start_timeout(const struct role_inputs *inputs, struct monotime now)
 {
-    struct monotime next = MONOTIME_NEVER;
+    struct monotime earliest_deadline = MONOTIME_NEVER;
 
-    for (size_t i = 0; i < evidence->registry_count; i++) {
-        const struct role_registry *registry = &evidence->registries[i];
+    for (size_t i = 0; i < inputs->registry_count; i++) {
+        const struct role_registry *registry = &inputs->registries[i];
         const struct monotime deadline =
-            monotime_add(registry->started, registry->start_timeout_ns);
+            monotime_add(registry->started_at, registry->start_timeout_ns);
         if (is_running(registry) && !monotime_reached(deadline, now))
-            next = monotime_earlier(next, deadline);
+            earliest_deadline = monotime_earlier(earliest_deadline, deadline);
     }
-    return next;
+    return earliest_deadline;
 }
 
 /*
@@ -596,57 +606,57 @@ static struct monotime next_start_timeout(const struct role_evidence *evidence, 
  * a probe that is down in the first seconds would count for the whole pause. No registry is
  * restarted meanwhile.
  */
-static struct role_verdict evaluate_paused(const struct role_evidence *evidence,
+static struct role_verdict evaluate_paused(const struct role_inputs *inputs,
                                            const struct role_memory *memory, struct monotime now)
 {
-    struct role_recovery saved[ROLE_REGISTRIES] = {{.retried_at = {0}}};
-    struct role_memory scratch = *memory;
+    struct role_recovery saved_recoveries[ROLE_REGISTRIES_MAX] = {{.retried_at = {0}}};
+    struct role_memory scratch_memory = *memory;
     struct role_verdict verdict = memory->last_verdict;
 
-    for (size_t i = 0; i < evidence->registry_count; i++)
-        saved[i] = *evidence->registries[i].recovery;
+    for (size_t i = 0; i < inputs->registry_count; i++)
+        saved_recoveries[i] = *inputs->registries[i].recovery;
     if (memory->has_last_verdict)
         verdict.next_check = MONOTIME_NEVER;
     else
-        verdict = evaluate_health(evidence, &scratch, now);
-    for (size_t i = 0; i < evidence->registry_count; i++)
-        *evidence->registries[i].recovery = saved[i];
+        verdict = evaluate_health(inputs, &scratch_memory, now);
+    for (size_t i = 0; i < inputs->registry_count; i++)
+        *inputs->registries[i].recovery = saved_recoveries[i];
     verdict.restart_mask = verdict.retry_mask = verdict.failed_mask = 0;
     return verdict;
 }
 
-static struct role_verdict startup_verdict(const struct role_evidence *evidence)
+static struct role_verdict startup_verdict(const struct role_inputs *inputs)
 {
     return (struct role_verdict){
-        .priority = evidence->priority,
+        .priority = inputs->priority,
         .cause = ROLE_STARTING,
         .cause_index = -1,
-        .next_check = monotime_add(evidence->probing_since, evidence->policy.startup_hold_ns),
+        .next_check = monotime_add(inputs->probing_since, inputs->policy.startup_hold_ns),
     };
 }
 
-struct role_verdict role_evaluate(const struct role_evidence *evidence, struct role_memory *memory,
+struct role_verdict role_evaluate(const struct role_inputs *inputs, struct role_memory *memory,
                                   struct monotime now)
 {
     struct role_verdict verdict;
 
-    if (evidence->is_witness || evidence->vrid_in_use)
+    if (inputs->is_witness || inputs->vrid_in_use)
         return (struct role_verdict){.priority = VRRP_PRIORITY_ORPHANED,
-                                     .cause =
-                                         evidence->is_witness ? ROLE_WITNESS : ROLE_VRID_IN_USE,
+                                     .cause = inputs->is_witness ? ROLE_WITNESS : ROLE_VRID_IN_USE,
                                      .cause_index = -1,
                                      .next_check = MONOTIME_NEVER};
-    if (is_in_startup_hold(evidence, memory, now))
-        return startup_verdict(evidence);
-    verdict = evidence->is_paused ? evaluate_paused(evidence, memory, now)
-                                  : evaluate_health(evidence, memory, now);
+    if (is_in_startup_wait(inputs, memory, now))
+        return startup_verdict(inputs);
+    verdict = inputs->is_paused ? evaluate_paused(inputs, memory, now)
+                                : evaluate_health(inputs, memory, now);
     memory->last_verdict = verdict;
-    memory->has_last_verdict |= !evidence->is_paused || verdict.cause == ROLE_HEALTHY;
-    apply_overrides(evidence, &verdict);
+    memory->has_last_verdict |= !inputs->is_paused || verdict.cause == ROLE_HEALTHY;
+    apply_overrides(inputs, &verdict);
     verdict.readonly = memory->readonly;
-    verdict.store_stop = memory->store_stop;
-    verdict.run = (evidence->state == VRRP_ACTIVE || verdict.successor) && !memory->store_stop;
-    verdict.next_check = monotime_earlier(verdict.next_check, next_start_timeout(evidence, now));
+    verdict.is_stopped_for_storage = memory->is_stopped_for_storage;
+    verdict.should_run_registries =
+        (inputs->state == VRRP_ACTIVE || verdict.is_successor) && !memory->is_stopped_for_storage;
+    verdict.next_check = monotime_earlier(verdict.next_check, next_start_timeout(inputs, now));
     return verdict;
 }
 
@@ -668,7 +678,7 @@ void role_remove_registry(struct role_memory *memory, const struct role_recovery
 
 const char *role_cause_text(enum role_cause cause)
 {
-    static const char *const texts[ROLE_CAUSES] = {
+    static const char *const texts[ROLE_CAUSE_COUNT] = {
         [ROLE_HEALTHY] = "all is well",
         [ROLE_WITNESS] = "a witness holds nothing",
         [ROLE_VRID_IN_USE] = "a keepalived on this machine holds its VRID",

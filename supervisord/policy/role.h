@@ -22,7 +22,7 @@
 
 #include "supervisord/policy/role_verdict.h"
 
-struct role_verdict role_evaluate(const struct role_evidence *evidence, struct role_memory *memory,
+struct role_verdict role_evaluate(const struct role_inputs *inputs, struct role_memory *memory,
                                   struct monotime now);
 
 /*

@@ -4,9 +4,10 @@
 /*
  * Polling interval while the storage is unsettled, because no event signals the end of that state.
  */
-#define RECHECK_NS NS_PER_S
+#define RECHECK_INTERVAL_NS NS_PER_S
 
-bool role_store_is_local_fault(const struct role_requirement *requirement, bool unsettled)
+bool role_store_is_local_fault(const struct role_requirement *requirement,
+                               bool is_storage_unsettled)
 {
     if (requirement->health != PROBE_DOWN || requirement->scope != PROBE_SCOPE_LOCAL)
         return false;
@@ -16,30 +17,34 @@ bool role_store_is_local_fault(const struct role_requirement *requirement, bool 
      */
     if (requirement->fault == PROBE_FAULT_SERVER)
         return true;
-    return !requirement->reads_storage || (!requirement->storage_in_doubt && !unsettled);
+    return !requirement->reads_storage ||
+           (!requirement->is_storage_suspected && !is_storage_unsettled);
 }
 
-bool role_store_is_unsettled(const struct role_evidence *evidence, struct role_memory *memory,
+bool role_store_is_unsettled(const struct role_inputs *inputs, struct role_memory *memory,
                              struct monotime now, struct monotime *ret_next_check)
 {
-    const struct monotime settled = monotime_add(memory->last_unsettled, ROLE_SETTLED_NS);
+    const struct monotime settled_at =
+        monotime_add(memory->storage_unsettled_at, ROLE_STORAGE_SETTLE_NS);
 
-    if (evidence->store_unsettled) {
-        memory->last_unsettled = now;
+    if (inputs->is_storage_unsettled) {
+        memory->storage_unsettled_at = now;
         return true;
     }
-    if (memory->last_unsettled.ns == 0 || monotime_reached(settled, now))
+    if (memory->storage_unsettled_at.ns == 0 || monotime_reached(settled_at, now))
         return false;
-    *ret_next_check = monotime_earlier(*ret_next_check, settled);
+    *ret_next_check = monotime_earlier(*ret_next_check, settled_at);
     return true;
 }
 
-bool role_store_in_doubt(const struct role_store_backend *backend, struct monotime failure_started,
-                         int64_t recover_ns, struct monotime now)
+bool role_store_may_be_cause(const struct role_store_backend *backend,
+                             struct monotime failure_started, int64_t recover_ns,
+                             struct monotime now)
 {
     if (backend->health != PROBE_UP || backend->success_started.ns < failure_started.ns)
         return true;
-    const struct monotime recovered_at = monotime_later(backend->changed, backend->failed);
+    const struct monotime recovered_at =
+        monotime_later(backend->changed_at, backend->last_failure_at);
     /*
      * A probe that failed with the storage may succeed once and then fail again from an older
      * attempt.
@@ -47,114 +52,117 @@ bool role_store_in_doubt(const struct role_store_backend *backend, struct monoti
     return !monotime_reached(monotime_add(recovered_at, recover_ns), now);
 }
 
-bool role_store_contradicts(struct monotime success_started, struct monotime failure_started)
+bool role_store_is_success_newer(struct monotime success_started, struct monotime failure_started)
 {
     return failure_started.ns != 0 &&
            success_started.ns > monotime_add(failure_started, ROLE_STATUS_DELAY_NS).ns;
 }
 
-struct monotime role_store_state_since(const struct role_shared_probe *shared)
+struct monotime role_store_state_since(const struct role_shared_probe *shared_probe)
 {
-    const bool fails = shared->health == PROBE_DOWN && shared->failure_started.ns != 0;
+    const bool is_failing =
+        shared_probe->health == PROBE_DOWN && shared_probe->failure_started.ns != 0;
 
-    return fails ? shared->failure_started : shared->changed;
+    return is_failing ? shared_probe->failure_started : shared_probe->changed_at;
 }
 
-bool role_store_is_lost_here(const struct role_shared_probe *shared, bool unsettled,
-                             struct monotime now, struct monotime *ret_next_check)
+bool role_store_fails_only_locally(const struct role_shared_probe *shared_probe,
+                                   bool is_storage_unsettled, struct monotime now,
+                                   struct monotime *ret_next_check)
 {
-    const int64_t probe_cycle_ns = shared->interval_ns + shared->timeout_ns;
-    const bool use_short_wait = shared->is_refused && probe_cycle_ns > ROLE_REFUSED_NS;
+    const int64_t probe_cycle_ns = shared_probe->interval_ns + shared_probe->timeout_ns;
+    const bool use_short_wait = shared_probe->is_refused && probe_cycle_ns > ROLE_REFUSED_GRACE_NS;
     /* A storage that failed on all nodes does not recover on all of them at the same moment. */
-    const struct monotime due =
-        monotime_add(shared->contradicted_since, use_short_wait ? ROLE_REFUSED_NS : probe_cycle_ns);
+    const struct monotime due_at = monotime_add(
+        shared_probe->contradicted_since, use_short_wait ? ROLE_REFUSED_GRACE_NS : probe_cycle_ns);
 
-    if (shared->health != PROBE_DOWN || shared->failure_started.ns == 0 ||
-        shared->contradicted_since.ns == 0)
+    if (shared_probe->health != PROBE_DOWN || shared_probe->failure_started.ns == 0 ||
+        shared_probe->contradicted_since.ns == 0)
         return false;
     /* Each storage server waits for the silent peer until its own connections time out. */
-    if (unsettled && shared->is_hanging)
+    if (is_storage_unsettled && shared_probe->is_hanging)
         return false;
-    if (monotime_reached(due, now))
-        return !unsettled || shared->failed_attempt_start.ns >= due.ns;
-    *ret_next_check = monotime_earlier(*ret_next_check, due);
+    if (monotime_reached(due_at, now))
+        return !is_storage_unsettled || shared_probe->failed_attempt_start.ns >= due_at.ns;
+    *ret_next_check = monotime_earlier(*ret_next_check, due_at);
     return false;
 }
 
-int role_store_find_lost(const struct role_evidence *evidence, struct monotime now,
-                         struct monotime *ret_next_check)
+int role_store_find_local_failure(const struct role_inputs *inputs, struct monotime now,
+                                  struct monotime *ret_next_check)
 {
-    for (size_t i = 0; i < evidence->store_count; i++)
-        if (role_store_is_lost_here(&evidence->stores[i].shared, evidence->store_unsettled, now,
-                                    ret_next_check))
+    for (size_t i = 0; i < inputs->storage_probe_count; i++)
+        if (role_store_fails_only_locally(&inputs->storage_probes[i].shared_probe,
+                                          inputs->is_storage_unsettled, now, ret_next_check))
             return (int)i;
-    for (size_t i = 0; i < evidence->requirement_count; i++)
-        if (evidence->requirements[i].scope == PROBE_SCOPE_SHARED &&
-            role_store_is_lost_here(&evidence->requirements[i].shared, evidence->store_unsettled,
-                                    now, ret_next_check))
-            return (int)(evidence->store_count + i);
+    for (size_t i = 0; i < inputs->requirement_count; i++)
+        if (inputs->requirements[i].scope == PROBE_SCOPE_SHARED &&
+            role_store_fails_only_locally(&inputs->requirements[i].shared_probe,
+                                          inputs->is_storage_unsettled, now, ret_next_check))
+            return (int)(inputs->storage_probe_count + i);
     return -1;
 }
 
 /* Returns when the last probe of this use was disabled; 0 if one is still enabled. */
-static struct monotime all_disabled_since(const struct role_evidence *evidence,
+static struct monotime all_disabled_since(const struct role_inputs *inputs,
                                           enum role_store_use use_mask)
 {
-    struct monotime last = {0};
+    struct monotime last_disabled_at = {0};
 
-    for (size_t i = 0; i < evidence->store_count; i++) {
-        const struct role_store *store = &evidence->stores[i];
+    for (size_t i = 0; i < inputs->storage_probe_count; i++) {
+        const struct role_store *storage_probe = &inputs->storage_probes[i];
 
-        if (!(store->uses & use_mask))
+        if (!(storage_probe->use_mask & use_mask))
             continue;
-        if (store->shared.health != PROBE_NOT_APPLICABLE)
+        if (storage_probe->shared_probe.health != PROBE_NOT_APPLICABLE)
             return (struct monotime){0};
-        last = monotime_later(store->shared.changed, last);
+        last_disabled_at = monotime_later(storage_probe->shared_probe.changed_at, last_disabled_at);
     }
-    return last;
+    return last_disabled_at;
 }
 
 /*
  * Health of one use of the storage (read or write), combined from all probes that test it. DOWN
  * takes precedence over UP.
  */
-struct use_health {
+struct operation_health {
     bool is_up, is_down;
     struct monotime since; /* When the first failure of a DOWN probe began, or when UP began. */
 };
 
-static struct use_health combine_probes(const struct role_evidence *evidence,
-                                        enum role_store_use use_mask)
+static struct operation_health combine_probes(const struct role_inputs *inputs,
+                                              enum role_store_use use_mask)
 {
-    struct use_health use_health = {.since = all_disabled_since(evidence, use_mask)};
+    struct operation_health operation_health = {.since = all_disabled_since(inputs, use_mask)};
 
     /* With all probes disabled, assume that it works. */
-    use_health.is_up = use_health.since.ns != 0;
-    for (size_t i = 0; i < evidence->store_count; i++) {
-        const struct role_store *store = &evidence->stores[i];
-        const bool down = store->shared.health == PROBE_DOWN;
+    operation_health.is_up = operation_health.since.ns != 0;
+    for (size_t i = 0; i < inputs->storage_probe_count; i++) {
+        const struct role_store *storage_probe = &inputs->storage_probes[i];
+        const bool is_down = storage_probe->shared_probe.health == PROBE_DOWN;
 
-        if (!(store->uses & use_mask) || (!down && store->shared.health != PROBE_UP))
+        if (!(storage_probe->use_mask & use_mask) ||
+            (!is_down && storage_probe->shared_probe.health != PROBE_UP))
             continue;
-        const struct monotime since = role_store_state_since(&store->shared);
-        if (down && !use_health.is_down)
-            use_health = (struct use_health){.is_down = true, .since = since};
-        else if (!down && !use_health.is_down &&
-                 (!use_health.is_up || since.ns > use_health.since.ns))
-            use_health = (struct use_health){.is_up = true, .since = since};
+        const struct monotime since = role_store_state_since(&storage_probe->shared_probe);
+        if (is_down && !operation_health.is_down)
+            operation_health = (struct operation_health){.is_down = true, .since = since};
+        else if (!is_down && !operation_health.is_down &&
+                 (!operation_health.is_up || since.ns > operation_health.since.ns))
+            operation_health = (struct operation_health){.is_up = true, .since = since};
     }
-    return use_health;
+    return operation_health;
 }
 
 /* Whether readonly_hold has elapsed since `since`. */
-static bool has_lasted(const struct role_evidence *evidence, struct monotime since,
-                       struct monotime now, struct monotime *ret_next_check)
+static bool has_readonly_delay_elapsed(const struct role_inputs *inputs, struct monotime since,
+                                       struct monotime now, struct monotime *ret_next_check)
 {
-    const struct monotime due = monotime_add(since, evidence->policy.readonly_hold_ns);
+    const struct monotime due_at = monotime_add(since, inputs->policy.readonly_hold_ns);
 
-    if (monotime_reached(due, now))
+    if (monotime_reached(due_at, now))
         return true;
-    *ret_next_check = monotime_earlier(*ret_next_check, due);
+    *ret_next_check = monotime_earlier(*ret_next_check, due_at);
     return false;
 }
 
@@ -162,26 +170,27 @@ static bool has_lasted(const struct role_evidence *evidence, struct monotime sin
  * Handles reads failing on all nodes: stops the registries if the policy requires it. A read-only
  * registry stays read-only.
  */
-static void handle_reads_down(const struct role_evidence *evidence, struct role_memory *memory,
-                              const struct use_health *read, struct monotime now,
+static void handle_reads_down(const struct role_inputs *inputs, struct role_memory *memory,
+                              const struct operation_health *read_health, struct monotime now,
                               struct monotime *ret_next_check)
 {
-    if (evidence->policy.on_store_down == ROLE_ON_STORE_STOP)
-        memory->store_stop |= has_lasted(evidence, read->since, now, ret_next_check);
+    if (inputs->policy.on_store_down == ROLE_ON_STORAGE_FAILURE_STOP)
+        memory->is_stopped_for_storage |=
+            has_readonly_delay_elapsed(inputs, read_health->since, now, ret_next_check);
 }
 
 /*
  * Whether a registry is waiting for a storage that has just lost a peer. A restart would interrupt
  * its clients, and their retries would make the storage wait for that peer all over again.
  */
-static bool are_reads_stalled(const struct role_evidence *evidence)
+static bool are_reads_stalled(const struct role_inputs *inputs)
 {
-    for (size_t i = 0; i < evidence->requirement_count; i++) {
-        const struct role_requirement *requirement = &evidence->requirements[i];
+    for (size_t i = 0; i < inputs->requirement_count; i++) {
+        const struct role_requirement *requirement = &inputs->requirements[i];
 
-        if (evidence->store_unsettled && requirement->registry != ROLE_NO_REGISTRY &&
+        if (inputs->is_storage_unsettled && requirement->registry_index != ROLE_NO_REGISTRY &&
             requirement->reads_storage && requirement->health == PROBE_DOWN &&
-            evidence->registries[requirement->registry].state == REGISTRY_RUNNING)
+            inputs->registries[requirement->registry_index].state == REGISTRY_RUNNING)
             return true;
     }
     return false;
@@ -191,52 +200,53 @@ static bool are_reads_stalled(const struct role_evidence *evidence)
  * Handles reads working but writes failing since `since`. This must last for readonly_hold, because
  * after a full outage reads may recover slightly before writes.
  */
-static void handle_writes_down(const struct role_evidence *evidence, struct role_memory *memory,
+static void handle_writes_down(const struct role_inputs *inputs, struct role_memory *memory,
                                struct monotime since, struct monotime now,
                                struct monotime *ret_next_check)
 {
-    const enum role_on_store policy = evidence->policy.on_store_readonly;
+    const enum role_storage_failure_action policy = inputs->policy.on_store_readonly;
 
     /* Clear what a different policy decided, or what a past read outage caused. */
-    memory->readonly &= policy == ROLE_ON_STORE_READONLY;
-    memory->store_stop &= policy == ROLE_ON_STORE_STOP;
-    if (policy == ROLE_ON_STORE_KEEP || !has_lasted(evidence, since, now, ret_next_check))
+    memory->readonly &= policy == ROLE_ON_STORAGE_FAILURE_READONLY;
+    memory->is_stopped_for_storage &= policy == ROLE_ON_STORAGE_FAILURE_STOP;
+    if (policy == ROLE_ON_STORAGE_FAILURE_KEEP ||
+        !has_readonly_delay_elapsed(inputs, since, now, ret_next_check))
         return;
-    if (are_reads_stalled(evidence)) {
-        *ret_next_check = monotime_earlier(*ret_next_check, monotime_add(now, RECHECK_NS));
+    if (are_reads_stalled(inputs)) {
+        *ret_next_check = monotime_earlier(*ret_next_check, monotime_add(now, RECHECK_INTERVAL_NS));
         return;
     }
-    memory->readonly = policy == ROLE_ON_STORE_READONLY;
-    memory->store_stop = policy == ROLE_ON_STORE_STOP;
+    memory->readonly = policy == ROLE_ON_STORAGE_FAILURE_READONLY;
+    memory->is_stopped_for_storage = policy == ROLE_ON_STORAGE_FAILURE_STOP;
 }
 
-void role_store_evaluate(const struct role_evidence *evidence, struct role_memory *memory,
+void role_store_evaluate(const struct role_inputs *inputs, struct role_memory *memory,
                          struct monotime now, struct monotime *ret_next_check)
 {
-    const struct use_health read = combine_probes(evidence, ROLE_STORE_READ);
-    const struct use_health write = combine_probes(evidence, ROLE_STORE_WRITE);
+    const struct operation_health read_health = combine_probes(inputs, ROLE_STORE_READ);
+    const struct operation_health write_health = combine_probes(inputs, ROLE_STORE_WRITE);
 
-    if (read.is_down) {
-        handle_reads_down(evidence, memory, &read, now, ret_next_check);
+    if (read_health.is_down) {
+        handle_reads_down(inputs, memory, &read_health, now, ret_next_check);
         return;
     }
-    if (write.is_down) {
-        handle_writes_down(evidence, memory, monotime_later(write.since, read.since), now,
-                           ret_next_check);
+    if (write_health.is_down) {
+        handle_writes_down(inputs, memory, monotime_later(write_health.since, read_health.since),
+                           now, ret_next_check);
         return;
     }
     /* UNKNOWN reverts nothing: registries stay read-only until writes are seen to work. */
-    if (read.is_up || write.is_up)
-        memory->store_stop = false;
-    if (!write.is_up || !memory->readonly ||
-        !has_lasted(evidence, write.since, now, ret_next_check))
+    if (read_health.is_up || write_health.is_up)
+        memory->is_stopped_for_storage = false;
+    if (!write_health.is_up || !memory->readonly ||
+        !has_readonly_delay_elapsed(inputs, write_health.since, now, ret_next_check))
         return;
     /*
      * A storage peer has just fallen silent. Writes may need it, and the last probe ran before
      * that.
      */
-    if (evidence->store_unsettled)
-        *ret_next_check = monotime_earlier(*ret_next_check, monotime_add(now, RECHECK_NS));
+    if (inputs->is_storage_unsettled)
+        *ret_next_check = monotime_earlier(*ret_next_check, monotime_add(now, RECHECK_INTERVAL_NS));
     else
         memory->readonly = false;
 }

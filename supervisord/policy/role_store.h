@@ -18,31 +18,32 @@
 #define ROLE_STATUS_DELAY_NS (2 * NS_PER_S)
 
 /* Whether a successful attempt on another node started after our attempts began to fail. */
-bool role_store_contradicts(struct monotime success_started, struct monotime failure_started);
+bool role_store_is_success_newer(struct monotime success_started, struct monotime failure_started);
 
 /* How long a restarting server may refuse our connections while it answers other nodes. */
-#define ROLE_REFUSED_NS (5 * NS_PER_S)
+#define ROLE_REFUSED_GRACE_NS (5 * NS_PER_S)
 
 /*
  * Whether a failing requirement is a fault of this node rather than of the shared storage.
  * `unsettled` means that a storage peer is, or just was, silent or being cut off.
  */
-bool role_store_is_local_fault(const struct role_requirement *requirement, bool unsettled);
+bool role_store_is_local_fault(const struct role_requirement *requirement,
+                               bool is_storage_unsettled);
 
 /* A probe that failed because the storage was unsettled recovers within this time. */
-#define ROLE_SETTLED_NS (10 * NS_PER_S)
+#define ROLE_STORAGE_SETTLE_NS (10 * NS_PER_S)
 
 /* Records when the storage is unsettled, and returns whether it still counts as unsettled. */
-bool role_store_is_unsettled(const struct role_evidence *evidence, struct role_memory *memory,
+bool role_store_is_unsettled(const struct role_inputs *inputs, struct role_memory *memory,
                              struct monotime now, struct monotime *ret_next_check);
 
 /* State of the storage read probe that underlies a requirement. */
 struct role_store_backend {
     enum probe_health health;
-    struct monotime changed;         /* When the health last changed. */
+    struct monotime changed_at;      /* When the health last changed. */
     struct monotime success_started; /* Start of the last successful attempt; 0 if there is none. */
     /* When an attempt last failed although the probe stayed UP; 0 means never. */
-    struct monotime failed;
+    struct monotime last_failure_at;
 };
 
 /*
@@ -50,14 +51,15 @@ struct role_store_backend {
  * was read successfully since then and has been UP without a failure for `recover_ns`. In that
  * time, a probe that failed only because of the storage would have recovered.
  */
-bool role_store_in_doubt(const struct role_store_backend *backend, struct monotime failure_started,
-                         int64_t recover_ns, struct monotime now);
+bool role_store_may_be_cause(const struct role_store_backend *backend,
+                             struct monotime failure_started, int64_t recover_ns,
+                             struct monotime now);
 
 /*
  * Returns when the probe's current state began. DOWN dates from the first failure; if a success has
  * cleared that time but the probe is still DOWN, it dates from the state change.
  */
-struct monotime role_store_state_since(const struct role_shared_probe *shared);
+struct monotime role_store_state_since(const struct role_shared_probe *shared_probe);
 
 /*
  * Whether a probe of the shared storage fails on this node only. It must still be DOWN one interval
@@ -67,21 +69,22 @@ struct monotime role_store_state_since(const struct role_shared_probe *shared);
  * on any node: a timeout is then inconclusive, and an attempt started after the waiting time must
  * have failed too.
  */
-bool role_store_is_lost_here(const struct role_shared_probe *shared, bool unsettled,
-                             struct monotime now, struct monotime *ret_next_check);
+bool role_store_fails_only_locally(const struct role_shared_probe *shared_probe,
+                                   bool is_storage_unsettled, struct monotime now,
+                                   struct monotime *ret_next_check);
 
 /*
  * Returns the index of the storage probe or requirement that fails on this node only, or -1.
  * Requirements are numbered after the storage probes.
  */
-int role_store_find_lost(const struct role_evidence *evidence, struct monotime now,
-                         struct monotime *ret_next_check);
+int role_store_find_local_failure(const struct role_inputs *inputs, struct monotime now,
+                                  struct monotime *ret_next_check);
 
 /*
  * Decides whether registries are read-only or stopped, and stores the result in `memory`. Lowers
  * `ret_next_check` if a waiting period ends earlier.
  */
-void role_store_evaluate(const struct role_evidence *evidence, struct role_memory *memory,
+void role_store_evaluate(const struct role_inputs *inputs, struct role_memory *memory,
                          struct monotime now, struct monotime *ret_next_check);
 
 #endif

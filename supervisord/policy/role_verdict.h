@@ -6,7 +6,7 @@
 #ifndef SUPERVISORD_POLICY_ROLE_VERDICT_H
 #define SUPERVISORD_POLICY_ROLE_VERDICT_H
 
-#include "supervisord/policy/role_evidence.h"
+#include "supervisord/policy/role_inputs.h"
 
 enum role_cause {
     ROLE_HEALTHY,
@@ -28,15 +28,15 @@ enum role_cause {
     ROLE_HANDING_OVER,   /* Another node is ready to take over. */
     ROLE_STEPPING_ASIDE, /* A handover between two other nodes is in progress. */
     ROLE_READS_FAIL, /* The registry fails because of a shared dependency; the addresses stay. */
-    ROLE_CAUSES,
+    ROLE_CAUSE_COUNT,
 };
 
 struct role_verdict {
-    bool candidate; /* This node may become Active. */
+    bool is_candidate; /* This node may become Active. */
     /* Only if not a candidate: release the addresses first, to the announced successor. */
-    bool yield;
-    bool successor;   /* This node is the announced successor and takes over at once. */
-    uint8_t priority; /* Priority to advertise. */
+    bool should_yield;
+    bool is_successor; /* This node is the announced successor and takes over at once. */
+    uint8_t priority;  /* Priority to advertise. */
     enum role_cause cause;
     int cause_index; /* Index of the deciding requirement, storage probe or registry; -1 if none. */
     uint32_t restart_mask; /* Bit per registry: restart it because its probe fails. */
@@ -44,16 +44,16 @@ struct role_verdict {
     uint32_t failed_mask;  /* Bit per registry: it has just failed on this node. */
     /* Bit per registry: it serves again, and earlier failures no longer count. */
     uint32_t recovered_mask;
-    bool run;                   /* The registries should run on this node. */
-    bool readonly;              /* The registries should reject pushes. */
-    bool store_stop;            /* The registries are stopped because of the storage. */
-    struct monotime next_check; /* Evaluate again at this time even if no event occurs. */
+    bool should_run_registries;  /* The registries should run on this node. */
+    bool readonly;               /* The registries should reject pushes. */
+    bool is_stopped_for_storage; /* The registries are stopped because of the storage. */
+    struct monotime next_check;  /* Evaluate again at this time even if no event occurs. */
 };
 
 /* State kept between evaluations. Initially all zero. */
 struct role_memory {
     /* The first results have arrived, or the wait for them has timed out. */
-    bool startup_hold_over;
+    bool is_startup_wait_over;
     /* After a registry failure, this node ranks last until this time; 0 if none failed. */
     struct monotime failed_until;
     const struct role_recovery *failed_registry; /* Identifies the failed registry. */
@@ -64,9 +64,9 @@ struct role_memory {
     bool stays_active;          /* This node keeps the addresses despite the failure. */
     bool is_yielding;           /* Yielding because a shared resource fails on this node only. */
     struct monotime yielded_at; /* When this node last began to yield; 0 means never. */
-    struct monotime last_unsettled; /* When the storage was last unsettled; 0 means never. */
-    bool readonly;                  /* The registries reject pushes. */
-    bool store_stop;                /* The registries are stopped because of the storage. */
+    struct monotime storage_unsettled_at; /* When the storage was last unsettled; 0 means never. */
+    bool readonly;                        /* The registries reject pushes. */
+    bool is_stopped_for_storage;          /* The registries are stopped because of the storage. */
     /* `last_verdict` predates the pause or is healthy, so the pause keeps it. */
     bool has_last_verdict;
     struct role_verdict last_verdict; /* The last verdict, kept for use during a pause. */

@@ -1,55 +1,55 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "supervisord/policy/share.h"
 
-enum share_state share_evaluate(const struct share_evidence *evidence)
+enum share_state share_evaluate(const struct share_inputs *inputs)
 {
-    if (!evidence->has_address)
+    if (!inputs->has_address)
         return SHARE_ABSENT;
-    if (evidence->path == VRRP_RING_UNTESTED)
-        return evidence->is_starting_up ? SHARE_SUSPECT : SHARE_ABSENT;
-    if (evidence->path != VRRP_RING_REACHABLE && !evidence->is_reachable)
+    if (inputs->ring_path == VRRP_RING_UNTESTED)
+        return inputs->is_starting_up ? SHARE_SUSPECT : SHARE_ABSENT;
+    if (inputs->ring_path != VRRP_RING_REACHABLE && !inputs->is_reachable)
         return SHARE_LOST;
-    if (evidence->path == VRRP_RING_BROKEN)
+    if (inputs->ring_path == VRRP_RING_BROKEN)
         return SHARE_PATH_DOWN;
-    if (evidence->is_unmanaged)
+    if (inputs->is_unmanaged)
         return SHARE_ABSENT;
-    if (evidence->path == VRRP_RING_LATE || !evidence->is_reachable || evidence->is_late ||
-        evidence->has_returned)
+    if (inputs->ring_path == VRRP_RING_LATE || !inputs->is_reachable || inputs->is_late ||
+        inputs->has_returned)
         return SHARE_SUSPECT;
-    return evidence->reports_serving && !evidence->is_skipped ? SHARE_SERVING : SHARE_STANDBY;
+    return inputs->reports_serving && !inputs->is_skipped ? SHARE_SERVING : SHARE_STANDBY;
 }
 
-struct monotime share_leave_end(const struct share_leave *leave)
+struct monotime share_leave_deadline(const struct share_leave *leave)
 {
-    const struct monotime last = monotime_later(leave->last_busy, leave->since);
+    const struct monotime last_activity_at = monotime_later(leave->last_busy_at, leave->since);
 
     if (leave->since.ns == 0)
         return leave->since;
-    return monotime_earlier(monotime_add(last, SHARE_QUIET_NS),
-                            monotime_add(leave->since, leave->limit_ns));
+    return monotime_earlier(monotime_add(last_activity_at, SHARE_DRAIN_IDLE_NS),
+                            monotime_add(leave->since, leave->timeout_ns));
 }
 
-bool share_syn_backoff_update(struct share_syn_backoff *backoff, uint64_t unanswered,
+bool share_syn_backoff_update(struct share_syn_backoff *backoff, uint64_t unanswered_syns,
                               struct monotime now)
 {
-    if (unanswered < backoff->counted)
-        *backoff = (struct share_syn_backoff){.counted = 0};
+    if (unanswered_syns < backoff->counted_syns)
+        *backoff = (struct share_syn_backoff){.counted_syns = 0};
     if (!monotime_reached(backoff->until, now))
-        backoff->counted = unanswered;
-    if (unanswered - backoff->counted < SHARE_SYN_BACKOFF_THRESHOLD)
+        backoff->counted_syns = unanswered_syns;
+    if (unanswered_syns - backoff->counted_syns < SHARE_SYN_BACKOFF_THRESHOLD)
         return false;
     if (backoff->backoff_ns < SHARE_SYN_BACKOFF_MAX_NS)
         backoff->backoff_ns =
             backoff->backoff_ns == 0 ? SHARE_SYN_BACKOFF_NS : 2 * backoff->backoff_ns;
     backoff->until = monotime_add(now, backoff->backoff_ns);
-    backoff->counted = unanswered;
+    backoff->counted_syns = unanswered_syns;
     return true;
 }
 
 const char *share_state_name(enum share_state state)
 {
-    static const char *const names[SHARE_STATES] = {"absent",  "unreached", "lost",
-                                                    "doubted", "rests",     "serves"};
+    static const char *const names[SHARE_STATE_COUNT] = {"absent",  "unreached", "lost",
+                                                         "doubted", "rests",     "serves"};
 
     return names[state];
 }

@@ -23,11 +23,11 @@ enum share_state {
     SHARE_SUSPECT,
     SHARE_STANDBY, /* The node is healthy but takes no new connections. */
     SHARE_SERVING,
-    SHARE_STATES,
+    SHARE_STATE_COUNT,
 };
 
 /* What is known about another node. */
-struct share_evidence {
+struct share_inputs {
     bool has_address;     /* The node has recently announced an address. */
     bool reports_serving; /* The node's last status reports that it serves. */
     /* The node has different addresses, or is a reserve while a better node serves. */
@@ -38,10 +38,10 @@ struct share_evidence {
     bool has_returned; /* The node has just come back, so its own ring may still be empty. */
     /* This reghad has just started, so an untested node may have connections. */
     bool is_starting_up;
-    enum vrrp_ring_path path;
+    enum vrrp_ring_path ring_path;
 };
 
-enum share_state share_evaluate(const struct share_evidence *evidence);
+enum share_state share_evaluate(const struct share_inputs *inputs);
 
 static inline bool share_is_in_ring(enum share_state state)
 {
@@ -50,24 +50,24 @@ static inline bool share_is_in_ring(enum share_state state)
 
 /* State of this node after it has stopped taking new connections. */
 struct share_leave {
-    struct monotime since;     /* When the node began to leave; 0 if it is not leaving. */
-    struct monotime last_busy; /* When data was last transferred or queued. */
-    int64_t limit_ns;
+    struct monotime since;        /* When the node began to leave; 0 if it is not leaving. */
+    struct monotime last_busy_at; /* When data was last transferred or queued. */
+    int64_t timeout_ns;
 };
 
 /* Traffic below this many bytes per second comes from probes and idle clients. */
-#define SHARE_BUSY_BYTES 16384
+#define SHARE_BUSY_BYTES_PER_S 16384
 /*
  * Idle time after which a leaving node is done. Counters arrive once per second, and a client may
  * pause between requests.
  */
-#define SHARE_QUIET_NS (2500 * NS_PER_MS)
+#define SHARE_DRAIN_IDLE_NS (2500 * NS_PER_MS)
 
 /*
  * Returns until when the registry keeps running for its existing connections; 0 if the node is not
  * leaving.
  */
-struct monotime share_leave_end(const struct share_leave *leave);
+struct monotime share_leave_deadline(const struct share_leave *leave);
 
 /*
  * Backoff for a node whose own firewall may be dropping the connections forwarded to it, which test
@@ -75,7 +75,7 @@ struct monotime share_leave_end(const struct share_leave *leave);
  * the next SYNs also go unanswered.
  */
 struct share_syn_backoff {
-    uint64_t counted; /* Unanswered SYNs already accounted for. */
+    uint64_t counted_syns; /* Unanswered SYNs already accounted for. */
     struct monotime until;
     int64_t backoff_ns;
 };
@@ -88,7 +88,7 @@ struct share_syn_backoff {
  * `unanswered` is the number of SYNs since the last answered one. Returns whether a backoff period
  * begins.
  */
-bool share_syn_backoff_update(struct share_syn_backoff *backoff, uint64_t unanswered,
+bool share_syn_backoff_update(struct share_syn_backoff *backoff, uint64_t unanswered_syns,
                               struct monotime now);
 
 const char *share_state_name(enum share_state state);

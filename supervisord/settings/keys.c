@@ -448,9 +448,9 @@ static const struct key guard_keys[] = {
 };
 
 static const char *const on_store_names[] = {
-    [ROLE_ON_STORE_READONLY] = "readonly",
-    [ROLE_ON_STORE_KEEP] = "keep",
-    [ROLE_ON_STORE_STOP] = "stop",
+    [ROLE_ON_STORAGE_FAILURE_READONLY] = "readonly",
+    [ROLE_ON_STORAGE_FAILURE_KEEP] = "keep",
+    [ROLE_ON_STORAGE_FAILURE_STOP] = "stop",
 };
 
 /* There is no "readonly" here, because it is pointless if reads fail too. */

@@ -44,7 +44,7 @@ struct breaker_view_peer {
     /* Start of the first unanswered probe; 0 if the peer answers. */
     struct monotime unanswered_since;
     struct monotime answered_at; /* Time of the last reply; 0 means never. */
-    uint64_t open_counts[BREAKER_REASONS];
+    uint64_t open_counts[BREAKER_REASON_COUNT];
     bool is_seen;                           /* regha-net has reported this peer. */
     struct kernel_breaker_peer_status seen; /* What the kernel has observed for this peer. */
     bool has_connected; /* A connection was seen at least once; the storage closes idle ones. */
@@ -61,7 +61,7 @@ struct breaker_view {
     /* A peer has just fallen silent or been cut off, so a failed read is inconclusive. */
     bool in_doubt;
     size_t peer_count;
-    struct breaker_view_peer peers[BREAKER_PEERS];
+    struct breaker_view_peer peers[BREAKER_PEERS_MAX];
 };
 
 /*
@@ -106,8 +106,8 @@ struct world_bundle_attempt {
  * Replies to other nodes' offers are counted per enum bundle_order_vote, with one extra slot for
  * failures.
  */
-#define WORLD_BUNDLE_OFFER_FAILED BUNDLE_ORDER_VOTES
-#define WORLD_BUNDLE_OFFERS       (BUNDLE_ORDER_VOTES + 1)
+#define WORLD_BUNDLE_OFFER_FAILED BUNDLE_ORDER_VOTE_COUNT
+#define WORLD_BUNDLE_OFFERS       (BUNDLE_ORDER_VOTE_COUNT + 1)
 
 /* Where a bundle came from whose content did not match its digest. */
 enum world_bundle_damage {

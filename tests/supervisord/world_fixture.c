@@ -327,12 +327,12 @@ static void init_breakers(struct world_fixture *fixture)
     }
     view->open_count = 1;
     view->peers[1].verdict = (struct breaker_peer_verdict){
-        .state = BREAKER_OPEN, .reason = BREAKER_REASON_HOST, .is_suspect = true};
+        .state = BREAKER_OPEN, .reason = BREAKER_REASON_HOST_SILENT, .is_suspect = true};
     view->peers[1].host = BREAKER_HOST_SILENT;
     view->peers[1].since = AGO(74);
     view->peers[1].unanswered_since = AGO(74);
     view->peers[1].answered_at = AGO(75);
-    view->peers[1].open_counts[BREAKER_REASON_HOST] = 1;
+    view->peers[1].open_counts[BREAKER_REASON_HOST_SILENT] = 1;
     view->peers[1].seen.sockets = 0;
     view->peers[1].seen.destroyed = 6;
 }

@@ -3,7 +3,7 @@
 #include "supervisord/console/format/display.h"
 
 FIELD_DEFINE_NUMBER(majority_size, world_registry,
-                    (int64_t)bundle_order_majority(object->bundle.nodes))
+                    (int64_t)bundle_order_majority_size(object->bundle.nodes))
 FIELD_DEFINE_NUMBER(tolerated_losses, world_registry,
                     object->bundle.nodes
                         ? (int64_t)bundle_order_tolerated_failures(object->bundle.nodes)
@@ -35,7 +35,7 @@ static void write_publish_attempt(const struct field_context *ctx, FILE *out)
 
 static void write_trial_state(const struct field_context *ctx, FILE *out)
 {
-    static const char *const texts[BUNDLE_ORDER_TRIAL_STATES] = {
+    static const char *const texts[BUNDLE_ORDER_TRIAL_STATE_COUNT] = {
         [BUNDLE_ORDER_TRIAL_NEW] = "has not served yet; else comes back",
         [BUNDLE_ORDER_TRIAL_ROLLBACK] = "came back, has not served yet; did not serve",
         [BUNDLE_ORDER_TRIAL_ROLLED_BACK] = "came back; did not serve",
@@ -44,10 +44,10 @@ static void write_trial_state(const struct field_context *ctx, FILE *out)
     const struct bundle_order_trial *trial =
         &((const struct world_registry *)ctx->object)->bundle.trial;
 
-    if (trial->state < BUNDLE_ORDER_TRIAL_STATES && texts[trial->state])
+    if (trial->state < BUNDLE_ORDER_TRIAL_STATE_COUNT && texts[trial->state])
         fprintf(out, "%s generation %llu%s%s", texts[trial->state],
-                (unsigned long long)trial->other.generation, trial->reason[0] != '\0' ? ": " : "",
-                trial->reason);
+                (unsigned long long)trial->other_version.generation,
+                trial->reason[0] != '\0' ? ": " : "", trial->reason);
 }
 
 static const char *offer_result_name(int result)

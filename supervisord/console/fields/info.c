@@ -144,7 +144,7 @@ static const struct field info_fields[] = {
      .help = "Other nodes in the configuration."},
     {FIELD_GET(NUMBER, reachable_peer_count), FIELD_GAUGE("regha_peers_reachable"),
      .help = "Other nodes that are heard."},
-    {"mode", "mode", FIELD_STATE(world, operator.mode, mode_name, OPERATOR_MODES),
+    {"mode", "mode", FIELD_STATE(world, operator.mode, mode_name, OPERATOR_MODE_COUNT),
      FIELD_GAUGE("regha_maintenance", "state"), .help = "Mode that an operator set for this node."},
     {"mode_seconds", "said, ago", FIELD_GET(DURATION, mode_age_ns),
      .known = FIELD_IF_SET(world, operator.mode_wall_ns),

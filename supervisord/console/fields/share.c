@@ -60,7 +60,7 @@ static const struct field fields[] = {
     {"port", "PORT", FIELD_VALUE(NUMBER, world_share, settings.port), .help = "TCP port."},
     {"node", "NODE", FIELD_VALUE(NAME, world_node, settings.name), .container = node_of,
      .help = "Node that may serve the port."},
-    {"state", "STATE", FIELD_STATE(world_share_node, state, state_name, SHARE_STATES),
+    {"state", "STATE", FIELD_STATE(world_share_node, state, state_name, SHARE_STATE_COUNT),
      .container = share_node_of, FIELD_GAUGE("regha_share_state", "state"),
      .help = "Part of the node in a shared port, as this node sees it."},
     {"state_seconds", "FOR", FIELD_VALUE(AGO, world_share_node, since), .container = share_node_of,

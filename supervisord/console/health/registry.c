@@ -242,12 +242,12 @@ static void check_registry_override(struct health_report *report, const char *na
     if (!override)
         return;
     snprintf(hint, sizeof(hint), "reghactl registry %s %s", name,
-             override->run == OPERATOR_RUN_STOP ? "start" : "readwrite");
+             override->run_override == OPERATOR_RUN_STOP ? "start" : "readwrite");
     health_report_add(report, HEALTH_DEGRADED, hint, "registry %s was set to%s%s by uid %u", name,
-                      override->run == OPERATOR_RUN_STOP ? " stop" : "",
-                      override->write == OPERATOR_WRITE_READONLY    ? " readonly"
-                      : override->write == OPERATOR_WRITE_READWRITE ? " readwrite"
-                                                                    : "",
+                      override->run_override == OPERATOR_RUN_STOP ? " stop" : "",
+                      override->write_override == OPERATOR_WRITE_READONLY    ? " readonly"
+                      : override->write_override == OPERATOR_WRITE_READWRITE ? " readwrite"
+                                                                             : "",
                       (unsigned) override->uid);
 }
 
@@ -264,7 +264,7 @@ static void check_config_trial(struct health_report *report, const struct world_
             report, HEALTH_DEGRADED, "reghactl bundle diff; bundle publish tries it again",
             "registry %s did not serve with generation %llu of its configuration, and "
             "has the former one back: %s",
-            name, (unsigned long long)trial->other.generation, trial->reason);
+            name, (unsigned long long)trial->other_version.generation, trial->reason);
     if (trial->state == BUNDLE_ORDER_TRIAL_BOTH_FAILED)
         health_report_add(
             report, HEALTH_DEGRADED, "reghactl bundle history",

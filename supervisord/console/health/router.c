@@ -212,7 +212,7 @@ static void check_discards(struct health_report *report, const struct world_rout
 }
 
 /* For each cause, where to look for the reason why this node may not be Active. */
-static const char *const cause_hints[ROLE_CAUSES] = {
+static const char *const cause_hints[ROLE_CAUSE_COUNT] = {
     [ROLE_HEALTHY] = "reghactl show history",
     [ROLE_WITNESS] = "witness in regha.conf(5)",
     [ROLE_VRID_IN_USE] = "systemctl status keepalived; regha-migrate(7)",

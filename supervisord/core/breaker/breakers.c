@@ -37,7 +37,7 @@ static size_t count_answering_peers(const struct world *world, size_t excluded_i
     return count;
 }
 
-static void log_opened(struct world *world, const struct breaker_evidence *inputs, size_t i,
+static void log_opened(struct world *world, const struct breaker_inputs *inputs, size_t i,
                        struct monotime now)
 {
     const struct breaker_view_peer *peer = &world->breakers.peers[i];
@@ -46,9 +46,10 @@ static void log_opened(struct world *world, const struct breaker_evidence *input
                                         "closed", breaker_state_name(BREAKER_OPEN)};
     char host_text[64] = "";
 
-    if (peer_inputs->host == BREAKER_HOST_SILENT && peer_inputs->missed_at.ns != 0)
+    if (peer_inputs->host_reachability == BREAKER_HOST_SILENT &&
+        peer_inputs->heartbeat_missed_at.ns != 0)
         snprintf(host_text, sizeof(host_text), ", %s silent for %lld ms", peer->node,
-                 ms_since(peer_inputs->missed_at, now));
+                 ms_since(peer_inputs->heartbeat_missed_at, now));
     journal_add(world, now, &entry, "%s: %u probes in %lld ms, %s%s; %zu of %zu other peers answer",
                 breaker_reason_name(peer->verdict.reason), peer_inputs->attempt_count,
                 ms_since(peer_inputs->unanswered_since, now),
@@ -75,14 +76,14 @@ static void log_state_change(struct world *world, const struct breaker_log_conte
 }
 
 /* Logs that the breaker stays closed although the peer has been silent for a long time. */
-static void log_not_opened(struct world *world, const struct breaker_evidence *inputs,
+static void log_not_opened(struct world *world, const struct breaker_inputs *inputs,
                            const struct breaker_log_context *context, struct monotime now)
 {
-    static const char *const messages[BREAKER_REASONS] = {
-        [BREAKER_REASON_ALONE] = "silent, as all are: nothing is cut off",
+    static const char *const messages[BREAKER_REASON_COUNT] = {
+        [BREAKER_REASON_NO_PEER_ANSWERS] = "silent, as all are: nothing is cut off",
         [BREAKER_REASON_LIMIT] = "silent, and not cut off: the store may not spare one more",
         [BREAKER_REASON_BACKOFF] = "silent again, and not cut off yet",
-        [BREAKER_REASON_OFF] = "silent, and nothing may be cut off",
+        [BREAKER_REASON_DISABLED] = "silent, and nothing may be cut off",
     };
     const struct breaker_view_peer *peer = &world->breakers.peers[context->peer_index];
     const enum breaker_reason reason = peer->verdict.reason;
@@ -103,7 +104,7 @@ static void log_not_opened(struct world *world, const struct breaker_evidence *i
  * Logs any change of one peer. Call after the world's view has been updated from the evaluation of
  * `evidence`.
  */
-static void log_peer_change(struct world *world, const struct breaker_evidence *inputs,
+static void log_peer_change(struct world *world, const struct breaker_inputs *inputs,
                             const struct breaker_log_context *context, struct monotime now)
 {
     const struct breaker_peer_verdict *verdict =
@@ -151,15 +152,15 @@ struct breakers {
     struct core *core;
     struct breaker breaker;
     size_t peer_count;
-    struct breakers_peer *peers[BREAKER_PEERS];
+    struct breakers_peer *peers[BREAKER_PEERS_MAX];
     struct loop_timer timer;
     struct monotime goal_sent_at; /* When the last goal was sent; 0 if none was sent yet. */
     bool goal_pending;
     unsigned read_quorum; /* As last reported by MinIO. */
 };
 
-_Static_assert((int)BREAKER_PEERS == SETTINGS_BREAKER_PEERS &&
-                   (int)BREAKER_PEERS == KERNEL_BREAKER_PEERS,
+_Static_assert((int)BREAKER_PEERS_MAX == SETTINGS_BREAKER_PEERS &&
+                   (int)BREAKER_PEERS_MAX == KERNEL_BREAKER_PEERS,
                "all peers of the settings are watched and can be cut off");
 _Static_assert(BREAKER_RULE_LIFETIME_NS == KERNEL_BREAKER_LIFETIME_NS, "one life");
 
@@ -212,8 +213,8 @@ static struct breaker_peer collect_peer_inputs(const struct breakers_peer *peer)
     const struct breaker_probe_results *results = &peer->probe.results;
 
     return (struct breaker_peer){
-        .host = peer->host_state,
-        .missed_at = peer->heartbeat_missed_at,
+        .host_reachability = peer->host_state,
+        .heartbeat_missed_at = peer->heartbeat_missed_at,
         .unanswered_since = results->unanswered_since,
         .attempt_count = results->attempt_count,
         .second_attempt_at = results->second_attempt_at,
@@ -223,11 +224,11 @@ static struct breaker_peer collect_peer_inputs(const struct breakers_peer *peer)
         .answered_at = results->answered_at,
         .refused_probe_start = results->refused_probe_start,
         .refused_at = results->refused_at,
-        .slowest_ns = breaker_timeout_slowest_ns(&peer->response_times),
+        .slowest_response_ns = breaker_timeout_slowest_ns(&peer->response_times),
     };
 }
 
-static void collect_breaker_inputs(struct breakers *breakers, struct breaker_evidence *inputs,
+static void collect_breaker_inputs(struct breakers *breakers, struct breaker_inputs *inputs,
                                    struct monotime now)
 {
     const struct settings_breaker *settings = &breakers->core->world.settings->breaker;
@@ -244,7 +245,7 @@ static void collect_breaker_inputs(struct breakers *breakers, struct breaker_evi
         .drives_per_set = (unsigned)settings->drives_per_set,
         .read_quorum = read_quorum(breakers),
     };
-    inputs->is_off = breakers->core->world.breakers.is_off;
+    inputs->is_disabled = breakers->core->world.breakers.is_off;
     inputs->peer_count = breakers->peer_count;
     for (size_t i = 0; i < breakers->peer_count; i++) {
         record_response_time(breakers->peers[i], &breakers->breaker.peers[i], now);
@@ -319,7 +320,7 @@ static bool update_view(struct breakers *breakers, const struct breaker_verdict 
     view->verdict = verdict->peers[i];
     view->host = peer->host_state;
     view->is_refusing = is_refusing;
-    view->since = peer_state->since;
+    view->since = peer_state->state_entered_at;
     view->unanswered_since = peer->probe.results.unanswered_since;
     view->answered_at = peer->probe.results.answered_at;
     memcpy(view->open_counts, peer_state->open_counts, sizeof(view->open_counts));
@@ -339,13 +340,13 @@ static bool may_storage_be_stalled(const struct breakers *breakers, struct monot
     return false;
 }
 
-static void update_views(struct breakers *breakers, const struct breaker_evidence *inputs,
+static void update_views(struct breakers *breakers, const struct breaker_inputs *inputs,
                          const struct breaker_verdict *verdict, struct monotime now)
 {
     struct breaker_view *view = &breakers->core->world.breakers;
     bool has_changed = false;
 
-    view->limit = verdict->limit;
+    view->limit = verdict->unavailable_limit;
     view->open_count = verdict->open_count;
     for (size_t i = 0; i < breakers->peer_count; i++) {
         const enum breaker_state previous_state = view->peers[i].verdict.state;
@@ -403,7 +404,7 @@ static void send_goal(struct breakers *breakers, size_t open_count, struct monot
 
 static void evaluate_breakers(struct breakers *breakers, struct monotime now)
 {
-    struct breaker_evidence inputs;
+    struct breaker_inputs inputs;
 
     collect_breaker_inputs(breakers, &inputs, now);
     const struct breaker_verdict verdict = breaker_evaluate(&breakers->breaker, &inputs, now);
@@ -454,7 +455,7 @@ static size_t find_peer(struct breakers_peer *const *peers, size_t count,
         if (peers[i] && peers[i]->probe.port == peer_settings->port &&
             address_is_same(&peers[i]->probe.address, &peer_settings->address))
             return i;
-    return BREAKER_PEERS;
+    return BREAKER_PEERS_MAX;
 }
 
 /* Builds the new peer list. Peers that remain are removed from `old`. */
@@ -462,18 +463,18 @@ static void rebuild_peers(struct breakers *breakers, struct breakers_peer **old_
                           size_t old_count)
 {
     const struct settings_breaker *settings = &breakers->core->world.settings->breaker;
-    size_t old_index[BREAKER_PEERS];
+    size_t old_index[BREAKER_PEERS_MAX];
 
     breakers->peer_count = 0;
     for (size_t i = 0; i < settings->watch_count; i++) {
         const size_t old_position = find_peer(old_peers, old_count, &settings->watch[i]);
-        struct breakers_peer *peer = old_position < BREAKER_PEERS
+        struct breakers_peer *peer = old_position < BREAKER_PEERS_MAX
                                          ? old_peers[old_position]
                                          : peer_new(breakers, &settings->watch[i]);
 
         if (!peer)
             continue; /* Out of memory: the peer is not monitored. */
-        if (old_position < BREAKER_PEERS)
+        if (old_position < BREAKER_PEERS_MAX)
             old_peers[old_position] = NULL;
         old_index[breakers->peer_count] = old_position;
         breakers->peers[breakers->peer_count++] = peer;
@@ -527,7 +528,7 @@ static void rebuild_view(struct breakers *breakers)
 void breakers_apply(struct core *core, struct monotime now)
 {
     struct breakers *breakers = core->breakers;
-    struct breakers_peer *old_peers[BREAKER_PEERS];
+    struct breakers_peer *old_peers[BREAKER_PEERS_MAX];
     const size_t old_count = breakers->peer_count;
 
     memcpy(old_peers, breakers->peers, sizeof(old_peers));

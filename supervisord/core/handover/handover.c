@@ -13,7 +13,7 @@
 #include "supervisord/world/leader.h"
 #include "supervisord/world/ready.h"
 
-_Static_assert(HANDOVER_PEERS >= SETTINGS_NODES_MAX, "each node has its bit");
+_Static_assert(HANDOVER_PEERS_MAX >= SETTINGS_NODES_MAX, "each node has its bit");
 
 #define PREPARE_MARGIN_NS (5 * NS_PER_S)
 #define DRAIN_MARGIN_NS   (5 * NS_PER_S)
@@ -48,7 +48,7 @@ static bool are_local_registries_ready(const struct world *world, const struct w
                                             : registry->status.state == REGISTRY_RUNNING;
 
         if (world_leader_has_registry(router, registry) &&
-            !operator_has_stopped(&world->operator, registry->settings.params.name) &&
+            !operator_has_stopped_registry(&world->operator, registry->settings.params.name) &&
             (registry->status.pid == 0 || !is_serving))
             return false;
     }
@@ -72,21 +72,21 @@ static struct handover_peer collect_peer_inputs(const struct world *world,
     };
 }
 
-static struct handover_evidence collect_handover_inputs(const struct core *core,
-                                                        const struct world_router *router,
-                                                        struct monotime now)
+static struct handover_inputs collect_handover_inputs(const struct core *core,
+                                                      const struct world_router *router,
+                                                      struct monotime now)
 {
     const struct world *world = &core->world;
-    struct handover_evidence inputs = {
+    struct handover_inputs inputs = {
         .is_active = router->status.state == VRRP_ACTIVE,
         .is_other_active = router->status.state == VRRP_BACKUP && router->status.active.family != 0,
         .is_drained = are_local_registries_stopped(world, router),
         .is_ready_here = are_local_registries_ready(world, router),
-        .hold = holds_get_state(core, router),
+        .syn_hold = holds_get_state(core, router),
     };
 
-    inputs.read = vip_probe_result(router, &inputs.read_text);
-    for (size_t i = 0; i < world->node_count && inputs.peer_count < HANDOVER_PEERS; i++)
+    inputs.test_read = vip_probe_result(router, &inputs.test_read_text);
+    for (size_t i = 0; i < world->node_count && inputs.peer_count < HANDOVER_PEERS_MAX; i++)
         if (!world->nodes[i]->self && !world->nodes[i]->settings.witness)
             inputs.peers[inputs.peer_count++] = collect_peer_inputs(world, router, i, now);
     return inputs;
@@ -95,9 +95,9 @@ static struct handover_evidence collect_handover_inputs(const struct core *core,
 int core_handover_choose_successor(const struct core *core, const struct world_router *router,
                                    int target, struct monotime now)
 {
-    const struct handover_evidence inputs = collect_handover_inputs(core, router->leader, now);
+    const struct handover_inputs inputs = collect_handover_inputs(core, router->leader, now);
 
-    return handover_choose(&inputs, target);
+    return handover_choose_successor(&inputs, target);
 }
 
 static void start_handover(struct core *core, struct world_router *router, int node,
@@ -211,16 +211,17 @@ static void update_vip_probes(struct core *core, struct world_router *router)
 static void advance_handover(struct core *core, struct world_router *router, struct monotime now)
 {
     struct handover *handover = &router->handover;
-    const struct handover_evidence inputs = collect_handover_inputs(core, router, now);
+    const struct handover_inputs inputs = collect_handover_inputs(core, router, now);
     const struct handover previous_handover = *handover;
 
     /* Whether connections are held depends on the successor. A forced handover holds none. */
     if (handover->phase == HANDOVER_PREPARING)
-        handover->hold_ns = !handover->is_forced && holds_is_needed(core, router)
-                                ? core->world.settings->policy.handover_hold_ns
-                                : 0;
+        handover->syn_hold_ns = !handover->is_forced && holds_is_needed(core, router)
+                                    ? core->world.settings->policy.handover_hold_ns
+                                    : 0;
     if (handover_step(handover, &inputs, now)) {
-        log_phase_change(core, router, previous_handover.phase, previous_handover.since, now);
+        log_phase_change(core, router, previous_handover.phase, previous_handover.phase_started_at,
+                         now);
         update_vip_probes(core, router);
         (void)loop_timer_set(core->loop, &core->recheck_timer,
                              now); /* The next step may already be due. */
@@ -277,11 +278,11 @@ static enum role_handover find_role_in_remote_handover(const struct world *world
          */
         if (router->status.state == VRRP_ACTIVE &&
             peer_router->successor_hash == peer_status_hash_name(node->settings.name))
-            return ROLE_HANDOVER_GIVE;
+            return ROLE_HANDOVER_OUTGOING;
         return self_index != SETTINGS_NO_NODE &&
                        peer_router->successor_hash ==
                            peer_status_hash_name(world->settings->nodes[self_index].name)
-                   ? ROLE_HANDOVER_TAKE
+                   ? ROLE_HANDOVER_INCOMING
                    : ROLE_HANDOVER_ELSEWHERE;
     }
     return ROLE_HANDOVER_NONE;
@@ -296,9 +297,9 @@ static void update_pinning(struct core *core, struct world_router *router, bool 
 {
     struct world_router *leader = router;
 
-    if (gathered_inputs->inputs.handover == ROLE_HANDOVER_TAKE && is_forced)
+    if (gathered_inputs->inputs.handover == ROLE_HANDOVER_INCOMING && is_forced)
         leader->pinned_until = monotime_add(now, core->world.settings->policy.forget_ns);
-    else if (gathered_inputs->inputs.handover == ROLE_HANDOVER_GIVE)
+    else if (gathered_inputs->inputs.handover == ROLE_HANDOVER_OUTGOING)
         leader->pinned_until = (struct monotime){0};
     gathered_inputs->inputs.is_pinned = !monotime_reached(leader->pinned_until, now);
     if (gathered_inputs->inputs.is_pinned)
@@ -315,9 +316,9 @@ void core_handover_advance(struct core *core, struct world_router *router,
     if (handover_is_in_progress(&router->handover))
         advance_handover(core, router, now);
     if (router->handover.phase == HANDOVER_RELEASING)
-        gathered_inputs->inputs.handover = ROLE_HANDOVER_GIVE;
+        gathered_inputs->inputs.handover = ROLE_HANDOVER_OUTGOING;
     else if (router->handover.phase == HANDOVER_REVERTING)
-        gathered_inputs->inputs.handover = ROLE_HANDOVER_RETURN;
+        gathered_inputs->inputs.handover = ROLE_HANDOVER_REVERTING;
     else
         gathered_inputs->inputs.handover =
             find_role_in_remote_handover(&core->world, router, now, &is_forced);

@@ -55,7 +55,7 @@ static bool is_syn_hold_desired(const struct world_router *router)
 {
     const struct handover *handover = &router->leader->handover;
 
-    return handover->hold_ns > 0 &&
+    return handover->syn_hold_ns > 0 &&
            (handover->phase == HANDOVER_QUIESCING || handover->phase == HANDOVER_RELEASING);
 }
 
@@ -187,12 +187,12 @@ static bool all_stop_gracefully(const struct core *core, const struct world_rout
     return true;
 }
 
-struct handover_hold holds_get_state(const struct core *core, const struct world_router *router)
+struct handover_syn_hold holds_get_state(const struct core *core, const struct world_router *router)
 {
     const struct syn_hold_state *holds = &core->syn_hold;
     const bool is_held = holds->confirmed_goal_at.ns != 0 && holds->status.held;
 
-    return (struct handover_hold){
+    return (struct handover_syn_hold){
         .is_held = is_held && is_syn_hold_desired(router),
         .has_unsent_data = holds->status.unsent > 0,
         .queried_at = holds->confirmed_goal_at,

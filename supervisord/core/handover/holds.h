@@ -18,7 +18,8 @@ void holds_send(struct core *core, struct monotime now);
 void holds_handle_status(struct core *core, const struct kernel_hold_status *status);
 
 /* Returns the state of this router's hold, according to the last reply. */
-struct handover_hold holds_get_state(const struct core *core, const struct world_router *router);
+struct handover_syn_hold holds_get_state(const struct core *core,
+                                         const struct world_router *router);
 
 /* Collects the addresses and ports, of all families, whose connections must be held now. */
 void holds_collect_endpoints(const struct world *world, struct kernel_hold_goal *ret_goal);

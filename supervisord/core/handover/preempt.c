@@ -59,13 +59,14 @@ static bool may_start_handover(const struct core *core, const struct world_route
     const struct world *world = &core->world;
     const struct handover *handover = &router->handover;
     const struct monotime failure_expiry =
-        monotime_add(handover->since, world->settings->policy.forget_ns);
+        monotime_add(handover->phase_started_at, world->settings->policy.forget_ns);
 
     return router->status.state == VRRP_ACTIVE && !core_preempt_uses_vrrp_election(core, router) &&
            world->operator.mode ==
            OPERATOR_READY && !operator_is_paused(&world->operator, world->wall_ns) &&
            monotime_reached(router->pinned_until, now) && !handover_is_in_progress(handover) &&
-           (handover->phase != HANDOVER_FAILED || handover->since.ns < router->status.since_ns ||
+           (handover->phase != HANDOVER_FAILED ||
+            handover->phase_started_at.ns < router->status.since_ns ||
             monotime_reached(failure_expiry, now));
 }
 

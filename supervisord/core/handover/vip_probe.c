@@ -51,7 +51,7 @@ static size_t collect_probes(const struct world *world, const struct world_route
         const struct vrrp_params *tracked_router = find_tracked_router(world, registry);
 
         if (world_leader_has_registry(router, world->registries[i]) && tracked_router &&
-            ready_probe && count < ROLE_REGISTRIES &&
+            ready_probe && count < ROLE_REGISTRIES_MAX &&
             probe_retarget_to(&ready_probe->params, vrrp_params_client_address(tracked_router),
                               &params[count]))
             count++;
@@ -61,7 +61,7 @@ static size_t collect_probes(const struct world *world, const struct world_route
 
 static int open_probes(struct core *core, struct world_router *router, struct err *err)
 {
-    struct probe_params *params = calloc(ROLE_REGISTRIES, sizeof(*params));
+    struct probe_params *params = calloc(ROLE_REGISTRIES_MAX, sizeof(*params));
 
     if (!params)
         return err_set(err, ENOMEM, "no memory");
@@ -93,7 +93,7 @@ void vip_probe_stop(struct world_router *router)
     router->test_reads = NULL;
 }
 
-enum handover_read vip_probe_result(const struct world_router *router, const char **ret_text)
+enum handover_read_result vip_probe_result(const struct world_router *router, const char **ret_text)
 {
     bool is_pending = false;
 
@@ -106,7 +106,7 @@ enum handover_read vip_probe_result(const struct world_router *router, const cha
         *ret_text = state->text;
         is_pending |= state->attempts == 0;
         if (state->attempts > 0 && state->outcome != PROBE_OUTCOME_SUCCESS)
-            return HANDOVER_READ_BAD;
+            return HANDOVER_READ_FAILED;
     }
-    return is_pending ? HANDOVER_READ_PENDING : HANDOVER_READ_GOOD;
+    return is_pending ? HANDOVER_READ_PENDING : HANDOVER_READ_SUCCEEDED;
 }

@@ -22,9 +22,9 @@
 
 #define GATEWAY_PROBE_NAME "gateway"
 
-_Static_assert(ROLE_REGISTRIES >= SETTINGS_REGISTRIES_MAX, "all may follow one router");
-_Static_assert(ROLE_REQUIREMENTS >= SETTINGS_GROUP_REQUIRES_MAX, "of a group all are judged");
-_Static_assert(ROLE_PEERS >= SETTINGS_NODES_MAX, "all may be peers");
+_Static_assert(ROLE_REGISTRIES_MAX >= SETTINGS_REGISTRIES_MAX, "all may follow one router");
+_Static_assert(ROLE_REQUIREMENTS_MAX >= SETTINGS_GROUP_REQUIRES_MAX, "of a group all are judged");
+_Static_assert(ROLE_PEERS_MAX >= SETTINGS_NODES_MAX, "all may be peers");
 _Static_assert((int)ROLE_MODE_DRAINED == OPERATOR_DRAINED &&
                    (int)ROLE_MODE_MAINTENANCE == OPERATOR_MAINTENANCE,
                "what people say means the same in both");
@@ -48,7 +48,7 @@ static void add_peer_successes(struct role_shared_probe *shared_probe, const str
 
         shared_probe->is_up_elsewhere = true;
         if (contradicts_since.ns != 0 &&
-            role_store_contradicts(peer_success_started, shared_probe->failure_started) &&
+            role_store_is_success_newer(peer_success_started, shared_probe->failure_started) &&
             (shared_probe->contradicted_since.ns == 0 ||
              contradicts_since.ns < shared_probe->contradicted_since.ns))
             shared_probe->contradicted_since = contradicts_since;
@@ -61,7 +61,7 @@ static struct role_shared_probe collect_shared_probe_inputs(const struct core *c
 {
     struct role_shared_probe shared_probe = {
         .health = state->health,
-        .changed = state->health_changed_at,
+        .changed_at = state->health_changed_at,
         .failure_started = state->failure_started_at,
         .failed_attempt_start = {state->outcome == PROBE_OUTCOME_FAILURE ? state->started_at.ns
                                                                          : 0},
@@ -111,25 +111,26 @@ static int64_t effective_start_timeout_ns(const struct world_registry *registry)
 static void gather_registries(const struct core *core, const struct world_router *router,
                               struct monotime now, struct gathered_inputs *gathered_inputs)
 {
-    struct role_evidence *inputs = &gathered_inputs->inputs;
+    struct role_inputs *inputs = &gathered_inputs->inputs;
 
     for (size_t i = 0; i < core->world.registry_count; i++) {
         struct world_registry *registry = core->world.registries[i];
 
         if (!world_leader_has_registry(router, registry) ||
-            inputs->registry_count == ROLE_REGISTRIES)
+            inputs->registry_count == ROLE_REGISTRIES_MAX)
             continue;
         gathered_inputs->registries[inputs->registry_count] = registry;
         inputs->registries[inputs->registry_count++] = (struct role_registry){
             .recovery = &registry->recovery,
             .is_known = registry->is_reported && core->world.processes[WORLD_LAUNCHER].connected,
             .is_lost = world_ready_is_lost(&core->world, registry, now),
-            .is_unreadable = registry->bundle.generation == 0 && world_has_bad_config(registry),
+            .is_config_unreadable =
+                registry->bundle.generation == 0 && world_has_bad_config(registry),
             .state = registry->status.state,
-            .started = {registry->status.started_ns},
+            .started_at = {registry->status.started_ns},
             .start_timeout_ns = effective_start_timeout_ns(registry),
-            .is_stopped_by_operator =
-                operator_has_stopped(&core->world.operator, registry->settings.params.name),
+            .is_stopped_by_operator = operator_has_stopped_registry(&core->world.operator,
+                                                                    registry->settings.params.name),
             .is_healthy = is_registry_healthy(&core->world, registry, now),
             .is_cache = registry->settings.is_cache,
         };
@@ -156,7 +157,7 @@ static void use_peer_results(const struct core *core, const struct probe_state *
 
     add_peer_successes(&shared_probe, &core->world, state->params.depends, now);
     backend->health = shared_probe.contradicted_since.ns != 0 ? PROBE_UP : PROBE_UNKNOWN;
-    backend->changed = backend->success_started = shared_probe.contradicted_since;
+    backend->changed_at = backend->success_started = shared_probe.contradicted_since;
 }
 
 /* Whether the storage behind the probe's target may have caused the failure. */
@@ -175,7 +176,7 @@ static bool is_storage_in_doubt(const struct core *core, const struct probe_stat
         use_peer_results(core, state, now, &store);
     const int64_t recovery_time_ns =
         params->interval_ns * (params->rise + params->fall) + params->timeout_ns;
-    return role_store_in_doubt(&store, state->failure_started_at, recovery_time_ns, now);
+    return role_store_may_be_cause(&store, state->failure_started_at, recovery_time_ns, now);
 }
 
 static bool is_required(const struct gathered_inputs *gathered_inputs, const char *name)
@@ -189,13 +190,13 @@ static bool is_required(const struct gathered_inputs *gathered_inputs, const cha
 static void gather_requirements(const struct core *core, const struct world_router *router,
                                 struct gathered_inputs *gathered_inputs, struct monotime now)
 {
-    struct role_evidence *inputs = &gathered_inputs->inputs;
+    struct role_inputs *inputs = &gathered_inputs->inputs;
 
     for (size_t i = 0; i < router->settings.require_count; i++) {
         const char *name = router->settings.requires[i];
         const struct probe_state *state = probe_set_find(core->world.probes, name);
 
-        if (!state || inputs->requirement_count == ROLE_REQUIREMENTS ||
+        if (!state || inputs->requirement_count == ROLE_REQUIREMENTS_MAX ||
             is_required(gathered_inputs, name))
             continue;
         gathered_inputs->requirement_names[inputs->requirement_count] = name;
@@ -204,9 +205,9 @@ static void gather_requirements(const struct core *core, const struct world_rout
             .scope = state->params.scope,
             .is_storage = probe_params_is_storage_probe(&state->params),
             .reads_storage = state->params.depends[0] != '\0',
-            .storage_in_doubt = is_storage_in_doubt(core, state, now),
-            .registry = find_registry_by_probe(gathered_inputs, name),
-            .shared = collect_shared_probe_inputs(core, state, now),
+            .is_storage_suspected = is_storage_in_doubt(core, state, now),
+            .registry_index = find_registry_by_probe(gathered_inputs, name),
+            .shared_probe = collect_shared_probe_inputs(core, state, now),
             .fault = state->fault,
         };
     }
@@ -229,12 +230,13 @@ static void add_storage_probe(struct gathered_inputs *gathered_inputs, const cha
                               unsigned tested_operations,
                               const struct role_shared_probe *shared_probe)
 {
-    struct role_evidence *inputs = &gathered_inputs->inputs;
+    struct role_inputs *inputs = &gathered_inputs->inputs;
 
-    if (inputs->store_count == ROLE_STORES)
+    if (inputs->storage_probe_count == ROLE_STORAGE_PROBES_MAX)
         return;
-    gathered_inputs->storage_probe_names[inputs->store_count] = name;
-    inputs->stores[inputs->store_count++] = (struct role_store){tested_operations, *shared_probe};
+    gathered_inputs->storage_probe_names[inputs->storage_probe_count] = name;
+    inputs->storage_probes[inputs->storage_probe_count++] =
+        (struct role_store){tested_operations, *shared_probe};
 }
 
 /*
@@ -256,7 +258,7 @@ static void gather_storage_probe(const struct core *core, struct gathered_inputs
     add_storage_probe(gathered_inputs, state->params.name,
                       state->is_storage_full ? 0 : ROLE_STORE_WRITE, &shared_probe);
     shared_probe.health = PROBE_DOWN;
-    shared_probe.changed = shared_probe.failure_started = state->readable_changed_at;
+    shared_probe.changed_at = shared_probe.failure_started = state->readable_changed_at;
     if (state->readable == PROBE_ABILITY_YES) {
         shared_probe.health = PROBE_UP;
         shared_probe.failure_started = (struct monotime){0};
@@ -333,10 +335,10 @@ static void gather_peers(const struct core *core, const struct world_router *rou
                          struct monotime now, struct gathered_inputs *gathered_inputs)
 {
     const struct world *world = &core->world;
-    struct role_evidence *inputs = &gathered_inputs->inputs;
+    struct role_inputs *inputs = &gathered_inputs->inputs;
     size_t silent_count = 0;
 
-    inputs->store_unsettled = world->breakers.in_doubt;
+    inputs->is_storage_unsettled = world->breakers.in_doubt;
     for (size_t i = 0; i < world->node_count; i++) {
         const struct world_node *node = world->nodes[i];
 
@@ -346,7 +348,7 @@ static void gather_peers(const struct core *core, const struct world_router *rou
         gathered_inputs->reachable_count += node->reachable;
         const bool is_silent = !node->reachable && !node->leaving && node->last_seen.ns != 0;
         silent_count += is_silent;
-        if (node->settings.witness || inputs->peer_count == ROLE_PEERS)
+        if (node->settings.witness || inputs->peer_count == ROLE_PEERS_MAX)
             continue;
         struct role_peer *peer = &inputs->peers[inputs->peer_count++];
         const bool is_active = is_node_active(router, node);
@@ -357,7 +359,7 @@ static void gather_peers(const struct core *core, const struct world_router *rou
         };
         gather_peer_status(core, gathered_inputs, node, now, peer);
     }
-    inputs->store_unsettled |= is_storage_node_silent(world, now);
+    inputs->is_storage_unsettled |= is_storage_node_silent(world, now);
     inputs->is_alone = silent_count > 0 && gathered_inputs->reachable_count == 0;
 }
 
@@ -377,11 +379,12 @@ static struct role_policy convert_policy_settings(const struct settings_policy *
 {
     return (struct role_policy){
         .startup_hold_ns = policy->startup_hold_ns,
-        .forget_ns = policy->forget_ns,
+        .failure_lifetime_ns = policy->forget_ns,
         .readonly_hold_ns = policy->readonly_hold_ns,
         .on_store_readonly = policy->on_store_readonly,
-        .on_store_down = policy->on_store_down == SETTINGS_ON_DOWN_STOP ? ROLE_ON_STORE_STOP
-                                                                        : ROLE_ON_STORE_KEEP,
+        .on_store_down = policy->on_store_down == SETTINGS_ON_DOWN_STOP
+                             ? ROLE_ON_STORAGE_FAILURE_STOP
+                             : ROLE_ON_STORAGE_FAILURE_KEEP,
         .on_isolated = policy->on_isolated,
     };
 }
@@ -422,7 +425,7 @@ void gather_inputs(const struct core *core, const struct world_router *router, s
                 .interface_guessed = router->settings.interface_guessed,
                 .interface_missing = router->settings.interface_missing,
                 .receives_adverts = router->status.active.family != 0,
-                .gateway = gateway ? gateway->health : PROBE_UNKNOWN,
+                .gateway_health = gateway ? gateway->health : PROBE_UNKNOWN,
                 .mode = (enum role_mode)overrides->mode,
                 .is_forced = core->world.operator_forced,
                 .is_paused = operator_is_paused(overrides, core->world.wall_ns),
@@ -443,7 +446,7 @@ const char *gather_cause_name(const struct gathered_inputs *gathered_inputs,
                               const struct role_verdict *verdict)
 {
     const size_t cause_index = (size_t)verdict->cause_index,
-                 storage_probe_count = gathered_inputs->inputs.store_count;
+                 storage_probe_count = gathered_inputs->inputs.storage_probe_count;
 
     if (verdict->cause_index < 0)
         return "";
@@ -505,24 +508,24 @@ static void append_registries(struct text_buffer *buffer,
 void gather_describe(const struct gathered_inputs *gathered_inputs, struct monotime now, char *text,
                      size_t size_bytes)
 {
-    const struct role_evidence *inputs = &gathered_inputs->inputs;
+    const struct role_inputs *inputs = &gathered_inputs->inputs;
     struct text_buffer buffer = {text, 0, size_bytes};
 
     text[0] = '\0';
     append_text(&buffer, "%s", vrrp_message_state_name(inputs->state));
     for (size_t i = 0; i < inputs->requirement_count; i++)
         append_probe(&buffer, gathered_inputs->requirement_names[i],
-                     &inputs->requirements[i].shared, now);
-    for (size_t i = 0; i < inputs->store_count; i++)
-        append_probe(&buffer, gathered_inputs->storage_probe_names[i], &inputs->stores[i].shared,
-                     now);
+                     &inputs->requirements[i].shared_probe, now);
+    for (size_t i = 0; i < inputs->storage_probe_count; i++)
+        append_probe(&buffer, gathered_inputs->storage_probe_names[i],
+                     &inputs->storage_probes[i].shared_probe, now);
     append_registries(&buffer, gathered_inputs);
     append_text(&buffer, " nodes=%zu/%zu", gathered_inputs->reachable_count,
                 gathered_inputs->node_count);
-    if (inputs->store_unsettled)
+    if (inputs->is_storage_unsettled)
         append_text(&buffer, " store=unsettled");
     if (inputs->is_alone)
-        append_text(&buffer, " gateway=%s", probe_health_name(inputs->gateway));
+        append_text(&buffer, " gateway=%s", probe_health_name(inputs->gateway_health));
     if (inputs->mode != ROLE_MODE_READY)
         append_text(&buffer, " mode=%s", operator_mode_name((enum operator_mode)inputs->mode));
 }

@@ -13,10 +13,10 @@
 
 /* The evidence for one router, with the names of its parts. */
 struct gathered_inputs {
-    struct role_evidence inputs;
-    struct world_registry *registries[ROLE_REGISTRIES]; /* Parallel to evidence.registries. */
-    const char *requirement_names[ROLE_REQUIREMENTS];
-    const char *storage_probe_names[ROLE_STORES];
+    struct role_inputs inputs;
+    struct world_registry *registries[ROLE_REGISTRIES_MAX]; /* Parallel to evidence.registries. */
+    const char *requirement_names[ROLE_REQUIREMENTS_MAX];
+    const char *storage_probe_names[ROLE_STORAGE_PROBES_MAX];
     /* Number of other nodes, and how many of them are reachable. */
     size_t node_count, reachable_count;
 };

@@ -72,7 +72,7 @@ static bool is_reserve_node(const struct world_share *share, struct monotime now
 {
     const struct world_registry *registry = share->registry;
 
-    return registry && ((share->router->verdict.candidate && !share->router->eligible) ||
+    return registry && ((share->router->verdict.is_candidate && !share->router->eligible) ||
                         !readonly_matches_active(share, now) ||
                         (registry->bundle.digest[0] != '\0' &&
                          strcmp(registry->bundle.digest, registry->status.digest) != 0));
@@ -167,7 +167,7 @@ static enum share_state evaluate_node(const struct world *world, const struct wo
                                       const struct world_share_node *node, struct monotime now)
 {
     const bool is_self = node->node->self;
-    const struct share_evidence inputs = {
+    const struct share_inputs inputs = {
         .has_address = node->report.address.family != 0,
         .reports_serving = node->report.is_serving && node->node->settings.weight > 0,
         .is_skipped =
@@ -181,7 +181,7 @@ static enum share_state evaluate_node(const struct world *world, const struct wo
         .is_unmanaged = is_reghad_long_down(world, node->node, now),
         .is_starting_up =
             share->started_at.ns == 0 || monotime_since(share->started_at, now) < STARTUP_WAIT_NS,
-        .path = is_self ? VRRP_RING_REACHABLE : node->path,
+        .ring_path = is_self ? VRRP_RING_REACHABLE : node->path,
     };
 
     return share_evaluate(&inputs);
@@ -334,7 +334,7 @@ static void build_balanced_port(struct core *core, const struct settings_share *
     share->id = router ? compute_port_id(router, settings) : 0;
     share->settings = *settings;
     share->router = router;
-    share->syn_backoff = (struct share_syn_backoff){.counted = share->status.unanswered_syns};
+    share->syn_backoff = (struct share_syn_backoff){.counted_syns = share->status.unanswered_syns};
     share->registry = world_find_registry(world, settings->registry);
     share->node_count = world->node_count;
     for (size_t i = 0; i < world->node_count; i++) {
@@ -384,8 +384,8 @@ void shares_handle_status(struct core *core, const struct kernel_share_status *s
     const uint64_t total_bytes = status->counters.sent_bytes + status->counters.received_bytes;
     if (status->unsent > 0 ||
         total_bytes - previous_counters->sent_bytes - previous_counters->received_bytes >=
-            SHARE_BUSY_BYTES)
-        share->leave.last_busy = now;
+            SHARE_BUSY_BYTES_PER_S)
+        share->leave.last_busy_at = now;
     core->is_dirty |= status->state != share->status.state ||
                       !address_is_same(&status->address, &share->status.address);
     share->status = *status;
@@ -439,12 +439,12 @@ void shares_evaluate_drain(struct core *core, struct monotime now)
             share->leave.since = now;
             share->is_finishing = true;
         }
-        share->leave.limit_ns = world->settings->policy.share_drain_ns;
+        share->leave.timeout_ns = world->settings->policy.share_drain_ns;
         share->is_finishing &= share->status.state <= KERNEL_SHARE_INSTALLED &&
                                !world->operator_forced &&
-                               !monotime_reached(share_leave_end(&share->leave), now);
+                               !monotime_reached(share_leave_deadline(&share->leave), now);
         if (share->is_finishing)
-            schedule_recheck(core, share_leave_end(&share->leave));
+            schedule_recheck(core, share_leave_deadline(&share->leave));
     }
 }
 
@@ -549,7 +549,7 @@ bool shares_are_busy(const struct world *world, const struct world_registry *reg
 {
     for (size_t i = 0; i < world->share_count; i++)
         if (world->shares[i].registry == registry &&
-            monotime_since(world->shares[i].leave.last_busy, now) < SHARE_QUIET_NS)
+            monotime_since(world->shares[i].leave.last_busy_at, now) < SHARE_DRAIN_IDLE_NS)
             return true;
     return false;
 }

@@ -65,7 +65,7 @@ static bool parse_mode(const struct line *line, struct operator_state *state)
 {
     if (line->token_count < 4 || line->token_count > 5)
         return false;
-    for (int mode = 0; mode < OPERATOR_MODES; mode++)
+    for (int mode = 0; mode < OPERATOR_MODE_COUNT; mode++)
         if (strcmp(line->tokens[1], operator_mode_name((enum operator_mode)mode)) == 0) {
             state->mode = (enum operator_mode)mode;
             state->mode_is_transient =
@@ -97,8 +97,8 @@ static bool parse_registry(const struct line *line, struct operator_state *state
     struct operator_registry *registry = operator_add_registry(state, line->tokens[1]);
     if (!registry)
         return false;
-    registry->run = (enum operator_run)run_override;
-    registry->write = (enum operator_write)write_override;
+    registry->run_override = (enum operator_run)run_override;
+    registry->write_override = (enum operator_write)write_override;
     return parse_number(line->tokens[4], INT64_MAX, &registry->wall_ns) &&
            parse_uid(line->tokens[5], &registry->uid);
 }
@@ -183,7 +183,7 @@ static size_t format_state(const struct operator_state *state, char *text, size_
         const struct operator_registry *registry = &state->registries[i];
         used_bytes += (size_t)snprintf(text + used_bytes, size_bytes - used_bytes,
                                        "registry %s %d %d %lld %lu\n", registry->name,
-                                       (int)registry->run, (int)registry->write,
+                                       (int)registry->run_override, (int)registry->write_override,
                                        (long long)registry->wall_ns, (unsigned long)registry->uid);
     }
     for (size_t i = 0; i < state->probe_count; i++)

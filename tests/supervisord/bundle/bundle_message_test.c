@@ -33,10 +33,10 @@ static struct bundle_message_state make_state(size_t count)
         report->acknowledged.generation = report->current.generation = 7;
         report->trial.generation = 7;
         report->trial.state = BUNDLE_ORDER_TRIAL_ROLLBACK;
-        report->trial.other.generation = 6;
+        report->trial.other_version.generation = 6;
         memcpy(report->acknowledged.digest, digest, sizeof(digest));
         memcpy(report->current.digest, digest, sizeof(digest));
-        memcpy(report->trial.other.digest, digest, sizeof(digest));
+        memcpy(report->trial.other_version.digest, digest, sizeof(digest));
         memset(report->trial.reason, 'w', sizeof(report->trial.reason) - 1);
     }
     return state;
@@ -88,7 +88,7 @@ static void test_rejects_invalid_reason_or_digest(void **test_state)
     encode(&state, bytes, &state_length, &total_length);
     assert_int_equal(bundle_message_decode_state(bytes, total_length, &got), -EPROTO);
     state = make_state(1);
-    state.registries[0].report.trial.other.digest[0] = 'x';
+    state.registries[0].report.trial.other_version.digest[0] = 'x';
     encode(&state, bytes, &state_length, &total_length);
     assert_int_equal(bundle_message_decode_state(bytes, total_length, &got), -EPROTO);
 }

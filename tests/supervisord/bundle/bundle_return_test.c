@@ -85,11 +85,11 @@ static void test_bucket_probe_is_trial_evidence(void **state)
                                    : row->ready_probe == READY_CONNECT_ONLY ? PROBE_TYPE_TCP
                                                                             : PROBE_TYPE_REGISTRY;
         set_bucket_probe(row->bucket);
-        const struct bundle_trial_evidence got =
+        const struct bundle_trial_inputs got =
             bundle_rollback_gather_inputs(&agreement, fixture.now);
-        if (got.serves != row->serves || got.has_errors != row->has_errors ||
+        if (got.is_serving != row->serves || got.has_errors != row->has_errors ||
             got.is_unproven != row->is_unproven || got.is_down != row->is_down)
-            fail_msg("%s: serves %d, errors %d, unproven %d, down %d", row->rule, got.serves,
+            fail_msg("%s: serves %d, errors %d, unproven %d, down %d", row->rule, got.is_serving,
                      got.has_errors, got.is_unproven, got.is_down);
     }
 }

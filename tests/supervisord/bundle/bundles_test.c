@@ -288,7 +288,7 @@ static const struct bundle_order_report *stored_report(const struct fixture *fix
 {
     const struct bundle_order *order = &agreement_of(fixture, node_index)->state.order;
 
-    return &order->reports[order->self];
+    return &order->reports[order->self_index];
 }
 
 /* Whether the awaited generation is current, stored and confirmed on every running node. */
@@ -335,7 +335,7 @@ static void identical_files_are_published_automatically(void **state)
     await_generation(fixture, 2);
     assert_string_equal(bundle_status(fixture, 2)->digest, bundle_status(fixture, 2)->files_digest);
     assert_int_equal(bundle_status(fixture, 1)->history_count, 2);
-    assert_int_equal(bundle_status(fixture, 1)->offers[BUNDLE_ORDER_YES], 2);
+    assert_int_equal(bundle_status(fixture, 1)->offers[BUNDLE_ORDER_VOTE_YES], 2);
 }
 
 static bool one_second_elapsed(struct fixture *fixture)
@@ -544,7 +544,7 @@ static void failing_bundle_is_rolled_back(void **state)
     await_generation(fixture, 3);
     await_trial(fixture, BUNDLE_ORDER_TRIAL_ROLLED_BACK);
     for (int i = 0; i < NODES; i++) {
-        assert_int_equal(bundle_status(fixture, i)->trial.other.generation, 2);
+        assert_int_equal(bundle_status(fixture, i)->trial.other_version.generation, 2);
         assert_string_equal(bundle_status(fixture, i)->trial.reason,
                             "/etc/config.yml: exited with status 1");
     }

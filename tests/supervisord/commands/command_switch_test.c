@@ -134,7 +134,7 @@ static void switchover_waits_until_successor_serves(void **unused)
     assert_false(fixture->routers[0].handover.is_forced);
     expect(NULL, COMMAND_PENDING, "");
     handover->phase = HANDOVER_DONE;
-    handover->since = fixture->now;
+    handover->phase_started_at = fixture->now;
     expect(NULL, COMMAND_PENDING, ""); /* The successor must confirm the takeover. */
     fixture->routers[0].status.state = VRRP_BACKUP;
     fixture->routers[0].status.active = n4->settings.address;
@@ -161,7 +161,7 @@ static void reports_failed_or_timed_out_switchover(void **unused)
            "registry is held by this node as before");
     expect("switchover registry to n4", COMMAND_PENDING, "");
     handover->phase = HANDOVER_DONE;
-    handover->since = (struct monotime){fixture->now.ns - 60 * NS_PER_S};
+    handover->phase_started_at = (struct monotime){fixture->now.ns - 60 * NS_PER_S};
     expect(NULL, WORLD_FAILED, "n4 does not say that it serves");
     expect("switchover registry to n4", COMMAND_PENDING, "");
     call.wait.deadline = fixture->now;
@@ -246,7 +246,7 @@ static void switchover_moves_whole_group(void **unused)
     assert_int_equal(fixture->routers[0].handover.phase, HANDOVER_PREPARING);
     assert_int_equal(other->handover.phase, HANDOVER_NONE);
     fixture->routers[0].handover.phase = HANDOVER_DONE;
-    fixture->routers[0].handover.since = fixture->now;
+    fixture->routers[0].handover.phase_started_at = fixture->now;
     fixture->peers[0].role = VRRP_ACTIVE;
     /* The successor's registries never report ready. */
     fixture->now = monotime_add(fixture->now, 6 * NS_PER_S);

@@ -465,8 +465,9 @@ static void test_failed_drain_restores_previous_mode(void **state)
     core_fixture_make_peers_eligible();
     expect("drain", COMMAND_PENDING, "");
     fixture->routers[0].status.state = VRRP_ACTIVE;
-    fixture->routers[0].handover = (struct handover){
-        .phase = HANDOVER_FAILED, .since = fixture->now, .failure_reason = "it went away"};
+    fixture->routers[0].handover = (struct handover){.phase = HANDOVER_FAILED,
+                                                     .phase_started_at = fixture->now,
+                                                     .failure_reason = "it went away"};
     /* The node was force-drained before, so it returns to that mode. */
     expect(NULL, WORLD_FAILED, "it went away; this node stays as it was: drained\n");
     assert_int_equal(world->operator.mode, OPERATOR_DRAINED);
@@ -579,13 +580,13 @@ static void test_registry_stop_and_readonly_overrides(void **state)
     (void)state;
     snprintf(registry->reason, sizeof(registry->reason), "because");
     expect("registry registry stop", COMMAND_PENDING, "");
-    assert_true(operator_has_stopped(&world->operator, "registry"));
+    assert_true(operator_has_stopped_registry(&world->operator, "registry"));
     registry->should_run = false;
     expect(NULL, COMMAND_PENDING, "");
     registry->status.pid = 0;
     expect(NULL, WORLD_DONE, "registry registry is stopped after 0 s (because)\n");
     expect("registry registry readonly", COMMAND_PENDING, "");
-    assert_int_equal(operator_registry(&world->operator, "registry")->write,
+    assert_int_equal(operator_registry(&world->operator, "registry")->write_override,
                      OPERATOR_WRITE_READONLY);
     registry->should_run = registry->readonly = true;
     registry->status.state = REGISTRY_RUNNING;

@@ -173,7 +173,7 @@ DEFINE_CHANGE(gc, (REGISTRY.gc = (struct world_gc){.report = {.phase = GC_PHASE_
 DEFINE_CHANGE(closed,
               (fixture.world.gc_pause = (struct world_gc_pause){"registry", WORLD_GC_STOPPED, {0}}))
 DEFINE_CHANGE(node_list_mismatches, REGISTRY.bundle.mismatched_nodes++)
-DEFINE_CHANGE(offers, REGISTRY.bundle.offers[BUNDLE_ORDER_CONFLICT]++)
+DEFINE_CHANGE(offers, REGISTRY.bundle.offers[BUNDLE_ORDER_VOTE_CONFLICT]++)
 DEFINE_CHANGE(damaged, REGISTRY.bundle.damaged[WORLD_BUNDLE_FETCHED]++)
 DEFINE_CHANGE(confirmed, (REGISTRY.bundle.generation = 1, REGISTRY.bundle.is_confirmed = true))
 DEFINE_CHANGE(drift, REGISTRY.drifted = true)
@@ -204,7 +204,8 @@ DEFINE_CHANGE(request_rejected, fixture.requests.rejected[REQUEST_FRAME_AUTH_FAI
 DEFINE_CHANGE(started, fixture.world.started_wall_ns++)
 DEFINE_CHANGE(breaker_peers, fixture.world.breakers.peer_count = 0)
 DEFINE_CHANGE(breaker_state, fixture.world.breakers.peers[0].verdict.state = BREAKER_OPEN)
-DEFINE_CHANGE(breaker_opened, fixture.world.breakers.peers[0].open_counts[BREAKER_REASON_FROZEN]++)
+DEFINE_CHANGE(breaker_opened,
+              fixture.world.breakers.peers[0].open_counts[BREAKER_REASON_HOST_FROZEN]++)
 DEFINE_CHANGE(breaker_effect, fixture.world.breakers.peers[0].has_connected = false)
 DEFINE_CHANGE(breaker_refusing, fixture.world.breakers.peers[0].is_refusing = true)
 

@@ -254,7 +254,7 @@ static void test_reports_ineligible_router(void **state)
     struct world_router *router = &fixture.routers[1];
 
     (void)state;
-    for (int cause = 0; cause < ROLE_CAUSES; cause++) {
+    for (int cause = 0; cause < ROLE_CAUSE_COUNT; cause++) {
         world_fixture_init_healthy(&fixture);
         router->eligible = false;
         router->cause = (enum role_cause)cause;

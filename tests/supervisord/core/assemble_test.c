@@ -98,11 +98,11 @@ static void registry_state_follows_name_across_reload(void **state)
         apply_settings(fixture, 0, rows[i].before);
         struct role_recovery *past = &world->registries[rows[i].old_index]->recovery;
         world->routers[0]->memory = (struct role_memory){
-            .startup_hold_over = true, .failed_until = {9}, .failed_registry = past};
+            .is_startup_wait_over = true, .failed_until = {9}, .failed_registry = past};
         *past = (struct role_recovery){.retried_at = {8}, .restarted_at = {7}};
         apply_settings(fixture, 1, rows[i].after);
         const struct role_memory *memory = &world->routers[0]->memory;
-        assert_true(memory->startup_hold_over);
+        assert_true(memory->is_startup_wait_over);
         for (int registry_index = 0; registry_index < (int)world->registry_count;
              registry_index++) {
             past = &world->registries[registry_index]->recovery;
@@ -196,11 +196,11 @@ static void router_leaves_and_joins_group_on_reload(void **state)
         snprintf(fixture->routers[i].params.group, VRRP_PARAMS_NAME_BYTES, "edge");
     apply_settings(fixture, 0, "a");
     assert_ptr_equal(core->world.routers[1]->leader, core->world.routers[0]);
-    core->world.routers[0]->memory.startup_hold_over = true;
+    core->world.routers[0]->memory.is_startup_wait_over = true;
     fixture->routers[1].params.group[0] = '\0';
     apply_settings(fixture, 1, "a");
     assert_ptr_equal(core->world.routers[1]->leader, core->world.routers[1]);
-    assert_true(core->world.routers[1]->memory.startup_hold_over);
+    assert_true(core->world.routers[1]->memory.is_startup_wait_over);
     core->world.routers[1]->handover =
         (struct handover){.phase = HANDOVER_RELEASING, .started_at = {7}};
     snprintf(fixture->routers[1].params.group, VRRP_PARAMS_NAME_BYTES, "edge");
@@ -226,13 +226,13 @@ static void node_list_change_aborts_handover(void **state)
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
         fixture->node_names = rows[i].before;
         apply_settings(fixture, 0, "");
-        fixture->core.world.routers[0]->handover =
-            (struct handover){.phase = HANDOVER_PREPARING, .stop_local = true, .started_at = {7}};
+        fixture->core.world.routers[0]->handover = (struct handover){
+            .phase = HANDOVER_PREPARING, .must_stop_registries = true, .started_at = {7}};
         fixture->node_names = rows[i].after;
         apply_settings(fixture, 1, "");
         assert_int_equal(fixture->core.world.routers[0]->handover.phase, rows[i].expected);
         /* Otherwise the registry would never be started again. */
-        assert_int_equal(fixture->core.world.routers[0]->handover.stop_local,
+        assert_int_equal(fixture->core.world.routers[0]->handover.must_stop_registries,
                          rows[i].expected != HANDOVER_FAILED);
         /* The start time is kept, because a waiting command identifies the handover by it. */
         assert_int_equal(fixture->core.world.routers[0]->handover.started_at.ns, 7);

@@ -49,8 +49,8 @@ int __wrap_core_handover_begin(struct core *core, struct world_router *router,
     (void)core;
     (void)err;
     assert_false(order->is_forced);
-    router->handover =
-        (struct handover){.phase = HANDOVER_PREPARING, .target = order->target_node, .since = now};
+    router->handover = (struct handover){
+        .phase = HANDOVER_PREPARING, .target = order->target_node, .phase_started_at = now};
     return 0;
 }
 
@@ -121,7 +121,8 @@ static void backs_off_after_failed_handover(void **state)
     struct context *context = *state;
     struct handover *handover = &context->fixture.routers[0].handover;
 
-    *handover = (struct handover){.phase = HANDOVER_FAILED, .since = context->fixture.now};
+    *handover =
+        (struct handover){.phase = HANDOVER_FAILED, .phase_started_at = context->fixture.now};
     assert_false(hands_over_at(context, FORGET_NS - 1));
     assert_false(hands_over_at(context, FORGET_NS));
     assert_true(hands_over_at(context, FORGET_NS + DELAY_NS));
@@ -133,7 +134,8 @@ static void ignores_failure_from_earlier_active_period(void **state)
     struct context *context = *state;
     struct world_router *router = &context->fixture.routers[0];
 
-    router->handover = (struct handover){.phase = HANDOVER_FAILED, .since = context->fixture.now};
+    router->handover =
+        (struct handover){.phase = HANDOVER_FAILED, .phase_started_at = context->fixture.now};
     router->status.since_ns = context->fixture.now.ns + 1;
     assert_false(hands_over_at(context, 1));
     assert_true(hands_over_at(context, 1 + DELAY_NS));

@@ -85,10 +85,12 @@ static void test_read_state_has_own_change_time(void **unused)
     bucket->health_changed_at.ns = fixture.now.ns - 300 * NS_PER_S;
     bucket->readable_changed_at.ns = fixture.now.ns - NS_PER_S;
     gather(&rows[1], &fixture, &got);
-    assert_int_equal(got.inputs.stores[2].shared.changed.ns, bucket->health_changed_at.ns);
-    assert_int_equal(got.inputs.stores[3].shared.changed.ns, bucket->readable_changed_at.ns);
+    assert_int_equal(got.inputs.storage_probes[2].shared_probe.changed_at.ns,
+                     bucket->health_changed_at.ns);
+    assert_int_equal(got.inputs.storage_probes[3].shared_probe.changed_at.ns,
+                     bucket->readable_changed_at.ns);
     gather(&rows[2], &fixture, &got);
-    assert_int_equal(got.inputs.stores[3].shared.failure_started.ns,
+    assert_int_equal(got.inputs.storage_probes[3].shared_probe.failure_started.ns,
                      bucket->readable_changed_at.ns);
 }
 
@@ -101,8 +103,8 @@ static void test_full_storage_is_not_write_evidence(void **unused)
     world_fixture_init(&fixture);
     fixture.probes.states[fixture.probes.count - 1].is_storage_full = true;
     gather(&rows[1], &fixture, &got);
-    assert_int_equal(got.inputs.stores[2].uses, 0);
-    assert_int_equal(got.inputs.stores[3].uses, ROLE_STORE_READ);
+    assert_int_equal(got.inputs.storage_probes[2].use_mask, 0);
+    assert_int_equal(got.inputs.storage_probes[3].use_mask, ROLE_STORE_READ);
 }
 
 /* A registry counts as recovered once it has served for some time without a failure. */
@@ -157,17 +159,17 @@ static void test_bucket_probe_yields_read_and_write_evidence(void **unused)
         world_fixture_init(&fixture);
         gather(&rows[i], &fixture, &got);
         /* Two of the MinIO probes are shared: the write quorum and the read quorum. */
-        if (got.inputs.store_count != 2 + rows[i].count)
-            fail_msg("%s: %zu stores", rows[i].rule, got.inputs.store_count);
-        assert_int_equal(got.inputs.stores[0].uses, ROLE_STORE_WRITE);
-        assert_int_equal(got.inputs.stores[1].uses, ROLE_STORE_READ);
+        if (got.inputs.storage_probe_count != 2 + rows[i].count)
+            fail_msg("%s: %zu stores", rows[i].rule, got.inputs.storage_probe_count);
+        assert_int_equal(got.inputs.storage_probes[0].use_mask, ROLE_STORE_WRITE);
+        assert_int_equal(got.inputs.storage_probes[1].use_mask, ROLE_STORE_READ);
         for (size_t store_index = 0; store_index < rows[i].count; store_index++) {
-            const struct role_store *store = &got.inputs.stores[2 + store_index];
+            const struct role_store *store = &got.inputs.storage_probes[2 + store_index];
 
-            if (store->uses != rows[i].wanted[store_index].uses ||
-                store->shared.health != rows[i].wanted[store_index].health)
+            if (store->use_mask != rows[i].wanted[store_index].uses ||
+                store->shared_probe.health != rows[i].wanted[store_index].health)
                 fail_msg("%s: store %zu: uses %u, health %d", rows[i].rule, store_index,
-                         store->uses, (int)store->shared.health);
+                         store->use_mask, (int)store->shared_probe.health);
         }
     }
 }
@@ -216,10 +218,10 @@ static void test_stop_override_is_evidence(void **unused)
     struct operator_registry *override =
         operator_add_registry(&core.world.operator, fixture.registries[0].settings.params.name);
 
-    override->write = OPERATOR_WRITE_READONLY;
+    override->write_override = OPERATOR_WRITE_READONLY;
     gather_inputs(&core, &fixture.routers[0], fixture.now, &got);
     assert_false(got.inputs.registries[0].is_stopped_by_operator);
-    override->run = OPERATOR_RUN_STOP;
+    override->run_override = OPERATOR_RUN_STOP;
     gather_inputs(&core, &fixture.routers[0], fixture.now, &got);
     assert_true(got.inputs.registries[0].is_stopped_by_operator);
     fixture.peers[0].reachable = true;
@@ -282,10 +284,10 @@ static void test_peers_substitute_for_disabled_storage_probe(void **unused)
     read_probe->failure_started_at = monotime_add(fixture.now, -100 * NS_PER_S);
     storage_probe->health = PROBE_UNKNOWN;
     gather_inputs(&core, &fixture.routers[0], fixture.now, &got);
-    assert_true(got.inputs.requirements[0].storage_in_doubt);
+    assert_true(got.inputs.requirements[0].is_storage_suspected);
     storage_probe->health = PROBE_NOT_APPLICABLE;
     gather_inputs(&core, &fixture.routers[0], fixture.now, &got);
-    assert_true(got.inputs.requirements[0].storage_in_doubt); /* No node has a result. */
+    assert_true(got.inputs.requirements[0].is_storage_suspected); /* No node has a result. */
     other->status_at = fixture.now;
     other->status.probe_count = 1;
     other->status.probes[0] = (struct peer_status_probe){
@@ -293,10 +295,10 @@ static void test_peers_substitute_for_disabled_storage_probe(void **unused)
     other->contradicts_since[0] = fixture.now;
     gather_inputs(&core, &fixture.routers[0], fixture.now, &got);
     /* Too recent: what failed together with the storage may still be recovering. */
-    assert_true(got.inputs.requirements[0].storage_in_doubt);
+    assert_true(got.inputs.requirements[0].is_storage_suspected);
     other->contradicts_since[0] = monotime_add(fixture.now, -90 * NS_PER_S);
     gather_inputs(&core, &fixture.routers[0], fixture.now, &got);
-    assert_false(got.inputs.requirements[0].storage_in_doubt);
+    assert_false(got.inputs.requirements[0].is_storage_suspected);
 }
 
 int main(void)

@@ -51,7 +51,7 @@ static void set_handover_phase(struct fixture *fixture, size_t router_index,
                                enum handover_phase phase)
 {
     fixture->routers[router_index].handover =
-        (struct handover){.phase = phase, .hold_ns = NS_PER_S};
+        (struct handover){.phase = phase, .syn_hold_ns = NS_PER_S};
 }
 
 static void fixture_init(struct fixture *fixture)

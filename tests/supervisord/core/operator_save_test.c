@@ -57,17 +57,17 @@ static struct operator_state make_full_state(void)
         .paused_uid = 7,
     };
 
-    for (int i = 0; i < OPERATOR_REGISTRIES; i++) {
+    for (int i = 0; i < OPERATOR_REGISTRIES_MAX; i++) {
         char name[OPERATOR_NAME_BYTES];
         snprintf(name, sizeof(name), "registry-of-a-rather-long-name%c", 'a' + i);
         struct operator_registry *registry = operator_add_registry(&state, name);
         assert_non_null(registry);
-        registry->run = OPERATOR_RUN_STOP;
-        registry->write = i % 2 ? OPERATOR_WRITE_READONLY : OPERATOR_WRITE_READWRITE;
+        registry->run_override = OPERATOR_RUN_STOP;
+        registry->write_override = i % 2 ? OPERATOR_WRITE_READONLY : OPERATOR_WRITE_READWRITE;
         registry->wall_ns = INT64_MAX;
         registry->uid = UINT32_MAX;
     }
-    for (int i = 0; i < OPERATOR_PROBES; i++) {
+    for (int i = 0; i < OPERATOR_PROBES_MAX; i++) {
         struct operator_probe probe = {.wall_ns = INT64_MAX, .uid = UINT32_MAX};
         snprintf(probe.name, sizeof(probe.name), "probe-with-a-rather-long-name-%c", 'a' + i);
         assert_true(operator_disable_probe(&state, &probe));
@@ -204,10 +204,10 @@ static void tidy_frees_entries_without_override(void **unused)
 
     (void)unused;
     assert_null(operator_add_registry(&state, "one-more"));
-    state.registries[3].run = OPERATOR_RUN_AUTO;
+    state.registries[3].run_override = OPERATOR_RUN_AUTO;
     operator_prune(&state);
     assert_non_null(operator_registry(&state, "registry-of-a-rather-long-named"));
-    state.registries[3].write = OPERATOR_WRITE_AUTO;
+    state.registries[3].write_override = OPERATOR_WRITE_AUTO;
     operator_prune(&state);
     assert_null(operator_registry(&state, "registry-of-a-rather-long-named"));
     assert_non_null(operator_registry(&state, "registry-of-a-rather-long-namee"));

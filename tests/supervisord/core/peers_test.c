@@ -252,7 +252,7 @@ static void peer_overrides_and_eligibility_are_received(void **unused)
     deliver_heartbeat(n1, n2, true);
     assert_false(
         world_candidate_is_ready(&n2->core.world, n2->core.world.routers[0], &n2->nodes[0]));
-    operator_add_registry(&n1->core.world.operator, "registry")->run = OPERATOR_RUN_STOP;
+    operator_add_registry(&n1->core.world.operator, "registry")->run_override = OPERATOR_RUN_STOP;
     deliver_heartbeat(n1, n2, true);
     assert_true(
         world_candidate_is_ready(&n2->core.world, n2->core.world.routers[0], &n2->nodes[0]));

@@ -361,21 +361,21 @@ static void operator_override_beats_policy(void **state)
         operator_add_registry(&fixture->core.world.operator, "registry");
 
     set_registry_running(fixture, false);
-    override->write = OPERATOR_WRITE_READONLY;
+    override->write_override = OPERATOR_WRITE_READONLY;
     connect_launcher(fixture);
     assert_true(fixture->runs[0] && fixture->readonly[0]);
-    override->write = OPERATOR_WRITE_READWRITE;
+    override->write_override = OPERATOR_WRITE_READWRITE;
     fixture->router.memory.readonly = true;
     reconcile_run(&fixture->core, monotime_now());
     assert_false(fixture->registry.readonly);
-    override->run = OPERATOR_RUN_STOP;
+    override->run_override = OPERATOR_RUN_STOP;
     reconcile_run(&fixture->core, monotime_now());
     assert_false(fixture->registry.should_run);
     /* The storage is healthy again, so the override is cleared. */
     fixture->router.memory.readonly = false;
     reconcile_run(&fixture->core, monotime_now());
-    assert_int_equal(override->write, OPERATOR_WRITE_AUTO);
-    assert_int_equal(override->run, OPERATOR_RUN_STOP);
+    assert_int_equal(override->write_override, OPERATOR_WRITE_AUTO);
+    assert_int_equal(override->run_override, OPERATOR_RUN_STOP);
 }
 
 /* For example, an operator has freed the port that was in use. */
@@ -417,8 +417,8 @@ static void override_affects_only_its_registry(void **state)
     struct world_registry *pointers[2] = {&registries[0], &registries[1]};
 
     snprintf(registries[1].settings.params.name, REGISTRY_NAME_BYTES, "second");
-    operator_add_registry(overrides, "registry")->write = OPERATOR_WRITE_READWRITE;
-    operator_add_registry(overrides, "second")->write = OPERATOR_WRITE_READONLY;
+    operator_add_registry(overrides, "registry")->write_override = OPERATOR_WRITE_READWRITE;
+    operator_add_registry(overrides, "second")->write_override = OPERATOR_WRITE_READONLY;
     fixture->core.world.registries = pointers;
     fixture->core.world.registry_count = 2;
     reconcile_run(&fixture->core, monotime_now());
@@ -436,11 +436,11 @@ static void storage_failure_stops_active_active_registry(void **state)
     fixture->registry.settings.mode = RUN_MODE_ACTIVE_ACTIVE;
     fixture->registry.facts_known = fixture->registry.is_reported = fixture->registry.should_run =
         true;
-    fixture->router.memory.store_stop = true;
+    fixture->router.memory.is_stopped_for_storage = true;
     reconcile_run(&fixture->core, monotime_now());
     assert_false(fixture->registry.should_run);
     assert_non_null(strstr(fixture->registry.reason, "the storage is out of order"));
-    fixture->router.memory.store_stop = false;
+    fixture->router.memory.is_stopped_for_storage = false;
     reconcile_run(&fixture->core, monotime_now());
     assert_true(fixture->registry.should_run);
 }

@@ -83,64 +83,65 @@ static const struct row rows[] = {
      .missed_ago = 420 * MS, .is_trusted = true},
 
     {"fast: host silent and no SYN-ACK", SILENT_HOST, .expected_state = BREAKER_OPEN,
-     .reason = BREAKER_REASON_HOST},
+     .reason = BREAKER_REASON_HOST_SILENT},
     {"fast: the host is heard: wait for the slow path", SILENT_HOST, .host = BREAKER_HOST_REACHABLE,
-     .reason = BREAKER_REASON_EARLY},
+     .reason = BREAKER_REASON_TOO_EARLY},
     {"fast: nobody listens for the host: wait for the slow path", SILENT_HOST,
-     .host = BREAKER_HOST_UNKNOWN, .reason = BREAKER_REASON_EARLY},
+     .host = BREAKER_HOST_UNKNOWN, .reason = BREAKER_REASON_TOO_EARLY},
     {"fast: never without our own failing probe", SILENT_HOST, .first_probe_ago = 0,
      .probe_count = 0, .second_probe_ago = 0},
     {"fast: a connection has 150 ms", SILENT_HOST, .first_probe_ago = 149 * MS,
      .second_probe_ago = 75 * MS, .probe_count = 2},
     {"fast: one early repeat", SILENT_HOST, .probe_count = 1, .second_probe_ago = 0,
-     .reason = BREAKER_REASON_EARLY},
+     .reason = BREAKER_REASON_TOO_EARLY},
     {"fast: the repeat has its time, too", SILENT_HOST, .probe_count = 2,
-     .second_probe_ago = 60 * MS, .reason = BREAKER_REASON_EARLY},
+     .second_probe_ago = 60 * MS, .reason = BREAKER_REASON_TOO_EARLY},
     {"fast: a link that is away for half a second is no silence", SILENT_HOST,
-     .missed_ago = 490 * MS, .reason = BREAKER_REASON_EARLY},
+     .missed_ago = 490 * MS, .reason = BREAKER_REASON_TOO_EARLY},
     {"fast: its regha was stopped long ago, so the probes tell how long", SILENT_HOST,
-     .missed_ago = 60000 * MS, .reason = BREAKER_REASON_EARLY},
+     .missed_ago = 60000 * MS, .reason = BREAKER_REASON_TOO_EARLY},
     {"fast: its regha was stopped long ago, and half a second without answer", SILENT_HOST,
      .missed_ago = 60000 * MS, .first_probe_ago = 515 * MS, .expected_state = BREAKER_OPEN,
-     .reason = BREAKER_REASON_HOST},
+     .reason = BREAKER_REASON_HOST_SILENT},
     {"fast: the last question decides", SILENT_HOST, .last_probe_ago = 40 * MS,
-     .reason = BREAKER_REASON_EARLY},
+     .reason = BREAKER_REASON_TOO_EARLY},
     {"fast: which is asked twice", SILENT_HOST, .last_probe_ago = 12 * MS,
-     .reason = BREAKER_REASON_EARLY},
+     .reason = BREAKER_REASON_TOO_EARLY},
     {"fast: and has its time", SILENT_HOST, .last_probe_ago = 4 * MS,
-     .reason = BREAKER_REASON_EARLY},
+     .reason = BREAKER_REASON_TOO_EARLY},
     {"fast: a silent host whose frames were never missed is not known to be silent", SILENT_HOST,
-     .missed_ago = 0, .reason = BREAKER_REASON_EARLY},
+     .missed_ago = 0, .reason = BREAKER_REASON_TOO_EARLY},
     {"fast: a probe answered within the last two intervals is a veto", SILENT_HOST,
-     .answered_ago = 190 * MS, .reason = BREAKER_REASON_EARLY},
+     .answered_ago = 190 * MS, .reason = BREAKER_REASON_TOO_EARLY},
     {"fast: connected and not answered: frozen with all that is on it", FROZEN_HOST,
-     .expected_state = BREAKER_OPEN, .reason = BREAKER_REASON_FROZEN},
+     .expected_state = BREAKER_OPEN, .reason = BREAKER_REASON_HOST_FROZEN},
     {"fast: back this moment: it connects at once, and answers a little later", FROZEN_HOST,
-     .connected_ago = 5 * MS, .reason = BREAKER_REASON_EARLY},
+     .connected_ago = 5 * MS, .reason = BREAKER_REASON_TOO_EARLY},
     {"fast: an answer has twice the time of a connection", FROZEN_HOST, .first_probe_ago = 290 * MS,
-     .second_probe_ago = 200 * MS, .connected_ago = 289 * MS, .reason = BREAKER_REASON_EARLY},
+     .second_probe_ago = 200 * MS, .connected_ago = 289 * MS, .reason = BREAKER_REASON_TOO_EARLY},
     {"fast: a peer that has never answered", SILENT_HOST, .answered_ago = 0,
-     .expected_state = BREAKER_OPEN, .reason = BREAKER_REASON_HOST},
+     .expected_state = BREAKER_OPEN, .reason = BREAKER_REASON_HOST_SILENT},
 
     {"slow: connected, no answer", HUNG_SERVER, .expected_state = BREAKER_OPEN,
      .reason = BREAKER_REASON_NO_ANSWER},
     {"slow: not before its time", HUNG_SERVER, .first_probe_ago = 1490 * MS,
-     .reason = BREAKER_REASON_EARLY},
+     .reason = BREAKER_REASON_TOO_EARLY},
     {"slow: a probe answered within the last two intervals is a veto", HUNG_SERVER,
-     .answered_ago = 1990 * MS, .reason = BREAKER_REASON_EARLY},
+     .answered_ago = 1990 * MS, .reason = BREAKER_REASON_TOO_EARLY},
     {"slow: of a host that nobody listens to", HUNG_SERVER, .host = BREAKER_HOST_UNKNOWN,
      .connected_ago = 0, .expected_state = BREAKER_OPEN, .reason = BREAKER_REASON_NO_ANSWER},
     {"slow: others are busy, so it may be: eight times what they took", HUNG_SERVER,
-     .others_slow = 200 * MS, .reason = BREAKER_REASON_EARLY},
+     .others_slow = 200 * MS, .reason = BREAKER_REASON_TOO_EARLY},
     {"slow: eight times that are over", HUNG_SERVER, .first_probe_ago = 1601 * MS,
      .others_slow = 200 * MS, .expected_state = BREAKER_OPEN, .reason = BREAKER_REASON_NO_ANSWER},
     {"slow: it was busy itself before", HUNG_SERVER, .slow = 1000 * MS,
-     .first_probe_ago = 7900 * MS, .answered_ago = 8200 * MS, .reason = BREAKER_REASON_EARLY},
+     .first_probe_ago = 7900 * MS, .answered_ago = 8200 * MS, .reason = BREAKER_REASON_TOO_EARLY},
     {"slow: no longer than six times the answer_timeout", HUNG_SERVER, .slow = 60000 * MS,
      .first_probe_ago = 9000 * MS, .answered_ago = 9500 * MS, .expected_state = BREAKER_OPEN,
      .reason = BREAKER_REASON_NO_ANSWER},
     {"fast: how busy all are does not matter there", SILENT_HOST, .slow = 60000 * MS,
-     .others_slow = 60000 * MS, .expected_state = BREAKER_OPEN, .reason = BREAKER_REASON_HOST},
+     .others_slow = 60000 * MS, .expected_state = BREAKER_OPEN,
+     .reason = BREAKER_REASON_HOST_SILENT},
 
     {"a refused connection opens nothing", HEALTHY_PEER, .answered_ago = 2200 * MS,
      .refused_ago = 100 * MS, .is_trusted = true},
@@ -148,37 +149,38 @@ static const struct row rows[] = {
      .refused_ago = 100 * MS, .is_trusted = true},
 
     {"nothing opens when all look silent", SILENT_HOST, .others_answered = 2000 * MS,
-     .reason = BREAKER_REASON_ALONE},
+     .reason = BREAKER_REASON_NO_PEER_ANSWERS},
     {"nor when the others answered what was asked before", SILENT_HOST, .others_answered = 500 * MS,
-     .reason = BREAKER_REASON_ALONE},
+     .reason = BREAKER_REASON_NO_PEER_ANSWERS},
     {"nor when they answered before the silence began", SILENT_HOST, .first_probe_ago = 700 * MS,
      .second_probe_ago = 600 * MS, .answered_ago = 900 * MS, .others_answered = 520 * MS,
-     .reason = BREAKER_REASON_ALONE},
+     .reason = BREAKER_REASON_NO_PEER_ANSWERS},
     {"while all were silent it may have been us: what counts begins after that", SILENT_HOST,
-     .all_silent_ago = 200 * MS, .reason = BREAKER_REASON_EARLY},
-    {"slow: the same", HUNG_SERVER, .all_silent_ago = 200 * MS, .reason = BREAKER_REASON_EARLY},
+     .all_silent_ago = 200 * MS, .reason = BREAKER_REASON_TOO_EARLY},
+    {"slow: the same", HUNG_SERVER, .all_silent_ago = 200 * MS, .reason = BREAKER_REASON_TOO_EARLY},
     {"all were silent a while ago", SILENT_HOST, .first_probe_ago = 700 * MS,
      .missed_ago = 800 * MS, .all_silent_ago = 550 * MS, .expected_state = BREAKER_OPEN,
-     .reason = BREAKER_REASON_HOST},
+     .reason = BREAKER_REASON_HOST_SILENT},
     {"slow: nor when their answers are older than two intervals", HUNG_SERVER,
      .first_probe_ago = 3000 * MS, .answered_ago = 4000 * MS, .others_answered = 2000 * MS,
-     .reason = BREAKER_REASON_ALONE},
+     .reason = BREAKER_REASON_NO_PEER_ANSWERS},
     {"this host never", SILENT_HOST, .is_excluded = true, .reason = BREAKER_REASON_EXCLUDED},
-    {"without a key never", SILENT_HOST, .is_off = true, .reason = BREAKER_REASON_OFF},
+    {"without a key never", SILENT_HOST, .is_off = true, .reason = BREAKER_REASON_DISABLED},
     {"one more is refusing: the store may not spare two", SILENT_HOST, .third_refused = 100 * MS,
      .reason = BREAKER_REASON_LIMIT},
     {"one more is silent: the store may not spare two", SILENT_HOST, .third_probed = 160 * MS,
      .reason = BREAKER_REASON_LIMIT},
     {"one more is busy: it makes connections", SILENT_HOST, .third_probed = 160 * MS,
-     .third_connected = 159 * MS, .expected_state = BREAKER_OPEN, .reason = BREAKER_REASON_HOST},
+     .third_connected = 159 * MS, .expected_state = BREAKER_OPEN,
+     .reason = BREAKER_REASON_HOST_SILENT},
     {"busy for too long is lost", SILENT_HOST, .third_probed = 1500 * MS,
      .third_connected = 1499 * MS, .reason = BREAKER_REASON_LIMIT},
     {"nothing opens when all look silent, though one makes connections", SILENT_HOST,
      .others_answered = 2000 * MS, .third_probed = 160 * MS, .third_connected = 159 * MS,
-     .reason = BREAKER_REASON_ALONE},
+     .reason = BREAKER_REASON_NO_PEER_ANSWERS},
     {"two where drives are known: 4 nodes of 1, quorum 2", SILENT_HOST, .third_probed = 160 * MS,
      .max_open = 2, .drives_per_node = 1, .drives_per_set = 4, .quorum = 2,
-     .expected_state = BREAKER_OPEN, .reason = BREAKER_REASON_HOST},
+     .expected_state = BREAKER_OPEN, .reason = BREAKER_REASON_HOST_SILENT},
     {"more than one only where drives are known", SILENT_HOST, .third_probed = 160 * MS,
      .max_open = 2, .reason = BREAKER_REASON_LIMIT},
     {"4 nodes of 4, quorum 12: one", SILENT_HOST, .third_probed = 160 * MS, .max_open = 2,
@@ -188,33 +190,33 @@ static const struct row rows[] = {
     {"max_open 0: never", SILENT_HOST, .max_open = 0, .reason = BREAKER_REASON_LIMIT},
 
     {"we stood still: what was asked before does not open fast", SILENT_HOST, .late = 120 * MS,
-     .evaluated_ago = 145 * MS, .reason = BREAKER_REASON_EARLY},
+     .evaluated_ago = 145 * MS, .reason = BREAKER_REASON_TOO_EARLY},
     {"slow: the time that we stood still does not count", HUNG_SERVER, .first_probe_ago = 1640 * MS,
-     .late = 120 * MS, .evaluated_ago = 145 * MS, .reason = BREAKER_REASON_EARLY},
+     .late = 120 * MS, .evaluated_ago = 145 * MS, .reason = BREAKER_REASON_TOO_EARLY},
     {"slow: the rest of it does", HUNG_SERVER, .first_probe_ago = 1650 * MS, .late = 120 * MS,
      .evaluated_ago = 145 * MS, .expected_state = BREAKER_OPEN, .reason = BREAKER_REASON_NO_ANSWER},
     {"we stood still for all the time that it was asked", HUNG_SERVER, .first_probe_ago = 1510 * MS,
      .late = 1500 * MS, .evaluated_ago = 1510 * MS, .is_trusted = true},
     {"a little late is not standing still", SILENT_HOST, .late = 60 * MS, .evaluated_ago = 85 * MS,
-     .expected_state = BREAKER_OPEN, .reason = BREAKER_REASON_HOST},
+     .expected_state = BREAKER_OPEN, .reason = BREAKER_REASON_HOST_SILENT},
     {"we stood still for long: the kernel has closed it", OPEN_BREAKER, .late = 900 * MS,
      .evaluated_ago = 1001 * MS},
     {"we stood still for a moment: it stays open", OPEN_BREAKER, .late = 120 * MS,
-     .evaluated_ago = 145 * MS, .expected_state = BREAKER_OPEN, .reason = BREAKER_REASON_EARLY},
+     .evaluated_ago = 145 * MS, .expected_state = BREAKER_OPEN, .reason = BREAKER_REASON_TOO_EARLY},
 
     {"open: stays while nobody answers", OPEN_BREAKER, .expected_state = BREAKER_OPEN,
-     .reason = BREAKER_REASON_HOST},
+     .reason = BREAKER_REASON_HOST_SILENT},
     {"open: half-open once it answers", OPEN_BREAKER, .first_probe_ago = 0, .answered_ago = 10 * MS,
      .expected_state = BREAKER_HALF_OPEN},
     {"open: what it answered before does not count", OPEN_BREAKER, .answered_ago = 410 * MS,
-     .since = 400 * MS, .expected_state = BREAKER_OPEN, .reason = BREAKER_REASON_HOST},
+     .since = 400 * MS, .expected_state = BREAKER_OPEN, .reason = BREAKER_REASON_HOST_SILENT},
     {"open: a refusal is an answer: its host is back", OPEN_BREAKER, .first_probe_ago = 0,
      .refused_ago = 10 * MS, .expected_state = BREAKER_HALF_OPEN},
     {"open: another one is gone, and the store may not spare two", OPEN_BREAKER,
      .third_refused = 50 * MS, .reason = BREAKER_REASON_LIMIT},
     {"open: another one is slow to connect: stays", OPEN_BREAKER, .third_probed = 200 * MS,
-     .expected_state = BREAKER_OPEN, .reason = BREAKER_REASON_HOST},
-    {"open: the key is gone", OPEN_BREAKER, .is_off = true, .reason = BREAKER_REASON_OFF},
+     .expected_state = BREAKER_OPEN, .reason = BREAKER_REASON_HOST_SILENT},
+    {"open: the key is gone", OPEN_BREAKER, .is_off = true, .reason = BREAKER_REASON_DISABLED},
     {"open: it is this host's address now", OPEN_BREAKER, .is_excluded = true,
      .reason = BREAKER_REASON_EXCLUDED},
 
@@ -228,7 +230,7 @@ static const struct row rows[] = {
      .renewed = 900 * MS, .barred_for = 100 * MS, .expected_state = BREAKER_HALF_OPEN,
      .reason = BREAKER_REASON_BACKOFF},
     {"re-opening after the wait", SILENT_HOST, .state = BREAKER_HALF_OPEN, .since = 1100 * MS,
-     .renewed = 1100 * MS, .expected_state = BREAKER_OPEN, .reason = BREAKER_REASON_HOST},
+     .renewed = 1100 * MS, .expected_state = BREAKER_OPEN, .reason = BREAKER_REASON_HOST_SILENT},
 };
 #pragma GCC diagnostic pop
 
@@ -237,19 +239,19 @@ static struct monotime ago(int64_t age_ns)
     return (struct monotime){age_ns == 0 ? 0 : NOW - age_ns};
 }
 
-static struct breaker_evidence make_evidence(const struct row *row)
+static struct breaker_inputs make_evidence(const struct row *row)
 {
     const struct breaker_peer other = {
-        .host = BREAKER_HOST_REACHABLE,
+        .host_reachability = BREAKER_HOST_REACHABLE,
         .answered_at = ago(row->others_answered),
         .answered_probe_start = ago(row->others_answered + 2 * MS),
-        .slowest_ns = row->others_slow,
+        .slowest_response_ns = row->others_slow,
     };
-    struct breaker_evidence evidence = {.params = params,
-                                        .is_off = row->is_off,
-                                        .peer_count = 3,
-                                        .peers[1] = other,
-                                        .peers[2] = other};
+    struct breaker_inputs evidence = {.params = params,
+                                      .is_disabled = row->is_off,
+                                      .peer_count = 3,
+                                      .peers[1] = other,
+                                      .peers[2] = other};
 
     evidence.params.max_open = row->max_open;
     evidence.params.drives_per_node = row->drives_per_node;
@@ -257,8 +259,8 @@ static struct breaker_evidence make_evidence(const struct row *row)
     evidence.params.read_quorum = row->quorum;
     evidence.peers[0] = (struct breaker_peer){
         .is_excluded = row->is_excluded,
-        .host = row->host,
-        .missed_at = ago(row->missed_ago),
+        .host_reachability = row->host,
+        .heartbeat_missed_at = ago(row->missed_ago),
         .unanswered_since = ago(row->first_probe_ago),
         .attempt_count = (unsigned)row->probe_count,
         .second_attempt_at = ago(row->second_probe_ago),
@@ -268,11 +270,11 @@ static struct breaker_evidence make_evidence(const struct row *row)
         .answered_probe_start = ago(row->answered_ago ? row->answered_ago + 2 * MS : 0),
         .refused_at = ago(row->refused_ago),
         .refused_probe_start = ago(row->refused_ago ? row->refused_ago + MS : 0),
-        .slowest_ns = row->slow,
+        .slowest_response_ns = row->slow,
     };
     if (row->third_probed || row->third_refused)
         evidence.peers[2] = (struct breaker_peer){
-            .host = BREAKER_HOST_REACHABLE,
+            .host_reachability = BREAKER_HOST_REACHABLE,
             .answered_at = ago(5000 * MS),
             .answered_probe_start = ago(5001 * MS),
             .unanswered_since = ago(row->third_probed),
@@ -288,16 +290,16 @@ static void test_state_and_reason_for_each_rule(void **unused)
     (void)unused;
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
         const struct row *row = &rows[i];
-        const struct breaker_evidence evidence = make_evidence(row);
+        const struct breaker_inputs evidence = make_evidence(row);
         struct breaker breaker = {.peers[0] = {.state = row->state,
-                                               .since = ago(row->since),
+                                               .state_entered_at = ago(row->since),
                                                .open_streak = row->state != BREAKER_CLOSED,
                                                .reset_at = ago(row->renewed)}};
 
         if (row->barred_for)
             breaker.peers[0].backoff_until.ns = NOW + row->barred_for;
         breaker.evaluated_at = ago(row->evaluated_ago);
-        breaker.last_isolated = ago(row->all_silent_ago);
+        breaker.last_isolated_at = ago(row->all_silent_ago);
         breaker.next_check = ago(row->late);
         const struct breaker_verdict verdict =
             breaker_evaluate(&breaker, &evidence, (struct monotime){NOW});
@@ -321,7 +323,7 @@ static void test_reopen_delay_doubles_up_to_limit(void **unused)
     static const int64_t waits_s[] = {1, 2, 4, 8, 16, 32, 60, 60};
     struct row row = {SILENT_HOST};
     struct breaker breaker = {0};
-    struct breaker_evidence evidence = make_evidence(&row);
+    struct breaker_inputs evidence = make_evidence(&row);
     int64_t shift = 0;
 
     (void)unused;
@@ -334,7 +336,7 @@ static void test_reopen_delay_doubles_up_to_limit(void **unused)
             evidence.peers[peer].unanswered_since.ns = peer == 0 ? now.ns - 490 * MS : 0;
             evidence.peers[peer].second_attempt_at.ns = now.ns - 400 * MS;
             evidence.peers[peer].last_attempt_at.ns = now.ns - 11 * MS;
-            evidence.peers[peer].missed_at.ns = peer == 0 ? now.ns - 550 * MS : 0;
+            evidence.peers[peer].heartbeat_missed_at.ns = peer == 0 ? now.ns - 550 * MS : 0;
             evidence.peers[peer].answered_at.ns = now.ns - (peer == 0 ? 900 * MS : 10 * MS);
             evidence.peers[peer].answered_probe_start.ns = evidence.peers[peer].answered_at.ns - MS;
         }
@@ -349,14 +351,14 @@ static void test_reopen_delay_doubles_up_to_limit(void **unused)
         assert_int_equal(monotime_since(now, open_again), MS + waits_s[i] * NS_PER_S);
         shift += MS + waits_s[i] * NS_PER_S;
     }
-    assert_int_equal(breaker.peers[0].open_counts[BREAKER_REASON_HOST], 8);
+    assert_int_equal(breaker.peers[0].open_counts[BREAKER_REASON_HOST_SILENT], 8);
 }
 
 static void test_state_follows_peer_when_list_changes(void **unused)
 {
     struct breaker breaker = {.peers[2] = {.state = BREAKER_OPEN, .open_streak = 3},
                               .peers[0] = {.open_streak = 9}};
-    const size_t previous_index[] = {BREAKER_PEERS, 2};
+    const size_t previous_index[] = {BREAKER_PEERS_MAX, 2};
 
     (void)unused;
     breaker_remap(&breaker, previous_index, 2);
@@ -415,7 +417,7 @@ struct node {
 struct simulation {
     struct node nodes[NODES];
     struct breaker breaker;
-    struct breaker_evidence evidence;
+    struct breaker_inputs evidence;
     int64_t now, link_down_until, stalled_until, last_link_flap;
     struct monotime again;
     bool is_doubted;
@@ -471,10 +473,11 @@ static void simulate_heartbeats(struct simulation *simulation, size_t node_index
         node->last_heartbeat = simulation->now;
     if (node->fault == REGHA_STOPS_CLEANLY)
         node->last_heartbeat = simulation->now;
-    peer->missed_at.ns =
+    peer->heartbeat_missed_at.ns =
         simulation->now - node->last_heartbeat > 120 * MS ? node->last_heartbeat + 100 * MS : 0;
-    peer->host = simulation->now - node->last_heartbeat > 330 * MS ? BREAKER_HOST_SILENT
-                                                                   : BREAKER_HOST_REACHABLE;
+    peer->host_reachability = simulation->now - node->last_heartbeat > 330 * MS
+                                  ? BREAKER_HOST_SILENT
+                                  : BREAKER_HOST_REACHABLE;
 }
 
 static void simulate_probe(struct simulation *simulation, size_t node_index)
@@ -532,9 +535,10 @@ static void check_readable(const struct simulation *simulation,
         gone += verdict->peers[i].state == BREAKER_OPEN ||
                 simulation->evidence.peers[i].refused_at.ns >
                     simulation->evidence.peers[i].answered_at.ns;
-    if (verdict->open_count > 0 && gone > verdict->limit)
+    if (verdict->open_count > 0 && gone > verdict->unavailable_limit)
         fail_msg("seed %u at %lld ms: %zu open, %u of %u gone", simulation->seed,
-                 (long long)(simulation->now / MS), verdict->open_count, gone, verdict->limit);
+                 (long long)(simulation->now / MS), verdict->open_count, gone,
+                 verdict->unavailable_limit);
 }
 
 static void probe_all_now(struct simulation *simulation)
@@ -549,10 +553,10 @@ static void evaluate_breaker(struct simulation *simulation)
         &simulation->breaker, &simulation->evidence, (struct monotime){simulation->now});
 
     simulation->again = verdict.next_check;
-    if (verdict.is_suspect && !simulation->is_doubted)
+    if (verdict.has_suspect_peer && !simulation->is_doubted)
         probe_all_now(simulation);
-    simulation->is_doubted = verdict.is_suspect;
-    simulation->doubted += verdict.is_suspect;
+    simulation->is_doubted = verdict.has_suspect_peer;
+    simulation->doubted += verdict.has_suspect_peer;
     if (verdict.has_stalled)
         probe_all_now(simulation);
     check_readable(simulation, &verdict);

@@ -52,7 +52,7 @@ static void set_version(struct bundle_order_version *version, uint64_t generatio
 
 static struct bundle_order make_order(const struct node *nodes, size_t count)
 {
-    struct bundle_order order = {.count = count, .self = 0};
+    struct bundle_order order = {.node_count = count, .self_index = 0};
 
     for (size_t i = 0; i < count; i++) {
         struct bundle_order_report *report = &order.reports[i];
@@ -61,7 +61,7 @@ static struct bundle_order make_order(const struct node *nodes, size_t count)
         report->lacks_vote_record = nodes[i].status == 'b';
         report->has_files = nodes[i].status != 'w';
         report->knows_our_store_id = nodes[i].status == 'm';
-        report->highest_seen = nodes[i].known;
+        report->highest_seen_generation = nodes[i].known;
         report->vote_floor = nodes[i].floor;
         set_version(&report->acknowledged, nodes[i].acknowledged, nodes[i].acknowledged_digest);
         set_version(&report->current, nodes[i].current, nodes[i].current_digest);
@@ -81,31 +81,31 @@ static void test_vote_rules_for_offered_version(void **state)
         const char *digest;
         enum bundle_order_vote answer;
     } rows[] = {
-        {"the first one", 1, {{.status = 'h'}}, 1, DIGEST_A, BUNDLE_ORDER_YES},
+        {"the first one", 1, {{.status = 'h'}}, 1, DIGEST_A, BUNDLE_ORDER_VOTE_YES},
         {"a newer generation",
          1,
          {NODE('h', 4, DIGEST_A, 4, DIGEST_A, DIGEST_A)},
          5,
          DIGEST_B,
-         BUNDLE_ORDER_YES},
+         BUNDLE_ORDER_VOTE_YES},
         {"the same again",
          1,
          {NODE('h', 4, DIGEST_A, 3, DIGEST_A, DIGEST_A)},
          4,
          DIGEST_A,
-         BUNDLE_ORDER_DUPLICATE},
+         BUNDLE_ORDER_VOTE_DUPLICATE},
         {"one digest per generation",
          1,
          {NODE('h', 4, DIGEST_A, 3, DIGEST_A, DIGEST_A)},
          4,
          DIGEST_B,
-         BUNDLE_ORDER_CONFLICT},
+         BUNDLE_ORDER_VOTE_CONFLICT},
         {"never back",
          1,
          {NODE('h', 4, DIGEST_A, 3, DIGEST_A, DIGEST_A)},
          3,
          DIGEST_A,
-         BUNDLE_ORDER_TOO_OLD},
+         BUNDLE_ORDER_VOTE_TOO_OLD},
         {"blank: nothing, whatever is heard",
          3,
          {{.status = 'b'},
@@ -125,8 +125,13 @@ static void test_vote_rules_for_offered_version(void **state)
          {{.status = 'h', .floor = 5}},
          5,
          DIGEST_A,
-         BUNDLE_ORDER_TOO_OLD},
-        {"learnt: what is newer", 1, {{.status = 'h', .floor = 5}}, 6, DIGEST_A, BUNDLE_ORDER_YES},
+         BUNDLE_ORDER_VOTE_TOO_OLD},
+        {"learnt: what is newer",
+         1,
+         {{.status = 'h', .floor = 5}},
+         6,
+         DIGEST_A,
+         BUNDLE_ORDER_VOTE_YES},
         {"learnt: not between what it has and what it might have",
          1,
          {{.status = 'h',
@@ -138,7 +143,7 @@ static void test_vote_rules_for_offered_version(void **state)
            .floor = 5}},
          4,
          DIGEST_B,
-         BUNDLE_ORDER_TOO_OLD},
+         BUNDLE_ORDER_VOTE_TOO_OLD},
     };
 
     (void)state;
@@ -229,9 +234,9 @@ static void test_wiped_node_rejoins_once_all_noticed(void **state)
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
         const struct bundle_order order = make_order(rows[i].nodes, rows[i].count);
 
-        if (bundle_order_may_rejoin(&order) != rows[i].may_rejoin ||
+        if (bundle_order_may_resume_voting(&order) != rows[i].may_rejoin ||
             bundle_order_highest_seen(&order) != rows[i].known)
-            fail_msg("%s: %d, %llu is known", rows[i].rule, bundle_order_may_rejoin(&order),
+            fail_msg("%s: %d, %llu is known", rows[i].rule, bundle_order_may_resume_voting(&order),
                      (unsigned long long)bundle_order_highest_seen(&order));
     }
 }
@@ -250,7 +255,7 @@ static void test_start_decision_follows_quorum(void **state)
          1,
          {NODE('h', 1, DIGEST_A, 1, DIGEST_A, DIGEST_A)},
          false,
-         BUNDLE_ORDER_CURRENT,
+         BUNDLE_ORDER_START_WITH_CURRENT,
          1,
          0,
          2},
@@ -258,7 +263,7 @@ static void test_start_decision_follows_quorum(void **state)
          1,
          {NODE('h', 0, NULL, 0, NULL, DIGEST_A)},
          false,
-         BUNDLE_ORDER_FILES,
+         BUNDLE_ORDER_START_WITH_LOCAL_FILES,
          0,
          0,
          1},
@@ -266,7 +271,7 @@ static void test_start_decision_follows_quorum(void **state)
          2,
          {NODE('h', 1, DIGEST_A, 1, DIGEST_A, DIGEST_A), {.status = '-'}},
          false,
-         BUNDLE_ORDER_WAIT,
+         BUNDLE_ORDER_START_WAIT,
          1,
          0,
          2},
@@ -274,7 +279,7 @@ static void test_start_decision_follows_quorum(void **state)
          2,
          {NODE('h', 1, DIGEST_A, 1, DIGEST_A, DIGEST_A), {.status = '-'}},
          true,
-         BUNDLE_ORDER_UNCONFIRMED,
+         BUNDLE_ORDER_START_WITH_UNCONFIRMED,
          1,
          0,
          2},
@@ -282,7 +287,7 @@ static void test_start_decision_follows_quorum(void **state)
          2,
          {NODE('b', 0, NULL, 0, NULL, DIGEST_A), {.status = '-'}},
          true,
-         BUNDLE_ORDER_FILES,
+         BUNDLE_ORDER_START_WITH_LOCAL_FILES,
          0,
          0,
          1},
@@ -292,7 +297,7 @@ static void test_start_decision_follows_quorum(void **state)
           NODE('h', 2, DIGEST_B, 1, DIGEST_A, DIGEST_A),
           NODE('h', 2, DIGEST_B, 1, DIGEST_A, DIGEST_A)},
          false,
-         BUNDLE_ORDER_CURRENT,
+         BUNDLE_ORDER_START_WITH_CURRENT,
          2,
          0,
          3},
@@ -302,7 +307,7 @@ static void test_start_decision_follows_quorum(void **state)
           NODE('h', 2, DIGEST_B, 1, DIGEST_A, DIGEST_A),
           {.status = '-'}},
          false,
-         BUNDLE_ORDER_WAIT,
+         BUNDLE_ORDER_START_WAIT,
          1,
          2,
          3},
@@ -312,7 +317,7 @@ static void test_start_decision_follows_quorum(void **state)
           NODE('h', 2, DIGEST_B, 1, DIGEST_A, DIGEST_A),
           NODE('h', 1, DIGEST_A, 1, DIGEST_A, DIGEST_A)},
          false,
-         BUNDLE_ORDER_CURRENT,
+         BUNDLE_ORDER_START_WITH_CURRENT,
          1,
          0,
          3},
@@ -323,7 +328,7 @@ static void test_start_decision_follows_quorum(void **state)
           NODE('h', 2, DIGEST_B, 1, DIGEST_A, DIGEST_A),
           NODE('h', 2, DIGEST_B, 1, DIGEST_A, DIGEST_A)},
          false,
-         BUNDLE_ORDER_CURRENT,
+         BUNDLE_ORDER_START_WITH_CURRENT,
          1,
          0,
          3},
@@ -333,7 +338,7 @@ static void test_start_decision_follows_quorum(void **state)
           NODE('h', 2, DIGEST_B, 1, DIGEST_A, DIGEST_A),
           {.status = 'b'}},
          false,
-         BUNDLE_ORDER_WAIT,
+         BUNDLE_ORDER_START_WAIT,
          1,
          2,
          3},
@@ -341,7 +346,7 @@ static void test_start_decision_follows_quorum(void **state)
          3,
          {NODE('h', 1, DIGEST_A, 1, DIGEST_A, DIGEST_A), {.status = 'b'}, {.status = 'b'}},
          true,
-         BUNDLE_ORDER_UNCONFIRMED,
+         BUNDLE_ORDER_START_WITH_UNCONFIRMED,
          1,
          0,
          2},
@@ -357,7 +362,7 @@ static void test_start_decision_follows_quorum(void **state)
            .known = 6},
           {.status = '-'}},
          false,
-         BUNDLE_ORDER_CURRENT,
+         BUNDLE_ORDER_START_WITH_CURRENT,
          1,
          0,
          7},
@@ -367,7 +372,7 @@ static void test_start_decision_follows_quorum(void **state)
           NODE('-', 7, DIGEST_B, 7, DIGEST_B, DIGEST_B),
           NODE('h', 1, DIGEST_A, 1, DIGEST_A, DIGEST_A)},
          false,
-         BUNDLE_ORDER_CURRENT,
+         BUNDLE_ORDER_START_WITH_CURRENT,
          1,
          0,
          2},
@@ -378,13 +383,13 @@ static void test_start_decision_follows_quorum(void **state)
         const struct bundle_order order = make_order(rows[i].nodes, rows[i].count);
 
         if (bundle_order_start(&order, rows[i].waited) != rows[i].start ||
-            bundle_order_current(&order).generation != rows[i].current ||
-            bundle_order_undecided(&order).generation != rows[i].undecided ||
+            bundle_order_current_version(&order).generation != rows[i].current ||
+            bundle_order_undecided_version(&order).generation != rows[i].undecided ||
             bundle_order_next_generation(&order) != rows[i].next)
             fail_msg("%s: start %d current %llu undecided %llu next %llu", rows[i].rule,
                      (int)bundle_order_start(&order, rows[i].waited),
-                     (unsigned long long)bundle_order_current(&order).generation,
-                     (unsigned long long)bundle_order_undecided(&order).generation,
+                     (unsigned long long)bundle_order_current_version(&order).generation,
+                     (unsigned long long)bundle_order_undecided_version(&order).generation,
                      (unsigned long long)bundle_order_next_generation(&order));
     }
 }
@@ -480,7 +485,7 @@ static void test_detects_files_common_to_all_nodes(void **state)
     (void)state;
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
         const struct bundle_order order = make_order(rows[i].nodes, 3);
-        const char *agreed = bundle_order_common_files(&order);
+        const char *agreed = bundle_order_common_files_digest(&order);
 
         if ((agreed == NULL) != (rows[i].agreed == NULL) ||
             (agreed != NULL && strcmp(agreed, rows[i].agreed) != 0))
@@ -564,14 +569,14 @@ static void test_ballot_needs_majority(void **state)
     bundle_order_record_vote(&ballot, 1, true);
     /* The vote stays counted, because it is on that node's disk. */
     bundle_order_record_vote(&ballot, 1, false);
-    assert_int_equal(bundle_order_outcome(&ballot), BUNDLE_ORDER_PENDING);
+    assert_int_equal(bundle_order_outcome(&ballot), BUNDLE_ORDER_BALLOT_PENDING);
     bundle_order_record_vote(&ballot, 2, false);
-    assert_int_equal(bundle_order_outcome(&ballot), BUNDLE_ORDER_PENDING);
+    assert_int_equal(bundle_order_outcome(&ballot), BUNDLE_ORDER_BALLOT_PENDING);
     struct bundle_order_ballot lost = ballot;
     bundle_order_record_vote(&lost, 3, false);
-    assert_int_equal(bundle_order_outcome(&lost), BUNDLE_ORDER_LOST);
+    assert_int_equal(bundle_order_outcome(&lost), BUNDLE_ORDER_BALLOT_LOST);
     bundle_order_record_vote(&ballot, 3, true);
-    assert_int_equal(bundle_order_outcome(&ballot), BUNDLE_ORDER_WON);
+    assert_int_equal(bundle_order_outcome(&ballot), BUNDLE_ORDER_BALLOT_WON);
 }
 
 /* Randomized simulation. */
@@ -672,7 +677,7 @@ static void record_vote(struct simulation *simulation, size_t node,
     simulation->stored_votes[generation][digest_index] |= 1u << node;
     for (size_t i = 0; i < NODES * 2; i++) {
         winners += (size_t)__builtin_popcount(simulation->votes[generation][i]) >=
-                   bundle_order_majority(simulation->count);
+                   bundle_order_majority_size(simulation->count);
         if (i != digest_index && ((simulation->stored_votes[generation][i] >> node) & 1))
             simulation->violation = "a node acknowledged two digests in a generation";
     }
@@ -688,10 +693,10 @@ static enum bundle_order_vote evaluate_offer(const struct simulation *simulation
 
     if (simulation->rule != RULE_MAJORITY || !order.reports[node].lacks_vote_record)
         return bundle_order_check_offer(&order, version);
-    if (bundle_order_count_reachable(&order) < bundle_order_majority(order.count))
+    if (bundle_order_count_reachable(&order) < bundle_order_majority_size(order.node_count))
         return BUNDLE_ORDER_NO_VOTE_RECORD;
-    return version->generation < bundle_order_next_generation(&order) ? BUNDLE_ORDER_TOO_OLD
-                                                                      : BUNDLE_ORDER_YES;
+    return version->generation < bundle_order_next_generation(&order) ? BUNDLE_ORDER_VOTE_TOO_OLD
+                                                                      : BUNDLE_ORDER_VOTE_YES;
 }
 
 static bool acknowledge(struct simulation *simulation, size_t node,
@@ -700,7 +705,7 @@ static bool acknowledge(struct simulation *simulation, size_t node,
     struct bundle_order_report *self = &simulation->machines[node].order.reports[node];
     const enum bundle_order_vote answer = evaluate_offer(simulation, node, version);
 
-    if (answer != BUNDLE_ORDER_YES && answer != BUNDLE_ORDER_DUPLICATE)
+    if (answer != BUNDLE_ORDER_VOTE_YES && answer != BUNDLE_ORDER_VOTE_DUPLICATE)
         return false;
     self->acknowledged = *version;
     self->lacks_vote_record = false;
@@ -712,9 +717,9 @@ static void try_rejoin(struct simulation *simulation, size_t node)
 {
     struct bundle_order order = simulation->machines[node].order;
 
-    for (size_t i = 0; i < order.count; i++)
+    for (size_t i = 0; i < order.node_count; i++)
         order.reports[i].knows_our_store_id |= simulation->rule == RULE_LOSS_UNNOTICED;
-    if (!bundle_order_may_rejoin(&order))
+    if (!bundle_order_may_resume_voting(&order))
         return;
     simulation->machines[node].order.reports[node].vote_floor = bundle_order_highest_seen(&order);
     simulation->machines[node].order.reports[node].lacks_vote_record = false;
@@ -729,7 +734,7 @@ static void commit(struct simulation *simulation, size_t node,
     const unsigned voters =
         simulation->votes[version->generation % GENERATIONS][version->digest[0] - 'a'];
 
-    if ((size_t)__builtin_popcount(voters) < bundle_order_majority(simulation->count))
+    if ((size_t)__builtin_popcount(voters) < bundle_order_majority_size(simulation->count))
         simulation->violation = "what no majority acknowledged is taken as current";
     if (version->generation > self->current.generation)
         self->current = *version;
@@ -769,13 +774,14 @@ static void handle_vote(struct simulation *simulation, const struct message *mes
 {
     struct machine *machine = &simulation->machines[message->to];
 
-    if (!machine->is_trying || !bundle_order_is_same(&machine->ballot.version, &message->version))
+    if (!machine->is_trying ||
+        !bundle_order_is_same_version(&machine->ballot.version, &message->version))
         return;
     bundle_order_record_vote(&machine->ballot, message->from, message->kind == ACKNOWLEDGEMENT);
-    if (bundle_order_outcome(&machine->ballot) == BUNDLE_ORDER_PENDING)
+    if (bundle_order_outcome(&machine->ballot) == BUNDLE_ORDER_BALLOT_PENDING)
         return;
     machine->is_trying = false;
-    if (bundle_order_outcome(&machine->ballot) == BUNDLE_ORDER_LOST) {
+    if (bundle_order_outcome(&machine->ballot) == BUNDLE_ORDER_BALLOT_LOST) {
         simulation->split++;
         return;
     }
@@ -853,7 +859,7 @@ static void broadcast_state(struct simulation *simulation, size_t node)
     const struct machine *machine = &simulation->machines[node];
     struct message state = {.kind = STATE, .from = node, .report = machine->order.reports[node]};
 
-    state.report.highest_seen = bundle_order_highest_seen(&machine->order);
+    state.report.highest_seen_generation = bundle_order_highest_seen(&machine->order);
     for (state.to = 0; state.to < simulation->count; state.to++) {
         state.seen_disk_id = machine->disk_ids[state.to];
         if (state.to != node)
@@ -867,8 +873,8 @@ static void restart(struct simulation *simulation, size_t node)
     const struct machine previous = *machine;
 
     memset(machine, 0, sizeof(*machine));
-    machine->order.count = simulation->count;
-    machine->order.self = node;
+    machine->order.node_count = simulation->count;
+    machine->order.self_index = node;
     machine->order.reports[node] = previous.order.reports[node];
     machine->order.reports[node].is_reachable = true;
     machine->process_id = previous.process_id + 1;
@@ -930,7 +936,7 @@ static void simulate_step(struct simulation *simulation)
         deliver(simulation);
         break;
     }
-    const struct bundle_order_version current = bundle_order_current(&machine->order);
+    const struct bundle_order_version current = bundle_order_current_version(&machine->order);
     if (current.generation > 0)
         commit(simulation, node, &current);
 }

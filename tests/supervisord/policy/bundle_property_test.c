@@ -159,9 +159,9 @@ static void record_committed(struct model *model, const struct bundle_order_vers
         return;
     check_property(model,
                    version->generation > model->committed.generation ||
-                       bundle_order_is_same(version, &model->committed),
+                       bundle_order_is_same_version(version, &model->committed),
                    "a generation has one bundle");
-    if (!bundle_order_is_same(version, &model->committed))
+    if (!bundle_order_is_same_version(version, &model->committed))
         model->committed_age = 0;
     model->committed = *version;
 }
@@ -178,7 +178,7 @@ static void update_committed(struct model *model)
         size_t votes = 0;
 
         for (size_t other = 0; other < NODES; other++)
-            votes += bundle_order_is_same(version, &disk(model, other)->acknowledged);
+            votes += bundle_order_is_same_version(version, &disk(model, other)->acknowledged);
         if (votes > NODES / 2)
             record_committed(model, version);
         record_committed(model, &disk(model, i)->current);
@@ -232,7 +232,7 @@ static void commit(struct model *model, size_t node_index,
     if (version->generation <= state->own_report.current.generation)
         return;
     state->own_report.current = *version;
-    state->own_report.trial = bundle_order_is_same(&state->ballot.version, version)
+    state->own_report.trial = bundle_order_is_same_version(&state->ballot.version, version)
                                   ? state->proposed_trial
                                   : bundle_trial_guess(&state->own_report, version);
     if (version->generation > state->own_report.acknowledged.generation)
@@ -244,10 +244,10 @@ static bool vote(struct model *model, size_t node_index, const struct bundle_ord
     struct bundle_step_state *state = &model->nodes[node_index].state;
     const enum bundle_order_vote answer = bundle_step_check_offer(state, version);
 
-    if (answer == BUNDLE_ORDER_YES)
+    if (answer == BUNDLE_ORDER_VOTE_YES)
         state->own_report.acknowledged = *version;
     save_state(model, node_index);
-    return answer == BUNDLE_ORDER_YES || answer == BUNDLE_ORDER_DUPLICATE;
+    return answer == BUNDLE_ORDER_VOTE_YES || answer == BUNDLE_ORDER_VOTE_DUPLICATE;
 }
 
 /* An offer or its reply may be lost; a vote already on disk stays there. */
@@ -265,7 +265,7 @@ static void send_offers(struct model *model, size_t node_index)
             bundle_order_record_vote(&state->ballot, to, acknowledged);
     }
     /* Immediately, because the next offer may come within the same tick. */
-    if (bundle_order_outcome(&state->ballot) == BUNDLE_ORDER_WON)
+    if (bundle_order_outcome(&state->ballot) == BUNDLE_ORDER_BALLOT_WON)
         update_committed(model);
 }
 
@@ -279,12 +279,12 @@ static void begin_attempt(struct model *model, size_t node_index,
     state->proposed_trial = bundle_trial_begin(&state->own_report, version, by);
     model->coverage[CASE_BACK] += state->proposed_trial.state == BUNDLE_ORDER_TRIAL_ROLLBACK;
     model->coverage[CASE_NEITHER] += state->proposed_trial.state == BUNDLE_ORDER_TRIAL_BOTH_FAILED;
-    model->coverage[CASE_UNDECIDED] += bundle_order_undecided(&state->order).generation > 0;
+    model->coverage[CASE_UNDECIDED] += bundle_order_undecided_version(&state->order).generation > 0;
     bundle_order_begin_ballot(&state->ballot, NODES, version);
     state->is_proposing = true;
     state->is_offered = false;
     state->deadline = monotime_add(now_of(model), NS_PER_S);
-    if (bundle_step_check_offer(state, version) == BUNDLE_ORDER_YES)
+    if (bundle_step_check_offer(state, version) == BUNDLE_ORDER_VOTE_YES)
         state->own_report.acknowledged = *version;
 }
 
@@ -296,7 +296,7 @@ static void publish(struct model *model, size_t node_index)
     struct bundle_order_version version = {bundle_order_next_generation(order), ""};
 
     if (!node->publish_requested || node->state.is_proposing || !bundle_order_has_majority(order) ||
-        bundle_order_undecided(order).generation > 0)
+        bundle_order_undecided_version(order).generation > 0)
         return;
     node->publish_requested = false;
     memcpy(version.digest, node->files, sizeof(node->files));
@@ -318,19 +318,19 @@ static bool is_active(const struct model *model, size_t node_index)
     return true;
 }
 
-static struct bundle_step_evidence gather_evidence(const struct model *model, size_t node_index)
+static struct bundle_step_inputs gather_evidence(const struct model *model, size_t node_index)
 {
     const struct node *node = &model->nodes[node_index];
     const bool fails = is_broken(model, node->running);
 
-    return (struct bundle_step_evidence){
+    return (struct bundle_step_inputs){
         .wait_expired = node->uptime_ticks >= WAIT_TICKS,
         .has_voted_bundle = true,
         .auto_publish = true,
         .should_run = is_active(model, node_index),
         .running_digest = node->running,
         .trial = {.is_known = true,
-                  .serves = node->running[0] != '\0' && !fails,
+                  .is_serving = node->running[0] != '\0' && !fails,
                   .has_errors = fails,
                   .is_down = fails,
                   .start_timeout_ns = 10 * NS_PER_S},
@@ -362,8 +362,8 @@ static void end_attempt(struct model *model, size_t node_index, bool has_won)
 static void execute_step(struct model *model, size_t node_index, enum bundle_step step)
 {
     struct node *node = &model->nodes[node_index];
-    const struct bundle_order_version current = bundle_order_current(&node->state.order);
-    const struct bundle_order_version version = bundle_step_version(&node->state);
+    const struct bundle_order_version current = bundle_order_current_version(&node->state.order);
+    const struct bundle_order_version version = bundle_step_version_to_propose(&node->state);
 
     switch (step) {
     case BUNDLE_STEP_SAVE:
@@ -376,7 +376,7 @@ static void execute_step(struct model *model, size_t node_index, enum bundle_ste
     case BUNDLE_STEP_ABORT:
         end_attempt(model, node_index, step == BUNDLE_STEP_COMMIT);
         break;
-    case BUNDLE_STEP_FOLLOW:
+    case BUNDLE_STEP_ADOPT_CURRENT:
         model->coverage[CASE_FOLLOWED]++;
         commit(model, node_index, &current);
         break;
@@ -389,8 +389,8 @@ static void execute_step(struct model *model, size_t node_index, enum bundle_ste
         node->state.restarted_version = node->state.active;
         memcpy(node->running, node->state.active.digest, sizeof(node->running));
         break;
-    case BUNDLE_STEP_REPLY:  /* Votes are cast and saved synchronously in this model. */
-    case BUNDLE_STEP_REJOIN: /* This model loses no disks; see bundle_order_test. */
+    case BUNDLE_STEP_REPLY:         /* Votes are cast and saved synchronously in this model. */
+    case BUNDLE_STEP_RESUME_VOTING: /* This model loses no disks; see bundle_order_test. */
     case BUNDLE_STEP_NONE:
         break;
     }
@@ -404,13 +404,13 @@ static void evaluate_node(struct model *model, size_t node_index)
 
     publish(model, node_index);
     while (step != BUNDLE_STEP_NONE) {
-        const struct bundle_step_evidence evidence = gather_evidence(model, node_index);
+        const struct bundle_step_inputs evidence = gather_evidence(model, node_index);
         const bool was_ready = state->is_ready;
 
         step = bundle_step_next(state, &evidence, done, now_of(model));
         check_property(model,
                        was_ready || !state->is_confirmed ||
-                           bundle_order_undecided(&state->order).generation == 0,
+                           bundle_order_undecided_version(&state->order).generation == 0,
                        "P5: a start is not confirmed while another bundle may be current");
         execute_step(model, node_index, step);
         /* Saving may be repeated; the other steps run once. */
@@ -438,15 +438,16 @@ static void check_node(struct model *model, size_t node_index)
                        "P5: what a majority confirms is what is current");
     if (has_majority && node->stable_ticks >= FOLLOW_TICKS &&
         model->committed_age >= FOLLOW_TICKS && !model->is_lossy)
-        check_property(model, bundle_order_is_same(&state->active, &model->committed),
+        check_property(model, bundle_order_is_same_version(&state->active, &model->committed),
                        "P5: with a majority a registry runs with the current bundle");
     if (has_majority && node->stable_ticks >= FOLLOW_TICKS &&
         model->committed_age >= FOLLOW_TICKS + TRIAL_TICKS &&
         model->quiet_ticks >= FOLLOW_TICKS + TRIAL_TICKS && is_active(model, node_index) &&
         !model->is_lossy)
-        check_property(
-            model, !is_broken(model, node->running) || !bundle_trial_is_open(&state->own_report),
-            "P9: a bundle on trial that does not serve gives way");
+        check_property(model,
+                       !is_broken(model, node->running) ||
+                           !bundle_trial_is_in_progress(&state->own_report),
+                       "P9: a bundle on trial that does not serve gives way");
 }
 
 static void tick(struct model *model)
@@ -479,8 +480,8 @@ static void start_node(struct model *model, size_t node_index)
         return;
     own.is_reachable = own.has_files = true;
     memset(&node->state, 0, sizeof(node->state));
-    node->state.order.count = NODES;
-    node->state.order.self = node_index;
+    node->state.order.node_count = NODES;
+    node->state.order.self_index = node_index;
     for (size_t other = 0; other < NODES; other++)
         node->state.order.reports[other].has_files = true;
     node->state.order.reports[node_index] = node->state.own_report = own;

@@ -19,7 +19,7 @@ static const struct monotime now = {100 * NS_PER_S};
 
 struct fixture {
     struct bundle_step_state state;
-    struct bundle_step_evidence evidence;
+    struct bundle_step_inputs evidence;
     struct bundle_order_report *own, *second, *third;
     unsigned done;
 };
@@ -30,7 +30,7 @@ static struct fixture make_fixture(void)
         .evidence = {.has_voted_bundle = true, .auto_publish = true, .should_run = true}};
     struct bundle_order *order = &fixture.state.order;
 
-    order->count = 3;
+    order->node_count = 3;
     for (size_t i = 0; i < 3; i++)
         order->reports[i] = (struct bundle_order_report){.is_reachable = true,
                                                          .has_files = true,
@@ -138,7 +138,7 @@ static void peer_has_newer_version(struct fixture *fixture)
 static void newer_version_already_followed(struct fixture *fixture)
 {
     peer_has_newer_version(fixture);
-    fixture->done = 1u << BUNDLE_STEP_FOLLOW;
+    fixture->done = 1u << BUNDLE_STEP_ADOPT_CURRENT;
 }
 
 static void vote_record_lost(struct fixture *fixture)
@@ -175,13 +175,13 @@ static void new_files_everywhere(struct fixture *fixture)
 static void new_files_not_settled(struct fixture *fixture)
 {
     new_files_everywhere(fixture);
-    fixture->evidence.settle_ns = 1;
+    fixture->evidence.auto_publish_delay_ns = 1;
 }
 
 static void new_files_other_publisher(struct fixture *fixture)
 {
     new_files_everywhere(fixture);
-    fixture->state.order.self = 1;
+    fixture->state.order.self_index = 1;
 }
 
 static void new_files_auto_publish_off(struct fixture *fixture)
@@ -193,14 +193,14 @@ static void new_files_auto_publish_off(struct fixture *fixture)
 static void new_files_already_replaced(struct fixture *fixture)
 {
     new_files_everywhere(fixture);
-    memcpy(fixture->state.own_report.replaced_files, "b", 2);
-    memcpy(fixture->own->replaced_files, "b", 2);
+    memcpy(fixture->state.own_report.replaced_files_digest, "b", 2);
+    memcpy(fixture->own->replaced_files_digest, "b", 2);
 }
 
 static void new_files_invalid(struct fixture *fixture)
 {
     new_files_everywhere(fixture);
-    fixture->evidence.has_error = true;
+    fixture->evidence.has_config_error = true;
 }
 
 static void new_files_while_paused(struct fixture *fixture)
@@ -261,14 +261,15 @@ static void trial_failing(struct fixture *fixture)
 {
     trial_running(fixture);
     fixture->evidence.trial.is_crashing = true;
-    fixture->evidence.trial.starts = 2;
-    fixture->state.watch = (struct bundle_trial_watch){.version = {2, "b"}, .since = now};
+    fixture->evidence.trial.start_count = 2;
+    fixture->state.trial_monitor =
+        (struct bundle_trial_watch){.version = {2, "b"}, .started_at = now};
 }
 
 static void trial_passed(struct fixture *fixture)
 {
     trial_failing(fixture);
-    fixture->evidence.trial.serves = true;
+    fixture->evidence.trial.is_serving = true;
 }
 
 static void trial_failing_while_paused(struct fixture *fixture)
@@ -343,9 +344,9 @@ static void test_next_step_for_each_state(void **state)
         {ballot_lost, BUNDLE_STEP_ABORT, NULL},
         {ballot_timed_out, BUNDLE_STEP_ABORT, NULL},
         {own_vote_lost, BUNDLE_STEP_ABORT, NULL},
-        {peer_has_newer_version, BUNDLE_STEP_FOLLOW, NULL},
+        {peer_has_newer_version, BUNDLE_STEP_ADOPT_CURRENT, NULL},
         {newer_version_already_followed, BUNDLE_STEP_NONE, NULL},
-        {vote_record_lost, BUNDLE_STEP_REJOIN, NULL},
+        {vote_record_lost, BUNDLE_STEP_RESUME_VOTING, NULL},
         {vote_record_lost_unnoticed, BUNDLE_STEP_NONE, NULL},
         {undecided_with_peer_down, BUNDLE_STEP_PROPOSE, NULL},
         {undecided_without_bundle_data, BUNDLE_STEP_NONE, NULL},
@@ -440,7 +441,7 @@ static void test_rollback_publishes_previous_bundle(void **state)
     trial_failing(&fixture);
     assert_int_equal(bundle_step_next(&fixture.state, &fixture.evidence, 0, now),
                      BUNDLE_STEP_PROPOSE);
-    const struct bundle_order_version version = bundle_step_version(&fixture.state);
+    const struct bundle_order_version version = bundle_step_version_to_propose(&fixture.state);
     assert_int_equal(version.generation, 3);
     assert_string_equal(version.digest, "a");
 }

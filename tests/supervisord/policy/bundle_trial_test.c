@@ -31,7 +31,8 @@ static struct bundle_order_report make_report(enum bundle_order_trial_state stat
     return (struct bundle_order_report){
         .is_reachable = true,
         .current = {5, "b"},
-        .trial = {.generation = 5, .state = (uint8_t)state, .other = {4, "a"}, .reason = "why"}};
+        .trial = {
+            .generation = 5, .state = (uint8_t)state, .other_version = {4, "a"}, .reason = "why"}};
 }
 
 static void test_initial_trial_state_and_rollback_target(void **state)
@@ -72,8 +73,8 @@ static void test_initial_trial_state_and_rollback_target(void **state)
         snprintf(next.digest, sizeof(next.digest), "%s", rows[i].next);
         const struct bundle_order_trial trial = bundle_trial_begin(&report, &next, rows[i].by);
         if (trial.generation != 6 || trial.state != rows[i].state ||
-            strcmp(trial.other.digest, rows[i].other) != 0)
-            fail_msg("row %zu: state %d, then \"%s\"", i, trial.state, trial.other.digest);
+            strcmp(trial.other_version.digest, rows[i].other) != 0)
+            fail_msg("row %zu: state %d, then \"%s\"", i, trial.state, trial.other_version.digest);
         assert_string_equal(trial.reason, rows[i].state == NEITHER ? "why" : "");
     }
 }
@@ -91,7 +92,8 @@ static void test_no_trial_for_first_or_other_generation(void **state)
     report.trial.generation = 4;
     assert_int_equal(bundle_trial_state(&report), NONE);
     report.trial.generation = 5;
-    report.trial.state = BUNDLE_ORDER_TRIAL_STATES; /* An unknown state from a newer version. */
+    report.trial.state =
+        BUNDLE_ORDER_TRIAL_STATE_COUNT; /* An unknown state from a newer version. */
     assert_int_equal(bundle_trial_state(&report), NONE);
 }
 
@@ -119,8 +121,8 @@ static void test_infers_trial_only_for_new_bundle(void **state)
         snprintf(next.digest, sizeof(next.digest), "%s", rows[i].next);
         const struct bundle_order_trial trial = bundle_trial_guess(&report, &next);
         if (trial.generation != 6 || trial.state != rows[i].state ||
-            strcmp(trial.other.digest, rows[i].other) != 0)
-            fail_msg("row %zu: state %d, then \"%s\"", i, trial.state, trial.other.digest);
+            strcmp(trial.other_version.digest, rows[i].other) != 0)
+            fail_msg("row %zu: state %d, then \"%s\"", i, trial.state, trial.other_version.digest);
     }
 }
 
@@ -130,14 +132,14 @@ static void test_trial_failure_deadline_per_symptom(void **state)
 {
     static const struct {
         const char *name;
-        struct bundle_trial_evidence evidence;
+        struct bundle_trial_inputs evidence;
         int64_t fails_ns;                    /* When the trial fails; -1 means never. */
         enum bundle_order_trial_state state; /* Final state, starting from NEW. */
     } rows[] = {
-        {"serves", {.serves = true}, -1, STAYS},
+        {"serves", {.is_serving = true}, -1, STAYS},
         {"silent", {.is_down = true}, 10 * S, NEW},
         {"answers errors", {.has_errors = true}, 5 * S, NEW},
-        {"crashes", {.is_crashing = true, .starts = 1}, 2 * S, NEW},
+        {"crashes", {.is_crashing = true, .start_count = 1}, 2 * S, NEW},
         {"crashed before", {.is_crashing = true}, 10 * S, NEW},
         {"cannot be told", {.is_unproven = true}, -1, STAYS},
     };
@@ -145,17 +147,17 @@ static void test_trial_failure_deadline_per_symptom(void **state)
     (void)state;
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
         struct bundle_order_report own = make_report(NEW);
-        struct bundle_trial_evidence evidence = rows[i].evidence;
-        struct bundle_trial_watch watch = {.since = {0}};
+        struct bundle_trial_inputs evidence = rows[i].evidence;
+        struct bundle_trial_watch watch = {.started_at = {0}};
 
-        const uint32_t starts = evidence.starts; /* Restarts per second. */
+        const uint32_t starts = evidence.start_count; /* Restarts per second. */
 
         evidence.start_timeout_ns = 10 * S;
         for (int64_t ns = 0; ns <= 20 * S; ns += S) {
             const bool fails =
                 bundle_trial_watch(&watch, &own, &evidence, (struct monotime){100 * S + ns});
 
-            evidence.starts += starts;
+            evidence.start_count += starts;
             if (fails != (rows[i].fails_ns >= 0 && ns >= rows[i].fails_ns))
                 fail_msg("%s: %d after %lld s", rows[i].name, fails, (long long)(ns / S));
         }
@@ -170,8 +172,8 @@ static void test_trial_failure_deadline_per_symptom(void **state)
 static void test_error_timer_resets_and_rollback_completes(void **state)
 {
     struct bundle_order_report own = make_report(BACK);
-    struct bundle_trial_evidence evidence = {.has_errors = true, .start_timeout_ns = 60 * S};
-    struct bundle_trial_watch watch = {.since = {0}};
+    struct bundle_trial_inputs evidence = {.has_errors = true, .start_timeout_ns = 60 * S};
+    struct bundle_trial_watch watch = {.started_at = {0}};
 
     (void)state;
     assert_false(bundle_trial_watch(&watch, &own, &evidence, (struct monotime){100 * S}));
@@ -181,7 +183,7 @@ static void test_error_timer_resets_and_rollback_completes(void **state)
     assert_false(bundle_trial_watch(&watch, &own, &evidence, (struct monotime){105 * S}));
     assert_false(bundle_trial_watch(&watch, &own, &evidence, (struct monotime){109 * S}));
     assert_true(bundle_trial_watch(&watch, &own, &evidence, (struct monotime){110 * S}));
-    evidence.serves = true;
+    evidence.is_serving = true;
     assert_false(bundle_trial_watch(&watch, &own, &evidence, (struct monotime){111 * S}));
     assert_int_equal(own.trial.state, RETURNED);
     assert_true(bundle_trial_has_failed(&own, "a"));
@@ -191,7 +193,7 @@ static void test_error_timer_resets_and_rollback_completes(void **state)
 /* The most advanced trial state is adopted from reachable nodes with the same bundle. */
 static void test_adopts_trial_state_from_peers(void **state)
 {
-    struct bundle_order order = {.count = 4, .self = 0};
+    struct bundle_order order = {.node_count = 4, .self_index = 0};
     struct bundle_order_report own = make_report(NEW);
 
     (void)state;
@@ -209,13 +211,13 @@ static void test_adopts_trial_state_from_peers(void **state)
     order.reports[1].is_reachable = true;
     order.reports[1].trial.state = NEW;
     /* This node was down while generation 4 was current. */
-    order.reports[1].trial.other.generation = 3;
+    order.reports[1].trial.other_version.generation = 3;
     bundle_trial_merge(&order, &own);
-    assert_int_equal(own.trial.other.generation, 4);
-    own.trial.other.generation = 3;
-    order.reports[1].trial.other.generation = 4;
+    assert_int_equal(own.trial.other_version.generation, 4);
+    own.trial.other_version.generation = 3;
+    order.reports[1].trial.other_version.generation = 4;
     bundle_trial_merge(&order, &own);
-    assert_int_equal(own.trial.other.generation, 4);
+    assert_int_equal(own.trial.other_version.generation, 4);
     order.reports[1].trial.state = STAYS;
     bundle_trial_merge(&order, &own);
     assert_int_equal(own.trial.state, STAYS);

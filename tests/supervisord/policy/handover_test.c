@@ -14,9 +14,9 @@
 #define PREPARE_TIMEOUT_NS (15 * NS_PER_S)
 #define DRAIN_TIMEOUT_NS   (30 * NS_PER_S)
 
-static struct handover_evidence healthy_evidence(void)
+static struct handover_inputs healthy_evidence(void)
 {
-    return (struct handover_evidence){
+    return (struct handover_inputs){
         .is_active = true,
         .peer_count = 3,
         .peers = {{.node = 0, .priority = 140, .can_take_over = true, .is_available = true},
@@ -35,7 +35,7 @@ static struct handover begin_handover(int requested_node)
 }
 
 static enum handover_phase step_at(struct handover *handover,
-                                   const struct handover_evidence *evidence, int64_t after_ns)
+                                   const struct handover_inputs *evidence, int64_t after_ns)
 {
     (void)handover_step(handover, evidence, (struct monotime){START_NS + after_ns});
     return handover->phase;
@@ -48,16 +48,18 @@ static int64_t next_deadline(const struct handover *handover, int64_t after_ns)
 
 static void runs_through_phases_in_order(void **unused)
 {
-    struct handover_evidence evidence = healthy_evidence();
+    struct handover_inputs evidence = healthy_evidence();
     struct handover handover = begin_handover(HANDOVER_ANY_NODE);
 
     (void)unused;
     assert_int_equal(step_at(&handover, &evidence, 0), HANDOVER_PREPARING);
     assert_int_equal(handover.successor, 2); /* The eligible peer with the highest priority. */
     evidence.peers[1].is_ready = true;
-    assert_int_equal(step_at(&handover, &evidence, HANDOVER_ANNOUNCE_NS - 1), HANDOVER_PREPARING);
-    assert_int_equal(next_deadline(&handover, HANDOVER_ANNOUNCE_NS - 1), HANDOVER_ANNOUNCE_NS);
-    assert_int_equal(step_at(&handover, &evidence, HANDOVER_ANNOUNCE_NS), HANDOVER_RELEASING);
+    assert_int_equal(step_at(&handover, &evidence, HANDOVER_ANNOUNCE_DELAY_NS - 1),
+                     HANDOVER_PREPARING);
+    assert_int_equal(next_deadline(&handover, HANDOVER_ANNOUNCE_DELAY_NS - 1),
+                     HANDOVER_ANNOUNCE_DELAY_NS);
+    assert_int_equal(step_at(&handover, &evidence, HANDOVER_ANNOUNCE_DELAY_NS), HANDOVER_RELEASING);
     assert_int_equal(step_at(&handover, &evidence, NS_PER_S), HANDOVER_RELEASING);
     evidence.is_active = false;
     assert_int_equal(step_at(&handover, &evidence, NS_PER_S), HANDOVER_VERIFYING);
@@ -74,7 +76,7 @@ static void runs_through_phases_in_order(void **unused)
 
 static void requested_successor_has_no_fallback(void **unused)
 {
-    struct handover_evidence evidence = healthy_evidence();
+    struct handover_inputs evidence = healthy_evidence();
     struct handover handover = begin_handover(0);
 
     (void)unused;
@@ -82,14 +84,14 @@ static void requested_successor_has_no_fallback(void **unused)
     assert_int_equal(handover.successor, 0);
     evidence.peers[0].can_take_over = false;
     assert_int_equal(step_at(&handover, &evidence, 1), HANDOVER_FAILED);
-    assert_int_equal(handover_choose(&evidence, 0), -1);
-    assert_int_equal(handover_choose(&evidence, 3), -1);
-    assert_int_equal(handover_choose(&evidence, HANDOVER_ANY_NODE), 2);
+    assert_int_equal(handover_choose_successor(&evidence, 0), -1);
+    assert_int_equal(handover_choose_successor(&evidence, 3), -1);
+    assert_int_equal(handover_choose_successor(&evidence, HANDOVER_ANY_NODE), 2);
 }
 
 static void unfit_successor_is_replaced_while_preparing(void **unused)
 {
-    struct handover_evidence evidence = healthy_evidence();
+    struct handover_inputs evidence = healthy_evidence();
     struct handover handover = begin_handover(HANDOVER_ANY_NODE);
 
     (void)unused;
@@ -98,7 +100,7 @@ static void unfit_successor_is_replaced_while_preparing(void **unused)
     evidence.peers[0].is_ready = true;
     assert_int_equal(step_at(&handover, &evidence, NS_PER_S), HANDOVER_PREPARING);
     assert_int_equal(handover.successor, 0);
-    assert_int_equal(step_at(&handover, &evidence, NS_PER_S + HANDOVER_ANNOUNCE_NS),
+    assert_int_equal(step_at(&handover, &evidence, NS_PER_S + HANDOVER_ANNOUNCE_DELAY_NS),
                      HANDOVER_RELEASING);
     evidence.peers[0].can_take_over = false; /* Too late to choose another successor. */
     assert_int_equal(step_at(&handover, &evidence, 2 * NS_PER_S), HANDOVER_FAILED);
@@ -110,7 +112,7 @@ static void unfit_successor_is_replaced_while_preparing(void **unused)
  */
 static void tries_next_candidate_after_prepare_timeout(void **unused)
 {
-    struct handover_evidence evidence = healthy_evidence();
+    struct handover_inputs evidence = healthy_evidence();
     struct handover handover = begin_handover(HANDOVER_ANY_NODE);
 
     (void)unused;
@@ -120,7 +122,7 @@ static void tries_next_candidate_after_prepare_timeout(void **unused)
     assert_int_equal(step_at(&handover, &evidence, PREPARE_TIMEOUT_NS), HANDOVER_PREPARING);
     assert_int_equal(handover.successor, 2);
     assert_int_equal(next_deadline(&handover, PREPARE_TIMEOUT_NS),
-                     PREPARE_TIMEOUT_NS + HANDOVER_ANNOUNCE_NS);
+                     PREPARE_TIMEOUT_NS + HANDOVER_ANNOUNCE_DELAY_NS);
     evidence.peers[1].can_take_over = false;
     assert_int_equal(step_at(&handover, &evidence, PREPARE_TIMEOUT_NS + NS_PER_S),
                      HANDOVER_PREPARING);
@@ -145,7 +147,7 @@ static void tries_next_candidate_after_prepare_timeout(void **unused)
 
 static void fails_without_eligible_successor(void **unused)
 {
-    struct handover_evidence evidence = {.is_active = true};
+    struct handover_inputs evidence = {.is_active = true};
     struct handover handover = begin_handover(HANDOVER_ANY_NODE);
 
     (void)unused;
@@ -161,13 +163,13 @@ static void fails_without_eligible_successor(void **unused)
 
 static void every_phase_has_a_timeout(void **unused)
 {
-    struct handover_evidence evidence = healthy_evidence();
+    struct handover_inputs evidence = healthy_evidence();
     struct handover handover = begin_handover(2);
 
     (void)unused;
     (void)step_at(&handover, &evidence, 0);
-    assert_int_equal(step_at(&handover, &evidence, HANDOVER_ANNOUNCE_NS), HANDOVER_PREPARING);
-    assert_int_equal(next_deadline(&handover, HANDOVER_ANNOUNCE_NS),
+    assert_int_equal(step_at(&handover, &evidence, HANDOVER_ANNOUNCE_DELAY_NS), HANDOVER_PREPARING);
+    assert_int_equal(next_deadline(&handover, HANDOVER_ANNOUNCE_DELAY_NS),
                      PREPARE_TIMEOUT_NS); /* Waits for the timeout instead of busy-looping. */
     assert_int_equal(step_at(&handover, &evidence, PREPARE_TIMEOUT_NS - 1), HANDOVER_PREPARING);
     assert_int_equal(step_at(&handover, &evidence, PREPARE_TIMEOUT_NS), HANDOVER_FAILED);
@@ -176,8 +178,8 @@ static void every_phase_has_a_timeout(void **unused)
     evidence.peers[1].is_ready = true;
     (void)step_at(&handover, &evidence, 0);
     assert_int_equal(step_at(&handover, &evidence, NS_PER_S), HANDOVER_RELEASING);
-    assert_int_equal(next_deadline(&handover, NS_PER_S), NS_PER_S + HANDOVER_RELEASE_NS);
-    assert_int_equal(step_at(&handover, &evidence, NS_PER_S + HANDOVER_RELEASE_NS),
+    assert_int_equal(next_deadline(&handover, NS_PER_S), NS_PER_S + HANDOVER_RELEASE_TIMEOUT_NS);
+    assert_int_equal(step_at(&handover, &evidence, NS_PER_S + HANDOVER_RELEASE_TIMEOUT_NS),
                      HANDOVER_FAILED);
 
     handover = begin_handover(HANDOVER_ANY_NODE);
@@ -193,7 +195,7 @@ static void every_phase_has_a_timeout(void **unused)
 
 static void fails_if_router_returns(void **unused)
 {
-    struct handover_evidence evidence = healthy_evidence();
+    struct handover_inputs evidence = healthy_evidence();
     struct handover handover = begin_handover(HANDOVER_ANY_NODE);
 
     (void)unused;
@@ -207,33 +209,33 @@ static void fails_if_router_returns(void **unused)
  * Runs a handover until this node is no longer Active. A read through the address worked
  * beforehand.
  */
-static struct handover run_until_verifying(struct handover_evidence *evidence)
+static struct handover run_until_verifying(struct handover_inputs *evidence)
 {
     struct handover handover = begin_handover(HANDOVER_ANY_NODE);
 
     *evidence = healthy_evidence();
     evidence->peers[1].is_ready = true;
-    evidence->read = HANDOVER_READ_GOOD;
+    evidence->test_read = HANDOVER_READ_SUCCEEDED;
     (void)step_at(&handover, evidence, 0);
     (void)step_at(&handover, evidence, NS_PER_S);
     evidence->is_active = false;
-    evidence->read = HANDOVER_READ_PENDING;
+    evidence->test_read = HANDOVER_READ_PENDING;
     assert_int_equal(step_at(&handover, evidence, NS_PER_S), HANDOVER_VERIFYING);
     return handover;
 }
 
 static void verification_needs_read_through_vip(void **unused)
 {
-    struct handover_evidence evidence;
+    struct handover_inputs evidence;
     struct handover handover = run_until_verifying(&evidence);
 
     (void)unused;
-    assert_int_equal(next_deadline(&handover, NS_PER_S), NS_PER_S + HANDOVER_VERIFY_NS);
+    assert_int_equal(next_deadline(&handover, NS_PER_S), NS_PER_S + HANDOVER_VERIFY_TIMEOUT_NS);
     evidence.is_other_active = true;
     assert_int_equal(step_at(&handover, &evidence, 2 * NS_PER_S), HANDOVER_VERIFYING);
-    evidence.read = HANDOVER_READ_BAD; /* Not final, because the read is retried. */
+    evidence.test_read = HANDOVER_READ_FAILED; /* Not final, because the read is retried. */
     assert_int_equal(step_at(&handover, &evidence, 3 * NS_PER_S), HANDOVER_VERIFYING);
-    evidence.read = HANDOVER_READ_GOOD;
+    evidence.test_read = HANDOVER_READ_SUCCEEDED;
     evidence.is_other_active = false; /* The address answers, but none of our nodes is Active. */
     assert_int_equal(step_at(&handover, &evidence, 3 * NS_PER_S), HANDOVER_VERIFYING);
     evidence.is_other_active = true;
@@ -243,31 +245,32 @@ static void verification_needs_read_through_vip(void **unused)
 
 static void rolls_back_if_verification_read_fails(void **unused)
 {
-    struct handover_evidence evidence;
+    struct handover_inputs evidence;
     struct handover handover = run_until_verifying(&evidence);
-    const int64_t verify_deadline_ns = NS_PER_S + HANDOVER_VERIFY_NS;
+    const int64_t verify_deadline_ns = NS_PER_S + HANDOVER_VERIFY_TIMEOUT_NS;
 
     (void)unused;
     evidence.is_other_active = true;
-    evidence.read = HANDOVER_READ_BAD;
-    evidence.read_text = "connection refused";
+    evidence.test_read = HANDOVER_READ_FAILED;
+    evidence.test_read_text = "connection refused";
     assert_int_equal(step_at(&handover, &evidence, verify_deadline_ns - 1), HANDOVER_VERIFYING);
     assert_int_equal(step_at(&handover, &evidence, verify_deadline_ns), HANDOVER_REVERTING);
     assert_string_equal(handover.failure_reason,
                         "no read through the address worked: connection refused");
     assert_int_equal(step_at(&handover, &evidence, verify_deadline_ns), HANDOVER_REVERTING);
-    assert_false(handover.requests_return); /* Not before the local registry is ready. */
+    assert_false(handover.is_requesting_return); /* Not before the local registry is ready. */
     evidence.is_ready_here = true;
     assert_int_equal(step_at(&handover, &evidence, verify_deadline_ns), HANDOVER_REVERTING);
-    assert_true(handover.requests_return);
+    assert_true(handover.is_requesting_return);
     evidence.is_active = true;
     assert_int_equal(step_at(&handover, &evidence, verify_deadline_ns + 1), HANDOVER_FAILED);
-    assert_false(handover.requests_return);
+    assert_false(handover.is_requesting_return);
 
     handover = run_until_verifying(&evidence); /* This time the router is not handed back. */
     evidence.is_other_active = true;
-    evidence.read_text = "a sentence that is longer than there is room for it, which is cut, and "
-                         "no byte behind its end is written, however long it may be";
+    evidence.test_read_text =
+        "a sentence that is longer than there is room for it, which is cut, and "
+        "no byte behind its end is written, however long it may be";
     (void)step_at(&handover, &evidence, verify_deadline_ns);
     /* The local registry needs time to start again. */
     assert_int_equal(next_deadline(&handover, verify_deadline_ns),
@@ -284,7 +287,7 @@ static void rolls_back_if_verification_read_fails(void **unused)
  */
 static void rolls_back_if_no_node_takes_over(void **unused)
 {
-    struct handover_evidence evidence = healthy_evidence();
+    struct handover_inputs evidence = healthy_evidence();
     struct handover handover = begin_handover(HANDOVER_ANY_NODE);
 
     (void)unused;
@@ -294,14 +297,14 @@ static void rolls_back_if_no_node_takes_over(void **unused)
     evidence.is_active = false;
     assert_int_equal(step_at(&handover, &evidence, NS_PER_S), HANDOVER_VERIFYING);
     assert_int_equal(step_at(&handover, &evidence, NS_PER_S + 1), HANDOVER_VERIFYING);
-    assert_int_equal(step_at(&handover, &evidence, NS_PER_S + HANDOVER_VERIFY_NS),
+    assert_int_equal(step_at(&handover, &evidence, NS_PER_S + HANDOVER_VERIFY_TIMEOUT_NS),
                      HANDOVER_REVERTING);
     assert_string_equal(handover.failure_reason, "no other node is Active");
     assert_int_equal(handover.revert_count, 1);
     /* The successor took over late and may keep the router. */
     evidence.is_other_active = evidence.is_ready_here = true;
     assert_int_equal(step_at(&handover, &evidence, 8 * NS_PER_S), HANDOVER_DRAINING);
-    assert_false(handover.requests_return);
+    assert_false(handover.is_requesting_return);
     assert_string_equal(handover.failure_reason, "");
 }
 
@@ -314,14 +317,14 @@ static void begin_again(struct handover *handover, int requested_node, int64_t a
 /* After a rollback, the next attempt prefers another node and is delayed longer. */
 static void failed_successor_is_chosen_last(void **unused)
 {
-    struct handover_evidence evidence;
+    struct handover_inputs evidence;
     struct handover handover = run_until_verifying(&evidence);
 
     (void)unused;
     evidence.is_active = true;
     assert_int_equal(step_at(&handover, &evidence, 2 * NS_PER_S), HANDOVER_FAILED);
     assert_int_equal(handover_retry_time(&handover).ns - START_NS,
-                     2 * NS_PER_S + 2 * HANDOVER_RETRY_NS);
+                     2 * NS_PER_S + 2 * HANDOVER_RETRY_DELAY_NS);
 
     begin_again(&handover, 2, 30 * NS_PER_S); /* An explicitly requested node is still used. */
     (void)step_at(&handover, &evidence, 30 * NS_PER_S);
@@ -339,13 +342,13 @@ static void failed_successor_is_chosen_last(void **unused)
 
 static void retry_delay_grows_with_each_rollback(void **unused)
 {
-    struct handover handover = {.phase = HANDOVER_FAILED, .since = {START_NS}};
+    struct handover handover = {.phase = HANDOVER_FAILED, .phase_started_at = {START_NS}};
 
     (void)unused;
     assert_int_equal(handover_retry_time(&handover).ns - START_NS,
-                     HANDOVER_RETRY_NS); /* The router never left this node. */
+                     HANDOVER_RETRY_DELAY_NS); /* The router never left this node. */
     handover.revert_count = 3;
-    assert_int_equal(handover_retry_time(&handover).ns - START_NS, 8 * HANDOVER_RETRY_NS);
+    assert_int_equal(handover_retry_time(&handover).ns - START_NS, 8 * HANDOVER_RETRY_DELAY_NS);
     handover.revert_count = UINT32_MAX;
     assert_int_equal(handover_retry_time(&handover).ns - START_NS, HANDOVER_RETRY_MAX_NS);
     begin_again(&handover, HANDOVER_ANY_NODE, 0);
@@ -358,43 +361,43 @@ static void retry_delay_grows_with_each_rollback(void **unused)
 /*
  * Runs a handover until new connections are to be held; the kernel has not confirmed the hold yet.
  */
-static struct handover run_until_emptying(struct handover_evidence *evidence, bool can_end)
+static struct handover run_until_emptying(struct handover_inputs *evidence, bool can_end)
 {
     struct handover handover = begin_handover(HANDOVER_ANY_NODE);
 
-    handover.hold_ns = NS_PER_S / 2;
+    handover.syn_hold_ns = NS_PER_S / 2;
     *evidence = healthy_evidence();
     evidence->peers[1].is_ready = true;
-    evidence->hold.stops_gracefully = can_end;
+    evidence->syn_hold.stops_gracefully = can_end;
     (void)step_at(&handover, evidence, 0);
     assert_int_equal(step_at(&handover, evidence, NS_PER_S), HANDOVER_QUIESCING);
-    assert_false(handover.stop_local);
+    assert_false(handover.must_stop_registries);
     return handover;
 }
 
-static void report_hold(struct handover_evidence *evidence, int64_t after_ns, bool is_unsent)
+static void report_hold(struct handover_inputs *evidence, int64_t after_ns, bool is_unsent)
 {
-    evidence->hold.is_held = true;
-    evidence->hold.has_unsent_data = is_unsent;
-    evidence->hold.queried_at.ns = START_NS + after_ns;
+    evidence->syn_hold.is_held = true;
+    evidence->syn_hold.has_unsent_data = is_unsent;
+    evidence->syn_hold.queried_at.ns = START_NS + after_ns;
 }
 
 static void requests_in_flight_finish_before_release(void **unused)
 {
-    struct handover_evidence evidence;
+    struct handover_inputs evidence;
     struct handover handover = run_until_emptying(&evidence, true);
-    const int64_t held_ns = NS_PER_S + 2, stop_ns = held_ns + HANDOVER_ACCEPT_NS;
+    const int64_t held_ns = NS_PER_S + 2, stop_ns = held_ns + HANDOVER_ACCEPT_DELAY_NS;
 
     (void)unused;
-    assert_int_equal(next_deadline(&handover, NS_PER_S), NS_PER_S + HANDOVER_HOLD_SET_NS);
+    assert_int_equal(next_deadline(&handover, NS_PER_S), NS_PER_S + HANDOVER_SYN_HOLD_SETUP_NS);
     assert_int_equal(step_at(&handover, &evidence, NS_PER_S + 1), HANDOVER_QUIESCING);
     report_hold(&evidence, held_ns, false);
     (void)step_at(&handover, &evidence, held_ns);
     assert_int_equal(next_deadline(&handover, held_ns), stop_ns);
     (void)step_at(&handover, &evidence, stop_ns - 1);
-    assert_false(handover.stop_local); /* Established connections are accepted first. */
+    assert_false(handover.must_stop_registries); /* Established connections are accepted first. */
     (void)step_at(&handover, &evidence, stop_ns);
-    assert_true(handover.stop_local);
+    assert_true(handover.must_stop_registries);
     evidence.is_drained = true;
     assert_int_equal(step_at(&handover, &evidence, stop_ns + 10),
                      HANDOVER_QUIESCING); /* The hold status predates the exit. */
@@ -404,16 +407,16 @@ static void requests_in_flight_finish_before_release(void **unused)
     report_hold(&evidence, stop_ns + 13, false);
     assert_int_equal(step_at(&handover, &evidence, stop_ns + 14), HANDOVER_RELEASING);
     /* The registry is not restarted just before the router leaves. */
-    assert_true(handover.stop_local);
+    assert_true(handover.must_stop_registries);
     assert_false(handover.was_interrupted);
     evidence.is_active = false;
     (void)step_at(&handover, &evidence, 2 * NS_PER_S);
-    assert_false(handover.stop_local);
+    assert_false(handover.must_stop_registries);
 }
 
 static void connections_are_cut_after_hold_timeout(void **unused)
 {
-    struct handover_evidence evidence;
+    struct handover_inputs evidence;
     struct handover handover = run_until_emptying(&evidence, true);
 
     (void)unused;
@@ -426,45 +429,45 @@ static void connections_are_cut_after_hold_timeout(void **unused)
      * The hold is never confirmed: the handover proceeds without it and does not stop the registry.
      */
     handover = run_until_emptying(&evidence, true);
-    (void)step_at(&handover, &evidence, NS_PER_S + HANDOVER_HOLD_SET_NS);
+    (void)step_at(&handover, &evidence, NS_PER_S + HANDOVER_SYN_HOLD_SETUP_NS);
     assert_int_equal(handover.phase, HANDOVER_RELEASING);
     assert_true(handover.was_interrupted);
-    assert_false(handover.stop_local);
+    assert_false(handover.must_stop_registries);
 }
 
 static void registry_that_keeps_running_gets_short_pause(void **unused)
 {
-    struct handover_evidence evidence;
+    struct handover_inputs evidence;
     struct handover handover = run_until_emptying(&evidence, false);
-    const int64_t pause_end_ns = NS_PER_S + HANDOVER_PAUSE_NS;
+    const int64_t pause_end_ns = NS_PER_S + HANDOVER_IN_FLIGHT_GRACE_NS;
 
     (void)unused;
     report_hold(&evidence, NS_PER_S, true);
     (void)step_at(&handover, &evidence, NS_PER_S);
     assert_int_equal(step_at(&handover, &evidence, pause_end_ns), HANDOVER_QUIESCING);
-    assert_false(handover.stop_local);
+    assert_false(handover.must_stop_registries);
     report_hold(&evidence, pause_end_ns, false);
     assert_int_equal(step_at(&handover, &evidence, pause_end_ns), HANDOVER_RELEASING);
 }
 
 static void aborts_if_successor_fails_while_emptying(void **unused)
 {
-    struct handover_evidence evidence;
+    struct handover_inputs evidence;
     struct handover handover = run_until_emptying(&evidence, true);
 
     (void)unused;
     report_hold(&evidence, NS_PER_S, false);
     (void)step_at(&handover, &evidence, NS_PER_S);
-    (void)step_at(&handover, &evidence, NS_PER_S + HANDOVER_ACCEPT_NS);
+    (void)step_at(&handover, &evidence, NS_PER_S + HANDOVER_ACCEPT_DELAY_NS);
     evidence.peers[1].can_take_over = false;
-    (void)step_at(&handover, &evidence, NS_PER_S + HANDOVER_ACCEPT_NS);
+    (void)step_at(&handover, &evidence, NS_PER_S + HANDOVER_ACCEPT_DELAY_NS);
     assert_int_equal(handover.phase, HANDOVER_FAILED);
-    assert_false(handover.stop_local);
+    assert_false(handover.must_stop_registries);
 }
 
 static void forced_handover_is_not_rolled_back(void **unused)
 {
-    struct handover_evidence evidence;
+    struct handover_inputs evidence;
     struct handover handover = run_until_verifying(&evidence);
 
     (void)unused;
@@ -476,14 +479,14 @@ static void forced_handover_is_not_rolled_back(void **unused)
 /* A forced successor need not be healthy or ready, but it must be reachable. */
 static void forced_handover_only_needs_reachable_peer(void **unused)
 {
-    struct handover_evidence evidence = healthy_evidence();
+    struct handover_inputs evidence = healthy_evidence();
     struct handover handover = begin_handover(3);
 
     (void)unused;
     handover.is_forced = true;
     assert_int_equal(step_at(&handover, &evidence, 0), HANDOVER_PREPARING);
     assert_int_equal(handover.successor, 3);
-    assert_int_equal(step_at(&handover, &evidence, HANDOVER_ANNOUNCE_NS), HANDOVER_RELEASING);
+    assert_int_equal(step_at(&handover, &evidence, HANDOVER_ANNOUNCE_DELAY_NS), HANDOVER_RELEASING);
     assert_int_equal(step_at(&handover, &evidence, NS_PER_S), HANDOVER_RELEASING);
     evidence.peers[2].is_available = false;
     assert_int_equal(step_at(&handover, &evidence, NS_PER_S), HANDOVER_FAILED);

@@ -121,7 +121,7 @@ static struct stream make_stream(uint64_t number)
 
     stream.policy = (struct role_policy){
         .startup_hold_ns = STARTUP_HOLD_NS,
-        .forget_ns = FORGET_NS,
+        .failure_lifetime_ns = FORGET_NS,
         .readonly_hold_ns = READONLY_HOLD_NS,
         .on_store_readonly = random_below(&state, 3),
         .on_store_down = 1 + random_below(&state, 2),
@@ -167,7 +167,7 @@ struct node {
 };
 
 enum coverage_case {
-    CASE_RESTART = ROLE_CAUSES,
+    CASE_RESTART = ROLE_CAUSE_COUNT,
     CASE_RETRY,
     CASE_DOUBT,              /* A failing read that is not blamed on the node. */
     CASE_UNSETTLED,          /* A failing read that is excused by a silent storage peer. */
@@ -191,7 +191,7 @@ enum coverage_case {
     CASE_SPARES_MORE,   /* The storage can spare more than one peer. */
     CASE_SEVERAL_OPEN,  /* More than one breaker is open. */
     CASE_BREAKER,       /* First of the breaker's states and reasons. */
-    CASE_COUNT = CASE_BREAKER + BREAKER_STATES + BREAKER_REASONS,
+    CASE_COUNT = CASE_BREAKER + BREAKER_STATE_COUNT + BREAKER_REASON_COUNT,
 };
 
 struct model {
@@ -298,9 +298,10 @@ static void track_peer_successes(struct model *model, size_t self, enum role_sto
         const struct node *other = &model->nodes[i];
         const struct probe *theirs = use == ROLE_STORE_READ ? &other->read : &other->write;
         struct monotime *since = &node->proved[use == ROLE_STORE_READ][i];
-        const bool proves = i != self && !other->is_silent && !node->is_silent &&
-                            theirs->health == PROBE_UP && theirs->failure_started.ns == 0 &&
-                            role_store_contradicts(theirs->success_started, ours->failure_started);
+        const bool proves =
+            i != self && !other->is_silent && !node->is_silent && theirs->health == PROBE_UP &&
+            theirs->failure_started.ns == 0 &&
+            role_store_is_success_newer(theirs->success_started, ours->failure_started);
 
         if (!proves)
             *since = (struct monotime){0};
@@ -328,7 +329,7 @@ static struct role_store store_of(const struct model *model, size_t self, enum r
 
     return (struct role_store){use,
                                {.health = probe->health,
-                                .changed = probe->changed,
+                                .changed_at = probe->changed,
                                 .failure_started = probe->failure_started,
                                 .failed_attempt_start = probe->failed,
                                 .contradicted_since = proved_elsewhere(node, use),
@@ -342,7 +343,7 @@ static bool is_out(const struct node *node)
     return node->mode != ROLE_MODE_READY && node->state != VRRP_ACTIVE;
 }
 
-static void add_peers(const struct model *model, size_t self, struct role_evidence *evidence)
+static void add_peers(const struct model *model, size_t self, struct role_inputs *evidence)
 {
     for (size_t i = 0; i < NODES; i++) {
         const struct node *node = &model->nodes[i];
@@ -360,38 +361,39 @@ static void add_peers(const struct model *model, size_t self, struct role_eviden
     }
 }
 
-static struct role_evidence make_evidence(struct model *model, size_t self)
+static struct role_inputs make_evidence(struct model *model, size_t self)
 {
     struct node *node = &model->nodes[self];
     const struct role_store_backend storage_probe = {
         node->read.health, node->read.changed, node->read.success_started, node->store_failed};
-    struct role_evidence evidence = {
+    struct role_inputs evidence = {
         .requirement_count = 4,
         .requirements =
-            {{.health = node->other.health, .registry = ROLE_NO_REGISTRY},
+            {{.health = node->other.health, .registry_index = ROLE_NO_REGISTRY},
              {.health = node->registry_probe.health,
               .reads_storage = true,
-              .storage_in_doubt = role_store_in_doubt(
+              .is_storage_suspected = role_store_may_be_cause(
                   &storage_probe, node->registry_probe.failure_started, RECOVER_NS, model->now),
-              .registry = 0},
-             {.health = node->disk.health, .is_storage = true, .registry = ROLE_NO_REGISTRY},
+              .registry_index = 0},
+             {.health = node->disk.health, .is_storage = true, .registry_index = ROLE_NO_REGISTRY},
              {.health = node->read.health,
               .scope = PROBE_SCOPE_SHARED,
-              .registry = ROLE_NO_REGISTRY,
-              .shared = store_of(model, self, ROLE_STORE_READ).shared}},
+              .registry_index = ROLE_NO_REGISTRY,
+              .shared_probe = store_of(model, self, ROLE_STORE_READ).shared_probe}},
         .registry_count = 1,
         .registries = {{.recovery = &node->past,
                         .is_known = !node->launcher_is_down,
-                        .is_unreadable = node->is_unreadable,
+                        .is_config_unreadable = node->is_unreadable,
                         .state = node->registry,
-                        .started = node->started,
+                        .started_at = node->started,
                         .start_timeout_ns = START_TIMEOUT_NS,
                         .is_stopped_by_operator = node->stopped_by_operator}},
-        .store_count = 2,
-        .stores = {store_of(model, self, ROLE_STORE_READ), store_of(model, self, ROLE_STORE_WRITE)},
-        .store_unsettled = model->stalls,
+        .storage_probe_count = 2,
+        .storage_probes = {store_of(model, self, ROLE_STORE_READ),
+                           store_of(model, self, ROLE_STORE_WRITE)},
+        .is_storage_unsettled = model->stalls,
         .is_alone = node->is_silent,
-        .gateway = node->gateway,
+        .gateway_health = node->gateway,
         .state = node->state,
         .priority = (uint8_t)(150 - 10 * self),
         .higher_priority_nodes = self,
@@ -451,7 +453,8 @@ static void check_readonly(struct model *model, struct node *node)
                        "read-only only when for readonly_hold writes have failed and reads worked");
     if (!is_readonly && node->was_readonly)
         check_property(model,
-                       model->stream->policy.on_store_readonly != ROLE_ON_STORE_READONLY ||
+                       model->stream->policy.on_store_readonly !=
+                               ROLE_ON_STORAGE_FAILURE_READONLY ||
                            (node->write.health == PROBE_UP &&
                             monotime_since(node->write.changed, model->now) >= READONLY_HOLD_NS),
                        "back only when writes have worked for readonly_hold");
@@ -462,8 +465,8 @@ static void check_readonly(struct model *model, struct node *node)
     const bool waits =
         model->stalls && node->registry == REGISTRY_RUNNING &&
         node->registry_probe.health == PROBE_DOWN; /* A restart would interrupt waiting requests. */
-    if (!node->is_paused && node->memory.startup_hold_over && !waits &&
-        model->stream->policy.on_store_readonly == ROLE_ON_STORE_READONLY &&
+    if (!node->is_paused && node->memory.is_startup_wait_over && !waits &&
+        model->stream->policy.on_store_readonly == ROLE_ON_STORAGE_FAILURE_READONLY &&
         node->write.health == PROBE_DOWN && node->read.health == PROBE_UP)
         check_property(
             model, is_readonly || monotime_since(since, model->now) < READONLY_HOLD_NS + TICK_NS,
@@ -497,19 +500,22 @@ static void check_verdict(struct model *model, size_t self)
 
     check_property(model, is_degraded(verdict) || verdict->priority == 150 - 10 * self,
                    "the priority is the configured one, or in the degraded band");
-    check_property(model, verdict->candidate || may_refuse(verdict->cause),
+    check_property(model, verdict->is_candidate || may_refuse(verdict->cause),
                    "health alone takes no candidacy: the Active stays where nobody is better");
-    check_property(model, !verdict->run || node->state == VRRP_ACTIVE || verdict->successor,
+    check_property(model,
+                   !verdict->should_run_registries || node->state == VRRP_ACTIVE ||
+                       verdict->is_successor,
                    "a service runs where its router is Active, or is about to be");
-    check_property(model, !(verdict->run && verdict->store_stop), "what is stopped does not run");
+    check_property(model, !(verdict->should_run_registries && verdict->is_stopped_for_storage),
+                   "what is stopped does not run");
     if (node->is_paused)
         check_property(model, verdict->restart_mask == 0 && verdict->retry_mask == 0,
                        "while paused nothing is restarted");
     if (node->mode != ROLE_MODE_READY && node->state != VRRP_ACTIVE &&
-        verdict->cause != ROLE_STARTING && node->handover != ROLE_HANDOVER_RETURN)
-        check_property(model, !verdict->candidate,
+        verdict->cause != ROLE_STARTING && node->handover != ROLE_HANDOVER_REVERTING)
+        check_property(model, !verdict->is_candidate,
                        "who is drained or in maintenance is no candidate");
-    if (node->stopped_by_operator && may_run_elsewhere(model, self) && verdict->candidate &&
+    if (node->stopped_by_operator && may_run_elsewhere(model, self) && verdict->is_candidate &&
         !node->is_imposed)
         check_property(model, is_degraded(verdict),
                        "who was told not to serve ranks behind all that do");
@@ -519,7 +525,7 @@ static void check_verdict(struct model *model, size_t self)
 
 /* Counts the cases that this evaluation covered. */
 static void count_coverage(struct model *model, const struct node *node,
-                           const struct role_evidence *evidence)
+                           const struct role_inputs *evidence)
 {
     const struct role_verdict *verdict = &node->verdict;
     const bool active = node->state == VRRP_ACTIVE;
@@ -530,21 +536,23 @@ static void count_coverage(struct model *model, const struct node *node,
     coverage[verdict->cause]++;
     coverage[CASE_RESTART] += verdict->restart_mask != 0;
     coverage[CASE_RETRY] += verdict->retry_mask != 0;
-    coverage[CASE_DOUBT] += read_fails && evidence->requirements[1].storage_in_doubt;
-    coverage[CASE_UNSETTLED] += read_fails && evidence->store_unsettled;
-    const int lost = role_store_find_lost(evidence, model->now, &again);
+    coverage[CASE_DOUBT] += read_fails && evidence->requirements[1].is_storage_suspected;
+    coverage[CASE_UNSETTLED] += read_fails && evidence->is_storage_unsettled;
+    const int lost = role_store_find_local_failure(evidence, model->now, &again);
     coverage[CASE_YIELD_RATE_LIMITED] += active && lost >= 0 && verdict->cause == ROLE_HEALTHY;
     coverage[CASE_YIELD_PENDING] += active && lost < 0 && again.ns != MONOTIME_NEVER.ns;
-    coverage[CASE_STORE_STOP] += verdict->store_stop && !node->previous_verdict.store_stop;
-    coverage[CASE_STORE_RUN] += !verdict->store_stop && node->previous_verdict.store_stop;
+    coverage[CASE_STORE_STOP] +=
+        verdict->is_stopped_for_storage && !node->previous_verdict.is_stopped_for_storage;
+    coverage[CASE_STORE_RUN] +=
+        !verdict->is_stopped_for_storage && node->previous_verdict.is_stopped_for_storage;
     coverage[CASE_PAUSED] += node->is_paused && node->memory.has_last_verdict;
     coverage[CASE_UNKNOWN] += active && node->other.health == PROBE_UNKNOWN;
     coverage[CASE_JUST_STARTED] += read_fails && node->is_broken &&
                                    monotime_since(node->started, model->now) < START_TIMEOUT_NS;
-    coverage[CASE_ALONE_HOLDS] += active && evidence->is_alone && verdict->candidate;
-    coverage[CASE_SUCCESSOR] += verdict->successor;
+    coverage[CASE_ALONE_HOLDS] += active && evidence->is_alone && verdict->is_candidate;
+    coverage[CASE_SUCCESSOR] += verdict->is_successor;
     coverage[CASE_IMPOSED] += active && node->is_imposed && verdict->cause != ROLE_HEALTHY &&
-                              verdict->candidate && !is_degraded(verdict);
+                              verdict->is_candidate && !is_degraded(verdict);
     coverage[CASE_FORCED] += active && node->is_forced && node->mode != ROLE_MODE_READY;
 }
 
@@ -554,7 +562,7 @@ static void simulate_launcher(struct model *model, struct node *node)
     const bool was_running = registry_runs(node);
     const bool restarts = (node->verdict.restart_mask | node->verdict.retry_mask) != 0;
 
-    if (!node->verdict.run || node->launcher_is_down || node->stopped_by_operator)
+    if (!node->verdict.should_run_registries || node->launcher_is_down || node->stopped_by_operator)
         node->registry = node->launcher_is_down ? node->registry : REGISTRY_STOPPED;
     else if (node->crashes)
         node->registry = REGISTRY_FAILED;
@@ -569,7 +577,7 @@ static void simulate_launcher(struct model *model, struct node *node)
 static void evaluate_node(struct model *model, size_t self)
 {
     struct node *node = &model->nodes[self];
-    const struct role_evidence evidence = make_evidence(model, self);
+    const struct role_inputs evidence = make_evidence(model, self);
 
     node->previous_verdict = node->verdict;
     node->verdict = role_evaluate(&evidence, &node->memory, model->now);
@@ -595,7 +603,7 @@ static int find_best(const struct model *model, bool healthy)
     for (int i = 0; i < NODES; i++) {
         const struct node *node = &model->nodes[i];
 
-        if (node->is_silent || !node->verdict.candidate || node->state == VRRP_ACTIVE ||
+        if (node->is_silent || !node->verdict.is_candidate || node->state == VRRP_ACTIVE ||
             (healthy && is_degraded(&node->verdict)))
             continue;
         if (best < 0 || node->verdict.priority > model->nodes[best].verdict.priority)
@@ -608,8 +616,8 @@ static void elect(struct model *model)
 {
     const int active = find_active(model);
     const struct role_verdict *verdict = active >= 0 ? &model->nodes[active].verdict : NULL;
-    const bool resigns = verdict && !verdict->candidate;
-    const bool wants_takeover = verdict && verdict->candidate && is_degraded(verdict);
+    const bool resigns = verdict && !verdict->is_candidate;
+    const bool wants_takeover = verdict && verdict->is_candidate && is_degraded(verdict);
     const int next = !verdict || resigns ? find_best(model, false)
                      : wants_takeover    ? find_best(model, true)
                                          : -1;
@@ -618,7 +626,7 @@ static void elect(struct model *model)
     if (resigns)
         model->nodes[active].state = VRRP_BACKUP;
     for (int i = 0; i < NODES; i++) /* An isolated node that is not a candidate also steps down. */
-        if (model->nodes[i].is_silent && !model->nodes[i].verdict.candidate)
+        if (model->nodes[i].is_silent && !model->nodes[i].verdict.is_candidate)
             model->nodes[i].state = VRRP_BACKUP;
     if (next < 0)
         return;
@@ -827,7 +835,7 @@ enum behavior {
 
 struct breaker_model {
     struct breaker breaker;
-    struct breaker_evidence evidence;
+    struct breaker_inputs evidence;
     enum behavior behaviors[PEERS];
     struct monotime now;
     uint64_t random_state;
@@ -836,19 +844,19 @@ struct breaker_model {
 
 static void simulate_answer(struct breaker_peer *peer, struct monotime now)
 {
-    peer->unanswered_since = peer->second_attempt_at = peer->connected_at = peer->missed_at =
-        (struct monotime){0};
+    peer->unanswered_since = peer->second_attempt_at = peer->connected_at =
+        peer->heartbeat_missed_at = (struct monotime){0};
     peer->attempt_count = 0;
-    peer->host = BREAKER_HOST_REACHABLE;
+    peer->host_reachability = BREAKER_HOST_REACHABLE;
     peer->answered_probe_start = monotime_add(now, -5 * NS_PER_MS);
     peer->answered_at = now;
 }
 
 static void simulate_silence(struct breaker_peer *peer, enum behavior behavior, struct monotime now)
 {
-    peer->host = behavior == HANGS ? BREAKER_HOST_REACHABLE : BREAKER_HOST_SILENT;
-    if (behavior != HANGS && peer->missed_at.ns == 0)
-        peer->missed_at = now;
+    peer->host_reachability = behavior == HANGS ? BREAKER_HOST_REACHABLE : BREAKER_HOST_SILENT;
+    if (behavior != HANGS && peer->heartbeat_missed_at.ns == 0)
+        peer->heartbeat_missed_at = now;
     if (peer->unanswered_since.ns == 0)
         peer->unanswered_since = now;
     peer->last_attempt_at = peer->attempt_count == 0 ? now : monotime_add(now, -15 * NS_PER_MS);
@@ -880,7 +888,7 @@ static void advance_peers(struct breaker_model *breaker_model)
  * Whether another peer answered a probe that began no earlier, which rules out a local or total
  * failure.
  */
-static bool other_peer_answered(const struct breaker_evidence *evidence, size_t opened)
+static bool other_peer_answered(const struct breaker_inputs *evidence, size_t opened)
 {
     for (size_t i = 0; i < PEERS; i++)
         if (i != opened && evidence->peers[i].answered_probe_start.ns >=
@@ -904,7 +912,7 @@ static bool stays_readable(const struct breaker_params *params, unsigned open)
 static void check_breaker_properties(struct breaker_model *breaker_model,
                                      const struct breaker_verdict *verdict)
 {
-    const struct breaker_evidence *evidence = &breaker_model->evidence;
+    const struct breaker_inputs *evidence = &breaker_model->evidence;
     unsigned open = 0;
 
     for (size_t i = 0; i < PEERS; i++) {
@@ -914,7 +922,7 @@ static void check_breaker_properties(struct breaker_model *breaker_model,
         open += peer_verdict->state == BREAKER_OPEN;
         if (peer_verdict->state != BREAKER_OPEN || !peer_verdict->has_changed)
             continue;
-        if (peer->is_excluded || evidence->is_off || peer->unanswered_since.ns == 0)
+        if (peer->is_excluded || evidence->is_disabled || peer->unanswered_since.ns == 0)
             breaker_model->violation =
                 "P8: nothing is cut off that answers, is here, or while it is off";
         if (verdict->has_stalled)
@@ -956,12 +964,12 @@ static void random_drive_layout(uint64_t *random_state, struct breaker_params *p
 
 static void count_breaker_coverage(const struct breaker_verdict *verdict, uint64_t *coverage)
 {
-    coverage[CASE_SPARES_NONE] += verdict->limit == 0;
-    coverage[CASE_SPARES_MORE] += verdict->limit > 1;
+    coverage[CASE_SPARES_NONE] += verdict->unavailable_limit == 0;
+    coverage[CASE_SPARES_MORE] += verdict->unavailable_limit > 1;
     coverage[CASE_SEVERAL_OPEN] += verdict->open_count > 1;
     for (size_t i = 0; i < PEERS; i++) {
         coverage[CASE_BREAKER + (int)verdict->peers[i].state]++;
-        coverage[CASE_BREAKER + BREAKER_STATES + (int)verdict->peers[i].reason]++;
+        coverage[CASE_BREAKER + BREAKER_STATE_COUNT + (int)verdict->peers[i].reason]++;
     }
 }
 
@@ -978,7 +986,7 @@ static const char *run_breaker(uint64_t number, uint64_t *coverage)
         .max_open = 1 + random_below(&breaker_model.random_state, 3),
     };
     random_drive_layout(&breaker_model.random_state, &breaker_model.evidence.params);
-    breaker_model.evidence.is_off = random_below(&breaker_model.random_state, 10) == 0;
+    breaker_model.evidence.is_disabled = random_below(&breaker_model.random_state, 10) == 0;
     breaker_model.evidence.peer_count = PEERS;
     breaker_model.evidence.peers[0].is_excluded = random_below(&breaker_model.random_state, 2);
     for (int step = 0; step < 32 && !breaker_model.violation; step++) {
@@ -1018,17 +1026,17 @@ static void coverage_case_name(size_t coverage_case, char text[64])
                                         "more than one to spare",
                                         "more than one cut off"};
 
-    if (coverage_case < ROLE_CAUSES)
+    if (coverage_case < ROLE_CAUSE_COUNT)
         snprintf(text, 64, "%s", role_cause_text((enum role_cause)coverage_case));
     else if (coverage_case < CASE_BREAKER)
-        snprintf(text, 64, "%s", names[coverage_case - ROLE_CAUSES]);
-    else if (coverage_case < CASE_BREAKER + BREAKER_STATES)
+        snprintf(text, 64, "%s", names[coverage_case - ROLE_CAUSE_COUNT]);
+    else if (coverage_case < CASE_BREAKER + BREAKER_STATE_COUNT)
         snprintf(text, 64, "breaker %s",
                  breaker_state_name((enum breaker_state)(coverage_case - CASE_BREAKER)));
     else
         snprintf(text, 64, "breaker reason %s",
                  breaker_reason_name(
-                     (enum breaker_reason)(coverage_case - CASE_BREAKER - BREAKER_STATES)));
+                     (enum breaker_reason)(coverage_case - CASE_BREAKER - BREAKER_STATE_COUNT)));
 }
 
 /*

@@ -54,7 +54,7 @@ struct row {
     bool hanging;      /* The local probe gets no answer. */
     bool unsettled;
     bool was_readonly, was_stopped;
-    enum role_on_store on_readonly, on_down;
+    enum role_storage_failure_action on_readonly, on_down;
     /* Peers and operator overrides. */
     /*
      * One letter per peer: w healthy, o drained or in maintenance, s unreachable, a unreachable but
@@ -197,7 +197,7 @@ static const struct row rows[] = {
     {"stopped by people, and the address was forced there: stays", HEALTHY_ACTIVE, .imposed = true,
      .registry_state = REGISTRY_STOPPED, .stopped_by_operator = true,
      .cause = ROLE_REGISTRY_STOPPED},
-    {"stopped by people: no successor", HEALTHY_BACKUP, .handover = ROLE_HANDOVER_TAKE,
+    {"stopped by people: no successor", HEALTHY_BACKUP, .handover = ROLE_HANDOVER_INCOMING,
      .stopped_by_operator = true, .priority = PRIORITY_FAILED, .cause = ROLE_REGISTRY_STOPPED},
     {"stopped by people, and isolated: what takes the candidacy is told", HEALTHY_ACTIVE,
      .stopped_by_operator = true, .alone = true, .gateway = PROBE_DOWN, .candidate = false,
@@ -216,16 +216,16 @@ static const struct row rows[] = {
      HEALTHY_ACTIVE, .read_probe = PROBE_DOWN, .store_ns = 600 * NS_PER_S,
      .proved_ns = INTERVAL_NS + TIMEOUT_NS - 1},
     {"where nobody listens here a few seconds are enough", HEALTHY_ACTIVE, .read_probe = PROBE_DOWN,
-     .refused = true, .store_ns = 60 * NS_PER_S, .proved_ns = ROLE_REFUSED_NS,
+     .refused = true, .store_ns = 60 * NS_PER_S, .proved_ns = ROLE_REFUSED_GRACE_NS,
      .priority = PRIORITY_STORAGE_DOWN, .cause = ROLE_STORAGE_LOST},
     {"but no fewer, for it may be a restart", HEALTHY_ACTIVE, .read_probe = PROBE_DOWN,
-     .refused = true, .store_ns = 600 * NS_PER_S, .proved_ns = ROLE_REFUSED_NS - 1},
+     .refused = true, .store_ns = 600 * NS_PER_S, .proved_ns = ROLE_REFUSED_GRACE_NS - 1},
     {"where attempts hang, a last one must have failed", HEALTHY_ACTIVE, .read_probe = PROBE_DOWN,
      .refused = true, .unsettled = true, .store_ns = 60 * NS_PER_S,
-     .proved_ns = ROLE_REFUSED_NS + 1, .tried_ns = 2},
+     .proved_ns = ROLE_REFUSED_GRACE_NS + 1, .tried_ns = 2},
     {"and then counts", HEALTHY_ACTIVE, .read_probe = PROBE_DOWN, .refused = true,
-     .unsettled = true, .store_ns = 60 * NS_PER_S, .proved_ns = ROLE_REFUSED_NS + 1, .tried_ns = 1,
-     .priority = PRIORITY_STORAGE_DOWN, .cause = ROLE_STORAGE_LOST},
+     .unsettled = true, .store_ns = 60 * NS_PER_S, .proved_ns = ROLE_REFUSED_GRACE_NS + 1,
+     .tried_ns = 1, .priority = PRIORITY_STORAGE_DOWN, .cause = ROLE_STORAGE_LOST},
     {"nor where attempts hang while a storage peer is silent", HEALTHY_ACTIVE,
      .read_probe = PROBE_DOWN, .hanging = true, .unsettled = true, .store_ns = 60 * NS_PER_S,
      .proved_ns = 59 * NS_PER_S, .tried_ns = 1},
@@ -258,9 +258,10 @@ static const struct row rows[] = {
     {"where it does not run, too: its next start is read-only", HEALTHY_BACKUP,
      .write_probe = PROBE_DOWN, .store_ns = READONLY_HOLD_NS, .readonly = true},
     {"on_store_readonly = keep", HEALTHY_ACTIVE, .write_probe = PROBE_DOWN,
-     .store_ns = READONLY_HOLD_NS, .on_readonly = ROLE_ON_STORE_KEEP, .was_readonly = true},
+     .store_ns = READONLY_HOLD_NS, .on_readonly = ROLE_ON_STORAGE_FAILURE_KEEP,
+     .was_readonly = true},
     {"on_store_readonly = stop", HEALTHY_ACTIVE, .write_probe = PROBE_DOWN,
-     .store_ns = READONLY_HOLD_NS, .on_readonly = ROLE_ON_STORE_STOP, .run = false,
+     .store_ns = READONLY_HOLD_NS, .on_readonly = ROLE_ON_STORAGE_FAILURE_STOP, .run = false,
      .store_stop = true},
     {"healed: back after readonly_hold", HEALTHY_ACTIVE, .was_readonly = true,
      .store_ns = READONLY_HOLD_NS},
@@ -280,12 +281,12 @@ static const struct row rows[] = {
     {"and what was not does not turn", HEALTHY_ACTIVE, .write_probe = PROBE_DOWN,
      .read_probe = PROBE_DOWN},
     {"on_store_down = stop", HEALTHY_ACTIVE, .write_probe = PROBE_DOWN, .read_probe = PROBE_DOWN,
-     .on_down = ROLE_ON_STORE_STOP, .run = false, .store_stop = true},
+     .on_down = ROLE_ON_STORAGE_FAILURE_STOP, .run = false, .store_stop = true},
     {"on_store_down = stop, after the hold", HEALTHY_ACTIVE, .read_probe = PROBE_DOWN,
-     .store_ns = READONLY_HOLD_NS - 1, .on_down = ROLE_ON_STORE_STOP},
+     .store_ns = READONLY_HOLD_NS - 1, .on_down = ROLE_ON_STORAGE_FAILURE_STOP},
     {"stopped for the store's sake: runs as soon as reads work", HEALTHY_ACTIVE,
      .write_probe = PROBE_DOWN, .store_ns = NS_PER_S, .was_stopped = true,
-     .on_down = ROLE_ON_STORE_STOP},
+     .on_down = ROLE_ON_STORAGE_FAILURE_STOP},
     {"stopped, and the store is UNKNOWN: stays stopped", HEALTHY_ACTIVE,
      .write_probe = PROBE_UNKNOWN, .read_probe = PROBE_UNKNOWN, .was_stopped = true, .run = false,
      .store_stop = true},
@@ -322,21 +323,21 @@ static const struct row rows[] = {
      .candidate = false, .cause = ROLE_MAINTENANCE},
     {"to be drained: holds until another one is ready", HEALTHY_ACTIVE, .mode = ROLE_MODE_DRAINED},
     {"and then hands over", HEALTHY_ACTIVE, .mode = ROLE_MODE_DRAINED,
-     .handover = ROLE_HANDOVER_GIVE, .candidate = false, .cause = ROLE_HANDING_OVER},
+     .handover = ROLE_HANDOVER_OUTGOING, .candidate = false, .cause = ROLE_HANDING_OVER},
     {"forced: resigns, whoever is there", HEALTHY_ACTIVE, .mode = ROLE_MODE_DRAINED, .forced = true,
      .candidate = false, .cause = ROLE_DRAINED},
-    {"the successor gets ready", HEALTHY_BACKUP, .handover = ROLE_HANDOVER_TAKE, .run = true},
-    {"unless it is not eligible", HEALTHY_BACKUP, .handover = ROLE_HANDOVER_TAKE,
+    {"the successor gets ready", HEALTHY_BACKUP, .handover = ROLE_HANDOVER_INCOMING, .run = true},
+    {"unless it is not eligible", HEALTHY_BACKUP, .handover = ROLE_HANDOVER_INCOMING,
      .other_probe = PROBE_DOWN, .priority = PRIORITY_DEGRADED, .cause = ROLE_REQUIREMENT_DOWN},
-    {"unless it was forced there", HEALTHY_BACKUP, .handover = ROLE_HANDOVER_TAKE, .imposed = true,
-     .other_probe = PROBE_DOWN, .cause = ROLE_REQUIREMENT_DOWN, .run = true},
+    {"unless it was forced there", HEALTHY_BACKUP, .handover = ROLE_HANDOVER_INCOMING,
+     .imposed = true, .other_probe = PROBE_DOWN, .cause = ROLE_REQUIREMENT_DOWN, .run = true},
     {"where it stays although it is not well", HEALTHY_ACTIVE, .imposed = true,
      .other_probe = PROBE_DOWN, .cause = ROLE_REQUIREMENT_DOWN},
     {"but not where nobody is heard", HEALTHY_ACTIVE, .imposed = true, .alone = true,
      .gateway = PROBE_DOWN, .candidate = false, .cause = ROLE_ISOLATED},
     {"one whose successor is not seen to serve takes it back", HEALTHY_BACKUP,
-     .handover = ROLE_HANDOVER_RETURN, .run = true},
-    {"even if it was to be drained", HEALTHY_BACKUP, .handover = ROLE_HANDOVER_RETURN,
+     .handover = ROLE_HANDOVER_REVERTING, .run = true},
+    {"even if it was to be drained", HEALTHY_BACKUP, .handover = ROLE_HANDOVER_REVERTING,
      .mode = ROLE_MODE_DRAINED, .run = true},
     {"the others step aside meanwhile", HEALTHY_BACKUP, .handover = ROLE_HANDOVER_ELSEWHERE,
      .priority = PRIORITY_DEGRADED, .cause = ROLE_STEPPING_ASIDE},
@@ -349,7 +350,7 @@ static struct role_shared_probe shared_of(const struct row *row, enum probe_heal
 
     return (struct role_shared_probe){
         .health = health,
-        .changed = since,
+        .changed_at = since,
         .failure_started = health == PROBE_DOWN ? since : (struct monotime){0},
         .failed_attempt_start = {row->tried_ns > 0 ? NOW - row->tried_ns : NOW},
         .is_up_elsewhere = row->proved_ns > 0,
@@ -361,7 +362,7 @@ static struct role_shared_probe shared_of(const struct row *row, enum probe_heal
     };
 }
 
-static void add_peers(struct role_evidence *evidence, const char *letters)
+static void add_peers(struct role_inputs *evidence, const char *letters)
 {
     for (; *letters != '\0'; letters++)
         evidence->peers[evidence->peer_count++] = (struct role_peer){
@@ -380,40 +381,42 @@ static struct role_recovery past;
 static struct role_memory fresh_memory(void)
 {
     past = (struct role_recovery){.retried_at = {0}};
-    return (struct role_memory){.startup_hold_over = false};
+    return (struct role_memory){.is_startup_wait_over = false};
 }
 
-static struct role_evidence make_evidence(const struct row *row)
+static struct role_inputs make_evidence(const struct row *row)
 {
     const struct monotime started = {row->age_ns > 0 ? NOW - row->age_ns : 0};
-    struct role_evidence evidence = {
+    struct role_inputs evidence = {
         .requirement_count = 4,
         .requirements =
             {
                 {.health = row->other_probe,
                  .scope = PROBE_SCOPE_LOCAL,
-                 .registry = ROLE_NO_REGISTRY},
-                {.health = row->storage_probe, .is_storage = true, .registry = ROLE_NO_REGISTRY},
+                 .registry_index = ROLE_NO_REGISTRY},
+                {.health = row->storage_probe,
+                 .is_storage = true,
+                 .registry_index = ROLE_NO_REGISTRY},
                 {.health = row->shared_probe,
                  .scope = PROBE_SCOPE_SHARED,
                  .is_storage = true,
-                 .registry = ROLE_NO_REGISTRY,
-                 .shared = shared_of(row, row->shared_probe)},
+                 .registry_index = ROLE_NO_REGISTRY,
+                 .shared_probe = shared_of(row, row->shared_probe)},
                 {.health = row->registry_probe,
                  .reads_storage = true,
-                 .storage_in_doubt = row->in_doubt,
+                 .is_storage_suspected = row->in_doubt,
                  .fault = row->fault,
-                 .registry = 0},
+                 .registry_index = 0},
             },
         .registry_count = 1,
         .registries = {{&past, !row->launcher_down, row->lost, row->unreadable, row->registry_state,
                         started, START_TIMEOUT_NS, row->stopped_by_operator}},
-        .store_count = 2,
-        .stores = {{ROLE_STORE_WRITE, shared_of(row, row->write_probe)},
-                   {ROLE_STORE_READ, shared_of(row, row->read_probe)}},
-        .store_unsettled = row->unsettled,
+        .storage_probe_count = 2,
+        .storage_probes = {{ROLE_STORE_WRITE, shared_of(row, row->write_probe)},
+                           {ROLE_STORE_READ, shared_of(row, row->read_probe)}},
+        .is_storage_unsettled = row->unsettled,
         .is_alone = row->alone,
-        .gateway = row->gateway,
+        .gateway_health = row->gateway,
         .state = row->state,
         .priority = PRIORITY,
         .higher_priority_nodes = 1,
@@ -427,7 +430,7 @@ static struct role_evidence make_evidence(const struct row *row)
     };
 
     if (row->reads_ns > 0)
-        evidence.stores[1].shared.changed.ns = NOW - row->reads_ns;
+        evidence.storage_probes[1].shared_probe.changed_at.ns = NOW - row->reads_ns;
     if (row->peers)
         add_peers(&evidence, row->peers);
     return evidence;
@@ -435,7 +438,8 @@ static struct role_evidence make_evidence(const struct row *row)
 
 static struct role_memory make_memory(const struct row *row)
 {
-    struct role_memory memory = {.readonly = row->was_readonly, .store_stop = row->was_stopped};
+    struct role_memory memory = {.readonly = row->was_readonly,
+                                 .is_stopped_for_storage = row->was_stopped};
 
     past = (struct role_recovery){.restarted_at.ns =
                                       row->restarted_ns > 0 ? NOW - row->restarted_ns : 0};
@@ -449,22 +453,23 @@ static struct role_memory make_memory(const struct row *row)
 
 static void check_row(const struct row *row)
 {
-    const struct role_evidence evidence = make_evidence(row);
+    const struct role_inputs evidence = make_evidence(row);
     struct role_memory memory = make_memory(row);
 
     const struct role_verdict got = role_evaluate(&evidence, &memory, (struct monotime){NOW});
-    if (got.candidate != row->candidate || got.priority != row->priority ||
+    if (got.is_candidate != row->candidate || got.priority != row->priority ||
         got.cause != row->cause || got.restart_mask != row->restart ||
-        got.retry_mask != row->retry || got.run != row->run ||
-        got.yield != (row->cause == ROLE_HANDING_OVER) ||
-        got.successor !=
-            ((row->handover == ROLE_HANDOVER_TAKE || row->handover == ROLE_HANDOVER_RETURN) &&
-             (row->cause == ROLE_HEALTHY || row->imposed)) ||
-        got.readonly != row->readonly || got.store_stop != row->store_stop)
+        got.retry_mask != row->retry || got.should_run_registries != row->run ||
+        got.should_yield != (row->cause == ROLE_HANDING_OVER) ||
+        got.is_successor != ((row->handover == ROLE_HANDOVER_INCOMING ||
+                              row->handover == ROLE_HANDOVER_REVERTING) &&
+                             (row->cause == ROLE_HEALTHY || row->imposed)) ||
+        got.readonly != row->readonly || got.is_stopped_for_storage != row->store_stop)
         fail_msg("%s: candidate %d priority %u cause \"%s\" restart %u retry %u run %d readonly %d "
                  "stop %d",
-                 row->rule, got.candidate, got.priority, role_cause_text(got.cause),
-                 got.restart_mask, got.retry_mask, got.run, got.readonly, got.store_stop);
+                 row->rule, got.is_candidate, got.priority, role_cause_text(got.cause),
+                 got.restart_mask, got.retry_mask, got.should_run_registries, got.readonly,
+                 got.is_stopped_for_storage);
 }
 
 static void verdict_matches_each_rule(void **unused)
@@ -485,7 +490,7 @@ static void failed_registry_is_retried_after_forget_time(void **unused)
         if (rows[i].registry_state == REGISTRY_FAILED)
             crash_loop = &rows[i];
     assert_non_null(crash_loop);
-    const struct role_evidence evidence = make_evidence(crash_loop);
+    const struct role_inputs evidence = make_evidence(crash_loop);
 
     struct role_verdict verdict = role_evaluate(&evidence, &memory, (struct monotime){NOW});
     assert_int_equal(verdict.priority, PRIORITY_FAILED);
@@ -515,7 +520,7 @@ static void operator_can_clear_a_failure(void **unused)
 
     (void)unused;
     row.registry_state = REGISTRY_FAILED;
-    const struct role_evidence evidence = make_evidence(&row);
+    const struct role_inputs evidence = make_evidence(&row);
     assert_int_equal(role_evaluate(&evidence, &memory, (struct monotime){NOW}).priority,
                      PRIORITY_FAILED);
     role_clear_failure(&memory, &another, (struct monotime){NOW + 1}); /* A different registry. */
@@ -535,7 +540,7 @@ static void operator_can_clear_a_failure(void **unused)
 /* If the second of two registries fails, the verdict identifies it. */
 static void verdict_identifies_failed_registry(void **unused)
 {
-    struct role_evidence evidence = make_evidence(&rows[0]);
+    struct role_inputs evidence = make_evidence(&rows[0]);
     struct role_memory memory = fresh_memory();
 
     (void)unused;
@@ -558,15 +563,16 @@ static void restart_waits_until_storage_has_settled(void **unused)
     (void)unused;
     row.unsettled = true;
     row.registry_probe = PROBE_DOWN;
-    struct role_evidence evidence = make_evidence(&row);
+    struct role_inputs evidence = make_evidence(&row);
     assert_int_equal(role_evaluate(&evidence, &memory, (struct monotime){NOW}).restart_mask, 0);
-    evidence.store_unsettled = false;
+    evidence.is_storage_unsettled = false;
     const struct role_verdict verdict =
         role_evaluate(&evidence, &memory, (struct monotime){NOW + 1});
     assert_int_equal(verdict.restart_mask, 0);
-    assert_int_equal(verdict.next_check.ns, NOW + ROLE_SETTLED_NS);
+    assert_int_equal(verdict.next_check.ns, NOW + ROLE_STORAGE_SETTLE_NS);
     assert_int_equal(
-        role_evaluate(&evidence, &memory, (struct monotime){NOW + ROLE_SETTLED_NS}).restart_mask,
+        role_evaluate(&evidence, &memory, (struct monotime){NOW + ROLE_STORAGE_SETTLE_NS})
+            .restart_mask,
         1);
 }
 
@@ -591,8 +597,9 @@ static void storage_is_suspected_unless_seen_working(void **unused)
 
     (void)unused;
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++)
-        if (role_store_in_doubt(&cases[i].storage, (struct monotime){100 * NS_PER_S}, 7 * NS_PER_S,
-                                (struct monotime){110 * NS_PER_S}) != cases[i].doubt)
+        if (role_store_may_be_cause(&cases[i].storage, (struct monotime){100 * NS_PER_S},
+                                    7 * NS_PER_S,
+                                    (struct monotime){110 * NS_PER_S}) != cases[i].doubt)
             fail_msg("%s", cases[i].rule);
 }
 
@@ -608,7 +615,7 @@ static void degraded_priorities_keep_node_order(void **unused)
     (void)unused;
     assert_int_equal(row.cause, ROLE_REQUIREMENT_DOWN);
     for (size_t better_nodes = 0; better_nodes < SETTINGS_NODES; better_nodes++) {
-        struct role_evidence evidence = make_evidence(&row);
+        struct role_inputs evidence = make_evidence(&row);
         struct role_memory memory = fresh_memory();
         evidence.higher_priority_nodes = better_nodes;
         const struct role_verdict verdict =
@@ -621,32 +628,32 @@ static void degraded_priorities_keep_node_order(void **unused)
 
 static void a_witness_is_never_a_candidate(void **unused)
 {
-    struct role_evidence evidence = make_evidence(&rows[0]);
+    struct role_inputs evidence = make_evidence(&rows[0]);
     struct role_memory memory = fresh_memory();
 
     (void)unused;
     evidence.is_witness = true;
     const struct role_verdict verdict = role_evaluate(&evidence, &memory, (struct monotime){NOW});
-    assert_false(verdict.candidate);
+    assert_false(verdict.is_candidate);
     assert_int_equal(verdict.cause, ROLE_WITNESS);
 }
 
 static void other_vrrp_daemon_blocks_candidacy(void **unused)
 {
-    struct role_evidence evidence = make_evidence(&rows[0]);
+    struct role_inputs evidence = make_evidence(&rows[0]);
     struct role_memory memory = fresh_memory();
 
     (void)unused;
     evidence.state = VRRP_ACTIVE;
     evidence.vrid_in_use = true;
     struct role_verdict verdict = role_evaluate(&evidence, &memory, (struct monotime){NOW});
-    assert_false(verdict.candidate);
-    assert_false(verdict.run);
+    assert_false(verdict.is_candidate);
+    assert_false(verdict.should_run_registries);
     assert_int_equal(verdict.cause, ROLE_VRID_IN_USE);
     /* Once the other daemon is gone, the node is a candidate again. */
     evidence.vrid_in_use = false;
     verdict = role_evaluate(&evidence, &memory, (struct monotime){NOW});
-    assert_true(verdict.candidate);
+    assert_true(verdict.is_candidate);
 }
 
 /*
@@ -655,12 +662,12 @@ static void other_vrrp_daemon_blocks_candidacy(void **unused)
  */
 static void first_write_success_does_not_skip_readonly_hold(void **unused)
 {
-    struct role_evidence evidence = make_evidence(&rows[1]);
+    struct role_inputs evidence = make_evidence(&rows[1]);
     struct role_memory memory = fresh_memory();
 
     (void)unused;
-    evidence.stores[0].shared =
-        (struct role_shared_probe){.health = PROBE_DOWN, .changed = {NOW - READONLY_HOLD_NS + 1}};
+    evidence.storage_probes[0].shared_probe = (struct role_shared_probe){
+        .health = PROBE_DOWN, .changed_at = {NOW - READONLY_HOLD_NS + 1}};
     assert_false(role_evaluate(&evidence, &memory, (struct monotime){NOW}).readonly);
     assert_true(role_evaluate(&evidence, &memory, (struct monotime){NOW + 1}).readonly);
 }
@@ -671,7 +678,7 @@ static void first_write_success_does_not_skip_readonly_hold(void **unused)
  */
 static void guessed_interface_causes_no_split_brain(void **unused)
 {
-    struct role_evidence evidence = make_evidence(&rows[1]);
+    struct role_inputs evidence = make_evidence(&rows[1]);
     struct role_memory memory = fresh_memory();
 
     (void)unused;
@@ -687,7 +694,7 @@ static void guessed_interface_causes_no_split_brain(void **unused)
     evidence.peers[0].is_active = true;
     const struct role_verdict verdict = role_evaluate(&evidence, &memory, (struct monotime){NOW});
     assert_int_equal(verdict.cause, ROLE_WRONG_NETWORK);
-    assert_false(verdict.candidate);
+    assert_false(verdict.is_candidate);
     /* The Active node's adverts arrive, so the guess was right. */
     evidence.receives_adverts = true;
     assert_int_equal(role_evaluate(&evidence, &memory, (struct monotime){NOW}).cause, ROLE_HEALTHY);
@@ -705,7 +712,7 @@ static void guessed_interface_causes_no_split_brain(void **unused)
  */
 static void pause_freezes_verdict(void **unused)
 {
-    struct role_evidence evidence = make_evidence(&rows[1]);
+    struct role_inputs evidence = make_evidence(&rows[1]);
     struct role_memory memory = fresh_memory();
     struct monotime now = {NOW};
 
@@ -714,22 +721,22 @@ static void pause_freezes_verdict(void **unused)
     evidence.is_paused = true;
     evidence.requirements[0].health = PROBE_DOWN;
     evidence.registries[0].state = REGISTRY_FAILED;
-    evidence.stores[0].shared =
+    evidence.storage_probes[0].shared_probe =
         (struct role_shared_probe){.health = PROBE_DOWN, .failure_started = {1}};
     evidence.is_alone = true;
-    evidence.gateway = PROBE_DOWN;
+    evidence.gateway_health = PROBE_DOWN;
     struct role_verdict verdict = role_evaluate(&evidence, &memory, now);
     assert_int_equal(verdict.cause, ROLE_HEALTHY);
     assert_int_equal(verdict.priority, PRIORITY);
-    assert_true(verdict.candidate);
+    assert_true(verdict.is_candidate);
     assert_false(verdict.readonly);
     assert_int_equal(verdict.restart_mask | verdict.retry_mask, 0);
     evidence.state = VRRP_BACKUP;
-    assert_false(role_evaluate(&evidence, &memory, now).run);
+    assert_false(role_evaluate(&evidence, &memory, now).should_run_registries);
     evidence.mode = ROLE_MODE_MAINTENANCE;
     assert_int_equal(role_evaluate(&evidence, &memory, now).cause, ROLE_MAINTENANCE);
     evidence.mode = ROLE_MODE_READY;
-    assert_true(role_evaluate(&evidence, &memory, now).candidate);
+    assert_true(role_evaluate(&evidence, &memory, now).is_candidate);
     evidence.registries[0].is_stopped_by_operator = true;
     assert_int_equal(role_evaluate(&evidence, &memory, now).cause, ROLE_REGISTRY_STOPPED);
     evidence.registries[0].is_stopped_by_operator = false;
@@ -741,7 +748,7 @@ static void pause_freezes_verdict(void **unused)
 /* A probe that is down just after boot must not stay frozen as down for the whole pause. */
 static void pause_at_startup_freezes_only_once_healthy(void **unused)
 {
-    struct role_evidence evidence = make_evidence(&rows[1]);
+    struct role_inputs evidence = make_evidence(&rows[1]);
     struct role_memory memory = fresh_memory();
     struct monotime now = {NOW};
 
@@ -768,7 +775,7 @@ static void pause_at_startup_freezes_only_once_healthy(void **unused)
 /* A failure from before the pause stays in the verdict, so that a recovery causes no failover. */
 static void pause_freezes_earlier_failure(void **unused)
 {
-    struct role_evidence evidence = make_evidence(&rows[1]);
+    struct role_inputs evidence = make_evidence(&rows[1]);
     struct role_memory memory = fresh_memory();
     struct monotime now = {NOW};
 
@@ -792,7 +799,7 @@ static void yields_once_while_storage_is_unreachable(void **unused)
     (void)unused;
     row.read_probe = PROBE_DOWN;
     row.proved_ns = 60 * NS_PER_S;
-    struct role_evidence evidence = make_evidence(&row);
+    struct role_inputs evidence = make_evidence(&row);
     assert_int_equal(role_evaluate(&evidence, &memory, (struct monotime){NOW}).cause,
                      ROLE_STORAGE_LOST);
     assert_int_equal(role_evaluate(&evidence, &memory, (struct monotime){NOW + 1}).cause,
@@ -814,7 +821,7 @@ static void schedules_reevaluation_when_wait_ends(void **unused)
     (void)unused;
     row.write_probe = PROBE_DOWN;
     row.store_ns = NS_PER_S;
-    struct role_evidence evidence = make_evidence(&row);
+    struct role_inputs evidence = make_evidence(&row);
     assert_int_equal(role_evaluate(&evidence, &memory, (struct monotime){NOW}).next_check.ns,
                      NOW - NS_PER_S + READONLY_HOLD_NS);
     row.proved_ns = NS_PER_S;
@@ -830,10 +837,12 @@ static void only_later_peer_success_contradicts_failure(void **unused)
     const struct monotime failed = {NOW};
 
     (void)unused;
-    assert_false(role_store_contradicts((struct monotime){NOW - 1}, failed));
-    assert_false(role_store_contradicts((struct monotime){NOW + ROLE_STATUS_DELAY_NS}, failed));
-    assert_true(role_store_contradicts((struct monotime){NOW + ROLE_STATUS_DELAY_NS + 1}, failed));
-    assert_false(role_store_contradicts((struct monotime){NOW}, (struct monotime){0}));
+    assert_false(role_store_is_success_newer((struct monotime){NOW - 1}, failed));
+    assert_false(
+        role_store_is_success_newer((struct monotime){NOW + ROLE_STATUS_DELAY_NS}, failed));
+    assert_true(
+        role_store_is_success_newer((struct monotime){NOW + ROLE_STATUS_DELAY_NS + 1}, failed));
+    assert_false(role_store_is_success_newer((struct monotime){NOW}, (struct monotime){0}));
 }
 
 /* A registry that fails on every node is retried, because the cause may be getting fixed. */
@@ -845,7 +854,7 @@ static void registry_failing_everywhere_is_retried(void **unused)
     (void)unused;
     row.registry_state = REGISTRY_FAILED;
     row.peers = "fff";
-    const struct role_evidence evidence = make_evidence(&row);
+    const struct role_inputs evidence = make_evidence(&row);
     struct role_verdict verdict = role_evaluate(&evidence, &memory, (struct monotime){NOW});
     assert_int_equal(verdict.failed_mask, 1);
     verdict = role_evaluate(&evidence, &memory, (struct monotime){NOW + 1});
@@ -868,7 +877,7 @@ static void recovery_clears_failure(void **unused)
     (void)unused;
     row.failed_ns = FORGET_NS;
     struct role_memory memory = make_memory(&row);
-    struct role_evidence evidence = make_evidence(&row);
+    struct role_inputs evidence = make_evidence(&row);
     struct role_verdict verdict = role_evaluate(&evidence, &memory, (struct monotime){NOW});
     assert_int_equal(verdict.cause, ROLE_REGISTRY_FAILED);
     evidence.registries[0].is_healthy = true;
@@ -889,7 +898,7 @@ static void last_node_retries_failed_registry(void **unused)
 
         row.registry_state = REGISTRY_FAILED;
         row.peers = others[i];
-        const struct role_evidence evidence = make_evidence(&row);
+        const struct role_inputs evidence = make_evidence(&row);
         assert_int_equal(role_evaluate(&evidence, &memory, (struct monotime){NOW}).failed_mask, 1);
         assert_int_equal(role_evaluate(&evidence, &memory, (struct monotime){NOW + 1}).retry_mask,
                          1);

@@ -113,7 +113,7 @@ static void run_registry(struct model *model, size_t node_index)
         node->health = bad ? PROBE_DOWN : PROBE_UP;
 }
 
-static void add_peers(const struct model *model, size_t self, struct role_evidence *evidence)
+static void add_peers(const struct model *model, size_t self, struct role_inputs *evidence)
 {
     for (size_t i = 0; i < NODES; i++) {
         const struct node *node = &model->nodes[i];
@@ -133,17 +133,17 @@ static void evaluate_node(struct model *model, size_t node_index)
 {
     struct node *node = &model->nodes[node_index];
     const bool runs = node->state == VRRP_ACTIVE;
-    struct role_evidence evidence = {
+    struct role_inputs evidence = {
         .requirement_count = 1,
         .requirements = {{.health = node->health,
                           .reads_storage = model->row->has_store,
                           .fault = model->row->fault,
-                          .shared.failure_started = node->since}},
+                          .shared_probe.failure_started = node->since}},
         .registry_count = model->row->has_second ? 2 : 1,
         .registries = {{.recovery = &node->past,
                         .is_known = true,
                         .state = node->registry,
-                        .started = node->started,
+                        .started_at = node->started,
                         .start_timeout_ns = START_TIMEOUT_NS,
                         .is_healthy = node->health == PROBE_UP &&
                                       monotime_since(node->since, model->now) >= 5 * S,
@@ -155,7 +155,7 @@ static void evaluate_node(struct model *model, size_t node_index)
         .priority = (uint8_t)(150 - 10 * node_index),
         .higher_priority_nodes = node_index,
         .probing_since = {START_NS - 60 * S},
-        .policy = {.forget_ns = FORGET_NS},
+        .policy = {.failure_lifetime_ns = FORGET_NS},
     };
 
     add_peers(model, node_index, &evidence);

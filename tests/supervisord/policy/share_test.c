@@ -19,39 +19,43 @@ static void test_share_state_follows_evidence(void **state)
 {
     static const struct {
         const char *rule;
-        struct share_evidence evidence;
+        struct share_inputs evidence;
         enum share_state wanted;
     } rows[] = {
-        {"all is well", {REACHABLE_AND_SERVING, .path = VRRP_RING_REACHABLE}, SHARE_SERVING},
+        {"all is well", {REACHABLE_AND_SERVING, .ring_path = VRRP_RING_REACHABLE}, SHARE_SERVING},
         {"an older regha", {.is_reachable = true, .is_starting_up = true}, SHARE_ABSENT},
         {"it joins, and is not tested yet", {REACHABLE_AND_SERVING}, SHARE_ABSENT},
         {"this reghad has just started",
          {REACHABLE_AND_SERVING, .is_starting_up = true},
          SHARE_SUSPECT},
         {"drained",
-         {.has_address = true, .is_reachable = true, .path = VRRP_RING_REACHABLE},
+         {.has_address = true, .is_reachable = true, .ring_path = VRRP_RING_REACHABLE},
          SHARE_STANDBY},
         {"it runs the former bundle",
-         {REACHABLE_AND_SERVING, .is_skipped = true, .path = VRRP_RING_REACHABLE},
+         {REACHABLE_AND_SERVING, .is_skipped = true, .ring_path = VRRP_RING_REACHABLE},
          SHARE_STANDBY},
         {"a partition has just healed",
-         {REACHABLE_AND_SERVING, .has_returned = true, .path = VRRP_RING_REACHABLE},
+         {REACHABLE_AND_SERVING, .has_returned = true, .ring_path = VRRP_RING_REACHABLE},
          SHARE_SUSPECT},
         {"one frame is missed",
-         {REACHABLE_AND_SERVING, .is_late = true, .path = VRRP_RING_REACHABLE},
+         {REACHABLE_AND_SERVING, .is_late = true, .ring_path = VRRP_RING_REACHABLE},
          SHARE_SUSPECT},
-        {"its regha has crashed", {REPORTS_SERVING, .path = VRRP_RING_REACHABLE}, SHARE_SUSPECT},
+        {"its regha has crashed",
+         {REPORTS_SERVING, .ring_path = VRRP_RING_REACHABLE},
+         SHARE_SUSPECT},
         {"its reghad stays away",
          {REACHABLE_AND_SERVING, .is_late = true, .is_unmanaged = true,
-          .path = VRRP_RING_REACHABLE},
+          .ring_path = VRRP_RING_REACHABLE},
          SHARE_ABSENT},
         {"a full link loses test packets",
-         {REACHABLE_AND_SERVING, .path = VRRP_RING_LATE},
+         {REACHABLE_AND_SERVING, .ring_path = VRRP_RING_LATE},
          SHARE_SUSPECT},
-        {"a switch drops them", {REACHABLE_AND_SERVING, .path = VRRP_RING_BROKEN}, SHARE_PATH_DOWN},
-        {"power-off", {REPORTS_SERVING, .path = VRRP_RING_LATE}, SHARE_LOST},
+        {"a switch drops them",
+         {REACHABLE_AND_SERVING, .ring_path = VRRP_RING_BROKEN},
+         SHARE_PATH_DOWN},
+        {"power-off", {REPORTS_SERVING, .ring_path = VRRP_RING_LATE}, SHARE_LOST},
         {"and it stays off",
-         {REPORTS_SERVING, .is_unmanaged = true, .path = VRRP_RING_BROKEN},
+         {REPORTS_SERVING, .is_unmanaged = true, .ring_path = VRRP_RING_BROKEN},
          SHARE_LOST},
     };
 
@@ -63,21 +67,21 @@ static void test_share_state_follows_evidence(void **state)
 
 static void test_leave_ends_when_idle_or_at_limit(void **state)
 {
-    struct share_leave leave = {.last_busy = {5 * NS_PER_S}, .limit_ns = 60 * NS_PER_S};
+    struct share_leave leave = {.last_busy_at = {5 * NS_PER_S}, .timeout_ns = 60 * NS_PER_S};
 
     (void)state;
-    assert_int_equal(share_leave_end(&leave).ns, 0);
+    assert_int_equal(share_leave_deadline(&leave).ns, 0);
     leave.since.ns = 100 * NS_PER_S;
-    assert_int_equal(share_leave_end(&leave).ns, 100 * NS_PER_S + SHARE_QUIET_NS);
-    leave.last_busy.ns = 130 * NS_PER_S;
-    assert_int_equal(share_leave_end(&leave).ns, 130 * NS_PER_S + SHARE_QUIET_NS);
-    leave.last_busy.ns = 159 * NS_PER_S;
-    assert_int_equal(share_leave_end(&leave).ns, 160 * NS_PER_S);
+    assert_int_equal(share_leave_deadline(&leave).ns, 100 * NS_PER_S + SHARE_DRAIN_IDLE_NS);
+    leave.last_busy_at.ns = 130 * NS_PER_S;
+    assert_int_equal(share_leave_deadline(&leave).ns, 130 * NS_PER_S + SHARE_DRAIN_IDLE_NS);
+    leave.last_busy_at.ns = 159 * NS_PER_S;
+    assert_int_equal(share_leave_deadline(&leave).ns, 160 * NS_PER_S);
 }
 
 static void test_unanswered_syns_cause_backoff(void **state)
 {
-    struct share_syn_backoff backoff = {.counted = 0};
+    struct share_syn_backoff backoff = {.counted_syns = 0};
     const struct monotime first = {NS_PER_S}, second = monotime_add(first, SHARE_SYN_BACKOFF_NS);
 
     (void)state;

@@ -37,7 +37,7 @@ static void hook_state_follows_router_transitions(void **state)
     for (size_t i = 0; i < ARRAY_SIZE(steps); i++) {
         hook_state_update_router(&hook_state, steps[i].state, (int64_t)i + 1, steps[i].is_decided);
         assert_int_equal(hook_state.state, steps[i].reported);
-        assert_int_equal(hook_state.previous, steps[i].previous);
+        assert_int_equal(hook_state.previous_state, steps[i].previous);
         assert_int_equal(hook_state.since_ns, steps[i].since_ns);
     }
 }
@@ -75,7 +75,7 @@ static void hook_state_follows_registry_transitions(void **state)
         assert_int_equal(hook_state.state, REGISTRY_HOOK_FIRST_REGISTRY_STATE + step->reported);
         assert_int_equal(hook_state.since_ns, step->since_ns);
         if (step->changes)
-            assert_int_equal(hook_state.previous, before);
+            assert_int_equal(hook_state.previous_state, before);
     }
 }
 

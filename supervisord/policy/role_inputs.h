@@ -3,19 +3,19 @@
  * role_evidence - the inputs from which role_evaluate() computes the verdict for one virtual
  * router.
  */
-#ifndef SUPERVISORD_POLICY_ROLE_EVIDENCE_H
-#define SUPERVISORD_POLICY_ROLE_EVIDENCE_H
+#ifndef SUPERVISORD_POLICY_ROLE_INPUTS_H
+#define SUPERVISORD_POLICY_ROLE_INPUTS_H
 
 #include "base/monotime.h"
 #include "probes/message.h"
 #include "registry-launcher/message.h"
 #include "vrrp/message.h"
 
-#define ROLE_REQUIREMENTS 64 /* Total for all routers that fail over together. */
-#define ROLE_REGISTRIES   16
-#define ROLE_STORES       64
-#define ROLE_PEERS        32
-#define ROLE_NO_REGISTRY  (-1)
+#define ROLE_REQUIREMENTS_MAX   64 /* Total for all routers that fail over together. */
+#define ROLE_REGISTRIES_MAX     16
+#define ROLE_STORAGE_PROBES_MAX 64
+#define ROLE_PEERS_MAX          32
+#define ROLE_NO_REGISTRY        (-1)
 
 /*
  * State of a probe of a resource that all nodes share, both here and on the other node with the
@@ -23,7 +23,7 @@
  */
 struct role_shared_probe {
     enum probe_health health;
-    struct monotime changed; /* When the health last changed; 0 means never. */
+    struct monotime changed_at; /* When the health last changed; 0 means never. */
     /* Start of the first failure since the last success; 0 if not failing. */
     struct monotime failure_started;
     struct monotime failed_attempt_start; /* Start of the last attempt if it failed; otherwise 0. */
@@ -42,9 +42,9 @@ struct role_requirement {
     bool is_storage;    /* The probe queries the object storage directly. */
     bool reads_storage; /* The probe queries something that reads from the storage. */
     /* The underlying storage probe is not UP, so a failure is not specific to this node. */
-    bool storage_in_doubt;
-    int registry; /* Index of the probed registry, or ROLE_NO_REGISTRY. */
-    struct role_shared_probe shared;
+    bool is_storage_suspected;
+    int registry_index; /* Index of the probed registry, or ROLE_NO_REGISTRY. */
+    struct role_shared_probe shared_probe;
     enum probe_fault fault; /* Kind of the last failure. */
 };
 
@@ -62,9 +62,9 @@ struct role_registry {
     bool is_known; /* The launcher has reported the registry since its last disconnect. */
     /* The registry should run but does not, and no launcher is available to start it. */
     bool is_lost;
-    bool is_unreadable; /* The registry's configuration cannot be read on this node. */
+    bool is_config_unreadable; /* The registry's configuration cannot be read on this node. */
     enum registry_state state;
-    struct monotime started; /* Start time of the running process; 0 if there is none. */
+    struct monotime started_at; /* Start time of the running process; 0 if there is none. */
     int64_t start_timeout_ns;
     bool is_stopped_by_operator; /* An operator stopped the registry on this node. */
     bool is_healthy;             /* The registry has served without failure for some time. */
@@ -88,15 +88,15 @@ enum role_store_use {
 
 /* A probe of the object storage, whether required or not. */
 struct role_store {
-    unsigned uses; /* What the probe tests; a mask of enum role_store_use. */
-    struct role_shared_probe shared;
+    unsigned use_mask; /* What the probe tests; a mask of enum role_store_use. */
+    struct role_shared_probe shared_probe;
 };
 
 /* What registries do when the storage fails on all nodes (policy.on_store_*). */
-enum role_on_store {
-    ROLE_ON_STORE_READONLY, /* Reject pushes with an error message; only while reads still work. */
-    ROLE_ON_STORE_KEEP,
-    ROLE_ON_STORE_STOP,
+enum role_storage_failure_action {
+    ROLE_ON_STORAGE_FAILURE_READONLY, /* Reject pushes with an error message; only while reads still work. */
+    ROLE_ON_STORAGE_FAILURE_KEEP,
+    ROLE_ON_STORAGE_FAILURE_STOP,
 };
 
 /* Values of policy.on_isolated. */
@@ -108,9 +108,9 @@ enum role_on_isolated {
 
 struct role_policy {
     int64_t startup_hold_ns;
-    int64_t forget_ns;
+    int64_t failure_lifetime_ns;
     int64_t readonly_hold_ns;
-    enum role_on_store on_store_readonly, on_store_down;
+    enum role_storage_failure_action on_store_readonly, on_store_down;
     enum role_on_isolated on_isolated;
 };
 
@@ -124,30 +124,30 @@ enum role_mode {
 /* This node's part in a handover of the router. */
 enum role_handover {
     ROLE_HANDOVER_NONE,
-    ROLE_HANDOVER_GIVE,      /* From this node, and the successor is ready. */
-    ROLE_HANDOVER_TAKE,      /* To this node, which must get ready. */
-    ROLE_HANDOVER_RETURN,    /* Back to this node, because the successor does not serve. */
+    ROLE_HANDOVER_OUTGOING,  /* From this node, and the successor is ready. */
+    ROLE_HANDOVER_INCOMING,  /* To this node, which must get ready. */
+    ROLE_HANDOVER_REVERTING, /* Back to this node, because the successor does not serve. */
     ROLE_HANDOVER_ELSEWHERE, /* Between two other nodes; this node steps aside. */
 };
 
-struct role_evidence {
+struct role_inputs {
     size_t requirement_count;
-    struct role_requirement requirements[ROLE_REQUIREMENTS];
+    struct role_requirement requirements[ROLE_REQUIREMENTS_MAX];
     size_t registry_count;
-    struct role_registry registries[ROLE_REGISTRIES];
-    size_t store_count;
-    struct role_store stores[ROLE_STORES];
+    struct role_registry registries[ROLE_REGISTRIES_MAX];
+    size_t storage_probe_count;
+    struct role_store storage_probes[ROLE_STORAGE_PROBES_MAX];
     /* A storage peer is silent or being cut off, so reads stall for a while. */
-    bool store_unsettled;
+    bool is_storage_unsettled;
     size_t peer_count;
-    struct role_peer peers[ROLE_PEERS];
+    struct role_peer peers[ROLE_PEERS_MAX];
     /* All other nodes were reachable and fell silent without announcing a shutdown. */
     bool is_alone;
-    enum probe_health gateway;    /* Also UNKNOWN if there is no gateway. */
-    enum vrrp_state state;        /* VRRP state of the router on this node. */
-    uint8_t priority;             /* Configured priority. */
-    size_t higher_priority_nodes; /* Number of nodes with a higher configured priority. */
-    bool is_witness, vrid_in_use; /* vrid_in_use: a keepalived on this host uses the VRID. */
+    enum probe_health gateway_health; /* Also UNKNOWN if there is no gateway. */
+    enum vrrp_state state;            /* VRRP state of the router on this node. */
+    uint8_t priority;                 /* Configured priority. */
+    size_t higher_priority_nodes;     /* Number of nodes with a higher configured priority. */
+    bool is_witness, vrid_in_use;     /* vrid_in_use: a keepalived on this host uses the VRID. */
     /*
      * The interface is only a guess, because no network of this host contains the addresses.
      * receives_adverts is set if another node's adverts arrive on that interface.
