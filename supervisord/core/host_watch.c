@@ -46,6 +46,6 @@ void host_watch_schedule_scan(struct core *core, struct monotime now)
 
 void host_watch_tick(struct core *core)
 {
-    if (core->world.settings->awaits_address)
+    if (core->world.settings->is_address_missing)
         scan_networks(core);
 }

@@ -111,7 +111,7 @@ static void send_registry_goals(struct core *core, bool send_all, struct monotim
             .restart_serial = send_all ? registry->sent.restart_serial : registry->restart_serial,
             .readonly = registry->readonly,
             .no_purging = registry->no_purging,
-            .no_cache = registry->settings.no_cache,
+            .no_cache = registry->settings.is_cache_disabled,
         };
 
         is_restart_postponed |= goal.restart_serial != registry->restart_serial;
@@ -474,7 +474,8 @@ static void apply_cache_setting(struct core *core, struct world_registry *regist
                                         registry->settings.params.name, "", "restarted"};
 
     if (!registry->is_reported || !registry->should_run || !registry->settings.facts_known ||
-        status->state != REGISTRY_RUNNING || status->no_cache == registry->settings.no_cache ||
+        status->state != REGISTRY_RUNNING ||
+        status->no_cache == registry->settings.is_cache_disabled ||
         status->pid == registry->cache_restart_pid ||
         operator_is_paused(&core->world.operator, core->world.wall_ns))
         return;
@@ -488,7 +489,7 @@ static void apply_cache_setting(struct core *core, struct world_registry *regist
     registry->cache_restart_pid = status->pid;
     registry->restart_serial++;
     journal_add(&core->world, now, &entry, "restarted %s its blob descriptor cache",
-                registry->settings.no_cache ? "without" : "with");
+                registry->settings.is_cache_disabled ? "without" : "with");
 }
 
 /* Copies the leader's verdict, because routers that fail over together share it. */

@@ -21,12 +21,12 @@ static bool has_line(const char *text, const char *line)
     return false;
 }
 
-static bool check_lines(char *required, const char *policy, FILE *out)
+static bool check_lines(char *required_lines, const char *policy, FILE *out)
 {
     char *rest = NULL;
     bool is_allowed = true;
 
-    for (char *line = strtok_r(required, "\n", &rest); line != NULL;
+    for (char *line = strtok_r(required_lines, "\n", &rest); line != NULL;
          line = strtok_r(NULL, "\n", &rest)) {
         if (has_line(policy, line))
             continue;
@@ -41,18 +41,19 @@ bool allowlist_check(const struct settings *settings, const char *path, FILE *ou
 {
     struct file policy;
     struct err err;
-    char *required = NULL;
+    char *required_lines = NULL;
     size_t required_bytes;
 
     if (file_read(path, POLICY_BYTES, &policy, &err) < 0)
         return true;
-    FILE *const text = open_memstream(&required, &required_bytes);
+    FILE *const text = open_memstream(&required_lines, &required_bytes);
     if (text != NULL) {
         settings_write_policy(settings, text);
         fclose(text);
     }
-    const bool is_allowed = required == NULL || check_lines(required, policy.bytes, out);
-    free(required);
+    const bool is_allowed =
+        required_lines == NULL || check_lines(required_lines, policy.bytes, out);
+    free(required_lines);
     file_free(&policy);
     return is_allowed;
 }

@@ -29,7 +29,7 @@ static void write_origin(const struct dump *dump, const struct origin *origin)
         fputs(" # default\n", dump->out);
         break;
     case ORIGIN_DERIVED:
-        fprintf(dump->out, " # derived from %s\n", origin->because);
+        fprintf(dump->out, " # derived from %s\n", origin->derived_from);
         break;
     }
 }
@@ -52,7 +52,7 @@ static void write_value(const struct dump *dump, const struct key *key, const vo
     const void *field = (const char *)base + key->offset;
     const struct origin *origin = origin_find(dump->settings->origins, field, ORIGIN_VALUE);
 
-    if (!origin && key->quiet)
+    if (!origin && key->omit_if_unset)
         return;
     indent(dump);
     if (!origin) {
@@ -76,13 +76,13 @@ static void write_group(struct dump *dump, const struct key *keys, const void *b
  * Derived environment variables belong to no key, so they are listed as comments. The secret is not
  * shown.
  */
-static void write_derived(struct dump *dump, const struct settings_registry *registry)
+static void write_derived_environment(struct dump *dump, const struct settings_registry *registry)
 {
     if (registry->secret_derived) {
         indent(dump);
         fputs("# REGISTRY_HTTP_SECRET: (derived from the cluster key)\n", dump->out);
     }
-    if (registry->redirects_off) {
+    if (registry->redirects_disabled) {
         indent(dump);
         fputs("# REGISTRY_STORAGE_REDIRECT_DISABLE=true: (no client can follow to its storage)\n",
               dump->out);
@@ -107,7 +107,7 @@ static void write_groups(struct dump *dump, const struct key *key, const void *b
         dump->depth++;
         write_group(dump, key->members, element);
         if (strcmp(key->name, "registries") == 0)
-            write_derived(dump, element);
+            write_derived_environment(dump, element);
         dump->depth--;
         indent(dump);
         fputs(i + 1 < count ? "},\n" : "}\n", dump->out);
@@ -119,7 +119,7 @@ static void write_groups(struct dump *dump, const struct key *key, const void *b
 
 static void write_member(struct dump *dump, const struct key *key, const void *base)
 {
-    if (key->kind == KEY_KIND_GROUPS && key->quiet && key_count(key, base) == 0)
+    if (key->kind == KEY_KIND_GROUPS && key->omit_if_unset && key_count(key, base) == 0)
         return;
     if (key->kind == KEY_KIND_GROUPS) {
         indent(dump);

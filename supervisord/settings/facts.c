@@ -40,9 +40,9 @@ static int find_cached_facts(void *owner, const struct registry_params *params,
 {
     const struct facts_entry *entry = facts_find(host_owner(owner), params->config);
 
-    if (!entry || !(entry->is_captured || entry->has_running))
+    if (!entry || !(entry->is_captured || entry->has_running_facts))
         return -EAGAIN;
-    *ret_facts = entry->has_running ? &entry->merged : &entry->facts;
+    *ret_facts = entry->has_running_facts ? &entry->merged_facts : &entry->facts;
     return 0;
 }
 
@@ -70,14 +70,14 @@ int facts_read_settings(struct facts *facts, const char *path, FILE *errors, FIL
 }
 
 /* A parsed configuration. It is compared with memcmp(), so padding must be zeroed. */
-struct parsed {
+struct parsed_config {
     struct registry_facts facts;
     struct registry_storage storage;
 };
 
 /* Fills in the environment and the release. Returns false if memory runs out. */
-static bool describe_program(const struct bundle *bundle, struct arena *arena,
-                             struct registry_source *source)
+static bool fill_source_from_bundle(const struct bundle *bundle, struct arena *arena,
+                                    struct registry_source *source)
 {
     const char **environment = arena_allocate(arena, bundle->count + 1, sizeof(*environment));
     const char *program = NULL;
@@ -102,7 +102,7 @@ static bool describe_program(const struct bundle *bundle, struct arena *arena,
     return environment;
 }
 
-static int parse_bundle(const uint8_t *bytes, size_t length_bytes, struct parsed *ret_parsed,
+static int parse_bundle(const uint8_t *bytes, size_t length_bytes, struct parsed_config *ret_parsed,
                         struct err *err)
 {
     struct bundle bundle;
@@ -113,7 +113,7 @@ static int parse_bundle(const uint8_t *bytes, size_t length_bytes, struct parsed
     struct registry_source source = {.yaml = config->data, .yaml_bytes = config->data_bytes};
     struct arena *arena = arena_new();
     const int r =
-        arena && describe_program(&bundle, arena, &source)
+        arena && fill_source_from_bundle(&bundle, arena, &source)
             ? registry_yaml_resolve(&source, &ret_parsed->facts, &ret_parsed->storage, err)
             : err_set(err, ENOMEM, "no memory");
     arena_free(arena);
@@ -124,7 +124,8 @@ static int parse_bundle(const uint8_t *bytes, size_t length_bytes, struct parsed
  * The launcher has sealed the memfd. Its size is checked against the length announced in the
  * message.
  */
-static int parse_memfd(int fd, size_t length_bytes, struct parsed *ret_parsed, struct err *err)
+static int parse_memfd(int fd, size_t length_bytes, struct parsed_config *ret_parsed,
+                       struct err *err)
 {
     struct stat status;
 
@@ -142,40 +143,41 @@ static int parse_memfd(int fd, size_t length_bytes, struct parsed *ret_parsed, s
 
 static void merge_facts(struct facts_entry *entry)
 {
-    entry->merged = entry->running;
+    entry->merged_facts = entry->running_facts;
     if (!entry->is_captured)
         return;
-    entry->merged.has_secret = entry->facts.has_secret;
-    entry->merged.files_bytes = entry->facts.files_bytes;
-    memcpy(entry->merged.files, entry->facts.files, sizeof(entry->merged.files));
+    entry->merged_facts.has_secret = entry->facts.has_secret;
+    entry->merged_facts.files_bytes = entry->facts.files_bytes;
+    memcpy(entry->merged_facts.files, entry->facts.files, sizeof(entry->merged_facts.files));
     /* These determine the registry's environment. */
-    entry->merged.redirect = entry->facts.redirect;
-    entry->merged.redirect_is_explicit = entry->facts.redirect_is_explicit;
-    entry->merged.has_redirect_endpoint = entry->facts.has_redirect_endpoint;
+    entry->merged_facts.redirect = entry->facts.redirect;
+    entry->merged_facts.redirect_is_explicit = entry->facts.redirect_is_explicit;
+    entry->merged_facts.has_redirect_endpoint = entry->facts.has_redirect_endpoint;
 }
 
 int facts_update(struct facts *facts, const char *path, int fd, size_t length_bytes,
                  struct err *err)
 {
     struct facts_entry *entry = get_or_add_entry(facts, path);
-    struct parsed parsed;
+    struct parsed_config parsed_config;
 
     if (!entry)
         return err_set(err, ENOSPC, "more than %d configurations of registries", FACTS_MAX);
     /* Zero the padding too, because the struct is compared with memcmp(). */
-    memset(&parsed, 0, sizeof(parsed));
-    const int r = parse_memfd(fd, length_bytes, &parsed, err);
+    memset(&parsed_config, 0, sizeof(parsed_config));
+    const int r = parse_memfd(fd, length_bytes, &parsed_config, err);
     if (r < 0) {
         snprintf(entry->error, sizeof(entry->error), "%.191s", err->text);
         return r;
     }
     entry->error[0] = '\0';
-    const bool is_same = entry->is_captured &&
-                         memcmp(&entry->facts, &parsed.facts, sizeof(parsed.facts)) == 0 &&
-                         memcmp(&entry->s3, &parsed.storage.s3, sizeof(parsed.storage.s3)) == 0;
-    memcpy(&entry->facts, &parsed.facts, sizeof(parsed.facts));
-    memcpy(&entry->s3, &parsed.storage.s3, sizeof(parsed.storage.s3));
-    explicit_bzero(&parsed, sizeof(parsed));
+    const bool is_same =
+        entry->is_captured &&
+        memcmp(&entry->facts, &parsed_config.facts, sizeof(parsed_config.facts)) == 0 &&
+        memcmp(&entry->s3, &parsed_config.storage.s3, sizeof(parsed_config.storage.s3)) == 0;
+    memcpy(&entry->facts, &parsed_config.facts, sizeof(parsed_config.facts));
+    memcpy(&entry->s3, &parsed_config.storage.s3, sizeof(parsed_config.storage.s3));
+    explicit_bzero(&parsed_config, sizeof(parsed_config));
     entry->is_captured = true;
     merge_facts(entry);
     return !is_same;
@@ -185,36 +187,39 @@ bool facts_set_running(struct facts *facts, const char *path, const char *digest
                        const uint8_t *bytes, size_t length_bytes)
 {
     struct facts_entry *entry = get_or_add_entry(facts, path);
-    struct parsed parsed;
+    struct parsed_config parsed_config;
     struct err err;
 
-    if (!entry || (bytes && entry->has_running && strcmp(digest, entry->running_digest) == 0))
+    if (!entry || (bytes && entry->has_running_facts && strcmp(digest, entry->running_digest) == 0))
         return false;
-    memset(&parsed, 0, sizeof(parsed));
-    const bool has_running = bytes && parse_bundle(bytes, length_bytes, &parsed, &err) == 0;
-    const bool changed =
-        has_running != entry->has_running ||
-        memcmp(&parsed.facts, &entry->running, sizeof(parsed.facts)) != 0 ||
-        memcmp(&parsed.storage.s3, &entry->running_s3, sizeof(parsed.storage.s3)) != 0;
-    entry->has_running = has_running;
+    memset(&parsed_config, 0, sizeof(parsed_config));
+    const bool has_running_facts =
+        bytes && parse_bundle(bytes, length_bytes, &parsed_config, &err) == 0;
+    const bool has_changed =
+        has_running_facts != entry->has_running_facts ||
+        memcmp(&parsed_config.facts, &entry->running_facts, sizeof(parsed_config.facts)) != 0 ||
+        memcmp(&parsed_config.storage.s3, &entry->running_s3, sizeof(parsed_config.storage.s3)) !=
+            0;
+    entry->has_running_facts = has_running_facts;
     snprintf(entry->running_digest, sizeof(entry->running_digest), "%s", digest);
-    memcpy(&entry->running, &parsed.facts, sizeof(parsed.facts));
-    memcpy(&entry->running_s3, &parsed.storage.s3, sizeof(parsed.storage.s3));
-    explicit_bzero(&parsed, sizeof(parsed));
+    memcpy(&entry->running_facts, &parsed_config.facts, sizeof(parsed_config.facts));
+    memcpy(&entry->running_s3, &parsed_config.storage.s3, sizeof(parsed_config.storage.s3));
+    explicit_bzero(&parsed_config, sizeof(parsed_config));
     merge_facts(entry);
-    return changed;
+    return has_changed;
 }
 
-int facts_s3(const struct facts *facts, const char *path, struct s3_config *ret_s3)
+int facts_get_s3(const struct facts *facts, const char *path, struct s3_config *ret_s3)
 {
     const struct facts_entry *entry = facts_find(facts, path);
 
     if (!entry)
         return -ENOENT;
-    const struct registry_facts *active = entry->has_running ? &entry->running : &entry->facts;
-    if (!active->is_accessible || active->bucket[0] == '\0')
+    const struct registry_facts *active_facts =
+        entry->has_running_facts ? &entry->running_facts : &entry->facts;
+    if (!active_facts->is_accessible || active_facts->bucket[0] == '\0')
         return -ENOENT;
-    *ret_s3 = entry->has_running ? entry->running_s3 : entry->s3;
+    *ret_s3 = entry->has_running_facts ? entry->running_s3 : entry->s3;
     return 0;
 }
 

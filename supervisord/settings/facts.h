@@ -20,12 +20,12 @@ struct facts_entry {
     char path[REGISTRY_PATH_BYTES];
     bool is_captured;
     struct registry_facts facts;
-    bool has_running;
+    bool has_running_facts;
     char running_digest[DIGEST_TEXT_BYTES];
     /* Facts of the active bundle, which may differ from this node's files. */
-    struct registry_facts running;
+    struct registry_facts running_facts;
     /* `running` merged with `facts`; used to complete the settings. */
-    struct registry_facts merged;
+    struct registry_facts merged_facts;
     struct s3_config s3, running_s3; /* contain secrets */
     char error[192];                 /* Why the latest capture could not be parsed, or "". */
 };
@@ -59,7 +59,7 @@ bool facts_set_running(struct facts *facts, const char *path, const char *digest
                        const uint8_t *bytes, size_t length_bytes);
 
 /* The S3 settings with their secrets, from the active bundle if there is one. 0, or -ENOENT. */
-int facts_s3(const struct facts *facts, const char *path, struct s3_config *ret_s3);
+int facts_get_s3(const struct facts *facts, const char *path, struct s3_config *ret_s3);
 
 /* Drops the entries that no registry in `settings` refers to. */
 void facts_prune(struct facts *facts, const struct settings *settings);

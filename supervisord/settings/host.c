@@ -127,22 +127,23 @@ static int resolve_with_environment(const struct registry_params *params, const 
     const struct registry_source source = {config->bytes, config->length_bytes,
                                            environment.variables,
                                            registry_release_detect(params->argv)};
-    struct err why;
-    const int composed = registry_environment_file_compose(REGISTRY_PARAMS_ENVIRONMENT(params),
-                                                           lines, &environment, &why);
-    const bool is_invalid = composed == -EINVAL || composed == -EFBIG;
-    const int r = is_invalid ? err_set(err, EINVAL, "%s", why.text)
+    struct err environment_err;
+    const int environment_result = registry_environment_file_compose(
+        REGISTRY_PARAMS_ENVIRONMENT(params), lines, &environment, &environment_err);
+    const bool is_invalid = environment_result == -EINVAL || environment_result == -EFBIG;
+    const int r = is_invalid ? err_set(err, EINVAL, "%s", environment_err.text)
                              : registry_yaml_resolve(&source, facts, storage, err);
 
     explicit_bzero(lines, sizeof(lines));
-    if (composed == 0 || is_invalid)
+    if (environment_result == 0 || is_invalid)
         return r;
     const unsigned version = source.release == 2   ? REGISTRY_2
                              : source.release == 3 ? REGISTRY_3
                                                    : 0;
     if (r < 0 || (facts && (facts->rejected_by & version) != 0))
-        return err_set(err, EACCES, "depends on its environment_file (%.180s)", why.text);
-    *err = why;
+        return err_set(err, EACCES, "depends on its environment_file (%.180s)",
+                       environment_err.text);
+    *err = environment_err;
     return HOST_WITHOUT_ENVIRONMENT_FILE;
 }
 
@@ -163,13 +164,13 @@ int host_resolve_registry(const struct registry_params *params, const char *yaml
 static int read_facts(struct host_facts *entry, const struct registry_params *params)
 {
     struct registry_facts *facts = &entry->facts;
-    char remark[ERR_TEXT_BYTES + 48];
+    char warning[ERR_TEXT_BYTES + 48];
     const int r = host_resolve_registry(params, NULL, facts, NULL, &entry->err);
 
     if (r != HOST_WITHOUT_ENVIRONMENT_FILE)
         return r == -EAGAIN ? -EIO : r;
-    snprintf(remark, sizeof(remark), "checked without its environment_file: %s", entry->err.text);
-    (void)texts_add(facts->warnings, &facts->warnings_bytes, sizeof(facts->warnings), remark);
+    snprintf(warning, sizeof(warning), "checked without its environment_file: %s", entry->err.text);
+    (void)texts_add(facts->warnings, &facts->warnings_bytes, sizeof(facts->warnings), warning);
     return 0;
 }
 

@@ -33,21 +33,22 @@ static int compare_addresses(const void *a, const void *b)
                              : memcmp(left->bytes, right->bytes, address_bytes(left));
 }
 
-static bool address_from_sockaddr(const struct sockaddr *from, struct address *ret_address)
+static bool address_from_sockaddr(const struct sockaddr *socket_address,
+                                  struct address *ret_address)
 {
-    if (from && from->sa_family == AF_INET)
+    if (socket_address && socket_address->sa_family == AF_INET)
         *ret_address = address_from_bytes(
-            AF_INET, &((const struct sockaddr_in *)(const void *)from)->sin_addr);
-    else if (from && from->sa_family == AF_INET6)
+            AF_INET, &((const struct sockaddr_in *)(const void *)socket_address)->sin_addr);
+    else if (socket_address && socket_address->sa_family == AF_INET6)
         *ret_address = address_from_bytes(
-            AF_INET6, &((const struct sockaddr_in6 *)(const void *)from)->sin6_addr);
+            AF_INET6, &((const struct sockaddr_in6 *)(const void *)socket_address)->sin6_addr);
     else
         return false;
     return true;
 }
 
 /* Matches the name of a virtual router's macvlan, such as "rg4-51-2". */
-static bool is_our_device(const char *name)
+static bool is_regha_macvlan(const char *name)
 {
     unsigned family, vrid, parent;
 
@@ -70,7 +71,7 @@ static void add_local_address(struct networks *networks, const struct ifaddrs *e
     memset(&local_address, 0, sizeof(local_address));
     if (!address_from_sockaddr(entry->ifa_addr, &local_address.address))
         return;
-    local_address.is_virtual = is_our_device(entry->ifa_name);
+    local_address.is_virtual = is_regha_macvlan(entry->ifa_name);
     local_address.address.prefix_bits = 0;
     if (address_from_sockaddr(entry->ifa_netmask, &mask))
         for (size_t i = 0; i < address_bytes(&mask); i++)

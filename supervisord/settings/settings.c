@@ -117,20 +117,20 @@ void settings_validate_text(const char *text, const struct settings_host *host, 
     struct settings *settings = NULL;
     char *errors = NULL, path[64];
     size_t errors_bytes = 0;
-    FILE *const collected = open_memstream(&errors, &errors_bytes);
+    FILE *const error_stream = open_memstream(&errors, &errors_bytes);
     const int fd = memfd_create("settings", MFD_CLOEXEC);
     FILE *const file = fd < 0 ? NULL : fdopen(fd, "w");
 
     snprintf(path, sizeof(path), "/proc/self/fd/%d", fd);
-    if (!collected || !file || fputs(text, file) < 0 || fflush(file) != 0)
+    if (!error_stream || !file || fputs(text, file) < 0 || fflush(file) != 0)
         fputs("cannot be checked: no memory\n", out);
     /* Errors are written to `collected`. */
     else
-        (void)settings_read(path, host, collected, NULL, &settings);
+        (void)settings_read(path, host, error_stream, NULL, &settings);
     settings_free(settings);
     if (file)
         (void)fclose(file); /* The memfd has already been read, so a close error does not matter. */
-    if (collected && fclose(collected) == 0)
+    if (error_stream && fclose(error_stream) == 0)
         write_errors(errors, path, out);
     free(errors);
 }
@@ -241,16 +241,17 @@ static void write_registry_port(const struct settings *settings,
 
 void settings_write_ports(const struct settings *settings, FILE *out)
 {
-    bool to_ipv4 = false, to_ipv6 = false;
+    bool has_ipv4_multicast = false, has_ipv6_multicast = false;
 
     for (size_t i = 0; i < settings->router_count; i++) {
         const struct vrrp_params *params = &settings->routers[i].params;
-        const bool multicasts = params->transport == VRRP_TRANSPORT_MULTICAST;
-        to_ipv4 |= multicasts && router_family_count(params, AF_INET) > 0;
-        to_ipv6 |= multicasts && router_family_count(params, AF_INET6) > 0;
+        const bool uses_multicast = params->transport == VRRP_TRANSPORT_MULTICAST;
+        has_ipv4_multicast |= uses_multicast && router_family_count(params, AF_INET) > 0;
+        has_ipv6_multicast |= uses_multicast && router_family_count(params, AF_INET6) > 0;
     }
     fprintf(out, "IP protocol 112 between the nodes%s%s: VRRP\n",
-            to_ipv4 ? " and to 224.0.0.18" : "", to_ipv6 ? " and to ff02::12" : "");
+            has_ipv4_multicast ? " and to 224.0.0.18" : "",
+            has_ipv6_multicast ? " and to ff02::12" : "");
     if (settings->metrics.port != 0)
         fprintf(out, "TCP %-6d monitoring and the nodes to each node: metrics and status\n",
                 settings->metrics.port);

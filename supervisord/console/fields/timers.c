@@ -107,7 +107,7 @@ static void add_probe_timers(struct field_walk *walk, const struct probe_set *pr
 
 static void add_breaker_timers(struct field_walk *walk, const struct settings_breaker *breaker)
 {
-    if (breaker->watch_count == 0 || breaker->max_open == 0)
+    if (breaker->watched_peer_count == 0 || breaker->max_open == 0)
         return;
     add_row(walk, "breaker-connect", "", breaker->connect_timeout_ns,
             "without a connection until a peer is in doubt");

@@ -187,7 +187,8 @@ static void check_gc(struct health_report *report, const struct world_registry *
  */
 static const char *cache_hint(const struct world_registry *registry)
 {
-    return registry->settings.is_cache && registry->status.cause == REGISTRY_CAUSE_EXITED
+    return registry->settings.is_pull_through_cache &&
+                   registry->status.cause == REGISTRY_CAUSE_EXITED
                ? "; a pull-through cache starts only while its proxy.remoteurl answers"
                : "";
 }

@@ -466,11 +466,11 @@ static void rebuild_peers(struct breakers *breakers, struct breakers_peer **old_
     size_t old_index[BREAKER_PEERS_MAX];
 
     breakers->peer_count = 0;
-    for (size_t i = 0; i < settings->watch_count; i++) {
-        const size_t old_position = find_peer(old_peers, old_count, &settings->watch[i]);
+    for (size_t i = 0; i < settings->watched_peer_count; i++) {
+        const size_t old_position = find_peer(old_peers, old_count, &settings->watched_peers[i]);
         struct breakers_peer *peer = old_position < BREAKER_PEERS_MAX
                                          ? old_peers[old_position]
-                                         : peer_new(breakers, &settings->watch[i]);
+                                         : peer_new(breakers, &settings->watched_peers[i]);
 
         if (!peer)
             continue; /* Out of memory: the peer is not monitored. */

@@ -94,8 +94,8 @@ static const struct registry_facts *find_registry_facts(const struct core *core,
 {
     const struct facts_entry *entry = facts_find(&core->facts, registry->settings.params.config);
 
-    if (entry && entry->has_running)
-        return &entry->running;
+    if (entry && entry->has_running_facts)
+        return &entry->running_facts;
     return entry && entry->is_captured ? &entry->facts : NULL;
 }
 
@@ -149,7 +149,7 @@ int gc_precondition_check(const struct core *core, const struct gc_request *orde
         return err_set(err, EAGAIN, "its bundle is not the collector's; see show bundle");
     if (registry->status.pid == 0 && registry->status.cause == REGISTRY_CAUSE_PORT_TAKEN)
         return err_set(err, EAGAIN, "another program might write: %s", registry->status.detail);
-    if (!order->readonly && !registry->settings.drains)
+    if (!order->readonly && !registry->settings.has_drain_timeout)
         return err_set(
             err, ENOTSUP,
             "the registry has no http.draintimeout, so a close would cut its requests; set one, or use --readonly");

@@ -181,7 +181,7 @@ static bool all_stop_gracefully(const struct core *core, const struct world_rout
         const struct settings_registry *registry = &world->registries[i]->settings;
 
         if (world_leader_has_registry(router, world->registries[i]) &&
-            (registry->mode != RUN_MODE_ACTIVE_STANDBY || !registry->drains))
+            (registry->mode != RUN_MODE_ACTIVE_STANDBY || !registry->has_drain_timeout))
             return false;
     }
     return true;

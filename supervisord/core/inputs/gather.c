@@ -132,7 +132,7 @@ static void gather_registries(const struct core *core, const struct world_router
             .is_stopped_by_operator = operator_has_stopped_registry(&core->world.operator,
                                                                     registry->settings.params.name),
             .is_healthy = is_registry_healthy(&core->world, registry, now),
-            .is_cache = registry->settings.is_cache,
+            .is_cache = registry->settings.is_pull_through_cache,
         };
     }
 }

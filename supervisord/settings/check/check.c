@@ -31,19 +31,19 @@ static void check_vrid(struct settings_check *check, size_t router_index)
     const struct settings_router *routers = check->settings->routers;
     const struct vrrp_params *params = &routers[router_index].params;
 
-    for (size_t earlier = 0; earlier < router_index && params->vrid != 0 && params->interface[0];
-         earlier++)
-        if (!routers[router_index].interface_missing && !routers[earlier].interface_missing &&
-            routers[earlier].params.vrid == params->vrid &&
-            shares_family(&routers[earlier].params, params) &&
-            strcmp(routers[earlier].params.interface, params->interface) == 0) {
-            settings_check_add_finding(check, SETTINGS_FAULT_TWICE, &params->vrid,
-                                       &routers[earlier].params.vrid);
+    for (size_t earlier_index = 0;
+         earlier_index < router_index && params->vrid != 0 && params->interface[0]; earlier_index++)
+        if (!routers[router_index].interface_missing && !routers[earlier_index].interface_missing &&
+            routers[earlier_index].params.vrid == params->vrid &&
+            shares_family(&routers[earlier_index].params, params) &&
+            strcmp(routers[earlier_index].params.interface, params->interface) == 0) {
+            add_finding(check, SETTINGS_FAULT_DUPLICATE, &params->vrid,
+                        &routers[earlier_index].params.vrid);
             return;
         }
 }
 
-static bool is_node(const struct settings *settings, const char *name)
+static bool is_node_name(const struct settings *settings, const char *name)
 {
     for (size_t i = 0; i < settings->node_count; i++)
         if (strcmp(settings->nodes[i].name, name) == 0)
@@ -66,14 +66,14 @@ static void check_priorities(struct settings_check *check, const struct settings
 {
     for (size_t i = 0; i < router->priority_count; i++) {
         const struct settings_priority *entry = &router->priorities[i];
-        const struct settings_priority *earlier = find_earlier_entry(router, i);
+        const struct settings_priority *earlier_entry = find_earlier_entry(router, i);
 
-        if (earlier)
-            settings_check_add_finding(check, SETTINGS_FAULT_TWICE, entry->node, earlier->node);
-        else if (entry->node[0] && !is_node(check->settings, entry->node))
-            settings_check_add_finding(check, SETTINGS_FAULT_UNKNOWN_NODE, entry->node, NULL);
+        if (earlier_entry)
+            add_finding(check, SETTINGS_FAULT_DUPLICATE, entry->node, earlier_entry->node);
+        else if (entry->node[0] && !is_node_name(check->settings, entry->node))
+            add_finding(check, SETTINGS_FAULT_UNKNOWN_NODE, entry->node, NULL);
         if (entry->priority == VRRP_PRIORITY_OWNER)
-            settings_check_add_finding(check, SETTINGS_FAULT_OWNER, &entry->priority, NULL);
+            add_finding(check, SETTINGS_FAULT_OWNER_PRIORITY, &entry->priority, NULL);
     }
 }
 
@@ -103,18 +103,17 @@ static void warn_equal_priorities(struct settings_check *check,
 {
     for (size_t i = 0; i < router->priority_count; i++) {
         const struct settings_priority *entry = &router->priorities[i];
-        const int *equal = find_equal_priority(check->settings, router, entry);
+        const int *equal_priority = find_equal_priority(check->settings, router, entry);
 
-        if (equal && entry->priority > VRRP_PRIORITY_MIN && !find_earlier_entry(router, i) &&
-            is_node(check->settings, entry->node)) {
-            settings_check_add_finding(check, SETTINGS_FAULT_PRIORITY_TWICE, &entry->priority,
-                                       equal);
+        if (equal_priority && entry->priority > VRRP_PRIORITY_MIN &&
+            !find_earlier_entry(router, i) && is_node_name(check->settings, entry->node)) {
+            add_finding(check, SETTINGS_FAULT_DUPLICATE_PRIORITY, &entry->priority, equal_priority);
             return;
         }
     }
 }
 
-static const struct address *first_ipv6(const struct vrrp_params *params)
+static const struct address *find_first_ipv6(const struct vrrp_params *params)
 {
     for (size_t i = 0; i < params->address_count; i++)
         if (params->addresses[i].family == AF_INET6)
@@ -126,11 +125,10 @@ static void check_version(struct settings_check *check, const struct vrrp_params
 {
     if (params->version != VERSION_2)
         return;
-    if (first_ipv6(params))
-        settings_check_add_finding(check, SETTINGS_FAULT_VERSION_2_IPV6, first_ipv6(params), NULL);
+    if (find_first_ipv6(params))
+        add_finding(check, SETTINGS_FAULT_VERSION_2_IPV6, find_first_ipv6(params), NULL);
     if (params->advert_interval_ns % NS_PER_S != 0)
-        settings_check_add_finding(check, SETTINGS_FAULT_INTERVAL_SECONDS,
-                                   &params->advert_interval_ns, NULL);
+        add_finding(check, SETTINGS_FAULT_INTERVAL_SECONDS, &params->advert_interval_ns, NULL);
 }
 
 /*
@@ -139,19 +137,18 @@ static void check_version(struct settings_check *check, const struct vrrp_params
  */
 static void check_link_local(struct settings_check *check, const struct vrrp_params *params)
 {
-    const struct address *first = first_ipv6(params);
+    const struct address *first = find_first_ipv6(params);
 
     if (!first || params->version == VERSION_2 || address_is_link_local(first))
         return;
     for (size_t i = 0; i < params->address_count; i++) {
         if (address_is_link_local(&params->addresses[i])) {
-            settings_check_add_finding(check, SETTINGS_FAULT_LINK_LOCAL_ORDER,
-                                       &params->addresses[i], NULL);
+            add_finding(check, SETTINGS_FAULT_LINK_LOCAL_ORDER, &params->addresses[i], NULL);
             return;
         }
     }
     if (router_family_count(params, AF_INET6) == VRRP_PARAMS_ADDRESSES)
-        settings_check_add_finding(check, SETTINGS_FAULT_LINK_LOCAL_ROOM, first, NULL);
+        add_finding(check, SETTINGS_FAULT_LINK_LOCAL_NO_SPACE, first, NULL);
 }
 
 static void check_password(struct settings_check *check, const struct settings_router *router)
@@ -163,12 +160,11 @@ static void check_password(struct settings_check *check, const struct settings_r
     if (!has_text && !has_file)
         return;
     if (has_text && has_file)
-        settings_check_add_finding(check, SETTINGS_FAULT_PASSWORD_TWICE,
-                                   router->legacy_password_file, NULL);
+        add_finding(check, SETTINGS_FAULT_DUPLICATE_PASSWORD, router->legacy_password_file, NULL);
     else if (router->params.version == VERSION_2)
-        settings_check_add_finding(check, SETTINGS_FAULT_PASSWORD_WEAK, field, NULL);
+        add_finding(check, SETTINGS_FAULT_PASSWORD_WEAK, field, NULL);
     else
-        settings_check_add_finding(check, SETTINGS_FAULT_PASSWORD_VERSION, field, NULL);
+        add_finding(check, SETTINGS_FAULT_PASSWORD_VERSION, field, NULL);
 }
 
 static bool is_in_group(const struct settings_router *router, const char *group)
@@ -176,7 +172,8 @@ static bool is_in_group(const struct settings_router *router, const char *group)
     return strcmp(router->params.group, group) == 0;
 }
 
-static const struct vrrp_params *first_of_group(const struct settings *settings, const char *group)
+static const struct vrrp_params *find_first_in_group(const struct settings *settings,
+                                                     const char *group)
 {
     for (size_t i = 0; i < settings->router_count; i++)
         if (is_in_group(&settings->routers[i], group))
@@ -193,8 +190,8 @@ static bool is_required_earlier(const struct settings_router *router, size_t end
 }
 
 /* Counts the probes that this router requires and that no earlier router of the group does. */
-static size_t count_new_requires(const struct settings *settings, size_t router_index,
-                                 const char *group)
+static size_t count_new_required_probes(const struct settings *settings, size_t router_index,
+                                        const char *group)
 {
     const struct settings_router *router = &settings->routers[router_index];
     size_t count = 0;
@@ -202,41 +199,42 @@ static size_t count_new_requires(const struct settings *settings, size_t router_
     for (size_t j = 0; j < router->require_count; j++) {
         bool is_known = is_required_earlier(router, j, router->requires[j]);
 
-        for (size_t earlier = 0; earlier < router_index && !is_known; earlier++)
-            is_known =
-                is_in_group(&settings->routers[earlier], group) &&
-                is_required_earlier(&settings->routers[earlier],
-                                    settings->routers[earlier].require_count, router->requires[j]);
+        for (size_t earlier_index = 0; earlier_index < router_index && !is_known; earlier_index++)
+            is_known = is_in_group(&settings->routers[earlier_index], group) &&
+                       is_required_earlier(&settings->routers[earlier_index],
+                                           settings->routers[earlier_index].require_count,
+                                           router->requires[j]);
         count += !is_known;
     }
     return count;
 }
 
 /* `first` is the first virtual router of its group. */
-static void check_group_requires(struct settings_check *check, const struct vrrp_params *first)
+static void check_group_required_probes(struct settings_check *check,
+                                        const struct vrrp_params *first)
 {
     const struct settings *settings = check->settings;
     size_t count = 0;
 
     for (size_t i = 0; i < settings->router_count; i++)
         if (is_in_group(&settings->routers[i], first->group))
-            count += count_new_requires(settings, i, first->group);
+            count += count_new_required_probes(settings, i, first->group);
     if (count > SETTINGS_GROUP_REQUIRES_MAX)
-        settings_check_add_finding(check, SETTINGS_FAULT_GROUP_REQUIRES, first->group, NULL);
+        add_finding(check, SETTINGS_FAULT_GROUP_REQUIRES, first->group, NULL);
 }
 
 /* The routers of a group share one election, so they must have the same advert interval. */
 static void check_group(struct settings_check *check, const struct vrrp_params *params)
 {
     const struct vrrp_params *first =
-        params->group[0] != '\0' ? first_of_group(check->settings, params->group) : NULL;
+        params->group[0] != '\0' ? find_first_in_group(check->settings, params->group) : NULL;
 
     if (!first)
         return;
     if (params == first)
-        check_group_requires(check, first);
+        check_group_required_probes(check, first);
     if (params->advert_interval_ns != first->advert_interval_ns)
-        settings_check_add_finding(check, SETTINGS_FAULT_GROUP, &params->advert_interval_ns, NULL);
+        add_finding(check, SETTINGS_FAULT_GROUP_MISMATCH, &params->advert_interval_ns, NULL);
 }
 
 /* Returns true if the nodes were already reported for an earlier virtual router. */
@@ -269,16 +267,16 @@ static void check_nodes_have_family(struct settings_check *check, const struct v
             router_family_address(node, family, params->transport).family != 0)
             continue;
         if (is_unicast)
-            settings_check_add_finding(check, SETTINGS_FAULT_NO_FAMILY, &params->transport, NULL);
+            add_finding(check, SETTINGS_FAULT_NO_FAMILY, &params->transport, NULL);
         else if (!was_reported_earlier(settings, params, family))
-            settings_check_add_finding(
-                check, family == AF_INET6 ? SETTINGS_FAULT_NO_LINK_LOCAL : SETTINGS_FAULT_NO_IPV4,
-                &node->address, NULL);
+            add_finding(check,
+                        family == AF_INET6 ? SETTINGS_FAULT_NO_LINK_LOCAL : SETTINGS_FAULT_NO_IPV4,
+                        &node->address, NULL);
         return;
     }
 }
 
-static void settings_check_vrrp_router(struct settings_check *check, size_t router_index)
+static void check_router_vrrp_rules(struct settings_check *check, size_t router_index)
 {
     const struct settings_router *router = &check->settings->routers[router_index];
 
@@ -293,18 +291,17 @@ static void settings_check_vrrp_router(struct settings_check *check, size_t rout
     warn_equal_priorities(check, router);
 }
 
-static void settings_check_vrrp_node(struct settings_check *check, const struct settings_node *node)
+static void check_node_vrrp_rules(struct settings_check *check, const struct settings_node *node)
 {
     if (address_is_link_local(&node->address))
-        settings_check_add_finding(check, SETTINGS_FAULT_NODE_LINK_LOCAL, &node->address, NULL);
+        add_finding(check, SETTINGS_FAULT_NODE_LINK_LOCAL, &node->address, NULL);
     for (size_t j = 0; j < node->address_count; j++)
         if (address_is_link_local(&node->addresses[j]))
-            settings_check_add_finding(check, SETTINGS_FAULT_NODE_LINK_LOCAL, &node->addresses[j],
-                                       NULL);
+            add_finding(check, SETTINGS_FAULT_NODE_LINK_LOCAL, &node->addresses[j], NULL);
     if (node->link_local.family != 0 && !address_is_link_local(&node->link_local))
-        settings_check_add_finding(check, SETTINGS_FAULT_NOT_LINK_LOCAL, &node->link_local, NULL);
+        add_finding(check, SETTINGS_FAULT_NOT_LINK_LOCAL, &node->link_local, NULL);
     if (node->priority == VRRP_PRIORITY_OWNER)
-        settings_check_add_finding(check, SETTINGS_FAULT_OWNER, &node->priority, NULL);
+        add_finding(check, SETTINGS_FAULT_OWNER_PRIORITY, &node->priority, NULL);
 }
 
 /* Checks of names, references and limits. */
@@ -318,9 +315,9 @@ static void check_unique_name(struct settings_check *check, const char *names, s
 {
     const char *name = names + position * stride;
 
-    for (size_t earlier = 0; *name && earlier < position; earlier++) {
-        if (strcmp(names + earlier * stride, name) == 0) {
-            settings_check_add_finding(check, SETTINGS_FAULT_TWICE, name, names + earlier * stride);
+    for (size_t earlier_index = 0; *name && earlier_index < position; earlier_index++) {
+        if (strcmp(names + earlier_index * stride, name) == 0) {
+            add_finding(check, SETTINGS_FAULT_DUPLICATE, name, names + earlier_index * stride);
             return;
         }
     }
@@ -344,12 +341,12 @@ static bool is_host_ipv6(const struct address *address)
 static void check_host(struct settings_check *check, const struct address *address)
 {
     if (address->family == AF_INET6 && !is_host_ipv6(address))
-        settings_check_add_finding(check, SETTINGS_FAULT_NO_HOST_ADDRESS_IPV6, address, NULL);
+        add_finding(check, SETTINGS_FAULT_NO_HOST_ADDRESS_IPV6, address, NULL);
     if (address->family != AF_INET)
         return;
-    const uint8_t first = address->bytes[0];
-    if (first == 0 || first == 127 || first >= 224)
-        settings_check_add_finding(check, SETTINGS_FAULT_NO_HOST_ADDRESS, address, NULL);
+    const uint8_t first_octet = address->bytes[0];
+    if (first_octet == 0 || first_octet == 127 || first_octet >= 224)
+        add_finding(check, SETTINGS_FAULT_NO_HOST_ADDRESS, address, NULL);
 }
 
 /* Returns the first node address in the settings that equals `address`, or NULL. */
@@ -374,7 +371,7 @@ static void check_node_address(struct settings_check *check, const struct addres
 
     check_host(check, address);
     if (first && first != address)
-        settings_check_add_finding(check, SETTINGS_FAULT_TWICE, address, first);
+        add_finding(check, SETTINGS_FAULT_DUPLICATE, address, first);
 }
 
 static void check_node(struct settings_check *check, size_t node_index)
@@ -386,11 +383,11 @@ static void check_node(struct settings_check *check, size_t node_index)
     check_node_address(check, &node->address);
     for (size_t j = 0; j < node->address_count; j++)
         check_node_address(check, &node->addresses[j]);
-    for (size_t earlier = 0; earlier < node_index; earlier++) {
-        if (!node->witness && !nodes[earlier].witness && node->priority > VRRP_PRIORITY_MIN &&
-            nodes[earlier].priority == node->priority) {
-            settings_check_add_finding(check, SETTINGS_FAULT_PRIORITY_TWICE, &node->priority,
-                                       &nodes[earlier].priority);
+    for (size_t earlier_index = 0; earlier_index < node_index; earlier_index++) {
+        if (!node->witness && !nodes[earlier_index].witness && node->priority > VRRP_PRIORITY_MIN &&
+            nodes[earlier_index].priority == node->priority) {
+            add_finding(check, SETTINGS_FAULT_DUPLICATE_PRIORITY, &node->priority,
+                        &nodes[earlier_index].priority);
             break;
         }
     }
@@ -399,16 +396,15 @@ static void check_node(struct settings_check *check, size_t node_index)
 static void check_nodes(struct settings_check *check)
 {
     const struct settings *settings = check->settings;
-    size_t witnesses = 0;
+    size_t witness_count = 0;
 
     for (size_t i = 0; i < settings->node_count; i++) {
         check_node(check, i);
-        settings_check_vrrp_node(check, &settings->nodes[i]);
-        witnesses += settings->nodes[i].witness;
+        check_node_vrrp_rules(check, &settings->nodes[i]);
+        witness_count += settings->nodes[i].witness;
     }
-    if (settings->node_count > 0 && witnesses == settings->node_count)
-        settings_check_add_finding(check, SETTINGS_FAULT_ONLY_WITNESSES,
-                                   &settings->nodes[0].witness, NULL);
+    if (settings->node_count > 0 && witness_count == settings->node_count)
+        add_finding(check, SETTINGS_FAULT_ONLY_WITNESSES, &settings->nodes[0].witness, NULL);
 }
 
 /* Returns an earlier occurrence of the address, in this or a preceding virtual router, or NULL. */
@@ -421,9 +417,9 @@ static const struct address *find_earlier_address(const struct settings *setting
     for (size_t i = 0; address->family && i <= router_index; i++) {
         const struct vrrp_params *params = &settings->routers[i].params;
         const size_t count = i == router_index ? address_index : params->address_count;
-        for (size_t earlier = 0; earlier < count; earlier++)
-            if (address_is_same(&params->addresses[earlier], address))
-                return &params->addresses[earlier];
+        for (size_t earlier_index = 0; earlier_index < count; earlier_index++)
+            if (address_is_same(&params->addresses[earlier_index], address))
+                return &params->addresses[earlier_index];
     }
     return NULL;
 }
@@ -435,7 +431,7 @@ static const struct address *find_earlier_address(const struct settings *setting
 static bool maybe_seen_before(struct settings_check *check, const struct address *address)
 {
     const uint32_t hash = fnv32_add(FNV32_INIT, address->bytes, address_bytes(address));
-    uint8_t *const byte = &check->seen[hash / 8 % sizeof(check->seen)];
+    uint8_t *const byte = &check->seen_address_bits[hash / 8 % sizeof(check->seen_address_bits)];
     const uint8_t old_bits = *byte;
     *byte |= (uint8_t)(1u << hash % 8);
     return *byte == old_bits;
@@ -448,25 +444,26 @@ static void check_addresses(struct settings_check *check, size_t router_index)
     for (size_t i = 0; i < params->address_count; i++) {
         const struct address *address = &params->addresses[i];
         const struct address *node_match = find_node_address(check->settings, address);
-        const struct address *earlier = maybe_seen_before(check, address)
-                                            ? find_earlier_address(check->settings, router_index, i)
-                                            : NULL;
+        const struct address *earlier_address =
+            maybe_seen_before(check, address)
+                ? find_earlier_address(check->settings, router_index, i)
+                : NULL;
         check_host(check, address);
         if (node_match)
-            settings_check_add_finding(check, SETTINGS_FAULT_NODE_ADDRESS, address, node_match);
-        if (earlier)
-            settings_check_add_finding(check, SETTINGS_FAULT_TWICE, address, earlier);
+            add_finding(check, SETTINGS_FAULT_NODE_ADDRESS, address, node_match);
+        if (earlier_address)
+            add_finding(check, SETTINGS_FAULT_DUPLICATE, address, earlier_address);
     }
     for (size_t i = 0; i < params->foreign_count; i++) {
         const struct address *node_match = find_node_address(check->settings, &params->foreign[i]);
         check_host(check, &params->foreign[i]);
         if (node_match)
-            settings_check_add_finding(check, SETTINGS_FAULT_NODE_ADDRESS, &params->foreign[i],
-                                       node_match);
+            add_finding(check, SETTINGS_FAULT_NODE_ADDRESS, &params->foreign[i], node_match);
     }
 }
 
-static const struct probe_params *probe_named(const struct settings *settings, const char *name)
+static const struct probe_params *find_probe_by_name(const struct settings *settings,
+                                                     const char *name)
 {
     for (size_t i = 0; i < settings->probe_count; i++)
         if (strcmp(settings->probes[i].name, name) == 0)
@@ -480,19 +477,21 @@ static const struct probe_params *probe_named(const struct settings *settings, c
  */
 static void check_probe_name(struct settings_check *check, const char *name)
 {
-    if (*name && !probe_named(check->settings, name) && !probe_named(check->settings, ""))
-        settings_check_add_finding(check, SETTINGS_FAULT_UNKNOWN_PROBE, name, NULL);
+    if (*name && !find_probe_by_name(check->settings, name) &&
+        !find_probe_by_name(check->settings, ""))
+        add_finding(check, SETTINGS_FAULT_UNKNOWN_PROBE, name, NULL);
 }
 
-static void check_requires(struct settings_check *check, const struct settings_router *router)
+static void check_required_probes(struct settings_check *check,
+                                  const struct settings_router *router)
 {
     for (size_t i = 0; i < router->require_count; i++) {
-        const struct probe_params *probe = probe_named(check->settings, router->requires[i]);
+        const struct probe_params *probe = find_probe_by_name(check->settings, router->requires[i]);
         check_probe_name(check, router->requires[i]);
         check_unique_name(check, router->requires[0], sizeof(router->requires[0]), i);
         if (probe && probe->name[0] && probe->scope == PROBE_SCOPE_SHARED)
-            settings_check_add_finding(check, SETTINGS_FAULT_SHARED_REQUIRED, router->requires[i],
-                                       &probe -> scope);
+            add_finding(check, SETTINGS_FAULT_SHARED_REQUIRED, router->requires[i],
+                        &probe -> scope);
     }
 }
 
@@ -501,23 +500,22 @@ static void check_router(struct settings_check *check, size_t router_index)
     const struct settings_router *routers = check->settings->routers;
     const struct settings_router *router = &routers[router_index];
 
-    settings_check_vrrp_router(check, router_index);
+    check_router_vrrp_rules(check, router_index);
     check_unique_name(check, routers->params.name, sizeof(*routers), router_index);
     if (router->params.advert_interval_ns % NS_PER_CS != 0)
-        settings_check_add_finding(check, SETTINGS_FAULT_INTERVAL_STEP,
-                                   &router->params.advert_interval_ns, NULL);
+        add_finding(check, SETTINGS_FAULT_INTERVAL_STEP, &router->params.advert_interval_ns, NULL);
     if (router->params.transport == VRRP_TRANSPORT_UNICAST && check->settings->node_count == 1 &&
         router->params.foreign_count == 0)
-        settings_check_add_finding(check, SETTINGS_FAULT_NO_PEERS, &router->params.transport, NULL);
+        add_finding(check, SETTINGS_FAULT_NO_PEERS, &router->params.transport, NULL);
     check_addresses(check, router_index);
-    check_requires(check, router);
+    check_required_probes(check, router);
 }
 
 /*
  * guard.timeout applies to all virtual routers, so it must suit the one with the longest advert
  * interval.
  */
-static void check_guard(struct settings_check *check)
+static void check_guard_timeout(struct settings_check *check)
 {
     const struct settings *settings = check->settings;
     const int64_t *slowest_ns = NULL;
@@ -529,8 +527,7 @@ static void check_guard(struct settings_check *check)
     }
     if (slowest_ns && settings->guard.timeout_ns > 0 &&
         settings->guard.timeout_ns < SETTINGS_GUARD_INTERVALS * *slowest_ns)
-        settings_check_add_finding(check, SETTINGS_FAULT_GUARD, &settings->guard.timeout_ns,
-                                   slowest_ns);
+        add_finding(check, SETTINGS_FAULT_GUARD_TOO_SHORT, &settings->guard.timeout_ns, slowest_ns);
 }
 
 /*
@@ -549,14 +546,13 @@ static bool may_outlast_interval(const struct probe_params *probe)
 static void check_depends(struct settings_check *check, const struct probe_params *probe)
 {
     const struct probe_params *dependency =
-        probe->depends[0] ? probe_named(check->settings, probe->depends) : NULL;
+        probe->depends[0] ? find_probe_by_name(check->settings, probe->depends) : NULL;
 
     check_probe_name(check, probe->depends);
     if (dependency == probe)
-        settings_check_add_finding(check, SETTINGS_FAULT_ITSELF, probe->depends, NULL);
+        add_finding(check, SETTINGS_FAULT_DEPENDS_ON_ITSELF, probe->depends, NULL);
     else if (dependency && dependency < probe && strcmp(dependency->depends, probe->name) == 0)
-        settings_check_add_finding(check, SETTINGS_FAULT_EACH_OTHER, probe->depends,
-                                   dependency->depends);
+        add_finding(check, SETTINGS_FAULT_DEPENDENCY_CYCLE, probe->depends, dependency->depends);
 }
 
 static void check_probe(struct settings_check *check, size_t probe_index)
@@ -566,30 +562,30 @@ static void check_probe(struct settings_check *check, size_t probe_index)
 
     check_unique_name(check, probes->name, sizeof(*probes), probe_index);
     settings_check_probe_url(check, probe);
-    settings_check_probe_keys(check, probe);
+    check_probe_keys(check, probe);
     if (probe->interval_ns > 0 && probe->timeout_ns > probe->interval_ns &&
         !may_outlast_interval(probe))
-        settings_check_add_finding(check, SETTINGS_FAULT_TIMEOUT, &probe->timeout_ns,
-                                   &probe->interval_ns);
+        add_finding(check, SETTINGS_FAULT_TIMEOUT_EXCEEDS_INTERVAL, &probe->timeout_ns,
+                    &probe->interval_ns);
     check_depends(check, probe);
 }
 
 /* Shared probes and exec probes have their own limits. The first probe over a limit is reported. */
-static void check_counts(struct settings_check *check)
+static void check_probe_counts(struct settings_check *check)
 {
     const struct settings *settings = check->settings;
-    size_t shared = 0, execs = 0;
+    size_t shared_count = 0, exec_count = 0;
 
     for (size_t i = 0; i < settings->probe_count; i++) {
         const struct probe_params *probe = &settings->probes[i];
-        if (probe->scope == PROBE_SCOPE_SHARED && ++shared == SETTINGS_SHARED_PROBES_MAX + 1)
-            settings_check_add_finding(check, SETTINGS_FAULT_SHARED_MANY, &probe->scope, NULL);
-        if (probe->type == PROBE_TYPE_EXEC && ++execs == REGISTRY_EXECS_MAX + 1)
-            settings_check_add_finding(check, SETTINGS_FAULT_EXECS, &probe->type, NULL);
+        if (probe->scope == PROBE_SCOPE_SHARED && ++shared_count == SETTINGS_SHARED_PROBES_MAX + 1)
+            add_finding(check, SETTINGS_FAULT_TOO_MANY_SHARED_PROBES, &probe->scope, NULL);
+        if (probe->type == PROBE_TYPE_EXEC && ++exec_count == REGISTRY_EXECS_MAX + 1)
+            add_finding(check, SETTINGS_FAULT_TOO_MANY_EXEC_PROBES, &probe->type, NULL);
     }
 }
 
-static bool is_router(const struct settings *settings, const char *name)
+static bool is_router_name(const struct settings *settings, const char *name)
 {
     for (size_t i = 0; i < settings->router_count; i++)
         if (strcmp(settings->routers[i].params.name, name) == 0 ||
@@ -598,12 +594,13 @@ static bool is_router(const struct settings *settings, const char *name)
     return false;
 }
 
-static void check_follows(struct settings_check *check, const struct settings_registry *registry)
+static void check_followed_router(struct settings_check *check,
+                                  const struct settings_registry *registry)
 {
     if (registry->follows[0] == '\0' && check->settings->router_count > 1)
-        settings_check_add_finding(check, SETTINGS_FAULT_WHICH_ROUTER, registry->follows, NULL);
-    else if (registry->follows[0] && !is_router(check->settings, registry->follows))
-        settings_check_add_finding(check, SETTINGS_FAULT_UNKNOWN_ROUTER, registry->follows, NULL);
+        add_finding(check, SETTINGS_FAULT_AMBIGUOUS_ROUTER, registry->follows, NULL);
+    else if (registry->follows[0] && !is_router_name(check->settings, registry->follows))
+        add_finding(check, SETTINGS_FAULT_UNKNOWN_ROUTER, registry->follows, NULL);
 }
 
 /* Rejects "{bundle}" in any of the consecutive NUL-terminated strings. */
@@ -612,7 +609,7 @@ static void check_no_bundle_placeholder(struct settings_check *check, const char
 {
     for (size_t i = 0; i < texts_bytes; i += strlen(texts + i) + 1)
         if (strstr(texts + i, "{bundle}"))
-            settings_check_add_finding(check, SETTINGS_FAULT_BUNDLE, texts + i, NULL);
+            add_finding(check, SETTINGS_FAULT_BUNDLE_PLACEHOLDER, texts + i, NULL);
 }
 
 /* The launcher splits the lines of its local policy at spaces, and # starts a comment there. */
@@ -631,7 +628,7 @@ static void check_environment(struct settings_check *check,
          text < registry->environment + registry->environment_bytes; text += strlen(text) + 1) {
         const enum settings_fault fault = settings_check_environment_variable(registry, text);
         if (fault != SETTINGS_FAULT_NONE)
-            settings_check_add_finding(check, fault, text, NULL);
+            add_finding(check, fault, text, NULL);
     }
 }
 
@@ -639,7 +636,7 @@ static void check_hooks(struct settings_check *check, const char *paths, size_t 
 {
     for (size_t i = 0; i < paths_bytes; i += strlen(paths + i) + 1)
         if (!is_policy_safe_path(paths + i))
-            settings_check_add_finding(check, SETTINGS_FAULT_COMMAND_PATH, paths + i, NULL);
+            add_finding(check, SETTINGS_FAULT_COMMAND_PATH, paths + i, NULL);
 }
 
 static void check_registry(struct settings_check *check, size_t i)
@@ -649,39 +646,40 @@ static void check_registry(struct settings_check *check, size_t i)
     const struct registry_params *params = &registry->params;
 
     check_unique_name(check, registries->params.name, sizeof(*registries), i);
-    check_follows(check, registry);
+    check_followed_router(check, registry);
     check_probe_name(check, registry->ready);
     check_environment(check, registry);
     check_no_bundle_placeholder(check, params->files, params->files_bytes);
     check_hooks(check, registry->on_transition, registry->on_transition_bytes);
     if (strstr(params->config, "{bundle}"))
-        settings_check_add_finding(check, SETTINGS_FAULT_BUNDLE, params->config, NULL);
+        add_finding(check, SETTINGS_FAULT_BUNDLE_PLACEHOLDER, params->config, NULL);
     if (params->argv_bytes > 0 && !is_policy_safe_path(params->argv))
-        settings_check_add_finding(check, SETTINGS_FAULT_COMMAND_PATH, params->argv, NULL);
+        add_finding(check, SETTINGS_FAULT_COMMAND_PATH, params->argv, NULL);
     if (strcmp(registry->user, "root") == 0)
-        settings_check_add_finding(check, SETTINGS_FAULT_ROOT, registry->user, NULL);
+        add_finding(check, SETTINGS_FAULT_REGISTRY_USER_ROOT, registry->user, NULL);
     if (params->restart.max_delay_ns > 0 &&
         params->restart.first_delay_ns > params->restart.max_delay_ns)
-        settings_check_add_finding(check, SETTINGS_FAULT_RESTART_MAX, &params->restart.max_delay_ns,
-                                   &params->restart.first_delay_ns);
+        add_finding(check, SETTINGS_FAULT_RESTART_MAX, &params->restart.max_delay_ns,
+                    &params->restart.first_delay_ns);
 }
 
 static void check_breaker(struct settings_check *check)
 {
     const struct settings_breaker *breaker = &check->settings->breaker;
-    const int *node = &breaker->drives_per_node, *set = &breaker->drives_per_set;
+    const int *drives_per_node = &breaker->drives_per_node,
+              *drives_per_set = &breaker->drives_per_set;
 
-    if (breaker->max_open > 1 && (*node == 0 || *set == 0))
-        settings_check_add_finding(check, SETTINGS_FAULT_MAX_OPEN, &breaker->max_open, NULL);
-    if ((*node == 0) != (*set == 0))
-        settings_check_add_finding(check, SETTINGS_FAULT_DRIVES_HALF, *node == 0 ? set : node,
-                                   NULL);
-    else if (*node > *set)
-        settings_check_add_finding(check, SETTINGS_FAULT_DRIVES, node, set);
+    if (breaker->max_open > 1 && (*drives_per_node == 0 || *drives_per_set == 0))
+        add_finding(check, SETTINGS_FAULT_MAX_OPEN, &breaker->max_open, NULL);
+    if ((*drives_per_node == 0) != (*drives_per_set == 0))
+        add_finding(check, SETTINGS_FAULT_DRIVES_INCOMPLETE,
+                    *drives_per_node == 0 ? drives_per_set : drives_per_node, NULL);
+    else if (*drives_per_node > *drives_per_set)
+        add_finding(check, SETTINGS_FAULT_DRIVES_EXCEED_SET, drives_per_node, drives_per_set);
     if (breaker->answer_timeout_ns > 0 &&
         breaker->answer_timeout_ns < 2 * breaker->connect_timeout_ns)
-        settings_check_add_finding(check, SETTINGS_FAULT_ANSWER, &breaker->answer_timeout_ns,
-                                   &breaker->connect_timeout_ns);
+        add_finding(check, SETTINGS_FAULT_ANSWER_TIMEOUT_TOO_SHORT, &breaker->answer_timeout_ns,
+                    &breaker->connect_timeout_ns);
 }
 
 size_t settings_check_all(const struct settings *settings, struct settings_finding *findings,
@@ -695,19 +693,19 @@ size_t settings_check_all(const struct settings *settings, struct settings_findi
         check_router(&check, i);
     for (size_t i = 0; i < settings->probe_count; i++)
         check_probe(&check, i);
-    check_counts(&check);
+    check_probe_counts(&check);
     for (size_t i = 0; i < settings->registry_count; i++)
         check_registry(&check, i);
-    check_guard(&check);
+    check_guard_timeout(&check);
     check_breaker(&check);
     check_hooks(&check, settings->hooks.on_transition, settings->hooks.on_transition_bytes);
     for (size_t i = 0; i < settings->router_count; i++)
         check_hooks(&check, settings->routers[i].on_transition,
                     settings->routers[i].on_transition_bytes);
     if (strcmp(settings->hooks.user, "root") == 0)
-        settings_check_add_finding(&check, SETTINGS_FAULT_HOOK_ROOT, settings->hooks.user, NULL);
+        add_finding(&check, SETTINGS_FAULT_HOOK_ROOT, settings->hooks.user, NULL);
     if (settings->metrics.port != 0 && settings->metrics.port == settings->cluster.port)
-        settings_check_add_finding(&check, SETTINGS_FAULT_PORT_TWICE, &settings->metrics.port,
-                                   &settings->cluster.port);
+        add_finding(&check, SETTINGS_FAULT_DUPLICATE_PORT, &settings->metrics.port,
+                    &settings->cluster.port);
     return check.count;
 }

@@ -74,10 +74,11 @@ enum settings_fault settings_check_environment_variable(const struct settings_re
         return SETTINGS_FAULT_ENVIRONMENT_RESERVED;
     if (HAS_ANY_PREFIX(text, length, file_only_prefixes))
         return SETTINGS_FAULT_ENVIRONMENT_OF_FILE;
-    for (const char *earlier = registry->environment; earlier < text;
-         earlier += strlen(earlier) + 1)
-        if (variable_name_length(earlier) == length && memcmp(earlier, text, length) == 0)
-            return SETTINGS_FAULT_ENVIRONMENT_TWICE;
+    for (const char *earlier_index = registry->environment; earlier_index < text;
+         earlier_index += strlen(earlier_index) + 1)
+        if (variable_name_length(earlier_index) == length &&
+            memcmp(earlier_index, text, length) == 0)
+            return SETTINGS_FAULT_DUPLICATE_VARIABLE;
     if (HAS_ANY_PREFIX(text, length, discouraged_prefixes))
         return SETTINGS_FAULT_ENVIRONMENT_BESIDE_FILE;
     return SETTINGS_FAULT_NONE;

@@ -18,8 +18,8 @@ enum settings_fault {
 
 struct settings_finding {
     enum settings_fault fault;
-    const void *field; /* of the settings: what is wrong */
-    const void *other; /* The field that it was compared with, or NULL. */
+    const void *field;       /* of the settings: what is wrong */
+    const void *other_field; /* The field that it was compared with, or NULL. */
 };
 
 /* The findings so far. `count` keeps increasing beyond `capacity`. */
@@ -28,12 +28,12 @@ struct settings_check {
     struct settings_finding *findings;
     size_t capacity;
     size_t count;
-    uint8_t seen[1 << 15]; /* One-hash Bloom filter of the virtual addresses seen so far. */
+    uint8_t seen_address_bits
+        [1 << 15]; /* One-hash Bloom filter of the virtual addresses seen so far. */
 };
 
-static inline void settings_check_add_finding(struct settings_check *check,
-                                              enum settings_fault fault, const void *field,
-                                              const void *other)
+static inline void add_finding(struct settings_check *check, enum settings_fault fault,
+                               const void *field, const void *other)
 {
     if (check->count < check->capacity)
         check->findings[check->count] = (struct settings_finding){fault, field, other};

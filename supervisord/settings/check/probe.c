@@ -73,8 +73,7 @@ static void check_keys_apply(struct settings_check *check, const struct probe_pa
     for (size_t i = 0; i < ARRAY_SIZE(typed_keys); i++)
         if (((const char *)probe)[typed_keys[i].offset] != 0 &&
             !(typed_keys[i].types & 1u << probe->type))
-            settings_check_add_finding(check, typed_keys[i].fault,
-                                       field_at(probe, typed_keys[i].offset), NULL);
+            add_finding(check, typed_keys[i].fault, field_at(probe, typed_keys[i].offset), NULL);
 }
 
 static bool is_reference_byte(char byte)
@@ -132,21 +131,19 @@ static void check_s3(struct settings_check *check, const struct probe_params *pr
 
     if (probe->registry_config_path[0] &&
         !is_registry_config(check->settings, probe->registry_config_path))
-        settings_check_add_finding(check, SETTINGS_FAULT_NO_CONFIG, probe->registry_config_path,
-                                   NULL);
+        add_finding(check, SETTINGS_FAULT_NO_CONFIG, probe->registry_config_path, NULL);
     if (bucket->name[0] == '\0' || bucket->read_key[0] == '\0' ||
         (probe->credentials[0] == '\0' && probe->registry_config_path[0] == '\0'))
-        settings_check_add_finding(check, SETTINGS_FAULT_S3_INCOMPLETE, &probe->type, NULL);
+        add_finding(check, SETTINGS_FAULT_S3_INCOMPLETE, &probe->type, NULL);
     if (!is_object_name(bucket->name, false))
-        settings_check_add_finding(check, SETTINGS_FAULT_OBJECT_FORM, bucket->name, NULL);
+        add_finding(check, SETTINGS_FAULT_OBJECT_FORM, bucket->name, NULL);
     if (!is_object_name(bucket->read_key, true))
-        settings_check_add_finding(check, SETTINGS_FAULT_OBJECT_FORM, bucket->read_key, NULL);
+        add_finding(check, SETTINGS_FAULT_OBJECT_FORM, bucket->read_key, NULL);
     if (!is_object_name(bucket->write_key, true))
-        settings_check_add_finding(check, SETTINGS_FAULT_OBJECT_FORM, bucket->write_key, NULL);
+        add_finding(check, SETTINGS_FAULT_OBJECT_FORM, bucket->write_key, NULL);
     /* A hanging write locks its object, and the read would hang with it. */
     if (bucket->write_key[0] && strcmp(bucket->read_key, bucket->write_key) == 0)
-        settings_check_add_finding(check, SETTINGS_FAULT_TWICE, bucket->write_key,
-                                   bucket->read_key);
+        add_finding(check, SETTINGS_FAULT_DUPLICATE, bucket->write_key, bucket->read_key);
 }
 
 /*
@@ -178,15 +175,15 @@ static void check_http(struct settings_check *check, const struct probe_params *
     const struct probe_expectation *expected = &probe->expected;
 
     if (expected->header[0] && !is_header(expected->header))
-        settings_check_add_finding(check, SETTINGS_FAULT_HEADER_FORM, expected->header, NULL);
+        add_finding(check, SETTINGS_FAULT_HEADER_FORM, expected->header, NULL);
     if (expected->json[0] && expected->json[0] != '/')
-        settings_check_add_finding(check, SETTINGS_FAULT_POINTER_FORM, expected->json, NULL);
+        add_finding(check, SETTINGS_FAULT_POINTER_FORM, expected->json, NULL);
     if (expected->json_value[0] && !expected->json[0])
-        settings_check_add_finding(check, SETTINGS_FAULT_VALUE_ALONE, expected->json_value, NULL);
+        add_finding(check, SETTINGS_FAULT_VALUE_WITHOUT_JSON, expected->json_value, NULL);
     if (!is_visible_ascii(probe->host))
-        settings_check_add_finding(check, SETTINGS_FAULT_URL_BYTES, probe->host, NULL);
+        add_finding(check, SETTINGS_FAULT_URL_BYTES, probe->host, NULL);
     if (probe->method == PROBE_METHOD_HEAD && (expected->body[0] || expected->json[0]))
-        settings_check_add_finding(check, SETTINGS_FAULT_HEAD_BODY, &probe->method, NULL);
+        add_finding(check, SETTINGS_FAULT_HEAD_BODY, &probe->method, NULL);
 }
 
 static void check_registry_probe(struct settings_check *check, const struct probe_params *probe)
@@ -194,11 +191,11 @@ static void check_registry_probe(struct settings_check *check, const struct prob
     struct url url;
 
     if (probe->read[0] && !is_reference(probe->read))
-        settings_check_add_finding(check, SETTINGS_FAULT_READ_FORM, probe->read, NULL);
+        add_finding(check, SETTINGS_FAULT_READ_FORM, probe->read, NULL);
     if (probe->debug_url[0] &&
         (!is_visible_ascii(probe->debug_url) || url_parse(probe->debug_url, &url) != URL_OK ||
          url.has_path || url.scheme[0] != 'h'))
-        settings_check_add_finding(check, SETTINGS_FAULT_DEBUG_URL, probe->debug_url, NULL);
+        add_finding(check, SETTINGS_FAULT_DEBUG_URL, probe->debug_url, NULL);
 }
 
 static void check_tls(struct settings_check *check, const struct probe_params *probe)
@@ -209,18 +206,18 @@ static void check_tls(struct settings_check *check, const struct probe_params *p
     if (probe->url[0] == '\0')
         return;
     if (!is_tls && probe->cert_file[0])
-        settings_check_add_finding(check, SETTINGS_FAULT_NOT_HTTPS, probe->cert_file, NULL);
+        add_finding(check, SETTINGS_FAULT_NOT_HTTPS, probe->cert_file, NULL);
     if (!is_tls && probe->server_name[0])
-        settings_check_add_finding(check, SETTINGS_FAULT_NOT_HTTPS, probe->server_name, NULL);
+        add_finding(check, SETTINGS_FAULT_NOT_HTTPS, probe->server_name, NULL);
     if (probe->key_file[0] && !probe->cert_file[0])
-        settings_check_add_finding(check, SETTINGS_FAULT_KEY_ALONE, probe->key_file, NULL);
+        add_finding(check, SETTINGS_FAULT_KEY_WITHOUT_CERTIFICATE, probe->key_file, NULL);
 }
 
-void settings_check_probe_keys(struct settings_check *check, const struct probe_params *probe)
+void check_probe_keys(struct settings_check *check, const struct probe_params *probe)
 {
     check_keys_apply(check, probe);
     if (probe->file.max_age_ns != 0 && probe->type != PROBE_TYPE_FILE)
-        settings_check_add_finding(check, SETTINGS_FAULT_ONLY_FILE, &probe->file.max_age_ns, NULL);
+        add_finding(check, SETTINGS_FAULT_ONLY_FILE, &probe->file.max_age_ns, NULL);
     if (probe->type == PROBE_TYPE_S3)
         check_s3(check, probe);
     if (probe->type == PROBE_TYPE_HTTP)
@@ -230,7 +227,7 @@ void settings_check_probe_keys(struct settings_check *check, const struct probe_
     if (TLS_TYPES & 1u << probe->type)
         check_tls(check, probe);
     else if (!probe->tls_verify)
-        settings_check_add_finding(check, SETTINGS_FAULT_NO_TLS, &probe->tls_verify, NULL);
+        add_finding(check, SETTINGS_FAULT_NO_TLS, &probe->tls_verify, NULL);
 }
 
 static const enum settings_fault url_faults[URL_FAULT_COUNT] = {
@@ -268,30 +265,29 @@ void settings_check_probe_url(struct settings_check *check, const struct probe_p
     if (probe->url[0] == '\0')
         return;
     if (!is_visible_ascii(probe->url)) {
-        settings_check_add_finding(check, SETTINGS_FAULT_URL_BYTES, probe->url, NULL);
+        add_finding(check, SETTINGS_FAULT_URL_BYTES, probe->url, NULL);
         return;
     }
     if (own != SETTINGS_FAULT_NONE) {
         if (probe_request_validate_url(probe) != NULL ||
             (probe->type == PROBE_TYPE_EXEC && strstr(probe->url, "#")))
-            settings_check_add_finding(check, own, probe->url, NULL);
+            add_finding(check, own, probe->url, NULL);
         return;
     }
     /* An http probe may have a query string. */
     if (fault == URL_HAS_QUERY && probe->type == PROBE_TYPE_HTTP)
         return;
     if (fault != URL_OK) {
-        settings_check_add_finding(check, url_faults[fault], probe->url, NULL);
+        add_finding(check, url_faults[fault], probe->url, NULL);
         return;
     }
     const bool is_tcp = strcmp(url.scheme, "tcp") == 0;
     if (is_tcp != (probe->type == PROBE_TYPE_TCP))
-        settings_check_add_finding(
-            check, is_tcp ? SETTINGS_FAULT_URL_NOT_HTTP : SETTINGS_FAULT_URL_NOT_TCP, probe->url,
-            NULL);
+        add_finding(check, is_tcp ? SETTINGS_FAULT_URL_NOT_HTTP : SETTINGS_FAULT_URL_NOT_TCP,
+                    probe->url, NULL);
     else if (url.port == 0)
-        settings_check_add_finding(check, SETTINGS_FAULT_URL_PORT, probe->url, NULL);
+        add_finding(check, SETTINGS_FAULT_URL_PORT, probe->url, NULL);
     if (url.has_path && probe->type != PROBE_TYPE_HTTP && probe->type != PROBE_TYPE_REGISTRY &&
         probe->type != PROBE_TYPE_S3)
-        settings_check_add_finding(check, SETTINGS_FAULT_URL_PATH, probe->url, NULL);
+        add_finding(check, SETTINGS_FAULT_URL_PATH, probe->url, NULL);
 }

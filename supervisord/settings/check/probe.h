@@ -10,7 +10,7 @@
 #include "supervisord/settings/check/finding.h"
 
 /* Checks which keys belong to which type of probe, and what they must look like, but for its url. */
-void settings_check_probe_keys(struct settings_check *check, const struct probe_params *probe);
+void check_probe_keys(struct settings_check *check, const struct probe_params *probe);
 
 /* Checks that the URL is well formed and that its scheme suits the probe's type. */
 void settings_check_probe_url(struct settings_check *check, const struct probe_params *probe);

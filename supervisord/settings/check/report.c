@@ -24,7 +24,7 @@ static const struct {
  * A list element can have the same address as its list. A finding refers to the element, so try
  * that first.
  */
-static const struct origin *origin_of(const struct settings_reporter *reporter, const void *field)
+static const struct origin *find_origin(const struct settings_reporter *reporter, const void *field)
 {
     const struct origin *origin = origin_find(reporter->settings->origins, field, ORIGIN_ELEMENT);
 
@@ -36,7 +36,7 @@ static const struct origin *origin_of(const struct settings_reporter *reporter, 
 static FILE *begin_diagnostic(const struct settings_reporter *reporter, struct diagnostics *list,
                               const void *field)
 {
-    const struct origin *origin = field ? origin_of(reporter, field) : NULL;
+    const struct origin *origin = field ? find_origin(reporter, field) : NULL;
     struct source_location location = {reporter->main_path, 0};
 
     if (origin)
@@ -66,25 +66,25 @@ static void write_value(const struct origin *origin, const void *field, FILE *ou
         fputs(" by default", out);
 }
 
-static void write_other(const struct settings_reporter *reporter,
-                        const struct settings_finding *finding, bool with_value, FILE *out)
+static void write_compared_field(const struct settings_reporter *reporter,
+                                 const struct settings_finding *finding, bool with_value, FILE *out)
 {
-    const struct origin *other = origin_of(reporter, finding->other);
+    const struct origin *other = find_origin(reporter, finding->other_field);
 
     if (!other)
         return;
     fputs(other->path, out);
     if (with_value) {
         fputs(", which is ", out);
-        write_value(other, finding->other, out);
+        write_value(other, finding->other_field, out);
     } else if (other->line > 0) {
         fprintf(out, " of line %u", other->line);
     }
 }
 
 /* Suggests the most similar name. The names are in an array of structs, `stride` bytes apart. */
-static void write_nearest(const char *names, size_t count, size_t stride, const char *name,
-                          FILE *out)
+static void write_nearest_name(const char *names, size_t count, size_t stride, const char *name,
+                               FILE *out)
 {
     const char *nearest = names;
 
@@ -103,16 +103,16 @@ static void write_placeholder(const struct settings_reporter *reporter,
     const struct settings *settings = reporter->settings;
 
     if (strncmp(placeholder, "$place", 6) == 0 || strncmp(placeholder, "$value", 6) == 0)
-        write_other(reporter, finding, placeholder[1] == 'v', out);
+        write_compared_field(reporter, finding, placeholder[1] == 'v', out);
     else if (strncmp(placeholder, "$node", 5) == 0)
-        write_nearest(settings->nodes->name, settings->node_count, sizeof(*settings->nodes),
-                      finding->field, out);
+        write_nearest_name(settings->nodes->name, settings->node_count, sizeof(*settings->nodes),
+                           finding->field, out);
     else if (strncmp(placeholder, "$probe", 6) == 0)
-        write_nearest(settings->probes->name, settings->probe_count, sizeof(*settings->probes),
-                      finding->field, out);
+        write_nearest_name(settings->probes->name, settings->probe_count, sizeof(*settings->probes),
+                           finding->field, out);
     else
-        write_nearest(settings->routers->params.name, settings->router_count,
-                      sizeof(*settings->routers), finding->field, out);
+        write_nearest_name(settings->routers->params.name, settings->router_count,
+                           sizeof(*settings->routers), finding->field, out);
 }
 
 static void write_message(const struct settings_reporter *reporter,
@@ -135,7 +135,7 @@ static void write_message(const struct settings_reporter *reporter,
  */
 static bool may_show_value(const struct settings_finding *finding)
 {
-    return finding->fault != SETTINGS_FAULT_WHICH_ROUTER &&
+    return finding->fault != SETTINGS_FAULT_AMBIGUOUS_ROUTER &&
            finding->fault != SETTINGS_FAULT_URL_USER &&
            finding->fault != SETTINGS_FAULT_ENVIRONMENT_SECRET;
 }
@@ -143,7 +143,7 @@ static bool may_show_value(const struct settings_finding *finding)
 static void report_finding(const struct settings_reporter *reporter,
                            const struct settings_finding *finding)
 {
-    const struct origin *origin = origin_of(reporter, finding->field);
+    const struct origin *origin = find_origin(reporter, finding->field);
     struct diagnostics *list =
         messages[finding->fault].is_warning ? reporter->warnings : reporter->errors;
     FILE *out = begin_diagnostic(reporter, list, finding->field);
@@ -175,14 +175,14 @@ static void report_zero_valued_keys(const struct settings_reporter *reporter,
 
 int settings_report_all(const struct settings_reporter *reporter)
 {
-    const size_t found = settings_check_all(reporter->settings, NULL, 0);
-    struct settings_finding *findings = calloc(found + 1, sizeof(*findings));
+    const size_t finding_count = settings_check_all(reporter->settings, NULL, 0);
+    struct settings_finding *findings = calloc(finding_count + 1, sizeof(*findings));
 
     if (!findings)
         return -ENOMEM;
     /* Returns the same count as the first call. */
-    (void)settings_check_all(reporter->settings, findings, found);
-    for (size_t i = 0; i < found; i++)
+    (void)settings_check_all(reporter->settings, findings, finding_count);
+    for (size_t i = 0; i < finding_count; i++)
         report_finding(reporter, &findings[i]);
     for (size_t i = 0; i < reporter->settings->probe_count; i++)
         report_zero_valued_keys(reporter, &reporter->settings->probes[i]);

@@ -16,7 +16,7 @@ static struct settings_attachment *add_attachment(struct settings_node *node,
 
 static void warn_address_missing(struct derive *derive, const struct address *address)
 {
-    derive->settings->awaits_address = true;
+    derive->settings->is_address_missing = true;
     derive_warn(derive, address, "is not on this host (yet)");
 }
 
@@ -51,8 +51,8 @@ void derive_attachments_complete(struct derive *derive)
     const struct settings_host *host = derive->host;
     char interface[IFNAMSIZ];
 
-    settings->awaits_address = settings->self == SETTINGS_NO_NODE;
-    if (settings->awaits_address)
+    settings->is_address_missing = settings->self == SETTINGS_NO_NODE;
+    if (settings->is_address_missing)
         return;
     /* Fallback until the link-local address appears. */
     memcpy(interface, derive->interface, sizeof(interface));

@@ -23,9 +23,9 @@ static bool is_local_address(const struct derive *derive, const struct address *
 static bool is_watched(const struct settings_breaker *breaker,
                        const struct settings_breaker_peer *peer)
 {
-    for (size_t i = 0; i < breaker->watch_count; i++)
-        if (breaker->watch[i].port == peer->port &&
-            address_is_same(&breaker->watch[i].address, &peer->address))
+    for (size_t i = 0; i < breaker->watched_peer_count; i++)
+        if (breaker->watched_peers[i].port == peer->port &&
+            address_is_same(&breaker->watched_peers[i].address, &peer->address))
             return true;
     return false;
 }
@@ -34,9 +34,9 @@ static void watch_peer(struct derive *derive, const struct settings_breaker_peer
 {
     struct settings_breaker *breaker = &derive->settings->breaker;
 
-    if (breaker->watch_count < SETTINGS_BREAKER_PEERS &&
+    if (breaker->watched_peer_count < SETTINGS_BREAKER_PEERS &&
         !is_local_address(derive, &peer->address) && !is_watched(breaker, peer))
-        breaker->watch[breaker->watch_count++] = *peer;
+        breaker->watched_peers[breaker->watched_peer_count++] = *peer;
 }
 
 static bool parse_peer(const char *text, struct settings_breaker_peer *ret_peer)
@@ -55,7 +55,7 @@ static bool parse_peer(const char *text, struct settings_breaker_peer *ret_peer)
     return true;
 }
 
-static bool is_node(const struct settings *settings, const struct address *address)
+static bool is_node_address(const struct settings *settings, const struct address *address)
 {
     for (size_t i = 0; i < settings->node_count; i++)
         if (address_is_same(&settings->nodes[i].address, address))
@@ -75,13 +75,13 @@ static bool is_name_of_node(const struct settings *settings, const char *host)
  * The storage peers are known only if the storage runs on the nodes. Names are not resolved,
  * because DNS may be down now or give another answer later.
  */
-static bool is_on_nodes(const struct derive *derive, const char *host)
+static bool is_storage_on_nodes(const struct derive *derive, const char *host)
 {
     struct address address;
 
     if (address_parse(host, &address) < 0)
         return registry_endpoint_is_loopback(host) || is_name_of_node(derive->settings, host);
-    return is_local_address(derive, &address) || is_node(derive->settings, &address) ||
+    return is_local_address(derive, &address) || is_node_address(derive->settings, &address) ||
            derive_find_router(derive, &address) != NULL;
 }
 
@@ -127,7 +127,7 @@ static void watch_storage(struct derive *derive)
         if (path[0] == '\0' || derive->host->find_facts(derive->host->owner, params, &facts) < 0 ||
             facts->s3_url[0] == '\0' || url_parse(facts->s3_url, &url) != URL_OK)
             continue;
-        if (!is_on_nodes(derive, url.host))
+        if (!is_storage_on_nodes(derive, url.host))
             warn_storage_hostname(derive, path, &url);
         else if (url.port != 0)
             watch_nodes(derive, url.port);
@@ -138,7 +138,7 @@ void derive_breaker_complete(struct derive *derive)
 {
     struct settings_breaker *breaker = &derive->settings->breaker;
 
-    breaker->watch_count = 0;
+    breaker->watched_peer_count = 0;
     for (size_t i = 0; i < breaker->peer_count; i++) {
         struct settings_breaker_peer peer;
 

@@ -12,8 +12,8 @@
 #define RISE             1
 #define FALL             2
 
-static const struct vrrp_params *router_of(const struct settings *settings,
-                                           const struct settings_registry *registry)
+static const struct vrrp_params *find_followed_router(const struct settings *settings,
+                                                      const struct settings_registry *registry)
 {
     for (size_t i = 0; i < settings->router_count; i++)
         if (strcmp(settings->routers[i].params.name, registry->follows) == 0 &&
@@ -22,8 +22,8 @@ static const struct vrrp_params *router_of(const struct settings *settings,
     return NULL;
 }
 
-static const struct probe_params *ready_probe(const struct settings *settings,
-                                              const struct settings_registry *registry)
+static const struct probe_params *find_readiness_probe(const struct settings *settings,
+                                                       const struct settings_registry *registry)
 {
     for (size_t i = 0; i < settings->probe_count; i++)
         if (registry->ready[0] != '\0' && strcmp(settings->probes[i].name, registry->ready) == 0)
@@ -36,18 +36,18 @@ static const struct probe_params *ready_probe(const struct settings *settings,
  * here.
  */
 static void record_origins(struct derive *derive, const struct probe_params *probe,
-                           const struct probe_params *ready)
+                           const struct probe_params *readiness_probe)
 {
     static const char *const keys[] = {"url", "interval", "rise", "fall", "scope"};
 
     for (const struct key *key = settings_keys_probe; key->name; key++)
-        if (derive_is_set(derive, (const char *)ready + key->offset) &&
+        if (derive_is_set(derive, (const char *)readiness_probe + key->offset) &&
             strcmp(key->name, "depends") != 0 && strcmp(key->name, "debug_url") != 0)
-            derive_record_origin(derive, probe, key->name, ready->name);
+            derive_record_origin(derive, probe, key->name, readiness_probe->name);
     if (probe->pull)
         derive_record_origin(derive, probe, "pull", "the virtual address");
     if (probe->server_name[0] != '\0')
-        derive_record_origin(derive, probe, "server_name", ready->name);
+        derive_record_origin(derive, probe, "server_name", readiness_probe->name);
     for (size_t i = 0; i < ARRAY_SIZE(keys); i++)
         derive_record_origin(derive, probe, keys[i], "the virtual address");
 }
@@ -56,12 +56,13 @@ static void record_origins(struct derive *derive, const struct probe_params *pro
 static void add_vip_probe(struct derive *derive, struct settings_registry *registry)
 {
     struct settings *settings = derive->settings;
-    const struct vrrp_params *router = router_of(settings, registry);
-    const struct probe_params *ready = ready_probe(settings, registry);
+    const struct vrrp_params *router = find_followed_router(settings, registry);
+    const struct probe_params *readiness_probe = find_readiness_probe(settings, registry);
     const int name_max = (int)(PROBE_NAME_BYTES - sizeof(VIP_PROBE_SUFFIX));
     struct probe_params probe;
 
-    if (!router || !ready || !probe_retarget_to(ready, vrrp_params_client_address(router), &probe))
+    if (!router || !readiness_probe ||
+        !probe_retarget_to(readiness_probe, vrrp_params_client_address(router), &probe))
         return;
     memset(probe.name, 0, sizeof(probe.name));
     snprintf(probe.name, sizeof(probe.name), "%.*s%s", name_max, registry->params.name,
@@ -70,16 +71,18 @@ static void add_vip_probe(struct derive *derive, struct settings_registry *regis
     if (derive_has_probe(derive, probe.name))
         return;
     /* The host in the probe's URL, such as localhost, need not be the name that clients use. */
-    if (!ready->tls_verify)
-        memcpy(probe.server_name, ready->server_name, sizeof(probe.server_name));
+    if (!readiness_probe->tls_verify)
+        memcpy(probe.server_name, readiness_probe->server_name, sizeof(probe.server_name));
     probe.pull = probe.type == PROBE_TYPE_REGISTRY;
     probe.scope = PROBE_SCOPE_SHARED;
     probe.interval_ns = INTERVAL_NS;
-    probe.timeout_ns = ready->timeout_ns;
+    probe.timeout_ns = readiness_probe->timeout_ns;
     probe.rise = RISE;
     probe.fall = FALL;
-    const struct origin *from = origin_find(settings->origins, registry, ORIGIN_GROUP);
-    record_origins(derive, derive_append_probe(derive, &probe, from, ready->name), ready);
+    const struct origin *registry_origin = origin_find(settings->origins, registry, ORIGIN_GROUP);
+    record_origins(derive,
+                   derive_append_probe(derive, &probe, registry_origin, readiness_probe->name),
+                   readiness_probe);
 }
 
 void derive_clients_add(struct derive *derive)

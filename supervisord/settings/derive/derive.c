@@ -8,7 +8,7 @@
 #define PATH_BYTES 160
 
 void derive_record_origin(struct derive *derive, const void *base, const char *name,
-                          const char *because)
+                          const char *derived_from)
 {
     const struct origin *group = origin_find(derive->settings->origins, base, ORIGIN_GROUP);
     const struct key *key = group ? key_find(group->key->members, name) : NULL;
@@ -20,12 +20,12 @@ void derive_record_origin(struct derive *derive, const void *base, const char *n
     origin_set(derive->settings->origins,
                &(struct origin){.field = (const char *)base + key->offset,
                                 .kind = ORIGIN_VALUE,
-                                .source = because ? ORIGIN_DERIVED : ORIGIN_DEFAULT,
+                                .source = derived_from ? ORIGIN_DERIVED : ORIGIN_DEFAULT,
                                 .key = key,
                                 .path = path,
                                 .file = group->file,
                                 .line = group->line,
-                                .because = because});
+                                .derived_from = derived_from});
 }
 
 bool derive_is_set(const struct derive *derive, const void *field)
@@ -56,22 +56,22 @@ struct settings_router *derive_find_router(const struct derive *derive,
 }
 
 struct probe_params *derive_append_probe(struct derive *derive, const struct probe_params *probe,
-                                         const struct origin *from, const char *because)
+                                         const struct origin *origin, const char *derived_from)
 {
     struct settings *settings = derive->settings;
     const size_t probe_index = settings->probe_count++;
-    struct probe_params *added = &settings->probes[probe_index];
+    struct probe_params *added_probe = &settings->probes[probe_index];
     char path[64];
 
-    *added = *probe;
+    *added_probe = *probe;
     snprintf(path, sizeof(path), "probes[%zu]", probe_index);
-    origin_set(settings->origins, &(struct origin){.field = added,
+    origin_set(settings->origins, &(struct origin){.field = added_probe,
                                                    .kind = ORIGIN_GROUP,
                                                    .source = ORIGIN_DERIVED,
                                                    .key = key_find(settings_keys_root(), "probes"),
                                                    .path = path,
-                                                   .file = from->file,
-                                                   .line = from->line,
-                                                   .because = because});
-    return added;
+                                                   .file = origin->file,
+                                                   .line = origin->line,
+                                                   .derived_from = derived_from});
+    return added_probe;
 }

@@ -154,7 +154,7 @@ void derive_missing_warn(struct derive *derive);
  * copy. derive_probe_keys_complete() fills in its defaults later, as for every probe.
  */
 struct probe_params *derive_append_probe(struct derive *derive, const struct probe_params *probe,
-                                         const struct origin *from, const char *because);
+                                         const struct origin *origin, const char *derived_from);
 
 /*
  * Returns true if a probe of this name could still be derived from a registry whose configuration
@@ -182,6 +182,6 @@ struct settings_router *derive_find_router(const struct derive *derive,
  * value is a default if `because` is NULL; otherwise `because` describes what it was derived from.
  */
 void derive_record_origin(struct derive *derive, const void *base, const char *name,
-                          const char *because);
+                          const char *derived_from);
 
 #endif

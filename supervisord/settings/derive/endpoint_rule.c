@@ -54,7 +54,7 @@ static const struct endpoint_rule rules[REGISTRY_ENDPOINT_KIND_COUNT] = {
                                         ENDPOINT_ADVISE_LOCAL_OR_VIP},
 };
 
-const struct endpoint_rule *endpoint_rule_of(enum registry_endpoint_kind kind)
+const struct endpoint_rule *endpoint_rule_get(enum registry_endpoint_kind kind)
 {
     return &rules[kind];
 }

@@ -33,6 +33,6 @@ struct endpoint_rule {
     enum endpoint_advice advice;
 };
 
-const struct endpoint_rule *endpoint_rule_of(enum registry_endpoint_kind kind);
+const struct endpoint_rule *endpoint_rule_get(enum registry_endpoint_kind kind);
 
 #endif

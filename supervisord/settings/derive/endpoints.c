@@ -16,7 +16,7 @@ struct context {
     const struct registry_facts *facts;
 };
 
-static bool is_address_of(const struct settings_node *node, const struct address *address)
+static bool is_node_address(const struct settings_node *node, const struct address *address)
 {
     if (address_is_same(&node->address, address))
         return true;
@@ -27,7 +27,7 @@ static bool is_address_of(const struct settings_node *node, const struct address
 }
 
 /* Matches the node's name with or without a domain suffix. */
-static bool is_name_of(const struct settings_node *node, const char *host)
+static bool is_node_name(const struct settings_node *node, const char *host)
 {
     const size_t length = strlen(node->name);
 
@@ -42,7 +42,7 @@ static const struct settings_node *find_node(const struct settings *settings, co
 
     for (size_t i = 0; i < settings->node_count; i++) {
         const struct settings_node *node = &settings->nodes[i];
-        if (is_address ? is_address_of(node, &address) : is_name_of(node, host))
+        if (is_address ? is_node_address(node, &address) : is_node_name(node, host))
             return node;
     }
     return NULL;
@@ -108,7 +108,7 @@ static bool is_unspecific_listen_address(const struct registry_endpoint *endpoin
 static void check_endpoint(const struct context *context, const struct registry_endpoint *endpoint)
 {
     const struct endpoint_rule *rule =
-        endpoint_rule_of((enum registry_endpoint_kind)endpoint->kind);
+        endpoint_rule_get((enum registry_endpoint_kind)endpoint->kind);
     const char *config = context->registry->params.config;
     const struct settings_node *node;
     const enum endpoint_location location = locate_endpoint(context->derive, endpoint, &node);
@@ -167,26 +167,27 @@ static bool check_redirect_endpoint(const struct context *context)
 /* By default a registry redirects its clients to the storage to download images. */
 static void check_redirects(const struct context *context)
 {
-    const struct registry_endpoint *store = &context->facts->redirect;
+    const struct registry_endpoint *storage_endpoint = &context->facts->redirect;
     struct registry_params *params = &context->registry->params;
     const char *config = params->config;
 
-    if (store->kind == REGISTRY_ENDPOINT_NONE || has_redirect_override(context->registry))
+    if (storage_endpoint->kind == REGISTRY_ENDPOINT_NONE ||
+        has_redirect_override(context->registry))
         return;
     if (context->facts->has_redirect_endpoint && check_redirect_endpoint(context))
         return;
-    if (!registry_endpoint_is_loopback(store->host)) {
+    if (!registry_endpoint_is_loopback(storage_endpoint->host)) {
         if (!context->facts->redirect_is_explicit)
             derive_warn(context->derive, config,
                         "%s, line %u: clients are sent to %s for images: write redirect: "
                         "{disable: true} under storage, or false if all of them reach it",
-                        config, store->line, store->host);
+                        config, storage_endpoint->line, storage_endpoint->host);
         return;
     }
-    context->registry->redirects_off =
+    context->registry->redirects_disabled =
         texts_add(params->environment, &params->environment_bytes, sizeof(params->environment),
                   DISABLE_REDIRECT_VARIABLE);
-    if (!context->registry->redirects_off)
+    if (!context->registry->redirects_disabled)
         derive_error(context->derive, context->registry->environment,
                      "leaves no room for " DISABLE_REDIRECT_VARIABLE);
     else
@@ -194,7 +195,7 @@ static void check_redirects(const struct context *context)
                     "%s, line %u: no client can follow to %s for images, so the registry is "
                     "started with " DISABLE_REDIRECT_VARIABLE
                     ": write redirect: {disable: true} under storage",
-                    config, store->line, store->host);
+                    config, storage_endpoint->line, storage_endpoint->host);
 }
 
 /*

@@ -29,11 +29,11 @@ static void check_port(struct derive *derive, const struct settings_registry *re
 static bool may_collide(const char *listen, const char *other)
 {
     const char *port = strrchr(listen, ':'), *other_port = strrchr(other, ':');
-    const bool is_any =
+    const bool is_wildcard =
         listen[0] == ':' || strncmp(listen, "0.0.0.0:", 8) == 0 || strncmp(listen, "[::]:", 5) == 0;
 
     return port && other_port && strcmp(port, other_port) == 0 &&
-           (is_any || strcmp(listen, other) == 0);
+           (is_wildcard || strcmp(listen, other) == 0);
 }
 
 static void warn_port_conflict(struct derive *derive, const struct settings_registry *registry)

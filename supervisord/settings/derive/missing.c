@@ -25,14 +25,14 @@ static void check_program(struct derive *derive, const char *path, const char *f
 {
     const struct settings_host *host = derive->host;
     const char *const user = derive->settings->hooks.user;
-    const int found = host->find_binary(host->owner, path);
+    const int r = host->find_binary(host->owner, path);
 
-    if (found == 0 && (!host->may_run || host->may_run(host->owner, user, path)))
+    if (r == 0 && (!host->may_run || host->may_run(host->owner, user, path)))
         return;
-    if (found == 0)
+    if (r == 0)
         derive_warn(derive, field,
                     "user %s, who runs it, may not run %s: see the modes of its path", user, path);
-    else if (found == -ENOENT)
+    else if (r == -ENOENT)
         derive_warn(derive, field, "there is no program %s on this host", path);
     else
         derive_warn(derive, field, "%s is no program that this user may run", path);

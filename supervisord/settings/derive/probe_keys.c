@@ -60,7 +60,7 @@ static int64_t default_timeout_ns(const struct probe_params *probe)
                                                                                   : LIVE_TIMEOUT_NS;
 }
 
-static void complete_times(struct derive *derive, struct probe_params *probe)
+static void complete_interval_and_timeout(struct derive *derive, struct probe_params *probe)
 {
     if (!derive_is_set(derive, &probe->interval_ns)) {
         probe->interval_ns = default_interval_ns(probe);
@@ -83,10 +83,10 @@ static void check_credentials(struct derive *derive, const struct probe_params *
 
     if (probe->credentials[0] == '\0' || !host->find_credential)
         return;
-    const int found = host->find_credential(host->owner, probe->credentials, &err);
-    if (found == 0)
+    const int r = host->find_credential(host->owner, probe->credentials, &err);
+    if (r == 0)
         return;
-    const bool is_error = found == -EPERM || found == -EINVAL;
+    const bool is_error = r == -EPERM || r == -EINVAL;
     struct diagnostics *list = is_error ? derive->reporter.errors : derive->reporter.warnings;
     settings_report_field(&derive->reporter, list, probe->credentials, "%s", err.text);
 }
@@ -131,5 +131,5 @@ void derive_probe_keys_complete(struct derive *derive, struct probe_params *prob
                                                                                : PROBE_SCOPE_LOCAL;
         derive_record_origin(derive, probe, "scope", NULL);
     }
-    complete_times(derive, probe);
+    complete_interval_and_timeout(derive, probe);
 }

@@ -56,14 +56,14 @@ static void format_read_probe_name(const struct settings_registry *registry,
  */
 static bool is_backend_probe_name(const char *name)
 {
-    static const char *const bases[] = {LIVE_PROBE,          CLUSTER_PROBE,
-                                        CLUSTER_READ_PROBE,  REDIS_PROBE,
-                                        DERIVE_BUCKET_PROBE, DERIVE_BUCKET_WRITE_PROBE,
-                                        DERIVE_DIR_PROBE};
+    static const char *const base_names[] = {LIVE_PROBE,          CLUSTER_PROBE,
+                                             CLUSTER_READ_PROBE,  REDIS_PROBE,
+                                             DERIVE_BUCKET_PROBE, DERIVE_BUCKET_WRITE_PROBE,
+                                             DERIVE_DIR_PROBE};
 
-    for (size_t i = 0; i < ARRAY_SIZE(bases); i++) {
-        const size_t length_bytes = strlen(bases[i]);
-        if (strncmp(name, bases[i], length_bytes) == 0 &&
+    for (size_t i = 0; i < ARRAY_SIZE(base_names); i++) {
+        const size_t length_bytes = strlen(base_names[i]);
+        if (strncmp(name, base_names[i], length_bytes) == 0 &&
             name[length_bytes + strspn(name + length_bytes, "0123456789")] == '\0')
             return true;
     }
@@ -86,16 +86,17 @@ bool derive_probes_may_appear(const struct settings *settings, const char *name)
 /* Appends a probe with the rise and fall that all probes of this node and its storage use. */
 static struct probe_params *append_with_defaults(struct derive *derive,
                                                  const struct probe_params *probe,
-                                                 const struct origin *from, const char *because)
+                                                 const struct origin *origin,
+                                                 const char *derived_from)
 {
-    struct probe_params *added = derive_append_probe(derive, probe, from, because);
+    struct probe_params *added_probe = derive_append_probe(derive, probe, origin, derived_from);
 
-    added->rise = RISE;
-    added->fall = FALL;
-    derive_record_origin(derive, added, "rise", NULL);
-    derive_record_origin(derive, added, "fall", NULL);
-    derive_record_origin(derive, added, "scope", "where it asks");
-    return added;
+    added_probe->rise = RISE;
+    added_probe->fall = FALL;
+    derive_record_origin(derive, added_probe, "rise", NULL);
+    derive_record_origin(derive, added_probe, "fall", NULL);
+    derive_record_origin(derive, added_probe, "scope", "where it asks");
+    return added_probe;
 }
 
 static struct probe_params *add_registry_probe(const struct context *context,
@@ -105,26 +106,26 @@ static struct probe_params *add_registry_probe(const struct context *context,
     struct derive *derive = context->derive;
     const struct origin *registry =
         origin_find(derive->settings->origins, context->registry, ORIGIN_GROUP);
-    struct probe_params *added =
+    struct probe_params *added_probe =
         append_with_defaults(derive, probe, registry, context->registry->params.config);
 
-    derive_record_origin(derive, added, "name", "its type");
-    derive_record_origin(derive, added, "type", configuration);
-    derive_record_origin(derive, added, "url", configuration);
-    derive_record_origin(derive, added, "tls_verify", configuration);
-    if (added->ca_file[0])
-        derive_record_origin(derive, added, "ca_file", configuration);
-    if (added->type == PROBE_TYPE_MINIO)
-        derive_record_origin(derive, added, "check", "its name");
-    if (added->credentials[0])
-        derive_record_origin(derive, added, "credentials", "the registry's credentials");
-    if (added->status_count != 0)
-        derive_record_origin(derive, added, "status", "its url");
-    if (added->server_name[0])
-        derive_record_origin(derive, added, "server_name", configuration);
-    if (added->depends[0])
-        derive_record_origin(derive, added, "depends", "the storage behind it");
-    return added;
+    derive_record_origin(derive, added_probe, "name", "its type");
+    derive_record_origin(derive, added_probe, "type", configuration);
+    derive_record_origin(derive, added_probe, "url", configuration);
+    derive_record_origin(derive, added_probe, "tls_verify", configuration);
+    if (added_probe->ca_file[0])
+        derive_record_origin(derive, added_probe, "ca_file", configuration);
+    if (added_probe->type == PROBE_TYPE_MINIO)
+        derive_record_origin(derive, added_probe, "check", "its name");
+    if (added_probe->credentials[0])
+        derive_record_origin(derive, added_probe, "credentials", "the registry's credentials");
+    if (added_probe->status_count != 0)
+        derive_record_origin(derive, added_probe, "status", "its url");
+    if (added_probe->server_name[0])
+        derive_record_origin(derive, added_probe, "server_name", configuration);
+    if (added_probe->depends[0])
+        derive_record_origin(derive, added_probe, "depends", "the storage behind it");
+    return added_probe;
 }
 
 static enum locality find_locality(const struct derive *derive, const char *host,
@@ -200,20 +201,20 @@ struct probe_params *derive_probes_add_for_registry(struct derive *derive,
                                                     const struct probe_params *probe)
 {
     const struct context context = {.derive = derive, .registry = registry};
-    struct probe_params renamed = *probe;
+    struct probe_params renamed_probe = *probe;
 
-    make_unique_name(derive, probe->name, renamed.name);
-    return add_registry_probe(&context, &renamed);
+    make_unique_name(derive, probe->name, renamed_probe.name);
+    return add_registry_probe(&context, &renamed_probe);
 }
 
 /*
  * MinIO's health pages have the same certificate as its S3 API. The requests contain no secret, so
  * without access to the CA file it is better not to verify than to report a working store as down.
  */
-static void trust_as_registry(const struct context *addition, struct probe_params *probe)
+static void use_registry_ca_file(const struct context *context, struct probe_params *probe)
 {
-    const struct settings_host *host = addition->derive->host;
-    const char *path = addition->facts->ca_file;
+    const struct settings_host *host = context->derive->host;
+    const char *path = context->facts->ca_file;
     struct err unused;
 
     if (path[0] == '\0' || !probe->tls_verify ||
@@ -227,7 +228,7 @@ static void trust_as_registry(const struct context *addition, struct probe_param
     probe->adds_ca = probe->tls_verify;
 }
 
-static void add_live(const struct context *context, const struct url *endpoint)
+static void add_minio_live_probe(const struct context *context, const struct url *endpoint)
 {
     struct derive *derive = context->derive;
     struct settings *settings = derive->settings;
@@ -245,15 +246,15 @@ static void add_live(const struct context *context, const struct url *endpoint)
             return;
         probe.tls_verify = false; /* The certificate is issued for the virtual address. */
     }
-    trust_as_registry(context, &probe);
+    use_registry_ca_file(context, &probe);
     make_unique_name(derive, LIVE_PROBE, probe.name);
-    const struct probe_params *added = add_registry_probe(context, &probe);
+    const struct probe_params *added_probe = add_registry_probe(context, &probe);
     if (locality == LOCALITY_VIRTUAL)
-        require_probe(derive, router, added->name);
+        require_probe(derive, router, added_probe->name);
 }
 
-static void add_cluster(const struct context *context, enum probe_minio_check check,
-                        const char *name)
+static void add_minio_cluster_probe(const struct context *context, enum probe_minio_check check,
+                                    const char *name)
 {
     struct probe_params probe = {.type = PROBE_TYPE_MINIO,
                                  .check = (uint8_t)check,
@@ -261,7 +262,7 @@ static void add_cluster(const struct context *context, enum probe_minio_check ch
                                  .tls_verify = context->facts->s3_tls_verify};
 
     snprintf(probe.url, sizeof(probe.url), "%s", context->facts->s3_url);
-    trust_as_registry(context, &probe);
+    use_registry_ca_file(context, &probe);
     make_unique_name(context->derive, name, probe.name);
     (void)add_registry_probe(context, &probe);
 }
@@ -287,7 +288,7 @@ static bool is_url_probed(const struct settings *settings, const char *url)
  * As for MinIO: if Redis is at a virtual address, this node may take that address only while its
  * own Redis is up.
  */
-static void add_redis(const struct context *context, const struct registry_endpoint *redis)
+static void add_redis_probe(const struct context *context, const struct registry_endpoint *redis)
 {
     struct derive *derive = context->derive;
     struct settings_router *router = NULL;
@@ -309,9 +310,9 @@ static void add_redis(const struct context *context, const struct registry_endpo
         redis->port == 0 || is_url_probed(derive->settings, probe.url))
         return;
     make_unique_name(derive, REDIS_PROBE, probe.name);
-    const struct probe_params *added = add_registry_probe(context, &probe);
+    const struct probe_params *added_probe = add_registry_probe(context, &probe);
     if (locality == LOCALITY_VIRTUAL)
-        require_probe(derive, router, added->name);
+        require_probe(derive, router, added_probe->name);
 }
 
 static void add_redis_probes(const struct context *context)
@@ -324,14 +325,14 @@ static void add_redis_probes(const struct context *context)
     for (size_t i = 0; i < facts->endpoint_count && count < REDIS_MAX; i++) {
         if (facts->endpoints[i].kind != REGISTRY_ENDPOINT_REDIS)
             continue;
-        add_redis(context, &facts->endpoints[i]);
+        add_redis_probe(context, &facts->endpoints[i]);
         count++;
     }
 }
 
 /* Returns a minio probe with this check and URL. A NULL `url` matches any. */
-static const struct probe_params *find_minio(const struct settings *settings,
-                                             enum probe_minio_check check, const char *url)
+static const struct probe_params *find_minio_probe(const struct settings *settings,
+                                                   enum probe_minio_check check, const char *url)
 {
     for (size_t i = 0; i < settings->probe_count; i++) {
         const struct probe_params *probe = &settings->probes[i];
@@ -360,14 +361,14 @@ static void warn_about_config(const struct context *context, const char *message
     derive_warn(derive, path, "%s %s", path, message);
 }
 
-static void add_storage(const struct context *context)
+static void add_minio_probes(const struct context *context)
 {
     const char *endpoint = context->facts->s3_url;
     struct settings_router *router;
     struct url url;
 
     if (*endpoint == '\0' || has_configured_storage_probe(context->derive) ||
-        find_minio(context->derive->settings, PROBE_CHECK_CLUSTER_READ, endpoint))
+        find_minio_probe(context->derive->settings, PROBE_CHECK_CLUSTER_READ, endpoint))
         return;
     if (url_parse(endpoint, &url) != URL_OK || url.has_path || url.scheme[0] != 'h') {
         warn_about_config(
@@ -379,12 +380,12 @@ static void add_storage(const struct context *context)
     if (context->facts->endpoint_has_proxy &&
         find_locality(context->derive, url.host, &router) == LOCALITY_REMOTE)
         return;
-    add_live(context, &url);
-    add_cluster(context, PROBE_CHECK_CLUSTER, CLUSTER_PROBE);
-    add_cluster(context, PROBE_CHECK_CLUSTER_READ, CLUSTER_READ_PROBE);
+    add_minio_live_probe(context, &url);
+    add_minio_cluster_probe(context, PROBE_CHECK_CLUSTER, CLUSTER_PROBE);
+    add_minio_cluster_probe(context, PROBE_CHECK_CLUSTER_READ, CLUSTER_READ_PROBE);
 }
 
-static const struct probe_params *find_bucket(const struct settings *settings)
+static const struct probe_params *find_s3_probe(const struct settings *settings)
 {
     for (size_t i = 0; i < settings->probe_count; i++)
         if (settings->probes[i].type == PROBE_TYPE_S3 && settings->probes[i].name[0])
@@ -400,16 +401,16 @@ static const char *storage_probe_name(const struct context *context)
     if (context->storage_probe[0])
         return context->storage_probe;
     const struct probe_params *probe =
-        find_minio(settings, PROBE_CHECK_CLUSTER_READ, context->facts->s3_url);
+        find_minio_probe(settings, PROBE_CHECK_CLUSTER_READ, context->facts->s3_url);
 
     if (context->facts->s3_url[0] == '\0')
         return "";
     if (!probe)
-        probe = find_minio(settings, PROBE_CHECK_CLUSTER_READ, NULL);
+        probe = find_minio_probe(settings, PROBE_CHECK_CLUSTER_READ, NULL);
     if (!probe)
-        probe = find_minio(settings, PROBE_CHECK_CLUSTER, NULL);
+        probe = find_minio_probe(settings, PROBE_CHECK_CLUSTER, NULL);
     if (!probe)
-        probe = find_bucket(settings);
+        probe = find_s3_probe(settings);
     return probe ? probe->name : "";
 }
 
@@ -429,9 +430,9 @@ static void configure_read_probe(const struct context *context, struct probe_par
 {
     const struct registry_facts *facts = context->facts;
     const char *scheme = facts->tls ? "https" : "http";
-    const bool is_any = facts->host[0] == '\0' || strcmp(facts->host, "0.0.0.0") == 0 ||
-                        strcmp(facts->host, "::") == 0;
-    const bool is_ipv6 = !is_any && strchr(facts->host, ':');
+    const bool is_wildcard = facts->host[0] == '\0' || strcmp(facts->host, "0.0.0.0") == 0 ||
+                             strcmp(facts->host, "::") == 0;
+    const bool is_ipv6 = !is_wildcard && strchr(facts->host, ':');
     const char *tls_blocker = find_tls_blocker(facts);
     const char *path = "";
 
@@ -459,7 +460,7 @@ static void configure_read_probe(const struct context *context, struct probe_par
                               "nothing (shallow)");
     }
     snprintf(probe->url, sizeof(probe->url), "%s://%s%s%s:%u%s%s", scheme, is_ipv6 ? "[" : "",
-             is_any ? "127.0.0.1" : facts->host, is_ipv6 ? "]" : "", facts->port,
+             is_wildcard ? "127.0.0.1" : facts->host, is_ipv6 ? "]" : "", facts->port,
              tls_blocker ? "" : facts->prefix, path);
 }
 
@@ -480,7 +481,7 @@ static void warn_missing_credentials(const struct context *context)
     }
 }
 
-static void add_read(const struct context *context, struct settings_registry *registry)
+static void add_read_probe(const struct context *context, struct settings_registry *registry)
 {
     struct derive *derive = context->derive;
     struct settings *settings = derive->settings;
@@ -508,7 +509,7 @@ static void add_read(const struct context *context, struct settings_registry *re
 
 void derive_probes_add_gateway(struct derive *derive)
 {
-    static const char because[] = "policy.gateway";
+    static const char derived_from[] = "policy.gateway";
     const struct address *gateway = &derive->settings->policy.gateway;
     const struct origin *origin = origin_find(derive->settings->origins, gateway, ORIGIN_VALUE);
     struct probe_params probe = {.name = GATEWAY_PROBE,
@@ -519,11 +520,12 @@ void derive_probes_add_gateway(struct derive *derive)
     if (gateway->family == 0 || !origin || derive_has_probe(derive, GATEWAY_PROBE))
         return;
     write_url(probe.url, "ping", gateway, 0);
-    const struct probe_params *added = append_with_defaults(derive, &probe, origin, because);
-    derive_record_origin(derive, added, "name", because);
-    derive_record_origin(derive, added, "type", because);
-    derive_record_origin(derive, added, "url", because);
-    derive_record_origin(derive, added, "tls_verify", NULL);
+    const struct probe_params *added_probe =
+        append_with_defaults(derive, &probe, origin, derived_from);
+    derive_record_origin(derive, added_probe, "name", derived_from);
+    derive_record_origin(derive, added_probe, "type", derived_from);
+    derive_record_origin(derive, added_probe, "url", derived_from);
+    derive_record_origin(derive, added_probe, "tls_verify", NULL);
 }
 
 void derive_probes_add_backends(struct derive *derive, struct settings_registry *registry,
@@ -531,7 +533,7 @@ void derive_probes_add_backends(struct derive *derive, struct settings_registry 
 {
     struct context context = {derive, registry, facts, ""};
 
-    add_storage(&context);
+    add_minio_probes(&context);
     add_redis_probes(&context);
 }
 
@@ -540,5 +542,5 @@ void derive_probes_add_read(struct derive *derive, struct settings_registry *reg
 {
     const struct context context = {derive, registry, facts, storage_probe};
 
-    add_read(&context, registry);
+    add_read_probe(&context, registry);
 }

@@ -8,12 +8,12 @@
 
 #include "base/texts.h"
 
-#define SECRET_HEX_BYTES (2 * DERIVE_KEY_BYTES + 1)
-#define SECRET_SUBKEY    1
-#define DRAIN_DEFAULT_NS (30 * NS_PER_S)
-#define DRAIN_MARGIN_NS  (5 * NS_PER_S)
-#define DRAIN_MAX_NS     (3600 * NS_PER_S) /* The maximum that drain_timeout allows. */
-#define DRAIN_UNIT_NS    (300 * NS_PER_S)  /* Matches TimeoutStopSec= in etc/systemd. */
+#define SECRET_HEX_BYTES     (2 * DERIVE_KEY_BYTES + 1)
+#define SECRET_SUBKEY        1
+#define DRAIN_DEFAULT_NS     (30 * NS_PER_S)
+#define DRAIN_MARGIN_NS      (5 * NS_PER_S)
+#define DRAIN_MAX_NS         (3600 * NS_PER_S) /* The maximum that drain_timeout allows. */
+#define UNIT_STOP_TIMEOUT_NS (300 * NS_PER_S)  /* Matches TimeoutStopSec= in etc/systemd. */
 
 _Static_assert(DERIVE_KEY_BYTES == crypto_kdf_KEYBYTES, "a cluster key is one of crypto_kdf");
 
@@ -43,7 +43,7 @@ static void complete_name(struct derive *derive, struct settings_registry *regis
     derive_record_origin(derive, registry, "name", NULL);
 }
 
-static void complete_follows(struct derive *derive, struct settings_registry *registry)
+static void complete_followed_router(struct derive *derive, struct settings_registry *registry)
 {
     const struct settings *settings = derive->settings;
 
@@ -61,14 +61,14 @@ static void complete_follows(struct derive *derive, struct settings_registry *re
 static int find_first_existing(void *owner, int (*find)(void *owner, const char *name),
                                const char *const candidates[], const char **ret_name)
 {
-    int found = -ENOENT;
+    int r = -ENOENT;
 
     *ret_name = candidates[0];
-    for (size_t i = 0; candidates[i] && found < 0; i++) {
-        found = find(owner, candidates[i]);
-        *ret_name = found < 0 ? candidates[0] : candidates[i];
+    for (size_t i = 0; candidates[i] && r < 0; i++) {
+        r = find(owner, candidates[i]);
+        *ret_name = r < 0 ? candidates[0] : candidates[i];
     }
-    return found;
+    return r;
 }
 
 static void complete_user(struct derive *derive, struct settings_registry *registry)
@@ -76,19 +76,19 @@ static void complete_user(struct derive *derive, struct settings_registry *regis
     const struct settings_host *host = derive->host;
     const bool is_default = !derive_is_set(derive, registry->user);
     const char *user = registry->user;
-    const int found = is_default
-                          ? find_first_existing(host->owner, host->find_user, default_users, &user)
-                          : host->find_user(host->owner, user);
+    const int r = is_default
+                      ? find_first_existing(host->owner, host->find_user, default_users, &user)
+                      : host->find_user(host->owner, user);
 
     if (is_default) {
         snprintf(registry->user, sizeof(registry->user), "%s", user);
         derive_record_origin(derive, registry, "user",
-                             found < 0 ? "Debian's package" : "who exists here");
+                             r < 0 ? "Debian's package" : "who exists here");
     }
-    if (found == -EPERM && strcmp(user, "root") != 0) {
+    if (r == -EPERM && strcmp(user, "root") != 0) {
         derive_error(derive, registry->user,
                      "is \"%s\", must be another user: this one is root by another name", user);
-    } else if (found < 0 && found != -EPERM && may_run_registry(derive)) {
+    } else if (r < 0 && r != -EPERM && may_run_registry(derive)) {
         derive_warn(derive, registry->user, "there is no user \"%s\" on this host", user);
     }
 }
@@ -100,7 +100,7 @@ static bool complete_command(struct derive *derive, struct settings_registry *re
     const struct settings_host *host = derive->host;
     const bool is_default = !derive_is_set(derive, params->argv);
     const char *binary = params->argv;
-    const int found =
+    const int r =
         is_default ? find_first_existing(host->owner, host->find_binary, default_binaries, &binary)
                    : host->find_binary(host->owner, binary);
 
@@ -110,9 +110,9 @@ static bool complete_command(struct derive *derive, struct settings_registry *re
         (void)texts_add(params->argv, &params->argv_bytes, sizeof(params->argv),
                         REGISTRY_BUNDLE_CONFIG);
         derive_record_origin(derive, registry, "command",
-                             found < 0 ? "Debian's package" : "what exists here");
+                             r < 0 ? "Debian's package" : "what exists here");
     }
-    if (found < 0 && may_run_registry(derive))
+    if (r < 0 && may_run_registry(derive))
         derive_warn(derive, params->argv, "there is no program %s on this host", binary);
     return is_default;
 }
@@ -188,14 +188,14 @@ static const char *drain_warning(int64_t drain_ns, const struct registry_facts *
 {
     if (facts && facts->drain_ns > drain_ns)
         return "is shorter than its own http.draintimeout, so it will be killed while it drains";
-    if (drain_ns > DRAIN_UNIT_NS)
+    if (drain_ns > UNIT_STOP_TIMEOUT_NS)
         return "is more than the \"5m\" of its unit and of regha-launcher.service: without a "
                "longer TimeoutStopSec= systemd kills it at a shutdown";
     return NULL;
 }
 
-static void complete_drain(struct derive *derive, struct settings_registry *registry,
-                           const struct registry_facts *facts)
+static void complete_drain_timeout(struct derive *derive, struct settings_registry *registry,
+                                   const struct registry_facts *facts)
 {
     int64_t *drain_ns = &registry->params.drain_ns;
 
@@ -305,8 +305,8 @@ static void apply_facts(struct derive *derive, struct settings_registry *registr
                         const struct registry_facts *facts)
 {
     registry->facts_known = true;
-    registry->drains = facts->drain_ns > 0;
-    registry->is_cache = facts->is_proxy;
+    registry->has_drain_timeout = facts->drain_ns > 0;
+    registry->is_pull_through_cache = facts->is_proxy;
     snprintf(registry->params.listen, sizeof(registry->params.listen), "%s", facts->addr);
     snprintf(registry->params.debug, sizeof(registry->params.debug), "%s", facts->debug);
     complete_files(derive, registry, facts);
@@ -330,13 +330,13 @@ void derive_registry_complete(struct derive *derive, size_t registry_index)
     struct settings_registry *registry = &derive->settings->registries[registry_index];
 
     complete_name(derive, registry, registry_index);
-    complete_follows(derive, registry);
+    complete_followed_router(derive, registry);
     complete_user(derive, registry);
     const bool is_default_command = complete_command(derive, registry);
     check_command(derive, registry);
     complete_environment(derive, registry);
     const struct registry_facts *facts = find_facts(derive, registry);
-    complete_drain(derive, registry, facts);
+    complete_drain_timeout(derive, registry, facts);
     complete_handover(derive, registry, facts, is_default_command);
     if (facts)
         apply_facts(derive, registry, facts);
@@ -348,16 +348,18 @@ static bool is_pending_probe(const struct derive *derive, const char *name)
            derive_probes_may_appear(derive->settings, name);
 }
 
-static void drop_pending_requires(const struct derive *derive, struct settings_router *router)
+static void drop_pending_required_probes(const struct derive *derive,
+                                         struct settings_router *router)
 {
-    size_t kept = 0;
+    size_t kept_count = 0;
 
     for (size_t i = 0; i < router->require_count; i++)
         if (!is_pending_probe(derive, router->requires[i]))
-            memmove(router->requires[kept++], router -> requires[i], sizeof(router->requires[i]));
-    for (size_t i = kept; i < router->require_count; i++)
+            memmove(router->requires[kept_count++], router -> requires[i],
+                    sizeof(router->requires[i]));
+    for (size_t i = kept_count; i < router->require_count; i++)
         memset(router->requires[i], 0, sizeof(router->requires[i]));
-    router->require_count = kept;
+    router->require_count = kept_count;
 }
 
 void derive_registry_drop_pending_probes(struct derive *derive)
@@ -365,7 +367,7 @@ void derive_registry_drop_pending_probes(struct derive *derive)
     struct settings *settings = derive->settings;
 
     for (size_t i = 0; i < settings->router_count; i++)
-        drop_pending_requires(derive, &settings->routers[i]);
+        drop_pending_required_probes(derive, &settings->routers[i]);
     for (size_t i = 0; i < settings->probe_count; i++)
         if (is_pending_probe(derive, settings->probes[i].depends))
             memset(settings->probes[i].depends, 0, sizeof(settings->probes[i].depends));

@@ -93,7 +93,8 @@ static void complete_password(struct derive *derive, struct settings_router *rou
     explicit_bzero(password, sizeof(password));
 }
 
-static int64_t guard_ns(const struct settings_guard *guard, const struct vrrp_params *params)
+static int64_t guard_timeout_ns(const struct settings_guard *guard,
+                                const struct vrrp_params *params)
 {
     const int64_t derived_ns = SETTINGS_GUARD_INTERVALS * params->advert_interval_ns;
 
@@ -154,7 +155,7 @@ void derive_router_complete(struct derive *derive, struct settings_router *route
     if (settings->self != SETTINGS_NO_NODE)
         params->priority =
             (uint8_t)*router_family_priority(router, &settings->nodes[settings->self]);
-    params->guard_ns = guard_ns(&settings->guard, params);
+    params->guard_ns = guard_timeout_ns(&settings->guard, params);
     complete_interface(derive, router);
     warn_unknown_peer_address(derive, router);
 }
@@ -170,8 +171,8 @@ static bool has_vrid_clash(const struct settings_router *router,
 void derive_router_mark_vrid_clashes(struct settings *settings)
 {
     for (size_t i = 0; i < settings->router_count; i++)
-        for (size_t other = 0; other < settings->router_count; other++)
+        for (size_t other_index = 0; other_index < settings->router_count; other_index++)
             settings->routers[i].interface_missing |=
                 settings->routers[i].interface_guessed &&
-                has_vrid_clash(&settings->routers[i], &settings->routers[other]);
+                has_vrid_clash(&settings->routers[i], &settings->routers[other_index]);
 }

@@ -21,7 +21,7 @@ static bool is_duplicate(const struct settings *settings, const struct settings_
 static const char *add_share(struct settings *settings, const struct settings_router *router,
                              struct settings_share *share)
 {
-    const size_t count = settings->share_count;
+    const size_t initial_count = settings->share_count;
 
     memcpy(share->router, router->params.name, sizeof(share->router));
     if (is_duplicate(settings, share))
@@ -31,7 +31,7 @@ static const char *add_share(struct settings *settings, const struct settings_ro
         if (router_family_count(&router->params, share->family) == 0)
             continue;
         if (settings->share_count == SETTINGS_SHARES_MAX) {
-            settings->share_count = count;
+            settings->share_count = initial_count;
             return "at most 8 ports are shared out, each family counted";
         }
         settings->shares[settings->share_count++] = *share;
@@ -57,8 +57,8 @@ static const char *find_share_blocker(const struct registry_facts *facts, bool i
     return NULL;
 }
 
-static const char *add_registry(struct settings *settings, const struct settings_registry *registry,
-                                uint16_t port)
+static const char *add_registry_port(struct settings *settings,
+                                     const struct settings_registry *registry, uint16_t port)
 {
     struct settings_share share = {.port = port};
 
@@ -72,7 +72,7 @@ static const char *add_registry(struct settings *settings, const struct settings
 /* The launcher applies this at the start, so the bundle stays the same as on older nodes. */
 static void disable_cache(struct derive *derive, struct settings_registry *registry)
 {
-    registry->no_cache = true;
+    registry->is_cache_disabled = true;
     derive_warn(derive, registry->params.config,
                 "%s: the inmemory blobdescriptor cache is disabled, because on a shared port it "
                 "would offer blobs deleted through another node: remove storage.cache or use redis",
@@ -90,7 +90,7 @@ void derive_share_registry(struct derive *derive, struct settings_registry *regi
         derive->settings->node_count < 2)
         return;
     const char *reason = find_share_blocker(facts, is_explicit);
-    reason = reason ? reason : add_registry(derive->settings, registry, facts->port);
+    reason = reason ? reason : add_registry_port(derive->settings, registry, facts->port);
     if (reason)
         derive_warn(derive, registry->params.config,
                     "%s is not shared out, so the Active node answers all clients: %s",
@@ -137,7 +137,8 @@ void derive_share_ports(struct derive *derive)
 {
     const struct settings *settings = derive->settings;
 
-    for (size_t router = 0; router < settings->router_count; router++)
-        for (size_t i = 0; i < settings->routers[router].port_count; i++)
-            add_port(derive, &settings->routers[router], &settings->routers[router].ports[i]);
+    for (size_t router_index = 0; router_index < settings->router_count; router_index++)
+        for (size_t i = 0; i < settings->routers[router_index].port_count; i++)
+            add_port(derive, &settings->routers[router_index],
+                     &settings->routers[router_index].ports[i]);
 }

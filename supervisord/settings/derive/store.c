@@ -11,9 +11,9 @@
 
 #define STORAGE_PREFIX "docker/registry/v2/"
 /* The object that the registry itself looks up for a request for regha/any:latest. */
-#define READ_KEY STORAGE_PREFIX "repositories/regha/any/_manifests/tags/latest/current/link"
+#define READ_OBJECT_KEY STORAGE_PREFIX "repositories/regha/any/_manifests/tags/latest/current/link"
 /* Outside of "blobs" and "repositories", the only subtrees that a registry reads. */
-#define WRITE_KEY STORAGE_PREFIX "regha/write"
+#define WRITE_OBJECT_KEY STORAGE_PREFIX "regha/write"
 
 #define READ_TIMEOUT_NS   (2 * NS_PER_S) /* The same as the timeout of a read from the registry. */
 #define WRITE_INTERVAL_NS (5 * NS_PER_S)
@@ -26,25 +26,25 @@ static const char origin_read_timeout[] = "what a read from the registry may tak
 static bool format_storage_url(const struct registry_facts *facts, char url[PROBE_URL_BYTES])
 {
     const bool is_china = strncmp(facts->region, "cn-", 3) == 0;
-    struct url parsed;
+    struct url parsed_url;
 
     if (facts->s3_url[0] == '\0')
         snprintf(url, PROBE_URL_BYTES, "https://s3.%.64s.amazonaws.com%s", facts->region,
                  is_china ? ".cn" : "");
     else
         snprintf(url, PROBE_URL_BYTES, "%.*s", PROBE_URL_BYTES - 1, facts->s3_url);
-    return url_parse(url, &parsed) == URL_OK && parsed.scheme[0] == 'h';
+    return url_parse(url, &parsed_url) == URL_OK && parsed_url.scheme[0] == 'h';
 }
 
 /* Joins `root` and `key` with a single slash. A root of "" or "/" means the top of the bucket. */
 static bool format_object_key(const char *root, const char *key, char text[PROBE_VALUE_BYTES])
 {
-    const char *begin = root + strspn(root, "/");
-    size_t root_bytes = strlen(begin);
+    const char *root_start = root + strspn(root, "/");
+    size_t root_bytes = strlen(root_start);
 
-    while (root_bytes > 0 && begin[root_bytes - 1] == '/')
+    while (root_bytes > 0 && root_start[root_bytes - 1] == '/')
         root_bytes--;
-    const int length = snprintf(text, PROBE_VALUE_BYTES, "%.*s%s%s", (int)root_bytes, begin,
+    const int length = snprintf(text, PROBE_VALUE_BYTES, "%.*s%s%s", (int)root_bytes, root_start,
                                 root_bytes > 0 ? "/" : "", key);
     return length > 0 && length < PROBE_VALUE_BYTES;
 }
@@ -63,24 +63,24 @@ static const struct probe_params *find_equivalent_probe(const struct derive *der
     return NULL;
 }
 
-static void record_bucket_origins(struct derive *derive, const struct probe_params *added)
+static void record_bucket_origins(struct derive *derive, const struct probe_params *added_probe)
 {
     static const char *const names[] = {"bucket", "region", "read_key", "keys_of"};
 
     for (size_t i = 0; i < ARRAY_SIZE(names); i++)
-        derive_record_origin(derive, added, names[i], origin_registry_config);
-    if (added->bucket.write_key[0])
-        derive_record_origin(derive, added, "write_key", origin_registry_config);
+        derive_record_origin(derive, added_probe, names[i], origin_registry_config);
+    if (added_probe->bucket.write_key[0])
+        derive_record_origin(derive, added_probe, "write_key", origin_registry_config);
 }
 
 /* Validates a copy with placeholders for the values that get their defaults later. */
 static bool is_valid_probe(const struct probe_params *probe)
 {
-    struct probe_params completed = *probe;
+    struct probe_params completed_probe = *probe;
 
-    completed.interval_ns = completed.timeout_ns = NS_PER_S;
-    completed.rise = completed.fall = 1;
-    return probe_request_validate(&completed) == NULL;
+    completed_probe.interval_ns = completed_probe.timeout_ns = NS_PER_S;
+    completed_probe.rise = completed_probe.fall = 1;
+    return probe_request_validate(&completed_probe) == NULL;
 }
 
 /* Distribution 3 needs no region with an endpoint, but the probe's key must have a valid value. */
@@ -105,7 +105,8 @@ static bool make_bucket_probe(const struct settings_registry *registry,
     snprintf(probe.registry_config_path, sizeof(probe.registry_config_path), "%s",
              registry->params.config);
     if (!facts->is_accessible || !format_storage_url(facts, probe.url) ||
-        !format_object_key(facts->root, READ_KEY, probe.bucket.read_key) || !is_valid_probe(&probe))
+        !format_object_key(facts->root, READ_OBJECT_KEY, probe.bucket.read_key) ||
+        !is_valid_probe(&probe))
         return false;
     *ret_probe = probe;
     return true;
@@ -118,19 +119,21 @@ static void add_write_probe(struct derive *derive, const struct settings_registr
 {
     struct probe_params probe = *read_probe;
 
-    if (facts->readonly || !format_object_key(facts->root, WRITE_KEY, probe.bucket.write_key))
+    if (facts->readonly ||
+        !format_object_key(facts->root, WRITE_OBJECT_KEY, probe.bucket.write_key))
         return;
     snprintf(probe.name, sizeof(probe.name), DERIVE_BUCKET_WRITE_PROBE);
     probe.timeout_ns = 0;
     probe.interval_ns = WRITE_INTERVAL_NS;
-    const struct probe_params *added = derive_probes_add_for_registry(derive, registry, &probe);
-    record_bucket_origins(derive, added);
-    derive_record_origin(derive, added, "interval", origin_write_interval);
+    const struct probe_params *added_probe =
+        derive_probes_add_for_registry(derive, registry, &probe);
+    record_bucket_origins(derive, added_probe);
+    derive_record_origin(derive, added_probe, "interval", origin_write_interval);
 }
 
 /* A CA file that only the registry can read must not make the storage look down. */
-static bool can_verify(struct derive *derive, const struct settings_registry *registry,
-                       const struct registry_facts *facts)
+static bool can_verify_certificate(struct derive *derive, const struct settings_registry *registry,
+                                   const struct registry_facts *facts)
 {
     const struct settings_host *host = derive->host;
     struct err err;
@@ -150,16 +153,18 @@ static const char *add_bucket_probes(struct derive *derive,
 {
     struct probe_params probe;
 
-    if (!make_bucket_probe(registry, facts, &probe) || !can_verify(derive, registry, facts))
+    if (!make_bucket_probe(registry, facts, &probe) ||
+        !can_verify_certificate(derive, registry, facts))
         return "";
-    const struct probe_params *existing = find_equivalent_probe(derive, &probe);
-    if (existing)
-        return existing->name;
-    const struct probe_params *added = derive_probes_add_for_registry(derive, registry, &probe);
-    record_bucket_origins(derive, added);
-    derive_record_origin(derive, added, "timeout", origin_read_timeout);
+    const struct probe_params *existing_probe = find_equivalent_probe(derive, &probe);
+    if (existing_probe)
+        return existing_probe->name;
+    const struct probe_params *added_probe =
+        derive_probes_add_for_registry(derive, registry, &probe);
+    record_bucket_origins(derive, added_probe);
+    derive_record_origin(derive, added_probe, "timeout", origin_read_timeout);
     add_write_probe(derive, registry, facts, &probe);
-    return added->name;
+    return added_probe->name;
 }
 
 static const char *add_dir_probe(struct derive *derive, const struct settings_registry *registry,
@@ -176,14 +181,15 @@ static const char *add_dir_probe(struct derive *derive, const struct settings_re
     const int length = snprintf(probe.url, sizeof(probe.url), "file://%s", facts->root);
     if (!facts->is_accessible || length >= (int)sizeof(probe.url) || !is_valid_probe(&probe))
         return "";
-    const struct probe_params *existing = find_equivalent_probe(derive, &probe);
-    if (existing)
-        return existing->name;
-    const struct probe_params *added = derive_probes_add_for_registry(derive, registry, &probe);
-    derive_record_origin(derive, added, "room", "what a push needs");
-    derive_record_origin(derive, added, "timeout", origin_read_timeout);
-    derive_record_origin(derive, added, "interval", origin_write_interval);
-    return added->name;
+    const struct probe_params *existing_probe = find_equivalent_probe(derive, &probe);
+    if (existing_probe)
+        return existing_probe->name;
+    const struct probe_params *added_probe =
+        derive_probes_add_for_registry(derive, registry, &probe);
+    derive_record_origin(derive, added_probe, "room", "what a push needs");
+    derive_record_origin(derive, added_probe, "timeout", origin_read_timeout);
+    derive_record_origin(derive, added_probe, "interval", origin_write_interval);
+    return added_probe->name;
 }
 
 /* If the file has an s3 probe, the operator has chosen how to monitor the bucket. */

@@ -94,8 +94,8 @@ struct settings_breaker {
     int max_open;
     int drives_per_node, drives_per_set; /* 0 if unknown. */
     /* Derived list of watched peers. It never includes this host's own addresses. */
-    size_t watch_count;
-    struct settings_breaker_peer watch[SETTINGS_BREAKER_PEERS];
+    size_t watched_peer_count;
+    struct settings_breaker_peer watched_peers[SETTINGS_BREAKER_PEERS];
 };
 
 /* The operator's hook programs for all virtual routers, and the user that runs them. */
@@ -216,13 +216,14 @@ struct settings_registry {
      */
     bool facts_known;
     /* A pull-through cache, which starts only while its upstream registry responds. */
-    bool is_cache;
-    bool drains; /* Finishes in-flight requests on SIGTERM, because http.draintimeout is set. */
+    bool is_pull_through_cache;
+    bool
+        has_drain_timeout; /* Finishes in-flight requests on SIGTERM, because http.draintimeout is set. */
     /* No http.secret is configured, so the environment has one derived from the cluster key. */
     bool secret_derived;
-    bool no_cache; /* its in-memory cache is disabled, because its port is shared */
+    bool is_cache_disabled; /* its in-memory cache is disabled, because its port is shared */
     /* Redirects are disabled through the environment, because no client could follow them. */
-    bool redirects_off;
+    bool redirects_disabled;
 };
 
 /* Kernel timers tick every 4 ms, so a shorter guard could expire between two adverts. */
@@ -254,7 +255,7 @@ struct settings {
     struct settings_metrics metrics;
     int self; /* Index of this node, or SETTINGS_NO_NODE while no node address is local. */
     /* One of this node's addresses is still missing, or this node is not identified yet. */
-    bool awaits_address;
+    bool is_address_missing;
     size_t node_count;
     struct settings_node *nodes;
     size_t router_count;

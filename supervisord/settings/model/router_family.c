@@ -22,7 +22,8 @@ const int *router_family_priority(const struct settings_router *router,
 }
 
 /* IPv6 multicast adverts are sent from the link-local address (RFC 9568 section 5.1.2.1). */
-static bool is_usable(const struct address *address, uint8_t family, uint8_t transport)
+static bool is_usable_advert_source(const struct address *address, uint8_t family,
+                                    uint8_t transport)
 {
     return address->family == family && (family == AF_INET || transport == VRRP_TRANSPORT_UNICAST ||
                                          address_is_link_local(address));
@@ -31,12 +32,12 @@ static bool is_usable(const struct address *address, uint8_t family, uint8_t tra
 struct address router_family_address(const struct settings_node *node, uint8_t family,
                                      uint8_t transport)
 {
-    if (is_usable(&node->link_local, family, transport))
+    if (is_usable_advert_source(&node->link_local, family, transport))
         return node->link_local;
-    if (is_usable(&node->address, family, transport))
+    if (is_usable_advert_source(&node->address, family, transport))
         return node->address;
     for (size_t i = 0; i < node->address_count; i++)
-        if (is_usable(&node->addresses[i], family, transport))
+        if (is_usable_advert_source(&node->addresses[i], family, transport))
             return node->addresses[i];
     return (struct address){0};
 }
@@ -61,7 +62,7 @@ static const struct settings_attachment *find_attachment(const struct settings_n
 {
     for (size_t i = 0; i < node->attachment_count; i++) {
         const struct settings_attachment *attachment = &node->attachments[i];
-        if (is_usable(&attachment->address, params->family, params->transport) &&
+        if (is_usable_advert_source(&attachment->address, params->family, params->transport) &&
             (strcmp(attachment->network, network) == 0 ||
              strcmp(attachment->interface, params->interface) == 0))
             return attachment;
@@ -83,14 +84,15 @@ static const struct settings_attachment *find_own_attachment(const struct settin
  */
 static bool find_peers(const struct settings *settings, struct vrrp_params *params)
 {
-    const struct settings_attachment *own = find_own_attachment(settings, params);
-    bool all_known = own || settings->node_count < 2;
+    const struct settings_attachment *own_attachment = find_own_attachment(settings, params);
+    bool all_known = own_attachment || settings->node_count < 2;
 
-    params->source = own ? own->address : (struct address){0};
+    params->source = own_attachment ? own_attachment->address : (struct address){0};
     params->peer_count = 0;
-    for (size_t i = 0; own && i < settings->node_count; i++) {
+    for (size_t i = 0; own_attachment && i < settings->node_count; i++) {
         const struct settings_node *node = &settings->nodes[i];
-        const struct settings_attachment *attachment = find_attachment(node, params, own->network);
+        const struct settings_attachment *attachment =
+            find_attachment(node, params, own_attachment->network);
         if ((int)i == settings->self)
             continue;
         if (attachment && params->peer_count < VRRP_PARAMS_PEERS)
@@ -106,10 +108,10 @@ static bool find_peers(const struct settings *settings, struct vrrp_params *para
  */
 static void add_fallback_peers(const struct settings *settings, struct vrrp_params *params)
 {
-    const struct settings_attachment *own = find_own_attachment(settings, params);
+    const struct settings_attachment *own_attachment = find_own_attachment(settings, params);
 
     for (size_t i = 0; i < settings->node_count; i++) {
-        if (own && find_attachment(&settings->nodes[i], params, own->network))
+        if (own_attachment && find_attachment(&settings->nodes[i], params, own_attachment->network))
             continue;
         const struct address address =
             router_family_address(&settings->nodes[i], params->family, params->transport);
@@ -123,30 +125,31 @@ static void add_fallback_peers(const struct settings *settings, struct vrrp_para
  * Returns fe80::200:5eff:fe00:2XX, formed from the virtual MAC address 00-00-5E-00-02-XX (RFC 9568
  * section 7.4).
  */
-static struct address virtual_link_local(uint8_t vrid)
+static struct address make_virtual_link_local(uint8_t vrid)
 {
     return (struct address){
         AF_INET6, 128, {0xfe, 0x80, 0, 0, 0, 0, 0, 0, 0x02, 0, 0x5e, 0xff, 0xfe, 0, 0x02, vrid}};
 }
 
-static void filter_addresses(const struct vrrp_params *from, struct vrrp_params *params)
+static void filter_addresses(const struct vrrp_params *configured_params,
+                             struct vrrp_params *params)
 {
     params->address_count = params->foreign_count = 0;
     memset(params->addresses, 0, sizeof(params->addresses));
     memset(params->foreign, 0, sizeof(params->foreign));
-    for (size_t i = 0; i < from->address_count; i++) {
-        const struct address *address = &from->addresses[i];
+    for (size_t i = 0; i < configured_params->address_count; i++) {
+        const struct address *address = &configured_params->addresses[i];
         if (address->family != params->family)
             continue;
         if (params->address_count == 0 && params->family == AF_INET6 &&
             !address_is_link_local(address))
-            params->addresses[params->address_count++] = virtual_link_local(params->vrid);
+            params->addresses[params->address_count++] = make_virtual_link_local(params->vrid);
         if (params->address_count < VRRP_PARAMS_ADDRESSES)
             params->addresses[params->address_count++] = *address;
     }
-    for (size_t i = 0; i < from->foreign_count; i++)
-        if (from->foreign[i].family == params->family)
-            params->foreign[params->foreign_count++] = from->foreign[i];
+    for (size_t i = 0; i < configured_params->foreign_count; i++)
+        if (configured_params->foreign[i].family == params->family)
+            params->foreign[params->foreign_count++] = configured_params->foreign[i];
 }
 
 bool router_family_peers_are_known(const struct settings *settings,

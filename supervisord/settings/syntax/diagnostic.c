@@ -30,18 +30,18 @@ void diagnostic_fini(struct diagnostics *diagnostics)
     *diagnostics = (struct diagnostics){.list = NULL};
 }
 
-static size_t rank_of(const struct diagnostics *diagnostics, const char *file)
+static size_t find_file_rank(const struct diagnostics *diagnostics, const char *file)
 {
-    size_t next = 0;
+    size_t next_rank = 0;
 
     for (size_t i = 0; i < diagnostics->count; i++) {
         const struct diagnostic *other = &diagnostics->list[i];
         if (strcmp(other->location.file, file) == 0)
             return other->file_rank;
-        if (other->file_rank >= next)
-            next = other->file_rank + 1;
+        if (other->file_rank >= next_rank)
+            next_rank = other->file_rank + 1;
     }
-    return next;
+    return next_rank;
 }
 
 /*
@@ -53,7 +53,7 @@ static void record_diagnostic(struct diagnostics *diagnostics, struct source_loc
     if (diagnostics->count < diagnostics->capacity) {
         diagnostics->list[diagnostics->count] = (struct diagnostic){
             .location = location,
-            .file_rank = rank_of(diagnostics, location.file),
+            .file_rank = find_file_rank(diagnostics, location.file),
             .sequence = diagnostics->count,
             .text_offset = (size_t)ftell(diagnostics->out),
         };
@@ -109,16 +109,16 @@ static int compare_diagnostics(const void *left, const void *right)
 
 void diagnostic_write(struct diagnostics *diagnostics, FILE *out)
 {
-    const size_t stored = MIN(diagnostics->count, diagnostics->capacity);
-    const size_t shown = MIN(stored, DIAGNOSTIC_LINES_MAX);
+    const size_t stored_count = MIN(diagnostics->count, diagnostics->capacity);
+    const size_t shown_count = MIN(stored_count, DIAGNOSTIC_LINES_MAX);
 
     if (fflush(diagnostics->out) != 0)
         fputs("no memory to say what is wrong\n", out);
-    else if (stored > 0) {
-        qsort(diagnostics->list, stored, sizeof(*diagnostics->list), compare_diagnostics);
-        for (size_t i = 0; i < shown; i++)
+    else if (stored_count > 0) {
+        qsort(diagnostics->list, stored_count, sizeof(*diagnostics->list), compare_diagnostics);
+        for (size_t i = 0; i < shown_count; i++)
             fprintf(out, "%s\n", diagnostics->messages + diagnostics->list[i].text_offset);
     }
-    if (diagnostics->count > shown)
-        fprintf(out, "... and %zu more\n", diagnostics->count - shown);
+    if (diagnostics->count > shown_count)
+        fprintf(out, "... and %zu more\n", diagnostics->count - shown_count);
 }

@@ -16,7 +16,7 @@
  * Accepts an extended regular expression without back-references (\1 to \9), whose matching time is
  * unbounded.
  */
-static bool key_value_is_pattern(const char *text)
+static bool is_valid_pattern(const char *text)
 {
     regex_t pattern;
 
@@ -33,7 +33,7 @@ static bool key_value_is_pattern(const char *text)
  * Stores "200-299" or "401" as two uint16_t. Returns false, and stores nothing, if it is malformed
  * or outside the key's limits.
  */
-static bool key_value_store_range(const struct key *key, const char *text, void *field)
+static bool store_range_value(const struct key *key, const char *text, void *field)
 {
     char *end;
     const long min = strtol(text, &end, 10);
@@ -46,7 +46,7 @@ static bool key_value_store_range(const struct key *key, const char *text, void 
     return true;
 }
 
-static void key_value_write_range(const struct key *key, const void *field, FILE *out)
+static void write_range_value(const struct key *key, const void *field, FILE *out)
 {
     uint16_t range[2];
 
@@ -88,19 +88,19 @@ static const struct key *find_nearest(const struct key *keys, const char *name)
  * Searches below `keys` for a key with an edit distance below `distance`, and stores its path.
  * Returns the best distance.
  */
-static size_t find_elsewhere(const struct key *keys, const char *name, size_t distance,
-                             const char *prefix, char path[PREFIX_BYTES])
+static size_t find_nearest_in_tree(const struct key *keys, const char *name, size_t distance,
+                                   const char *prefix, char path[PREFIX_BYTES])
 {
     for (const struct key *key = keys; key->name; key++) {
-        const size_t this_distance = edit_distance(name, key->name);
-        char members[PREFIX_BYTES];
-        if (this_distance < distance) {
-            distance = this_distance;
+        const size_t key_distance = edit_distance(name, key->name);
+        char member_prefix[PREFIX_BYTES];
+        if (key_distance < distance) {
+            distance = key_distance;
             snprintf(path, PREFIX_BYTES, "%s%s", prefix, key->name);
         }
-        snprintf(members, sizeof(members), "%s%s.", prefix, key->name);
+        snprintf(member_prefix, sizeof(member_prefix), "%s%s.", prefix, key->name);
         if (key->members)
-            distance = find_elsewhere(key->members, name, distance, members, path);
+            distance = find_nearest_in_tree(key->members, name, distance, member_prefix, path);
     }
     return distance;
 }
@@ -112,7 +112,7 @@ void key_write_nearest(const struct key *keys, const struct key *root, const cha
     char path[PREFIX_BYTES] = "";
 
     if (edit_distance(name, nearest->name) > max_typos)
-        (void)find_elsewhere(root, name, max_typos + 1, "", path);
+        (void)find_nearest_in_tree(root, name, max_typos + 1, "", path);
     fprintf(out, "unknown%s, the nearest key is %s", *path ? " here" : "",
             *path ? path : nearest->name);
 }
@@ -123,10 +123,10 @@ void key_write_nearest(const struct key *keys, const struct key *root, const cha
  */
 static bool is_name(const char *text)
 {
-    static const char allowed[] =
+    static const char allowed_chars[] =
         "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-";
 
-    return text[0] != '-' && text[0] != '.' && text[strspn(text, allowed)] == '\0';
+    return text[0] != '-' && text[0] != '.' && text[strspn(text, allowed_chars)] == '\0';
 }
 
 static bool is_printable(const char *text)
@@ -148,7 +148,7 @@ static bool is_text_allowed(const struct key *key, const char *text)
     if (key->kind == KEY_KIND_NAME)
         return is_name(text);
     if (key->kind == KEY_KIND_PATTERN)
-        return key_value_is_pattern(text);
+        return is_valid_pattern(text);
     return key->kind != KEY_KIND_PATH || text[0] == '/';
 }
 
@@ -249,7 +249,7 @@ static const struct {
     [KEY_KIND_INT] = {store_numeric, write_numeric},
     [KEY_KIND_DURATION] = {store_numeric, write_numeric},
     [KEY_KIND_ENUM] = {store_numeric, write_numeric},
-    [KEY_KIND_RANGE] = {key_value_store_range, key_value_write_range},
+    [KEY_KIND_RANGE] = {store_range_value, write_range_value},
     [KEY_KIND_TEXT] = {store_text, write_quoted},
     [KEY_KIND_NAME] = {store_text, write_quoted},
     [KEY_KIND_PATH] = {store_text, write_quoted},
@@ -288,30 +288,30 @@ bool key_has_space(const struct key *key, size_t text_bytes, const void *base)
 
 bool key_append(const struct key *key, const char *text, void *base)
 {
-    const size_t used = load_counter(key, base);
+    const size_t used_count = load_counter(key, base);
     const size_t step = key->arity == KEY_ARITY_PACKED ? 1 : key->element_bytes;
 
-    if (!store_value(key, text, (char *)base + key->offset + used * step))
+    if (!store_value(key, text, (char *)base + key->offset + used_count * step))
         return false;
-    key_set_count(key, used + (key->arity == KEY_ARITY_PACKED ? strlen(text) + 1 : 1), base);
+    key_set_count(key, used_count + (key->arity == KEY_ARITY_PACKED ? strlen(text) + 1 : 1), base);
     return true;
 }
 
 size_t key_count(const struct key *key, const void *base)
 {
-    const size_t used = load_counter(key, base);
+    const size_t used_count = load_counter(key, base);
     const char *bytes = (const char *)base + key->offset;
     size_t count = 0;
 
     if (key->arity != KEY_ARITY_PACKED)
-        return used;
-    for (size_t i = 0; i < used; i += strlen(bytes + i) + 1)
+        return used_count;
+    for (size_t i = 0; i < used_count; i += strlen(bytes + i) + 1)
         count++;
     return count;
 }
 
 /* The field of a GROUPS key is a pointer to the elements; other lists are stored inline. */
-static const char *list_of(const struct key *key, const void *base)
+static const char *get_list_elements(const struct key *key, const void *base)
 {
     const char *field = (const char *)base + key->offset;
     const char *elements;
@@ -324,7 +324,7 @@ static const char *list_of(const struct key *key, const void *base)
 
 const void *key_element(const struct key *key, size_t position, const void *base)
 {
-    const char *bytes = list_of(key, base);
+    const char *bytes = get_list_elements(key, base);
 
     if (key->arity != KEY_ARITY_PACKED)
         return bytes + position * key->element_bytes;
@@ -358,7 +358,7 @@ static void write_range(const struct key *key, FILE *out)
     }
 }
 
-static void write_allowed_one(const struct key *key, FILE *out)
+static void write_allowed_element(const struct key *key, FILE *out)
 {
     switch (key->kind) {
     case KEY_KIND_GROUP:
@@ -410,15 +410,15 @@ void key_write_allowed(const struct key *key, FILE *out)
         fprintf(out, "a list of %zu, each ", key->count_min);
     else if (key->arity != KEY_ARITY_ONE)
         fprintf(out, "a list of %zu to %zu, each ", key->count_min, key->count_max);
-    write_allowed_one(key, out);
+    write_allowed_element(key, out);
     if (key->group_form)
         fputs(" or a group", out);
 }
 
-static void describe_one(const struct key *key, const char *prefix, FILE *out)
+static void describe_key(const struct key *key, const char *prefix, FILE *out)
 {
-    const bool quoted = key->kind != KEY_KIND_BOOL && key->kind != KEY_KIND_INT;
-    const char *quote = quoted ? "\"" : "";
+    const bool needs_quotes = key->kind != KEY_KIND_BOOL && key->kind != KEY_KIND_INT;
+    const char *quote = needs_quotes ? "\"" : "";
 
     fprintf(out, "%s%s: %s; ", prefix, key->name, key->help);
     key_write_allowed(key, out);
@@ -434,7 +434,7 @@ void key_describe(const struct key *keys, const char *prefix, FILE *out)
 {
     for (const struct key *key = keys; key->name; key++) {
         if (key->kind != KEY_KIND_GROUP)
-            describe_one(key, prefix, out);
+            describe_key(key, prefix, out);
         if (key->members) {
             char path[PREFIX_BYTES];
             snprintf(path, sizeof(path), "%s%s.", prefix, key->name);

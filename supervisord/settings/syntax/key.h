@@ -66,8 +66,8 @@ struct key {
     const struct key *group_form;
     /* Name of the sibling list that receives the elements marked as local. */
     const char *local_list_name;
-    bool secret; /* The value is never printed. */
-    bool quiet;  /* The dump omits the key if it is not set. */
+    bool secret;        /* The value is never printed. */
+    bool omit_if_unset; /* The dump omits the key if it is not set. */
     const char *help;
 };
 
@@ -102,9 +102,9 @@ struct key_path_entry {
     .offset = _Generic(KEY_FIELD(owner, field), type                                               \
                        : offsetof(struct owner, field)),                                           \
     .size_bytes = sizeof(KEY_FIELD(owner, field))
-#define KEY_COUNTED(owner, load_counter)                                                           \
-    .count_offset = offsetof(struct owner, load_counter),                                          \
-    .count_bytes = sizeof(KEY_FIELD(owner, load_counter))
+#define KEY_COUNTED(owner, count_field)                                                            \
+    .count_offset = offsetof(struct owner, count_field),                                           \
+    .count_bytes = sizeof(KEY_FIELD(owner, count_field))
 
 #define KEY_INT(owner, field)      .kind = KEY_KIND_INT, KEY_INTEGER(owner, field)
 #define KEY_ENUM(owner, field)     .kind = KEY_KIND_ENUM, KEY_INTEGER(owner, field)
@@ -131,17 +131,17 @@ struct key_path_entry {
     .kind = KEY_KIND_GROUP, KEY_TYPED(owner, field, struct type), .members = (keys)
 /* A group whose fields are in the parent's struct. */
 #define KEY_INLINE(keys) .kind = KEY_KIND_GROUP, .members = (keys)
-#define KEY_GROUPS(owner, field, load_counter, type, keys)                                         \
+#define KEY_GROUPS(owner, field, count_field, type, keys)                                          \
     .kind = KEY_KIND_GROUPS, .arity = KEY_ARITY_ARRAY, KEY_TYPED(owner, field, struct type *),     \
-    KEY_COUNTED(owner, load_counter), .element_bytes = sizeof(struct type), .members = (keys)
+    KEY_COUNTED(owner, count_field), .element_bytes = sizeof(struct type), .members = (keys)
 /* Lists of strings and addresses. */
-#define KEY_ARRAY(key_kind, owner, field, load_counter)                                            \
+#define KEY_ARRAY(key_kind, owner, field, count_field)                                             \
     .kind = (key_kind), .arity = KEY_ARITY_ARRAY, .offset = offsetof(struct owner, field),         \
-    .size_bytes = sizeof(KEY_FIELD(owner, field)), KEY_COUNTED(owner, load_counter),               \
+    .size_bytes = sizeof(KEY_FIELD(owner, field)), KEY_COUNTED(owner, count_field),                \
     .element_bytes = sizeof(KEY_FIELD(owner, field)[0])
-#define KEY_PACKED(key_kind, owner, field, load_counter)                                           \
+#define KEY_PACKED(key_kind, owner, field, count_field)                                            \
     .kind = (key_kind), .arity = KEY_ARITY_PACKED, KEY_TYPED(owner, field, char *),                \
-    KEY_COUNTED(owner, load_counter)
+    KEY_COUNTED(owner, count_field)
 
 #define KEY_CHOICES(names)              .choices = (names), .max = ARRAY_SIZE(names) - 1
 #define KEY_RANGE(min_value, max_value) .min = (min_value), .max = (max_value)
@@ -149,7 +149,7 @@ struct key_path_entry {
 #define KEY_REQUIRED                    .default_text = NULL
 #define KEY_DEFAULT(text)               .default_text = (text)
 #define KEY_DEFAULT_RULE(description)   .default_rule = (description)
-#define KEY_QUIET                       .quiet = true
+#define KEY_OMIT_IF_UNSET               .omit_if_unset = true
 #define KEY_SECRET                      .secret = true
 #define KEY_GROUP_FORM(keys, name)      .group_form = (keys), .local_list_name = (name)
 #define KEY_HELP(text)                  .help = (text)

@@ -9,9 +9,9 @@
 struct origins {
     struct arena *arena;
     size_t slot_count;
-    size_t used;
+    size_t used_slot_count;
     struct origin *slots; /* A slot is free if its `field` is NULL. */
-    bool incomplete;
+    bool is_incomplete;
 };
 
 struct origins *origin_new(struct arena *arena)
@@ -26,18 +26,18 @@ struct origins *origin_new(struct arena *arena)
     return origins->slots ? origins : NULL;
 }
 
-static size_t hash_of(const void *field, enum origin_kind kind)
+static size_t hash_field(const void *field, enum origin_kind kind)
 {
-    const uint64_t mixed = ((uintptr_t)field + kind) * UINT64_C(0x9e3779b97f4a7c15);
+    const uint64_t hash = ((uintptr_t)field + kind) * UINT64_C(0x9e3779b97f4a7c15);
 
-    return (size_t)(mixed >> 32);
+    return (size_t)(hash >> 32);
 }
 
 /* Returns the slot that has this key, or the free slot where it would be inserted. */
 static struct origin *find_slot(const struct origins *origins, const void *field,
                                 enum origin_kind kind)
 {
-    size_t i = hash_of(field, kind) & (origins->slot_count - 1);
+    size_t i = hash_field(field, kind) & (origins->slot_count - 1);
 
     while (origins->slots[i].field &&
            (origins->slots[i].field != field || origins->slots[i].kind != kind))
@@ -45,20 +45,21 @@ static struct origin *find_slot(const struct origins *origins, const void *field
     return &origins->slots[i];
 }
 
-static bool grow(struct origins *origins)
+static bool grow_table(struct origins *origins)
 {
-    struct origins larger = {.arena = origins->arena, .slot_count = origins->slot_count * 2};
+    struct origins new_table = {.arena = origins->arena, .slot_count = origins->slot_count * 2};
 
-    larger.slots = arena_allocate(origins->arena, larger.slot_count, sizeof(*larger.slots));
-    if (!larger.slots)
+    new_table.slots =
+        arena_allocate(origins->arena, new_table.slot_count, sizeof(*new_table.slots));
+    if (!new_table.slots)
         return false;
     for (size_t i = 0; i < origins->slot_count; i++) {
-        const struct origin *old = &origins->slots[i];
-        if (old->field)
-            *find_slot(&larger, old->field, old->kind) = *old;
+        const struct origin *old_slot = &origins->slots[i];
+        if (old_slot->field)
+            *find_slot(&new_table, old_slot->field, old_slot->kind) = *old_slot;
     }
-    origins->slots = larger.slots;
-    origins->slot_count = larger.slot_count;
+    origins->slots = new_table.slots;
+    origins->slot_count = new_table.slot_count;
     return true;
 }
 
@@ -67,14 +68,16 @@ void origin_set(struct origins *origins, const struct origin *origin)
     struct origin copy = *origin;
 
     copy.path = arena_strdup(origins->arena, origin->path);
-    copy.because = origin->because ? arena_strdup(origins->arena, origin->because) : NULL;
-    if (!copy.path || (origins->used * 2 >= origins->slot_count && !grow(origins))) {
-        origins->incomplete = true;
+    copy.derived_from =
+        origin->derived_from ? arena_strdup(origins->arena, origin->derived_from) : NULL;
+    if (!copy.path ||
+        (origins->used_slot_count * 2 >= origins->slot_count && !grow_table(origins))) {
+        origins->is_incomplete = true;
         return;
     }
     struct origin *slot = find_slot(origins, origin->field, origin->kind);
     if (!slot->field)
-        origins->used++;
+        origins->used_slot_count++;
     *slot = copy;
 }
 
@@ -95,5 +98,5 @@ bool origin_is_explicit(const struct origins *origins, const void *field)
 
 bool origin_is_incomplete(const struct origins *origins)
 {
-    return origins->incomplete;
+    return origins->is_incomplete;
 }

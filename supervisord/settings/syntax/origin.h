@@ -39,7 +39,7 @@ struct origin {
     const char *file;
     unsigned line; /* 0 if there is no line. */
     /* For a derived value, its source, such as "the position in the list"; otherwise NULL. */
-    const char *because;
+    const char *derived_from;
 };
 
 struct origins;

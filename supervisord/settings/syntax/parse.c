@@ -8,9 +8,9 @@
 
 #include "base/duration.h"
 
-#define PATH_BYTES   160
-#define NUMBER_BYTES 40
-#define SHOWN_MAX    80 /* An invalid value is quoted up to this many characters. */
+#define PATH_BYTES      160
+#define NUMBER_BYTES    40
+#define SHOWN_CHARS_MAX 80 /* An invalid value is quoted up to this many characters. */
 
 static const int libconfig_types[KEY_KIND_COUNT] = {
     [KEY_KIND_GROUP] = CONFIG_TYPE_GROUP,     [KEY_KIND_GROUPS] = CONFIG_TYPE_LIST,
@@ -29,14 +29,14 @@ struct context {
     const struct key *root;
     const config_setting_t *group; /* NULL if the file omits the group. */
     /* Location for messages: the group, or its parent if it is omitted. */
-    const config_setting_t *anchor;
+    const config_setting_t *location_setting;
     const struct key *keys;
     void *base;
     const char *path; /* Key path of the group with a trailing dot, such as "nodes[0].". */
 };
 
-static struct source_location location_of(const struct context *context,
-                                          const config_setting_t *setting)
+static struct source_location get_setting_location(const struct context *context,
+                                                   const config_setting_t *setting)
 {
     const unsigned line = config_setting_is_root(setting) ? 1 : config_setting_source_line(setting);
 
@@ -53,7 +53,7 @@ static FILE *begin_error(const struct context *context, const config_setting_t *
     char path[PATH_BYTES];
 
     snprintf(path, sizeof(path), "%s%.64s", context->path, name);
-    return diagnostic_begin(context->parse->errors, location_of(context, setting), path);
+    return diagnostic_begin(context->parse->errors, get_setting_location(context, setting), path);
 }
 
 static void end_error(const struct context *context)
@@ -64,7 +64,7 @@ static void end_error(const struct context *context)
 static void record_origin(const struct context *context, struct origin origin, const char *name,
                           const config_setting_t *setting)
 {
-    const struct source_location location = location_of(context, setting);
+    const struct source_location location = get_setting_location(context, setting);
     char path[PATH_BYTES];
 
     snprintf(path, sizeof(path), "%s%s", context->path, name);
@@ -87,18 +87,18 @@ static void record_value_origin(const struct context *context, const struct key 
                   setting);
 }
 
-static bool is_marked_number(const config_setting_t *setting)
+static bool is_oversized_integer(const config_setting_t *setting)
 {
     return config_setting_type(setting) == CONFIG_TYPE_STRING &&
            config_setting_get_string(setting)[0] == SETTINGS_SCAN_NUMBER_MARK;
 }
 
 /* Returns the value as written, without quotes. A group or list yields "a group" or "a list". */
-static const char *text_of(const config_setting_t *setting, char number[NUMBER_BYTES])
+static const char *get_setting_text(const config_setting_t *setting, char number[NUMBER_BYTES])
 {
     switch (config_setting_type(setting)) {
     case CONFIG_TYPE_STRING:
-        return config_setting_get_string(setting) + is_marked_number(setting);
+        return config_setting_get_string(setting) + is_oversized_integer(setting);
     case CONFIG_TYPE_BOOL:
         return config_setting_get_bool(setting) ? "true" : "false";
     case CONFIG_TYPE_INT:
@@ -118,16 +118,16 @@ static const char *text_of(const config_setting_t *setting, char number[NUMBER_B
 /* Writes the value for an error message, truncated and with control characters replaced. */
 static void write_sanitized_value(const config_setting_t *setting, FILE *out)
 {
-    const bool quoted =
-        config_setting_type(setting) == CONFIG_TYPE_STRING && !is_marked_number(setting);
+    const bool needs_quotes =
+        config_setting_type(setting) == CONFIG_TYPE_STRING && !is_oversized_integer(setting);
     char number[NUMBER_BYTES];
-    const char *text = text_of(setting, number);
+    const char *text = get_setting_text(setting, number);
 
-    fputs(quoted ? "\"" : "", out);
-    for (int i = 0; i < SHOWN_MAX && text[i]; i++)
+    fputs(needs_quotes ? "\"" : "", out);
+    for (int i = 0; i < SHOWN_CHARS_MAX && text[i]; i++)
         fputc((unsigned char)text[i] < ' ' || text[i] == '\x7f' ? '?' : text[i], out);
-    fputs(strlen(text) > SHOWN_MAX ? "..." : "", out);
-    fputs(quoted ? "\"" : "", out);
+    fputs(strlen(text) > SHOWN_CHARS_MAX ? "..." : "", out);
+    fputs(needs_quotes ? "\"" : "", out);
 }
 
 static bool has_type_for_kind(const config_setting_t *setting, enum key_kind kind)
@@ -138,7 +138,7 @@ static bool has_type_for_kind(const config_setting_t *setting, enum key_kind kin
         return true;
     if (kind == KEY_KIND_RANGE && type == CONFIG_TYPE_INT)
         return true;
-    return type == libconfig_types[kind] && !is_marked_number(setting);
+    return type == libconfig_types[kind] && !is_oversized_integer(setting);
 }
 
 /* Suggests the correct syntax for what was probably intended. */
@@ -181,17 +181,18 @@ static int read_members(const struct context *context, const struct key *key,
                         const config_setting_t *setting, void *base)
 {
     char path[PATH_BYTES];
-    const struct context members = {.parse = context->parse,
-                                    .text = context->text,
-                                    .root = context->root,
-                                    .group = setting,
-                                    .anchor = setting ? setting : context->anchor,
-                                    .keys = key->members,
-                                    .base = base,
-                                    .path = path};
+    const struct context member_context = {.parse = context->parse,
+                                           .text = context->text,
+                                           .root = context->root,
+                                           .group = setting,
+                                           .location_setting =
+                                               setting ? setting : context->location_setting,
+                                           .keys = key->members,
+                                           .base = base,
+                                           .path = path};
 
     snprintf(path, sizeof(path), "%s%s.", context->path, key->name);
-    return read_group(&members);
+    return read_group(&member_context);
 }
 
 /*
@@ -208,7 +209,7 @@ static void *make_list(const struct context *context, const struct key *key, siz
 }
 
 /* Allocates an empty list, because a list of groups is never NULL. */
-static int make_empty(const struct context *context, const struct key *key)
+static int make_empty_list(const struct context *context, const struct key *key)
 {
     return key->kind != KEY_KIND_GROUPS || make_list(context, key, 0) ? 0 : -ENOMEM;
 }
@@ -296,7 +297,7 @@ static int read_element(const struct context *context, const struct key *key,
     if (!has_type_for_kind(element, key->kind))
         report_invalid_value(context, &element_key, element, name);
     else
-        add_element(context, key, element, name, text_of(element, number));
+        add_element(context, key, element, name, get_setting_text(element, number));
     return 0;
 }
 
@@ -307,20 +308,20 @@ static int read_list(const struct context *context, const struct key *key,
     const size_t count = (size_t)config_setting_length(setting);
     const int type = config_setting_type(setting);
 
-    if (key->allows_bare_value && type == CONFIG_TYPE_STRING && !is_marked_number(setting)) {
+    if (key->allows_bare_value && type == CONFIG_TYPE_STRING && !is_oversized_integer(setting)) {
         record_value_origin(context, key, ORIGIN_FILE, setting);
         return read_element(context, key, setting, 0);
     }
     if (type != CONFIG_TYPE_LIST && type != CONFIG_TYPE_ARRAY) {
         report_invalid_value(context, key, setting, key->name);
-        return make_empty(context, key);
+        return make_empty_list(context, key);
     }
     if (count < key->count_min || count > key->count_max) {
         FILE *out = begin_error(context, setting, key->name);
         fprintf(out, "has %zu elements, must be ", count);
         key_write_allowed(key, out);
         end_error(context);
-        return make_empty(context, key);
+        return make_empty_list(context, key);
     }
     record_value_origin(context, key, ORIGIN_FILE, setting);
     if (key->kind == KEY_KIND_GROUPS)
@@ -341,7 +342,7 @@ static int read_setting(const struct context *context, const config_setting_t *s
     if (has_type_for_kind(setting, key->kind)) {
         if (key->kind == KEY_KIND_GROUP)
             return read_members(context, key, setting, (char *)context->base + key->offset);
-        if (key_store(key, text_of(setting, number), context->base)) {
+        if (key_store(key, get_setting_text(setting, number), context->base)) {
             record_value_origin(context, key, ORIGIN_FILE, setting);
             return 0;
         }
@@ -355,12 +356,12 @@ static int read_omitted_key(const struct context *context, const struct key *key
 {
     if (key->kind == KEY_KIND_GROUP)
         return read_members(context, key, NULL, (char *)context->base + key->offset);
-    if (make_empty(context, key) < 0)
+    if (make_empty_list(context, key) < 0)
         return -ENOMEM;
     if (key->default_rule)
         return 0;
     if (!key->default_text) {
-        FILE *out = begin_error(context, context->anchor, key->name);
+        FILE *out = begin_error(context, context->location_setting, key->name);
         fputs("is missing, must be ", out);
         key_write_allowed(key, out);
         end_error(context);
@@ -371,7 +372,7 @@ static int read_omitted_key(const struct context *context, const struct key *key
         (void)key_append(key, key->default_text, context->base);
     else if (key->arity == KEY_ARITY_ONE)
         (void)key_store(key, key->default_text, context->base);
-    record_value_origin(context, key, ORIGIN_DEFAULT, context->anchor);
+    record_value_origin(context, key, ORIGIN_DEFAULT, context->location_setting);
     return 0;
 }
 
@@ -415,7 +416,7 @@ static void write_line(const struct settings_text *text, unsigned line, FILE *ou
     if (!p)
         return;
     p += strspn(p, " \t");
-    for (int shown = 0; *p && *p != '\n' && shown < SHOWN_MAX; p++, shown++)
+    for (int shown_count = 0; *p && *p != '\n' && shown_count < SHOWN_CHARS_MAX; p++, shown_count++)
         fputc((unsigned char)*p < ' ' || *p == '\x7f' ? '?' : *p, out);
 }
 
@@ -442,7 +443,7 @@ int settings_parse_text(const struct settings_parse *parse, const struct setting
 
     config_init(&file);
     if (config_read_string(&file, text->bytes)) {
-        context.group = context.anchor = config_root_setting(&file);
+        context.group = context.location_setting = config_root_setting(&file);
         result = read_group(&context);
     } else {
         result = report_syntax_error(parse, text, &file);

@@ -54,7 +54,7 @@ static bool is_integer(const char *word)
 }
 
 /* Detects an integer that libconfig would silently wrap to 32 bits. */
-static bool is_too_big(const char *word)
+static bool overflows_int32(const char *word)
 {
     const char *digits = word + (*word == '-' || *word == '+');
     const int base = strpbrk(word, "xX") ? 16 : 10;
@@ -80,7 +80,7 @@ static enum settings_scan_result end_value(struct settings_scan *scan, FILE *out
     if (expect_value(scan, scan->token_location) == SETTINGS_SCAN_ERROR)
         return SETTINGS_SCAN_ERROR;
     scan->last_token = SETTINGS_SCAN_VALUE;
-    if (is_integer(scan->word) && is_too_big(scan->word))
+    if (is_integer(scan->word) && overflows_int32(scan->word))
         fprintf(out, "\"%c%s\"", SETTINGS_SCAN_NUMBER_MARK, scan->word);
     else if (is_integer(scan->word) || is_bool_or_float(scan->word))
         fputs(scan->word, out);
@@ -93,13 +93,14 @@ static enum settings_scan_result end_value(struct settings_scan *scan, FILE *out
 
 static enum settings_scan_result end_name(struct settings_scan *scan, FILE *out)
 {
-    static const char allowed[] =
+    static const char allowed_chars[] =
         "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_*";
 
     if (scan->last_token == SETTINGS_SCAN_NAME)
         return set_syntax_error(scan, scan->token_location,
                                 "syntax error: \"=\" is missing after %s", scan->name);
-    if (!isalpha((unsigned char)scan->word[0]) || scan->word[strspn(scan->word, allowed)] != '\0')
+    if (!isalpha((unsigned char)scan->word[0]) ||
+        scan->word[strspn(scan->word, allowed_chars)] != '\0')
         return set_syntax_error(scan, scan->token_location,
                                 "syntax error: %s is out of place, a name is due", scan->word);
     if (++scan->name_counts[scan->depth] > SETTINGS_SCAN_NAMES_MAX)
@@ -141,7 +142,7 @@ static enum settings_scan_result open_bracket(struct settings_scan *scan, char b
     scan->brackets[scan->depth] = byte;
     scan->bracket_locations[scan->depth++] = location;
     scan->name_counts[scan->depth] = 0;
-    scan->last_token = SETTINGS_SCAN_OPENED;
+    scan->last_token = SETTINGS_SCAN_OPEN_BRACKET;
     return SETTINGS_SCAN_CONTINUE;
 }
 
@@ -158,7 +159,7 @@ static enum settings_scan_result expect_end(struct settings_scan *scan,
     return SETTINGS_SCAN_CONTINUE;
 }
 
-static char opening_of(char closing)
+static char matching_open_bracket(char closing)
 {
     return closing == ')' ? '(' : closing == ']' ? '[' : '{';
 }
@@ -170,7 +171,7 @@ static enum settings_scan_result close_bracket(struct settings_scan *scan, char 
         return SETTINGS_SCAN_ERROR;
     if (scan->depth == 0)
         return set_syntax_error(scan, location, "syntax error: this %c closes nothing", byte);
-    if (innermost_bracket(scan) != opening_of(byte))
+    if (innermost_bracket(scan) != matching_open_bracket(byte))
         return set_syntax_error(
             scan, location, "syntax error: %c comes before the %c of line %u is closed", byte,
             innermost_bracket(scan), scan->bracket_locations[scan->depth - 1].line);
@@ -204,7 +205,7 @@ static enum settings_scan_result scan_separator(struct settings_scan *scan, char
             innermost_bracket(scan), scan->bracket_locations[scan->depth - 1].line);
     if (scan->last_token != SETTINGS_SCAN_VALUE && scan->last_token != SETTINGS_SCAN_QUOTED)
         return set_syntax_error(scan, location, "syntax error: this %c is one too many", byte);
-    scan->last_token = in_list ? SETTINGS_SCAN_COMMA : SETTINGS_SCAN_NOTHING;
+    scan->last_token = in_list ? SETTINGS_SCAN_COMMA : SETTINGS_SCAN_NO_TOKEN;
     return SETTINGS_SCAN_CONTINUE;
 }
 

@@ -39,13 +39,13 @@ enum settings_scan_state {
 
 /* Type of the last token, which determines what may follow. */
 enum settings_scan_token {
-    SETTINGS_SCAN_NOTHING, /* Start of the input, or the end of a setting. */
+    SETTINGS_SCAN_NO_TOKEN, /* Start of the input, or the end of a setting. */
     SETTINGS_SCAN_NAME,
     SETTINGS_SCAN_EQUALS,
     SETTINGS_SCAN_VALUE, /* An unquoted value, or a closed list or group. */
     SETTINGS_SCAN_QUOTED,
     SETTINGS_SCAN_COMMA,
-    SETTINGS_SCAN_OPENED,
+    SETTINGS_SCAN_OPEN_BRACKET,
 };
 
 enum settings_scan_result {

@@ -25,9 +25,9 @@ struct expansion {
     FILE *out;
     /* The scanner's state carries over between files, as the parser's would. */
     struct settings_scan scan;
-    unsigned lines; /* Lines of combined text so far. */
-    size_t bytes;   /* Bytes read so far. */
-    unsigned includes;
+    unsigned line_count; /* Lines of combined text so far. */
+    size_t total_bytes;  /* Bytes read so far. */
+    unsigned include_count;
     struct settings_text_part *parts;
     size_t part_count;
 };
@@ -45,11 +45,11 @@ static int report_error(struct expansion *expansion, struct source_location loca
 static void begin_part(struct expansion *expansion, const char *file, unsigned file_line)
 {
     expansion->parts[expansion->part_count++] = (struct settings_text_part){
-        .first_line = expansion->lines + 1, .file = file, .file_line = file_line};
+        .first_line = expansion->line_count + 1, .file = file, .file_line = file_line};
 }
 
-static int expand_file(struct expansion *expansion, const char *path, struct source_location from,
-                       unsigned depth);
+static int expand_file(struct expansion *expansion, const char *path,
+                       struct source_location include_location, unsigned depth);
 
 /*
  * Returns the path at which to open an included file, or NULL if it is too long or memory runs out.
@@ -76,17 +76,17 @@ static int expand_include(struct expansion *expansion, struct source_location lo
         return report_error(expansion, location, "@include: the name is too long");
     if (depth >= SETTINGS_TEXT_DEPTH_MAX)
         return report_error(expansion, location, "@include: nested too deep, at most 8 files");
-    if (++expansion->includes > SETTINGS_TEXT_INCLUDES_MAX)
+    if (++expansion->include_count > SETTINGS_TEXT_INCLUDES_MAX)
         return report_error(expansion, location, "@include: too many, at most 64 in all");
     fputc('\n', expansion->out);
-    expansion->lines++;
+    expansion->line_count++;
     begin_part(expansion, path, 1);
     expansion->scan.line_has_content = false;
     const int result = expand_file(expansion, path, location, depth + 1);
     if (result < 0)
         return result;
     fputc('\n', expansion->out);
-    expansion->lines++;
+    expansion->line_count++;
     begin_part(expansion, location.file, location.line);
     return 0;
 }
@@ -116,34 +116,36 @@ static int expand_bytes(struct expansion *expansion, const struct file *file, co
             return -EINVAL;
         if (input_byte == '\n') {
             location.line++;
-            expansion->lines++;
+            expansion->line_count++;
         }
     }
     return 0;
 }
 
-static int expand_file(struct expansion *expansion, const char *path, struct source_location from,
-                       unsigned depth)
+static int expand_file(struct expansion *expansion, const char *path,
+                       struct source_location include_location, unsigned depth)
 {
     CLEANUP(file_free)
     struct file file = {.bytes = NULL};
     struct err err;
 
     if (file_read(path, SETTINGS_TEXT_BYTES_MAX, &file, &err) < 0) {
-        FILE *out = diagnostic_begin(expansion->errors, from, depth > 0 ? "@include" : "");
+        FILE *out =
+            diagnostic_begin(expansion->errors, include_location, depth > 0 ? "@include" : "");
         fprintf(out, "%s%s%s", depth > 0 ? path : "", depth > 0 ? " " : "", err.text);
         diagnostic_end(expansion->errors);
         return -EINVAL;
     }
     if (depth == 0 && file.length_bytes == 0)
-        return report_error(expansion, from, "is empty");
-    expansion->bytes += file.length_bytes;
-    if (expansion->bytes > SETTINGS_TEXT_BYTES_MAX)
-        return report_error(expansion, from, "@include: all files together exceed 1048576 bytes");
+        return report_error(expansion, include_location, "is empty");
+    expansion->total_bytes += file.length_bytes;
+    if (expansion->total_bytes > SETTINGS_TEXT_BYTES_MAX)
+        return report_error(expansion, include_location,
+                            "@include: all files together exceed 1048576 bytes");
     return expand_bytes(expansion, &file, path, depth);
 }
 
-static int expand(struct expansion *expansion)
+static int expand_main_file(struct expansion *expansion)
 {
     const struct source_location whole_file = {expansion->main_path, 0};
 
@@ -166,14 +168,14 @@ int settings_text_read(const char *path, struct arena *arena, struct diagnostics
     struct expansion expansion = {
         .arena = arena, .errors = errors, .main_path = arena_strdup(arena, path)};
     char *bytes = NULL;
-    size_t bytes_count = 0;
+    size_t length_bytes = 0;
 
     if (!expansion.main_path)
         return -ENOMEM;
-    expansion.out = open_memstream(&bytes, &bytes_count);
+    expansion.out = open_memstream(&bytes, &length_bytes);
     if (!expansion.out)
         return -ENOMEM;
-    int result = expand(&expansion);
+    int result = expand_main_file(&expansion);
     if (fclose(expansion.out) != 0 && result == 0)
         result = -ENOMEM;
     if (result == 0) {

@@ -77,7 +77,7 @@ static void test_output_matches_golden_files(void **state)
                                                          .answer_timeout_ns = 1500 * NS_PER_MS,
                                                          .silence_ns = 500 * NS_PER_MS,
                                                          .max_open = 1,
-                                                         .watch_count = 3};
+                                                         .watched_peer_count = 3};
     check_golden(&show, SHOW_TIMERS, "timers");
     world_fixture_set_vip_probe(&fixture, 0, PROBE_DOWN);
     check_golden(&show, SHOW_REGISTRIES, "registries_refused");

@@ -235,7 +235,7 @@ static void test_cache_exit_hints_at_upstream(void **state)
     (void)state;
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
         world_fixture_init_healthy(&fixture);
-        registry->settings.is_cache = rows[i].is_cache;
+        registry->settings.is_pull_through_cache = rows[i].is_cache;
         registry->should_run = rows[i].wanted;
         registry->status.state = rows[i].state;
         registry->status.cause = rows[i].cause;

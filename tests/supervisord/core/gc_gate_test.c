@@ -88,8 +88,8 @@ static int set_up(void **state)
     *world = core_fixture.world.world;
     command_register_names(world);
     world->breakers = (struct breaker_view){.peer_count = 1};
-    core->may_send_goals = registry->settings.drains = registry->is_sent = registry->sent.run =
-        true;
+    core->may_send_goals = registry->settings.has_drain_timeout = registry->is_sent =
+        registry->sent.run = true;
     snprintf(registry->settings.params.listen, REGISTRY_LISTEN_BYTES, ":5000");
     snprintf(dir, sizeof(dir), "/tmp/regha-gate-XXXXXX");
     assert_non_null(mkdtemp(dir));
@@ -170,7 +170,7 @@ static void pause_is_refused_if_any_precondition_fails(void **state)
     EXPECT_PAUSE_REFUSED(world->routers[0]->handover.phase, HANDOVER_RELEASING, "handed over");
     EXPECT_PAUSE_REFUSED(order.bundle_digest[0], 'x', "bundle");
     EXPECT_PAUSE_REFUSED(order.registry[0], 'x', "not known");
-    EXPECT_PAUSE_REFUSED(registry->settings.drains, false, "draintimeout");
+    EXPECT_PAUSE_REFUSED(registry->settings.has_drain_timeout, false, "draintimeout");
     EXPECT_PAUSE_REFUSED(registry->status.draining_pid, 1, "former process");
     registry->status.pid = 0;
     EXPECT_PAUSE_REFUSED(registry->status.cause, REGISTRY_CAUSE_PORT_TAKEN, "another program");

@@ -439,11 +439,12 @@ static void check_watched(const char *text, size_t count, const char *first, uin
 
     assert_non_null(settings);
     const struct settings_breaker *breaker = &settings->breaker;
-    if (breaker->watch_count != count)
-        fail_msg("%s: %zu are watched", text, breaker->watch_count);
+    if (breaker->watched_peer_count != count)
+        fail_msg("%s: %zu are watched", text, breaker->watched_peer_count);
     if (count > 0) {
-        assert_string_equal(address_format_host(&breaker->watch[0].address, address), first);
-        assert_int_equal(breaker->watch[0].port, port);
+        assert_string_equal(address_format_host(&breaker->watched_peers[0].address, address),
+                            first);
+        assert_int_equal(breaker->watched_peers[0].port, port);
     }
     settings_free(settings);
 }

@@ -207,7 +207,7 @@ static void test_accepts_any_sender_if_address_unknown(void **state)
     free_parsed(&parsed);
     parsed = parse_settings("nodes = ( { name = \"n1\"; address = \"10.0.0.11\"; addresses = ( "
                             "\"10.1.0.19\" ); } );" ROUTER(WAN));
-    assert_true(parsed.settings && parsed.settings->awaits_address);
+    assert_true(parsed.settings && parsed.settings->is_address_missing);
     assert_non_null(strstr(parsed.warnings, "addresses[0]: is not on this host (yet)"));
     free_parsed(&parsed);
     /*
