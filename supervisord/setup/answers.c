@@ -4,8 +4,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#define LOWER  "abcdefghijklmnopqrstuvwxyz"
-#define DIGITS "0123456789"
+#define LOWERCASE_LETTERS "abcdefghijklmnopqrstuvwxyz"
+#define DIGITS            "0123456789"
 
 static void fill_if_empty(char *text, const char *other, size_t size_bytes)
 {
@@ -13,7 +13,7 @@ static void fill_if_empty(char *text, const char *other, size_t size_bytes)
         memcpy(text, other, size_bytes);
 }
 
-void setup_answers_complete(struct setup_answers *answers, const struct setup_answers *other)
+void setup_answers_fill_missing(struct setup_answers *answers, const struct setup_answers *other)
 {
     if (answers->node_count == 0) {
         answers->node_count = other->node_count;
@@ -33,7 +33,7 @@ void setup_answers_complete(struct setup_answers *answers, const struct setup_an
     fill_if_empty(answers->private_key, other->private_key, sizeof(answers->private_key));
 }
 
-bool setup_answers_same_cluster(const struct setup_answers *a, const struct setup_answers *b)
+bool setup_answers_have_same_cluster(const struct setup_answers *a, const struct setup_answers *b)
 {
     if (a->node_count != b->node_count || strcmp(a->address, b->address) != 0 ||
         strcmp(a->vrid, b->vrid) != 0)
@@ -45,7 +45,7 @@ bool setup_answers_same_cluster(const struct setup_answers *a, const struct setu
     return true;
 }
 
-bool setup_answers_same_store(const struct setup_answers *a, const struct setup_answers *b)
+bool setup_answers_have_same_registry(const struct setup_answers *a, const struct setup_answers *b)
 {
     return strcmp(a->endpoint, b->endpoint) == 0 && strcmp(a->region, b->region) == 0 &&
            strcmp(a->bucket, b->bucket) == 0 && strcmp(a->port, b->port) == 0 &&
@@ -60,7 +60,7 @@ const char *setup_answers_validate_bucket(const char *name)
 
     if (length < 3 || length > 63)
         return "must have 3 to 63 characters";
-    if (name[strspn(name, LOWER DIGITS "-.")] != '\0')
+    if (name[strspn(name, LOWERCASE_LETTERS DIGITS "-.")] != '\0')
         return "must have lower case letters, digits, '-' and '.' only";
     if (strspn(name, "-.") > 0 || strchr("-.", name[length - 1]))
         return "must begin and end with a letter or digit";
@@ -87,40 +87,40 @@ static unsigned parse_number(const char *digits, size_t *ret_length)
     return number;
 }
 
-static void write_host(char host[64], const char *from, size_t prefix_bytes, unsigned number)
+static void write_host(char host[64], const char *pattern, size_t prefix_bytes, unsigned number)
 {
-    const char *tail = strchr(from, '}') + 1;
+    const char *tail = strchr(pattern, '}') + 1;
 
-    snprintf(host, 64, "%.*s%u%.*s", (int)prefix_bytes, from, number, (int)strcspn(tail, ":/ "),
+    snprintf(host, 64, "%.*s%u%.*s", (int)prefix_bytes, pattern, number, (int)strcspn(tail, ":/ "),
              tail);
 }
 
 /* Expands a single host, or a range such as "10.0.0.{11...14}". */
-static size_t expand_hosts(const char *from, size_t length, char hosts[][64], size_t max_count)
+static size_t expand_hosts(const char *pattern, size_t length, char hosts[][64], size_t max_count)
 {
-    const size_t prefix_bytes = strcspn(from, "{");
+    const size_t prefix_bytes = strcspn(pattern, "{");
     size_t digits, last_digits;
 
     if (length == 0 || length >= 64 || max_count == 0)
         return 0;
     if (prefix_bytes >= length) {
         memset(hosts[0], 0, 64);
-        memcpy(hosts[0], from, length);
+        memcpy(hosts[0], pattern, length);
         return 1;
     }
-    const unsigned first = parse_number(from + prefix_bytes + 1, &digits);
-    if (digits == 0 || strncmp(from + prefix_bytes + 1 + digits, "...", 3) != 0)
+    const unsigned first = parse_number(pattern + prefix_bytes + 1, &digits);
+    if (digits == 0 || strncmp(pattern + prefix_bytes + 1 + digits, "...", 3) != 0)
         return 0;
-    const unsigned last = parse_number(from + prefix_bytes + 4 + digits, &last_digits);
-    if (last_digits == 0 || from[prefix_bytes + 4 + digits + last_digits] != '}' || last < first ||
-        last - first >= max_count)
+    const unsigned last = parse_number(pattern + prefix_bytes + 4 + digits, &last_digits);
+    if (last_digits == 0 || pattern[prefix_bytes + 4 + digits + last_digits] != '}' ||
+        last < first || last - first >= max_count)
         return 0;
     for (unsigned number = first; number <= last; number++)
-        write_host(hosts[number - first], from, prefix_bytes, number);
+        write_host(hosts[number - first], pattern, prefix_bytes, number);
     return last - first + 1;
 }
 
-size_t setup_answers_hosts(const char *volumes, char hosts[][64], size_t max_count)
+size_t setup_answers_expand_hosts(const char *volumes, char hosts[][64], size_t max_count)
 {
     size_t count = 0;
 

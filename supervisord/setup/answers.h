@@ -32,14 +32,14 @@ struct setup_answers {
 };
 
 /* Fills in the values that are still empty from `other`. */
-void setup_answers_complete(struct setup_answers *answers, const struct setup_answers *other);
+void setup_answers_fill_missing(struct setup_answers *answers, const struct setup_answers *other);
 
 /*
  * Return true if both produce the same regha.conf, or the same registry configuration,
  * respectively.
  */
-bool setup_answers_same_cluster(const struct setup_answers *a, const struct setup_answers *b);
-bool setup_answers_same_store(const struct setup_answers *a, const struct setup_answers *b);
+bool setup_answers_have_same_cluster(const struct setup_answers *a, const struct setup_answers *b);
+bool setup_answers_have_same_registry(const struct setup_answers *a, const struct setup_answers *b);
 
 /*
  * Returns what is wrong with a bucket name, or NULL. Source: Amazon S3, "General purpose bucket
@@ -54,6 +54,6 @@ const char *setup_answers_validate_key(const char *key);
  * Expands up to `max_count` hosts from MinIO's MINIO_VOLUMES;
  * "http://10.0.0.{11...14}:9000/srv/d{1...4}" yields four. Returns their number, which may be 0.
  */
-size_t setup_answers_hosts(const char *volumes, char hosts[][64], size_t max_count);
+size_t setup_answers_expand_hosts(const char *volumes, char hosts[][64], size_t max_count);
 
 #endif

@@ -18,7 +18,8 @@ static bool is_local_address(const struct setup_machine *machine, const char *te
            machine->host_ops.find_address(machine->host_ops.owner, &address, interface) == 0;
 }
 
-size_t setup_check_self(const struct setup_machine *machine, const struct setup_answers *answers)
+size_t setup_check_find_local_node(const struct setup_machine *machine,
+                                   const struct setup_answers *answers)
 {
     size_t i = 0;
 
@@ -30,13 +31,13 @@ size_t setup_check_self(const struct setup_machine *machine, const struct setup_
 int setup_check_nodes(const struct setup_machine *machine, struct setup_answers *answers,
                       struct err *err)
 {
-    setup_nodes_assign_names(answers, &machine->configured);
-    if (setup_check_self(machine, answers) < answers->node_count)
+    setup_nodes_assign_names(answers, &machine->configured_values);
+    if (setup_check_find_local_node(machine, answers) < answers->node_count)
         return 0;
     return err_set(err, EADDRNOTAVAIL,
                    "none of the nodes is this machine, whose address is %s: the list must have the "
                    "addresses of all nodes, and of this one",
-                   machine->guessed.nodes[0].address);
+                   machine->guessed_values.nodes[0].address);
 }
 
 /*
@@ -47,7 +48,7 @@ static int check_address_unused(const struct setup_machine *machine,
                                 const struct setup_answers *answers, const struct address *address,
                                 struct err *err)
 {
-    if (strcmp(machine->configured.address, answers->address) == 0)
+    if (strcmp(machine->configured_values.address, answers->address) == 0)
         return 0;
     if (is_local_address(machine, answers->address))
         return err_set(err, EADDRINUSE,
@@ -85,21 +86,21 @@ int setup_check_address(const struct setup_machine *machine, struct setup_answer
             err, ENETUNREACH,
             "%s is in no network of this machine, whose address is %s: nobody would find "
             "it here",
-            answers->address, machine->guessed.nodes[0].address);
+            answers->address, machine->guessed_values.nodes[0].address);
     return check_address_unused(machine, answers, &address, err);
 }
 
 /* Validates the values that have defaults and can be set only by options. */
-int setup_check_rest(const struct setup_machine *machine, struct setup_answers *answers,
-                     struct err *err)
+int setup_check_options(const struct setup_machine *machine, struct setup_answers *answers,
+                        struct err *err)
 {
-    const char *fault = setup_answers_validate_bucket(answers->bucket);
+    const char *problem = setup_answers_validate_bucket(answers->bucket);
     const unsigned long vrid = strtoul(answers->vrid, NULL, 10);
     struct url url;
 
     (void)machine;
-    if (fault)
-        return err_set(err, EINVAL, "the bucket's name \"%s\" %s", answers->bucket, fault);
+    if (problem)
+        return err_set(err, EINVAL, "the bucket's name \"%s\" %s", answers->bucket, problem);
     if (url_parse_port(answers->port, strlen(answers->port)) == 0)
         return err_set(err, EINVAL, "the port is \"%s\", must be 1 to 65535", answers->port);
     if (answers->vrid[strspn(answers->vrid, "0123456789")] != '\0' || vrid < 1 || vrid > 255)

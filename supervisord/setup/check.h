@@ -13,10 +13,11 @@ int setup_check_nodes(const struct setup_machine *machine, struct setup_answers 
                       struct err *err);
 int setup_check_address(const struct setup_machine *machine, struct setup_answers *answers,
                         struct err *err);
-int setup_check_rest(const struct setup_machine *machine, struct setup_answers *answers,
-                     struct err *err);
+int setup_check_options(const struct setup_machine *machine, struct setup_answers *answers,
+                        struct err *err);
 
 /* Returns the index of the node that is this machine, or node_count if there is none. */
-size_t setup_check_self(const struct setup_machine *machine, const struct setup_answers *answers);
+size_t setup_check_find_local_node(const struct setup_machine *machine,
+                                   const struct setup_answers *answers);
 
 #endif

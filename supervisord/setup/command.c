@@ -54,7 +54,7 @@ static int run_checked(const char *line, struct err *err)
     return err_set(err, EIO, "\"%.160s\" ended with status %d", line, status);
 }
 
-int setup_command_systemctl(const char *verb, const char *unit, struct err *err)
+int setup_command_run_systemctl(const char *verb, const char *unit, struct err *err)
 {
     char line[128];
 
@@ -75,7 +75,7 @@ bool setup_command_has_systemd(void)
     return access("/run/systemd/system", F_OK) == 0; /* The same test as sd_booted(3). */
 }
 
-int setup_command_reghactl(const char *args, struct err *err)
+int setup_command_run_reghactl(const char *args, struct err *err)
 {
     char program[PATH_MAX], line[PATH_MAX + 64];
     const int r = process_find_program("", "reghactl", program, err);

@@ -8,7 +8,7 @@
 #include "base/err.h"
 
 /* Runs "systemctl VERB UNIT". `verb` may include an option, as in "disable --now". */
-int setup_command_systemctl(const char *verb, const char *unit, struct err *err);
+int setup_command_run_systemctl(const char *verb, const char *unit, struct err *err);
 
 /*
  * Returns the result of a systemctl query such as is-active or is-enabled; false without systemd.
@@ -19,6 +19,6 @@ bool setup_command_query_unit(const char *query, const char *unit);
 bool setup_command_has_systemd(void);
 
 /* Runs reghactl with the space-separated `args`. */
-int setup_command_reghactl(const char *args, struct err *err);
+int setup_command_run_reghactl(const char *args, struct err *err);
 
 #endif

@@ -12,7 +12,7 @@ static void add_quoted(struct strbuf *text, const char *value)
     strbuf_add(text, "'");
 }
 
-void setup_config_registry(const struct setup_answers *answers, struct strbuf *text)
+void setup_config_format_registry(const struct setup_answers *answers, struct strbuf *text)
 {
     const bool secure = strncmp(answers->endpoint, "https:", 6) == 0;
 
@@ -59,7 +59,7 @@ void setup_config_registry(const struct setup_answers *answers, struct strbuf *t
                    NULL);
 }
 
-void setup_config_regha(const struct setup_answers *answers, struct strbuf *text)
+void setup_config_format_regha(const struct setup_answers *answers, struct strbuf *text)
 {
     strbuf_add_all(text,
                    "# The configuration of regha, the same file on every node: regha.conf(5).\n"
@@ -73,26 +73,26 @@ void setup_config_regha(const struct setup_answers *answers, struct strbuf *text
     strbuf_add_all(text, ");\nvirtual_routers = ( { vrid = ", answers->vrid, "; addresses = ( \"",
                    answers->address,
                    "\" ); } );\n"
-                   "registries = ( { config = \"" SETUP_CONFIG_REGISTRY
+                   "registries = ( { config = \"" SETUP_CONFIG_REGISTRY_PATH
                    "\"; mode = \"active-active\"; } );\n",
                    NULL);
 }
 
-static void copy_unquoted(const char *from, size_t length, char *ret_value, size_t size_bytes)
+static void copy_unquoted(const char *source, size_t length, char *ret_value, size_t size_bytes)
 {
-    const char quote = length > 1 && strchr("'\"", from[0]) ? from[0] : '\0';
+    const char quote = length > 1 && strchr("'\"", source[0]) ? source[0] : '\0';
     size_t used = 0;
 
-    if (quote != '\0' && from[length - 1] != quote)
+    if (quote != '\0' && source[length - 1] != quote)
         return;
     for (size_t i = quote != '\0'; i < length - (quote != '\0') && used + 1 < size_bytes; i++) {
-        i += quote == '\'' && from[i] == '\'';
-        ret_value[used++] = from[i];
+        i += quote == '\'' && source[i] == '\'';
+        ret_value[used++] = source[i];
     }
     ret_value[used] = '\0';
 }
 
-void setup_config_find(const char *yaml, const char *key, char *ret_value, size_t size_bytes)
+void setup_config_find_value(const char *yaml, const char *key, char *ret_value, size_t size_bytes)
 {
     const size_t key_length = strlen(key);
 
@@ -157,8 +157,8 @@ static void add_ca_instructions(const char *host_port, struct strbuf *text)
         NULL);
 }
 
-void setup_config_client_instructions(const struct setup_answers *answers, bool tls,
-                                      struct strbuf *text)
+void setup_config_add_client_instructions(const struct setup_answers *answers, bool tls,
+                                          struct strbuf *text)
 {
     char host_port[80];
 
@@ -173,8 +173,9 @@ void setup_config_client_instructions(const struct setup_answers *answers, bool 
                    "/library/debian\n  docker pull ", host_port, "/library/debian\n", NULL);
 }
 
-void setup_config_join_instructions(const struct setup_answers *answers, size_t self,
-                                    const char *join_path, const char *sudo, struct strbuf *text)
+void setup_config_add_join_instructions(const struct setup_answers *answers, size_t self,
+                                        const char *join_path, const char *sudo,
+                                        struct strbuf *text)
 {
     if (answers->node_count < 2 || self == answers->node_count)
         return;

@@ -12,36 +12,37 @@
 #include "base/strbuf.h"
 #include "supervisord/setup/answers.h"
 
-#define SETUP_CONFIG_REGHA    "/etc/regha/regha.conf"
-#define SETUP_CONFIG_KEY      "/etc/regha/cluster.key"
-#define SETUP_CONFIG_REGISTRY "/etc/docker/registry/config.yml"
-#define SETUP_CONFIG_BYTES    16384
+#define SETUP_CONFIG_REGHA_PATH       "/etc/regha/regha.conf"
+#define SETUP_CONFIG_CLUSTER_KEY_PATH "/etc/regha/cluster.key"
+#define SETUP_CONFIG_REGISTRY_PATH    "/etc/docker/registry/config.yml"
+#define SETUP_CONFIG_BYTES            16384
 
 /*
  * The registry must read both files, and it has no access to the directories where most programs
  * keep theirs.
  */
-#define SETUP_CONFIG_CERTIFICATE "/etc/docker/registry/tls.crt"
-#define SETUP_CONFIG_PRIVATE_KEY "/etc/docker/registry/tls.key"
+#define SETUP_CONFIG_CERTIFICATE_PATH "/etc/docker/registry/tls.crt"
+#define SETUP_CONFIG_PRIVATE_KEY_PATH "/etc/docker/registry/tls.key"
 
-void setup_config_registry(const struct setup_answers *answers, struct strbuf *text);
-void setup_config_regha(const struct setup_answers *answers, struct strbuf *text);
+void setup_config_format_registry(const struct setup_answers *answers, struct strbuf *text);
+void setup_config_format_regha(const struct setup_answers *answers, struct strbuf *text);
 
 /*
  * Finds the first "KEY: VALUE" line at any depth of a registry's configuration, and stores the
  * value without quotes. Stores "" if there is none, or if it does not fit or is not a simple value.
  */
-void setup_config_find(const char *yaml, const char *key, char *ret_value, size_t size_bytes);
+void setup_config_find_value(const char *yaml, const char *key, char *ret_value, size_t size_bytes);
 
 /* Appends the instructions for clients. `tls` is true if the registry has a certificate. */
-void setup_config_client_instructions(const struct setup_answers *answers, bool tls,
-                                      struct strbuf *text);
+void setup_config_add_client_instructions(const struct setup_answers *answers, bool tls,
+                                          struct strbuf *text);
 
 /*
  * Appends the instructions for the other nodes, which fetch `join_path` from node `self`. `sudo` is
  * "sudo " if the user became root that way. Appends nothing for a single node.
  */
-void setup_config_join_instructions(const struct setup_answers *answers, size_t self,
-                                    const char *join_path, const char *sudo, struct strbuf *text);
+void setup_config_add_join_instructions(const struct setup_answers *answers, size_t self,
+                                        const char *join_path, const char *sudo,
+                                        struct strbuf *text);
 
 #endif

@@ -40,45 +40,46 @@ static void copy_from_settings(const struct settings *settings, struct setup_ans
  */
 static void read_regha_config(struct setup_machine *machine)
 {
-    const char *const given = machine->given->texts[SETUP_PART_REGHA];
+    const char *const given_text = machine->given_files->contents[SETUP_PART_REGHA];
     struct settings *settings;
-    FILE *discard = fopen("/dev/null", "w");
-    char path[64] = SETUP_CONFIG_REGHA;
+    FILE *null_stream = fopen("/dev/null", "w");
+    char path[64] = SETUP_CONFIG_REGHA_PATH;
 
     CLEANUP(cleanup_close)
-    int fd = given ? memfd_create("regha.conf", MFD_CLOEXEC) : -1;
-    if (given && write(fd, given, strlen(given)) == (ssize_t)strlen(given))
+    int fd = given_text ? memfd_create("regha.conf", MFD_CLOEXEC) : -1;
+    if (given_text && write(fd, given_text, strlen(given_text)) == (ssize_t)strlen(given_text))
         snprintf(path, sizeof(path), "/proc/self/fd/%d", fd);
-    if (discard && settings_read(path, &machine->host_ops, discard, discard, &settings) == 0) {
-        copy_from_settings(settings, &machine->configured);
+    if (null_stream &&
+        settings_read(path, &machine->host_ops, null_stream, null_stream, &settings) == 0) {
+        copy_from_settings(settings, &machine->configured_values);
         if (settings->registry_count > 0)
             machine->registry = settings->registries[0].params;
         settings_free(settings);
     }
-    if (discard)
-        fclose(discard);
+    if (null_stream)
+        fclose(null_stream);
 }
 
 /* A value that does not fit is left empty, so that setup prompts for it. */
-static void suggest(char *answer, size_t size_bytes, const char *value)
+static void copy_if_fits(char *answer, size_t size_bytes, const char *value)
 {
     if (strlen(value) < size_bytes)
         memcpy(answer, value, strlen(value) + 1);
 }
 
 /* Temporary keys expire, so they must not be copied into the file that setup writes. */
-static void take_s3(const struct s3_config *s3, struct setup_answers *answers)
+static void copy_s3_settings(const struct s3_config *s3, struct setup_answers *answers)
 {
     if (strcmp(s3->region, REGISTRY_STORAGE_NULL) != 0)
-        suggest(answers->region, sizeof(answers->region), s3->region);
+        copy_if_fits(answers->region, sizeof(answers->region), s3->region);
     if (s3->session_token[0] != '\0')
         return;
-    suggest(answers->access_key, sizeof(answers->access_key), s3->access_key);
-    suggest(answers->secret_key, sizeof(answers->secret_key), s3->secret_key);
+    copy_if_fits(answers->access_key, sizeof(answers->access_key), s3->access_key);
+    copy_if_fits(answers->secret_key, sizeof(answers->secret_key), s3->secret_key);
 }
 
 /* Compares the settings that setup writes with what the file has without the environment. */
-static bool is_overridden(const char *yaml, const struct s3_config *s3)
+static bool is_s3_overridden(const char *yaml, const struct s3_config *s3)
 {
     const struct registry_source source = {.yaml = yaml, .yaml_bytes = strlen(yaml)};
     struct registry_storage storage;
@@ -98,18 +99,18 @@ static bool is_overridden(const char *yaml, const struct s3_config *s3)
 static void read_registry_config(struct setup_machine *machine)
 {
     const struct registry_params *params = &machine->registry;
-    const char *const given = machine->given->texts[SETUP_PART_REGISTRY];
-    struct setup_answers *answers = &machine->configured;
+    const char *const given_text = machine->given_files->contents[SETUP_PART_REGISTRY];
+    struct setup_answers *answers = &machine->configured_values;
     struct registry_storage storage;
     struct registry_facts facts;
     struct err unused;
     CLEANUP(file_free)
     struct file file = {.bytes = NULL};
 
-    if (file_read(SETUP_CONFIG_REGISTRY, REGISTRY_YAML_BYTES_MAX, &file, &unused) == 0 &&
+    if (file_read(SETUP_CONFIG_REGISTRY_PATH, REGISTRY_YAML_BYTES_MAX, &file, &unused) == 0 &&
         host_resolve_registry(params, file.bytes, &facts, NULL, &unused) >= 0)
         machine->has_local_images = strcmp(facts.storage, "filesystem") == 0;
-    const char *const yaml = given ? given : file.bytes;
+    const char *const yaml = given_text ? given_text : file.bytes;
     if (!yaml || host_resolve_registry(params, yaml, &facts, &storage, &unused) < 0)
         return;
     machine->has_tls = facts.tls;
@@ -118,11 +119,12 @@ static void read_registry_config(struct setup_machine *machine)
     snprintf(answers->endpoint, sizeof(answers->endpoint), "%s", facts.s3_url);
     snprintf(answers->bucket, sizeof(answers->bucket), "%s", facts.bucket);
     snprintf(answers->port, sizeof(answers->port), "%u", facts.port);
-    take_s3(&storage.s3, answers);
-    machine->has_storage_overrides = is_overridden(yaml, &storage.s3);
+    copy_s3_settings(&storage.s3, answers);
+    machine->has_storage_overrides = is_s3_overridden(yaml, &storage.s3);
     explicit_bzero(&storage, sizeof(storage));
-    setup_config_find(yaml, "certificate", answers->certificate, sizeof(answers->certificate));
-    setup_config_find(yaml, "key", answers->private_key, sizeof(answers->private_key));
+    setup_config_find_value(yaml, "certificate", answers->certificate,
+                            sizeof(answers->certificate));
+    setup_config_find_value(yaml, "key", answers->private_key, sizeof(answers->private_key));
 }
 
 /* The configuration of a distributed MinIO lists all its nodes. */
@@ -142,7 +144,7 @@ static void read_minio_config(struct setup_answers *answers)
     if (!volumes)
         return;
     snprintf(line, sizeof(line), "%.*s", (int)strcspn(volumes + 1, "\n"), volumes + 1);
-    const size_t count = setup_answers_hosts(line, hosts, SETUP_ANSWERS_NODES_MAX);
+    const size_t count = setup_answers_expand_hosts(line, hosts, SETUP_ANSWERS_NODES_MAX);
     struct strbuf text = strbuf_from(node_list, sizeof(node_list));
     for (size_t i = 0; i < count; i++)
         strbuf_add_all(&text, hosts[i], " ", NULL);
@@ -151,7 +153,7 @@ static void read_minio_config(struct setup_answers *answers)
 }
 
 /* Uses this machine's first non-loopback IPv4 address, unless the nodes are already known. */
-static void guess_self(struct setup_answers *answers)
+static void guess_local_node(struct setup_answers *answers)
 {
     struct ifaddrs *list;
 
@@ -174,12 +176,12 @@ int setup_machine_inspect(struct setup_machine *machine, const struct setup_part
                           struct err *err)
 {
     *machine = (struct setup_machine){
-        .given = given,
-        .guessed = {.vrid = "51",
-                    .port = "5000",
-                    .endpoint = "http://127.0.0.1:9000",
-                    .region = "us-east-1",
-                    .bucket = "registry"},
+        .given_files = given,
+        .guessed_values = {.vrid = "51",
+                           .port = "5000",
+                           .endpoint = "http://127.0.0.1:9000",
+                           .region = "us-east-1",
+                           .bucket = "registry"},
     };
     const int r = host_new(&machine->host, err);
     if (r < 0)
@@ -188,8 +190,8 @@ int setup_machine_inspect(struct setup_machine *machine, const struct setup_part
     machine->host_ops.find_facts = host_no_facts;
     read_regha_config(machine);
     read_registry_config(machine);
-    read_minio_config(&machine->guessed);
-    guess_self(&machine->guessed);
+    read_minio_config(&machine->guessed_values);
+    guess_local_node(&machine->guessed_values);
     return 0;
 }
 

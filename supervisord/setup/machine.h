@@ -10,7 +10,7 @@
 #include "supervisord/setup/parts.h"
 
 struct setup_machine {
-    const struct setup_parts *given; /* Files named by command-line options. */
+    const struct setup_parts *given_files; /* Files named by command-line options. */
     struct host *host;
     /* Callbacks into `host`. They do not read the registry's file. */
     struct settings_host host_ops;
@@ -18,12 +18,12 @@ struct setup_machine {
      * Values found in regha.conf and the registry's file, or in another node's files if those were
      * given.
      */
-    struct setup_answers configured;
-    struct setup_answers guessed;    /* Fallback values: MinIO's nodes and common defaults. */
-    struct registry_params registry; /* from regha.conf; zero if there is none */
-    bool has_storage_overrides;      /* its environment changes the storage settings of its file */
-    bool has_local_images;           /* The existing registry stores images in a local directory. */
-    bool has_tls;                    /* The existing registry has a TLS certificate. */
+    struct setup_answers configured_values;
+    struct setup_answers guessed_values; /* Fallback values: MinIO's nodes and common defaults. */
+    struct registry_params registry;     /* from regha.conf; zero if there is none */
+    bool has_storage_overrides; /* its environment changes the storage settings of its file */
+    bool has_local_images;      /* The existing registry stores images in a local directory. */
+    bool has_tls;               /* The existing registry has a TLS certificate. */
 };
 
 int setup_machine_inspect(struct setup_machine *machine, const struct setup_parts *given,

@@ -12,9 +12,9 @@
 #include "supervisord/setup/nodes.h"
 #include "supervisord/setup/setup.h"
 
-#define EXIT_USAGE      2
-#define SECRET_VARIABLE "REGHA_SECRET_KEY"
-#define SECRET_BYTES    4096
+#define EXIT_USAGE         2
+#define SECRET_KEY_ENV_VAR "REGHA_SECRET_KEY"
+#define SECRET_BYTES       4096
 
 static const char usage[] =
     "usage: reghactl setup [OPTION...]\n"
@@ -39,7 +39,8 @@ static const char usage[] =
     "  -h, --help              this\n"
     "  -V, --version           the version\n"
     "\n"
-    "Without a terminal the secret key may also be in $" SECRET_VARIABLE ", which is less safe.\n";
+    "Without a terminal the secret key may also be in $" SECRET_KEY_ENV_VAR
+    ", which is less safe.\n";
 
 enum long_option {
     OPTION_REGION = 256,
@@ -116,7 +117,7 @@ static int handle_file_option(int option, struct setup_options *options)
         options->private_key = optarg;
         return 0;
     case OPTION_JOIN:
-        options->join = optarg;
+        options->join_path = optarg;
         return 0;
     default:
         return usage_error("see --help");
@@ -196,11 +197,11 @@ int main(int argc, char **argv)
     struct setup_options options = {.assume_yes = false};
     struct err err;
     int status = parse_options(argc, argv, &options);
-    const char *secret = getenv(SECRET_VARIABLE);
+    const char *secret = getenv(SECRET_KEY_ENV_VAR);
 
     if (status == 0 && secret && options.answers.secret_key[0] == '\0')
         status = store_secret(secret, &options.answers);
-    unsetenv(SECRET_VARIABLE); /* Keep the secret out of the environment of child processes. */
+    unsetenv(SECRET_KEY_ENV_VAR); /* Keep the secret out of the environment of child processes. */
     if (status != 0)
         return status < 0 ? EXIT_SUCCESS : status;
     if (geteuid() != 0)

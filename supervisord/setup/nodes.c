@@ -63,7 +63,7 @@ void setup_nodes_format(const struct setup_answers *answers, char *text, size_t 
                                  answers->nodes[i].address);
 }
 
-static const char *known_name(const struct setup_answers *known, const char *address)
+static const char *find_known_name(const struct setup_answers *known, const char *address)
 {
     for (size_t i = 0; i < known->node_count; i++)
         if (strcmp(known->nodes[i].address, address) == 0)
@@ -76,7 +76,7 @@ void setup_nodes_assign_names(struct setup_answers *answers, const struct setup_
     for (size_t i = 0; i < answers->node_count; i++) {
         struct setup_answers_node *node = &answers->nodes[i];
         if (node->name[0] == '\0')
-            snprintf(node->name, sizeof(node->name), "%s", known_name(known, node->address));
+            snprintf(node->name, sizeof(node->name), "%s", find_known_name(known, node->address));
         if (node->name[0] == '\0')
             snprintf(node->name, sizeof(node->name), "n%zu", i + 1);
     }

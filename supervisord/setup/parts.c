@@ -19,11 +19,11 @@
 const char *setup_parts_path(enum setup_part part)
 {
     static const char *const paths[SETUP_PART_COUNT] = {
-        [SETUP_PART_CERTIFICATE] = SETUP_CONFIG_CERTIFICATE,
-        [SETUP_PART_PRIVATE_KEY] = SETUP_CONFIG_PRIVATE_KEY,
-        [SETUP_PART_REGISTRY] = SETUP_CONFIG_REGISTRY,
-        [SETUP_PART_REGHA] = SETUP_CONFIG_REGHA,
-        [SETUP_PART_CLUSTER_KEY] = SETUP_CONFIG_KEY,
+        [SETUP_PART_CERTIFICATE] = SETUP_CONFIG_CERTIFICATE_PATH,
+        [SETUP_PART_PRIVATE_KEY] = SETUP_CONFIG_PRIVATE_KEY_PATH,
+        [SETUP_PART_REGISTRY] = SETUP_CONFIG_REGISTRY_PATH,
+        [SETUP_PART_REGHA] = SETUP_CONFIG_REGHA_PATH,
+        [SETUP_PART_CLUSTER_KEY] = SETUP_CONFIG_CLUSTER_KEY_PATH,
     };
 
     return paths[part];
@@ -121,9 +121,9 @@ int setup_parts_unpack(const char *path, struct setup_parts *ret_parts, struct e
     const bool has_magic = strncmp(file->bytes, JOIN_FILE_MAGIC, strlen(JOIN_FILE_MAGIC)) == 0;
     char *cursor = file->bytes + (has_magic ? strlen(JOIN_FILE_MAGIC) : 0);
     for (enum setup_part part = 0; has_magic && part < SETUP_PART_COUNT; part++)
-        ret_parts->texts[part] = parse_part(&cursor, end, part);
-    if (cursor == end && ret_parts->texts[SETUP_PART_REGHA] &&
-        ret_parts->texts[SETUP_PART_REGISTRY] && ret_parts->texts[SETUP_PART_CLUSTER_KEY])
+        ret_parts->contents[part] = parse_part(&cursor, end, part);
+    if (cursor == end && ret_parts->contents[SETUP_PART_REGHA] &&
+        ret_parts->contents[SETUP_PART_REGISTRY] && ret_parts->contents[SETUP_PART_CLUSTER_KEY])
         return 0;
     return err_set(err, EINVAL,
                    "%.160s is not what reghactl setup has written on another node, or not all",
@@ -148,8 +148,8 @@ int setup_parts_read_tls_pair(const char *certificate, const char *key,
     int result = read_pem(certificate, PEM_CERTIFICATE_MARKER, &ret_parts->files[0], err);
     if (result == 0)
         result = read_pem(key, PEM_PRIVATE_KEY_MARKER, &ret_parts->files[1], err);
-    ret_parts->texts[SETUP_PART_CERTIFICATE] = ret_parts->files[0].bytes;
-    ret_parts->texts[SETUP_PART_PRIVATE_KEY] = ret_parts->files[1].bytes;
+    ret_parts->contents[SETUP_PART_CERTIFICATE] = ret_parts->files[0].bytes;
+    ret_parts->contents[SETUP_PART_PRIVATE_KEY] = ret_parts->files[1].bytes;
     return result;
 }
 

@@ -27,9 +27,9 @@ enum setup_part {
 };
 
 struct setup_parts {
-    const char *texts[SETUP_PART_COUNT]; /* Content of each part; NULL if it was not given. */
-    bool is_join;                        /* The parts come from another node's join file. */
-    struct file files[2];                /* Buffers that `texts` points into. */
+    const char *contents[SETUP_PART_COUNT]; /* Content of each part; NULL if it was not given. */
+    bool is_join;                           /* The parts come from another node's join file. */
+    struct file files[2];                   /* Buffers that `texts` points into. */
 };
 
 const char *setup_parts_path(enum setup_part part);

@@ -15,27 +15,27 @@
 #define REGISTRY_UNIT "docker-registry.service"
 #define REGHAD_UNIT   "reghad.service"
 
-static int validate_registry(const struct setup_machine *here, const char *yaml, struct err *err)
+static int validate_registry(const struct setup_machine *machine, const char *yaml, struct err *err)
 {
     struct registry_facts facts;
 
-    if (!here->given->texts[SETUP_PART_REGISTRY])
+    if (!machine->given_files->contents[SETUP_PART_REGISTRY])
         return registry_yaml_read(yaml, strlen(yaml), &facts, err);
     /* A file from another node may depend on an environment file that is not here yet. */
-    const int r = host_resolve_registry(&here->registry, yaml, &facts, NULL, err);
+    const int r = host_resolve_registry(&machine->registry, yaml, &facts, NULL, err);
     return r < 0 && r != -EACCES ? r : 0;
 }
 
 /* A generated regha.conf would drop the variables, and they would override a generated config.yml. */
-static bool conflicts_with_environment(const struct setup_machine *here,
+static bool conflicts_with_environment(const struct setup_machine *machine,
                                        const struct setup_plan *plan)
 {
-    const bool writes_regha =
-        plan->parts[SETUP_PART_REGHA].write && !here->given->texts[SETUP_PART_REGHA];
-    const bool writes_registry =
-        plan->parts[SETUP_PART_REGISTRY].write && !here->given->texts[SETUP_PART_REGISTRY];
+    const bool writes_regha = plan->parts[SETUP_PART_REGHA].must_write &&
+                              !machine->given_files->contents[SETUP_PART_REGHA];
+    const bool writes_registry = plan->parts[SETUP_PART_REGISTRY].must_write &&
+                                 !machine->given_files->contents[SETUP_PART_REGISTRY];
 
-    return here->has_storage_overrides && (writes_regha || writes_registry);
+    return machine->has_storage_overrides && (writes_regha || writes_registry);
 }
 
 /* Validates the files with the same code that will read them. */
@@ -59,12 +59,13 @@ static int validate_files(const struct setup_machine *machine, const struct setu
     return result;
 }
 
-static void plan_file(struct setup_plan *plan, enum setup_part part, const char *text, bool is_same)
+static void plan_file(struct setup_plan *plan, enum setup_part part, const char *text,
+                      bool is_up_to_date)
 {
     const bool exists = setup_parts_exists(part);
 
-    plan->parts[part] =
-        (struct setup_plan_part){.text = text, .write = !is_same, .replace = !is_same && exists};
+    plan->parts[part] = (struct setup_plan_part){
+        .text = text, .must_write = !is_up_to_date, .replaces_existing = !is_up_to_date && exists};
 }
 
 /* A file that was given is written as is; the others are generated from the answers. */
@@ -74,49 +75,50 @@ static void plan_files(const struct setup_machine *machine, const struct setup_a
     struct strbuf registry = strbuf_from(plan->registry_config, sizeof(plan->registry_config));
     struct strbuf regha = strbuf_from(plan->regha_config, sizeof(plan->regha_config));
 
-    setup_config_registry(answers, &registry);
-    setup_config_regha(answers, &regha);
+    setup_config_format_registry(answers, &registry);
+    setup_config_format_regha(answers, &regha);
     /* An existing file with equivalent or additional settings is left alone. */
     plan_file(plan, SETUP_PART_REGISTRY, plan->registry_config,
-              setup_answers_same_store(answers, &machine->configured));
+              setup_answers_have_same_registry(answers, &machine->configured_values));
     plan_file(plan, SETUP_PART_REGHA, plan->regha_config,
-              setup_answers_same_cluster(answers, &machine->configured));
+              setup_answers_have_same_cluster(answers, &machine->configured_values));
     for (enum setup_part part = 0; part < SETUP_PART_COUNT; part++) {
-        const char *const given = machine->given->texts[part];
-        if (given)
-            plan_file(plan, part, given, setup_parts_has_content(part, given));
+        const char *const given_text = machine->given_files->contents[part];
+        if (given_text)
+            plan_file(plan, part, given_text, setup_parts_has_content(part, given_text));
     }
 }
 
-void setup_plan_choose_reghad(struct setup_plan *plan, bool is_active, bool is_join)
+void setup_plan_choose_reghad_action(struct setup_plan *plan, bool is_reghad_active, bool is_join)
 {
-    const bool registry_changes = plan->parts[SETUP_PART_REGISTRY].write ||
-                                  plan->parts[SETUP_PART_CERTIFICATE].write ||
-                                  plan->parts[SETUP_PART_PRIVATE_KEY].write;
+    const bool has_registry_changes = plan->parts[SETUP_PART_REGISTRY].must_write ||
+                                      plan->parts[SETUP_PART_CERTIFICATE].must_write ||
+                                      plan->parts[SETUP_PART_PRIVATE_KEY].must_write;
 
     plan->reghad_action = NULL;
-    if (!is_active)
+    if (!is_reghad_active)
         plan->reghad_action = setup_command_has_systemd() ? "enable --now" : NULL;
     /* The key is read only at startup. A restart causes no failover. */
-    else if (plan->make_key || plan->parts[SETUP_PART_CLUSTER_KEY].write)
+    else if (plan->create_cluster_key || plan->parts[SETUP_PART_CLUSTER_KEY].must_write)
         plan->reghad_action = "restart";
-    else if (registry_changes || plan->parts[SETUP_PART_REGHA].write)
+    else if (has_registry_changes || plan->parts[SETUP_PART_REGHA].must_write)
         plan->reghad_action = "reload";
-    plan->publish = is_active && registry_changes && !is_join;
+    plan->publish_config = is_reghad_active && has_registry_changes && !is_join;
 }
 
 int setup_plan_make(const struct setup_machine *machine, const struct setup_answers *answers,
                     bool has_bucket, struct setup_plan *ret_plan, struct err *err)
 {
-    const bool is_active = setup_command_query_unit("is-active", REGHAD_UNIT);
+    const bool is_reghad_active = setup_command_query_unit("is-active", REGHAD_UNIT);
 
     plan_files(machine, answers, ret_plan);
-    ret_plan->make_bucket = !has_bucket;
-    ret_plan->make_key = !setup_parts_exists(SETUP_PART_CLUSTER_KEY) && !machine->given->is_join;
+    ret_plan->create_bucket = !has_bucket;
+    ret_plan->create_cluster_key =
+        !setup_parts_exists(SETUP_PART_CLUSTER_KEY) && !machine->given_files->is_join;
     ret_plan->disable_registry = setup_command_query_unit("is-enabled", REGISTRY_UNIT) ||
                                  setup_command_query_unit("is-active", REGISTRY_UNIT);
-    ret_plan->push_image = ret_plan->make_bucket || !is_active;
-    setup_plan_choose_reghad(ret_plan, is_active, machine->given->is_join);
+    ret_plan->push_image = ret_plan->create_bucket || !is_reghad_active;
+    setup_plan_choose_reghad_action(ret_plan, is_reghad_active, machine->given_files->is_join);
     if (conflicts_with_environment(machine, ret_plan))
         return err_set(err, ENOTSUP,
                        "the registry gets storage settings from environment or environment_file in "
@@ -137,12 +139,12 @@ static size_t list_parts(const struct setup_plan *plan, FILE *out)
 
     for (enum setup_part part = 0; part < SETUP_PART_COUNT; part++) {
         const struct setup_plan_part *entry = &plan->parts[part];
-        if (!entry->write)
+        if (!entry->must_write)
             continue;
         count++;
-        fprintf(out, "  %s %s, %s%s\n", entry->replace ? "replace" : "write",
+        fprintf(out, "  %s %s, %s%s\n", entry->replaces_existing ? "replace" : "write",
                 setup_parts_path(part), descriptions[part],
-                entry->replace ? "; a copy of what is there now stays beside it" : "");
+                entry->replaces_existing ? "; a copy of what is there now stays beside it" : "");
     }
     return count;
 }
@@ -150,15 +152,15 @@ static size_t list_parts(const struct setup_plan *plan, FILE *out)
 size_t setup_plan_list(const struct setup_plan *plan, const struct setup_machine *machine,
                        const struct setup_answers *answers, FILE *out)
 {
-    const bool write_registry = plan->parts[SETUP_PART_REGISTRY].write;
+    const bool write_registry = plan->parts[SETUP_PART_REGISTRY].must_write;
 
-    if (plan->make_bucket)
+    if (plan->create_bucket)
         fprintf(out, "  make the bucket %s in MinIO at %s\n", answers->bucket, answers->endpoint);
-    if (plan->make_bucket || write_registry)
+    if (plan->create_bucket || write_registry)
         fprintf(out, "  write a small object to the bucket %s, and remove it again, as a test\n",
                 answers->bucket);
-    if (plan->make_key)
-        fprintf(out, "  make " SETUP_CONFIG_KEY ", the secret that the nodes share\n");
+    if (plan->create_cluster_key)
+        fprintf(out, "  make " SETUP_CONFIG_CLUSTER_KEY_PATH ", the secret that the nodes share\n");
     const size_t files = list_parts(plan, out);
     if (write_registry && machine->has_local_images)
         fprintf(out,
@@ -168,7 +170,7 @@ size_t setup_plan_list(const struct setup_plan *plan, const struct setup_machine
                      ": regha starts the registry from now on\n");
     if (plan->reghad_action)
         fprintf(out, "  systemctl %s " REGHAD_UNIT "\n", plan->reghad_action);
-    if (plan->publish)
+    if (plan->publish_config)
         fprintf(
             out,
             "  reghactl bundle publish: the nodes agree on the registry's configuration, and it "
@@ -176,12 +178,12 @@ size_t setup_plan_list(const struct setup_plan *plan, const struct setup_machine
     if (plan->push_image)
         fprintf(out, "  push regha/any:latest, an empty image for regha's probe, where it is "
                      "missing\n");
-    return files + plan->make_bucket + plan->make_key + plan->disable_registry +
-           (plan->reghad_action != NULL) + plan->publish;
+    return files + plan->create_bucket + plan->create_cluster_key + plan->disable_registry +
+           (plan->reghad_action != NULL) + plan->publish_config;
 }
 
 /* The registry's group may read the registry's secrets. The cluster key belongs to reghad. */
-static struct setup_file file_of(enum setup_part part, const char *text)
+static struct setup_file describe_file(enum setup_part part, const char *text)
 {
     struct setup_file file = {.path = setup_parts_path(part),
                               .text = text,
@@ -219,11 +221,11 @@ static int write_file(const struct setup_file *file, FILE *out, struct err *err)
 static int apply_storage_changes(const struct setup_plan *plan, const struct setup_answers *answers,
                                  FILE *out, struct err *err)
 {
-    int result = plan->make_bucket ? setup_store_make_bucket(answers, err) : 0;
+    int result = plan->create_bucket ? setup_store_make_bucket(answers, err) : 0;
 
-    if (result < 0 || !(plan->make_bucket || plan->parts[SETUP_PART_REGISTRY].write))
+    if (result < 0 || !(plan->create_bucket || plan->parts[SETUP_PART_REGISTRY].must_write))
         return result;
-    result = setup_store_write(answers, err);
+    result = setup_store_test_write(answers, err);
     if (result == 0)
         fprintf(out, "  MinIO keeps and removes what is written to the bucket %s\n",
                 answers->bucket);
@@ -235,14 +237,14 @@ static int apply_file_changes(const struct setup_plan *plan, FILE *out, struct e
     int result = 0;
 
     for (enum setup_part part = 0; result == 0 && part < SETUP_PART_COUNT; part++) {
-        const struct setup_file file = file_of(part, plan->parts[part].text);
-        if (plan->parts[part].write)
+        const struct setup_file file = describe_file(part, plan->parts[part].text);
+        if (plan->parts[part].must_write)
             result = write_file(&file, out, err);
     }
-    if (result == 0 && plan->make_key)
-        result = setup_command_reghactl("key create " SETUP_CONFIG_KEY, err);
-    if (result == 0 && plan->make_key)
-        fprintf(out, "  made " SETUP_CONFIG_KEY "\n");
+    if (result == 0 && plan->create_cluster_key)
+        result = setup_command_run_reghactl("key create " SETUP_CONFIG_CLUSTER_KEY_PATH, err);
+    if (result == 0 && plan->create_cluster_key)
+        fprintf(out, "  made " SETUP_CONFIG_CLUSTER_KEY_PATH "\n");
     return result;
 }
 
@@ -254,10 +256,10 @@ int setup_plan_apply(const struct setup_plan *plan, const struct setup_answers *
     if (result == 0)
         result = apply_file_changes(plan, out, err);
     if (result == 0 && plan->disable_registry)
-        result = setup_command_systemctl("disable --now", REGISTRY_UNIT, err);
+        result = setup_command_run_systemctl("disable --now", REGISTRY_UNIT, err);
     if (result == 0 && plan->reghad_action)
-        result = setup_command_systemctl(plan->reghad_action, REGHAD_UNIT, err);
-    if (result == 0 && plan->publish)
-        result = setup_command_reghactl("bundle publish", err);
+        result = setup_command_run_systemctl(plan->reghad_action, REGHAD_UNIT, err);
+    if (result == 0 && plan->publish_config)
+        result = setup_command_run_reghactl("bundle publish", err);
     return result;
 }

@@ -9,17 +9,18 @@
 #include "supervisord/setup/machine.h"
 
 struct setup_plan {
-    bool make_bucket, make_key;
+    bool create_bucket, create_cluster_key;
     struct setup_plan_part {
-        const char *text;    /* Content of the file; NULL if setup does not manage it. */
-        bool write, replace; /* `replace` means that a different file already exists. */
+        const char *text; /* Content of the file; NULL if setup does not manage it. */
+        bool must_write,
+            replaces_existing; /* `replace` means that a different file already exists. */
     } parts[SETUP_PART_COUNT];
     /* Disable the registry's own systemd service, which would occupy the port. */
     bool disable_registry;
     /* Systemctl verb for reghad: "enable --now", "restart" or "reload"; NULL for none. */
     const char *reghad_action;
-    bool publish;    /* Publish the new registry configuration to all nodes. */
-    bool push_image; /* Push an image for the read probe once the registry responds. */
+    bool publish_config; /* Publish the new registry configuration to all nodes. */
+    bool push_image;     /* Push an image for the read probe once the registry responds. */
     char registry_config[SETUP_CONFIG_BYTES],
         regha_config[SETUP_CONFIG_BYTES]; /* Generated contents of the two configuration files. */
 };
@@ -29,7 +30,7 @@ int setup_plan_make(const struct setup_machine *machine, const struct setup_answ
                     bool has_bucket, struct setup_plan *ret_plan, struct err *err);
 
 /* Decides how reghad and the other nodes pick up the files that will be written. */
-void setup_plan_choose_reghad(struct setup_plan *plan, bool is_active, bool is_join);
+void setup_plan_choose_reghad_action(struct setup_plan *plan, bool is_reghad_active, bool is_join);
 
 /* Prints one line per change and returns the number of changes. */
 size_t setup_plan_list(const struct setup_plan *plan, const struct setup_machine *machine,

@@ -52,11 +52,11 @@ bool setup_prompt_secret(const char *prompt, char *answer, size_t size_bytes)
     /* No SA_RESTART, so that SIGINT interrupts read(). */
     const struct sigaction action = {.sa_handler = handle_interrupt};
     struct sigaction old_action;
-    struct termios saved, no_echo;
+    struct termios saved_termios, no_echo;
 
-    if (tcgetattr(STDIN_FILENO, &saved) < 0)
+    if (tcgetattr(STDIN_FILENO, &saved_termios) < 0)
         return false;
-    no_echo = saved;
+    no_echo = saved_termios;
     no_echo.c_lflag &= ~(tcflag_t)ECHO;
     sigaction(SIGINT, &action, &old_action);
     /*
@@ -66,7 +66,7 @@ bool setup_prompt_secret(const char *prompt, char *answer, size_t size_bytes)
     printf("%s: ", prompt);
     fflush(stdout);
     const bool is_read = echo_disabled && read_line(answer, size_bytes);
-    tcsetattr(STDIN_FILENO, TCSAFLUSH, &saved);
+    tcsetattr(STDIN_FILENO, TCSAFLUSH, &saved_termios);
     sigaction(SIGINT, &old_action, NULL);
     putchar('\n');
     return is_read;

@@ -19,7 +19,7 @@
 
 /* Obtains the values that the options did not give, from this machine or by prompting. */
 
-#define QUESTION_BYTES (SETUP_ANSWERS_NODES_MAX * 64)
+#define NODE_LIST_BYTES (SETUP_ANSWERS_NODES_MAX * 64)
 
 static int fail_no_answer(struct err *err)
 {
@@ -29,10 +29,10 @@ static int fail_no_answer(struct err *err)
 static int prompt_nodes(const struct setup_machine *machine, struct setup_answers *answers,
                         struct err *err)
 {
-    char node_list[QUESTION_BYTES];
+    char node_list[NODE_LIST_BYTES];
     int result;
 
-    setup_nodes_format(answers->node_count ? answers : &machine->guessed, node_list,
+    setup_nodes_format(answers->node_count ? answers : &machine->guessed_values, node_list,
                        sizeof(node_list));
     do {
         if (!setup_prompt_text("Addresses of all nodes, separated by blanks", node_list,
@@ -67,7 +67,7 @@ static int prompt_address(const struct setup_machine *machine, struct setup_answ
 
 static int prompt_keys(struct setup_answers *answers, struct err *err)
 {
-    const char *fault;
+    const char *problem;
     int result;
 
     do {
@@ -76,11 +76,11 @@ static int prompt_keys(struct setup_answers *answers, struct err *err)
             !setup_prompt_secret("Its secret key (not shown)", answers->secret_key,
                                  sizeof(answers->secret_key)))
             return fail_no_answer(err);
-        fault = setup_answers_validate_key(answers->access_key);
-        if (!fault)
-            fault = setup_answers_validate_key(answers->secret_key);
-        result =
-            fault ? err_set(err, EINVAL, "this key %s", fault) : setup_store_read(answers, err);
+        problem = setup_answers_validate_key(answers->access_key);
+        if (!problem)
+            problem = setup_answers_validate_key(answers->secret_key);
+        result = problem ? err_set(err, EINVAL, "this key %s", problem)
+                         : setup_store_test_read(answers, err);
         if (result < 0)
             printf("  %s\n", err->text);
     } while (result < 0);
@@ -94,30 +94,31 @@ static int fail_missing_option(const char *what, const char *option, struct err 
 
 static int validate_keys(struct setup_answers *answers, struct err *err)
 {
-    const char *fault;
+    const char *problem;
 
     if (answers->access_key[0] == '\0')
         return fail_missing_option("the access key of MinIO", "--access-key", err);
     if (answers->secret_key[0] == '\0')
         return fail_missing_option("the secret key of MinIO", "--secret-file", err);
-    if ((fault = setup_answers_validate_key(answers->access_key)) != NULL)
-        return err_set(err, EINVAL, "the access key of MinIO %s", fault);
-    if ((fault = setup_answers_validate_key(answers->secret_key)) != NULL)
-        return err_set(err, EINVAL, "the secret key of MinIO %s", fault);
-    return setup_store_read(answers, err);
+    if ((problem = setup_answers_validate_key(answers->access_key)) != NULL)
+        return err_set(err, EINVAL, "the access key of MinIO %s", problem);
+    if ((problem = setup_answers_validate_key(answers->secret_key)) != NULL)
+        return err_set(err, EINVAL, "the secret key of MinIO %s", problem);
+    return setup_store_test_read(answers, err);
 }
 
-static int resolve_cluster(const struct setup_machine *machine, struct setup_answers *answers,
-                           bool is_interactive, struct err *err)
+static int complete_nodes_and_address(const struct setup_machine *machine,
+                                      struct setup_answers *answers, bool is_interactive,
+                                      struct err *err)
 {
     int result = 0;
 
     if (answers->node_count == 0 && is_interactive)
         result = prompt_nodes(machine, answers, err);
-    else if (answers->node_count == 0 && machine->guessed.node_count < 2)
+    else if (answers->node_count == 0 && machine->guessed_values.node_count < 2)
         result = fail_missing_option("which nodes there are", "--nodes", err);
     else if (answers->node_count == 0)
-        setup_answers_complete(answers, &machine->guessed);
+        setup_answers_fill_missing(answers, &machine->guessed_values);
     if (result == 0)
         result = setup_check_nodes(machine, answers, err);
     if (result < 0)
@@ -134,22 +135,21 @@ static int resolve_cluster(const struct setup_machine *machine, struct setup_ans
  * prompts for missing values and again after an invalid one. Returns 1 if the bucket exists, 0 if
  * not, or a negative errno with `err` set.
  */
-static int setup_questions_resolve(const struct setup_machine *machine,
-                                   struct setup_answers *answers, bool is_interactive,
-                                   struct err *err)
+static int complete_answers(const struct setup_machine *machine, struct setup_answers *answers,
+                            bool is_interactive, struct err *err)
 {
-    struct setup_answers defaults = machine->guessed;
+    struct setup_answers defaults = machine->guessed_values;
     int result;
 
     /* Guessed nodes are not taken as a silent default; the user should confirm them. */
     defaults.node_count = 0;
-    setup_answers_complete(answers, &machine->configured);
-    setup_answers_complete(answers, &defaults);
-    result = setup_check_rest(machine, answers, err);
+    setup_answers_fill_missing(answers, &machine->configured_values);
+    setup_answers_fill_missing(answers, &defaults);
+    result = setup_check_options(machine, answers, err);
     if (result == 0)
-        result = resolve_cluster(machine, answers, is_interactive, err);
+        result = complete_nodes_and_address(machine, answers, is_interactive, err);
     if (result == 0)
-        result = setup_store_find(answers, err);
+        result = setup_store_check_endpoint(answers, err);
     if (result < 0)
         return result;
     if (is_interactive && answers->secret_key[0] == '\0')
@@ -168,15 +168,15 @@ static int setup_questions_resolve(const struct setup_machine *machine,
 /* Prompts before each file is replaced. "No" keeps that file, and the other changes still apply. */
 static void confirm_replacements(const struct setup_machine *machine, struct setup_plan *plan)
 {
-    const bool is_active = setup_command_query_unit("is-active", "reghad.service");
+    const bool is_reghad_active = setup_command_query_unit("is-active", "reghad.service");
 
     for (enum setup_part part = 0; part < SETUP_PART_COUNT; part++) {
         char prompt[128];
         snprintf(prompt, sizeof(prompt), "Replace %s? y or n", setup_parts_path(part));
-        if (plan->parts[part].replace)
-            plan->parts[part].write = setup_prompt_confirm(prompt);
+        if (plan->parts[part].replaces_existing)
+            plan->parts[part].must_write = setup_prompt_confirm(prompt);
     }
-    setup_plan_choose_reghad(plan, is_active, machine->given->is_join);
+    setup_plan_choose_reghad_action(plan, is_reghad_active, machine->given_files->is_join);
 }
 
 static int confirm_and_apply(const struct setup_options *options,
@@ -203,7 +203,7 @@ static int confirm_and_apply(const struct setup_options *options,
 
 static void push_image(const char *url)
 {
-    const int result = setup_store_push(url);
+    const int result = setup_store_push_probe_image(url);
 
     if (result < 0)
         puts("It refuses regha/any:latest, an empty image that regha's probe would read: push any "
@@ -213,7 +213,7 @@ static void push_image(const char *url)
 /* If reghad is running, waits up to 30 s for the registry to respond at the virtual address. */
 static void wait_for_registry(const struct setup_answers *answers, bool tls, bool push)
 {
-    const struct timespec pause = {.tv_nsec = 100000000};
+    const struct timespec poll_interval = {.tv_nsec = 100000000};
     const struct monotime deadline = monotime_add(monotime_now(), 30 * NS_PER_S);
     const bool is_ipv6 = strchr(answers->address, ':') != NULL;
     bool is_up = false;
@@ -226,7 +226,7 @@ static void wait_for_registry(const struct setup_answers *answers, bool tls, boo
     while (!is_up && !monotime_reached(deadline, monotime_now())) {
         is_up = setup_store_registry_responds(url);
         if (!is_up)
-            (void)nanosleep(&pause, NULL);
+            (void)nanosleep(&poll_interval, NULL);
     }
     if (!is_up) {
         printf("\nThe registry does not answer at %s yet; reghactl show health says why.\n", url);
@@ -244,9 +244,10 @@ static int print_next_steps(const struct setup_machine *machine,
     struct strbuf text = strbuf_from(instructions, sizeof(instructions));
     const int r = answers->node_count > 1 ? setup_parts_pack(err) : 0;
 
-    setup_config_join_instructions(answers, setup_check_self(machine, answers),
-                                   SETUP_PARTS_JOIN_PATH, getenv("SUDO_UID") ? "sudo " : "", &text);
-    setup_config_client_instructions(answers, tls, &text);
+    setup_config_add_join_instructions(answers, setup_check_find_local_node(machine, answers),
+                                       SETUP_PARTS_JOIN_PATH, getenv("SUDO_UID") ? "sudo " : "",
+                                       &text);
+    setup_config_add_client_instructions(answers, tls, &text);
     if (r == 0)
         printf("\n%s", instructions);
     return r;
@@ -257,10 +258,10 @@ static int run_setup(const struct setup_options *options, const struct setup_mac
                      struct err *err)
 {
     struct setup_answers answers = options->answers;
-    struct setup_plan plan = {.make_bucket = false};
+    struct setup_plan plan = {.create_bucket = false};
     const bool is_interactive =
-        !options->assume_yes && !options->join && setup_prompt_is_possible();
-    int result = setup_questions_resolve(machine, &answers, is_interactive, err);
+        !options->assume_yes && !options->join_path && setup_prompt_is_possible();
+    int result = complete_answers(machine, &answers, is_interactive, err);
 
     if (result < 0)
         return result;
@@ -270,12 +271,12 @@ static int run_setup(const struct setup_options *options, const struct setup_mac
     if (result < 0 || options->dry_run)
         return result;
     const bool tls = answers.certificate[0] != '\0' ||
-                     (machine->has_tls && !plan.parts[SETUP_PART_REGISTRY].write);
+                     (machine->has_tls && !plan.parts[SETUP_PART_REGISTRY].must_write);
     wait_for_registry(&answers, tls, plan.push_image);
-    if (!options->join)
+    if (!options->join_path)
         return print_next_steps(machine, &answers, tls, err);
-    if (unlink(options->join) == 0)
-        printf("%s is removed, for it holds secrets.\n", options->join);
+    if (unlink(options->join_path) == 0)
+        printf("%s is removed, for it holds secrets.\n", options->join_path);
     return 0;
 }
 
@@ -285,29 +286,31 @@ static int load_given_files(struct setup_options *options, struct setup_parts *r
     struct setup_answers *answers = &options->answers;
 
     *ret_parts = (struct setup_parts){.is_join = false};
-    if (options->join)
-        return setup_parts_unpack(options->join, ret_parts, err);
+    if (options->join_path)
+        return setup_parts_unpack(options->join_path, ret_parts, err);
     if (!options->certificate && !options->private_key)
         return 0;
     if (!options->certificate || !options->private_key)
         return err_set(err, EINVAL, "--certificate and --certificate-key need each other");
-    snprintf(answers->certificate, sizeof(answers->certificate), "%s", SETUP_CONFIG_CERTIFICATE);
-    snprintf(answers->private_key, sizeof(answers->private_key), "%s", SETUP_CONFIG_PRIVATE_KEY);
+    snprintf(answers->certificate, sizeof(answers->certificate), "%s",
+             SETUP_CONFIG_CERTIFICATE_PATH);
+    snprintf(answers->private_key, sizeof(answers->private_key), "%s",
+             SETUP_CONFIG_PRIVATE_KEY_PATH);
     return setup_parts_read_tls_pair(options->certificate, options->private_key, ret_parts, err);
 }
 
 int setup_run(struct setup_options *options, struct err *err)
 {
-    struct setup_parts given;
+    struct setup_parts given_files;
     struct setup_machine machine;
-    int result = load_given_files(options, &given, err);
+    int result = load_given_files(options, &given_files, err);
 
     if (result == 0)
-        result = setup_machine_inspect(&machine, &given, err);
+        result = setup_machine_inspect(&machine, &given_files, err);
     if (result == 0) {
         result = run_setup(options, &machine, err);
         setup_machine_free(&machine);
     }
-    setup_parts_free(&given);
+    setup_parts_free(&given_files);
     return result;
 }

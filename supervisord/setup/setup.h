@@ -12,7 +12,8 @@
 
 struct setup_options {
     struct setup_answers answers; /* The values given as command-line options. */
-    const char *join; /* Join file from another node, which supplies all values; otherwise NULL. */
+    const char
+        *join_path; /* Join file from another node, which supplies all values; otherwise NULL. */
     /* Paths of the TLS files; NULL keeps the current setup. */
     const char *certificate, *private_key;
     bool assume_yes; /* Never prompt. */

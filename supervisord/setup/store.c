@@ -78,8 +78,8 @@ static size_t receive_body(const char *bytes, size_t size, size_t count, void *o
 }
 
 /* The settings that the registry gets from the configuration that setup writes. */
-static int set_signed(CURL *easy, const struct request *request, struct curl_slist **headers,
-                      struct err *err)
+static int prepare_signed_request(CURL *easy, const struct request *request,
+                                  struct curl_slist **headers, struct err *err)
 {
     const struct setup_answers *answers = request->answers;
     struct s3_config config = {.object_acl = "private", .storage_class = "STANDARD"};
@@ -94,8 +94,8 @@ static int set_signed(CURL *easy, const struct request *request, struct curl_sli
     return r;
 }
 
-static int set_unsigned(CURL *easy, const struct request *request, struct curl_slist **headers,
-                        struct err *err)
+static int prepare_unsigned_request(CURL *easy, const struct request *request,
+                                    struct curl_slist **headers, struct err *err)
 {
     char url[1536];
 
@@ -117,7 +117,7 @@ static int set_unsigned(CURL *easy, const struct request *request, struct curl_s
     return *headers ? 0 : err_set(err, ENOMEM, "out of memory");
 }
 
-static int perform(CURL *easy, const char *endpoint, struct reply *reply, struct err *err)
+static int run_transfer(CURL *easy, const char *endpoint, struct reply *reply, struct err *err)
 {
     char detail[CURL_ERROR_SIZE] = "";
 
@@ -148,16 +148,16 @@ static int perform_request(const struct request *request, struct reply *ret_repl
     *ret_reply = (struct reply){.status = 0};
     if (!easy)
         return err_set(err, ENOMEM, "out of memory");
-    int r = request->s3 ? set_signed(easy, request, &headers, err)
-                        : set_unsigned(easy, request, &headers, err);
+    int r = request->s3 ? prepare_signed_request(easy, request, &headers, err)
+                        : prepare_unsigned_request(easy, request, &headers, err);
     if (r == 0)
-        r = perform(easy, request->answers->endpoint, ret_reply, err);
+        r = run_transfer(easy, request->answers->endpoint, ret_reply, err);
     curl_easy_cleanup(easy);
     curl_slist_free_all(headers);
     return r;
 }
 
-static bool has_code(const struct reply *reply, const char *code)
+static bool has_s3_error_code(const struct reply *reply, const char *code)
 {
     const char *tag = strstr(reply->body, "<Code>");
 
@@ -170,22 +170,22 @@ static int explain_refusal(const struct request *request, const struct reply *re
 {
     const struct setup_answers *answers = request->answers;
 
-    if (has_code(reply, "SignatureDoesNotMatch"))
+    if (has_s3_error_code(reply, "SignatureDoesNotMatch"))
         return err_set(err, EACCES, "the secret key is wrong: it is not that of access key %s",
                        answers->access_key);
-    if (has_code(reply, "InvalidAccessKeyId"))
+    if (has_s3_error_code(reply, "InvalidAccessKeyId"))
         return err_set(err, EACCES, "MinIO at %s knows no access key %s", answers->endpoint,
                        answers->access_key);
-    if (has_code(reply, "AccessDenied"))
+    if (has_s3_error_code(reply, "AccessDenied"))
         return err_set(err, EACCES,
                        "access key %s may not do this in MinIO: %s of %s; it needs a policy as "
                        "readwrite for the bucket",
                        answers->access_key, request->method, request->path);
-    if (has_code(reply, "RequestTimeTooSkewed"))
+    if (has_s3_error_code(reply, "RequestTimeTooSkewed"))
         return err_set(
             err, EACCES,
             "the clocks of this host and of MinIO differ by more than 15 minutes: set them");
-    if (has_code(reply, "AuthorizationHeaderMalformed"))
+    if (has_s3_error_code(reply, "AuthorizationHeaderMalformed"))
         return err_set(err, EACCES, "MinIO has another region than %s: say it with --region",
                        answers->region);
     if (reply->status == 503)
@@ -197,7 +197,7 @@ static int explain_refusal(const struct request *request, const struct reply *re
                    request->method, request->path, reply->status);
 }
 
-int setup_store_find(const struct setup_answers *answers, struct err *err)
+int setup_store_check_endpoint(const struct setup_answers *answers, struct err *err)
 {
     const struct request request = {answers, "GET", "minio/health/live", NULL, NULL, NULL};
     struct reply reply;
@@ -211,7 +211,7 @@ int setup_store_find(const struct setup_answers *answers, struct err *err)
                    answers->endpoint, reply.status);
 }
 
-int setup_store_read(const struct setup_answers *answers, struct err *err)
+int setup_store_test_read(const struct setup_answers *answers, struct err *err)
 {
     char path[128];
     const struct s3_request list = {"GET", .query = {{"list-type", "2"}, {"max-keys", "1"}}};
@@ -222,7 +222,7 @@ int setup_store_read(const struct setup_answers *answers, struct err *err)
     const int r = perform_request(&request, &reply, err);
     if (r < 0)
         return r;
-    if (reply.status == 200 || has_code(&reply, "NoSuchBucket"))
+    if (reply.status == 200 || has_s3_error_code(&reply, "NoSuchBucket"))
         return reply.status == 200;
     return explain_refusal(&request, &reply, err);
 }
@@ -234,18 +234,19 @@ int setup_store_make_bucket(const struct setup_answers *answers, struct err *err
     struct reply reply;
     const int r = perform_request(&request, &reply, err);
 
-    if (r < 0 || reply.status == 200 || has_code(&reply, "BucketAlreadyOwnedByYou"))
+    if (r < 0 || reply.status == 200 || has_s3_error_code(&reply, "BucketAlreadyOwnedByYou"))
         return r;
     return explain_refusal(&request, &reply, err);
 }
 
-int setup_store_write(const struct setup_answers *answers, struct err *err)
+int setup_store_test_write(const struct setup_answers *answers, struct err *err)
 {
     char path[128];
-    const struct s3_request put = {"PUT", TEST_OBJECT, .body = TEST_BODY},
-                            del = {"DELETE", .key = TEST_OBJECT};
-    const struct request put_request = {answers, put.method, path, .s3 = &put};
-    const struct request delete_request = {answers, del.method, path, .s3 = &del};
+    const struct s3_request put_object = {"PUT", TEST_OBJECT, .body = TEST_BODY},
+                            delete_object = {"DELETE", .key = TEST_OBJECT};
+    const struct request put_request = {answers, put_object.method, path, .s3 = &put_object};
+    const struct request delete_request = {answers, delete_object.method, path,
+                                           .s3 = &delete_object};
     struct reply reply;
 
     snprintf(path, sizeof(path), "%s/" TEST_OBJECT, answers->bucket);
@@ -293,7 +294,7 @@ static bool push_config(const char *url)
            request_registry(url, finish_upload, &finish_reply) == 201;
 }
 
-int setup_store_push(const char *url)
+int setup_store_push_probe_image(const char *url)
 {
     const struct request get_request = {
         .method = "GET", .path = IMAGE_PATH, .header = ACCEPT_HEADER};

@@ -13,15 +13,15 @@
 #include "supervisord/setup/answers.h"
 
 /* Checks that a MinIO responds at the endpoint. Needs no keys. */
-int setup_store_find(const struct setup_answers *answers, struct err *err);
+int setup_store_check_endpoint(const struct setup_answers *answers, struct err *err);
 
 /* Makes a signed read. Returns 1 if the bucket exists, 0 if not. */
-int setup_store_read(const struct setup_answers *answers, struct err *err);
+int setup_store_test_read(const struct setup_answers *answers, struct err *err);
 
 int setup_store_make_bucket(const struct setup_answers *answers, struct err *err);
 
 /* Writes a small object and deletes it again. */
-int setup_store_write(const struct setup_answers *answers, struct err *err);
+int setup_store_test_write(const struct setup_answers *answers, struct err *err);
 
 /*
  * Returns true if the registry at `url` sends any HTTP response. Its certificate is not verified.
@@ -32,6 +32,6 @@ bool setup_store_registry_responds(const char *url);
  * Pushes an empty image for regha's probe to read; without it the registry logs an error for every
  * probe. Returns 1 if pushed, 0 if the image already exists, or a negative errno if it was refused.
  */
-int setup_store_push(const char *url);
+int setup_store_push_probe_image(const char *url);
 
 #endif

@@ -32,7 +32,7 @@ static const char *render_registry_config(const struct setup_answers *answers)
 {
     struct strbuf text = strbuf_from(output, sizeof(output));
 
-    setup_config_registry(answers, &text);
+    setup_config_format_registry(answers, &text);
     assert_false(text.truncated);
     return output;
 }
@@ -69,11 +69,11 @@ static void test_generated_registry_config_parses_back(void **state)
     assert_string_equal(facts.bucket, "registry");
     assert_int_equal(facts.port, 5000);
     assert_non_null(strstr(output, "\n    secure: true\n"));
-    setup_config_find(output, "secretkey", found, sizeof(found));
+    setup_config_find_value(output, "secretkey", found, sizeof(found));
     assert_string_equal(found, answers.secret_key);
-    setup_config_find(output, "region", found, sizeof(found));
+    setup_config_find_value(output, "region", found, sizeof(found));
     assert_string_equal(found, "us-east-1");
-    setup_config_find(output, "key", found, sizeof(found));
+    setup_config_find_value(output, "key", found, sizeof(found));
     assert_string_equal(found, "");
 }
 
@@ -88,13 +88,13 @@ static void test_certificate_enables_tls(void **state)
     (void)state;
     snprintf(answers.certificate, sizeof(answers.certificate), "%s", "/etc/it's.crt");
     snprintf(answers.private_key, sizeof(answers.private_key), "%s", "/etc/its.key");
-    assert_false(setup_answers_same_store(&answers, &sample_answers));
+    assert_false(setup_answers_have_same_registry(&answers, &sample_answers));
     (void)render_registry_config(&answers);
     assert_int_equal(registry_yaml_read(output, strlen(output), &facts, &err), 0);
     assert_true(facts.tls);
-    setup_config_find(output, "certificate", found, sizeof(found));
+    setup_config_find_value(output, "certificate", found, sizeof(found));
     assert_string_equal(found, answers.certificate);
-    setup_config_find(output, "key", found, sizeof(found));
+    setup_config_find_value(output, "key", found, sizeof(found));
     assert_string_equal(found, answers.private_key);
 }
 
@@ -105,11 +105,11 @@ static void test_finds_yaml_value_by_key(void **state)
     char found[16];
 
     (void)state;
-    setup_config_find(yaml, "accesskey", found, sizeof(found));
+    setup_config_find_value(yaml, "accesskey", found, sizeof(found));
     assert_string_equal(found, "plain");
-    setup_config_find(yaml, "secretkey", found, sizeof(found));
+    setup_config_find_value(yaml, "secretkey", found, sizeof(found));
     assert_string_equal(found, "quoted");
-    setup_config_find(yaml, "region", found, sizeof(found));
+    setup_config_find_value(yaml, "region", found, sizeof(found));
     assert_string_equal(found, "");
 }
 
@@ -119,17 +119,17 @@ static void test_prints_join_and_client_instructions(void **state)
     struct strbuf text = strbuf_from(output, sizeof(output));
 
     (void)state;
-    setup_config_join_instructions(&answers, 2, "/run/join", "",
-                                   &text); /* This host is not a node. */
+    setup_config_add_join_instructions(&answers, 2, "/run/join", "",
+                                       &text); /* This host is not a node. */
     assert_string_equal(output, "");
-    setup_config_join_instructions(&answers, 0, "/run/join", "sudo ", &text);
+    setup_config_add_join_instructions(&answers, 0, "/run/join", "sudo ", &text);
     assert_non_null(
         strstr(output, "\n  scp 10.0.0.11:/run/join . && sudo reghactl setup --join join\n"));
-    setup_config_client_instructions(&answers, false, &text);
+    setup_config_add_client_instructions(&answers, false, &text);
     assert_non_null(strstr(output, "\"insecure-registries\": [ \"10.0.0.100:5000\" ]"));
     snprintf(answers.address, sizeof(answers.address), "%s", "fd00::100");
     text = strbuf_from(output, sizeof(output));
-    setup_config_client_instructions(&answers, true, &text);
+    setup_config_add_client_instructions(&answers, true, &text);
     assert_null(strstr(output, "insecure"));
     assert_non_null(strstr(output, "docker pull [fd00::100]:5000/library/debian"));
     text = strbuf_from(output, 8);
@@ -143,12 +143,12 @@ static void test_completes_and_validates_answers(void **state)
     struct setup_answers answers = {.port = "5001", .access_key = "ANOTHER"};
 
     (void)state;
-    setup_answers_complete(&answers, &sample_answers);
+    setup_answers_fill_missing(&answers, &sample_answers);
     assert_string_equal(answers.port, "5001");
     /* Not inherited, because it belongs to the other access key. */
     assert_string_equal(answers.secret_key, "");
-    assert_true(setup_answers_same_cluster(&answers, &sample_answers));
-    assert_false(setup_answers_same_store(&answers, &sample_answers));
+    assert_true(setup_answers_have_same_cluster(&answers, &sample_answers));
+    assert_false(setup_answers_have_same_registry(&answers, &sample_answers));
     assert_null(setup_answers_validate_bucket("registry"));
     assert_non_null(setup_answers_validate_bucket("Registry"));
     assert_non_null(setup_answers_validate_bucket("ab"));
@@ -163,22 +163,22 @@ static void test_expands_minio_host_ranges(void **state)
     char hosts[8][64];
 
     (void)state;
-    assert_int_equal(setup_answers_hosts("\"http://10.0.0.{9...11}:9000/srv/d{1...4}\"", hosts, 8),
-                     3);
+    assert_int_equal(
+        setup_answers_expand_hosts("\"http://10.0.0.{9...11}:9000/srv/d{1...4}\"", hosts, 8), 3);
     assert_string_equal(hosts[0], "10.0.0.9");
     assert_string_equal(hosts[2], "10.0.0.11");
-    assert_int_equal(setup_answers_hosts("http://10.0.0.1/a https://m{1...2}.lan:9000/b", hosts, 8),
-                     3);
+    assert_int_equal(
+        setup_answers_expand_hosts("http://10.0.0.1/a https://m{1...2}.lan:9000/b", hosts, 8), 3);
     assert_string_equal(hosts[0], "10.0.0.1");
     assert_string_equal(hosts[2], "m2.lan");
-    assert_int_equal(setup_answers_hosts("/srv/disk{1...4}", hosts, 8), 0);
-    assert_int_equal(setup_answers_hosts("http://10.0.0.{1...20}/a", hosts, 8), 0);
-    assert_int_equal(setup_answers_hosts("http://10.0.0.{1...", hosts, 8), 0);
+    assert_int_equal(setup_answers_expand_hosts("/srv/disk{1...4}", hosts, 8), 0);
+    assert_int_equal(setup_answers_expand_hosts("http://10.0.0.{1...20}/a", hosts, 8), 0);
+    assert_int_equal(setup_answers_expand_hosts("http://10.0.0.{1...", hosts, 8), 0);
 
     /* A space ends the host name, however long the text after it is. */
     char volumes[256];
     snprintf(volumes, sizeof(volumes), "http://m{1...2}.lan %0200d", 0);
-    assert_int_equal(setup_answers_hosts(volumes, hosts, 8), 2);
+    assert_int_equal(setup_answers_expand_hosts(volumes, hosts, 8), 2);
     assert_string_equal(hosts[1], "m2.lan");
 }
 
