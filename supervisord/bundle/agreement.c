@@ -123,11 +123,11 @@ static void add_to_history(struct bundle_store_state *state, int64_t wall_ns)
         (state->history_count > 0 && state->history[0].generation == current->generation))
         return;
     memmove(&state->history[1], &state->history[0],
-            (WORLD_BUNDLE_KEPT - 1) * sizeof(state->history[0]));
+            (WORLD_BUNDLE_HISTORY_MAX - 1) * sizeof(state->history[0]));
     state->history[0] =
         (struct world_bundle_history_entry){.generation = current->generation, .wall_ns = wall_ns};
     memcpy(state->history[0].digest, current->digest, DIGEST_TEXT_BYTES);
-    if (state->history_count < WORLD_BUNDLE_KEPT)
+    if (state->history_count < WORLD_BUNDLE_HISTORY_MAX)
         state->history_count++;
 }
 
@@ -166,7 +166,7 @@ static struct blob *read_bundle(struct agreement *agreement,
         return NULL;
     struct blob *blob = bundle_store_read_bundle(agreement->store.job.dir, version->digest, &err);
     if (!blob) {
-        agreement->registry->bundle.damaged[WORLD_BUNDLE_STORED]++;
+        agreement->registry->bundle.damaged_counts[WORLD_BUNDLE_STORED]++;
         agreement_log(agreement, LOG_LEVEL_ERR, now, "%s", err.text);
     }
     return blob;

@@ -123,7 +123,7 @@ static void poll_peer_states(struct bundles *bundles, struct monotime now)
                                                   .owner = bundles};
         struct agreement_peer *peer = &bundles->peers[node];
 
-        if (world->nodes[node]->self || peer->request_pending)
+        if (world->nodes[node]->is_local || peer->request_pending)
             continue;
         peer->request_pending = requests_send(bundles->requests, &request) == 0;
         if (!peer->request_pending)
@@ -283,7 +283,7 @@ static void handle_fetch_reply(void *owner, const struct requests_reply *reply, 
         bundle_decode(blob->bytes, blob->length_bytes, &bundle) == 0)
         agreement_commit(agreement, &version, blob, now);
     else
-        agreement->registry->bundle.damaged[WORLD_BUNDLE_FETCHED]++;
+        agreement->registry->bundle.damaged_counts[WORLD_BUNDLE_FETCHED]++;
     blob_unref(blob);
 }
 
@@ -367,15 +367,15 @@ static struct bundle_step_inputs gather_inputs(const struct agreement *agreement
     const struct settings_registry *settings = &registry->settings;
 
     return (struct bundle_step_inputs){
-        .wait_expired =
-            monotime_reached(monotime_add(bundles->world->started, settings->bundle_wait_ns), now),
+        .wait_expired = monotime_reached(
+            monotime_add(bundles->world->started_at, settings->bundle_wait_ns), now),
         .is_standalone = bundles->blocked_reason != NULL,
         .has_voted_bundle =
             agreement_find_blob(agreement, agreement->state.own_report.acknowledged.digest) != NULL,
         .auto_publish = settings->publish == SETTINGS_PUBLISH_WHEN_ALL_AGREE &&
                         !lacks_referenced_file(agreement),
         .is_paused = operator_is_paused(&bundles->world->operator, bundles->world->wall_ns),
-        .has_config_error = registry->facts_error[0] != '\0',
+        .has_config_error = registry->config_error[0] != '\0',
         .should_run = registry->should_run,
         .running_digest = registry->status.pid != 0 ? registry->status.digest : "",
         .auto_publish_delay_ns = bundles->auto_publish_delay_ns,
@@ -478,9 +478,9 @@ static bool update_running_config(const struct agreement *agreement, const char 
     const struct blob *blob = agreement_find_blob(agreement, state->active.digest);
     const struct world_registry *registry = agreement->registry;
     const bool use_active_bundle =
-        blob &&
-        (registry->facts_known ? strcmp(state->own_report.files_digest, state->active.digest) != 0
-                               : world_has_bad_config(registry));
+        blob && (registry->is_config_read
+                     ? strcmp(state->own_report.files_digest, state->active.digest) != 0
+                     : world_has_bad_config(registry));
 
     return !bundle_step_awaits_restart(state, running_digest) &&
            facts_set_running(agreement->bundles->facts, registry->settings.params.config,

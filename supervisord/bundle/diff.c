@@ -104,7 +104,7 @@ static void write_line(char sign, size_t number, const char *line, FILE *out)
     const bool show_value = length == key || (key > 0 && is_safe_to_show(line, length));
 
     fprintf(out, "  %c line %zu: %.*s%s%s\n", sign, number, (int)(show_value ? length : key), line,
-            show_value || key == 0 ? "" : " ", show_value ? "" : REDACT_HIDDEN);
+            show_value || key == 0 ? "" : " ", show_value ? "" : REDACT_REPLACEMENT_TEXT);
 }
 
 /* Writes the lines that occur more often in `text` than in `other`, and returns their number. */

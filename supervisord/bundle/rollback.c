@@ -68,7 +68,7 @@ struct bundle_trial_inputs bundle_rollback_gather_inputs(const struct agreement 
     const bool was_probed = probe && probe->started_at.ns > status->started_ns;
     const struct probe_state *bucket = world_ready_bucket_probe(world, registry);
     struct bundle_trial_inputs inputs = {
-        .is_known = registry->is_reported && world->processes[WORLD_LAUNCHER].connected,
+        .is_known = registry->is_reported && world->processes[WORLD_PROCESS_LAUNCHER].connected,
         .is_serving = status->pid != 0 && world_ready_is_alive(registry) &&
                       world_ready_serves(world, registry),
         .has_errors = status->pid != 0 && was_probed && is_error_reply(probe),

@@ -44,7 +44,7 @@ static void log_offer(struct agreement *agreement, const struct requests_call *c
     const bool is_accepted =
         result == BUNDLE_ORDER_VOTE_YES || result == BUNDLE_ORDER_VOTE_DUPLICATE;
 
-    agreement->registry->bundle.offers[result < 0 ? WORLD_BUNDLE_OFFER_FAILED : result]++;
+    agreement->registry->bundle.offer_counts[result < 0 ? WORLD_BUNDLE_OFFER_FAILED : result]++;
     if (bundle_order_is_same_version(&agreement->logged_offer, offer) &&
         agreement->logged_result == result)
         return;
@@ -70,7 +70,7 @@ static int validate_offer(struct agreement *agreement, size_t node,
         return -ENOMEM;
     if (strcmp(blob->digest, offer->version.digest) != 0 ||
         bundle_decode(blob->bytes, blob->length_bytes, &bundle) < 0) {
-        agreement->registry->bundle.damaged[WORLD_BUNDLE_OFFERED]++;
+        agreement->registry->bundle.damaged_counts[WORLD_BUNDLE_OFFERED]++;
         return -EPROTO;
     }
     if (agreement->state.is_disk_broken)

@@ -15,7 +15,7 @@ static void count_other_binaries(const struct agreement *agreement,
 
     memcpy(bundle_view->binary_digest, agreement->registry->status.binary_digest,
            sizeof(bundle_view->binary_digest));
-    bundle_view->other_binaries = 0;
+    bundle_view->other_binary_count = 0;
     for (size_t i = 0; i < order->node_count; i++) {
         const struct bundle_order_report *report = &order->reports[i];
 
@@ -23,8 +23,8 @@ static void count_other_binaries(const struct agreement *agreement,
             bundle_view->binary_digest[0] == '\0' ||
             strcmp(report->binary_digest, bundle_view->binary_digest) == 0)
             continue;
-        bundle_view->other_binaries++;
-        snprintf(bundle_view->other_node, sizeof(bundle_view->other_node), "%s",
+        bundle_view->other_binary_count++;
+        snprintf(bundle_view->other_binary_node, sizeof(bundle_view->other_binary_node), "%s",
                  agreement->bundles->world->nodes[i]->settings.name);
     }
 }
@@ -88,13 +88,14 @@ void bundle_show_update(struct agreement *agreement)
     memcpy(bundle_view->digest, state->active.digest, sizeof(bundle_view->digest));
     memcpy(bundle_view->files_digest, state->own_report.files_digest,
            sizeof(bundle_view->files_digest));
-    bundle_view->differs = bundle_view->digest[0] != '\0' && bundle_view->files_digest[0] != '\0' &&
-                           strcmp(bundle_view->digest, bundle_view->files_digest) != 0;
+    bundle_view->differs_from_local_files =
+        bundle_view->digest[0] != '\0' && bundle_view->files_digest[0] != '\0' &&
+        strcmp(bundle_view->digest, bundle_view->files_digest) != 0;
     count_other_binaries(agreement, bundle_view);
     bundle_view->lacks_vote_record = state->own_report.lacks_vote_record;
-    bundle_view->undecided = bundle_order_undecided_version(&state->order).generation;
-    bundle_view->reachable = bundle_order_count_reachable(&state->order);
-    bundle_view->nodes = state->order.node_count;
+    bundle_view->undecided_generation = bundle_order_undecided_version(&state->order).generation;
+    bundle_view->reachable_count = bundle_order_count_reachable(&state->order);
+    bundle_view->node_count = state->order.node_count;
     bundle_view->mismatched_nodes = 0;
     for (size_t i = 0; i < state->order.node_count; i++)
         bundle_view->mismatched_nodes += agreement->bundles->peers[i].node_list_differs;

@@ -24,7 +24,7 @@ struct bundle_store_state {
      */
     struct bundle_order_report own_report;
     uint8_t history_count; /* The history is ordered newest first. */
-    struct world_bundle_history_entry history[WORLD_BUNDLE_KEPT];
+    struct world_bundle_history_entry history[WORLD_BUNDLE_HISTORY_MAX];
 };
 
 /*

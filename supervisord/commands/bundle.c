@@ -26,9 +26,9 @@ static int request_file_read(struct command_call *call, command_handler *on_read
     struct err err;
 
     if (!registry)
-        return WORLD_USAGE;
+        return WORLD_RESULT_USAGE_ERROR;
     if (launcher_request_file_reread(call->context->core, registry, &call->read_serial, &err) < 0)
-        return command_call_end(call, WORLD_PRECONDITION, "%s", err.text);
+        return command_call_end(call, WORLD_RESULT_PRECONDITION_UNMET, "%s", err.text);
     return command_call_wait(call, on_read, FILE_READ_TIMEOUT_NS,
                              "regha-launcher reads the files of registry %s",
                              registry_name(registry));
@@ -42,14 +42,14 @@ static struct world_registry *find_reread_registry(struct command_call *call, in
 {
     struct world_registry *registry = find_registry(call);
 
-    *ret_result = registry ? COMMAND_PENDING : WORLD_FAILED;
+    *ret_result = registry ? COMMAND_PENDING : WORLD_RESULT_FAILED;
     if (!registry || registry->status.read_serial < call->read_serial)
         return NULL;
     if (registry->status.capture_error[0] == '\0')
         return registry;
-    *ret_result =
-        command_call_end(call, WORLD_PRECONDITION, "the files of registry %s cannot be read: %s",
-                         registry_name(registry), registry->status.capture_error);
+    *ret_result = command_call_end(call, WORLD_RESULT_PRECONDITION_UNMET,
+                                   "the files of registry %s cannot be read: %s",
+                                   registry_name(registry), registry->status.capture_error);
     return NULL;
 }
 
@@ -62,8 +62,8 @@ static int write_diff(struct command_call *call)
     if (!registry)
         return result;
     if (bundle_publish_diff(registry, call->out, &err) < 0)
-        return command_call_end(call, WORLD_PRECONDITION, "%s", err.text);
-    return WORLD_DONE;
+        return command_call_end(call, WORLD_RESULT_PRECONDITION_UNMET, "%s", err.text);
+    return WORLD_RESULT_DONE;
 }
 
 static int poll_publish_result(struct command_call *call)
@@ -71,15 +71,15 @@ static int poll_publish_result(struct command_call *call)
     const struct world_registry *registry = find_registry(call);
 
     if (!registry)
-        return WORLD_FAILED;
+        return WORLD_RESULT_FAILED;
     const struct world_bundle_attempt *attempt = &registry->bundle.attempt;
     const unsigned long long generation = attempt->generation;
     if (attempt->is_running)
         return COMMAND_PENDING;
     if (!attempt->succeeded)
-        return command_call_end(call, WORLD_FAILED, "generation %llu is not published: %s",
+        return command_call_end(call, WORLD_RESULT_FAILED, "generation %llu is not published: %s",
                                 generation, attempt->message);
-    return command_call_end(call, WORLD_DONE, "generation %llu is current", generation);
+    return command_call_end(call, WORLD_RESULT_DONE, "generation %llu is current", generation);
 }
 
 static int start_publish(struct command_call *call, struct world_registry *registry,
@@ -89,9 +89,10 @@ static int start_publish(struct command_call *call, struct world_registry *regis
     const int r = bundle_publish_begin(registry, generation, call->uid, &err);
 
     if (r == -EALREADY)
-        return command_call_end(call, WORLD_DONE, "nothing to publish: %s", err.text);
+        return command_call_end(call, WORLD_RESULT_DONE, "nothing to publish: %s", err.text);
     if (r < 0)
-        return command_call_end(call, WORLD_PRECONDITION, "not published: %s", err.text);
+        return command_call_end(call, WORLD_RESULT_PRECONDITION_UNMET, "not published: %s",
+                                err.text);
     return command_call_wait(call, poll_publish_result, PUBLISH_TIMEOUT_NS,
                              "the nodes agree on it");
 }
@@ -110,7 +111,7 @@ static int request_second_file_read(struct command_call *call, command_handler *
     const struct world_registry *registry = find_registry(call);
 
     if (!registry)
-        return WORLD_FAILED;
+        return WORLD_RESULT_FAILED;
     return registry->status.read_serial < call->read_serial ? COMMAND_PENDING
                                                             : request_file_read(call, on_read);
 }
@@ -142,9 +143,10 @@ int command_bundle_rollback(struct command_call *call)
     const unsigned long long generation = strtoull(call->arguments[1], &end, 10);
 
     if (!registry)
-        return WORLD_USAGE;
+        return WORLD_RESULT_USAGE_ERROR;
     if (*end != '\0' || generation == 0)
-        return command_call_end(call, WORLD_USAGE, "\"%.40s\" is no generation; see bundle history",
+        return command_call_end(call, WORLD_RESULT_USAGE_ERROR,
+                                "\"%.40s\" is no generation; see bundle history",
                                 call->arguments[1]);
     return start_publish(call, registry, generation);
 }
@@ -155,10 +157,11 @@ int command_bundle_forget(struct command_call *call)
     struct err err;
 
     if (!registry)
-        return WORLD_USAGE;
+        return WORLD_RESULT_USAGE_ERROR;
     const int r = bundle_publish_forget(registry, call->uid, &err);
     if (r < 0)
-        return command_call_end(call, r == -EALREADY ? WORLD_DONE : WORLD_PRECONDITION, "%s",
-                                err.text);
-    return command_call_end(call, WORLD_DONE, "this node votes again");
+        return command_call_end(
+            call, r == -EALREADY ? WORLD_RESULT_DONE : WORLD_RESULT_PRECONDITION_UNMET, "%s",
+            err.text);
+    return command_call_end(call, WORLD_RESULT_DONE, "this node votes again");
 }

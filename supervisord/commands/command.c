@@ -92,8 +92,8 @@ static int report_unknown_command(struct command_call *call)
             best_match = words;
         }
     }
-    return command_call_end(call, WORLD_USAGE, "unknown command \"%s\"%s%s", call->line_text,
-                            best_match ? ", the nearest one is: " : "; try: help",
+    return command_call_end(call, WORLD_RESULT_USAGE_ERROR, "unknown command \"%s\"%s%s",
+                            call->line_text, best_match ? ", the nearest one is: " : "; try: help",
                             best_match ? best_match : "");
 }
 
@@ -153,8 +153,8 @@ static void count_result(struct command_context *context, size_t row, int result
 {
     struct world *world = &context->core->world;
 
-    assert(result >= 0 && result < WORLD_RESULTS && row < WORLD_COMMANDS_MAX);
-    world->command_counts[result != WORLD_DONE]++;
+    assert(result >= 0 && result < WORLD_RESULT_COUNT && row < WORLD_COMMANDS_MAX);
+    world->command_counts[result != WORLD_RESULT_DONE]++;
     world->command_results[row][result]++;
 }
 
@@ -166,7 +166,7 @@ void command_register_names(struct world *world)
 
 void command_count_error(struct command_context *context)
 {
-    count_result(context, WORLD_COMMANDS_MAX - 1, WORLD_USAGE);
+    count_result(context, WORLD_COMMANDS_MAX - 1, WORLD_RESULT_USAGE_ERROR);
 }
 
 static int deny_permission(struct command_call *call)
@@ -176,9 +176,9 @@ static int deny_permission(struct command_call *call)
     static const char *const allowed_users[] = {"", "members of group " COMMAND_GROUP_USER,
                                                 "members of group " COMMAND_GROUP_OPERATOR, "root"};
 
-    return command_call_end(call, WORLD_DENIED, "permission denied: \"%s\" is for %s, uid %u is %s",
-                            call->row->name, allowed_users[call->row->level], (unsigned)call->uid,
-                            levels[call->level]);
+    return command_call_end(
+        call, WORLD_RESULT_DENIED, "permission denied: \"%s\" is for %s, uid %u is %s",
+        call->row->name, allowed_users[call->row->level], (unsigned)call->uid, levels[call->level]);
 }
 
 /* Removes the argument that names a node, if there is one. Returns the node's index, or -1. */
@@ -205,21 +205,21 @@ static int run_row(struct command_call *call)
     const struct world *world = &call->context->core->world;
 
     if (call->is_remote && row->location == COMMAND_RUNS_LOCALLY)
-        return command_call_end(call, WORLD_USAGE, "that is not done for other nodes");
+        return command_call_end(call, WORLD_RESULT_USAGE_ERROR, "that is not done for other nodes");
     if (call->level < row->level)
         return deny_permission(call);
     const int node = row->location == COMMAND_RUNS_ON_NAMED_NODE ? extract_node_argument(call) : -1;
-    if (node >= 0 && !world->nodes[node]->self && !call->is_remote)
+    if (node >= 0 && !world->nodes[node]->is_local && !call->is_remote)
         return command_remote_forward(call, node);
     if (row->location == COMMAND_RUNS_ON_NAMED_NODE && node < 0 &&
         call->argument_count > row->max_args && call->arguments[0][0] != '-')
-        return command_call_end(call, WORLD_USAGE, "there is no node \"%.40s\"; see show nodes",
-                                call->arguments[0]);
+        return command_call_end(call, WORLD_RESULT_USAGE_ERROR,
+                                "there is no node \"%.40s\"; see show nodes", call->arguments[0]);
     if (call->argument_count < row->min_args || call->argument_count > row->max_args)
-        return command_call_end(call, WORLD_USAGE, "usage: %s%s%s", row->name,
+        return command_call_end(call, WORLD_RESULT_USAGE_ERROR, "usage: %s%s%s", row->name,
                                 row->arguments[0] ? " " : "", row->arguments);
     if (call->is_json && row->run && row->run != command_gc_run)
-        return command_call_end(call, WORLD_USAGE, "-j goes with show and gc only");
+        return command_call_end(call, WORLD_RESULT_USAGE_ERROR, "-j goes with show and gc only");
     return row->run ? row->run(call) : command_table_show(call);
 }
 
@@ -230,11 +230,11 @@ static void log_command(struct command_call *call, int result)
     char quoted_line[2 * COMMAND_LINE_TEXT_BYTES];
 
     log_quote(call->line_text, quoted_line, sizeof(quoted_line));
-    if (result == WORLD_DENIED &&
+    if (result == WORLD_RESULT_DENIED &&
         log_limit_allows(&call->context->denial_log_limit, NS_PER_S, call->now, &suppressed_count))
         log_warning("a command was denied", "uid=%u command=\"%s\" suppressed=%llu",
                     (unsigned)call->uid, quoted_line, (unsigned long long)suppressed_count);
-    if (result != WORLD_DENIED && call->row->is_mutating)
+    if (result != WORLD_RESULT_DENIED && call->row->is_mutating)
         log_info("a command was given", "uid=%u command=\"%s\" result=%s", (unsigned)call->uid,
                  quoted_line, world_result_name((enum world_result)result));
 }
@@ -248,9 +248,9 @@ static int finish_command(struct command_call *call, int result)
         return result;
     if (result == COMMAND_PENDING)
         result =
-            command_call_end(call, WORLD_TIMEOUT, "not done after %s: %s; see show history",
+            command_call_end(call, WORLD_RESULT_TIMEOUT, "not done after %s: %s; see show history",
                              command_call_format_elapsed(call, duration), call->wait.description);
-    const int counted_result = result == COMMAND_NO_REPLY ? WORLD_DONE : result;
+    const int counted_result = result == COMMAND_NO_REPLY ? WORLD_RESULT_DONE : result;
     call->wait.poll_result = NULL;
     if (fclose(call->out) != 0)
         call->output_bytes = 0; /* Out of memory. */
@@ -287,13 +287,13 @@ int command_run(struct command_call *call, const struct line_command *command, s
     call->started_at = call->now = now;
     call->out = open_memstream(&call->output_text, &call->output_bytes);
     if (!call->out)
-        return WORLD_FAILED;
+        return WORLD_RESULT_FAILED;
     copy_arguments(call, command);
     call->row = find_exact_row(&call->command);
     if (!call->row)
         call->row = find_abbreviated_row(call);
     if (!call->row)
-        return finish_command(call, WORLD_USAGE);
+        return finish_command(call, WORLD_RESULT_USAGE_ERROR);
     const size_t name_word_count = count_words(call->row->name);
     call->argument_count = call->command.count - name_word_count;
     call->arguments = call->command.args + name_word_count;

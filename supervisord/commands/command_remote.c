@@ -70,7 +70,7 @@ static void handle_reply(void *owner, const struct requests_reply *reply, struct
         return;
     }
     forward->is_answered = true;
-    forward->result = reply->result < WORLD_RESULTS ? reply->result : WORLD_FAILED;
+    forward->result = reply->result < WORLD_RESULT_COUNT ? reply->result : WORLD_RESULT_FAILED;
     if (reply->result >= 0)
         copy_reply_text(reply, forward->call->out);
 }
@@ -79,25 +79,25 @@ static int report_failure(struct command_call *call, const char *name, int reaso
 {
     switch (reason) {
     case ETIMEDOUT:
-        return command_call_end(call, WORLD_TIMEOUT,
+        return command_call_end(call, WORLD_RESULT_TIMEOUT,
                                 "%s did not answer in time; whether it did it is not known", name);
     case EOPNOTSUPP:
-        return command_call_end(call, WORLD_FAILED,
+        return command_call_end(call, WORLD_RESULT_FAILED,
                                 "%s cannot do that: its version does not know it", name);
     case EPROTONOSUPPORT:
         return command_call_end(
-            call, WORLD_PRECONDITION,
+            call, WORLD_RESULT_PRECONDITION_UNMET,
             "%s cannot be asked: its version and this one do not understand each other", name);
     case EPROTO:
-        return command_call_end(call, WORLD_PRECONDITION,
+        return command_call_end(call, WORLD_RESULT_PRECONDITION_UNMET,
                                 "%s cut the connection: it has another cluster key, or other nodes",
                                 name);
     case ENOKEY:
-        return command_call_end(call, WORLD_PRECONDITION,
+        return command_call_end(call, WORLD_RESULT_PRECONDITION_UNMET,
                                 "%s cannot be asked: there is no cluster key here", name);
     default:
-        return command_call_end(call, WORLD_PRECONDITION, "%s cannot be asked: %s", name,
-                                strerror(reason));
+        return command_call_end(call, WORLD_RESULT_PRECONDITION_UNMET, "%s cannot be asked: %s",
+                                name, strerror(reason));
     }
 }
 

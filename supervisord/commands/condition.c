@@ -60,14 +60,14 @@ static const char *check_up(const struct world *world, const char *name, bool *r
     const struct probe_state *probe = world->probes ? probe_set_find(world->probes, name) : NULL;
 
     *ret_is_met = probe && probe->health == PROBE_UP;
-    return probe ? world_ready_health(world, probe) : NULL;
+    return probe ? world_ready_health_name(world, probe) : NULL;
 }
 
 static const char *check_reachable(const struct world *world, const char *name, bool *ret_is_met)
 {
     const struct world_node *node = world_find_node(world, name);
 
-    *ret_is_met = node && (node->self || node->reachable);
+    *ret_is_met = node && (node->is_local || node->reachable);
     return node ? "silent" : NULL;
 }
 
@@ -93,15 +93,16 @@ static int poll_condition(struct command_call *call)
     while (condition->keyword && strcmp(condition->keyword, keyword) != 0)
         condition++;
     if (!condition->keyword)
-        return command_call_end(call, WORLD_USAGE,
+        return command_call_end(call, WORLD_RESULT_USAGE_ERROR,
                                 "\"%.40s\" is none of active, backup, ready, up, heard", keyword);
     const char *current_state = condition->check(&call->context->core->world, name, &is_met);
     if (!current_state)
-        return command_call_end(call, WORLD_USAGE, "there is no %s \"%s\"; see show %s",
-                                condition->kind, name, condition->show_table);
+        return command_call_end(call, WORLD_RESULT_USAGE_ERROR,
+                                "there is no %s \"%s\"; see show %s", condition->kind, name,
+                                condition->show_table);
     if (is_met)
-        return command_call_end(call, WORLD_DONE, "%s %s is %s after %s", condition->kind, name,
-                                keyword, command_call_format_elapsed(call, duration));
+        return command_call_end(call, WORLD_RESULT_DONE, "%s %s is %s after %s", condition->kind,
+                                name, keyword, command_call_format_elapsed(call, duration));
     snprintf(call->wait.description, sizeof(call->wait.description), "%s %.40s is %s, not %s",
              condition->kind, name, current_state, keyword);
     return COMMAND_PENDING;
@@ -113,7 +114,7 @@ int command_condition_wait(struct command_call *call)
     int64_t timeout_ns = 0;
 
     if (duration_parse(timeout_text, &timeout_ns) < 0 || timeout_ns < 0 || timeout_ns > WAIT_MAX_NS)
-        return command_call_end(call, WORLD_USAGE,
+        return command_call_end(call, WORLD_RESULT_USAGE_ERROR,
                                 "\"%.40s\" is no span up to 10m; write it as in 30s", timeout_text);
     (void)command_call_wait(call, poll_condition, timeout_ns, "%s", "");
     return poll_condition(call);

@@ -105,15 +105,16 @@ static int poll_gc_result(struct command_call *call)
     (void)parse_options(call, &options);
     const struct world_registry *registry = command_call_find_registry(call, options.registry_name);
     if (!registry)
-        return WORLD_FAILED;
-    world_gc_summary(&registry->gc, summary);
+        return WORLD_RESULT_FAILED;
+    world_gc_format_summary(&registry->gc, summary);
     if (registry->gc.is_running) {
         snprintf(call->wait.description, sizeof(call->wait.description), "%.127s", summary);
         return COMMAND_PENDING;
     }
     return write_result(
         call,
-        options.stop || registry->gc.report.phase == GC_PHASE_DONE ? WORLD_DONE : WORLD_FAILED,
+        options.stop || registry->gc.report.phase == GC_PHASE_DONE ? WORLD_RESULT_DONE
+                                                                   : WORLD_RESULT_FAILED,
         summary, gc_coordinator_offenders(call->context->core, registry->settings.params.name));
 }
 
@@ -124,11 +125,11 @@ int command_gc_run(struct command_call *call)
     struct err err;
 
     if (!parse_options(call, &options))
-        return command_call_end(call, WORLD_USAGE, "usage: gc %s; AGE is as 720h, at least 1s",
-                                call->row->arguments);
+        return command_call_end(call, WORLD_RESULT_USAGE_ERROR,
+                                "usage: gc %s; AGE is as 720h, at least 1s", call->row->arguments);
     struct world_registry *registry = command_call_find_registry(call, options.registry_name);
     if (!registry)
-        return WORLD_USAGE;
+        return WORLD_RESULT_USAGE_ERROR;
     struct gc_job job = {.settings = registry->settings.gc,
                          .dry_run = options.dry_run,
                          .readonly = options.readonly,
@@ -136,14 +137,15 @@ int command_gc_run(struct command_call *call)
     if (options.untagged_age_ns > 0)
         job.settings.untagged_ns = options.untagged_age_ns;
     if (options.stop && !registry->gc.is_running)
-        return write_result(call, WORLD_PRECONDITION, "no collection runs on this node", NULL);
+        return write_result(call, WORLD_RESULT_PRECONDITION_UNMET,
+                            "no collection runs on this node", NULL);
     if (options.stop) {
         gc_coordinator_stop(core);
     } else if (gc_coordinator_start(core, registry, job, call->now, &err) < 0) {
         char text[WORLD_GC_SUMMARY_BYTES];
 
         snprintf(text, sizeof(text), "nothing was deleted: %s", display_sanitize(err.text));
-        return write_result(call, WORLD_PRECONDITION, text, NULL);
+        return write_result(call, WORLD_RESULT_PRECONDITION_UNMET, text, NULL);
     }
     return command_call_wait(call, poll_gc_result, GC_TIMEOUT_NS, "the collector is told");
 }

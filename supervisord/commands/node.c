@@ -16,10 +16,10 @@
 static int poll_saved(struct command_call *call)
 {
     if (!call->context->core->world.operator_unsaved)
-        return WORLD_DONE;
+        return WORLD_RESULT_DONE;
     if (!monotime_reached(call->wait.deadline, call->now))
         return COMMAND_PENDING;
-    return command_call_end(call, WORLD_FAILED,
+    return command_call_end(call, WORLD_RESULT_FAILED,
                             "it is not on the disk, and would be forgotten at a restart");
 }
 
@@ -42,7 +42,7 @@ int command_node_pause(struct command_call *call)
 
     if (call->argument_count > 0 &&
         (duration_parse(call->arguments[0], &duration_ns) < 0 || duration_ns <= 0))
-        return command_call_end(call, WORLD_USAGE,
+        return command_call_end(call, WORLD_RESULT_USAGE_ERROR,
                                 "\"%.40s\" is neither a node nor a span; write a span as in 30m",
                                 call->arguments[0]);
     /* A duration that overflows the clock means forever. */
@@ -68,7 +68,7 @@ static int set_probe_enabled(struct command_call *call, bool enabled, const char
     struct err err;
 
     if (core_operator_enable_probe(call->context->core, name, enabled, call->uid, &err) < 0)
-        return command_call_end(call, WORLD_USAGE, "%s", err.text);
+        return command_call_end(call, WORLD_RESULT_USAGE_ERROR, "%s", err.text);
     fprintf(call->out, "probe %s %s\n", name, message);
     return wait_until_saved(call);
 }
@@ -169,7 +169,7 @@ static int report_drained(struct command_call *call)
                     status->active.family != 0 ? address_format_host(&status->active, address)
                                                : "nobody that is heard");
     }
-    return command_call_end(call, WORLD_DONE, "%s after %s; reghactl ready ends it",
+    return command_call_end(call, WORLD_RESULT_DONE, "%s after %s; reghactl ready ends it",
                             operator_mode_name(world->operator.mode),
                             command_call_format_elapsed(call, duration));
 }
@@ -183,11 +183,11 @@ static int poll_drained(struct command_call *call)
     const struct world_share *draining_share = shares_find_draining_port(world, NULL);
 
     if (world->operator.mode == OPERATOR_READY)
-        return command_call_end(call, WORLD_FAILED, "somebody said that this node is ready");
+        return command_call_end(call, WORLD_RESULT_FAILED, "somebody said that this node is ready");
     if (failed_router && !world->operator_forced) {
         core_operator_set_mode(call->context->core, call->previous_mode, call->uid,
                                call->previous_flags, call->now);
-        return command_call_end(call, WORLD_FAILED, "%s; this node stays as it was: %s",
+        return command_call_end(call, WORLD_RESULT_FAILED, "%s; this node stays as it was: %s",
                                 failed_router->handover.failure_reason,
                                 operator_mode_name(call->previous_mode));
     }
@@ -230,7 +230,7 @@ static int wait_until_drained(struct command_call *call)
 static int start_drain(struct command_call *call, enum operator_mode mode, unsigned flags)
 {
     if (!(flags & CORE_OPERATOR_FORCED) && !can_drain(call))
-        return WORLD_PRECONDITION;
+        return WORLD_RESULT_PRECONDITION_UNMET;
     const int result = wait_until_drained(call);
     core_operator_set_mode(call->context->core, mode, call->uid, flags, call->now);
     return result;
@@ -243,13 +243,14 @@ int command_node_drain(struct command_call *call)
     unsigned flags;
 
     if (!parse_flags(call, &flags))
-        return WORLD_USAGE;
+        return WORLD_RESULT_USAGE_ERROR;
     if (!(flags & CORE_OPERATOR_UNTIL_RESTART) || mode == OPERATOR_READY)
         return start_drain(call, OPERATOR_DRAINED, flags);
     /* A drain before shutdown keeps the current mode, because maintenance is the stronger one. */
     if (find_active_router(world) || find_running_registry(world))
         return wait_until_drained(call);
-    return command_call_end(call, WORLD_DONE, "this node is %s already", operator_mode_name(mode));
+    return command_call_end(call, WORLD_RESULT_DONE, "this node is %s already",
+                            operator_mode_name(mode));
 }
 
 static int poll_maint_query(struct command_call *call)
@@ -260,11 +261,11 @@ static int poll_maint_query(struct command_call *call)
     if (reply->kind == MAINT_RESULT_PENDING && !monotime_reached(call->wait.deadline, call->now))
         return COMMAND_PENDING;
     if (reply->kind == MAINT_RESULT_QUORUM_NEEDED)
-        return command_call_end(call, WORLD_PRECONDITION,
+        return command_call_end(call, WORLD_RESULT_PRECONDITION_UNMET,
                                 "MinIO needs this node for its quorum (%s); --force goes on",
                                 detail);
     if (reply->kind == MAINT_RESULT_HEALING)
-        return command_call_end(call, WORLD_PRECONDITION,
+        return command_call_end(call, WORLD_RESULT_PRECONDITION_UNMET,
                                 "MinIO heals drives, and until they are whole no node should leave "
                                 "(%s); --force goes on",
                                 detail);
@@ -276,7 +277,7 @@ static int poll_maint_query(struct command_call *call)
         fprintf(call->out, "MinIO may do without this node (%s)\n", detail);
     else
         return command_call_end(
-            call, WORLD_PRECONDITION,
+            call, WORLD_RESULT_PRECONDITION_UNMET,
             "MinIO did not say whether it may do without this node (%s); --force goes on", detail);
     return start_drain(call, OPERATOR_MAINTENANCE, 0);
 }
@@ -287,11 +288,11 @@ int command_node_maint(struct command_call *call)
     unsigned flags;
 
     if (!parse_flags(call, &flags))
-        return WORLD_USAGE;
+        return WORLD_RESULT_USAGE_ERROR;
     if (flags & CORE_OPERATOR_FORCED)
         return start_drain(call, OPERATOR_MAINTENANCE, flags);
     if (!can_drain(call))
-        return WORLD_PRECONDITION;
+        return WORLD_RESULT_PRECONDITION_UNMET;
     maint_query_start(&core->maint_query, core->world.settings, call->now);
     return command_call_wait(call, poll_maint_query, MINIO_QUERY_TIMEOUT_NS, "MinIO is asked");
 }

@@ -34,16 +34,16 @@ static int poll_restarted(struct command_call *call)
     char duration[DISPLAY_DURATION_BYTES];
 
     if (!registry || !registry->should_run)
-        return command_call_end(call, WORLD_PRECONDITION,
+        return command_call_end(call, WORLD_RESULT_PRECONDITION_UNMET,
                                 "registry %s is no longer to run on this node", name);
     if (registry->status.state == REGISTRY_FAILED)
-        return command_call_end(call, WORLD_FAILED, "registry %s failed: %s", name,
+        return command_call_end(call, WORLD_RESULT_FAILED, "registry %s failed: %s", name,
                                 registry->status.detail);
     if (registry->status.started_ns < call->started_at.ns || registry->status.pid == 0 ||
         !world_ready_serves(world, registry))
         return report_progress(call, registry);
     return command_call_end(
-        call, WORLD_DONE, "registry %s runs again as process %lld, ready after %s", name,
+        call, WORLD_RESULT_DONE, "registry %s runs again as process %lld, ready after %s", name,
         (long long)registry->status.pid, command_call_format_elapsed(call, duration));
 }
 
@@ -52,15 +52,15 @@ static int restart_registry(struct command_call *call, const struct world_regist
     struct core *core = call->context->core;
     struct err err;
 
-    if (!core->world.processes[WORLD_LAUNCHER].connected)
-        return command_call_end(call, WORLD_PRECONDITION,
+    if (!core->world.processes[WORLD_PROCESS_LAUNCHER].connected)
+        return command_call_end(call, WORLD_RESULT_PRECONDITION_UNMET,
                                 "regha-launcher is away; see journalctl -u regha-launcher");
     if (!registry->should_run)
-        return command_call_end(call, WORLD_PRECONDITION,
+        return command_call_end(call, WORLD_RESULT_PRECONDITION_UNMET,
                                 "registry %s is not to run on this node: %s",
                                 registry->settings.params.name, registry->reason);
     if (core_operator_restart_registry(core, registry->settings.params.name, &err) < 0)
-        return command_call_end(call, WORLD_FAILED, "%s", err.text);
+        return command_call_end(call, WORLD_RESULT_FAILED, "%s", err.text);
     return wait_for_registry(call, registry, poll_restarted, RESTART_MARGIN_NS);
 }
 
@@ -72,7 +72,8 @@ static int poll_state_change(struct command_call *call)
     char duration[DISPLAY_DURATION_BYTES];
 
     if (!registry)
-        return command_call_end(call, WORLD_FAILED, "registry %s is gone", call->arguments[0]);
+        return command_call_end(call, WORLD_RESULT_FAILED, "registry %s is gone",
+                                call->arguments[0]);
     const bool is_in_desired_state = registry->should_run
                                          ? registry->status.state == REGISTRY_RUNNING &&
                                                registry->status.readonly == registry->readonly &&
@@ -80,10 +81,11 @@ static int poll_state_change(struct command_call *call)
                                          : registry->status.pid == 0;
     if (!is_in_desired_state || world->operator_unsaved)
         return report_progress(call, registry);
-    return command_call_end(
-        call, WORLD_DONE, "registry %s is %s%s after %s (%s)", registry->settings.params.name,
-        registry->should_run ? "running" : "stopped", registry->readonly ? ", read-only" : "",
-        command_call_format_elapsed(call, duration), registry->reason);
+    return command_call_end(call, WORLD_RESULT_DONE, "registry %s is %s%s after %s (%s)",
+                            registry->settings.params.name,
+                            registry->should_run ? "running" : "stopped",
+                            registry->readonly ? ", read-only" : "",
+                            command_call_format_elapsed(call, duration), registry->reason);
 }
 
 int command_registry_run(struct command_call *call)
@@ -95,7 +97,7 @@ int command_registry_run(struct command_call *call)
     int r;
 
     if (!registry)
-        return WORLD_USAGE;
+        return WORLD_RESULT_USAGE_ERROR;
     if (strcmp(action, "restart") == 0)
         return restart_registry(call, registry);
     if (strcmp(action, "stop") == 0)
@@ -107,11 +109,11 @@ int command_registry_run(struct command_call *call)
     else if (strcmp(action, "readwrite") == 0)
         r = core_operator_set_write_override(core, name, OPERATOR_WRITE_READWRITE, call->uid, &err);
     else
-        return command_call_end(call, WORLD_USAGE,
+        return command_call_end(call, WORLD_RESULT_USAGE_ERROR,
                                 "\"%.40s\" is none of start, stop, restart, readonly, readwrite",
                                 action);
     if (r < 0)
-        return command_call_end(call, WORLD_FAILED, "%s", err.text);
+        return command_call_end(call, WORLD_RESULT_FAILED, "%s", err.text);
     return wait_for_registry(call, registry, poll_state_change, STATE_CHANGE_MARGIN_NS);
 }
 
@@ -121,9 +123,9 @@ int command_registry_clear_failures(struct command_call *call)
     const char *name = call->argument_count > 0 ? call->arguments[0] : NULL;
 
     if (name && !command_call_find_registry(call, name))
-        return WORLD_USAGE;
+        return WORLD_RESULT_USAGE_ERROR;
     core_operator_clear_failures(core, name, call->uid);
-    return command_call_end(call, WORLD_DONE, "what failed here is forgotten%s",
+    return command_call_end(call, WORLD_RESULT_DONE, "what failed here is forgotten%s",
                             operator_is_paused(&core->world.operator, core->world.wall_ns)
                                 ? "; this node is judged anew after the pause"
                                 : "");

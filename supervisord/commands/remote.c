@@ -32,7 +32,7 @@ static bool finish_command(struct remote *remote, struct slot *slot, int result)
 {
     if (result == COMMAND_PENDING)
         return true;
-    send_reply(remote, slot->call_id, result < 0 ? WORLD_DONE : result,
+    send_reply(remote, slot->call_id, result < 0 ? WORLD_RESULT_DONE : result,
                slot->call.output_text ? slot->call.output_text : "");
     command_cleanup(&slot->call);
     slot->call_id = 0;
@@ -81,11 +81,11 @@ static void handle_request(void *owner, const struct requests_call *request, str
     size_t offset = 0;
 
     if (request->body_bytes >= LINE_BYTES) {
-        send_reply(remote, request->call_id, WORLD_USAGE, "the line is too long\n");
+        send_reply(remote, request->call_id, WORLD_RESULT_USAGE_ERROR, "the line is too long\n");
         return;
     }
     if (!slot) {
-        send_reply(remote, request->call_id, WORLD_FAILED,
+        send_reply(remote, request->call_id, WORLD_RESULT_FAILED,
                    "too much is being done for other nodes\n");
         return;
     }
@@ -95,7 +95,8 @@ static void handle_request(void *owner, const struct requests_call *request, str
     log_command(remote, request, slot->line);
     if (line_parse_next_command(slot->line, request->body_bytes, &offset, &command) != LINE_OK ||
         offset < request->body_bytes || command.count == 0) {
-        send_reply(remote, request->call_id, WORLD_USAGE, "that is not done for other nodes\n");
+        send_reply(remote, request->call_id, WORLD_RESULT_USAGE_ERROR,
+                   "that is not done for other nodes\n");
         return;
     }
     slot->call_id = request->call_id;

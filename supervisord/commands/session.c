@@ -120,7 +120,7 @@ static void queue_error(struct session *session, const char *message)
     const int bytes = snprintf(text, sizeof(text), "%s\n", message);
 
     command_count_error(session->call.context);
-    queue_reply(session, text, (size_t)bytes, WORLD_USAGE);
+    queue_reply(session, text, (size_t)bytes, WORLD_RESULT_USAGE_ERROR);
 }
 
 /* Queues the reply, unless the command is pending or sends none. */

@@ -28,7 +28,7 @@ static void write_table_with_details(const struct command_call *call, const stru
     const struct probe_set *probes = call->context->core->world.probes;
     char event_limit[16];
 
-    snprintf(event_limit, sizeof(event_limit), "%d", WORLD_EVENTS);
+    snprintf(event_limit, sizeof(event_limit), "%d", WORLD_EVENTS_MAX);
     write_show_table(call, row, row->topic == SHOW_EVENTS ? event_limit : NULL, out);
     for (size_t i = 0; row->topic == SHOW_PROBES && probes && i < probe_set_count(probes); i++)
         write_show_table(call, row, probe_set_state(probes, i)->params.name, out);
@@ -66,9 +66,9 @@ int command_support_dump(struct command_call *call, const struct command_row *ro
         write_support_dump(call, rows, count, out);
     if (!out || fclose(out) != 0) {
         free(text);
-        return command_call_end(call, WORLD_FAILED, "out of memory");
+        return command_call_end(call, WORLD_RESULT_FAILED, "out of memory");
     }
     redact_write(text, call->out);
     free(text);
-    return WORLD_DONE;
+    return WORLD_RESULT_DONE;
 }

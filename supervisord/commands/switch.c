@@ -23,7 +23,7 @@ struct switch_request {
 
 static int report_usage_error(struct command_call *call)
 {
-    return command_call_end(call, WORLD_USAGE, "usage: %s %s", call->row->name,
+    return command_call_end(call, WORLD_RESULT_USAGE_ERROR, "usage: %s %s", call->row->name,
                             call->row->arguments);
 }
 
@@ -42,18 +42,18 @@ static int parse_request(struct command_call *call, struct switch_request *reque
         } else if (strcmp(argument, "--force") == 0 && has_next) {
             request->is_forced = true;
             request->reason_words = call->arguments + i + 1;
-            return WORLD_DONE; /* All remaining arguments are the reason. */
+            return WORLD_RESULT_DONE; /* All remaining arguments are the reason. */
         } else if (strcmp(argument, "to") == 0 && has_next) {
             request->target_node = command_remote_find_node(world, call->arguments[++i]);
             if (request->target_node < 0)
-                return command_call_end(call, WORLD_USAGE,
+                return command_call_end(call, WORLD_RESULT_USAGE_ERROR,
                                         "there is no node \"%.40s\"; see show nodes",
                                         call->arguments[i]);
         } else {
             return report_usage_error(call);
         }
     }
-    return WORLD_DONE;
+    return WORLD_RESULT_DONE;
 }
 
 /* Returns the leader of the named router's group, or NULL. */
@@ -89,7 +89,8 @@ static int report_no_router(struct command_call *call, const char *name)
     for (size_t i = 0; i < world->router_count; i++)
         nearest_name =
             edit_pick_closer(name, nearest_name, world->routers[i]->settings.params.name);
-    return command_call_end(call, WORLD_USAGE, "there is no virtual router \"%.40s\"%s%s", name,
+    return command_call_end(call, WORLD_RESULT_USAGE_ERROR,
+                            "there is no virtual router \"%.40s\"%s%s", name,
                             nearest_name ? ", the nearest name is " : "; see show routers",
                             nearest_name ? nearest_name : "");
 }
@@ -101,7 +102,7 @@ static int find_active_node(const struct world *world, const struct world_router
         const struct world_node *node = world->nodes[i];
 
         if (router->status.state == VRRP_ACTIVE
-                ? node->self
+                ? node->is_local
                 : world_node_sends_from(node, &router->status.active))
             return (int)i;
     }
@@ -142,7 +143,7 @@ static int choose_target(struct command_call *call, const struct world_router *r
         const struct world_node *node = world->nodes[i];
         const char *reason = blocked_reason(call, router, node, request->is_forced);
 
-        if (node->self ||
+        if (node->is_local ||
             (request->target_node != HANDOVER_ANY_NODE && request->target_node != (int)i))
             continue;
         if (reason)
@@ -193,7 +194,7 @@ static int start_handover(struct command_call *call, struct world_router *router
     struct err err;
 
     if (core_handover_begin(call->context->core, router, &handover, call->now, &err) < 0)
-        return command_call_end(call, WORLD_PRECONDITION, "%s", err.text);
+        return command_call_end(call, WORLD_RESULT_PRECONDITION_UNMET, "%s", err.text);
     if (request->is_forced)
         log_forced_reason(call, request, target);
     return command_call_wait(call, poll_handover, COMMAND_REMOTE_TIMEOUT_NS, "%s is handed over",
@@ -207,25 +208,25 @@ static int hand_over(struct command_call *call, struct world_router *router,
     const struct world *world = &call->context->core->world;
     char group[GROUP_SUFFIX_BYTES];
 
-    if (request->target_node != HANDOVER_ANY_NODE && world->nodes[request->target_node]->self)
-        return command_call_end(call, WORLD_DONE, "%s holds virtual router %s already",
+    if (request->target_node != HANDOVER_ANY_NODE && world->nodes[request->target_node]->is_local)
+        return command_call_end(call, WORLD_RESULT_DONE, "%s holds virtual router %s already",
                                 world->nodes[request->target_node]->settings.name,
                                 request->router_name);
     if (operator_is_paused(&world->operator, world->wall_ns) && !request->is_forced)
-        return command_call_end(call, WORLD_PRECONDITION,
+        return command_call_end(call, WORLD_RESULT_PRECONDITION_UNMET,
                                 "this node is paused: nothing changes by itself; see resume");
     const int target = choose_target(call, router, request);
     if (target < 0)
-        return WORLD_PRECONDITION;
+        return WORLD_RESULT_PRECONDITION_UNMET;
     const char *target_name = world->nodes[target]->settings.name;
     if (would_preempt_back(world, router, target) && !request->is_forced)
-        return command_call_end(call, WORLD_PRECONDITION,
+        return command_call_end(call, WORLD_RESULT_PRECONDITION_UNMET,
                                 "%s would not keep it: preempt is set, and this node has the "
                                 "higher priority; drain it instead",
                                 target_name);
     if (request->is_dry_run)
         return command_call_end(
-            call, WORLD_DONE,
+            call, WORLD_RESULT_DONE,
             "virtual router %s%s would go to %s: it is heard, %s; nothing was changed",
             request->router_name, format_group_suffix(world, router, group), target_name,
             request->is_forced ? "and no more is asked for" : "eligible, and of one configuration");
@@ -241,13 +242,13 @@ static int run_switch(struct command_call *call, const struct switch_request *re
         return report_no_router(call, request->router_name);
     const int active_node = find_active_node(world, router);
     if (active_node < 0)
-        return command_call_end(call, WORLD_PRECONDITION,
+        return command_call_end(call, WORLD_RESULT_PRECONDITION_UNMET,
                                 "no node is known to hold virtual router %s; see show routers",
                                 request->router_name);
-    if (world->nodes[active_node]->self)
+    if (world->nodes[active_node]->is_local)
         return hand_over(call, router, request);
     if (call->is_remote)
-        return command_call_end(call, WORLD_PRECONDITION,
+        return command_call_end(call, WORLD_RESULT_PRECONDITION_UNMET,
                                 "virtual router %s is not held here any more",
                                 request->router_name);
     return command_remote_forward(call, active_node);
@@ -258,9 +259,9 @@ int command_switch_run(struct command_call *call)
     struct switch_request request;
     const int result = parse_request(call, &request);
 
-    if (result == WORLD_DONE && request.is_forced)
+    if (result == WORLD_RESULT_DONE && request.is_forced)
         return report_usage_error(call);
-    return result == WORLD_DONE ? run_switch(call, &request) : result;
+    return result == WORLD_RESULT_DONE ? run_switch(call, &request) : result;
 }
 
 int command_switch_force(struct command_call *call)
@@ -268,10 +269,10 @@ int command_switch_force(struct command_call *call)
     struct switch_request request;
     const int result = parse_request(call, &request);
 
-    if (result == WORLD_DONE &&
+    if (result == WORLD_RESULT_DONE &&
         (!request.is_forced || request.reason_words[0][0] == '\0' || request.is_dry_run))
         return report_usage_error(call);
-    return result == WORLD_DONE ? run_switch(call, &request) : result;
+    return result == WORLD_RESULT_DONE ? run_switch(call, &request) : result;
 }
 
 /* Whether the node is seen as Active and reports that all registries of the group serve. */
@@ -290,7 +291,7 @@ static int report_handover_failure(struct command_call *call, const struct world
     const int target_node = handover_destination(&router->handover);
 
     return command_call_end(
-        call, WORLD_FAILED, "the hand-over%s%s %s: %s; virtual router %s is %s",
+        call, WORLD_RESULT_FAILED, "the hand-over%s%s %s: %s; virtual router %s is %s",
         target_node >= 0 ? " to " : "",
         target_node >= 0 ? call->context->core->world.nodes[target_node]->settings.name : "",
         was_rolled_back ? "was rolled back" : "failed", router->handover.failure_reason,
@@ -308,11 +309,11 @@ static int report_handover_done(struct command_call *call, const struct world_ro
     command_call_format_elapsed(call, duration);
     if (!is_confirmed)
         return command_call_end(
-            call, WORLD_FAILED,
+            call, WORLD_RESULT_FAILED,
             "virtual router %s left this node %s ago, and %s does not say that it serves",
             call->arguments[0], duration, target_name);
     return command_call_end(
-        call, WORLD_DONE,
+        call, WORLD_RESULT_DONE,
         "virtual router %s%s is held by %s after %s, %s; what served here has ended",
         call->arguments[0], format_group_suffix(world, router, group), target_name, duration,
         router->handover.is_verified ? "which answers a read through the address"
@@ -325,7 +326,7 @@ static int poll_handover(struct command_call *call)
     const struct world_router *router = find_group_leader(world, call->arguments[0]);
 
     if (!router || router->handover.started_at.ns < call->started_at.ns)
-        return command_call_end(call, WORLD_FAILED,
+        return command_call_end(call, WORLD_RESULT_FAILED,
                                 "virtual router %s is gone from the configuration",
                                 call->arguments[0]);
     if (router->handover.phase == HANDOVER_FAILED)

@@ -20,10 +20,11 @@ int command_table_show(struct command_call *call)
     const int r = show_write(&show, call->row->topic, call->is_json, call->out, &err);
 
     if (r < 0)
-        return command_call_end(call, r == -ENOMEM ? WORLD_FAILED : WORLD_USAGE, "%s", err.text);
+        return command_call_end(call, r == -ENOMEM ? WORLD_RESULT_FAILED : WORLD_RESULT_USAGE_ERROR,
+                                "%s", err.text);
     if (call->is_json)
         fputc('\n', call->out);
-    return WORLD_DONE;
+    return WORLD_RESULT_DONE;
 }
 
 /*
@@ -59,10 +60,10 @@ static int run_help(struct command_call *call)
         fprintf(call->out, "%-24s  %s\n", synopsis, row->help);
     }
     if (count == 0)
-        return command_call_end(call, WORLD_USAGE, "no command begins so; try: help");
+        return command_call_end(call, WORLD_RESULT_USAGE_ERROR, "no command begins so; try: help");
     if (call->argument_count > 0)
-        return WORLD_DONE;
-    return command_call_end(call, WORLD_DONE,
+        return WORLD_RESULT_DONE;
+    return command_call_end(call, WORLD_RESULT_DONE,
                             "Words of show may be cut short; -j after them gives JSON; ';' "
                             "separates commands.");
 }
@@ -84,7 +85,7 @@ static int run_set_exit_status(struct command_call *call)
     const bool is_enabled = strcmp(call->arguments[0], "on") == 0;
 
     if (!is_enabled && strcmp(call->arguments[0], "off") != 0)
-        return command_call_end(call, WORLD_USAGE, "usage: set exit-status on|off");
+        return command_call_end(call, WORLD_RESULT_USAGE_ERROR, "usage: set exit-status on|off");
     call->prints_exit_status = is_enabled;
     return COMMAND_NO_REPLY;
 }
@@ -111,7 +112,7 @@ static int run_nagios(struct command_call *call)
         active_count +=
             world->routers[i]->is_reported && world->routers[i]->status.state == VRRP_ACTIVE;
     return command_call_end(call, health, "REGHA %s - %s%s%s|active=%zu;;;0;%zu",
-                            state_names[health], world_role(world),
+                            state_names[health], world_role_name(world),
                             worst_issue.message[0] ? ": " : "", worst_issue.message, active_count,
                             world->router_count);
 }
@@ -121,17 +122,18 @@ static int run_clear_counters(struct command_call *call)
     struct show_baseline *baseline = fields_errors_baseline(&call->context->core->world);
 
     if (!baseline)
-        return command_call_end(call, WORLD_FAILED, "out of memory");
+        return command_call_end(call, WORLD_RESULT_FAILED, "out of memory");
     fields_errors_free(call->context->baseline);
     call->context->baseline = baseline;
-    return command_call_end(call, WORLD_DONE, "show errors counts from now on; metrics go on");
+    return command_call_end(call, WORLD_RESULT_DONE,
+                            "show errors counts from now on; metrics go on");
 }
 
 static int run_configcheck(struct command_call *call)
 {
     if (core_check(call->context->core, call->out) < 0)
-        return WORLD_FAILED;
-    return command_call_end(call, WORLD_DONE, "the configuration file is right");
+        return WORLD_RESULT_FAILED;
+    return command_call_end(call, WORLD_RESULT_DONE, "the configuration file is right");
 }
 
 static int run_reload(struct command_call *call)
@@ -140,13 +142,14 @@ static int run_reload(struct command_call *call)
     struct err err = {""};
 
     if (core_reload(core, call->now, &err) == 0)
-        return command_call_end(call, WORLD_DONE, "the configuration has been read and applied");
+        return command_call_end(call, WORLD_RESULT_DONE,
+                                "the configuration has been read and applied");
     const char *errors = core->world.reload.errors;
     if (errors && errors[0])
         fputs(errors, call->out);
     else
         fprintf(call->out, "%s\n", err.text);
-    return command_call_end(call, WORLD_FAILED, "refused; the former configuration runs on");
+    return command_call_end(call, WORLD_RESULT_FAILED, "refused; the former configuration runs on");
 }
 
 static int run_support_dump(struct command_call *call)

@@ -100,9 +100,9 @@ static int parse_line_count(const char *text, uint64_t default_count, uint64_t *
     errno = 0;
     number = strtoul(text, &end, 10);
     if (text[0] < '0' || text[0] > '9' || *end != '\0' || errno || number == 0 ||
-        number > WORLD_EVENTS)
+        number > WORLD_EVENTS_MAX)
         return err_set(err, EINVAL, "\"%.60s\" is no number of lines, must be 1 to %d", text,
-                       WORLD_EVENTS);
+                       WORLD_EVENTS_MAX);
     *ret_number = number;
     return 0;
 }

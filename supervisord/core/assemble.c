@@ -33,7 +33,7 @@ static void free_unused_objects(const struct world *world, const struct world *k
         if (world_find_registry(kept_world, registry->settings.params.name) == registry)
             continue;
         for (size_t router = 0; router < kept_world->router_count; router++)
-            role_remove_registry(&kept_world->routers[router]->memory, &registry->recovery);
+            role_remove_registry(&kept_world->routers[router]->role_memory, &registry->recovery);
         agreement_free(registry->agreement);
         explicit_bzero(registry, sizeof(*registry));
         free(registry);
@@ -164,14 +164,14 @@ static void assign_aliases(const struct world *world)
         const struct world_router *first_family_router =
             world_find_router(world, params->name, AF_UNSPEC);
 
-        router->alias = 0;
+        router->vrid_alias = 0;
         if (first_family_router != router) {
-            router->alias = first_family_router->alias;
+            router->vrid_alias = first_family_router->vrid_alias;
         } else if (is_vrid_seen[params->vrid]) {
             while (is_number_taken[next_free_alias])
                 next_free_alias--;
             is_number_taken[next_free_alias] = true;
-            router->alias = next_free_alias;
+            router->vrid_alias = next_free_alias;
         }
         is_vrid_seen[params->vrid] = true;
     }
@@ -187,9 +187,9 @@ static void copy_leader_state(const struct world *next_world)
         struct world_router *router = next_world->routers[i];
 
         if (router->leader && router->leader != router)
-            router->memory = router->leader->memory;
-        router->memory.failure_expired = false;
-        router->memory.last_verdict.cause_index = -1; /* The index may no longer be valid. */
+            router->role_memory = router->leader->role_memory;
+        router->role_memory.failure_expired = false;
+        router->role_memory.last_verdict.cause_index = -1; /* The index may no longer be valid. */
     }
 }
 
@@ -224,10 +224,10 @@ static void apply_registry_settings(const struct facts *facts, const struct sett
         const struct facts_entry *entry = facts_find(facts, settings->registries[i].params.config);
 
         registry->settings = settings->registries[i];
-        registry->facts_known = entry && entry->is_captured;
-        memset(registry->facts_error, 0, sizeof(registry->facts_error));
+        registry->is_config_read = entry && entry->is_captured;
+        memset(registry->config_error, 0, sizeof(registry->config_error));
         if (entry)
-            memcpy(registry->facts_error, entry->error, sizeof(registry->facts_error));
+            memcpy(registry->config_error, entry->error, sizeof(registry->config_error));
     }
 }
 
@@ -237,8 +237,8 @@ static void apply_node_settings(const struct settings *settings, struct world *n
         struct world_node *node = next_world->nodes[i];
 
         node->settings = settings->nodes[i];
-        node->self = (int)i == settings->self;
-        node->reachable = node->self || node->reachable;
+        node->is_local = (int)i == settings->self;
+        node->reachable = node->is_local || node->reachable;
     }
 }
 

@@ -245,7 +245,7 @@ static void notify_systemd_status(struct core *core)
     if (world->waiting_for_address)
         service_status(&core->service, "waits: none of the nodes' addresses is on this host");
     else
-        service_status(&core->service, "%s, %zu of %zu registries running", world_role(world),
+        service_status(&core->service, "%s, %zu of %zu registries running", world_role_name(world),
                        running_count, world->registry_count);
 }
 
@@ -257,7 +257,7 @@ static void handle_tick(struct loop_timer *timer, struct monotime now)
     core->world.wall_ns = wall_clock_ns();
     core_operator_tick(core, core->world.wall_ns, now);
     process_state_read(core->loop, &state);
-    core->world.processes[WORLD_REGHAD].state = state;
+    core->world.processes[WORLD_PROCESS_REGHAD].state = state;
     host_watch_tick(core);
     store_watch_tick(core, now);
     gc_coordinator_tick(core, now);
@@ -292,32 +292,32 @@ static void handle_channel_ready(struct core *core, enum world_process_kind kind
 
 static void handle_vrrp_ready(void *owner, struct monotime now)
 {
-    handle_channel_ready(owner, WORLD_VRRP, now);
+    handle_channel_ready(owner, WORLD_PROCESS_VRRP, now);
 }
 
 static void handle_net_ready(void *owner, struct monotime now)
 {
-    handle_channel_ready(owner, WORLD_NET, now);
+    handle_channel_ready(owner, WORLD_PROCESS_NET, now);
 }
 
 static void handle_launcher_ready(void *owner, struct monotime now)
 {
-    handle_channel_ready(owner, WORLD_LAUNCHER, now);
+    handle_channel_ready(owner, WORLD_PROCESS_LAUNCHER, now);
 }
 
 static void handle_vrrp_lost(void *owner, struct monotime now)
 {
-    reports_handle_channel(owner, WORLD_VRRP, false, now);
+    reports_handle_channel(owner, WORLD_PROCESS_VRRP, false, now);
 }
 
 static void handle_net_lost(void *owner, struct monotime now)
 {
-    reports_handle_channel(owner, WORLD_NET, false, now);
+    reports_handle_channel(owner, WORLD_PROCESS_NET, false, now);
 }
 
 static void handle_launcher_lost(void *owner, struct monotime now)
 {
-    reports_handle_channel(owner, WORLD_LAUNCHER, false, now);
+    reports_handle_channel(owner, WORLD_PROCESS_LAUNCHER, false, now);
 }
 
 static int open_channels(struct core *core, struct err *err)
@@ -327,21 +327,21 @@ static int open_channels(struct core *core, struct err *err)
         const char *user;
         struct channel_client_params params;
     } channel_specs[] = {
-        {WORLD_VRRP,
+        {WORLD_PROCESS_VRRP,
          PROCESS_VRRP_USER,
          {.path = PROCESS_VRRP_SOCKET,
           .state_layouts = reports_vrrp_message_layouts,
           .received = reports_handle_vrrp,
           .ready = handle_vrrp_ready,
           .lost = handle_vrrp_lost}},
-        {WORLD_NET,
+        {WORLD_PROCESS_NET,
          PROCESS_NET_USER,
          {.path = PROCESS_NET_SOCKET,
           .state_layouts = reports_net_message_layouts,
           .received = reports_handle_net,
           .ready = handle_net_ready,
           .lost = handle_net_lost}},
-        {WORLD_LAUNCHER,
+        {WORLD_PROCESS_LAUNCHER,
          PROCESS_LAUNCHER_USER,
          {.path = PROCESS_LAUNCHER_SOCKET,
           .state_layouts = reports_launcher_message_layouts,
@@ -371,11 +371,11 @@ static void init_world(struct core *core, const char *path)
 {
     core->probing_since = monotime_now();
     core->world.settings_path = path;
-    core->world.started = core->probing_since;
+    core->world.started_at = core->probing_since;
     core->world.started_wall_ns = core->world.wall_ns = wall_clock_ns();
     core->world.reload.last_succeeded = true;
-    core->world.processes[WORLD_REGHAD].connected = true;
-    core->world.processes[WORLD_REGHAD].changed = core->probing_since;
+    core->world.processes[WORLD_PROCESS_REGHAD].connected = true;
+    core->world.processes[WORLD_PROCESS_REGHAD].changed_at = core->probing_since;
 }
 
 static void handle_request(void *owner, const struct requests_call *call, struct monotime now)
@@ -394,7 +394,7 @@ static int open_requests(struct core *core, struct err *err)
     const int r = requests_new(core->loop, handle_request, core, &core->requests, err);
 
     if (r == 0)
-        core->world.requests = requests_counters(core->requests);
+        core->world.request_counters = requests_counters(core->requests);
     return r;
 }
 
@@ -411,7 +411,7 @@ static int open_bundles(struct core *core, struct err *err)
 
 static int open_subsystems(struct core *core, struct err *err)
 {
-    core->world.events = calloc(WORLD_EVENTS, sizeof(*core->world.events));
+    core->world.events = calloc(WORLD_EVENTS_MAX, sizeof(*core->world.events));
     if (!core->world.events)
         return err_set(err, ENOMEM, "no memory for the events");
     int r = probe_set_new(core->loop, reports_handle_probe, core, &core->world.probes, err);
@@ -467,10 +467,10 @@ int core_open(struct core *core, struct loop *loop, const char *path, FILE *erro
 
 void core_close(struct core *core)
 {
-    for (int i = 0; i < WORLD_PROCESSES; i++)
+    for (int i = 0; i < WORLD_PROCESS_COUNT; i++)
         channel_client_close(core->clients[i]);
     gc_coordinator_free(core);
-    core->world.requests = NULL;
+    core->world.request_counters = NULL;
     requests_free(core->requests);
     loop_timer_cancel(core->loop, &core->recheck_timer);
     loop_timer_cancel(core->loop, &core->tick_timer);

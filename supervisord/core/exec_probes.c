@@ -58,8 +58,8 @@ int exec_probes_send(struct core *core)
 
         if (serial == 0 || !build_exec_goal(params, serial, &goal))
             continue;
-        if (channel_client_send_goal(core->clients[WORLD_LAUNCHER], &registry_message_exec_goal,
-                                     &goal) < 0)
+        if (channel_client_send_goal(core->clients[WORLD_PROCESS_LAUNCHER],
+                                     &registry_message_exec_goal, &goal) < 0)
             return -1;
         sent_count++;
     }

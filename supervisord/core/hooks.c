@@ -97,7 +97,7 @@ static bool build_registry_hook_goal(const struct world *world,
                                      struct registry_hook_goal *ret_goal)
 {
     const struct settings_registry *settings = &registry->settings;
-    const struct world_router *router = registry->follows;
+    const struct world_router *router = registry->tracked_router;
 
     memset(ret_goal, 0, sizeof(*ret_goal));
     if (router)
@@ -117,8 +117,8 @@ static int send_goal(struct core *core, const struct registry_hook_goal *goal,
 {
     if (!send_all && hooks->is_goal_sent && memcmp(goal, &hooks->last_goal, sizeof(*goal)) == 0)
         return 0;
-    if (channel_client_send_goal(core->clients[WORLD_LAUNCHER], &registry_message_hook_goal, goal) <
-        0)
+    if (channel_client_send_goal(core->clients[WORLD_PROCESS_LAUNCHER], &registry_message_hook_goal,
+                                 goal) < 0)
         return -1;
     hooks->last_goal = *goal;
     hooks->is_goal_sent = true;
@@ -178,8 +178,8 @@ static struct registry_hook_status *find_hook_status(struct world *world,
     struct world_registry *registry = world_find_registry(world, status->name);
 
     if (status->is_registry)
-        return registry ? &registry->hook : NULL;
-    return router ? &router->hook : NULL;
+        return registry ? &registry->hook_status : NULL;
+    return router ? &router->hook_status : NULL;
 }
 
 void hooks_handle_status(struct core *core, const struct registry_hook_status *status,

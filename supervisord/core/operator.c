@@ -189,9 +189,11 @@ void core_operator_clear_failures(struct core *core, const char *name, uid_t uid
     for (size_t i = 0; i < core->world.registry_count; i++) {
         struct world_registry *registry = core->world.registries[i];
 
-        if (!registry->follows || (name && strcmp(name, registry->settings.params.name) != 0))
+        if (!registry->tracked_router ||
+            (name && strcmp(name, registry->settings.params.name) != 0))
             continue;
-        role_clear_failure(&registry->follows->leader->memory, &registry->recovery, now);
+        role_clear_failure(&registry->tracked_router->leader->role_memory, &registry->recovery,
+                           now);
         registry->failed_at = (struct monotime){0};
         /* Restart a registry that the launcher has given up on. */
         registry->restart_serial += registry->status.state == REGISTRY_FAILED;

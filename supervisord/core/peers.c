@@ -72,7 +72,7 @@ void peers_read_key(struct core *core)
         if (cluster->old_key_file[0] != '\0')
             add_key(core, cluster->old_key_file, already_logged, &keys);
     }
-    core->world.has_no_key = core->world.settings->node_count >= 2 && keys.count == 0;
+    core->world.lacks_cluster_key = core->world.settings->node_count >= 2 && keys.count == 0;
     derive_keys(core, &keys);
     if (core->requests)
         requests_apply_settings(core->requests, core->world.settings,
@@ -153,7 +153,7 @@ static void collect_routers(const struct world *world, struct peer_status *statu
     for (size_t i = 0; i < world->router_count; i++) {
         const struct world_router *router = world->routers[i];
         const struct handover *handover = &router->handover;
-        struct peer_status_router *entry = &status->routers[world_leader_number(router)];
+        struct peer_status_router *entry = &status->routers[world_leader_router_id(router)];
 
         if (router->eligible && can_add_addresses(router))
             entry->flags |= PEER_STATUS_ELIGIBLE;
@@ -224,7 +224,7 @@ static struct monotime previous_contradiction_start(const struct world_node *nod
 {
     for (size_t i = 0; i < node->status.probe_count; i++)
         if (node->status.probes[i].name_hash == name_hash)
-            return node->contradicts_since[i];
+            return node->peer_success_since[i];
     return (struct monotime){0};
 }
 
@@ -252,7 +252,7 @@ static void update_contradictions(const struct probe_set *local_probes, struct w
         if (contradicts_since[i].ns == 0)
             contradicts_since[i] = now;
     }
-    memcpy(node->contradicts_since, contradicts_since, sizeof(contradicts_since));
+    memcpy(node->peer_success_since, contradicts_since, sizeof(contradicts_since));
 }
 
 static void store_status(struct world_node *node, const struct peer_status *status)
@@ -373,15 +373,15 @@ void peers_handle_state(struct core *core, const struct vrrp_peer_state *state, 
     if (!node)
         return;
     world_node_update(node, state, now);
-    if (node->self)
+    if (node->is_local)
         return;
     breakers_handle_peer_state(core, state, now);
     const bool reachability_changed = node->reachable != state->reachable;
     const bool was_fresh = world_node_is_fresh(node, now);
     node->reachable = state->reachable;
-    node->leaving = state->leaving;
+    node->is_shutting_down = state->leaving;
     node->last_seen = (struct monotime){state->seen_ns};
-    node->since = (struct monotime){state->since_ns};
+    node->reachable_changed_at = (struct monotime){state->since_ns};
     node->role = get_peer_role(core, state);
     if (reachability_changed && (node->reachable || state->seen_ns != 0))
         log_reachability(core, node, state->leaving, now);
@@ -427,7 +427,7 @@ static void describe_drift(const struct world *world, size_t i, char *descriptio
     description[0] = '\0';
     if (status->captured_digest[0] == '\0')
         return;
-    if (world->registries[i]->bundle.differs) {
+    if (world->registries[i]->bundle.differs_from_local_files) {
         snprintf(description, size_bytes, "its files are %.*s, generation %llu is %.*s",
                  SHORT_DIGEST_LENGTH, status->captured_digest,
                  (unsigned long long)world->registries[i]->bundle.generation, SHORT_DIGEST_LENGTH,
@@ -444,7 +444,7 @@ static void describe_drift(const struct world *world, size_t i, char *descriptio
         const struct peer_status_registry *peer_registry =
             peer_status_registry(&node->status, world->registries[i]->settings.params.name);
 
-        if (node->self || !node->reachable || !peer_registry ||
+        if (node->is_local || !node->reachable || !peer_registry ||
             !peer_status_digest_differs(peer_registry, status->captured_digest))
             continue;
         snprintf(description, size_bytes, "%s has %s, here is %.*s", node->settings.name,
@@ -457,24 +457,24 @@ static void describe_drift(const struct world *world, size_t i, char *descriptio
 static struct monotime update_drift(struct world *world, size_t i, struct monotime now)
 {
     struct world_registry *registry = world->registries[i];
-    const bool was_drifted = registry->drifted;
+    const bool was_drifted = registry->has_config_drift;
     const struct journal_entry entry = {WORLD_EVENT_REGISTRY, LOG_LEVEL_WARNING,
                                         registry->settings.params.name, "", "drifted"};
-    char description[sizeof(registry->drift)];
+    char description[sizeof(registry->drift_description)];
 
     describe_drift(world, i, description, sizeof(description));
     if (description[0] == '\0')
-        registry->differs_since.ns = 0;
-    else if (registry->differs_since.ns == 0)
-        registry->differs_since = now;
-    const struct monotime grace_end = monotime_add(registry->differs_since, DRIFT_GRACE_NS);
-    registry->drifted = description[0] != '\0' && monotime_reached(grace_end, now);
-    memset(registry->drift, 0, sizeof(registry->drift));
-    if (registry->drifted)
-        memcpy(registry->drift, description, sizeof(description));
-    if (registry->drifted && !was_drifted)
-        journal_add(world, now, &entry, "%s", registry->drift);
-    return description[0] != '\0' && !registry->drifted ? grace_end : MONOTIME_NEVER;
+        registry->config_differs_since.ns = 0;
+    else if (registry->config_differs_since.ns == 0)
+        registry->config_differs_since = now;
+    const struct monotime grace_end = monotime_add(registry->config_differs_since, DRIFT_GRACE_NS);
+    registry->has_config_drift = description[0] != '\0' && monotime_reached(grace_end, now);
+    memset(registry->drift_description, 0, sizeof(registry->drift_description));
+    if (registry->has_config_drift)
+        memcpy(registry->drift_description, description, sizeof(description));
+    if (registry->has_config_drift && !was_drifted)
+        journal_add(world, now, &entry, "%s", registry->drift_description);
+    return description[0] != '\0' && !registry->has_config_drift ? grace_end : MONOTIME_NEVER;
 }
 
 struct monotime peers_check_drift(struct core *core, struct monotime now)
@@ -483,7 +483,7 @@ struct monotime peers_check_drift(struct core *core, struct monotime now)
     struct monotime next_check = MONOTIME_NEVER;
 
     for (size_t i = 0; i < world->node_count; i++)
-        if (world->nodes[i]->self)
+        if (world->nodes[i]->is_local)
             update_local_node(core, world->nodes[i], now);
     for (size_t i = 0; i < world->registry_count; i++)
         next_check = monotime_earlier(next_check, update_drift(world, i, now));

@@ -56,7 +56,8 @@ static bool send_cluster_goal(struct core *core, bool send_all, struct monotime 
     if (!peers_build_goal(core, &goal, now) ||
         (!send_all && core->is_cluster_goal_sent &&
          memcmp(&goal, &core->sent_cluster_goal, sizeof(goal)) == 0) ||
-        channel_client_send_goal(core->clients[WORLD_VRRP], &vrrp_message_cluster, &goal) < 0)
+        channel_client_send_goal(core->clients[WORLD_PROCESS_VRRP], &vrrp_message_cluster, &goal) <
+            0)
         return false;
     core->sent_cluster_goal = goal;
     core->is_cluster_goal_sent = true;
@@ -66,7 +67,7 @@ static bool send_cluster_goal(struct core *core, bool send_all, struct monotime 
 /* memcmp() also compares padding, but sending a goal needlessly is harmless. */
 static void send_router_goals(struct core *core, bool send_all, struct monotime now)
 {
-    struct channel_client *client = core->clients[WORLD_VRRP];
+    struct channel_client *client = core->clients[WORLD_PROCESS_VRRP];
     size_t sent_count = 0;
 
     if (!channel_client_is_ready(client))
@@ -97,7 +98,7 @@ static void send_router_goals(struct core *core, bool send_all, struct monotime 
  */
 static void send_registry_goals(struct core *core, bool send_all, struct monotime now)
 {
-    struct channel_client *client = core->clients[WORLD_LAUNCHER];
+    struct channel_client *client = core->clients[WORLD_PROCESS_LAUNCHER];
     bool is_restart_postponed = false;
     size_t sent_count = 0;
 
@@ -108,27 +109,29 @@ static void send_registry_goals(struct core *core, bool send_all, struct monotim
         struct registry_goal goal = {
             .params = registry->settings.params,
             .run = registry->should_run,
-            .restart_serial = send_all ? registry->sent.restart_serial : registry->restart_serial,
+            .restart_serial =
+                send_all ? registry->last_goal.restart_serial : registry->restart_serial,
             .readonly = registry->readonly,
-            .no_purging = registry->no_purging,
+            .no_purging = registry->is_purging_disabled,
             .no_cache = registry->settings.is_cache_disabled,
         };
 
         is_restart_postponed |= goal.restart_serial != registry->restart_serial;
         memcpy(goal.bundle, registry->bundle.digest, sizeof(goal.bundle));
-        if (send_all || !registry->is_sent || strcmp(goal.bundle, registry->sent.bundle) != 0)
+        if (send_all || !registry->is_goal_sent ||
+            strcmp(goal.bundle, registry->last_goal.bundle) != 0)
             registry->needs_bundle = true;
         const bool should_send_bundle =
             registry->needs_bundle && strcmp(goal.bundle, registry->status.captured_digest) != 0;
-        if (!send_all && registry->is_sent && !should_send_bundle &&
-            memcmp(&goal, &registry->sent, sizeof(goal)) == 0)
+        if (!send_all && registry->is_goal_sent && !should_send_bundle &&
+            memcmp(&goal, &registry->last_goal, sizeof(goal)) == 0)
             continue;
         if (channel_client_send_goal(client, &registry_message_goal, &goal) < 0 ||
             (should_send_bundle && bundles_send_to_launcher(registry, client) < 0))
             return;
         registry->needs_bundle &= !should_send_bundle;
-        registry->sent = goal;
-        registry->is_sent = true;
+        registry->last_goal = goal;
+        registry->is_goal_sent = true;
         sent_count++;
     }
     const int hook_goal_count = hooks_send(core, send_all);
@@ -143,7 +146,8 @@ static void send_registry_goals(struct core *core, bool send_all, struct monotim
 /* An empty complete goal set withdraws all previous goals. */
 static void withdraw_all_goals(struct core *core)
 {
-    static const enum world_process_kind process_kinds[] = {WORLD_VRRP, WORLD_LAUNCHER};
+    static const enum world_process_kind process_kinds[] = {WORLD_PROCESS_VRRP,
+                                                            WORLD_PROCESS_LAUNCHER};
 
     for (size_t i = 0; i < ARRAY_SIZE(process_kinds); i++) {
         struct channel_client *client = core->clients[process_kinds[i]];
@@ -163,14 +167,15 @@ static void reconcile_goals_send(struct core *core, struct monotime now)
         withdraw_all_goals(core);
     if (!core->may_send_goals || core->world.waiting_for_address)
         return;
-    send_router_goals(core, core->needs_all_goals[WORLD_VRRP], now);
-    send_registry_goals(core, core->needs_all_goals[WORLD_LAUNCHER], now);
+    send_router_goals(core, core->needs_all_goals[WORLD_PROCESS_VRRP], now);
+    send_registry_goals(core, core->needs_all_goals[WORLD_PROCESS_LAUNCHER], now);
     memset(core->needs_all_goals, 0, sizeof(core->needs_all_goals));
 }
 
 void reconcile_goals_send_all(struct core *core)
 {
-    core->needs_all_goals[WORLD_VRRP] = core->needs_all_goals[WORLD_LAUNCHER] = true;
+    core->needs_all_goals[WORLD_PROCESS_VRRP] = core->needs_all_goals[WORLD_PROCESS_LAUNCHER] =
+        true;
     reconcile_goals_send(core, monotime_now());
 }
 
@@ -291,7 +296,7 @@ static void adopt_readonly(struct world_router *router,
         if (registry->is_adopted || !registry->is_reported)
             continue;
         registry->is_adopted = true;
-        router->memory.readonly |= registry->status.readonly && registry->status.pid != 0;
+        router->role_memory.readonly |= registry->status.readonly && registry->status.pid != 0;
     }
 }
 
@@ -327,7 +332,7 @@ static struct run_policy_inputs collect_run_inputs(const struct core *core,
                                                    const struct world_registry *registry,
                                                    struct monotime now)
 {
-    const struct world_router *router = registry->follows->leader;
+    const struct world_router *router = registry->tracked_router->leader;
 
     return (struct run_policy_inputs){
         .mode = registry->settings.mode,
@@ -341,7 +346,7 @@ static struct run_policy_inputs collect_run_inputs(const struct core *core,
             router->handover.phase == HANDOVER_VERIFYING ||
             (router->left_active_at.ns != 0 &&
              !monotime_reached(monotime_add(router->left_active_at, REGISTRY_LINGER_NS), now)),
-        .is_config_pending = !registry->facts_known && !world_has_bad_config(registry),
+        .is_config_pending = !registry->is_config_read && !world_has_bad_config(registry),
         .bundle_pending = core->bundles && !registry->bundle.is_ready,
         .is_gc_paused = world_gc_has_effect(&core->world.gc_pause, registry->settings.params.name,
                                             WORLD_GC_STOPPED),
@@ -372,7 +377,7 @@ static void schedule_linger_end(struct core *core, const struct world_router *ro
 static void describe_run_reason(const struct core *core, struct world_registry *registry,
                                 enum run_reason reason)
 {
-    const struct world_router *router = registry->follows->leader;
+    const struct world_router *router = registry->tracked_router->leader;
     const char *name = registry->settings.params.name, *router_name = registry->settings.follows;
     char *text = registry->reason;
     const size_t size_bytes = sizeof(registry->reason);
@@ -411,7 +416,7 @@ static void describe_run_reason(const struct core *core, struct world_registry *
                  registry->settings.mode == RUN_MODE_ACTIVE_ACTIVE ? "on every node; " : "",
                  router_name, vrrp_message_state_name(router->status.state),
                  router->verdict.is_stopped_for_storage ? "; the storage is out of order"
-                 : registry->facts_error[0]             ? "; its configuration cannot be understood"
+                 : registry->config_error[0]            ? "; its configuration cannot be understood"
                                                         : "");
         return;
     }
@@ -426,7 +431,7 @@ static void update_should_run(struct core *core, struct world_registry *registry
     registry->should_run = decision.should_run;
     describe_run_reason(core, registry, decision.reason);
     if (decision.reason == RUN_LINGERING)
-        schedule_linger_end(core, registry->follows->leader, now);
+        schedule_linger_end(core, registry->tracked_router->leader, now);
 }
 
 /*
@@ -435,7 +440,7 @@ static void update_should_run(struct core *core, struct world_registry *registry
 static void update_upload_purging(struct core *core, struct world_registry *registry,
                                   struct monotime now)
 {
-    const struct world_router *router = registry->follows->leader;
+    const struct world_router *router = registry->tracked_router->leader;
     const bool is_active = router->status.state == VRRP_ACTIVE;
     const struct journal_entry entry = {WORLD_EVENT_REGISTRY, LOG_LEVEL_INFO,
                                         registry->settings.params.name, "", "restarted"};
@@ -454,7 +459,7 @@ static void update_upload_purging(struct core *core, struct world_registry *regi
     };
     struct monotime next_check;
 
-    registry->no_purging = run_policy_disables_purging(registry->settings.mode, is_active);
+    registry->is_purging_disabled = run_policy_disables_purging(registry->settings.mode, is_active);
     if (run_policy_needs_purging_restart(&purging_inputs, now, &next_check)) {
         registry->restart_serial++;
         registry->purging_restart_at = now;
@@ -516,7 +521,7 @@ static void evaluate_router(struct core *core, struct world_router *router, stru
     core_preempt_evaluate(core, router, now);
     core_handover_advance(core, router, &gathered_inputs, now);
     const struct role_verdict verdict =
-        role_evaluate(&gathered_inputs.inputs, &router->memory, now);
+        role_evaluate(&gathered_inputs.inputs, &router->role_memory, now);
     record_verdict(core, router, &gathered_inputs, &verdict, now);
     apply_verdict_to_registries(core, &gathered_inputs, &verdict, now);
     (void)loop_timer_set(core->loop, &core->recheck_timer,
@@ -549,7 +554,7 @@ static void update_probe_schedules(struct core *core, struct monotime now)
         /* A cluster that is starting does not serve clients yet. */
         probe_set_grace_period(
             probes, registry->settings.vip_probe,
-            monotime_add(core->world.started, registry->settings.start_timeout_ns));
+            monotime_add(core->world.started_at, registry->settings.start_timeout_ns));
         if (registry->settings.ready[0] == '\0')
             continue;
         probe_set_grace_period(core->world.probes, registry->settings.ready,
@@ -574,8 +579,8 @@ static bool may_send_goals(const struct core *core, struct monotime now)
     const struct monotime deadline =
         monotime_add(core->probing_since, core->world.settings->policy.startup_hold_ns);
 
-    return (channel_client_is_ready(core->clients[WORLD_VRRP]) &&
-            channel_client_is_ready(core->clients[WORLD_LAUNCHER])) ||
+    return (channel_client_is_ready(core->clients[WORLD_PROCESS_VRRP]) &&
+            channel_client_is_ready(core->clients[WORLD_PROCESS_LAUNCHER])) ||
            monotime_reached(deadline, now);
 }
 

@@ -66,7 +66,7 @@ static void run_vip_probes(struct core *core, const struct world_router *router,
                            struct monotime now)
 {
     for (size_t i = 0; i < core->world.registry_count; i++)
-        if (core->world.registries[i]->follows == router)
+        if (core->world.registries[i]->tracked_router == router)
             probe_set_run_now(core->world.probes, core->world.registries[i]->settings.vip_probe,
                               now);
 }
@@ -105,7 +105,7 @@ static void handle_transition(struct core *core, const struct vrrp_transition *t
     router->last_reason = transition->reason;
     router->previous_active_seen_ns =
         transition->to == VRRP_ACTIVE ? transition->last_advert_ns : 0;
-    router->transitions[transition->from][transition->to][transition->reason]++;
+    router->transition_counts[transition->from][transition->to][transition->reason]++;
     const struct journal_entry entry = {WORLD_EVENT_ROUTER, LOG_LEVEL_INFO, transition->name,
                                         vrrp_message_state_name(transition->from),
                                         vrrp_message_state_name(transition->to)};
@@ -133,7 +133,7 @@ static struct world_conflict *find_conflict(struct world_router *router,
 {
     struct world_conflict *oldest = &router->conflicts[0];
 
-    for (size_t i = 0; i < WORLD_CONFLICTS; i++) {
+    for (size_t i = 0; i < WORLD_CONFLICTS_MAX; i++) {
         struct world_conflict *conflict = &router->conflicts[i];
 
         if (address_is_same(&conflict->host.address, &report->address))
@@ -181,7 +181,7 @@ static void handle_conflict(struct world *world, const struct vrrp_address_confl
     /* A duplicate, sent again after reconnecting. */
     const bool is_duplicate = conflict->host.at_ns == report->at_ns;
     if (!is_duplicate)
-        conflict->previous_ns = conflict->host.at_ns;
+        conflict->previously_seen_ns = conflict->host.at_ns;
     conflict->host = *report;
     if (is_duplicate || (is_same_host && conflict->logged_at.ns != 0 &&
                          monotime_since(conflict->logged_at, now) < CONFLICT_LOG_INTERVAL_NS))
@@ -195,7 +195,7 @@ void reports_handle_vrrp(void *owner, struct channel_message *message, struct mo
     struct core *core = owner;
 
     if (message->layout == &process_state_layout) {
-        handle_process_state(core, WORLD_VRRP, message->value, now);
+        handle_process_state(core, WORLD_PROCESS_VRRP, message->value, now);
     } else if (message->layout == &vrrp_message_status) {
         handle_router_status(core, message->value, now);
     } else if (message->layout == &vrrp_message_transition) {
@@ -247,10 +247,10 @@ static void handle_kernel_status(struct world *world, const struct kernel_status
 
     if (!router)
         return;
-    if (router->kernel_known)
-        log_kernel_change(world, &router->kernel, status, now);
-    router->kernel = *status;
-    router->kernel_known = true;
+    if (router->is_kernel_status_known)
+        log_kernel_change(world, &router->kernel_status, status, now);
+    router->kernel_status = *status;
+    router->is_kernel_status_known = true;
 }
 
 static void handle_link(struct world *world, const struct kernel_link *link)
@@ -265,7 +265,7 @@ void reports_handle_net(void *owner, struct channel_message *message, struct mon
     struct core *core = owner;
 
     if (message->layout == &process_state_layout)
-        handle_process_state(core, WORLD_NET, message->value, now);
+        handle_process_state(core, WORLD_PROCESS_NET, message->value, now);
     else if (message->layout == &kernel_message_status)
         handle_kernel_status(&core->world, message->value, now);
     else if (message->layout == &kernel_message_breaker_status)
@@ -364,11 +364,11 @@ static void handle_registry_files(struct core *core, const struct registry_bundl
     if (update_result < 0) {
         const struct journal_entry entry = {WORLD_EVENT_REGISTRY, LOG_LEVEL_ERR,
                                             captured_files->name, "", ""};
-        snprintf(registry->facts_error, sizeof(registry->facts_error), "%.191s", err.text);
+        snprintf(registry->config_error, sizeof(registry->config_error), "%.191s", err.text);
         journal_add(world, now, &entry, "%s: %s", captured_files->path, err.text);
     } else {
-        registry->facts_known = true;
-        registry->facts_error[0] = '\0';
+        registry->is_config_read = true;
+        registry->config_error[0] = '\0';
         core->settings_stale |= update_result > 0;
     }
     bundles_handle_capture(registry, captured_files, fd);
@@ -379,7 +379,7 @@ void reports_handle_launcher(void *owner, struct channel_message *message, struc
     struct core *core = owner;
 
     if (message->layout == &process_state_layout)
-        handle_process_state(core, WORLD_LAUNCHER, message->value, now);
+        handle_process_state(core, WORLD_PROCESS_LAUNCHER, message->value, now);
     else if (message->layout == &registry_message_status)
         handle_registry_status(core, message->value, now);
     else if (message->layout == &registry_message_hook_status)
@@ -420,7 +420,7 @@ static void record_first_readiness(struct core *core, struct world_registry *reg
      * reghad.
      */
     const bool is_measurable = registry->ready_pid != registry->status.pid &&
-                               registry->status.started_ns >= core->world.started.ns;
+                               registry->status.started_ns >= core->world.started_at.ns;
     if (registry->ready_pid != registry->status.pid)
         store_watch_handle_ready(core, registry, state->ended_at);
     registry->ready_pid = registry->status.pid;
@@ -439,11 +439,11 @@ static void find_previous_health(const struct world *world, const char *probe, c
     const struct world_event *event;
 
     ret_health[0] = '\0';
-    for (uint64_t event_number = world->event_count; (event = world_event_at(world, event_number));
-         event_number = event->number - 1)
-        if (event->kind == WORLD_EVENT_PROBE && strcmp(event->object, probe) == 0 &&
-            event->to[0] != '\0') {
-            snprintf(ret_health, size_bytes, "%s", event->to);
+    for (uint64_t event_number = world->event_count;
+         (event = world_event_find(world, event_number)); event_number = event->number - 1)
+        if (event->kind == WORLD_EVENT_PROBE && strcmp(event->object_name, probe) == 0 &&
+            event->to_state[0] != '\0') {
+            snprintf(ret_health, size_bytes, "%s", event->to_state);
             return;
         }
 }
@@ -488,20 +488,20 @@ void reports_handle_channel(struct core *core, enum world_process_kind kind, boo
         world_process_name(kind), "", connected ? "connected" : "away"};
 
     process->connected = connected;
-    process->changed = now;
+    process->changed_at = now;
     breakers_handle_channel(core, kind, connected, now);
     core->is_dirty = true;
     journal_add(&core->world, now, &entry, "%s",
                 connected ? "" : "its work goes on as it was until it is back");
     /* A restarted regha-vrrp may resume as Active; the state is undecided until it reports. */
-    for (size_t i = 0; i < core->world.router_count && kind == WORLD_VRRP; i++)
+    for (size_t i = 0; i < core->world.router_count && kind == WORLD_PROCESS_VRRP; i++)
         if (connected || core->world.routers[i]->status.state == VRRP_ACTIVE)
             core->world.routers[i]->is_decided = false;
     if (connected)
         return;
-    for (size_t i = 0; i < core->world.router_count && kind == WORLD_NET; i++)
-        core->world.routers[i]->kernel_known = false;
-    for (size_t i = 0; i < core->world.registry_count && kind == WORLD_LAUNCHER; i++)
+    for (size_t i = 0; i < core->world.router_count && kind == WORLD_PROCESS_NET; i++)
+        core->world.routers[i]->is_kernel_status_known = false;
+    for (size_t i = 0; i < core->world.registry_count && kind == WORLD_PROCESS_LAUNCHER; i++)
         core->world.registries[i]->is_reported = false;
 }
 
@@ -511,10 +511,10 @@ void reports_handle_channel(struct core *core, enum world_process_kind kind, boo
  */
 void reports_expire_router_states(struct core *core, struct monotime now)
 {
-    const struct world_process *process = &core->world.processes[WORLD_VRRP];
+    const struct world_process *process = &core->world.processes[WORLD_PROCESS_VRRP];
 
-    if (process->connected || process->changed.ns == 0 ||
-        monotime_since(process->changed, now) < ROUTER_STATUS_EXPIRY_NS)
+    if (process->connected || process->changed_at.ns == 0 ||
+        monotime_since(process->changed_at, now) < ROUTER_STATUS_EXPIRY_NS)
         return;
     for (size_t i = 0; i < core->world.router_count; i++) {
         struct vrrp_status status = core->world.routers[i]->status;

@@ -63,7 +63,7 @@ void sources_update_peers(const struct world *world, struct vrrp_params *params)
     for (size_t i = 0; should_add_sources && i < world->node_count; i++) {
         const struct world_node *node = world->nodes[i];
 
-        if (!node->self && !node->settings.witness)
+        if (!node->is_local && !node->settings.witness)
             are_all_known &= add_sources(params, &node->status) && node->reachable;
     }
     params->accept_any_source &= !are_all_known;

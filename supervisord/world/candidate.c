@@ -20,14 +20,15 @@ static const struct peer_status_registry *find_registry_status(const struct worl
 }
 
 /* Whether a registry of the group has failed on the node. */
-static bool has_failed(const struct world *world, const struct world_router *leader,
-                       const struct world_node *node)
+static bool has_registry_failed(const struct world *world, const struct world_router *leader,
+                                const struct world_node *node)
 {
     for (size_t i = 0; i < world->registry_count; i++) {
-        const struct peer_status_registry *theirs = find_registry_status(world, leader, i, node);
+        const struct peer_status_registry *peer_registry =
+            find_registry_status(world, leader, i, node);
 
-        if (theirs &&
-            (theirs->failed_age_ns != PEER_STATUS_NEVER || theirs->state == REGISTRY_FAILED))
+        if (peer_registry && (peer_registry->failed_age_ns != PEER_STATUS_NEVER ||
+                              peer_registry->state == REGISTRY_FAILED))
             return true;
     }
     return false;
@@ -38,7 +39,7 @@ const char *world_candidate_blocked_reason(const struct world *world,
                                            const struct world_node *node, bool is_forced,
                                            struct monotime now)
 {
-    const uint8_t number = world_leader_number(leader);
+    const uint8_t router_id = world_leader_router_id(leader);
 
     if (node->settings.witness)
         return "it is a witness, which holds nothing";
@@ -48,20 +49,21 @@ const char *world_candidate_blocked_reason(const struct world *world,
         return "its last news are too old";
     if (node->status.mode != OPERATOR_READY)
         return node->status.mode == OPERATOR_DRAINED ? "it is drained" : "it is in maintenance";
-    if (is_forced || node->status.routers[number].flags & PEER_STATUS_ELIGIBLE)
+    if (is_forced || node->status.routers[router_id].flags & PEER_STATUS_ELIGIBLE)
         return NULL;
-    return has_failed(world, leader, node) ? "its registry failed there"
-                                           : "it does not say that it is eligible";
+    return has_registry_failed(world, leader, node) ? "its registry failed there"
+                                                    : "it does not say that it is eligible";
 }
 
 bool world_candidate_is_ready(const struct world *world, const struct world_router *leader,
                               const struct world_node *node)
 {
     for (size_t i = 0; i < world->registry_count; i++) {
-        const struct peer_status_registry *theirs = find_registry_status(world, leader, i, node);
+        const struct peer_status_registry *peer_registry =
+            find_registry_status(world, leader, i, node);
 
         if (world_leader_has_registry(leader, world->registries[i]) &&
-            (!theirs || !(theirs->flags & (PEER_STATUS_READY | PEER_STATUS_STOPPED))))
+            (!peer_registry || !(peer_registry->flags & (PEER_STATUS_READY | PEER_STATUS_STOPPED))))
             return false;
     }
     return true;
@@ -71,11 +73,12 @@ bool world_candidate_config_differs(const struct world *world, const struct worl
                                     const struct world_node *node)
 {
     for (size_t i = 0; i < world->registry_count; i++) {
-        const struct world_registry *ours = world->registries[i];
-        const struct peer_status_registry *theirs = find_registry_status(world, leader, i, node);
+        const struct world_registry *local_registry = world->registries[i];
+        const struct peer_status_registry *peer_registry =
+            find_registry_status(world, leader, i, node);
 
-        if (ours->bundle.generation == 0 && theirs &&
-            peer_status_digest_differs(theirs, ours->status.captured_digest))
+        if (local_registry->bundle.generation == 0 && peer_registry &&
+            peer_status_digest_differs(peer_registry, local_registry->status.captured_digest))
             return true;
     }
     return false;

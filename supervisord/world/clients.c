@@ -6,19 +6,20 @@
 
 #define NAMES_BYTES 128
 
-static void add_name(char names[NAMES_BYTES], const char *name)
+static void append_name(char names[NAMES_BYTES], const char *name)
 {
-    const size_t used = strlen(names);
+    const size_t used_bytes = strlen(names);
 
-    snprintf(names + used, NAMES_BYTES - used, "%s%s", used > 0 ? ", " : "", name);
+    snprintf(names + used_bytes, NAMES_BYTES - used_bytes, "%s%s", used_bytes > 0 ? ", " : "",
+             name);
 }
 
-enum world_clients world_clients_evaluate(const struct world *world,
-                                          const struct world_registry *registry,
-                                          struct monotime now, char ret_names[NAMES_BYTES])
+enum world_clients_status world_clients_evaluate(const struct world *world,
+                                                 const struct world_registry *registry,
+                                                 struct monotime now, char ret_names[NAMES_BYTES])
 {
     char names[NAMES_BYTES] = "";
-    size_t served = 0, refused = 0, blocked = 0;
+    size_t served_count = 0, unserved_count = 0, blocked_count = 0;
 
     for (size_t i = 0; i < world->node_count && registry->settings.vip_probe[0] != '\0'; i++) {
         const struct world_node *node = world->nodes[i];
@@ -27,17 +28,17 @@ enum world_clients world_clients_evaluate(const struct world *world,
                 ? peer_status_probe(&node->status, registry->settings.vip_probe)
                 : NULL;
 
-        served += result && result->health == PROBE_UP;
-        blocked += result && result->blocker != PROBE_BLOCKER_NONE;
-        refused += result && result->health == PROBE_DOWN;
+        served_count += result && result->health == PROBE_UP;
+        blocked_count += result && result->blocker != PROBE_BLOCKER_NONE;
+        unserved_count += result && result->health == PROBE_DOWN;
         if (result && result->health == PROBE_DOWN)
-            add_name(names, node->settings.name);
+            append_name(names, node->settings.name);
     }
     if (ret_names)
         memcpy(ret_names, names, sizeof(names));
-    if (served == 0)
-        return refused == 0 ? WORLD_CLIENTS_UNKNOWN : WORLD_CLIENTS_NOT_SERVED;
-    return refused + blocked == 0 ? WORLD_CLIENTS_SERVED : WORLD_CLIENTS_PARTLY_SERVED;
+    if (served_count == 0)
+        return unserved_count == 0 ? WORLD_CLIENTS_UNKNOWN : WORLD_CLIENTS_NOT_SERVED;
+    return unserved_count + blocked_count == 0 ? WORLD_CLIENTS_SERVED : WORLD_CLIENTS_PARTLY_SERVED;
 }
 
 const struct world_node *world_clients_find_blocked(const struct world *world,
@@ -75,7 +76,7 @@ const struct world_registry *world_clients_registry_of_probe(const struct world 
     return NULL;
 }
 
-const char *world_clients_name(enum world_clients clients)
+const char *world_clients_name(enum world_clients_status clients)
 {
     static const char *const names[] = {"unknown", "served", "partly", "not served"};
 

@@ -11,7 +11,7 @@
 
 #include "supervisord/world/world.h"
 
-enum world_clients {
+enum world_clients_status {
     WORLD_CLIENTS_UNKNOWN, /* No node probes the address, or none has a result yet. */
     WORLD_CLIENTS_SERVED,
     /* Some nodes get a reply; others get none or cannot complete a pull. */
@@ -23,9 +23,9 @@ enum world_clients {
  * Combines the results of all nodes. `ret_names`, which may be NULL, receives the nodes that get no
  * reply, such as "n2, n3".
  */
-enum world_clients world_clients_evaluate(const struct world *world,
-                                          const struct world_registry *registry,
-                                          struct monotime now, char ret_names[128]);
+enum world_clients_status world_clients_evaluate(const struct world *world,
+                                                 const struct world_registry *registry,
+                                                 struct monotime now, char ret_names[128]);
 
 /*
  * Returns the first node whose test pulls are blocked, and the reason in `ret_reason`; NULL if
@@ -40,6 +40,6 @@ const struct world_registry *world_clients_registry_of_probe(const struct world 
                                                              const char *probe);
 
 /* For example "served" or "not served". */
-const char *world_clients_name(enum world_clients clients);
+const char *world_clients_name(enum world_clients_status clients);
 
 #endif

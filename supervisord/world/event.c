@@ -8,7 +8,7 @@
 
 const char *world_event_kind_name(enum world_event_kind kind)
 {
-    static const char *const names[WORLD_EVENT_KINDS] = {
+    static const char *const names[WORLD_EVENT_KIND_COUNT] = {
         [WORLD_EVENT_ROUTER] = "router",     [WORLD_EVENT_ADDRESS] = "address",
         [WORLD_EVENT_PROBE] = "probe",       [WORLD_EVENT_REGISTRY] = "registry",
         [WORLD_EVENT_PROCESS] = "process",   [WORLD_EVENT_RELOAD] = "reload",
@@ -18,13 +18,13 @@ const char *world_event_kind_name(enum world_event_kind kind)
         [WORLD_EVENT_SHARE] = "share",
     };
 
-    assert(kind < WORLD_EVENT_KINDS);
+    assert(kind < WORLD_EVENT_KIND_COUNT);
     return names[kind];
 }
 
 static size_t count_retained(const struct world *world)
 {
-    return world->event_count < WORLD_EVENTS ? (size_t)world->event_count : WORLD_EVENTS;
+    return world->event_count < WORLD_EVENTS_MAX ? (size_t)world->event_count : WORLD_EVENTS_MAX;
 }
 
 /*
@@ -33,44 +33,44 @@ static size_t count_retained(const struct world *world)
  */
 static size_t find_slot_to_evict(const struct world *world)
 {
-    size_t probes = 0, oldest[2] = {WORLD_EVENTS, WORLD_EVENTS};
+    size_t probe_event_count = 0, oldest[2] = {WORLD_EVENTS_MAX, WORLD_EVENTS_MAX};
 
-    for (size_t i = WORLD_EVENTS; i-- > 0;) {
+    for (size_t i = WORLD_EVENTS_MAX; i-- > 0;) {
         const bool is_probe = world->events[i].kind == WORLD_EVENT_PROBE;
 
-        probes += is_probe;
+        probe_event_count += is_probe;
         oldest[is_probe] = i;
     }
-    return oldest[probes > WORLD_EVENTS / 2];
+    return oldest[probe_event_count > WORLD_EVENTS_MAX / 2];
 }
 
 struct world_event *world_event_add(struct world *world, const struct world_event *event)
 {
     size_t slot = (size_t)world->event_count;
 
-    if (world->event_count >= WORLD_EVENTS) {
-        const size_t evicted = find_slot_to_evict(world);
+    if (world->event_count >= WORLD_EVENTS_MAX) {
+        const size_t evicted_slot = find_slot_to_evict(world);
 
-        slot = WORLD_EVENTS - 1;
-        memmove(&world->events[evicted], &world->events[evicted + 1],
-                (slot - evicted) * sizeof(world->events[0]));
+        slot = WORLD_EVENTS_MAX - 1;
+        memmove(&world->events[evicted_slot], &world->events[evicted_slot + 1],
+                (slot - evicted_slot) * sizeof(world->events[0]));
     }
     world->events[slot] = *event;
     world->events[slot].number = ++world->event_count;
     return &world->events[slot];
 }
 
-const struct world_event *world_event_at(const struct world *world, uint64_t number)
+const struct world_event *world_event_find(const struct world *world, uint64_t number)
 {
-    size_t from = 0, to = count_retained(world);
+    size_t low = 0, high = count_retained(world);
 
-    while (from < to) {
-        const size_t middle = from + (to - from) / 2;
+    while (low < high) {
+        const size_t middle = low + (high - low) / 2;
 
         if (world->events[middle].number <= number)
-            from = middle + 1;
+            low = middle + 1;
         else
-            to = middle;
+            high = middle;
     }
-    return from > 0 ? &world->events[from - 1] : NULL;
+    return low > 0 ? &world->events[low - 1] : NULL;
 }

@@ -13,7 +13,7 @@
 
 struct world;
 
-#define WORLD_EVENTS 512 /* Number of events kept in memory. */
+#define WORLD_EVENTS_MAX 512 /* Number of events kept in memory. */
 
 enum world_event_kind {
     WORLD_EVENT_ROUTER,   /* A router changed its state. */
@@ -29,7 +29,7 @@ enum world_event_kind {
     WORLD_EVENT_BUNDLE,   /* A bundle was published, refused or not confirmed. */
     WORLD_EVENT_SHARE,    /* A node joined or left a shared port. */
     WORLD_EVENT_GC,       /* Garbage was found, deleted or kept. */
-    WORLD_EVENT_KINDS,
+    WORLD_EVENT_KIND_COUNT,
 };
 
 struct world_event {
@@ -37,8 +37,8 @@ struct world_event {
     int64_t wall_ns; /* CLOCK_REALTIME, for display. */
     struct monotime occurred_at;
     enum world_event_kind kind;
-    char object[SETTINGS_NAME_BYTES]; /* Name of the router, probe, registry or process. */
-    char from[48], to[48];
+    char object_name[SETTINGS_NAME_BYTES]; /* Name of the router, probe, registry or process. */
+    char from_state[48], to_state[48];
     char text[280]; /* Description of the cause and evidence. */
 };
 
@@ -48,6 +48,6 @@ const char *world_event_kind_name(enum world_event_kind kind);
 struct world_event *world_event_add(struct world *world, const struct world_event *event);
 
 /* Returns the newest retained event whose number is at most `number`, or NULL. */
-const struct world_event *world_event_at(const struct world *world, uint64_t number);
+const struct world_event *world_event_find(const struct world *world, uint64_t number);
 
 #endif

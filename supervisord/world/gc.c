@@ -8,7 +8,7 @@
 bool world_gc_has_effect(const struct world_gc_pause *gc_pause, const char *registry,
                          unsigned effects)
 {
-    return (gc_pause->effects & effects) && strcmp(gc_pause->registry, registry) == 0;
+    return (gc_pause->effects & effects) && strcmp(gc_pause->registry_name, registry) == 0;
 }
 
 static void write_count(FILE *out, const char *prefix, uint64_t count, const char *noun)
@@ -70,7 +70,7 @@ static void write_summary(FILE *out, const struct world_gc *gc)
     }
 }
 
-const char *world_gc_summary(const struct world_gc *gc, char text[WORLD_GC_SUMMARY_BYTES])
+const char *world_gc_format_summary(const struct world_gc *gc, char text[WORLD_GC_SUMMARY_BYTES])
 {
     FILE *out = fmemopen(memset(text, 0, WORLD_GC_SUMMARY_BYTES), WORLD_GC_SUMMARY_BYTES - 1, "w");
 

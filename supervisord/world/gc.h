@@ -14,16 +14,16 @@ struct world_gc {
     struct gc_report report; /* Report of the running collection, or else of the last one. */
     bool is_running, dry_run;
     /* Finished collections by final phase (DONE or FAILED), excluding dry runs. */
-    uint64_t outcomes[GC_PHASE_COUNT];
-    uint64_t freed_bytes; /* Total for all collections. */
-    int64_t done_wall_ns; /* Time of the last successful collection; 0 if none. */
-    int64_t next_wall_ns; /* Time of the next scheduled collection; 0 if none. */
+    uint64_t outcome_counts[GC_PHASE_COUNT];
+    uint64_t freed_bytes;         /* Total for all collections. */
+    int64_t last_success_wall_ns; /* Time of the last successful collection; 0 if none. */
+    int64_t next_run_wall_ns;     /* Time of the next scheduled collection; 0 if none. */
     /* Why the scheduled collection is postponed; empty if it is not. */
-    char postponed[ERR_TEXT_BYTES];
+    char postponed_reason[ERR_TEXT_BYTES];
 };
 
 enum world_gc_effect {
-    WORLD_GC_HELD = 1 << 0, /* New connections are held. */
+    WORLD_GC_SYNS_HELD = 1 << 0, /* New connections are held. */
     WORLD_GC_STOPPED = 1 << 1,
     WORLD_GC_READONLY = 1 << 2,
 };
@@ -33,7 +33,7 @@ enum world_gc_effect {
  * reloads that remove and re-add the registry.
  */
 struct world_gc_pause {
-    char registry[REGISTRY_NAME_BYTES];
+    char registry_name[REGISTRY_NAME_BYTES];
     unsigned effects; /* Mask of enum world_gc_effect; 0 if not paused. */
     struct monotime until;
 };
@@ -42,6 +42,6 @@ bool world_gc_has_effect(const struct world_gc_pause *gc_pause, const char *regi
                          unsigned effects);
 
 /* Describes the collection's progress or result in one sentence. */
-const char *world_gc_summary(const struct world_gc *gc, char text[WORLD_GC_SUMMARY_BYTES]);
+const char *world_gc_format_summary(const struct world_gc *gc, char text[WORLD_GC_SUMMARY_BYTES]);
 
 #endif

@@ -10,7 +10,7 @@
 /* Log format per event kind: the message, and the name of the field that holds the object. */
 static const struct log_format {
     const char *message, *field;
-} log_formats[WORLD_EVENT_KINDS] = {
+} log_formats[WORLD_EVENT_KIND_COUNT] = {
     [WORLD_EVENT_ROUTER] = {"virtual router changed its state", "vrouter"},
     [WORLD_EVENT_ADDRESS] = {"virtual address", "vrouter"},
     [WORLD_EVENT_PROBE] = {"probe state changed" LOG_ID("probe changed its mind"), "probe"},
@@ -29,7 +29,7 @@ static const struct log_format {
 /*
  * Returns a quotation mark if the value contains spaces, which would otherwise end the log field.
  */
-static const char *quote_of(const char *value)
+static const char *quote_if_needed(const char *value)
 {
     return strchr(value, ' ') ? "\"" : "";
 }
@@ -37,32 +37,34 @@ static const char *quote_of(const char *value)
 static void write_event_to_log(const struct world_event *event, enum log_level level)
 {
     const struct log_format *log_format = &log_formats[event->kind];
-    const char *from = quote_of(event->from), *to = quote_of(event->to);
-    char quoted[sizeof(event->text) * 2];
+    const char *from_quote = quote_if_needed(event->from_state),
+               *to_quote = quote_if_needed(event->to_state);
+    char quoted_text[sizeof(event->text) * 2];
 
-    log_quote(event->text, quoted, sizeof(quoted));
-    if (event->to[0] != '\0')
+    log_quote(event->text, quoted_text, sizeof(quoted_text));
+    if (event->to_state[0] != '\0')
         log_write(level, log_format->message, "%s=%s from=%s%s%s to=%s%s%s reason=\"%s\"",
-                  log_format->field, event->object, from, event->from[0] ? event->from : "-", from,
-                  to, event->to, to, quoted);
+                  log_format->field, event->object_name, from_quote,
+                  event->from_state[0] ? event->from_state : "-", from_quote, to_quote,
+                  event->to_state, to_quote, quoted_text);
     else
         log_write(level, log_format->message, "%s=%s reason=\"%s\"", log_format->field,
-                  event->object, quoted);
+                  event->object_name, quoted_text);
 }
 
-void journal_add(struct world *world, struct monotime when, const struct journal_entry *entry,
-                 const char *format, ...)
+void journal_add(struct world *world, struct monotime occurred_at,
+                 const struct journal_entry *entry, const char *format, ...)
 {
     struct world_event event = {
-        .wall_ns = wall_clock_ns() - monotime_since(when, monotime_now()),
-        .occurred_at = when,
+        .wall_ns = wall_clock_ns() - monotime_since(occurred_at, monotime_now()),
+        .occurred_at = occurred_at,
         .kind = entry->kind,
     };
     va_list args;
 
-    snprintf(event.object, sizeof(event.object), "%s", entry->object);
-    snprintf(event.from, sizeof(event.from), "%s", entry->from);
-    snprintf(event.to, sizeof(event.to), "%s", entry->to);
+    snprintf(event.object_name, sizeof(event.object_name), "%s", entry->object_name);
+    snprintf(event.from_state, sizeof(event.from_state), "%s", entry->from_state);
+    snprintf(event.to_state, sizeof(event.to_state), "%s", entry->to_state);
     va_start(args, format);
     vsnprintf(event.text, sizeof(event.text), format, args);
     va_end(args);

@@ -13,16 +13,17 @@
 struct journal_entry {
     enum world_event_kind kind;
     enum log_level level;
-    const char *object;
-    const char *from;
-    const char *to;
+    const char *object_name;
+    const char *from_state;
+    const char *to_state;
 };
 
 /*
  * Stores and logs an event that occurred at time `when`, which may be in the past. `format`
  * describes the cause.
  */
-__attribute__((format(printf, 4, 5))) void journal_add(struct world *world, struct monotime when,
+__attribute__((format(printf, 4, 5))) void journal_add(struct world *world,
+                                                       struct monotime occurred_at,
                                                        const struct journal_entry *entry,
                                                        const char *format, ...);
 

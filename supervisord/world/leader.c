@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-static bool share_election(const struct vrrp_params *a, const struct vrrp_params *b)
+static bool have_common_election(const struct vrrp_params *a, const struct vrrp_params *b)
 {
     return strcmp(a->name, b->name) == 0 ||
            (a->group[0] != '\0' && strcmp(a->group, b->group) == 0);
@@ -15,19 +15,20 @@ void world_leader_assign(struct world *world)
         struct world_router *router = world->routers[i];
         size_t leader = 0;
 
-        while (!share_election(&world->routers[leader]->settings.params, &router->settings.params))
+        while (!have_common_election(&world->routers[leader]->settings.params,
+                                     &router->settings.params))
             leader++;
         router->leader = world->routers[leader];
     }
     for (size_t i = 0; i < world->registry_count; i++)
-        world->registries[i]->follows =
+        world->registries[i]->tracked_router =
             world_find_router(world, world->registries[i]->settings.follows, AF_UNSPEC);
 }
 
 bool world_leader_has_registry(const struct world_router *leader,
                                const struct world_registry *registry)
 {
-    return registry->follows && registry->follows->leader == leader;
+    return registry->tracked_router && registry->tracked_router->leader == leader;
 }
 
 bool world_leader_preempts(const struct world *world, const struct world_router *leader,
@@ -48,7 +49,7 @@ bool world_leader_preempts(const struct world *world, const struct world_router 
     return preempts;
 }
 
-uint8_t world_leader_number(const struct world_router *router)
+uint8_t world_leader_router_id(const struct world_router *router)
 {
-    return router->alias != 0 ? router->alias : router->settings.params.vrid;
+    return router->vrid_alias != 0 ? router->vrid_alias : router->settings.params.vrid;
 }

@@ -35,6 +35,6 @@ bool world_leader_preempts(const struct world *world, const struct world_router 
                            int64_t *ret_delay_ns);
 
 /* Returns the number that identifies a virtual router between nodes; the same for both families. */
-uint8_t world_leader_number(const struct world_router *router);
+uint8_t world_leader_router_id(const struct world_router *router);
 
 #endif

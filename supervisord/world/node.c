@@ -6,14 +6,14 @@
 #include "supervisord/settings/model/router_family.h"
 
 /* A status arrives every second. If the last one is older than this, the node's reghad is down. */
-#define FRESH_NS (10 * NS_PER_S)
+#define STATUS_MAX_AGE_NS (10 * NS_PER_S)
 
 static struct monotime find_active_since(const struct world_node *node, uint8_t vrid,
                                          uint8_t family)
 {
     for (size_t i = 0; i < node->active_count; i++)
-        if (node->active[i].vrid == vrid && node->active[i].family == family)
-            return node->active[i].since;
+        if (node->active_routers[i].vrid == vrid && node->active_routers[i].family == family)
+            return node->active_routers[i].since;
     return (struct monotime){0};
 }
 
@@ -35,7 +35,7 @@ static bool has_unique_vrid(const struct vrrp_peer_state *state,
 static void update_active_routers(struct world_node *node, const struct vrrp_peer_state *state,
                                   struct monotime now)
 {
-    struct world_node_active active[VRRP_PEER_ROUTERS] = {0};
+    struct world_node_active_router active_routers[VRRP_PEER_ROUTERS] = {0};
     size_t count = 0;
 
     for (size_t i = 0; i < state->router_count && i < VRRP_PEER_ROUTERS; i++) {
@@ -43,19 +43,20 @@ static void update_active_routers(struct world_node *node, const struct vrrp_pee
         const struct monotime since = find_active_since(node, router->vrid, router->family);
 
         if (router->state == VRRP_ACTIVE && has_unique_vrid(state, router))
-            active[count++] = (struct world_node_active){router->vrid, router->family,
-                                                         since.ns != 0 ? since : now};
+            active_routers[count++] = (struct world_node_active_router){
+                router->vrid, router->family, since.ns != 0 ? since : now};
     }
-    memcpy(node->active, active, count * sizeof(active[0]));
+    memcpy(node->active_routers, active_routers, count * sizeof(active_routers[0]));
     node->active_count = count;
 }
 
 void world_node_update(struct world_node *node, const struct vrrp_peer_state *state,
                        struct monotime now)
 {
-    if (state->rejected[VRRP_FRAME_AUTHENTICATION] > node->rejected[VRRP_FRAME_AUTHENTICATION])
+    if (state->rejected[VRRP_FRAME_AUTHENTICATION] >
+        node->rejected_counts[VRRP_FRAME_AUTHENTICATION])
         node->wrong_key_at = now;
-    memcpy(node->rejected, state->rejected, sizeof(node->rejected));
+    memcpy(node->rejected_counts, state->rejected, sizeof(node->rejected_counts));
     node->unlisted_sender = state->unlisted_node;
     node->unlisted_sender_at = (struct monotime){state->unlisted_node_ns};
     update_active_routers(node, state, now);
@@ -64,13 +65,13 @@ void world_node_update(struct world_node *node, const struct vrrp_peer_state *st
 bool world_node_is_fresh(const struct world_node *node, struct monotime now)
 {
     return node->reachable && node->status_at.ns != 0 &&
-           monotime_since(node->status_at, now) < FRESH_NS;
+           monotime_since(node->status_at, now) < STATUS_MAX_AGE_NS;
 }
 
 struct monotime world_node_active_since(const struct world_node *node,
                                         const struct vrrp_params *params)
 {
-    if (node->self || !node->reachable)
+    if (node->is_local || !node->reachable)
         return (struct monotime){0};
     return find_active_since(node, params->vrid, params->family);
 }

@@ -12,7 +12,7 @@
 #include "vrrp/message.h"
 
 /* A virtual router for which a node reports that it is Active. */
-struct world_node_active {
+struct world_node_active_router {
     uint8_t vrid, family;
     struct monotime since; /* Arrival of the first heartbeat that reported this. */
 };
@@ -20,12 +20,12 @@ struct world_node_active {
 /* A node as described by its own status reports. For the local node, reghad fills it in. */
 struct world_node {
     struct settings_node settings;
-    bool self;
+    bool is_local;
     bool reachable;
-    bool is_overdue;           /* A heartbeat or advert from the node is overdue. */
-    bool leaving;              /* The node announced its shutdown, so its silence is expected. */
-    struct monotime since;     /* When `reachable` last changed; 0 means never. */
-    struct monotime last_seen; /* When the node was last seen; 0 means never. */
+    bool is_overdue;       /* A heartbeat or advert from the node is overdue. */
+    bool is_shutting_down; /* The node announced its shutdown, so its silence is expected. */
+    struct monotime reachable_changed_at; /* When `reachable` last changed; 0 means never. */
+    struct monotime last_seen;            /* When the node was last seen; 0 means never. */
     char version[32];
     uint8_t role;                          /* The enum vrrp_state of its first router. */
     char digest[PEER_STATUS_DIGEST_BYTES]; /* Configuration digest of its first registry. */
@@ -34,9 +34,9 @@ struct world_node {
     struct monotime status_at; /* When the serial of that status was first seen; 0 means never. */
     int64_t clock_ahead_ns;    /* How far the node's clock was ahead of ours at that time. */
     /* Per probe in `status`: since when it succeeds on this peer while ours fails. */
-    struct monotime contradicts_since[PEER_STATUS_PROBES_MAX];
+    struct monotime peer_success_since[PEER_STATUS_PROBES_MAX];
     /* Rejected frames from this node; for the local node, those from unknown senders. */
-    uint64_t rejected[VRRP_FRAME_DROPS];
+    uint64_t rejected_counts[VRRP_FRAME_DROPS];
     /* When the last frame with a different key arrived from this node; 0 means never. */
     struct monotime wrong_key_at;
     /* Local node only: the last sender that has our key but is not in the node list. */
@@ -44,7 +44,7 @@ struct world_node {
     struct monotime unlisted_sender_at; /* When that sender was last seen; 0 means never. */
     size_t active_count;
     /* The routers it is Active for, according to its heartbeats. */
-    struct world_node_active active[VRRP_PEER_ROUTERS];
+    struct world_node_active_router active_routers[VRRP_PEER_ROUTERS];
 };
 
 /* Applies regha-vrrp's report: the node's rejected frames and the routers it is Active for. */

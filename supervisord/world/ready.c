@@ -5,7 +5,7 @@
 
 #include "supervisord/world/clients.h"
 
-#define LAUNCHER_RESTART_NS (3 * NS_PER_S)
+#define LAUNCHER_RESTART_GRACE_NS (3 * NS_PER_S)
 
 bool world_ready_is_alive(const struct world_registry *registry)
 {
@@ -15,18 +15,20 @@ bool world_ready_is_alive(const struct world_registry *registry)
 
 bool world_ready_should_run_probe(const struct world *world, const char *probe)
 {
-    bool is_independent = true, runs = false;
+    bool is_unrelated_to_registries = true, has_running_registry = false;
 
     for (size_t i = 0; i < world->registry_count; i++) {
         const bool is_ready_probe = strcmp(world->registries[i]->settings.ready, probe) == 0;
 
-        is_independent &= !is_ready_probe;
-        runs |= is_ready_probe && world_ready_is_alive(world->registries[i]);
+        is_unrelated_to_registries &= !is_ready_probe;
+        has_running_registry |= is_ready_probe && world_ready_is_alive(world->registries[i]);
     }
-    const struct world_registry *target = world_clients_registry_of_probe(world, probe);
-    if (target && (!target->follows || target->follows->status.state == VRRP_ACTIVE))
+    const struct world_registry *probed_registry = world_clients_registry_of_probe(world, probe);
+    if (probed_registry && (!probed_registry->tracked_router ||
+                            probed_registry->tracked_router->status.state == VRRP_ACTIVE))
         return false; /* A local reply would prove nothing about the network path. */
-    return (is_independent || runs) && !operator_probe(&world->operator, probe);
+    return (is_unrelated_to_registries || has_running_registry) &&
+           !operator_probe(&world->operator, probe);
 }
 
 bool world_ready_may_write(const struct world *world, const struct probe_params *params)
@@ -41,7 +43,7 @@ bool world_ready_may_write(const struct world *world, const struct probe_params 
     return false;
 }
 
-const char *world_ready_health(const struct world *world, const struct probe_state *probe)
+const char *world_ready_health_name(const struct world *world, const struct probe_state *probe)
 {
     return operator_probe(&world->operator, probe->params.name) ? "disabled"
                                                                 : probe_health_name(probe->health);
@@ -60,9 +62,10 @@ const struct probe_state *world_ready_probe(const struct world *world,
 const struct probe_state *world_ready_bucket_probe(const struct world *world,
                                                    const struct world_registry *registry)
 {
-    const struct probe_state *ready = world_ready_probe(world, registry);
+    const struct probe_state *ready_probe = world_ready_probe(world, registry);
 
-    if (!ready || (ready->params.type == PROBE_TYPE_REGISTRY && !ready->storage_untested))
+    if (!ready_probe ||
+        (ready_probe->params.type == PROBE_TYPE_REGISTRY && !ready_probe->storage_untested))
         return NULL;
     for (size_t i = 0; i < probe_set_count(world->probes); i++) {
         const struct probe_state *probe = probe_set_state(world->probes, i);
@@ -86,11 +89,13 @@ bool world_ready_serves(const struct world *world, const struct world_registry *
 bool world_ready_is_lost(const struct world *world, const struct world_registry *registry,
                          struct monotime now)
 {
-    const struct world_process *launcher = &world->processes[WORLD_LAUNCHER];
-    const struct probe_state *ready = world_ready_probe(world, registry);
-    const bool serves = world_ready_is_alive(registry) && !(ready && ready->health == PROBE_DOWN);
+    const struct world_process *launcher = &world->processes[WORLD_PROCESS_LAUNCHER];
+    const struct probe_state *ready_probe = world_ready_probe(world, registry);
+    const bool is_serving =
+        world_ready_is_alive(registry) && !(ready_probe && ready_probe->health == PROBE_DOWN);
 
     /* Nothing is known about a registry that the launcher has never reported. */
-    return registry->should_run && registry->status.name[0] != '\0' && !serves &&
-           !launcher->connected && monotime_since(launcher->changed, now) >= LAUNCHER_RESTART_NS;
+    return registry->should_run && registry->status.name[0] != '\0' && !is_serving &&
+           !launcher->connected &&
+           monotime_since(launcher->changed_at, now) >= LAUNCHER_RESTART_GRACE_NS;
 }

@@ -27,7 +27,7 @@ bool world_ready_should_run_probe(const struct world *world, const char *probe);
 bool world_ready_may_write(const struct world *world, const struct probe_params *params);
 
 /* Like probe_health_name(), but returns "disabled" for a disabled probe. */
-const char *world_ready_health(const struct world *world, const struct probe_state *probe);
+const char *world_ready_health_name(const struct world *world, const struct probe_state *probe);
 
 /* Returns the registry's ready probe, or NULL if it has none or it is disabled. */
 const struct probe_state *world_ready_probe(const struct world *world,

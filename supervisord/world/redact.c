@@ -34,12 +34,12 @@ static bool may_start_keyword(char byte)
            upper == 'A';
 }
 
-static bool starts_with_keyword(const char *name, size_t left_bytes)
+static bool starts_with_keyword(const char *name, size_t remaining_bytes)
 {
     static const char *const keywords[] = {"SECRET", "PASS", "TOKEN", "KEY", "CREDENTIAL", "AUTH"};
 
     for (size_t i = 0; i < ARRAY_SIZE(keywords); i++)
-        if (strlen(keywords[i]) <= left_bytes &&
+        if (strlen(keywords[i]) <= remaining_bytes &&
             strncasecmp(name, keywords[i], strlen(keywords[i])) == 0)
             return true;
     return false;
@@ -68,7 +68,7 @@ static size_t value_offset(const char *name_end, bool is_option)
 }
 
 /* Returns the length of the user part of a URL's authority; 0 if there is none. */
-static size_t user_bytes(const char *authority)
+static size_t url_userinfo_bytes(const char *authority)
 {
     const size_t length = strcspn(authority, "/ \"\n");
     const char *at_sign = memrchr(authority, '@', length);
@@ -80,36 +80,36 @@ static size_t user_bytes(const char *authority)
  * Returns the length of the next token at `text`. The first `ret_shown` bytes are shown and the
  * rest is hidden.
  */
-static size_t scan_token(const char *text, size_t *ret_shown)
+static size_t scan_token(const char *text, size_t *ret_shown_bytes)
 {
-    const size_t name = name_length(text);
+    const size_t name_bytes = name_length(text);
 
-    *ret_shown = name > 0 ? name : 1;
+    *ret_shown_bytes = name_bytes > 0 ? name_bytes : 1;
     if (strncmp(text, ARGUMENTS_PREFIX, strlen(ARGUMENTS_PREFIX)) == 0) {
-        *ret_shown = strlen(ARGUMENTS_PREFIX);
+        *ret_shown_bytes = strlen(ARGUMENTS_PREFIX);
         return strcspn(text, "\n");
     }
     if (strncmp(text, "://", 3) == 0) {
-        *ret_shown = 3;
-        return 3 + user_bytes(text + 3);
+        *ret_shown_bytes = 3;
+        return 3 + url_userinfo_bytes(text + 3);
     }
-    const size_t value =
-        redact_is_secret(text, name) ? value_offset(text + name, text[0] == '-') : 0;
-    if (value == 0)
-        return *ret_shown;
-    *ret_shown = name + value;
-    return *ret_shown + strcspn(text + *ret_shown, "\"\n");
+    const size_t value_offset_bytes =
+        redact_is_secret(text, name_bytes) ? value_offset(text + name_bytes, text[0] == '-') : 0;
+    if (value_offset_bytes == 0)
+        return *ret_shown_bytes;
+    *ret_shown_bytes = name_bytes + value_offset_bytes;
+    return *ret_shown_bytes + strcspn(text + *ret_shown_bytes, "\"\n");
 }
 
 void redact_write(const char *text, FILE *out)
 {
     while (*text != '\0') {
-        size_t shown;
-        const size_t end = scan_token(text, &shown);
+        size_t shown_bytes;
+        const size_t token_bytes = scan_token(text, &shown_bytes);
 
-        fwrite(text, 1, shown, out);
-        if (end > shown)
-            fputs(REDACT_HIDDEN, out);
-        text += end;
+        fwrite(text, 1, shown_bytes, out);
+        if (token_bytes > shown_bytes)
+            fputs(REDACT_REPLACEMENT_TEXT, out);
+        text += token_bytes;
     }
 }

@@ -12,7 +12,7 @@
 #include <stddef.h>
 #include <stdio.h>
 
-#define REDACT_HIDDEN "(not shown)"
+#define REDACT_REPLACEMENT_TEXT "(not shown)"
 
 /* Whether a value with this name may be a secret. */
 bool redact_is_secret(const char *name, size_t length_bytes);

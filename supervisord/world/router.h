@@ -20,14 +20,14 @@
 /* The conflict over one address. host.count is 0 if no other host was seen. */
 struct world_conflict {
     struct vrrp_address_conflict host; /* The conflicting host seen last. */
-    int64_t previous_ns;               /* Time of the previous sighting; 0 if there was none. */
+    int64_t previously_seen_ns;        /* Time of the previous sighting; 0 if there was none. */
     struct monotime logged_at;         /* When the conflict was last recorded in the journal. */
 };
 
 /* The virtual router. */
 
 /* One extra for the source address of the adverts. */
-#define WORLD_CONFLICTS (KERNEL_ADDRESSES + 1)
+#define WORLD_CONFLICTS_MAX (KERNEL_ADDRESSES + 1)
 
 /* The hook state of a virtual router or registry, and the last hook goal sent to the launcher. */
 struct world_hooks {
@@ -42,7 +42,7 @@ struct world_router {
     /*
      * Replaces the VRID between nodes if a router in another network has the same one; 0 if unused.
      */
-    uint8_t alias;
+    uint8_t vrid_alias;
     /* Leader of the routers that fail over together (world_leader.h); may be this router. */
     struct world_router *leader;
     bool is_reported; /* regha-vrrp has reported this router. */
@@ -50,17 +50,17 @@ struct world_router {
     struct vrrp_counters counters;
     /* When an advert with mismatching parameters was last dropped; 0 means never. */
     struct monotime mismatch_at;
-    uint64_t transitions[VRRP_STATES][VRRP_STATES][VRRP_REASONS];
+    uint64_t transition_counts[VRRP_STATES][VRRP_STATES][VRRP_REASONS];
     /* The interface as reported by regha-net; its name is empty until then. */
     struct kernel_link link;
-    bool kernel_known;
-    struct kernel_status kernel;
-    struct world_conflict conflicts[WORLD_CONFLICTS]; /* Unordered. */
+    bool is_kernel_status_known;
+    struct kernel_status kernel_status;
+    struct world_conflict conflicts[WORLD_CONFLICTS_MAX]; /* Unordered. */
     bool eligible;               /* The role verdict allows this node to be Active. */
     enum role_cause cause;       /* Cause of that verdict. */
     char ineligible_reason[128]; /* Why the node is not eligible; empty if it is. */
     /* Results of the router's hooks; the name is empty until there is one. */
-    struct registry_hook_status hook;
+    struct registry_hook_status hook_status;
     struct handover handover; /* The last handover from this node. */
     /* Test reads through the virtual address during a handover; otherwise NULL. */
     struct probe_set *test_reads;
@@ -68,7 +68,7 @@ struct world_router {
     struct histogram failover_times;
 
     /* State that the policy keeps between evaluations. */
-    struct role_memory memory;
+    struct role_memory role_memory;
     struct role_verdict verdict;
     struct monotime verdict_changed_at; /* When the verdict last changed; 0 means never. */
     /*

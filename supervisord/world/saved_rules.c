@@ -7,12 +7,12 @@
 #include "base/macro.h"
 
 #define POLL_INTERVAL_NS (10 * NS_PER_S)
-#define TIMEOUT_NS       (30 * NS_PER_S)
+#define SCAN_TIMEOUT_NS  (30 * NS_PER_S)
 #define LINE_BYTES       256
 #define LINES_MAX        1000000
 
 /* Where distributions store the ruleset. A host has only one of these files. */
-static const char *const paths[] = {
+static const char *const ruleset_paths[] = {
     "/etc/nftables.conf",           /* Debian and Ubuntu. */
     "/etc/sysconfig/nftables.conf", /* The RHEL family. */
 };
@@ -30,12 +30,13 @@ bool saved_rules_has_tables(const char *path)
 {
     char line[LINE_BYTES];
     bool found = false;
-    FILE *const in = fopen(path, "re");
+    FILE *const file = fopen(path, "re");
 
-    for (int count = 0; in && count < LINES_MAX && !found && fgets(line, sizeof(line), in); count++)
+    for (int count = 0; file && count < LINES_MAX && !found && fgets(line, sizeof(line), file);
+         count++)
         found = is_regha_table(line);
-    if (in)
-        fclose(in);
+    if (file)
+        fclose(file);
     return found;
 }
 
@@ -43,40 +44,40 @@ bool saved_rules_has_tables(const char *path)
 static int scan_files(void *unused)
 {
     (void)unused;
-    for (size_t i = 0; i < ARRAY_SIZE(paths); i++)
-        if (saved_rules_has_tables(paths[i]))
+    for (size_t i = 0; i < ARRAY_SIZE(ruleset_paths); i++)
+        if (saved_rules_has_tables(ruleset_paths[i]))
             return (int)i + 1;
     return 0;
 }
 
 static void handle_scan_done(void *argument, int status, struct monotime now)
 {
-    struct saved_rules *saved = argument;
+    struct saved_rules *saved_rules = argument;
 
     (void)now;
-    if (status >= 0 && status <= (int)(ARRAY_SIZE(paths)))
-        saved->path = status > 0 ? paths[status - 1] : NULL;
+    if (status >= 0 && status <= (int)(ARRAY_SIZE(ruleset_paths)))
+        saved_rules->path = status > 0 ? ruleset_paths[status - 1] : NULL;
 }
 
-void saved_rules_init(struct saved_rules *saved, struct loop *loop)
+void saved_rules_init(struct saved_rules *saved_rules, struct loop *loop)
 {
-    *saved = (struct saved_rules){.path = NULL};
-    work_init(&saved->work, loop, "saved rules");
-    saved->work.run = scan_files;
-    saved->work.done = handle_scan_done;
-    saved->work.argument = saved;
-    saved->work.limit_ns = TIMEOUT_NS;
+    *saved_rules = (struct saved_rules){.path = NULL};
+    work_init(&saved_rules->work, loop, "saved rules");
+    saved_rules->work.run = scan_files;
+    saved_rules->work.done = handle_scan_done;
+    saved_rules->work.argument = saved_rules;
+    saved_rules->work.limit_ns = SCAN_TIMEOUT_NS;
 }
 
-void saved_rules_fini(struct saved_rules *saved)
+void saved_rules_fini(struct saved_rules *saved_rules)
 {
-    work_fini(&saved->work);
+    work_fini(&saved_rules->work);
 }
 
-void saved_rules_poll(struct saved_rules *saved, struct monotime now)
+void saved_rules_poll(struct saved_rules *saved_rules, struct monotime now)
 {
-    if (work_is_busy(&saved->work) || !monotime_reached(saved->next_check, now))
+    if (work_is_busy(&saved_rules->work) || !monotime_reached(saved_rules->next_check, now))
         return;
-    saved->next_check = monotime_add(now, POLL_INTERVAL_NS);
-    (void)work_begin(&saved->work, now); /* On failure, the next poll tries again. */
+    saved_rules->next_check = monotime_add(now, POLL_INTERVAL_NS);
+    (void)work_begin(&saved_rules->work, now); /* On failure, the next poll tries again. */
 }

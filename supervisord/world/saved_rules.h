@@ -19,10 +19,10 @@ struct saved_rules {
 
 bool saved_rules_has_tables(const char *path);
 
-void saved_rules_init(struct saved_rules *saved, struct loop *loop);
-void saved_rules_fini(struct saved_rules *saved);
+void saved_rules_init(struct saved_rules *saved_rules, struct loop *loop);
+void saved_rules_fini(struct saved_rules *saved_rules);
 
 /* Call periodically. Refreshes `path` every few seconds. */
-void saved_rules_poll(struct saved_rules *saved, struct monotime now);
+void saved_rules_poll(struct saved_rules *saved_rules, struct monotime now);
 
 #endif

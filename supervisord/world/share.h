@@ -18,7 +18,7 @@ struct world_share_node {
     /* The node's last report; for the local node, the report that we send. */
     struct peer_status_share report;
     struct monotime report_at; /* When that report arrived; 0 means never. */
-    enum vrrp_ring_path path;
+    enum vrrp_ring_path ring_path;
     enum share_state state;
     struct monotime since;       /* When `state` was entered. */
     struct monotime rejoined_at; /* When the node last rejoined the ring; 0 means never. */
@@ -37,13 +37,13 @@ struct world_share {
     struct kernel_share_status status; /* As reported by regha-net. */
     uint32_t orphans_reset;            /* Orphaned connections that regha-vrrp has reset. */
     struct address active_address;     /* Address of the last known Active router. */
-    uint8_t failovers; /* Number of times that address changed while a node was missing. */
+    uint8_t failover_count; /* Number of times that address changed while a node was missing. */
     struct share_leave leave;
     struct share_syn_backoff syn_backoff;
     bool is_finishing; /* This node is leaving but still has connections to finish. */
     size_t node_count;
     struct world_share_node nodes[SETTINGS_NODES_MAX]; /* In the order of the settings. */
-    struct kernel_share_goal sent;
+    struct kernel_share_goal last_goal;
 };
 
 #endif

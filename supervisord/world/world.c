@@ -41,7 +41,7 @@ struct world_node *world_find_node(const struct world *world, const char *name)
 static const struct world_conflict *find_conflict(const struct world_router *router,
                                                   const struct address *address)
 {
-    for (size_t i = 0; i < WORLD_CONFLICTS; i++)
+    for (size_t i = 0; i < WORLD_CONFLICTS_MAX; i++)
         if (router->conflicts[i].host.count > 0 &&
             address_is_same(&router->conflicts[i].host.address, address))
             return &router->conflicts[i];
@@ -62,56 +62,60 @@ bool world_conflict_persists(const struct world_router *router, const struct add
     const struct world_conflict *conflict = find_conflict(router, address);
     const int64_t repeat_ns = CONFLICT_REPEAT_NS + router->settings.params.guard_ns;
 
-    return conflict && conflict->previous_ns != 0 &&
-           conflict->host.at_ns - conflict->previous_ns < repeat_ns &&
+    return conflict && conflict->previously_seen_ns != 0 &&
+           conflict->host.at_ns - conflict->previously_seen_ns < repeat_ns &&
            now.ns - conflict->host.at_ns < repeat_ns;
 }
 
 const char *world_process_name(enum world_process_kind kind)
 {
-    static const char *const names[WORLD_PROCESSES] = {
-        [WORLD_REGHAD] = "reghad",
-        [WORLD_VRRP] = "regha-vrrp",
-        [WORLD_NET] = "regha-net",
-        [WORLD_LAUNCHER] = "regha-launcher",
+    static const char *const names[WORLD_PROCESS_COUNT] = {
+        [WORLD_PROCESS_REGHAD] = "reghad",
+        [WORLD_PROCESS_VRRP] = "regha-vrrp",
+        [WORLD_PROCESS_NET] = "regha-net",
+        [WORLD_PROCESS_LAUNCHER] = "regha-launcher",
     };
 
-    assert(kind < WORLD_PROCESSES);
+    assert(kind < WORLD_PROCESS_COUNT);
     return names[kind];
 }
 
 const char *world_result_name(enum world_result result)
 {
-    static const char *const names[WORLD_RESULTS] = {
-        [WORLD_DONE] = "done",           [WORLD_FAILED] = "failed", [WORLD_USAGE] = "usage",
-        [WORLD_NO_DAEMON] = "no-daemon", [WORLD_DENIED] = "denied", [WORLD_TIMEOUT] = "timeout",
-        [WORLD_PRECONDITION] = "unmet",
+    static const char *const names[WORLD_RESULT_COUNT] = {
+        [WORLD_RESULT_DONE] = "done",
+        [WORLD_RESULT_FAILED] = "failed",
+        [WORLD_RESULT_USAGE_ERROR] = "usage",
+        [WORLD_RESULT_NO_DAEMON] = "no-daemon",
+        [WORLD_RESULT_DENIED] = "denied",
+        [WORLD_RESULT_TIMEOUT] = "timeout",
+        [WORLD_RESULT_PRECONDITION_UNMET] = "unmet",
     };
 
-    assert(result < WORLD_RESULTS);
+    assert(result < WORLD_RESULT_COUNT);
     return names[result];
 }
 
-const char *world_role(const struct world *world)
+const char *world_role_name(const struct world *world)
 {
-    size_t active = 0, backup = 0;
+    size_t active_count = 0, backup_count = 0;
 
     for (size_t i = 0; i < world->router_count; i++) {
         const struct world_router *router = world->routers[i];
 
-        active += router->is_reported && router->status.state == VRRP_ACTIVE;
-        backup += router->is_reported && router->status.state == VRRP_BACKUP;
+        active_count += router->is_reported && router->status.state == VRRP_ACTIVE;
+        backup_count += router->is_reported && router->status.state == VRRP_BACKUP;
     }
-    if (active > 0 && backup > 0)
+    if (active_count > 0 && backup_count > 0)
         return "mixed";
-    if (active > 0)
+    if (active_count > 0)
         return "active";
-    return backup > 0 ? "backup" : "initialize";
+    return backup_count > 0 ? "backup" : "initialize";
 }
 
 bool world_has_bad_config(const struct world_registry *registry)
 {
-    return registry->status.capture_error[0] != '\0' || registry->facts_error[0] != '\0';
+    return registry->status.capture_error[0] != '\0' || registry->config_error[0] != '\0';
 }
 
 static uint64_t count_mismatches(const struct vrrp_counters *counters)
@@ -136,5 +140,5 @@ void world_update_counters(struct world_router *router, const struct vrrp_counte
 
 bool world_breaker_has_effect(const struct breaker_view *view, const struct breaker_view_peer *peer)
 {
-    return view->is_supported && peer->is_seen && peer->has_connected;
+    return view->is_supported && peer->has_kernel_status && peer->has_connected;
 }

@@ -37,29 +37,31 @@ struct breaker_view_peer {
     /* Name of the node that hosts the peer; empty if it is not on a node. */
     char node[BREAKER_VIEW_NODE_BYTES];
     struct breaker_peer_verdict verdict;
-    enum breaker_host host;
+    enum breaker_host host_reachability;
     /* The last connection was refused: the process is down, which the storage detects by itself. */
     bool is_refusing;
-    struct monotime since; /* When the current state was entered; 0 if unchanged since startup. */
+    struct monotime
+        state_entered_at; /* When the current state was entered; 0 if unchanged since startup. */
     /* Start of the first unanswered probe; 0 if the peer answers. */
     struct monotime unanswered_since;
     struct monotime answered_at; /* Time of the last reply; 0 means never. */
     uint64_t open_counts[BREAKER_REASON_COUNT];
-    bool is_seen;                           /* regha-net has reported this peer. */
-    struct kernel_breaker_peer_status seen; /* What the kernel has observed for this peer. */
+    bool has_kernel_status; /* regha-net has reported this peer. */
+    struct kernel_breaker_peer_status
+        kernel_status;  /* What the kernel has observed for this peer. */
     bool has_connected; /* A connection was seen at least once; the storage closes idle ones. */
 };
 
 struct breaker_view {
-    bool is_off; /* Breakers are disabled; off_reason explains why. */
-    char off_reason[96];
-    bool is_known;     /* regha-net has sent a report. */
-    bool is_supported; /* The kernel supports the breaker. */
-    int error;         /* errno from regha-net's last change; 0 on success. */
-    unsigned limit;    /* Maximum number of peers that may be cut off or lost. */
+    bool is_disabled; /* Breakers are disabled; off_reason explains why. */
+    char disabled_reason[96];
+    bool is_known;              /* regha-net has sent a report. */
+    bool is_supported;          /* The kernel supports the breaker. */
+    int error;                  /* errno from regha-net's last change; 0 on success. */
+    unsigned unavailable_limit; /* Maximum number of peers that may be cut off or lost. */
     size_t open_count;
     /* A peer has just fallen silent or been cut off, so a failed read is inconclusive. */
-    bool in_doubt;
+    bool is_storage_unsettled;
     size_t peer_count;
     struct breaker_view_peer peers[BREAKER_PEERS_MAX];
 };
@@ -91,7 +93,7 @@ struct maint_result {
 
 /* The state of a registry's bundle, for display. */
 
-#define WORLD_BUNDLE_KEPT 3
+#define WORLD_BUNDLE_HISTORY_MAX 3
 
 /* This node's last attempt to make a bundle current. */
 struct world_bundle_attempt {
@@ -106,11 +108,11 @@ struct world_bundle_attempt {
  * Replies to other nodes' offers are counted per enum bundle_order_vote, with one extra slot for
  * failures.
  */
-#define WORLD_BUNDLE_OFFER_FAILED BUNDLE_ORDER_VOTE_COUNT
-#define WORLD_BUNDLE_OFFERS       (BUNDLE_ORDER_VOTE_COUNT + 1)
+#define WORLD_BUNDLE_OFFER_FAILED       BUNDLE_ORDER_VOTE_COUNT
+#define WORLD_BUNDLE_OFFER_RESULT_COUNT (BUNDLE_ORDER_VOTE_COUNT + 1)
 
 /* Where a bundle came from whose content did not match its digest. */
-enum world_bundle_damage {
+enum world_bundle_damage_source {
     WORLD_BUNDLE_OFFERED, /* Offered by another node. */
     WORLD_BUNDLE_FETCHED, /* Fetched from another node. */
     WORLD_BUNDLE_STORED,  /* Read from this node's disk. */
@@ -134,74 +136,75 @@ struct world_bundle {
     char digest[DIGEST_TEXT_BYTES];
     char files_digest[DIGEST_TEXT_BYTES]; /* Digest of the local files; empty while unknown. */
     bool lacks_vote_record;               /* This node has no record of its votes. */
-    bool differs;                         /* A bundle is active and differs from the local files. */
+    bool differs_from_local_files;        /* A bundle is active and differs from the local files. */
     /* Digest of the local registry binary; empty while unknown. */
     char binary_digest[DIGEST_TEXT_BYTES];
-    size_t other_binaries; /* Number of reachable nodes with a different binary. */
-    char other_node[32];   /* Name of one such node. */
-    uint64_t undecided;    /* A generation that may be current; 0 if none. */
-    size_t reachable, nodes;
+    size_t other_binary_count;     /* Number of reachable nodes with a different binary. */
+    char other_binary_node[32];    /* Name of one such node. */
+    uint64_t undecided_generation; /* A generation that may be current; 0 if none. */
+    size_t reachable_count, node_count;
     size_t mismatched_nodes; /* Nodes with a different node list. They count as unreachable. */
     bool is_unwritable;      /* The bundle directory is not writable; `issue` has the reason. */
     /* Describes a disk error, a missing agreement or a paused action; empty if none. */
     char issue[160];
     struct bundle_order_trial trial; /* Trial of the current generation. */
     struct world_bundle_attempt attempt;
-    uint64_t offers[WORLD_BUNDLE_OFFERS];
-    uint64_t damaged[WORLD_BUNDLE_DAMAGE_SOURCES];
+    uint64_t offer_counts[WORLD_BUNDLE_OFFER_RESULT_COUNT];
+    uint64_t damaged_counts[WORLD_BUNDLE_DAMAGE_SOURCES];
     size_t history_count;
-    struct world_bundle_history_entry history[WORLD_BUNDLE_KEPT];
+    struct world_bundle_history_entry history[WORLD_BUNDLE_HISTORY_MAX];
 };
 
 /* Registries, probes, processes and the world itself. */
 
 /* Each kind is a metric label value; see world_process_name(). */
 enum world_process_kind {
-    WORLD_REGHAD,
-    WORLD_VRRP,
-    WORLD_NET,
-    WORLD_LAUNCHER,
-    WORLD_PROCESSES,
+    WORLD_PROCESS_REGHAD,
+    WORLD_PROCESS_VRRP,
+    WORLD_PROCESS_NET,
+    WORLD_PROCESS_LAUNCHER,
+    WORLD_PROCESS_COUNT,
 };
 
 struct world_process {
     bool connected; /* The channel to the process is ready; always true for reghad itself. */
     struct process_state state; /* The last state received from the process. */
     uint64_t restarts;          /* Number of times it reconnected as a new process. */
-    struct monotime changed;    /* When `connected` last changed. */
+    struct monotime changed_at; /* When `connected` last changed. */
 };
 
 struct world_registry {
     struct settings_registry settings;
     /* The router it follows; the first of the two for a dual-stack router. */
-    struct world_router *follows;
+    struct world_router *tracked_router;
     bool is_reported; /* The launcher has reported this registry. */
     struct registry_status status;
     bool should_run;  /* The policy's decision that the registry should run. */
     bool readonly;    /* The policy's decision that the registry should reject pushes. */
     char reason[128]; /* Why the registry runs or does not. */
     /* Since when the configuration digests differ; 0 if they match. */
-    struct monotime differs_since;
+    struct monotime config_differs_since;
     /*
      * For a long time, a peer's digest has differed or the running configuration has not matched
      * the files.
      */
-    bool drifted;
-    char drift[128]; /* Description of the drift. */
+    bool has_config_drift;
+    char drift_description[128]; /* Description of the drift. */
     struct world_bundle bundle;
     struct world_gc gc;
     /* The cluster's agreement on this registry's bundle; see supervisord/bundle. */
     struct agreement *agreement;
-    struct registry_hook_status hook; /* Results of the registry's hooks. */
-    struct histogram time_to_ready;   /* Time from start to the first successful probe. */
-    bool facts_known;                 /* The registry's own configuration has been read. */
-    char facts_error[192];
+    struct registry_hook_status hook_status; /* Results of the registry's hooks. */
+    struct histogram time_to_ready;          /* Time from start to the first successful probe. */
+    bool is_config_read;                     /* The registry's own configuration has been read. */
+    char config_error[192];
 
     /* State that the policy keeps between evaluations. */
     struct role_recovery recovery;
     uint32_t restart_serial;
     int64_t cache_restart_pid; /* the process being replaced because settings.no_cache changed */
-    bool no_purging; /* Start next time without upload purging, because another node purges. */
+    bool
+        is_purging_disabled; /* Start next time without upload purging, because another node purges. */
     /* When the registry was last restarted to change purging; 0 means never. */
     struct monotime purging_restart_at;
     struct monotime failed_at; /* When the registry last failed on this node; 0 means never. */
@@ -213,22 +216,22 @@ struct world_registry {
     struct world_hooks hooks;
     /* Serial of the request to the launcher to read the files; 0 if none was sent yet. */
     uint32_t read_serial;
-    bool is_sent;
-    struct registry_goal sent; /* The last goal sent to the launcher. */
+    bool is_goal_sent;
+    struct registry_goal last_goal; /* The last goal sent to the launcher. */
     /* Send that goal's bundle as soon as the launcher's own capture differs from it. */
     bool needs_bundle;
 };
 
 /* Exit statuses of commands; also the `result` label of regha_control_commands_total. */
 enum world_result {
-    WORLD_DONE = 0,
-    WORLD_FAILED = 1, /* The command was refused or failed. */
-    WORLD_USAGE = 2,
-    WORLD_NO_DAEMON = 3, /* Used only by reghactl. */
-    WORLD_DENIED = 4,
-    WORLD_TIMEOUT = 5,
-    WORLD_PRECONDITION = 6,
-    WORLD_RESULTS,
+    WORLD_RESULT_DONE = 0,
+    WORLD_RESULT_FAILED = 1, /* The command was refused or failed. */
+    WORLD_RESULT_USAGE_ERROR = 2,
+    WORLD_RESULT_NO_DAEMON = 3, /* Used only by reghactl. */
+    WORLD_RESULT_DENIED = 4,
+    WORLD_RESULT_TIMEOUT = 5,
+    WORLD_RESULT_PRECONDITION_UNMET = 6,
+    WORLD_RESULT_COUNT,
 };
 
 /* Rows of the table in commands/table.c, plus one for unknown commands. */
@@ -244,10 +247,10 @@ struct world_reload {
 struct world {
     struct settings *settings;
     const char *settings_path;
-    struct monotime started;
+    struct monotime started_at;
     /* CLOCK_REALTIME at startup and at the last tick, for computing ages. */
     int64_t started_wall_ns, wall_ns;
-    struct world_process processes[WORLD_PROCESSES];
+    struct world_process processes[WORLD_PROCESS_COUNT];
     size_t router_count;
     struct world_router **routers; /* One per address family of each configured virtual router. */
     size_t registry_count;
@@ -267,7 +270,7 @@ struct world {
     struct world_reload reload;
     /* Commands executed and refused. The control socket updates this and command_results. */
     uint64_t command_counts[2];
-    uint64_t command_results[WORLD_COMMANDS_MAX][WORLD_RESULTS];
+    uint64_t command_results[WORLD_COMMANDS_MAX][WORLD_RESULT_COUNT];
     /* For example "show info"; NULL for an unused slot. */
     const char *command_names[WORLD_COMMANDS_MAX];
     struct operator_state operator;   /* Operator overrides for this node. */
@@ -277,10 +280,10 @@ struct world {
     bool operator_forced;             /* Apply the operator mode even if no node can take over. */
     bool waiting_for_address;         /* None of the configured node addresses is local yet. */
     /* Counters of requests between nodes; NULL if requests are not accepted. */
-    const struct requests_counters *requests;
+    const struct requests_counters *request_counters;
     struct import_other_daemon other_daemon; /* Another VRRP daemon on this host. */
     struct saved_rules saved_rules;          /* Check of the saved packet filter rules. */
-    bool stopping, has_no_key; /* has_no_key: there are other nodes but no cluster key. */
+    bool stopping, lacks_cluster_key; /* has_no_key: there are other nodes but no cluster key. */
 };
 
 /*
@@ -310,7 +313,7 @@ const char *world_result_name(enum world_result result); /* For example "done" o
 /*
  * Returns the role of the whole node for status lines: "active", "backup", "mixed" or "initialize".
  */
-const char *world_role(const struct world *world);
+const char *world_role_name(const struct world *world);
 
 /* Stores the counters received from regha-vrrp. */
 void world_update_counters(struct world_router *router, const struct vrrp_counters *counters,

@@ -86,7 +86,7 @@ static void init_process(struct world_fixture *fixture, enum world_process_kind 
     struct world_process *process = &fixture->world.processes[kind];
 
     process->connected = true;
-    process->changed = AGO(900);
+    process->changed_at = AGO(900);
     process->state.pid = pid;
     process->state.started_ns = AGO(900.5).ns;
     process->state.cpu_ns = 1250 * (uint64_t)NS_PER_MS;
@@ -110,7 +110,7 @@ static void init_router(struct world_router *router, const char *name, uint8_t v
     router->settings.params.priority = 140;
     router->settings.params.address_count = 1;
     router->settings.params.addresses[0] = parse_address(vip);
-    router->is_reported = router->kernel_known = router->eligible = true;
+    router->is_reported = router->is_kernel_status_known = router->eligible = true;
     SET_TEXT(status->name, name);
     SET_TEXT(status->interface, "eth0");
     status->vrid = vrid;
@@ -125,20 +125,20 @@ static void init_router(struct world_router *router, const char *name, uint8_t v
     status->down_interval_ns = 345 * NS_PER_MS;
     router->counters.adverts_sent = state == VRRP_ACTIVE ? 1920 : 0;
     router->counters.adverts_received = 7011;
-    router->transitions[VRRP_INITIALIZE][VRRP_BACKUP][VRRP_REASON_STARTUP] = 1;
-    SET_TEXT(router->kernel.name, name);
-    SET_TEXT(router->kernel.interface, "eth0");
-    SET_TEXT(router->kernel.device, "eth0");
-    router->kernel.device_index = 2;
-    router->kernel.vrid = vrid;
-    router->kernel.family = AF_INET;
-    router->kernel.hold = router->kernel.present[0] = state == VRRP_ACTIVE;
-    router->kernel.address_count = 1;
-    router->kernel.addresses[0] = parse_address(vip);
-    router->kernel.settled = router->kernel.guarded = true;
+    router->transition_counts[VRRP_INITIALIZE][VRRP_BACKUP][VRRP_REASON_STARTUP] = 1;
+    SET_TEXT(router->kernel_status.name, name);
+    SET_TEXT(router->kernel_status.interface, "eth0");
+    SET_TEXT(router->kernel_status.device, "eth0");
+    router->kernel_status.device_index = 2;
+    router->kernel_status.vrid = vrid;
+    router->kernel_status.family = AF_INET;
+    router->kernel_status.hold = router->kernel_status.present[0] = state == VRRP_ACTIVE;
+    router->kernel_status.address_count = 1;
+    router->kernel_status.addresses[0] = parse_address(vip);
+    router->kernel_status.settled = router->kernel_status.guarded = true;
     router->settings.params.guard_ns = 300 * NS_PER_MS;
     router->settings.params.advert_interval_ns = 100 * NS_PER_MS;
-    router->kernel.changed_ns = AGO(192).ns;
+    router->kernel_status.changed_ns = AGO(192).ns;
 }
 
 static void init_routers(struct world_fixture *fixture)
@@ -146,19 +146,19 @@ static void init_routers(struct world_fixture *fixture)
     struct world_router *active = &fixture->routers[0];
 
     init_router(active, "registry", 51, "10.0.0.100", VRRP_ACTIVE);
-    active->transitions[VRRP_BACKUP][VRRP_ACTIVE][VRRP_REASON_TIMEOUT] = 1;
+    active->transition_counts[VRRP_BACKUP][VRRP_ACTIVE][VRRP_REASON_TIMEOUT] = 1;
     active->counters.adverts_late = 2;
     active->counters.discarded[VRRP_DROP_FOREIGN_SOURCE] = 3;
     SET_TEXT(active->settings.params.group, "edge");
     active->settings.require_count = 1;
     SET_TEXT(active->settings.requires[0], "registry-read");
-    active->kernel.announcements = 8;
-    active->kernel.restored = 1;
+    active->kernel_status.announcements = 8;
+    active->kernel_status.restored = 1;
     histogram_add(&active->failover_times, 372 * NS_PER_MS);
     init_router(&fixture->routers[1], "storage", 52, "10.0.0.101", VRRP_BACKUP);
     fixture->routers[1].settings.params.virtual_mac = true;
     fixture->routers[1].left_active_at = AGO(192);
-    SET_TEXT(fixture->routers[1].kernel.device, "rg4-52-2");
+    SET_TEXT(fixture->routers[1].kernel_status.device, "rg4-52-2");
     fixture->world.router_count = 2;
     FILL_POINTERS(fixture->router_pointers, fixture->routers);
     fixture->world.routers = fixture->router_pointers;
@@ -239,7 +239,7 @@ static void init_registry(struct world_fixture *fixture)
     SET_TEXT(registry->settings.user, "docker-registry");
     registry->settings.start_timeout_ns = 10 * NS_PER_S;
     registry->settings.params.drain_ns = 30 * NS_PER_S;
-    registry->is_reported = registry->should_run = registry->facts_known = true;
+    registry->is_reported = registry->should_run = registry->is_config_read = true;
     SET_TEXT(registry->reason, "registry is Active here");
     SET_TEXT(registry->status.name, "registry");
     registry->status.state = REGISTRY_RUNNING;
@@ -266,14 +266,14 @@ static void init_peers(struct world_fixture *fixture)
         struct world_node *node = &fixture->peers[i];
 
         node->settings = fixture->nodes[i];
-        node->self = i == 1;
+        node->is_local = i == 1;
         node->reachable = i != 2;
         node->last_seen = i == 2 ? AGO(75) : AGO(0.1);
         SET_TEXT(node->version, REGHA_VERSION);
         node->role = i == 1 ? VRRP_ACTIVE : VRRP_BACKUP;
         node->registry_state = i == 1 ? REGISTRY_RUNNING : REGISTRY_STOPPED;
         SET_TEXT(node->digest, "3f2a9c0de1b2");
-        node->rejected[i == 1 ? VRRP_FRAME_UNKNOWN_SENDER : VRRP_FRAME_REPLAY] = i < 2;
+        node->rejected_counts[i == 1 ? VRRP_FRAME_UNKNOWN_SENDER : VRRP_FRAME_REPLAY] = i < 2;
     }
     fixture->world.node_count = 4;
     FILL_POINTERS(fixture->peer_pointers, fixture->peers);
@@ -312,29 +312,29 @@ static void init_breakers(struct world_fixture *fixture)
     struct breaker_view *view = &fixture->world.breakers;
 
     view->is_known = view->is_supported = true;
-    view->limit = 1;
+    view->unavailable_limit = 1;
     view->peer_count = 3;
     for (size_t i = 0; i < view->peer_count; i++) {
         struct breaker_view_peer *peer = &view->peers[i];
 
         SET_TEXT(peer->label, labels[i]);
         SET_TEXT(peer->node, nodes[i]);
-        peer->host = BREAKER_HOST_REACHABLE;
+        peer->host_reachability = BREAKER_HOST_REACHABLE;
         peer->answered_at = AGO(0.4);
-        peer->is_seen = true;
-        peer->seen.sockets = i < 2 ? 6 : 0;
+        peer->has_kernel_status = true;
+        peer->kernel_status.sockets = i < 2 ? 6 : 0;
         peer->has_connected = i < 2;
     }
     view->open_count = 1;
     view->peers[1].verdict = (struct breaker_peer_verdict){
         .state = BREAKER_OPEN, .reason = BREAKER_REASON_HOST_SILENT, .is_suspect = true};
-    view->peers[1].host = BREAKER_HOST_SILENT;
-    view->peers[1].since = AGO(74);
+    view->peers[1].host_reachability = BREAKER_HOST_SILENT;
+    view->peers[1].state_entered_at = AGO(74);
     view->peers[1].unanswered_since = AGO(74);
     view->peers[1].answered_at = AGO(75);
     view->peers[1].open_counts[BREAKER_REASON_HOST_SILENT] = 1;
-    view->peers[1].seen.sockets = 0;
-    view->peers[1].seen.destroyed = 6;
+    view->peers[1].kernel_status.sockets = 0;
+    view->peers[1].kernel_status.destroyed = 6;
 }
 
 struct world_event *world_fixture_event(struct world_fixture *fixture, enum world_event_kind kind,
@@ -348,7 +348,7 @@ struct world_event *world_fixture_event(struct world_fixture *fixture, enum worl
         .kind = kind,
     };
 
-    SET_TEXT(event.object, object);
+    SET_TEXT(event.object_name, object);
     SET_TEXT(event.text, text);
     return world_event_add(world, &event);
 }
@@ -359,18 +359,18 @@ static void init_events(struct world_fixture *fixture)
 
     fixture->world.events = fixture->events;
     event = world_fixture_event(fixture, WORLD_EVENT_ROUTER, "registry", "startup");
-    SET_TEXT(event->from, "initialize");
-    SET_TEXT(event->to, "backup");
+    SET_TEXT(event->from_state, "initialize");
+    SET_TEXT(event->to_state, "backup");
     event = world_fixture_event(fixture, WORLD_EVENT_PROBE, "minio-write", "503 in 2 ms");
-    SET_TEXT(event->from, "up");
-    SET_TEXT(event->to, "down");
+    SET_TEXT(event->from_state, "up");
+    SET_TEXT(event->to_state, "down");
     event = world_fixture_event(fixture, WORLD_EVENT_ROUTER, "registry",
                                 "timeout: n1 was last heard 345 ms ago");
-    SET_TEXT(event->from, "backup");
-    SET_TEXT(event->to, "active");
+    SET_TEXT(event->from_state, "backup");
+    SET_TEXT(event->to_state, "active");
     event = world_fixture_event(fixture, WORLD_EVENT_REGISTRY, "registry", "follows registry");
-    SET_TEXT(event->from, "stopped");
-    SET_TEXT(event->to, "running");
+    SET_TEXT(event->from_state, "stopped");
+    SET_TEXT(event->to_state, "running");
     (void)world_fixture_event(fixture, WORLD_EVENT_DECISION, "registry",
                               "run: router active, every required probe up");
 }
@@ -383,19 +383,20 @@ void world_fixture_init(struct world_fixture *fixture)
     *fixture = (struct world_fixture){.now = {1000 * NS_PER_S}};
     world->settings = &fixture->settings;
     world->settings_path = "/etc/regha/regha.conf";
-    world->started = AGO(900);
+    world->started_at = AGO(900);
     world->started_wall_ns = WALL_NS;
     init_settings(fixture);
-    init_process(fixture, WORLD_REGHAD, 101);
-    init_process(fixture, WORLD_VRRP, 102);
-    init_process(fixture, WORLD_NET, 103);
-    init_process(fixture, WORLD_LAUNCHER, 104);
-    world->processes[WORLD_LAUNCHER].restarts = 2;
-    world->processes[WORLD_NET].state.stall_count = 1;
-    world->processes[WORLD_NET].state.stalled_callback_count = 1;
-    world->processes[WORLD_NET].state.stalled_callbacks[0] = (struct process_stall){"netlink", 1};
-    world->processes[WORLD_NET].state.worst_stall_ns = 63 * NS_PER_MS;
-    SET_TEXT(world->processes[WORLD_NET].state.worst_stall_name, "netlink");
+    init_process(fixture, WORLD_PROCESS_REGHAD, 101);
+    init_process(fixture, WORLD_PROCESS_VRRP, 102);
+    init_process(fixture, WORLD_PROCESS_NET, 103);
+    init_process(fixture, WORLD_PROCESS_LAUNCHER, 104);
+    world->processes[WORLD_PROCESS_LAUNCHER].restarts = 2;
+    world->processes[WORLD_PROCESS_NET].state.stall_count = 1;
+    world->processes[WORLD_PROCESS_NET].state.stalled_callback_count = 1;
+    world->processes[WORLD_PROCESS_NET].state.stalled_callbacks[0] =
+        (struct process_stall){"netlink", 1};
+    world->processes[WORLD_PROCESS_NET].state.worst_stall_ns = 63 * NS_PER_MS;
+    SET_TEXT(world->processes[WORLD_PROCESS_NET].state.worst_stall_name, "netlink");
     init_routers(fixture);
     init_probes(fixture);
     init_registry(fixture);
@@ -407,7 +408,7 @@ void world_fixture_init(struct world_fixture *fixture)
     fixture->requests.rejected[REQUEST_FRAME_AUTH_FAILED] = 4;
     fixture->requests.sent[REQUESTS_COMMAND][REQUESTS_DONE] = 3;
     fixture->requests.served[REQUESTS_COMMAND][REQUESTS_REPEATED] = 1;
-    world->requests = &fixture->requests;
+    world->request_counters = &fixture->requests;
     world->stray_count = 1;
     SET_TEXT(world->strays[0].interface, "eth0");
     world->strays[0].discarded[VRRP_DROP_VRID] = 17;
@@ -417,8 +418,8 @@ void world_fixture_init(struct world_fixture *fixture)
     command_register_names(world);
     world->command_counts[0] = 12;
     world->command_counts[1] = 1;
-    world->command_results[0][WORLD_DONE] = 12;
-    world->command_results[WORLD_COMMANDS_MAX - 1][WORLD_USAGE] = 1;
+    world->command_results[0][WORLD_RESULT_DONE] = 12;
+    world->command_results[WORLD_COMMANDS_MAX - 1][WORLD_RESULT_USAGE_ERROR] = 1;
 }
 
 void world_fixture_init_healthy(struct world_fixture *fixture)
@@ -430,7 +431,7 @@ void world_fixture_init_healthy(struct world_fixture *fixture)
     fixture->world.breakers.peers[2].has_connected = true;
     fixture->probes.states[1].health = PROBE_UP;
     fixture->routers[0].counters.discarded[VRRP_DROP_FOREIGN_SOURCE] = 0;
-    fixture->world.processes[WORLD_LAUNCHER].restarts = 0;
+    fixture->world.processes[WORLD_PROCESS_LAUNCHER].restarts = 0;
 }
 
 void world_fixture_init_down(struct world_fixture *fixture)
@@ -443,12 +444,13 @@ void world_fixture_init_down(struct world_fixture *fixture)
     world->reload.failures = 1;
     world->reload.last_succeeded = false;
     world->stopping = world->waiting_for_address = true;
-    for (int kind = WORLD_VRRP; kind < WORLD_PROCESSES; kind++)
+    for (int kind = WORLD_PROCESS_VRRP; kind < WORLD_PROCESS_COUNT; kind++)
         world->processes[kind].connected = false;
-    world->processes[WORLD_NET].changed = (struct monotime){0};
-    fixture->routers[0].kernel.settled = fixture->routers[0].kernel.present[0] = false;
-    fixture->routers[0].kernel.error = 1; /* EPERM */
-    fixture->routers[0].kernel.guarded = false;
+    world->processes[WORLD_PROCESS_NET].changed_at = (struct monotime){0};
+    fixture->routers[0].kernel_status.settled = fixture->routers[0].kernel_status.present[0] =
+        false;
+    fixture->routers[0].kernel_status.error = 1; /* EPERM */
+    fixture->routers[0].kernel_status.guarded = false;
     fixture->routers[0].eligible = false;
     fixture->routers[0].cause = ROLE_REQUIREMENT_DOWN;
     SET_TEXT(fixture->routers[0].ineligible_reason, "probe registry-read is down");
@@ -457,13 +459,13 @@ void world_fixture_init_down(struct world_fixture *fixture)
     fixture->routers[0].counters.discarded[VRRP_DROP_OWN_SOURCE] = 5;
     fixture->routers[0].counters.discarded[VRRP_DROP_CHECKSUM] = 6;
     fixture->routers[1].status.active.family = 0;
-    fixture->routers[1].kernel.settled = false;
-    fixture->routers[1].kernel.present[0] = true;
+    fixture->routers[1].kernel_status.settled = false;
+    fixture->routers[1].kernel_status.present[0] = true;
     fixture->registries[0].status.state = REGISTRY_BACKOFF;
     SET_TEXT(fixture->registries[0].status.capture_error, "permission denied");
-    SET_TEXT(fixture->registries[0].facts_error, "line 3: no mapping");
-    fixture->registries[0].drifted = true;
-    SET_TEXT(fixture->registries[0].drift, "n1 runs 9c1b, this node 3f2a");
+    SET_TEXT(fixture->registries[0].config_error, "line 3: no mapping");
+    fixture->registries[0].has_config_drift = true;
+    SET_TEXT(fixture->registries[0].drift_description, "n1 runs 9c1b, this node 3f2a");
     fixture->probes.states[2].health = PROBE_UNKNOWN;
     SET_TEXT(fixture->probes.states[2].text, "no answer\033[2J in 12 s");
     fixture->probes.states[3].storage_untested = true;

@@ -34,7 +34,7 @@ struct world_fixture {
     struct world_node *peer_pointers[4];
     struct probe_set probes;
     struct requests_counters requests;
-    struct world_event events[WORLD_EVENTS];
+    struct world_event events[WORLD_EVENTS_MAX];
 };
 
 /*

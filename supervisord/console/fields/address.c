@@ -8,8 +8,8 @@ static void visit_addresses(struct field_walk *walk)
 {
     for (size_t i = 0; i < walk->ctx.world->router_count; i++) {
         const struct world_router *router = walk->ctx.world->routers[i];
-        const size_t count = router->kernel_known ? router->kernel.address_count
-                                                  : router->settings.params.address_count;
+        const size_t count = router->is_kernel_status_known ? router->kernel_status.address_count
+                                                            : router->settings.params.address_count;
 
         for (size_t index = 0; index < count; index++)
             field_visit(walk, router, index);
@@ -20,8 +20,8 @@ static const struct address *address_of(const struct field_context *ctx)
 {
     const struct world_router *router = ctx->object;
 
-    return router->kernel_known ? &router->kernel.addresses[ctx->index]
-                                : &router->settings.params.addresses[ctx->index];
+    return router->is_kernel_status_known ? &router->kernel_status.addresses[ctx->index]
+                                          : &router->settings.params.addresses[ctx->index];
 }
 
 static void write_address(const struct field_context *ctx, FILE *out)
@@ -52,13 +52,15 @@ static void label_address_without_prefix(const struct field_context *ctx,
 /*
  * Values that are common to all addresses of a virtual router are exported only for the first one.
  */
-FIELD_DEFINE_NUMBER(is_first_address, world_router, ctx->index == 0 && object->kernel_known)
-FIELD_DEFINE_NUMBER(is_present, world_router, object->kernel.present[ctx->index])
+FIELD_DEFINE_NUMBER(is_first_address, world_router,
+                    ctx->index == 0 && object->is_kernel_status_known)
+FIELD_DEFINE_NUMBER(is_present, world_router, object->kernel_status.present[ctx->index])
 
 /* The record of another host that also uses this address, or NULL if none was seen. */
 FIELD_DEFINE_CONTAINER(conflict_of, world_router,
-                       object->kernel_known ? world_find_conflicting_host(object, address_of(ctx))
-                                            : NULL)
+                       object->is_kernel_status_known
+                           ? world_find_conflicting_host(object, address_of(ctx))
+                           : NULL)
 
 static int64_t conflict_count(const struct field_context *ctx)
 {
@@ -90,25 +92,27 @@ static const struct field address_fields[] = {
     {"address", "ADDRESS", FIELD_WRITE(NAME, write_address), .help = "The virtual address."},
     {"router", "ROUTER", VALUE(NAME, settings.params.name),
      .help = "Name of the virtual router that the address belongs to."},
-    {"interface", "INTERFACE", VALUE(NAME, kernel.interface), .known = IF_KERNEL_REPORTED,
+    {"interface", "INTERFACE", VALUE(NAME, kernel_status.interface), .known = IF_KERNEL_REPORTED,
      .help = "Interface of the virtual router."},
     {"present", "PRESENT", FIELD_GET(FLAG, is_present), .known = IF_KERNEL_REPORTED,
      FIELD_GAUGE("regha_vip_present", "vip", .label = label_address),
      .help = "Whether the kernel has the virtual address, whatever program added it."},
-    {"wanted", "WANTED", VALUE(FLAG, kernel.hold), .known = IF_KERNEL_REPORTED,
+    {"wanted", "WANTED", VALUE(FLAG, kernel_status.hold), .known = IF_KERNEL_REPORTED,
      .help = "Whether this node is to hold the address."},
-    {"settled", "SETTLED", VALUE(FLAG, kernel.settled), .known = IF_KERNEL_REPORTED,
+    {"settled", "SETTLED", VALUE(FLAG, kernel_status.settled), .known = IF_KERNEL_REPORTED,
      FIELD_GAUGE("regha_vip_settled", .known = FIELD_IF(is_first_address)),
      .help = "Whether the kernel's addresses are those that this node is to hold."},
-    {"settled_seconds", "FOR", VALUE(SINCE, kernel.changed_ns), .known = IF_KERNEL_REPORTED,
+    {"settled_seconds", "FOR", VALUE(SINCE, kernel_status.changed_ns), .known = IF_KERNEL_REPORTED,
      .help = "Time since the kernel's addresses last settled."},
-    {"announcements", "ANNOUNCED", VALUE(NUMBER, kernel.announcements), .known = IF_KERNEL_REPORTED,
+    {"announcements", "ANNOUNCED", VALUE(NUMBER, kernel_status.announcements),
+     .known = IF_KERNEL_REPORTED,
      FIELD_COUNTER("regha_announcements_sent_total", .known = FIELD_IF(is_first_address)),
      .help = "Gratuitous ARPs and neighbour advertisements sent."},
-    {"restored", "RESTORED", VALUE(NUMBER, kernel.restored), .known = IF_KERNEL_REPORTED,
+    {"restored", "RESTORED", VALUE(NUMBER, kernel_status.restored), .known = IF_KERNEL_REPORTED,
      FIELD_COUNTER("regha_address_restored_total", .known = FIELD_IF(is_first_address)),
      .help = "Virtual addresses added again after another program had removed them."},
-    {"strays_removed", NULL, VALUE(NUMBER, kernel.removed_strays), .known = IF_KERNEL_REPORTED,
+    {"strays_removed", NULL, VALUE(NUMBER, kernel_status.removed_strays),
+     .known = IF_KERNEL_REPORTED,
      FIELD_COUNTER("regha_address_strays_removed_total", .known = FIELD_IF(is_first_address)),
      .help = "Virtual addresses removed that an earlier run had left behind."},
     {"conflicts", "CONFLICTS", FIELD_GET(NUMBER, conflict_count), .known = IF_KERNEL_REPORTED,
@@ -124,9 +128,9 @@ static const struct field address_fields[] = {
     {"virtual_mac", "VIRTUAL MAC", FIELD_WRITE(NAME, fields_router_write_mac),
      .known = FIELDS_ROUTER_IF_VIRTUAL_MAC,
      .help = "Virtual MAC address that moves with the address, if it has one."},
-    {"device", "DEVICE", VALUE(TEXT, kernel.device), .known = IF_KERNEL_REPORTED,
+    {"device", "DEVICE", VALUE(TEXT, kernel_status.device), .known = IF_KERNEL_REPORTED,
      .help = "Device that the address is on."},
-    {"error", "ERROR", FIELD_ENUM(world_router, kernel.error, error_name),
+    {"error", "ERROR", FIELD_ENUM(world_router, kernel_status.error, error_name),
      .known = IF_KERNEL_REPORTED, .help = "Error of the last change that the kernel refused."},
     {.help = NULL},
 };
@@ -142,9 +146,11 @@ const struct field_table fields_address = {
 };
 
 FIELD_DEFINE_NUMBER(is_guard_enabled, world_router,
-                    object->settings.params.guard_ns > 0 && object->kernel_known)
-FIELD_DEFINE_NUMBER(has_addresses, world_router, object->kernel_known && object->kernel.hold)
-FIELD_DEFINE_NUMBER(is_guarded, world_router, object->kernel_known && object->kernel.guarded)
+                    object->settings.params.guard_ns > 0 && object->is_kernel_status_known)
+FIELD_DEFINE_NUMBER(has_addresses, world_router,
+                    object->is_kernel_status_known && object->kernel_status.hold)
+FIELD_DEFINE_NUMBER(is_guarded, world_router,
+                    object->is_kernel_status_known && object->kernel_status.guarded)
 
 static void write_unguarded_reason(const struct field_context *ctx, FILE *out)
 {
@@ -152,9 +158,9 @@ static void write_unguarded_reason(const struct field_context *ctx, FILE *out)
 
     if (router->settings.params.guard_ns == 0)
         fputs("guard.enabled is false", out);
-    else if (!router->kernel_known)
+    else if (!router->is_kernel_status_known)
         fputs("regha-net has not reported", out);
-    else if (!router->kernel.guarded)
+    else if (!router->kernel_status.guarded)
         fputs("journalctl -u regha-net -u regha-vrrp has the reason", out);
 }
 
@@ -172,7 +178,7 @@ static const struct field guard_fields[] = {
      .help = "Time after the last advert until the kernel drops this traffic."},
     {"advert_interval_seconds", "ADVERTS EACH", VALUE(DURATION, settings.params.advert_interval_ns),
      .help = "Configured time from one advert to the next."},
-    {"rebuilt", "REBUILT", VALUE(NUMBER, kernel.guard_rebuilt),
+    {"rebuilt", "REBUILT", VALUE(NUMBER, kernel_status.guard_rebuilt),
      FIELD_COUNTER("regha_guard_rebuilt_total", .known = IF_KERNEL_REPORTED),
      .help = "Times that the guard's rules were removed by another program and added again."},
     {"why_not", "WHY NOT", FIELD_WRITE(TEXT, write_unguarded_reason),

@@ -47,8 +47,8 @@ static void write_reason(const struct field_context *ctx, FILE *out)
 
     if (peer->verdict.reason != BREAKER_REASON_NONE)
         fputs(breaker_reason_name(peer->verdict.reason), out);
-    else if (view->is_off)
-        fputs(view->off_reason, out);
+    else if (view->is_disabled)
+        fputs(view->disabled_reason, out);
 }
 
 static void write_effect(const struct field_context *ctx, FILE *out)
@@ -58,7 +58,7 @@ static void write_effect(const struct field_context *ctx, FILE *out)
     if (!ctx->world->breakers.is_supported)
         fputs("not supported here", out);
     else if (has_effect(ctx))
-        fputs(peer->seen.forwarded ? "forwarded" : "connections", out);
+        fputs(peer->kernel_status.forwarded ? "forwarded" : "connections", out);
     else
         fputs("no effect here", out);
 }
@@ -72,7 +72,7 @@ static const struct field fields[] = {
      FIELD_STATE(breaker_view_peer, verdict.state, state_name, BREAKER_STATE_COUNT),
      FIELD_GAUGE("regha_breaker_state", "state"),
      .help = "State of the circuit breaker of the storage peer."},
-    {"state_seconds", "FOR", FIELD_VALUE(AGO, breaker_view_peer, since),
+    {"state_seconds", "FOR", FIELD_VALUE(AGO, breaker_view_peer, state_entered_at),
      .help = "Time since the circuit breaker last changed its state."},
     {"probe", "PROBE", FIELD_WRITE(NAME, write_probe_result),
      .help = "Result of probing the peer: answers, refuses, silent or unknown."},
@@ -80,7 +80,8 @@ static const struct field fields[] = {
      .help = "Whether the storage peer answers its probes."},
     {"answered_seconds", "ANSWERED, AGO", FIELD_VALUE(AGO, breaker_view_peer, answered_at),
      .help = "Time since the peer last answered a probe."},
-    {"host", "HOST", FIELD_STATE(breaker_view_peer, host, host_state_name, BREAKER_HOST_SILENT + 1),
+    {"host", "HOST",
+     FIELD_STATE(breaker_view_peer, host_reachability, host_state_name, BREAKER_HOST_SILENT + 1),
      .help = "Whether regha hears the peer's host: heard, silent or unknown."},
     {"reason", "REASON", FIELD_WRITE(TEXT, write_reason),
      .help = "Why the peer is cut off, or why a silent peer is not."},
@@ -90,14 +91,14 @@ static const struct field fields[] = {
     {FIELD_GET(FLAG, has_effect), .known = FIELD_IF(is_breaker_status_known),
      FIELD_GAUGE("regha_breaker_effective"),
      .help = "Whether cutting off the storage peer would end any connection here."},
-    {"sockets", "SOCKETS", FIELD_VALUE(NUMBER, breaker_view_peer, seen.sockets),
+    {"sockets", "SOCKETS", FIELD_VALUE(NUMBER, breaker_view_peer, kernel_status.sockets),
      .help = "Open connections from this host to the peer."},
     {"opened", "OPENED",
      FIELD_COUNTS(SUM, breaker_view_peer, open_counts, reason_name, BREAKER_REASON_HOST_SILENT,
                   BREAKER_REASON_NO_ANSWER + 1),
      FIELD_COUNTER("regha_breaker_opened_total", "reason"),
      .help = "Times that the storage peer was cut off, by reason."},
-    {"destroyed", NULL, FIELD_VALUE(NUMBER, breaker_view_peer, seen.destroyed),
+    {"destroyed", NULL, FIELD_VALUE(NUMBER, breaker_view_peer, kernel_status.destroyed),
      .help = "Connections closed because the peer was cut off."},
     {.help = NULL},
 };

@@ -3,15 +3,15 @@
 #include "supervisord/console/format/display.h"
 
 FIELD_DEFINE_NUMBER(majority_size, world_registry,
-                    (int64_t)bundle_order_majority_size(object->bundle.nodes))
+                    (int64_t)bundle_order_majority_size(object->bundle.node_count))
 FIELD_DEFINE_NUMBER(tolerated_losses, world_registry,
-                    object->bundle.nodes
-                        ? (int64_t)bundle_order_tolerated_failures(object->bundle.nodes)
+                    object->bundle.node_count
+                        ? (int64_t)bundle_order_tolerated_failures(object->bundle.node_count)
                         : 0)
 FIELD_DEFINE_NUMBER(is_confirmed, world_registry,
                     object->bundle.is_confirmed && object->bundle.generation > 0)
 FIELD_DEFINE_NUMBER(was_rolled_back, world_registry,
-                    object->bundle.differs &&
+                    object->bundle.differs_from_local_files &&
                         (object->bundle.trial.state == BUNDLE_ORDER_TRIAL_ROLLBACK ||
                          object->bundle.trial.state == BUNDLE_ORDER_TRIAL_ROLLED_BACK))
 FIELD_DEFINE_NUMBER(is_voting, world_registry,
@@ -80,21 +80,21 @@ static const struct field fields[] = {
      .help = "Digest of the bundle that the nodes agreed on."},
     {"files", "FILES", VALUE(DIGEST, bundle.files_digest),
      .help = "Digest of the configuration files on this node."},
-    {"differs", "DIFFERS", VALUE(FLAG, bundle.differs),
+    {"differs", "DIFFERS", VALUE(FLAG, bundle.differs_from_local_files),
      .help = "Whether the files on this node differ from the agreed bundle."},
-    {"heard", "HEARD", VALUE(NUMBER, bundle.reachable),
+    {"heard", "HEARD", VALUE(NUMBER, bundle.reachable_count),
      .help = "Nodes that take part in the agreement now, including this one."},
     {"majority", "DECIDE", FIELD_GET(NUMBER, majority_size), .help = "Nodes that make a majority."},
-    {"nodes", "NODES", VALUE(NUMBER, bundle.nodes), .help = "Nodes in the configuration."},
+    {"nodes", "NODES", VALUE(NUMBER, bundle.node_count), .help = "Nodes in the configuration."},
     {"survives", "MAY BE LOST", FIELD_GET(NUMBER, tolerated_losses),
      .help = "Nodes that may lose their disks before the agreed bundle is lost."},
     {"binary", "PROGRAM", VALUE(DIGEST, bundle.binary_digest),
      FIELD_INFO("regha_registry_binary_info", "digest", .known = IF_STATUS_REPORTED),
      .help = "Digest of the registry's program on this node."},
-    {"other_binaries", "ELSEWHERE", VALUE(NUMBER, bundle.other_binaries),
+    {"other_binaries", "ELSEWHERE", VALUE(NUMBER, bundle.other_binary_count),
      FIELD_GAUGE("regha_registry_binary_differs", .known = IF_STATUS_REPORTED),
      .help = "Nodes whose registry program differs from the one on this node."},
-    {"undecided", NULL, VALUE(NUMBER, bundle.undecided),
+    {"undecided", NULL, VALUE(NUMBER, bundle.undecided_generation),
      .help = "Generation whose agreement is not known yet; 0 if there is none."},
     {"blank", NULL, VALUE(FLAG, bundle.lacks_vote_record),
      .help = "Whether this node lost its record of former votes, and does not vote yet."},
@@ -106,10 +106,11 @@ static const struct field fields[] = {
     {VALUE(NUMBER, bundle.mismatched_nodes),
      FIELD_GAUGE("regha_bundle_strangers", .known = IF_STATUS_REPORTED),
      .help = "Nodes ignored in votes because their configuration lists other nodes."},
-    {FIELD_COUNTS(COUNTS, world_registry, bundle.offers, offer_result_name, 0, WORLD_BUNDLE_OFFERS),
+    {FIELD_COUNTS(COUNTS, world_registry, bundle.offer_counts, offer_result_name, 0,
+                  WORLD_BUNDLE_OFFER_RESULT_COUNT),
      FIELD_COUNTER("regha_bundle_offers_total", "result", .known = IF_STATUS_REPORTED),
      .help = "Bundles that other nodes offered to this one, by result."},
-    {FIELD_COUNTS(COUNTS, world_registry, bundle.damaged, damage_source_name, 0,
+    {FIELD_COUNTS(COUNTS, world_registry, bundle.damaged_counts, damage_source_name, 0,
                   WORLD_BUNDLE_DAMAGE_SOURCES),
      FIELD_COUNTER("regha_bundle_damaged_total", "where", .known = IF_STATUS_REPORTED),
      .help = "Bundles refused because their content did not match their digest, by source."},

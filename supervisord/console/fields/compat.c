@@ -22,8 +22,8 @@ static void visit_world(struct field_walk *walk)
 }
 
 static const struct field node_fields[] = {
-    {FIELD_VALUE(FLAG, world, processes[WORLD_VRRP].connected), FIELD_GAUGE("keepalived_up"),
-     .help = "Whether reghad is connected to regha-vrrp."},
+    {FIELD_VALUE(FLAG, world, processes[WORLD_PROCESS_VRRP].connected),
+     FIELD_GAUGE("keepalived_up"), .help = "Whether reghad is connected to regha-vrrp."},
     {.help = NULL},
 };
 
@@ -78,7 +78,7 @@ static int64_t count_transitions(const struct world_router *router, int from, in
     uint64_t sum = 0;
 
     for (int reason = 0; reason < VRRP_REASONS; reason++)
-        sum += router->transitions[from][to][reason];
+        sum += router->transition_counts[from][to][reason];
     return (int64_t)sum;
 }
 

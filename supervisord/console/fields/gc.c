@@ -18,7 +18,7 @@ static void write_summary(const struct field_context *ctx, FILE *out)
     const struct world_registry *registry = ctx->object;
     char summary[WORLD_GC_SUMMARY_BYTES];
 
-    fputs(world_gc_summary(&registry->gc, summary), out);
+    fputs(world_gc_format_summary(&registry->gc, summary), out);
 }
 
 static const struct field fields[] = {
@@ -58,17 +58,18 @@ static const struct field fields[] = {
     {"longest_close_seconds", NULL, LAST_RUN(DURATION, longest_pause_ns),
      FIELD_GAUGE("regha_gc_longest_close_seconds"),
      .help = "Longest close of the latest collection, without the start of the registries."},
-    {FIELD_COUNTS(COUNTS, world_registry, gc.outcomes, phase_name, GC_PHASE_DONE, GC_PHASE_COUNT),
+    {FIELD_COUNTS(COUNTS, world_registry, gc.outcome_counts, phase_name, GC_PHASE_DONE,
+                  GC_PHASE_COUNT),
      FIELD_COUNTER("regha_gc_collections_total", "result"),
      .help = "Collections on this node without dry runs, by result."},
     {VALUE(NUMBER, freed_bytes), FIELD_COUNTER("regha_gc_freed_bytes_total"),
      .help = "Size of the blobs that collections on this node deleted."},
-    {"last_success", "LAST SUCCESS", VALUE(TIME, done_wall_ns),
+    {"last_success", "LAST SUCCESS", VALUE(TIME, last_success_wall_ns),
      FIELD_GAUGE("regha_gc_last_success_timestamp_seconds"),
      .help = "When a collection on this node last went well."},
-    {"next", "NEXT", VALUE(TIME, next_wall_ns),
+    {"next", "NEXT", VALUE(TIME, next_run_wall_ns),
      .help = "When the Active node begins the next scheduled collection."},
-    {"postponed", "POSTPONED", VALUE(TEXT, postponed),
+    {"postponed", "POSTPONED", VALUE(TEXT, postponed_reason),
      .help = "Why a collection that is due has not begun."},
     {"text", "RESULT", FIELD_WRITE(TEXT, write_summary),
      .help = "Progress or result of the latest collection."},

@@ -18,12 +18,12 @@ FIELD_DEFINE_CONTAINER(self_of, world,
                        object->settings->self == SETTINGS_NO_NODE
                            ? NULL
                            : &object->settings->nodes[object->settings->self])
-FIELD_DEFINE_CONTAINER(requests_of, world, object->requests)
+FIELD_DEFINE_CONTAINER(requests_of, world, object->request_counters)
 FIELD_DEFINE_CONTAINER(lateness_of, world,
                        object->probes ? probe_set_lateness(object->probes) : NULL)
 FIELD_DEFINE_CONTAINER(context_of, world, ctx)
 FIELD_DEFINE_TEXT(write_version, world, REGHA_VERSION)
-FIELD_DEFINE_TEXT(write_role, world, world_role(object))
+FIELD_DEFINE_TEXT(write_role, world, world_role_name(object))
 FIELD_DEFINE_TEXT(write_reload_result, world,
                   object->reload.attempts == 0    ? "never asked for"
                   : object->reload.last_succeeded ? "done"
@@ -58,7 +58,7 @@ static int64_t count_peers(const struct world *world, bool only_reachable)
     int64_t count = 0;
 
     for (size_t i = 0; i < world->node_count; i++)
-        count += !world->nodes[i]->self && (!only_reachable || world->nodes[i]->reachable);
+        count += !world->nodes[i]->is_local && (!only_reachable || world->nodes[i]->reachable);
     return count;
 }
 
@@ -69,9 +69,9 @@ static void write_processes(const struct field_context *ctx, FILE *out)
 {
     int count = 0;
 
-    for (int kind = 0; kind < WORLD_PROCESSES; kind++)
+    for (int kind = 0; kind < WORLD_PROCESS_COUNT; kind++)
         count += ctx->world->processes[kind].connected;
-    fprintf(out, "%d of %d", count, WORLD_PROCESSES);
+    fprintf(out, "%d of %d", count, WORLD_PROCESS_COUNT);
 }
 
 /*
@@ -83,13 +83,13 @@ static void emit_commands(const struct metric *metric, struct metric_labels *lab
 {
     const struct world *world = ctx->world;
 
-    for (int i = 0; i < WORLD_COMMANDS_MAX * WORLD_RESULTS; i++) {
-        const int verb = i / WORLD_RESULTS, result = i % WORLD_RESULTS;
+    for (int i = 0; i < WORLD_COMMANDS_MAX * WORLD_RESULT_COUNT; i++) {
+        const int verb = i / WORLD_RESULT_COUNT, result = i % WORLD_RESULT_COUNT;
         const bool is_unknown = verb == WORLD_COMMANDS_MAX - 1;
         const uint64_t count = world->command_results[verb][result];
 
         if ((!world->command_names[verb] && !is_unknown) ||
-            (count == 0 && (result != WORLD_DONE || is_unknown)))
+            (count == 0 && (result != WORLD_RESULT_DONE || is_unknown)))
             continue;
         labels->used_bytes = 0;
         metric_add_label(labels, "verb", is_unknown ? "unknown" : world->command_names[verb]);
@@ -120,8 +120,8 @@ static void emit_requests(const struct metric *metric, struct metric_labels *lab
                           const struct field_context *ctx)
 {
     (void)labels; /* This table has no common labels. */
-    emit_request_counts(metric, "asked", ctx->world->requests->sent);
-    emit_request_counts(metric, "served", ctx->world->requests->served);
+    emit_request_counts(metric, "asked", ctx->world->request_counters->sent);
+    emit_request_counts(metric, "served", ctx->world->request_counters->served);
 }
 
 #define VALUE(kind, member) FIELD_VALUE(kind, world, member)
@@ -133,7 +133,7 @@ static const struct field info_fields[] = {
      .help = "Name of the cluster."},
     {"version", "version", FIELD_WRITE(NAME, write_version),
      FIELD_INFO("regha_build_info", "version"), .help = "Version of reghad."},
-    {"pid", "pid", VALUE(NUMBER, processes[WORLD_REGHAD].state.pid),
+    {"pid", "pid", VALUE(NUMBER, processes[WORLD_PROCESS_REGHAD].state.pid),
      .help = "Process ID of reghad."},
     {"role", "role", FIELD_WRITE(NAME, write_role),
      .help = "State that all virtual routers here have, or mixed."},
@@ -160,7 +160,7 @@ static const struct field info_fields[] = {
      .known = FIELD_IF(is_paused), .help = "User ID of the operator who paused automatic changes."},
     {"started", "started", VALUE(TIME, started_wall_ns), FIELD_GAUGE("process_start_time_seconds"),
      .help = "Time when reghad was started."},
-    {"uptime_seconds", "running for", VALUE(SINCE, started),
+    {"uptime_seconds", "running for", VALUE(SINCE, started_at),
      .help = "Time since reghad was started."},
     {"configuration", "configuration", VALUE(NAME, settings_path),
      .help = "Path of the configuration file."},
@@ -194,16 +194,16 @@ static const struct field info_fields[] = {
      .help = "Commands on the control socket, by result."},
     {"commands_refused", "commands refused", VALUE(NUMBER, command_counts[1]),
      .help = "Commands on the control socket that were refused or failed."},
-    {.known = FIELD_IF_SET(world, requests),
+    {.known = FIELD_IF_SET(world, request_counters),
      FIELD_COUNTER("regha_requests_total", "side, type, result", .emit = emit_requests),
      .help = "Requests between this node and the others, by type and result."},
     {FIELD_COUNTS(COUNTS, requests_counters, rejected, drop_name, REQUEST_FRAME_ACCEPTED + 1,
                   REQUEST_FRAME_DROP_REASON_COUNT),
      .container = requests_of, FIELD_COUNTER("regha_requests_rejected_total", "reason"),
      .help = "Connections between nodes that were closed as invalid, by reason."},
-    {VALUE(DURATION, processes[WORLD_REGHAD].state.cpu_ns),
+    {VALUE(DURATION, processes[WORLD_PROCESS_REGHAD].state.cpu_ns),
      FIELD_COUNTER("process_cpu_seconds_total"), .help = "User and system time of reghad."},
-    {VALUE(NUMBER, processes[WORLD_REGHAD].state.resident_bytes),
+    {VALUE(NUMBER, processes[WORLD_PROCESS_REGHAD].state.resident_bytes),
      FIELD_GAUGE("process_resident_memory_bytes"), .help = "Resident memory of reghad."},
     {FIELD_VALUE(NUMBER, field_context, open_files), .container = context_of,
      FIELD_GAUGE("process_open_fds"), .help = "Files that reghad has open."},
@@ -228,11 +228,12 @@ FIELD_DEFINE_TEXT(write_compiler, world, __VERSION__)
 
 static const struct field version_fields[] = {
     {"reghad", "reghad", FIELD_WRITE(NAME, write_version), .help = "Version of reghad."},
-    {"regha_vrrp", "regha-vrrp", VALUE(TEXT, processes[WORLD_VRRP].state.version),
+    {"regha_vrrp", "regha-vrrp", VALUE(TEXT, processes[WORLD_PROCESS_VRRP].state.version),
      .help = "Version of regha-vrrp."},
-    {"regha_net", "regha-net", VALUE(TEXT, processes[WORLD_NET].state.version),
+    {"regha_net", "regha-net", VALUE(TEXT, processes[WORLD_PROCESS_NET].state.version),
      .help = "Version of regha-net."},
-    {"regha_launcher", "regha-launcher", VALUE(TEXT, processes[WORLD_LAUNCHER].state.version),
+    {"regha_launcher", "regha-launcher",
+     VALUE(TEXT, processes[WORLD_PROCESS_LAUNCHER].state.version),
      .help = "Version of regha-launcher."},
     {"kernel", "kernel", FIELD_WRITE(TEXT, write_kernel),
      .help = "Name and version of the kernel."},
@@ -260,7 +261,7 @@ static void write_variable_value(const struct field_context *ctx, FILE *out)
     const char *entry = ctx->object;
 
     if (redact_is_secret(entry, ctx->index))
-        fputs(REDACT_HIDDEN, out);
+        fputs(REDACT_REPLACEMENT_TEXT, out);
     else
         fputs(entry[ctx->index] == '=' ? entry + ctx->index + 1 : "", out);
 }

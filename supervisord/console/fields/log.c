@@ -8,14 +8,14 @@ static const struct world_event *find_previous_change(const struct world *world,
                                                       const struct world_event *event)
 {
     for (uint64_t number = event->number - 1; number > 0; number--) {
-        const struct world_event *earlier_event = world_event_at(world, number);
+        const struct world_event *earlier_event = world_event_find(world, number);
 
         if (!earlier_event)
             return NULL;
         number = earlier_event->number;
         if (earlier_event->kind == event->kind &&
-            strcmp(earlier_event->object, event->object) == 0 &&
-            strcmp(earlier_event->to, event->from) == 0)
+            strcmp(earlier_event->object_name, event->object_name) == 0 &&
+            strcmp(earlier_event->to_state, event->from_state) == 0)
             return earlier_event;
     }
     return NULL;
@@ -27,7 +27,7 @@ static bool is_storage_event(const struct world *world, const struct world_event
     const struct probe_state *probe = NULL;
 
     if (event->kind == WORLD_EVENT_PROBE && world->probes)
-        probe = probe_set_find(world->probes, event->object);
+        probe = probe_set_find(world->probes, event->object_name);
     return probe && probe->params.scope == PROBE_SCOPE_SHARED;
 }
 
@@ -36,7 +36,7 @@ static bool is_state_change(const struct world *world, const struct world_event 
     return (event->kind == WORLD_EVENT_ROUTER || event->kind == WORLD_EVENT_REGISTRY ||
             event->kind == WORLD_EVENT_DECISION || event->kind == WORLD_EVENT_OPERATOR ||
             event->kind == WORLD_EVENT_GC || is_storage_event(world, event)) &&
-           event->to[0] != '\0';
+           event->to_state[0] != '\0';
 }
 
 /* Visits the requested number of most recent events, oldest first. */
@@ -46,7 +46,7 @@ static void visit_events(struct field_walk *walk, bool changes_only)
     uint64_t first_number = world->event_count + 1, remaining_count = walk->ctx.max_events;
 
     for (uint64_t number = world->event_count; number > 0 && remaining_count > 0; number--) {
-        const struct world_event *event = world_event_at(world, number);
+        const struct world_event *event = world_event_find(world, number);
 
         if (!event)
             break;
@@ -57,7 +57,7 @@ static void visit_events(struct field_walk *walk, bool changes_only)
         remaining_count--;
     }
     for (uint64_t number = first_number; number <= world->event_count; number++) {
-        const struct world_event *event = world_event_at(world, number);
+        const struct world_event *event = world_event_find(world, number);
 
         if (event->number == number && (!changes_only || is_state_change(world, event)))
             field_visit(walk, event, 0);
@@ -88,9 +88,9 @@ FIELD_DEFINE_NAMES(kind_name, world_event_kind_name, world_event_kind)
 static const struct field history_fields[] = {
     {"time", "TIME", FIELD_VALUE(TIME, world_event, wall_ns), .help = "Time of the change."},
     {"kind", "KIND", FIELD_ENUM(world_event, kind, kind_name), .help = "Kind of the object."},
-    {"object", "NAME", FIELD_VALUE(NAME, world_event, object), .help = "Name of the object."},
-    {"from", "FROM", FIELD_VALUE(TEXT, world_event, from), .help = "The former state."},
-    {"to", "TO", FIELD_VALUE(NAME, world_event, to), .help = "The new state."},
+    {"object", "NAME", FIELD_VALUE(NAME, world_event, object_name), .help = "Name of the object."},
+    {"from", "FROM", FIELD_VALUE(TEXT, world_event, from_state), .help = "The former state."},
+    {"to", "TO", FIELD_VALUE(NAME, world_event, to_state), .help = "The new state."},
     {"former_seconds", "AFTER", FIELD_GET(DURATION, previous_state_ns),
      .help = "Duration of the former state."},
     {"cause", "CAUSE", FIELD_VALUE(TEXT, world_event, text), .help = "Cause of the change."},
@@ -111,10 +111,10 @@ static const struct field event_fields[] = {
     {"time", "TIME", FIELD_VALUE(TIME, world_event, wall_ns), .help = "Time of the event."},
     {"kind", "KIND", FIELD_ENUM(world_event, kind, kind_name),
      .help = "Kind of the object that the event is about."},
-    {"object", "NAME", FIELD_VALUE(TEXT, world_event, object), .help = "Name of the object."},
-    {"from", "FROM", FIELD_VALUE(TEXT, world_event, from),
+    {"object", "NAME", FIELD_VALUE(TEXT, world_event, object_name), .help = "Name of the object."},
+    {"from", "FROM", FIELD_VALUE(TEXT, world_event, from_state),
      .help = "The former state, if the event is a change of state."},
-    {"to", "TO", FIELD_VALUE(TEXT, world_event, to), .help = "The new state."},
+    {"to", "TO", FIELD_VALUE(TEXT, world_event, to_state), .help = "The new state."},
     {"text", "TEXT", FIELD_VALUE(TEXT, world_event, text),
      .help = "The event in words, with its cause."},
     {.help = NULL},

@@ -14,15 +14,15 @@ static void label_node(const struct field_context *ctx, struct metric_labels *la
     metric_add_label(labels, "node", node->settings.name);
 }
 
-FIELD_DEFINE_NUMBER(is_reachable, world_node, object->self || object->reachable)
+FIELD_DEFINE_NUMBER(is_reachable, world_node, object->is_local || object->reachable)
 
 /* This node receives no heartbeats from itself. */
-FIELD_DEFINE_NUMBER(last_seen_ns, world_node, object->self ? 0 : object->last_seen.ns)
+FIELD_DEFINE_NUMBER(last_seen_ns, world_node, object->is_local ? 0 : object->last_seen.ns)
 FIELD_DEFINE_NAMES(role_name, vrrp_message_state_name, vrrp_state)
 FIELD_DEFINE_NAMES(registry_state_label, registry_message_state_name, registry_state)
 
 /* A node's first heartbeat carries its complete status. */
-FIELD_DEFINE_NUMBER(is_status_known, world_node, object->self || object->last_seen.ns != 0)
+FIELD_DEFINE_NUMBER(is_status_known, world_node, object->is_local || object->last_seen.ns != 0)
 
 static void write_mode(const struct field_context *ctx, FILE *out)
 {
@@ -39,10 +39,10 @@ static void emit_rejected_frames(const struct metric *metric, struct metric_labe
     const struct world_node *node = ctx->object;
 
     for (int drop = VRRP_FRAME_ACCEPTED + 1; drop < VRRP_FRAME_DROPS; drop++)
-        if (node->self == (drop == VRRP_FRAME_UNKNOWN_SENDER))
+        if (node->is_local == (drop == VRRP_FRAME_UNKNOWN_SENDER))
             metric_write_count_with_label(metric, labels, "reason",
                                           vrrp_message_frame_drop_name((enum vrrp_frame_drop)drop),
-                                          node->rejected[drop]);
+                                          node->rejected_counts[drop]);
 }
 
 /* Writes the URL of the node's status page. All nodes use the same port. */
@@ -63,7 +63,7 @@ static const struct field fields[] = {
      .help = "Name of the node."},
     {"address", "ADDRESS", FIELD_VALUE(ADDRESS, world_node, settings.address),
      .help = "Address of the node."},
-    {"self", "SELF", FIELD_VALUE(FLAG, world_node, self),
+    {"self", "SELF", FIELD_VALUE(FLAG, world_node, is_local),
      .help = "Whether this is the node that answers."},
     {"witness", "WITNESS", FIELD_VALUE(FLAG, world_node, settings.witness),
      .help = "Whether the node is a witness, which never holds an address."},

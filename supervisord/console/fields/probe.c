@@ -38,7 +38,7 @@ FIELD_DEFINE_NAMES(scope_name, probe_params_scope_name, probe_scope)
 FIELD_DEFINE_NAMES(health_name, probe_health_name, probe_health)
 FIELD_DEFINE_NAMES(reason_name, probe_verdict_reason_name, probe_reason)
 
-FIELD_DEFINE_TEXT(write_health, probe_state, world_ready_health(ctx->world, object))
+FIELD_DEFINE_TEXT(write_health, probe_state, world_ready_health_name(ctx->world, object))
 FIELD_DEFINE_NUMBER(has_verdict, probe_state,
                     object->health == PROBE_UP || object->health == PROBE_DOWN)
 FIELD_DEFINE_NUMBER(is_up, probe_state, object->health == PROBE_UP)

@@ -5,7 +5,7 @@
 
 static void visit_processes(struct field_walk *walk)
 {
-    for (size_t kind = 0; kind < WORLD_PROCESSES; kind++)
+    for (size_t kind = 0; kind < WORLD_PROCESS_COUNT; kind++)
         field_visit(walk, &walk->ctx.world->processes[kind], kind);
 }
 

@@ -67,7 +67,7 @@ static void emit_bundle(const struct metric *metric, struct metric_labels *label
     metric_write_count_with_label(metric, labels, "generation", generation, 1);
 }
 
-static enum world_clients client_reachability_of(const struct field_context *ctx)
+static enum world_clients_status client_reachability_of(const struct field_context *ctx)
 {
     return world_clients_evaluate(ctx->world, ctx->object, ctx->now, NULL);
 }
@@ -84,7 +84,7 @@ static void write_clients(const struct field_context *ctx, FILE *out)
 static void emit_clients(const struct metric *metric, struct metric_labels *labels,
                          const struct field_context *ctx)
 {
-    const enum world_clients clients = client_reachability_of(ctx);
+    const enum world_clients_status clients = client_reachability_of(ctx);
 
     if (clients != WORLD_CLIENTS_UNKNOWN)
         metric_write_count(metric, labels, clients != WORLD_CLIENTS_NOT_SERVED);
@@ -135,10 +135,10 @@ static const struct field fields[] = {
      .help = "Whether this registry removes abandoned uploads, as one node does for all."},
     {"draining_pid", "DRAINS", VALUE(ID, status.draining_pid), .known = IF_STATUS_REPORTED,
      .help = "Process ID of the former process while it completes its requests."},
-    {"drifted", "DRIFTED", VALUE(FLAG, drifted),
+    {"drifted", "DRIFTED", VALUE(FLAG, has_config_drift),
      FIELD_GAUGE("regha_bundle_drift", .known = IF_STATUS_REPORTED),
      .help = "Whether the configuration differs from another node's or from the files."},
-    {"drift", NULL, VALUE(TEXT, drift), .help = "Description of the difference."},
+    {"drift", NULL, VALUE(TEXT, drift_description), .help = "Description of the difference."},
     {"generation", NULL, VALUE(NUMBER, bundle.generation),
      .help = "Number of the bundle that the nodes agreed on; 0 if there is none."},
     {"bundle", NULL, FIELD_WRITE(NAME, fields_registry_write_bundle),
@@ -147,23 +147,23 @@ static const struct field fields[] = {
      .help = "Why the registry cannot be started with this bundle."},
     {"config", NULL, VALUE(NAME, settings.params.config),
      .help = "Path of the registry's configuration file."},
-    {"config_error", NULL, VALUE(TEXT, facts_error),
+    {"config_error", NULL, VALUE(TEXT, config_error),
      .help = "Error in the registry's configuration file."},
-    {"hook_state", NULL, FIELD_ENUM(world_registry, hook.state, hook_state_name),
-     .known = FIELD_IF_SET(world_registry, hook.name),
+    {"hook_state", NULL, FIELD_ENUM(world_registry, hook_status.state, hook_state_name),
+     .known = FIELD_IF_SET(world_registry, hook_status.name),
      .help = "State that was last passed to the programs of on_transition."},
-    {"hook_running", NULL, VALUE(FLAG, hook.running),
-     .known = FIELD_IF_SET(world_registry, hook.name),
+    {"hook_running", NULL, VALUE(FLAG, hook_status.running),
+     .known = FIELD_IF_SET(world_registry, hook_status.name),
      .help = "Whether a program of on_transition is running."},
-    {VALUE(NUMBER, hook.runs),
+    {VALUE(NUMBER, hook_status.runs),
      FIELD_COUNTER("regha_registry_hook_runs_total", .known = IF_STATUS_REPORTED),
      .help = "Programs of the registry's on_transition that were started."},
-    {"hook_failures", NULL, VALUE(NUMBER, hook.failures),
-     .known = FIELD_IF_SET(world_registry, hook.name),
+    {"hook_failures", NULL, VALUE(NUMBER, hook_status.failures),
+     .known = FIELD_IF_SET(world_registry, hook_status.name),
      FIELD_COUNTER("regha_registry_hook_failures_total", .known = IF_STATUS_REPORTED),
      .help = "Programs of the registry's on_transition that failed, hung or did not start."},
-    {"hook_error", NULL, VALUE(TEXT, hook.last_error),
-     .known = FIELD_IF_SET(world_registry, hook.name),
+    {"hook_error", NULL, VALUE(TEXT, hook_status.last_error),
+     .known = FIELD_IF_SET(world_registry, hook_status.name),
      .help = "Error of the last program of on_transition that failed."},
     {"last_end", "LAST END", VALUE(TEXT, status.detail), .known = IF_STATUS_REPORTED,
      .help = "How the registry last ended, or why it was not started."},

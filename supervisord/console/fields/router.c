@@ -72,7 +72,7 @@ static void emit_transitions(const struct metric *metric, struct metric_labels *
                              const struct field_context *ctx)
 {
     const struct world_router *router = ctx->object;
-    const uint64_t *counts = &router->transitions[0][0][0];
+    const uint64_t *counts = &router->transition_counts[0][0][0];
 
     for (int i = 0; i < VRRP_STATES * VRRP_STATES * VRRP_REASONS; i++) {
         struct metric_labels transition_labels;
@@ -118,15 +118,15 @@ void fields_router_write_mac(const struct field_context *ctx, FILE *out)
 
 /* The virtual MAC device exists. */
 FIELD_DEFINE_NUMBER(has_virtual_mac_device, world_router,
-                    object->settings.params.virtual_mac && object->kernel_known &&
-                        object->kernel.device_index != 0)
+                    object->settings.params.virtual_mac && object->is_kernel_status_known &&
+                        object->kernel_status.device_index != 0)
 
 static void label_device(const struct field_context *ctx, struct metric_labels *labels)
 {
     const struct world_router *router = ctx->object;
 
     fields_router_label(ctx, labels);
-    metric_add_label(labels, "device", router->kernel.device);
+    metric_add_label(labels, "device", router->kernel_status.device);
 }
 
 static void write_ineligible_reason(const struct field_context *ctx, FILE *out)
@@ -139,7 +139,7 @@ static void write_ineligible_reason(const struct field_context *ctx, FILE *out)
 #define VALUE(kind, member) FIELD_VALUE(kind, world_router, member)
 /* regha-vrrp has reported the status. */
 #define IF_STATUS_REPORTED FIELD_IF_SET(world_router, is_reported)
-#define IF_HAS_HOOK        FIELD_IF_SET(world_router, hook.name)
+#define IF_HAS_HOOK        FIELD_IF_SET(world_router, hook_status.name)
 
 static const struct field fields[] = {
     {"name", "NAME", VALUE(NAME, settings.params.name), .help = "Name of the virtual router."},
@@ -218,23 +218,24 @@ static const struct field fields[] = {
      .container = handover_of, .help = "Time since this phase began."},
     {"handover_failed", NULL, FIELD_VALUE(TEXT, handover, failure_reason), .container = handover_of,
      .help = "Why the hand-over failed."},
-    {"hook_state", NULL, FIELD_ENUM(world_router, hook.state, hook_state_name),
+    {"hook_state", NULL, FIELD_ENUM(world_router, hook_status.state, hook_state_name),
      .known = IF_HAS_HOOK, .help = "State that was last passed to the programs of on_transition."},
-    {"hook_running", NULL, VALUE(FLAG, hook.running), .known = IF_HAS_HOOK,
+    {"hook_running", NULL, VALUE(FLAG, hook_status.running), .known = IF_HAS_HOOK,
      .help = "Whether a program of on_transition is running."},
-    {VALUE(NUMBER, hook.runs), FIELD_COUNTER("regha_hook_runs_total", .known = IF_STATUS_REPORTED),
+    {VALUE(NUMBER, hook_status.runs),
+     FIELD_COUNTER("regha_hook_runs_total", .known = IF_STATUS_REPORTED),
      .help = "Programs of on_transition that were started."},
-    {"hook_failures", NULL, VALUE(NUMBER, hook.failures), .known = IF_HAS_HOOK,
+    {"hook_failures", NULL, VALUE(NUMBER, hook_status.failures), .known = IF_HAS_HOOK,
      FIELD_COUNTER("regha_hook_failures_total", .known = IF_STATUS_REPORTED),
      .help = "Programs of on_transition that failed, hung or could not be started."},
-    {"hook_error", NULL, VALUE(TEXT, hook.last_error), .known = IF_HAS_HOOK,
+    {"hook_error", NULL, VALUE(TEXT, hook_status.last_error), .known = IF_HAS_HOOK,
      .help = "Error of the last program of on_transition that failed."},
     {"virtual_mac", NULL, FIELD_WRITE(TEXT, fields_router_write_mac),
      .known = FIELDS_ROUTER_IF_VIRTUAL_MAC,
      FIELD_GAUGE("regha_vrrp_virtual_mac_info", "device, mac",
                  .known = FIELD_IF(has_virtual_mac_device), .label = label_device),
      .help = "Virtual MAC address that moves with the addresses, if there is one."},
-    {"device", NULL, VALUE(TEXT, kernel.device), .known = FIELDS_ROUTER_IF_KERNEL_REPORTED,
+    {"device", NULL, VALUE(TEXT, kernel_status.device), .known = FIELDS_ROUTER_IF_KERNEL_REPORTED,
      .help = "Device that the addresses are on."},
     {.help = NULL},
 };

@@ -7,7 +7,7 @@
 
 #define FIELDS_ROUTER_LABELS "vrouter, vrid, family"
 /* regha-net has reported the status. */
-#define FIELDS_ROUTER_IF_KERNEL_REPORTED FIELD_IF_SET(world_router, kernel_known)
+#define FIELDS_ROUTER_IF_KERNEL_REPORTED FIELD_IF_SET(world_router, is_kernel_status_known)
 #define FIELDS_ROUTER_IF_VIRTUAL_MAC     FIELD_IF_SET(world_router, settings.params.virtual_mac)
 
 void fields_router_visit_all(struct field_walk *walk);

@@ -27,7 +27,7 @@ static void label_node(const struct field_context *ctx, struct metric_labels *la
 FIELD_DEFINE_NAMES(state_name, share_state_name, share_state)
 FIELD_DEFINE_CONTAINER(share_node_of, world_share, &object->nodes[ctx->index])
 FIELD_DEFINE_CONTAINER(node_of, world_share, object->nodes[ctx->index].node)
-FIELD_DEFINE_NUMBER(is_self, world_share, object->nodes[ctx->index].node->self)
+FIELD_DEFINE_NUMBER(is_self, world_share, object->nodes[ctx->index].node->is_local)
 FIELD_DEFINE_NUMBER(has_reported, world_share, object->nodes[ctx->index].report_at.ns)
 FIELD_DEFINE_NUMBER(was_lost, world_share, object->nodes[ctx->index].lost_at.ns)
 

@@ -84,9 +84,9 @@ static void add_registry_timers(struct field_walk *walk, const struct world_regi
             "from its start until a failing probe counts against it");
     add_row(walk, "drain", registry->params.name, registry->params.drain_ns,
             "from the order to end until it is killed");
-    if (entry->follows)
+    if (entry->tracked_router)
         add_row(walk, "service", registry->params.name,
-                takeover_ns(walk->ctx.world->settings, entry->follows) +
+                takeover_ns(walk->ctx.world->settings, entry->tracked_router) +
                     (needs_start ? registry->start_timeout_ns : 0),
                 needs_start ? "takeover and start: until it serves, or counts as failed"
                             : "takeover: it runs there already");

@@ -77,7 +77,7 @@ static void check_cluster_key(struct health_report *report)
 {
     const struct world *world = report->world;
 
-    if (world->has_no_key)
+    if (world->lacks_cluster_key)
         health_report_add(report, world->registry_count > 0 ? HEALTH_DEGRADED : HEALTH_NOTE,
                           world->settings->cluster.key_file,
                           "this node has no cluster key: it neither hears the other nodes nor is "
@@ -117,14 +117,16 @@ struct impact {
 
 static struct impact impact_of(struct health_report *report, int kind)
 {
-    static const struct impact impacts[WORLD_PROCESSES] = {
-        [WORLD_VRRP] = {HEALTH_DOWN, "this node can neither take nor keep a virtual address"},
-        [WORLD_NET] = {HEALTH_DOWN, "no address can be taken, and those held here move after 3 s"},
-        [WORLD_LAUNCHER] = {HEALTH_DEGRADED,
-                            "registries run on, but are neither started nor stopped"},
+    static const struct impact impacts[WORLD_PROCESS_COUNT] = {
+        [WORLD_PROCESS_VRRP] = {HEALTH_DOWN,
+                                "this node can neither take nor keep a virtual address"},
+        [WORLD_PROCESS_NET] = {HEALTH_DOWN,
+                               "no address can be taken, and those held here move after 3 s"},
+        [WORLD_PROCESS_LAUNCHER] = {HEALTH_DEGRADED,
+                                    "registries run on, but are neither started nor stopped"},
     };
 
-    for (size_t i = 0; kind == WORLD_LAUNCHER && i < report->world->registry_count; i++)
+    for (size_t i = 0; kind == WORLD_PROCESS_LAUNCHER && i < report->world->registry_count; i++)
         if (world_ready_is_lost(report->world, report->world->registries[i], report->now))
             return (struct impact){
                 HEALTH_DOWN, "a registry that is to run here does not, and cannot be started"};
@@ -133,7 +135,7 @@ static struct impact impact_of(struct health_report *report, int kind)
 
 static void check_processes(struct health_report *report)
 {
-    for (int kind = WORLD_VRRP; kind < WORLD_PROCESSES; kind++) {
+    for (int kind = WORLD_PROCESS_VRRP; kind < WORLD_PROCESS_COUNT; kind++) {
         const struct world_process *process = &report->world->processes[kind];
         const char *name = world_process_name((enum world_process_kind)kind);
         const struct impact impact = impact_of(report, kind);
@@ -145,20 +147,20 @@ static void check_processes(struct health_report *report)
         if (!process->connected)
             health_report_add(
                 report, impact.level, hint, "%s is away %s: %s", name,
-                health_report_format_since(process->changed.ns, report->now, duration_text),
+                health_report_format_since(process->changed_at.ns, report->now, duration_text),
                 impact.effect);
         else if (process->restarts > 0)
             health_report_add(
                 report, HEALTH_NOTE, hint, "%s came back %s, last %s ago", name,
                 display_occurrences(process->restarts, count_text),
-                display_duration(monotime_since(process->changed, report->now), duration_text));
+                display_duration(monotime_since(process->changed_at, report->now), duration_text));
     }
 }
 
 /* Returns true if the node's frames arrive but fail authentication. */
 static bool has_different_key(struct health_report *report, const struct world_node *node)
 {
-    return !node->self && !node->reachable && node->wrong_key_at.ns != 0 &&
+    return !node->is_local && !node->reachable && node->wrong_key_at.ns != 0 &&
            monotime_since(node->wrong_key_at, report->now) < REJECTED_FRAME_REPORT_NS;
 }
 
@@ -248,13 +250,13 @@ static void check_peer(struct health_report *report, const struct world_node *no
         hint[SETTINGS_PATH_BYTES + 96];
 
     health_report_set_object(report, "node", node->settings.name);
-    if (node->self)
+    if (node->is_local)
         check_unlisted_sender(report, node);
-    if (!node->self && node->reachable) {
+    if (!node->is_local && node->reachable) {
         compare_settings(report, node);
         compare_clocks(report, node);
     }
-    if (node->self || node->reachable)
+    if (node->is_local || node->reachable)
         return;
     address_format_host(&node->settings.address, address);
     snprintf(hint, sizeof(hint),
@@ -264,7 +266,7 @@ static void check_peer(struct health_report *report, const struct world_node *no
         health_report_add(report, HEALTH_DEGRADED, hint,
                           "node %s (%s) has another cluster key: its frames come and are refused",
                           node->settings.name, address);
-    else if (node->leaving)
+    else if (node->is_shutting_down)
         health_report_add(
             report, HEALTH_DEGRADED, "systemctl status regha-vrrp on that node",
             "regha on node %s (%s) was stopped in order, and has been silent %s",
@@ -280,12 +282,12 @@ static void check_peers(struct health_report *report)
     size_t peer_count = 0, seen_count = 0;
 
     for (size_t i = 0; i < world->node_count; i++) {
-        peer_count += !world->nodes[i]->self;
-        seen_count += !world->nodes[i]->self && (world->nodes[i]->last_seen.ns != 0 ||
-                                                 has_different_key(report, world->nodes[i]));
+        peer_count += !world->nodes[i]->is_local;
+        seen_count += !world->nodes[i]->is_local && (world->nodes[i]->last_seen.ns != 0 ||
+                                                     has_different_key(report, world->nodes[i]));
     }
-    if (peer_count == 0 || world->has_no_key ||
-        monotime_since(world->started, report->now) < PEER_GRACE_NS)
+    if (peer_count == 0 || world->lacks_cluster_key ||
+        monotime_since(world->started_at, report->now) < PEER_GRACE_NS)
         return;
     health_report_set_object(report, "node", "");
     if (seen_count == 0)

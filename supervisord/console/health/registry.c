@@ -24,7 +24,7 @@ static bool fails_everywhere(struct health_report *report, const char *probe_nam
             world_node_is_fresh(node, report->now) ? peer_status_probe(&node->status, probe_name)
                                                    : NULL;
 
-        if (node->self || (!node->reachable && node->last_seen.ns != 0) ||
+        if (node->is_local || (!node->reachable && node->last_seen.ns != 0) ||
             (node->settings.witness && !peer_probe))
             continue;
         if (peer_probe && peer_probe->health == PROBE_UP)
@@ -99,7 +99,7 @@ static void check_probe(struct health_report *report, const struct probe_state *
         health_report_add(report, HEALTH_DEGRADED, hint, "pulls may fail: probe %s: %s",
                           probe->params.name, probe->text);
     else if (probe->health == PROBE_UNKNOWN && probe->attempts > 0 &&
-             monotime_since(report->world->started, report->now) >
+             monotime_since(report->world->started_at, report->now) >
                  PROBE_UNKNOWN_GRACE_S * NS_PER_S &&
              !is_non_minio_storage(report, probe))
         health_report_add(report, HEALTH_NOTE, hint, "probe %s has no clear result: %s",
@@ -260,7 +260,7 @@ static void check_config_trial(struct health_report *report, const struct world_
                                 trial->state == BUNDLE_ORDER_TRIAL_ROLLED_BACK;
     const char *name = registry->settings.params.name;
 
-    if (is_rolled_back && registry->bundle.differs)
+    if (is_rolled_back && registry->bundle.differs_from_local_files)
         health_report_add(
             report, HEALTH_DEGRADED, "reghactl bundle diff; bundle publish tries it again",
             "registry %s did not serve with generation %llu of its configuration, and "
@@ -296,7 +296,8 @@ static void check_standby_registry(struct health_report *report,
  * no node sees that.
  */
 static bool check_pull_blocker(struct health_report *report, const struct world_registry *registry,
-                               const struct probe_state *own_probe, enum world_clients reachability)
+                               const struct probe_state *own_probe,
+                               enum world_clients_status reachability)
 {
     const bool is_down = reachability == WORLD_CLIENTS_NOT_SERVED;
     const char *cause =
@@ -327,7 +328,7 @@ static void check_client_reachability(struct health_report *report,
                               : NULL;
     const bool fails_here = own_probe && own_probe->health == PROBE_DOWN;
     char names[128], hint[80];
-    const enum world_clients reachability =
+    const enum world_clients_status reachability =
         world_clients_evaluate(report->world, registry, report->now, names);
 
     if (check_pull_blocker(report, registry, own_probe, reachability) &&
@@ -395,19 +396,20 @@ static void check_registry(struct health_report *report, const struct world_regi
         health_report_add(report, HEALTH_DEGRADED, hint,
                           "what registry %s would start with cannot be read: %s", name,
                           status->capture_error);
-    if (registry->facts_error[0])
+    if (registry->config_error[0])
         health_report_add(report, HEALTH_DEGRADED, registry->settings.params.config,
                           "the configuration of registry %s cannot be understood: %s", name,
-                          registry->facts_error);
+                          registry->config_error);
     /*
      * Without the cluster key the derived secret always differs, and the missing key is reported
      * instead.
      */
-    if (registry->drifted && !report->world->has_no_key)
-        health_report_add(report, HEALTH_DEGRADED,
-                          registry->bundle.differs ? "reghactl bundle diff"
-                                                   : "reghactl show registries on every node",
-                          "registry %s is not configured identically: %s", name, registry->drift);
+    if (registry->has_config_drift && !report->world->lacks_cluster_key)
+        health_report_add(
+            report, HEALTH_DEGRADED,
+            registry->bundle.differs_from_local_files ? "reghactl bundle diff"
+                                                      : "reghactl show registries on every node",
+            "registry %s is not configured identically: %s", name, registry->drift_description);
 }
 
 void health_registry_report(struct health_report *report)
@@ -424,7 +426,7 @@ static void check_breaker(struct health_report *report, const struct breaker_vie
 {
     const struct breaker_view *view = &report->world->breakers;
     const bool just_started =
-        monotime_since(report->world->started, report->now) < CONNECTION_GRACE_NS;
+        monotime_since(report->world->started_at, report->now) < CONNECTION_GRACE_NS;
     char text[DISPLAY_DURATION_BYTES + 8];
 
     health_report_set_object(report, "breaker", peer->label);
@@ -432,7 +434,7 @@ static void check_breaker(struct health_report *report, const struct breaker_vie
         health_report_add(report, HEALTH_DEGRADED, "its host, and MinIO there",
                           "storage peer %s (%s) does not answer and is cut off %s", peer->label,
                           peer->node,
-                          health_report_format_since(peer->since.ns, report->now, text));
+                          health_report_format_since(peer->state_entered_at.ns, report->now, text));
     else if (peer->unanswered_since.ns != 0 && peer->verdict.is_suspect &&
              monotime_since(peer->unanswered_since, report->now) >= HEALTH_REPORT_SETTLE_NS)
         health_report_add(report, HEALTH_DEGRADED, "its host, and MinIO there",

@@ -29,10 +29,10 @@ static void format_unsettled_addresses(const struct kernel_status *status, char 
 
 static void check_kernel_addresses(struct health_report *report, const struct world_router *router)
 {
-    const struct kernel_status *status = &router->kernel;
+    const struct kernel_status *status = &router->kernel_status;
     char addresses[256], hint[64];
 
-    if (!router->kernel_known || status->settled ||
+    if (!router->is_kernel_status_known || status->settled ||
         monotime_since((struct monotime){status->changed_ns}, report->now) <
             HEALTH_REPORT_SETTLE_NS)
         return;
@@ -97,9 +97,10 @@ static void check_split_brain(struct health_report *report, const struct world_r
  */
 static void check_address_conflicts(struct health_report *report, const struct world_router *router)
 {
-    for (int i = 0; router->kernel_known && router->kernel.hold && i < router->kernel.address_count;
+    for (int i = 0; router->is_kernel_status_known && router->kernel_status.hold &&
+                    i < router->kernel_status.address_count;
          i++) {
-        const struct address *own_address = &router->kernel.addresses[i];
+        const struct address *own_address = &router->kernel_status.addresses[i];
         const struct vrrp_address_conflict *conflict =
             world_find_conflicting_host(router, own_address);
         const bool conflict_persists = world_conflict_persists(router, own_address, report->now);
@@ -147,9 +148,9 @@ static void check_stall(struct health_report *report, const struct vrrp_status *
  */
 static void check_guard(struct health_report *report, const struct world_router *router)
 {
-    const struct kernel_status *status = &router->kernel;
+    const struct kernel_status *status = &router->kernel_status;
 
-    if (!router->kernel_known || !status->hold || status->guarded ||
+    if (!router->is_kernel_status_known || !status->hold || status->guarded ||
         router->settings.params.guard_ns == 0 ||
         monotime_since((struct monotime){status->changed_ns}, report->now) <
             HEALTH_REPORT_SETTLE_NS)
@@ -242,7 +243,7 @@ static bool is_active_on_peer(const struct health_report *report, const struct w
     for (size_t i = 0; i < report->world->node_count; i++) {
         const struct world_node *node = report->world->nodes[i];
 
-        if (node->self || !node->reachable)
+        if (node->is_local || !node->reachable)
             continue;
         reachable_count++;
         if (world_node_active_since(node, &router->settings.params).ns != 0)
@@ -260,8 +261,8 @@ void health_router_report(struct health_report *report, const struct world_route
     health_report_set_object(report, "router", name);
     snprintf(hint, sizeof(hint), "ip link show %s; journalctl -u regha-vrrp", status->interface);
     if (!router->is_reported) {
-        if (report->world->processes[WORLD_VRRP].connected &&
-            monotime_since(report->world->started, report->now) > HEALTH_REPORT_SETTLE_NS)
+        if (report->world->processes[WORLD_PROCESS_VRRP].connected &&
+            monotime_since(report->world->started_at, report->now) > HEALTH_REPORT_SETTLE_NS)
             health_report_add(report, HEALTH_DEGRADED, "journalctl -u regha-vrrp",
                               "regha-vrrp has not reported virtual router %s", name);
         return;
@@ -325,8 +326,8 @@ static void check_share_node(const struct health_report *report,
 {
     const struct world_node *peer = node->node;
 
-    if (peer->self || peer->settings.witness || !peer->reachable ||
-        monotime_since(peer->since, report->now) < SHARE_SETTLE_NS)
+    if (peer->is_local || peer->settings.witness || !peer->reachable ||
+        monotime_since(peer->reachable_changed_at, report->now) < SHARE_SETTLE_NS)
         return;
     if (node->state == SHARE_PATH_DOWN)
         health_report_add(report, HEALTH_DEGRADED,

@@ -112,12 +112,12 @@ static void write_header(const struct world *world, struct monotime now, FILE *o
     fprintf(out, "<meta http-equiv=\"refresh\" content=\"%d\">\n", PAGE_REFRESH_S);
     fputs("<meta name=\"viewport\" content=\"width=device-width,initial-scale=1\">\n<title>", out);
     html_write(node_name(world), out);
-    fprintf(out, " %s, %s</title>\n", world_role(world), health_text(world, now));
+    fprintf(out, " %s, %s</title>\n", world_role_name(world), health_text(world, now));
     write_style(out);
     fputs("</head>\n<body>\n<main>\n<header>\n<h1>", out);
     html_write(node_name(world), out);
     fputs("</h1>\n", out);
-    write_badge(world_role(world), out);
+    write_badge(world_role_name(world), out);
     write_badge(health_text(world, now), out);
     fputs("<span class=\"dim\">", out);
     html_write(world->settings->cluster.name, out);
@@ -137,7 +137,7 @@ static void write_footer(const struct world *world, struct monotime now, int64_t
         "<a href=\"/api/v1/status\">/api/v1/status</a>.</footer>\n"
         "</main>\n</body>\n</html>\n",
         REGHA_VERSION, display_time(wall_ns, time),
-        display_duration(monotime_since(world->started, now), uptime), PAGE_REFRESH_S);
+        display_duration(monotime_since(world->started_at, now), uptime), PAGE_REFRESH_S);
 }
 
 /* Returns 0 or -ENOMEM. `wall_ns` is the CLOCK_REALTIME time shown in the footer. */
@@ -252,7 +252,7 @@ static bool is_ready(const struct world *world)
 {
     bool ready = !world->stopping && !world->waiting_for_address;
 
-    for (int kind = 0; kind < WORLD_PROCESSES; kind++)
+    for (int kind = 0; kind < WORLD_PROCESS_COUNT; kind++)
         ready = ready && world->processes[kind].connected;
     for (size_t i = 0; i < world->router_count; i++)
         ready = ready && world->routers[i]->is_reported;

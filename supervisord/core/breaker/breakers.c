@@ -245,7 +245,7 @@ static void collect_breaker_inputs(struct breakers *breakers, struct breaker_inp
         .drives_per_set = (unsigned)settings->drives_per_set,
         .read_quorum = read_quorum(breakers),
     };
-    inputs->is_disabled = breakers->core->world.breakers.is_off;
+    inputs->is_disabled = breakers->core->world.breakers.is_disabled;
     inputs->peer_count = breakers->peer_count;
     for (size_t i = 0; i < breakers->peer_count; i++) {
         record_response_time(breakers->peers[i], &breakers->breaker.peers[i], now);
@@ -318,9 +318,9 @@ static bool update_view(struct breakers *breakers, const struct breaker_verdict 
                              was_suspect != verdict->peers[i].is_suspect;
 
     view->verdict = verdict->peers[i];
-    view->host = peer->host_state;
+    view->host_reachability = peer->host_state;
     view->is_refusing = is_refusing;
-    view->since = peer_state->state_entered_at;
+    view->state_entered_at = peer_state->state_entered_at;
     view->unanswered_since = peer->probe.results.unanswered_since;
     view->answered_at = peer->probe.results.answered_at;
     memcpy(view->open_counts, peer_state->open_counts, sizeof(view->open_counts));
@@ -346,7 +346,7 @@ static void update_views(struct breakers *breakers, const struct breaker_inputs 
     struct breaker_view *view = &breakers->core->world.breakers;
     bool has_changed = false;
 
-    view->limit = verdict->unavailable_limit;
+    view->unavailable_limit = verdict->unavailable_limit;
     view->open_count = verdict->open_count;
     for (size_t i = 0; i < breakers->peer_count; i++) {
         const enum breaker_state previous_state = view->peers[i].verdict.state;
@@ -360,8 +360,8 @@ static void update_views(struct breakers *breakers, const struct breaker_inputs 
     /* Probe the storage now, because its set of peers has changed. */
     if (has_changed)
         store_watch_probe_now(breakers->core, now);
-    if (has_changed || view->in_doubt != may_storage_be_stalled(breakers, now)) {
-        view->in_doubt = may_storage_be_stalled(breakers, now);
+    if (has_changed || view->is_storage_unsettled != may_storage_be_stalled(breakers, now)) {
+        view->is_storage_unsettled = may_storage_be_stalled(breakers, now);
         breakers->core->is_dirty = true;
     }
 }
@@ -382,7 +382,7 @@ static bool is_goal_due(const struct breakers *breakers, size_t open_count, stru
 
 static void send_goal(struct breakers *breakers, size_t open_count, struct monotime now)
 {
-    struct channel_client *client = breakers->core->clients[WORLD_NET];
+    struct channel_client *client = breakers->core->clients[WORLD_PROCESS_NET];
     struct kernel_breaker_goal goal;
 
     if (!channel_client_is_ready(client) || !is_goal_due(breakers, open_count, now))
@@ -517,12 +517,13 @@ static void rebuild_view(struct breakers *breakers)
         if (peer->node[0] == '\0')
             reset_host_state(breakers->peers[i]);
     }
-    view->is_off = core->heartbeat_key_count == 0 || core->world.settings->breaker.max_open == 0;
-    snprintf(view->off_reason, sizeof(view->off_reason), "%s",
+    view->is_disabled =
+        core->heartbeat_key_count == 0 || core->world.settings->breaker.max_open == 0;
+    snprintf(view->disabled_reason, sizeof(view->disabled_reason), "%s",
              core->heartbeat_key_count == 0
                  ? "without a cluster key nodes do not hear of each other"
-             : view->is_off ? "breaker.max_open is 0"
-                            : "");
+             : view->is_disabled ? "breaker.max_open is 0"
+                                 : "");
 }
 
 void breakers_apply(struct core *core, struct monotime now)
@@ -578,9 +579,9 @@ void breakers_handle_status(struct core *core, const struct kernel_breaker_statu
             if (peer->port != status->peers[i].port ||
                 !address_is_same(&peer->address, &status->peers[i].address))
                 continue;
-            peer->seen = status->peers[i];
-            peer->is_seen = true;
-            peer->has_connected |= peer->seen.sockets > 0 || peer->seen.forwarded;
+            peer->kernel_status = status->peers[i];
+            peer->has_kernel_status = true;
+            peer->has_connected |= peer->kernel_status.sockets > 0 || peer->kernel_status.forwarded;
         }
 }
 
@@ -591,12 +592,12 @@ void breakers_handle_channel(struct core *core, enum world_process_kind kind, bo
 
     if (!breakers)
         return;
-    if (kind == WORLD_NET) {
+    if (kind == WORLD_PROCESS_NET) {
         core->world.breakers.is_known &= connected;
         breakers->goal_pending = true;
         schedule_evaluation(breakers, now);
     }
-    for (size_t i = 0; i < breakers->peer_count && kind == WORLD_VRRP && !connected; i++)
+    for (size_t i = 0; i < breakers->peer_count && kind == WORLD_PROCESS_VRRP && !connected; i++)
         reset_host_state(
             breakers->peers[i]); /* Without regha-vrrp, heartbeats are not monitored. */
 }

@@ -37,7 +37,7 @@ static void log_progress(struct world *world, const struct world_registry *regis
         registry->settings.params.name, "", gc_message_phase_name(phase)};
     char summary[WORLD_GC_SUMMARY_BYTES];
 
-    journal_add(world, now, &entry, "%s", world_gc_summary(&registry->gc, summary));
+    journal_add(world, now, &entry, "%s", world_gc_format_summary(&registry->gc, summary));
 }
 
 static void disconnect_collector(struct gc_coordinator *coordinator)
@@ -65,10 +65,10 @@ static void finish_collection(struct gc_coordinator *coordinator, const char *re
         snprintf(gc->report.reason, sizeof(gc->report.reason), "%s", reason);
     }
     gc->is_running = false;
-    gc->outcomes[gc->report.phase] += !gc->dry_run;
+    gc->outcome_counts[gc->report.phase] += !gc->dry_run;
     gc->freed_bytes += gc->report.deleted.bytes;
     if (gc->report.phase == GC_PHASE_DONE && !gc->dry_run)
-        gc->done_wall_ns = world->wall_ns;
+        gc->last_success_wall_ns = world->wall_ns;
     log_progress(world, registry, now);
 }
 
@@ -253,20 +253,21 @@ static void start_collection_if_due(struct core *core, struct world_registry *re
     const struct gc_job job = {.settings = registry->settings.gc};
     const struct journal_entry entry = {WORLD_EVENT_GC, LOG_LEVEL_WARNING,
                                         registry->settings.params.name, "", "postponed"};
-    const bool is_due = job.settings.every_ns > 0 && gc->next_wall_ns != 0 &&
-                        world->wall_ns >= gc->next_wall_ns && !gc->is_running &&
-                        registry->follows && registry->follows->leader->status.state == VRRP_ACTIVE;
+    const bool is_due = job.settings.every_ns > 0 && gc->next_run_wall_ns != 0 &&
+                        world->wall_ns >= gc->next_run_wall_ns && !gc->is_running &&
+                        registry->tracked_router &&
+                        registry->tracked_router->leader->status.state == VRRP_ACTIVE;
     struct err err = {"this node is paused"};
 
     if (!is_due || (!operator_is_paused(&world->operator, world->wall_ns) &&
                     gc_coordinator_start(core, registry, job, now, &err) == 0)) {
-        gc->next_wall_ns = next_collection_time_ns(&job.settings, world->wall_ns);
-        gc->postponed[0] = '\0';
+        gc->next_run_wall_ns = next_collection_time_ns(&job.settings, world->wall_ns);
+        gc->postponed_reason[0] = '\0';
         return;
     }
-    if (!gc->postponed[0])
+    if (!gc->postponed_reason[0])
         journal_add(world, now, &entry, "%s", err.text);
-    memcpy(gc->postponed, err.text, sizeof(gc->postponed));
+    memcpy(gc->postponed_reason, err.text, sizeof(gc->postponed_reason));
 }
 
 void gc_coordinator_tick(struct core *core, struct monotime now)

@@ -57,12 +57,12 @@ static void enter_state(struct gc_gate *gate, enum state state, struct monotime 
 
     gate->state = state;
     gate->state_since = now;
-    memcpy(gc_pause->registry, gate->order.registry, sizeof(gc_pause->registry));
+    memcpy(gc_pause->registry_name, gate->order.registry, sizeof(gc_pause->registry_name));
     if (state == GC_GATE_REGISTRY_STOPPING || state == GC_GATE_REGISTRY_PAUSED)
         gc_pause->effects =
-            gate->order.readonly ? WORLD_GC_READONLY : WORLD_GC_HELD | WORLD_GC_STOPPED;
+            gate->order.readonly ? WORLD_GC_READONLY : WORLD_GC_SYNS_HELD | WORLD_GC_STOPPED;
     else
-        gc_pause->effects = state == GC_GATE_REGISTRY_RUNNING ? 0 : WORLD_GC_HELD;
+        gc_pause->effects = state == GC_GATE_REGISTRY_RUNNING ? 0 : WORLD_GC_SYNS_HELD;
     gate->core->is_dirty = true;
 }
 
@@ -137,7 +137,8 @@ static void step_stopping(struct gc_gate *gate, struct world_registry *registry,
 {
     const struct registry_status *status = &registry->status;
     const bool is_goal_sent =
-        registry->is_sent && (gate->order.readonly ? registry->sent.readonly : !registry->sent.run);
+        registry->is_goal_sent &&
+        (gate->order.readonly ? registry->last_goal.readonly : !registry->last_goal.run);
     struct err err;
 
     if (is_goal_sent && gate->query_serial == 0 &&
@@ -273,7 +274,7 @@ static void reply_to_node(void *owner, uint64_t call, const char *refusal)
 {
     const struct core *core = owner;
 
-    requests_send_reply(core->requests, call, refusal[0] ? WORLD_FAILED : WORLD_DONE,
+    requests_send_reply(core->requests, call, refusal[0] ? WORLD_RESULT_FAILED : WORLD_RESULT_DONE,
                         (const uint8_t *)refusal, strlen(refusal));
 }
 

@@ -39,16 +39,16 @@ void gc_precondition_fill_order(const struct world *world, const struct world_re
 
 static int check_nodes(const struct world *world, struct err *err)
 {
-    if (world->has_no_key)
+    if (world->lacks_cluster_key)
         return err_set(err, ENOKEY, "there is no cluster key, so other nodes cannot be closed");
-    for (int kind = 0; kind < WORLD_PROCESSES; kind++)
+    for (int kind = 0; kind < WORLD_PROCESS_COUNT; kind++)
         if (!world->processes[kind].connected)
             return err_set(err, EAGAIN, "%s is away",
                            world_process_name((enum world_process_kind)kind));
     for (size_t i = 0; i < world->node_count; i++) {
         const struct world_node *node = world->nodes[i];
 
-        if (!node->self && !node->settings.witness && !node->reachable)
+        if (!node->is_local && !node->settings.witness && !node->reachable)
             return err_set(err, EAGAIN, "node %s is not heard, and its registry might write",
                            node->settings.name);
     }
@@ -79,7 +79,7 @@ static int check_storage(const struct world *world, struct err *err)
             return err_set(err, EAGAIN, "the storage's probe %s is down: %s", probe->params.name,
                            probe->text);
     }
-    if (world->breakers.in_doubt || world->breakers.open_count > 0)
+    if (world->breakers.is_storage_unsettled || world->breakers.open_count > 0)
         return err_set(err, EAGAIN, "a node of the storage is silent; see show breakers");
     for (size_t i = 0; i < world->breakers.peer_count; i++)
         if (world->breakers.peers[i].is_refusing)

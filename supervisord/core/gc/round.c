@@ -49,9 +49,9 @@ static void handle_reply(void *owner, const struct requests_reply *reply, struct
         (void)err_set(&err, EAGAIN, "its version of regha cannot close a registry; upgrade it");
     else if (reply->result < 0 && reply->result > INT16_MIN)
         (void)err_set(&err, EAGAIN, "its reghad does not answer: %s", strerror(-reply->result));
-    else if (reply->result != WORLD_DONE && reply->body_bytes > 0 && reply->body[0] != '\0')
+    else if (reply->result != WORLD_RESULT_DONE && reply->body_bytes > 0 && reply->body[0] != '\0')
         (void)err_set(&err, EAGAIN, "%.*s", (int)reply->body_bytes, (const char *)reply->body);
-    else if (reply->result != WORLD_DONE)
+    else if (reply->result != WORLD_RESULT_DONE)
         (void)err_set(&err, EAGAIN, "it refuses");
     record_result(owner, reply->node, err.text);
 }
@@ -96,8 +96,8 @@ void gc_round_start(struct gc_round_client *client, struct core *core, struct gc
         const struct world_node *node = world->nodes[i];
 
         memcpy(round->node_names[i], node->settings.name, sizeof(round->node_names[i]));
-        self_index = node->self ? i : self_index;
-        if (node->self || node->settings.witness)
+        self_index = node->is_local ? i : self_index;
+        if (node->is_local || node->settings.witness)
             continue;
         round->pending_replies++;
         send_to_node(round, core->requests, i, order, now);

@@ -87,7 +87,7 @@ static struct handover_inputs collect_handover_inputs(const struct core *core,
 
     inputs.test_read = vip_probe_result(router, &inputs.test_read_text);
     for (size_t i = 0; i < world->node_count && inputs.peer_count < HANDOVER_PEERS_MAX; i++)
-        if (!world->nodes[i]->self && !world->nodes[i]->settings.witness)
+        if (!world->nodes[i]->is_local && !world->nodes[i]->settings.witness)
             inputs.peers[inputs.peer_count++] = collect_peer_inputs(world, router, i, now);
     return inputs;
 }
@@ -267,9 +267,9 @@ static enum role_handover find_role_in_remote_handover(const struct world *world
     for (size_t i = 0; i < world->node_count; i++) {
         const struct world_node *node = world->nodes[i];
         const struct peer_status_router *peer_router =
-            &node->status.routers[world_leader_number(router)];
+            &node->status.routers[world_leader_router_id(router)];
 
-        if (node->self || peer_router->successor_hash == 0 || !world_node_is_fresh(node, now))
+        if (node->is_local || peer_router->successor_hash == 0 || !world_node_is_fresh(node, now))
             continue;
         *ret_forced = peer_router->flags & PEER_STATUS_FORCED;
         /*

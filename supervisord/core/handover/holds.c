@@ -75,11 +75,12 @@ static void add_endpoints(struct kernel_hold_goal *goal, const struct vrrp_param
  */
 static void add_gc_endpoints(const struct world *world, struct kernel_hold_goal *goal)
 {
-    const struct world_registry *registry = world_find_registry(world, world->gc_pause.registry);
+    const struct world_registry *registry =
+        world_find_registry(world, world->gc_pause.registry_name);
     const uint16_t port = registry ? parse_listen_port(&registry->settings) : 0;
 
     for (size_t i = 0; i < world->node_count && port != 0; i++)
-        if (world->nodes[i]->self)
+        if (world->nodes[i]->is_local)
             goal->endpoints[goal->endpoint_count++] =
                 (struct kernel_hold_endpoint){world->nodes[i]->settings.address, port};
     for (size_t i = 0; i < world->router_count && port != 0; i++)
@@ -90,7 +91,7 @@ static void add_gc_endpoints(const struct world *world, struct kernel_hold_goal 
 void holds_collect_endpoints(const struct world *world, struct kernel_hold_goal *ret_goal)
 {
     memset(ret_goal, 0, sizeof(*ret_goal));
-    if (world->gc_pause.effects & WORLD_GC_HELD)
+    if (world->gc_pause.effects & WORLD_GC_SYNS_HELD)
         add_gc_endpoints(world, ret_goal);
     for (size_t router = 0; router < world->router_count; router++)
         for (size_t i = 0; i < world->registry_count && is_syn_hold_desired(world->routers[router]);
@@ -132,7 +133,7 @@ static struct monotime next_goal_time(const struct core *core)
 
 void holds_send(struct core *core, struct monotime now)
 {
-    struct channel_client *client = core->clients[WORLD_NET];
+    struct channel_client *client = core->clients[WORLD_PROCESS_NET];
     struct syn_hold_state *holds = &core->syn_hold;
     struct kernel_hold_goal goal;
 

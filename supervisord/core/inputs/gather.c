@@ -37,14 +37,14 @@ static void add_peer_successes(struct role_shared_probe *shared_probe, const str
         const struct world_node *node = world->nodes[i];
         const struct peer_status_probe *peer_probe = NULL;
 
-        if (!node->self && world_node_is_fresh(node, now))
+        if (!node->is_local && world_node_is_fresh(node, now))
             peer_probe = peer_status_probe(&node->status, probe);
         if (!peer_probe || !peer_status_probe_succeeds(peer_probe))
             continue;
         const struct monotime peer_success_started =
             monotime_add(node->status_at, -peer_probe->success_age_ns);
         const struct monotime contradicts_since =
-            node->contradicts_since[peer_probe - node->status.probes];
+            node->peer_success_since[peer_probe - node->status.probes];
 
         shared_probe->is_up_elsewhere = true;
         if (contradicts_since.ns != 0 &&
@@ -122,7 +122,8 @@ static void gather_registries(const struct core *core, const struct world_router
         gathered_inputs->registries[inputs->registry_count] = registry;
         inputs->registries[inputs->registry_count++] = (struct role_registry){
             .recovery = &registry->recovery,
-            .is_known = registry->is_reported && core->world.processes[WORLD_LAUNCHER].connected,
+            .is_known =
+                registry->is_reported && core->world.processes[WORLD_PROCESS_LAUNCHER].connected,
             .is_lost = world_ready_is_lost(&core->world, registry, now),
             .is_config_unreadable =
                 registry->bundle.generation == 0 && world_has_bad_config(registry),
@@ -309,13 +310,13 @@ static void gather_peer_status(const struct core *core,
  */
 static bool is_storage_node_silent(const struct world *world, struct monotime now)
 {
-    bool is_any_silent = world->breakers.in_doubt;
+    bool is_any_silent = world->breakers.is_storage_unsettled;
 
     for (size_t i = 0; i < world->node_count; i++) {
         const struct world_node *node = world->nodes[i];
 
-        is_any_silent |= !node->self && !node->settings.witness && !node->reachable &&
-                         !node->leaving && node->last_seen.ns != 0 &&
+        is_any_silent |= !node->is_local && !node->settings.witness && !node->reachable &&
+                         !node->is_shutting_down && node->last_seen.ns != 0 &&
                          monotime_since(node->last_seen, now) < STORAGE_STALL_WINDOW_NS;
     }
     return is_any_silent;
@@ -338,15 +339,16 @@ static void gather_peers(const struct core *core, const struct world_router *rou
     struct role_inputs *inputs = &gathered_inputs->inputs;
     size_t silent_count = 0;
 
-    inputs->is_storage_unsettled = world->breakers.in_doubt;
+    inputs->is_storage_unsettled = world->breakers.is_storage_unsettled;
     for (size_t i = 0; i < world->node_count; i++) {
         const struct world_node *node = world->nodes[i];
 
-        if (node->self)
+        if (node->is_local)
             continue;
         gathered_inputs->node_count++;
         gathered_inputs->reachable_count += node->reachable;
-        const bool is_silent = !node->reachable && !node->leaving && node->last_seen.ns != 0;
+        const bool is_silent =
+            !node->reachable && !node->is_shutting_down && node->last_seen.ns != 0;
         silent_count += is_silent;
         if (node->settings.witness || inputs->peer_count == ROLE_PEERS_MAX)
             continue;

@@ -100,7 +100,7 @@ bool store_watch_peer_needs_newer_success(const struct world *world,
     for (size_t i = 0; i < world->node_count && state->health == PROBE_UP; i++) {
         const struct world_node *node = world->nodes[i];
         const struct peer_status_probe *peer_probe =
-            node->self || !world_node_is_fresh(node, now)
+            node->is_local || !world_node_is_fresh(node, now)
                 ? NULL
                 : peer_status_probe(&node->status, state->params.name);
 

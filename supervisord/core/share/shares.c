@@ -56,7 +56,7 @@ static bool readonly_matches_active(const struct world_share *share, struct mono
         const struct peer_status_registry *report =
             peer_status_registry(&node->status, share->settings.registry);
 
-        if (report && !node->self && world_node_is_fresh(node, now) &&
+        if (report && !node->is_local && world_node_is_fresh(node, now) &&
             world_node_sends_from(node, &share->router->status.active))
             return share->registry->status.readonly ==
                    ((report->flags & PEER_STATUS_READONLY) != 0);
@@ -91,13 +91,13 @@ static uint32_t hash_addresses(const struct vrrp_params *params)
 static struct peer_status_share
 build_own_report(const struct world *world, const struct world_share *share, struct monotime now)
 {
-    const struct world_process *net_process = &world->processes[WORLD_NET];
+    const struct world_process *net_process = &world->processes[WORLD_PROCESS_NET];
 
     return (struct peer_status_share){
         .id = share->id,
         .is_serving = share->status.state == KERNEL_SHARE_INSTALLED && share->router->link.up &&
                       (net_process->connected ||
-                       monotime_since(net_process->changed, now) < NET_RESTART_MAX_NS) &&
+                       monotime_since(net_process->changed_at, now) < NET_RESTART_MAX_NS) &&
                       world->operator.mode == OPERATOR_READY && can_serve_port(world, share) &&
                       monotime_reached(share->syn_backoff.until, now),
         .address = share->status.state <= KERNEL_SHARE_INSTALLED ? share->status.address
@@ -137,10 +137,10 @@ static void apply_report(struct world_share *share, struct world_share_node *nod
         return;
     }
     node->report.is_serving = false;
-    if (!node->node->self && monotime_since(node->report_at, now) < REPORT_EXPIRY_NS)
+    if (!node->node->is_local && monotime_since(node->report_at, now) < REPORT_EXPIRY_NS)
         return;
     node->report.address = (struct address){0};
-    node->path = VRRP_RING_UNTESTED;
+    node->ring_path = VRRP_RING_UNTESTED;
 }
 
 /*
@@ -150,7 +150,7 @@ static void apply_report(struct world_share *share, struct world_share_node *nod
 static bool is_reghad_long_down(const struct world *world, const struct world_node *node,
                                 struct monotime now)
 {
-    return !node->self && !world_node_is_fresh(node, now) && node->status_at.ns != 0 &&
+    return !node->is_local && !world_node_is_fresh(node, now) && node->status_at.ns != 0 &&
            monotime_since(node->status_at, now) >
                REPORT_EXPIRY_NS + world->settings->policy.share_drain_ns;
 }
@@ -166,7 +166,7 @@ static bool has_non_reserve_server(const struct world_share *share)
 static enum share_state evaluate_node(const struct world *world, const struct world_share *share,
                                       const struct world_share_node *node, struct monotime now)
 {
-    const bool is_self = node->node->self;
+    const bool is_self = node->node->is_local;
     const struct share_inputs inputs = {
         .has_address = node->report.address.family != 0,
         .reports_serving = node->report.is_serving && node->node->settings.weight > 0,
@@ -181,7 +181,7 @@ static enum share_state evaluate_node(const struct world *world, const struct wo
         .is_unmanaged = is_reghad_long_down(world, node->node, now),
         .is_starting_up =
             share->started_at.ns == 0 || monotime_since(share->started_at, now) < STARTUP_WAIT_NS,
-        .ring_path = is_self ? VRRP_RING_REACHABLE : node->path,
+        .ring_path = is_self ? VRRP_RING_REACHABLE : node->ring_path,
     };
 
     return share_evaluate(&inputs);
@@ -197,7 +197,8 @@ static void set_node_state(struct world *world, const struct world_share *share,
 {
     const bool is_in_ring = share_is_in_ring(state), was_in_ring = share_is_in_ring(node->state);
     const struct journal_entry entry = {
-        WORLD_EVENT_SHARE, is_in_ring || node->node->leaving ? LOG_LEVEL_INFO : LOG_LEVEL_WARNING,
+        WORLD_EVENT_SHARE,
+        is_in_ring || node->node->is_shutting_down ? LOG_LEVEL_INFO : LOG_LEVEL_WARNING,
         node->node->settings.name, share_state_name(node->state), share_state_name(state)};
 
     if (state == node->state)
@@ -221,7 +222,7 @@ static bool is_startup_complete(const struct world *world, const struct world_sh
                                 struct monotime now)
 {
     const int64_t age_ns = monotime_since(share->created_at, now);
-    const bool heartbeat_wait_elapsed = world->processes[WORLD_VRRP].connected &&
+    const bool heartbeat_wait_elapsed = world->processes[WORLD_PROCESS_VRRP].connected &&
                                         age_ns >= 3 * world->settings->cluster.heartbeat_ns;
 
     for (size_t i = 0; i < share->node_count && age_ns < PEER_STARTING_WAIT_NS; i++) {
@@ -247,7 +248,7 @@ static void count_failovers(struct world_share *share)
     for (size_t i = 0; i < share->node_count; i++)
         any_overdue |= share->nodes[i].node->is_overdue;
     if (any_overdue && share->active_address.family != 0)
-        share->failovers++;
+        share->failover_count++;
     share->active_address = *active_address;
 }
 
@@ -260,8 +261,8 @@ static void evaluate_port_nodes(struct world *world, struct world_share *share, 
         struct world_share_node *node = &share->nodes[i];
 
         apply_report(share, node,
-                     node->node->self ? &own_report
-                                      : peer_status_share(&node->node->status, share->id),
+                     node->node->is_local ? &own_report
+                                          : peer_status_share(&node->node->status, share->id),
                      now);
         if (!node->report.is_reserve)
             set_node_state(world, share, node, evaluate_node(world, share, node, now), now);
@@ -296,7 +297,7 @@ static uint32_t compute_port_id(const struct world_router *router,
                                 const struct settings_share *settings)
 {
     return (uint32_t)(settings->family == AF_INET6 ? 6 : 4) << 24 |
-           (uint32_t)world_leader_number(router) << 16 | settings->port;
+           (uint32_t)world_leader_router_id(router) << 16 | settings->port;
 }
 
 static struct world_share *find_balanced_port(struct world *world, uint32_t id)
@@ -413,8 +414,8 @@ void shares_handle_ring_state(struct core *core, const struct vrrp_ring_state *s
 
         if (!node || state->nodes[i].path == VRRP_RING_UNTESTED)
             continue;
-        core->is_dirty |= node->path != state->nodes[i].path;
-        node->path = state->nodes[i].path;
+        core->is_dirty |= node->ring_path != state->nodes[i].path;
+        node->ring_path = state->nodes[i].path;
     }
 }
 
@@ -462,13 +463,13 @@ static void build_port_goal(const struct world_share *share, struct kernel_share
         if (!address_is_link_local(&params->addresses[i]))
             goal->addresses[goal->address_count++] = params->addresses[i];
     goal->is_provisional = share->started_at.ns == 0;
-    goal->failovers = share->failovers;
+    goal->failovers = share->failover_count;
     goal->is_leaving = share->is_finishing;
     goal->node_count = (uint8_t)share->node_count;
     for (size_t i = 0; i < share->node_count; i++) {
         const struct world_share_node *node = &share->nodes[i];
 
-        if (node->node->self)
+        if (node->node->is_local)
             goal->self = (uint8_t)i;
         else
             goal->nodes[i].address = node->report.address;
@@ -490,7 +491,7 @@ static void send_goals(struct core *core, enum world_process_kind kind)
         return;
     for (size_t i = 0; i < world->share_count || i == 0; i++)
         if (channel_client_send_goal(client, &kernel_message_share_goal,
-                                     world->share_count > 0 ? &world->shares[i].sent
+                                     world->share_count > 0 ? &world->shares[i].last_goal
                                                             : &empty_goal) < 0)
             return;
     (void)channel_client_commit(client, true);
@@ -507,7 +508,7 @@ static bool are_all_ports_known(const struct core *core, struct monotime now)
 
         if (registry->settings.mode == RUN_MODE_ACTIVE_ACTIVE && !registry->settings.facts_known &&
             (!world_has_bad_config(registry) ||
-             monotime_since(core->world.started, now) <
+             monotime_since(core->world.started_at, now) <
                  registry->settings.bundle_wait_ns + BUNDLE_APPLY_DELAY_NS))
             return false;
     }
@@ -525,13 +526,13 @@ void shares_reconcile(struct core *core, struct monotime now)
         if (share->started_at.ns == 0)
             schedule_recheck(core, monotime_add(now, core->world.settings->cluster.heartbeat_ns));
         build_port_goal(share, &goal);
-        core->are_share_goals_current &= memcmp(&goal, &share->sent, sizeof(goal)) == 0;
-        memcpy(&share->sent, &goal, sizeof(goal));
+        core->are_share_goals_current &= memcmp(&goal, &share->last_goal, sizeof(goal)) == 0;
+        memcpy(&share->last_goal, &goal, sizeof(goal));
     }
     if (core->are_share_goals_current || !are_all_ports_known(core, now))
         return;
-    send_goals(core, WORLD_NET);
-    send_goals(core, WORLD_VRRP);
+    send_goals(core, WORLD_PROCESS_NET);
+    send_goals(core, WORLD_PROCESS_VRRP);
     core->are_share_goals_current = core->has_sent_share_goals = true;
 }
 

@@ -12,9 +12,9 @@ int launcher_send(struct core *core, const struct wire_layout *layout, const voi
 int launcher_send_with_fd(struct core *core, const struct wire_layout *layout, const void *goal,
                           int fd)
 {
-    struct channel_client *client = core->clients[WORLD_LAUNCHER];
+    struct channel_client *client = core->clients[WORLD_PROCESS_LAUNCHER];
 
-    if (!core->may_send_goals || core->needs_all_goals[WORLD_LAUNCHER] || !client ||
+    if (!core->may_send_goals || core->needs_all_goals[WORLD_PROCESS_LAUNCHER] || !client ||
         !channel_client_is_ready(client) ||
         channel_client_send_goal_fd(client, layout, goal, fd) < 0)
         return -ENOTCONN;

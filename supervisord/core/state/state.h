@@ -62,7 +62,7 @@ struct core {
     struct breakers *breakers;
     struct bundles *bundles;
     struct gc_coordinator *gc_coordinator;
-    struct channel_client *clients[WORLD_PROCESSES]; /* The entry for reghad itself is NULL. */
+    struct channel_client *clients[WORLD_PROCESS_COUNT]; /* The entry for reghad itself is NULL. */
     struct operator_save operator_save;
     struct monotime store_failed_at; /* When a storage probe last failed; 0 means never. */
     struct maint_query maint_query;
@@ -77,7 +77,7 @@ struct core {
     bool may_send_goals;           /* Goals may be sent. */
     bool is_dirty;                 /* Something has changed; evaluate at the end of the pass. */
     /* The process has just connected; the next evaluation sends it all goals. */
-    bool needs_all_goals[WORLD_PROCESSES];
+    bool needs_all_goals[WORLD_PROCESS_COUNT];
     bool settings_stale;        /* A registry's facts have changed; derive the settings again. */
     char postponed_reason[160]; /* Why the settings could not be derived again; empty on success. */
     struct loop_timer recheck_timer; /* Triggers an evaluation even if no event occurs. */

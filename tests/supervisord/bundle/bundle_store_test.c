@@ -49,7 +49,8 @@ static void write_generation(struct fixture *fixture, uint64_t generation)
     memmove(&state->history[1], &state->history[0], 2 * sizeof(state->history[0]));
     state->history[0] = (struct world_bundle_history_entry){.generation = generation, .wall_ns = 5};
     memcpy(state->history[0].digest, fixture->blob->digest, sizeof(fixture->blob->digest));
-    state->history_count = generation < WORLD_BUNDLE_KEPT ? (uint8_t)generation : WORLD_BUNDLE_KEPT;
+    state->history_count =
+        generation < WORLD_BUNDLE_HISTORY_MAX ? (uint8_t)generation : WORLD_BUNDLE_HISTORY_MAX;
     assert_int_equal(bundle_store_write(&fixture->job), 0);
 }
 

@@ -43,7 +43,7 @@ struct node {
     struct world_registry *registries[1];
     struct world_node nodes[NODES];
     struct world_node *node_pointers[NODES];
-    struct world_event events[WORLD_EVENTS];
+    struct world_event events[WORLD_EVENTS_MAX];
     char dir[64];
 };
 
@@ -136,7 +136,7 @@ static void init_node(struct fixture *fixture, int self)
         snprintf(node->node_settings[i].name, SETTINGS_NAME_BYTES, "n%d", i + 1);
         node->node_settings[i].address = address_from_ipv4(ipv4);
         node->nodes[i].settings = node->node_settings[i];
-        node->nodes[i].self = i == self;
+        node->nodes[i].is_local = i == self;
     }
     if (fixture->port == 0)
         fixture->port = find_free_port(&node->node_settings[0].address);
@@ -184,7 +184,7 @@ static void simulate_first_registry(struct fixture *fixture, struct monotime now
 
     if (!fixture->has_launcher)
         return;
-    fixture->nodes[0].world.processes[WORLD_LAUNCHER].connected = true;
+    fixture->nodes[0].world.processes[WORLD_PROCESS_LAUNCHER].connected = true;
     registry->is_reported = registry->should_run = true;
     status->state = is_broken ? REGISTRY_BACKOFF : REGISTRY_RUNNING;
     status->cause = REGISTRY_CAUSE_EXITED;
@@ -335,7 +335,7 @@ static void identical_files_are_published_automatically(void **state)
     await_generation(fixture, 2);
     assert_string_equal(bundle_status(fixture, 2)->digest, bundle_status(fixture, 2)->files_digest);
     assert_int_equal(bundle_status(fixture, 1)->history_count, 2);
-    assert_int_equal(bundle_status(fixture, 1)->offers[BUNDLE_ORDER_VOTE_YES], 2);
+    assert_int_equal(bundle_status(fixture, 1)->offer_counts[BUNDLE_ORDER_VOTE_YES], 2);
 }
 
 static bool one_second_elapsed(struct fixture *fixture)
@@ -364,7 +364,7 @@ static void rolled_back_files_are_not_republished(void **state)
     capture(fixture, 0, "version: 0.2");
     await(fixture, "a second to pass", one_second_elapsed);
     await_generation(fixture, 3);
-    assert_true(bundle_status(fixture, 0)->differs);
+    assert_true(bundle_status(fixture, 0)->differs_from_local_files);
     for (int i = 0; i < NODES; i++)
         capture(fixture, i, "version: 0.3");
     await_generation(fixture, 4);
@@ -426,8 +426,8 @@ static void unsettled_or_invalid_files_are_not_published(void **state)
         capture(fixture, i, "version: 0.2");
     fixture->expected_issue = "once they have stayed the same";
     await(fixture, "the new files to be seen everywhere", reports_expected_issue);
-    snprintf(fixture->nodes[0].world_registry.facts_error,
-             sizeof(fixture->nodes[0].world_registry.facts_error), "line 1");
+    snprintf(fixture->nodes[0].world_registry.config_error,
+             sizeof(fixture->nodes[0].world_registry.config_error), "line 1");
     first->auto_publish_delay_ns = 0;
     fixture->expected_issue = "which cannot be understood";
     await(fixture, "the mistake to be told", reports_expected_issue);
@@ -634,7 +634,7 @@ static void corrupt_offer_is_rejected(void **state)
     const char *node_list_digest = fixture->nodes[0].bundles->node_list_digest;
     send_bundle_request(fixture, REQUESTS_BUNDLE_OFFER, 0, node_list_digest, -EPROTO);
     send_bundle_request(fixture, REQUESTS_BUNDLE_OFFER, 3, node_list_digest, -EPROTO);
-    assert_int_equal(bundle_status(fixture, 1)->damaged[WORLD_BUNDLE_OFFERED], 2);
+    assert_int_equal(bundle_status(fixture, 1)->damaged_counts[WORLD_BUNDLE_OFFERED], 2);
     await_generation(fixture, 1);
     assert_int_equal(agreement_of(fixture, 1)->state.own_report.acknowledged.generation, 1);
 }
@@ -661,7 +661,7 @@ static bool third_node_list_differs(struct fixture *fixture)
     return bundle_status(fixture, 0)->mismatched_nodes == 1 &&
            bundle_status(fixture, 1)->mismatched_nodes == 1 &&
            bundle_status(fixture, 2)->mismatched_nodes == 2 &&
-           bundle_status(fixture, 2)->reachable == 1;
+           bundle_status(fixture, 2)->reachable_count == 1;
 }
 
 /* n3 has a different name for n1, so its node list differs from that of the others. */
@@ -687,7 +687,8 @@ static void node_with_other_node_list_is_not_counted(void **state)
 
 static bool second_node_is_unreachable(struct fixture *fixture)
 {
-    return bundle_status(fixture, 0)->reachable == 2 && bundle_status(fixture, 2)->reachable == 2 &&
+    return bundle_status(fixture, 0)->reachable_count == 2 &&
+           bundle_status(fixture, 2)->reachable_count == 2 &&
            stored_report(fixture, 2)->current.generation == 1;
 }
 
@@ -751,7 +752,7 @@ static void corrupt_stored_bundle_is_refetched(void **state)
     stop_node(fixture, 2);
     assert_int_equal(truncate(path, 10), 0);
     start_node(fixture, 2);
-    assert_int_equal(bundle_status(fixture, 2)->damaged[WORLD_BUNDLE_STORED], 1);
+    assert_int_equal(bundle_status(fixture, 2)->damaged_counts[WORLD_BUNDLE_STORED], 1);
     await_generation(fixture, 1);
     assert_int_equal(bundle_status(fixture, 2)->history_count, 1);
 }

@@ -59,13 +59,13 @@ static char *dump_support(struct core *core)
     size_t offset = 0;
 
     assert_int_equal(line_parse_next_command(line, strlen(line), &offset, &command), LINE_OK);
-    assert_int_equal(command_run(&call, &command, monotime_now()), WORLD_DONE);
+    assert_int_equal(command_run(&call, &command, monotime_now()), WORLD_RESULT_DONE);
     return call.output_text;
 }
 
 static void support_dump_contains_no_secret(void **unused)
 {
-    static struct world_event events[WORLD_EVENTS] = {
+    static struct world_event events[WORLD_EVENTS_MAX] = {
         {.number = 1, .text = "mysqladmin: password: " SECRET " is wrong"},
         {.number = 2, .text = "http://me:" SECRET "@10.0.0.11/ refuses token=" SECRET}};
     struct settings *settings = read_configuration();

@@ -65,15 +65,15 @@ static void expect(const char *line, int result, const char *text)
 
 static void expect_output_contains(const char *line, const char *text)
 {
-    assert_int_equal(run_command(line), WORLD_DONE);
+    assert_int_equal(run_command(line), WORLD_RESULT_DONE);
     assert_non_null(strstr(call.output_text, text));
 }
 
 static void expect_same_output(const char *short_line, const char *line)
 {
-    assert_int_equal(run_command(short_line), WORLD_DONE);
+    assert_int_equal(run_command(short_line), WORLD_RESULT_DONE);
     char *short_output = strdup(call.output_text);
-    assert_int_equal(run_command(line), WORLD_DONE);
+    assert_int_equal(run_command(line), WORLD_RESULT_DONE);
     assert_string_equal(short_output, call.output_text);
     free(short_output);
 }
@@ -81,35 +81,37 @@ static void expect_same_output(const char *short_line, const char *line)
 static void test_resolves_abbreviations_and_typos(void **state)
 {
     (void)state;
-    assert_int_equal(run_command("show g"), WORLD_DONE);
+    assert_int_equal(run_command("show g"), WORLD_RESULT_DONE);
     expect_same_output("show ro", "show routers");
     expect_same_output("sh rout", "show routers");
     expect_same_output("show reg", "show registries");
     expect_same_output("show probes minio-write", "\"show\" probes minio-write");
     expect_same_output("-j show routers", "show routers -j");
-    expect("show r", WORLD_USAGE, "ambiguous, may be: show routers, show registries\n");
-    expect("relo", WORLD_USAGE, "write it out, for it changes something: reload\n");
-    expect("regi registry restart", WORLD_USAGE,
+    expect("show r", WORLD_RESULT_USAGE_ERROR,
+           "ambiguous, may be: show routers, show registries\n");
+    expect("relo", WORLD_RESULT_USAGE_ERROR, "write it out, for it changes something: reload\n");
+    expect("regi registry restart", WORLD_RESULT_USAGE_ERROR,
            "write it out, for it changes something: registry\n");
     expect(
-        "show", WORLD_USAGE,
+        "show", WORLD_RESULT_USAGE_ERROR,
         "incomplete; it goes on with: info, health, nodes, routers, vips, shares, guard, timers, probes, breakers, bundle, registries, gc, "
         "processes, history, events, errors, config, env, version\n");
-    expect("show rooters", WORLD_USAGE,
+    expect("show rooters", WORLD_RESULT_USAGE_ERROR,
            "unknown command \"show rooters\", the nearest one is: show routers\n");
-    expect("shwo info", WORLD_USAGE,
+    expect("shwo info", WORLD_RESULT_USAGE_ERROR,
            "unknown command \"shwo info\", the nearest one is: show info\n");
-    expect("relaod", WORLD_USAGE, "unknown command \"relaod\", the nearest one is: reload\n");
-    expect("make coffee", WORLD_USAGE, "unknown command \"make coffee\"; try: help\n");
-    expect("\"\xff\"", WORLD_USAGE, "unknown command \"?\"; try: help\n");
-    expect("\"\"", WORLD_USAGE, "unknown command \"\"; try: help\n");
-    expect("show quorum", WORLD_USAGE, "unknown command \"show quorum\"; try: help\n");
-    expect("show info more", WORLD_USAGE, "usage: show info\n");
-    expect("registry registry", WORLD_USAGE,
+    expect("relaod", WORLD_RESULT_USAGE_ERROR,
+           "unknown command \"relaod\", the nearest one is: reload\n");
+    expect("make coffee", WORLD_RESULT_USAGE_ERROR, "unknown command \"make coffee\"; try: help\n");
+    expect("\"\xff\"", WORLD_RESULT_USAGE_ERROR, "unknown command \"?\"; try: help\n");
+    expect("\"\"", WORLD_RESULT_USAGE_ERROR, "unknown command \"\"; try: help\n");
+    expect("show quorum", WORLD_RESULT_USAGE_ERROR, "unknown command \"show quorum\"; try: help\n");
+    expect("show info more", WORLD_RESULT_USAGE_ERROR, "usage: show info\n");
+    expect("registry registry", WORLD_RESULT_USAGE_ERROR,
            "usage: registry NAME start|stop|restart|readonly|readwrite\n");
-    expect("-j reload", WORLD_USAGE, "-j goes with show and gc only\n");
+    expect("-j reload", WORLD_RESULT_USAGE_ERROR, "-j goes with show and gc only\n");
     assert_int_equal(core_fixture.reloads, 0);
-    expect("show probes minio-reed", WORLD_USAGE,
+    expect("show probes minio-reed", WORLD_RESULT_USAGE_ERROR,
            "there is no probe \"minio-reed\", the nearest name is minio-read\n");
 }
 
@@ -117,43 +119,44 @@ static void test_resolves_abbreviations_and_typos(void **state)
 static void test_help_for_single_command(void **state)
 {
     (void)state;
-    expect("help switchover", WORLD_DONE,
+    expect("help switchover", WORLD_RESULT_DONE,
            "switchover VROUTER [to NODE] [--dry-run]  hand a virtual router over to a node that "
            "was made ready\n");
-    expect("help clear", WORLD_DONE,
+    expect("help clear", WORLD_RESULT_DONE,
            "clear counters            count errors from now on\n"
            "clear failures [NAME]     let registries that failed here be tried again\n");
-    expect("help show vips", WORLD_DONE,
+    expect("help show vips", WORLD_RESULT_DONE,
            "show vips                 virtual addresses in the kernel\n");
-    expect("help coffee", WORLD_USAGE, "no command begins so; try: help\n");
+    expect("help coffee", WORLD_RESULT_USAGE_ERROR, "no command begins so; try: help\n");
 }
 
 static void test_rejects_unknown_node(void **state)
 {
     (void)state;
-    expect("drain n9", WORLD_USAGE, "there is no node \"n9\"; see show nodes\n");
-    expect("maint n9 --force", WORLD_USAGE, "there is no node \"n9\"; see show nodes\n");
-    expect("ready n9", WORLD_USAGE, "there is no node \"n9\"; see show nodes\n");
-    expect("pause n9 30m", WORLD_USAGE, "there is no node \"n9\"; see show nodes\n");
-    expect("resume n9", WORLD_USAGE, "there is no node \"n9\"; see show nodes\n");
+    expect("drain n9", WORLD_RESULT_USAGE_ERROR, "there is no node \"n9\"; see show nodes\n");
+    expect("maint n9 --force", WORLD_RESULT_USAGE_ERROR,
+           "there is no node \"n9\"; see show nodes\n");
+    expect("ready n9", WORLD_RESULT_USAGE_ERROR, "there is no node \"n9\"; see show nodes\n");
+    expect("pause n9 30m", WORLD_RESULT_USAGE_ERROR, "there is no node \"n9\"; see show nodes\n");
+    expect("resume n9", WORLD_RESULT_USAGE_ERROR, "there is no node \"n9\"; see show nodes\n");
 }
 
 static void test_denial_names_required_group(void **state)
 {
     (void)state;
     call.level = COMMAND_LEVEL_NONE;
-    expect("show info", WORLD_DENIED,
+    expect("show info", WORLD_RESULT_DENIED,
            "permission denied: \"show info\" is for members of group "
            "regha, uid 1000 is none of them\n");
     call.level = COMMAND_LEVEL_USER;
-    expect("show env", WORLD_DENIED,
+    expect("show env", WORLD_RESULT_DENIED,
            "permission denied: \"show env\" is for members of group "
            "regha-operator, uid 1000 is at level user\n");
-    expect("registry registry restart", WORLD_DENIED,
+    expect("registry registry restart", WORLD_RESULT_DENIED,
            "permission denied: \"registry\" is for members of group regha-operator, uid 1000 is "
            "at level user\n");
     call.level = COMMAND_LEVEL_OPERATOR;
-    expect("reload", WORLD_DENIED,
+    expect("reload", WORLD_RESULT_DENIED,
            "permission denied: \"reload\" is for root, uid 1000 is at level operator\n");
     assert_int_equal(core_fixture.reloads + (int)fixture->registries[0].restart_serial, 0);
 }
@@ -171,7 +174,7 @@ static void test_every_command_enforces_its_level(void **state)
         if (entry.level == COMMAND_LEVEL_NONE)
             continue;
         call.level = (enum command_level)(entry.level - 1);
-        assert_int_equal(run_command(entry.name), WORLD_DENIED);
+        assert_int_equal(run_command(entry.name), WORLD_RESULT_DENIED);
         assert_non_null(strstr(
             "show info show health show nodes show routers show vips show shares show guard show timers "
             "show probes show breakers show bundle bundle show bundle history show registries show processes show history "
@@ -194,7 +197,7 @@ static void test_session_commands_set_flags(void **state)
     assert_true(call.prints_exit_status);
     expect("set exit-status off", COMMAND_NO_REPLY, "");
     assert_false(call.prints_exit_status);
-    expect("set exit-status maybe", WORLD_USAGE, "usage: set exit-status on|off\n");
+    expect("set exit-status maybe", WORLD_RESULT_USAGE_ERROR, "usage: set exit-status on|off\n");
     expect("quit", COMMAND_NO_REPLY, "");
     assert_true(call.should_quit);
 }
@@ -202,10 +205,10 @@ static void test_session_commands_set_flags(void **state)
 static void test_help_lists_only_permitted_commands(void **state)
 {
     (void)state;
-    assert_int_equal(run_command("help"), WORLD_DONE);
+    assert_int_equal(run_command("help"), WORLD_RESULT_DONE);
     golden_check("help.txt", call.output_text);
     call.level = COMMAND_LEVEL_USER;
-    assert_int_equal(run_command("help"), WORLD_DONE);
+    assert_int_equal(run_command("help"), WORLD_RESULT_DONE);
     assert_null(strstr(call.output_text, "reload"));
 }
 
@@ -214,12 +217,12 @@ static void test_reload_reports_success_or_errors(void **state)
     char errors[] = "regha.conf:3: metrics.prot: unknown, the nearest key is port\n";
 
     (void)state;
-    expect("reload", WORLD_DONE, "the configuration has been read and applied\n");
+    expect("reload", WORLD_RESULT_DONE, "the configuration has been read and applied\n");
     core_fixture.result = -EINVAL;
-    expect("reload", WORLD_FAILED,
+    expect("reload", WORLD_RESULT_FAILED,
            "the file has a mistake\nrefused; the former configuration runs on\n");
     world->reload.errors = errors;
-    expect("reload", WORLD_FAILED,
+    expect("reload", WORLD_RESULT_FAILED,
            "regha.conf:3: metrics.prot: unknown, the nearest key is port\n"
            "refused; the former configuration runs on\n");
 }
@@ -227,9 +230,9 @@ static void test_reload_reports_success_or_errors(void **state)
 static void test_configcheck_reports_success_or_errors(void **state)
 {
     (void)state;
-    expect("configcheck", WORLD_DONE, "the configuration file is right\n");
+    expect("configcheck", WORLD_RESULT_DONE, "the configuration file is right\n");
     core_fixture.result = -EINVAL;
-    expect("configcheck", WORLD_FAILED,
+    expect("configcheck", WORLD_RESULT_FAILED,
            "regha.conf:3: metrics.prot: unknown, the nearest key is port\n");
 }
 
@@ -238,18 +241,18 @@ static void test_registry_command_checks_preconditions(void **state)
     struct world_registry *registry = &fixture->registries[0];
 
     (void)state;
-    expect("registry registri restart", WORLD_USAGE,
+    expect("registry registri restart", WORLD_RESULT_USAGE_ERROR,
            "there is no registry \"registri\", the nearest name is registry\n");
-    expect("registry other restart", WORLD_USAGE,
+    expect("registry other restart", WORLD_RESULT_USAGE_ERROR,
            "there is no registry \"other\"; see show registries\n");
-    expect("registry registry freeze", WORLD_USAGE,
+    expect("registry registry freeze", WORLD_RESULT_USAGE_ERROR,
            "\"freeze\" is none of start, stop, restart, readonly, readwrite\n");
     registry->should_run = false;
     snprintf(registry->reason, sizeof(registry->reason), "registry is Backup here");
-    expect("registry registry restart", WORLD_PRECONDITION,
+    expect("registry registry restart", WORLD_RESULT_PRECONDITION_UNMET,
            "registry registry is not to run on this node: registry is Backup here\n");
-    world->processes[WORLD_LAUNCHER].connected = false;
-    expect("registry registry restart", WORLD_PRECONDITION,
+    world->processes[WORLD_PROCESS_LAUNCHER].connected = false;
+    expect("registry registry restart", WORLD_RESULT_PRECONDITION_UNMET,
            "regha-launcher is away; see journalctl -u regha-launcher\n");
     assert_int_equal(registry->restart_serial, 0);
 }
@@ -267,7 +270,8 @@ static void test_registry_restart_waits_until_ready(void **state)
     fixture->now = monotime_add(fixture->now, 44 * NS_PER_MS);
     expect(NULL, COMMAND_PENDING, ""); /* The probe's last success predates the start. */
     fixture->probes.states[3].success_started_at = fixture->now;
-    expect(NULL, WORLD_DONE, "registry registry runs again as process 4300, ready after 44 ms\n");
+    expect(NULL, WORLD_RESULT_DONE,
+           "registry registry runs again as process 4300, ready after 44 ms\n");
 }
 
 static void test_registry_restart_reports_failure(void **state)
@@ -278,15 +282,16 @@ static void test_registry_restart_reports_failure(void **state)
     expect("registry registry restart", COMMAND_PENDING, "");
     registry->status.state = REGISTRY_FAILED;
     snprintf(registry->status.detail, sizeof(registry->status.detail), "exec: no such file");
-    expect(NULL, WORLD_FAILED, "registry registry failed: exec: no such file\n");
+    expect(NULL, WORLD_RESULT_FAILED, "registry registry failed: exec: no such file\n");
     registry->status.state = REGISTRY_STOPPING;
     expect("registry registry restart", COMMAND_PENDING, "");
     fixture->now = monotime_add(fixture->now, 45 * NS_PER_S);
-    expect(NULL, WORLD_TIMEOUT,
+    expect(NULL, WORLD_RESULT_TIMEOUT,
            "not done after 45 s: registry registry is stopping, not ready; see show history\n");
     expect("registry registry restart", COMMAND_PENDING, "");
     registry->should_run = false;
-    expect(NULL, WORLD_PRECONDITION, "registry registry is no longer to run on this node\n");
+    expect(NULL, WORLD_RESULT_PRECONDITION_UNMET,
+           "registry registry is no longer to run on this node\n");
 }
 
 static void test_nagios_status_reflects_health(void **state)
@@ -298,7 +303,7 @@ static void test_nagios_status_reflects_health(void **state)
     world_fixture_init_healthy(fixture);
     *world = fixture->world;
     expect("nagios", 0, "REGHA OK - mixed|active=1;;;0;2\n");
-    world->processes[WORLD_VRRP].connected = false;
+    world->processes[WORLD_PROCESS_VRRP].connected = false;
     expect("nagios", 2,
            "REGHA CRITICAL - mixed: regha-vrrp is away for 15 m 0 s: this node can neither "
            "take nor keep a virtual address|active=1;;;0;2\n");
@@ -307,24 +312,24 @@ static void test_nagios_status_reflects_health(void **state)
 /* Checks the last event in the journal. */
 static void expect_event(const char *object, const char *to)
 {
-    const struct world_event *event = world_event_at(world, world->event_count);
+    const struct world_event *event = world_event_find(world, world->event_count);
 
-    assert_string_equal(event->object, object);
-    assert_string_equal(event->to, to);
+    assert_string_equal(event->object_name, object);
+    assert_string_equal(event->to_state, to);
 }
 
 static void test_clears_counters_and_failures(void **state)
 {
     (void)state;
-    expect("clear counters", WORLD_DONE, "show errors counts from now on; metrics go on\n");
-    expect("show errors", WORLD_DONE, "no errors\n");
-    expect("clear counters", WORLD_DONE, "show errors counts from now on; metrics go on\n");
-    expect("clear failures", WORLD_DONE, "what failed here is forgotten\n");
+    expect("clear counters", WORLD_RESULT_DONE, "show errors counts from now on; metrics go on\n");
+    expect("show errors", WORLD_RESULT_DONE, "no errors\n");
+    expect("clear counters", WORLD_RESULT_DONE, "show errors counts from now on; metrics go on\n");
+    expect("clear failures", WORLD_RESULT_DONE, "what failed here is forgotten\n");
     expect_event("", "failures cleared");
-    expect("clear failures registri", WORLD_USAGE,
+    expect("clear failures registri", WORLD_RESULT_USAGE_ERROR,
            "there is no registry \"registri\", the nearest name is registry\n");
     world->operator.paused_until_wall_ns = OPERATOR_FOREVER;
-    expect("clear failures registry", WORLD_DONE,
+    expect("clear failures registry", WORLD_RESULT_DONE,
            "what failed here is forgotten; this node is judged anew after the pause\n");
     expect_event("registry", "failures cleared");
 }
@@ -342,7 +347,7 @@ static void test_bundle_commands_reread_files_first(void **state)
     /* A second read, because the configuration may now refer to other files. */
     expect(NULL, COMMAND_PENDING, "");
     status->read_serial = 2;
-    expect(NULL, WORLD_DONE, "~ configuration: 7 bytes, were 5\n");
+    expect(NULL, WORLD_RESULT_DONE, "~ configuration: 7 bytes, were 5\n");
     expect("bundle publish registry", COMMAND_PENDING, "");
     expect(NULL, COMMAND_PENDING, "");
     assert_int_equal(core_fixture.published, 0);
@@ -353,11 +358,11 @@ static void test_bundle_commands_reread_files_first(void **state)
     assert_int_equal(core_fixture.published, 1);
     fixture->registries[0].bundle.attempt.is_running = false;
     fixture->registries[0].bundle.attempt.succeeded = true;
-    expect(NULL, WORLD_DONE, "generation 7 is current\n");
+    expect(NULL, WORLD_RESULT_DONE, "generation 7 is current\n");
     status->read_serial = 9;
     expect("bundle publish", COMMAND_PENDING, "");
     expect(NULL, COMMAND_PENDING, "");
-    expect(NULL, WORLD_DONE, "nothing to publish: generation 7 is current, and the same\n");
+    expect(NULL, WORLD_RESULT_DONE, "nothing to publish: generation 7 is current, and the same\n");
 }
 
 static void test_bundle_publish_fails_if_files_unreadable(void **state)
@@ -368,16 +373,16 @@ static void test_bundle_publish_fails_if_files_unreadable(void **state)
     expect("bundle publish", COMMAND_PENDING, "");
     fixture->now = monotime_add(fixture->now, 10 * NS_PER_S);
     expect(
-        NULL, WORLD_TIMEOUT,
+        NULL, WORLD_RESULT_TIMEOUT,
         "not done after 10 s: regha-launcher reads the files of registry registry; see show history\n");
     expect("bundle publish", COMMAND_PENDING, "");
     status->read_serial = 9;
     snprintf(status->capture_error, sizeof(status->capture_error), "config.yml: no such file");
     expect(NULL, COMMAND_PENDING, "");
-    expect(NULL, WORLD_PRECONDITION,
+    expect(NULL, WORLD_RESULT_PRECONDITION_UNMET,
            "the files of registry registry cannot be read: config.yml: no such file\n");
     core_fixture.result = -ENOTCONN;
-    expect("bundle publish", WORLD_PRECONDITION,
+    expect("bundle publish", WORLD_RESULT_PRECONDITION_UNMET,
            "regha-launcher, which reads the files, is away\n");
     assert_int_equal(core_fixture.published, 0);
 }
@@ -387,18 +392,18 @@ static void test_bundle_rollback_and_forget(void **state)
     struct world_bundle_attempt *attempt = &fixture->registries[0].bundle.attempt;
 
     (void)state;
-    expect("bundle rollback registry last", WORLD_USAGE,
+    expect("bundle rollback registry last", WORLD_RESULT_USAGE_ERROR,
            "\"last\" is no generation; see bundle history\n");
     expect("bundle rollback registry 5", COMMAND_PENDING, "");
     assert_int_equal(attempt->generation, 5);
     attempt->is_running = false;
     snprintf(attempt->message, sizeof(attempt->message), "no majority");
-    expect(NULL, WORLD_FAILED, "generation 5 is not published: no majority\n");
-    expect("bundle forget", WORLD_DONE, "this node votes again\n");
+    expect(NULL, WORLD_RESULT_FAILED, "generation 5 is not published: no majority\n");
+    expect("bundle forget", WORLD_RESULT_DONE, "this node votes again\n");
     core_fixture.result = -EALREADY;
-    expect("bundle forget registry", WORLD_DONE, "this node votes already\n");
+    expect("bundle forget registry", WORLD_RESULT_DONE, "this node votes already\n");
     core_fixture.result = -EPERM;
-    expect("bundle forget registry", WORLD_PRECONDITION, "this node votes already\n");
+    expect("bundle forget registry", WORLD_RESULT_PRECONDITION_UNMET, "this node votes already\n");
 }
 
 static void test_commands_are_counted_by_result(void **state)
@@ -408,17 +413,17 @@ static void test_commands_are_counted_by_result(void **state)
     (void)state;
     while (strcmp(command_table_rows[reload_index].name, "reload") != 0)
         reload_index++;
-    expect("reload", WORLD_DONE, "the configuration has been read and applied\n");
-    assert_int_equal(world->command_results[reload_index][WORLD_DONE], 1);
+    expect("reload", WORLD_RESULT_DONE, "the configuration has been read and applied\n");
+    assert_int_equal(world->command_results[reload_index][WORLD_RESULT_DONE], 1);
     core_fixture.result = -EINVAL;
-    expect("reload", WORLD_FAILED,
+    expect("reload", WORLD_RESULT_FAILED,
            "the file has a mistake\nrefused; the former configuration runs on\n");
-    assert_int_equal(world->command_results[reload_index][WORLD_FAILED], 1);
+    assert_int_equal(world->command_results[reload_index][WORLD_RESULT_FAILED], 1);
     world->operator_unsaved = true;
     expect("ready", COMMAND_PENDING, "");
     assert_int_equal(world->command_counts[0], 1); /* A command is counted when it finishes. */
-    expect("what", WORLD_USAGE, "unknown command \"what\"; try: help\n");
-    assert_int_equal(world->command_results[WORLD_COMMANDS_MAX - 1][WORLD_USAGE], 1);
+    expect("what", WORLD_RESULT_USAGE_ERROR, "unknown command \"what\"; try: help\n");
+    assert_int_equal(world->command_results[WORLD_COMMANDS_MAX - 1][WORLD_RESULT_USAGE_ERROR], 1);
     assert_int_equal(world->command_counts[0], 1);
     assert_int_equal(world->command_counts[1], 2);
 }
@@ -436,9 +441,9 @@ static void simulate_drained(void)
 static void test_drain_waits_for_handover_and_exit(void **state)
 {
     (void)state;
-    expect("drain --hard", WORLD_USAGE,
+    expect("drain --hard", WORLD_RESULT_USAGE_ERROR,
            "\"--hard\" is no option; usage: drain [NODE] [--force] [--once]\n");
-    expect("drain", WORLD_PRECONDITION,
+    expect("drain", WORLD_RESULT_PRECONDITION_UNMET,
            "no other node could take virtual router registry over; see show nodes, or --force\n");
     assert_int_equal(world->operator.mode, OPERATOR_READY);
     core_fixture_make_peers_eligible();
@@ -469,13 +474,13 @@ static void test_failed_drain_restores_previous_mode(void **state)
                                                      .phase_started_at = fixture->now,
                                                      .failure_reason = "it went away"};
     /* The node was force-drained before, so it returns to that mode. */
-    expect(NULL, WORLD_FAILED, "it went away; this node stays as it was: drained\n");
+    expect(NULL, WORLD_RESULT_FAILED, "it went away; this node stays as it was: drained\n");
     assert_int_equal(world->operator.mode, OPERATOR_DRAINED);
     world->operator.mode = OPERATOR_READY;
     fixture->routers[0].handover.phase = HANDOVER_NONE;
     expect("drain", COMMAND_PENDING, "");
     fixture->routers[0].handover.phase = HANDOVER_FAILED;
-    expect(NULL, WORLD_FAILED, "it went away; this node stays as it was: ready\n");
+    expect(NULL, WORLD_RESULT_FAILED, "it went away; this node stays as it was: ready\n");
     assert_int_equal(world->operator.mode, OPERATOR_READY);
     /* A drain before shutdown keeps maintenance mode, which is the stronger override. */
     world->operator.mode = OPERATOR_MAINTENANCE;
@@ -486,7 +491,7 @@ static void test_failed_drain_restores_previous_mode(void **state)
     simulate_drained();
     fixture->routers[0].handover.phase = HANDOVER_DONE;
     expect_output_contains(NULL, "maintenance after 0 s");
-    expect("drain --once", WORLD_DONE, "this node is maintenance already\n");
+    expect("drain --once", WORLD_RESULT_DONE, "this node is maintenance already\n");
 }
 
 static void test_maint_checks_minio_quorum_first(void **state)
@@ -499,15 +504,15 @@ static void test_maint_checks_minio_quorum_first(void **state)
     expect(NULL, COMMAND_PENDING, "");
     assert_int_equal(world->operator.mode, OPERATOR_READY);
     *minio_reply = (struct maint_result){MAINT_RESULT_QUORUM_NEEDED, "m: 412"};
-    expect(NULL, WORLD_PRECONDITION,
+    expect(NULL, WORLD_RESULT_PRECONDITION_UNMET,
            "MinIO needs this node for its quorum (m: 412); --force goes on\n");
     expect("maint", COMMAND_PENDING, "");
     *minio_reply = (struct maint_result){MAINT_RESULT_UNKNOWN, "m: timeout"};
-    expect(NULL, WORLD_PRECONDITION,
+    expect(NULL, WORLD_RESULT_PRECONDITION_UNMET,
            "MinIO did not say whether it may do without this node (m: timeout); --force goes on\n");
     expect("maint", COMMAND_PENDING, "");
     call.wait.deadline = fixture->now;
-    expect(NULL, WORLD_PRECONDITION,
+    expect(NULL, WORLD_RESULT_PRECONDITION_UNMET,
            "MinIO did not say whether it may do without this node (m: timeout); --force goes on\n");
     assert_int_equal(world->operator.mode, OPERATOR_READY);
     expect("maint", COMMAND_PENDING, "");
@@ -553,9 +558,9 @@ static void test_ready_pause_and_resume_set_overrides(void **state)
     world->operator_unsaved = true;
     expect(NULL, COMMAND_PENDING, ""); /* Not saved to disk yet. */
     world->operator_unsaved = false;
-    expect(NULL, WORLD_DONE, "this node takes part again\n");
+    expect(NULL, WORLD_RESULT_DONE, "this node takes part again\n");
     assert_int_equal(world->operator.mode, OPERATOR_READY);
-    expect("pause soon", WORLD_USAGE,
+    expect("pause soon", WORLD_RESULT_USAGE_ERROR,
            "\"soon\" is neither a node nor a span; write a span as in 30m\n");
     expect("pause 30m", COMMAND_PENDING, "");
     assert_int_equal(world->operator.paused_until_wall_ns, world->wall_ns + 1800 * NS_PER_S);
@@ -563,7 +568,7 @@ static void test_ready_pause_and_resume_set_overrides(void **state)
     assert_int_equal(world->operator.paused_until_wall_ns, OPERATOR_FOREVER);
     world->operator_unsaved = true;
     call.wait.deadline = fixture->now;
-    expect(NULL, WORLD_FAILED,
+    expect(NULL, WORLD_RESULT_FAILED,
            "paused until it is resumed: nothing changes by itself\n"
            "it is not on the disk, and would be forgotten at a restart\n");
     world->wall_ns = INT64_MAX - NS_PER_S; /* The end of the pause would overflow. */
@@ -584,7 +589,7 @@ static void test_registry_stop_and_readonly_overrides(void **state)
     registry->should_run = false;
     expect(NULL, COMMAND_PENDING, "");
     registry->status.pid = 0;
-    expect(NULL, WORLD_DONE, "registry registry is stopped after 0 s (because)\n");
+    expect(NULL, WORLD_RESULT_DONE, "registry registry is stopped after 0 s (because)\n");
     expect("registry registry readonly", COMMAND_PENDING, "");
     assert_int_equal(operator_registry(&world->operator, "registry")->write_override,
                      OPERATOR_WRITE_READONLY);
@@ -593,30 +598,31 @@ static void test_registry_stop_and_readonly_overrides(void **state)
     expect(NULL, COMMAND_PENDING, ""); /* Running, but not read-only yet. */
     registry->status.readonly = true;
     registry->status.started_ns = 1;
-    expect(NULL, WORLD_DONE, "registry registry is running, read-only after 0 s (because)\n");
+    expect(NULL, WORLD_RESULT_DONE,
+           "registry registry is running, read-only after 0 s (because)\n");
     expect("registry registry readwrite", COMMAND_PENDING, "");
     registry->readonly = false;
     call.wait.deadline = fixture->now;
-    expect(NULL, WORLD_TIMEOUT,
+    expect(NULL, WORLD_RESULT_TIMEOUT,
            "not done after 0 s: registry registry is running, not ready; see show history\n");
 }
 
 static void test_disables_and_enables_probe(void **state)
 {
     (void)state;
-    expect("disable probe minio-reed", WORLD_USAGE,
+    expect("disable probe minio-reed", WORLD_RESULT_USAGE_ERROR,
            "there is no probe \"minio-reed\"; see show probes\n");
     expect("disable probe minio-read", COMMAND_PENDING, "");
     world->operator_unsaved = false;
-    expect(NULL, WORLD_DONE,
+    expect(NULL, WORLD_RESULT_DONE,
            "probe minio-read is not asked and counts for nothing until it is enabled\n");
     expect_output_contains("show probes minio-read", "disabled");
     expect_output_contains("show health", "probe minio-read was disabled by uid 1000, ");
     expect("enable probe minio-read", COMMAND_PENDING, "");
     world->operator_unsaved = false;
-    expect(NULL, WORLD_DONE,
+    expect(NULL, WORLD_RESULT_DONE,
            "probe minio-read is asked again, and counts as soon as it has told\n");
-    expect("disable node n1", WORLD_USAGE,
+    expect("disable node n1", WORLD_RESULT_USAGE_ERROR,
            "unknown command \"disable node n1\", the nearest one is: disable probe\n");
 }
 
@@ -625,44 +631,47 @@ static void test_wait_returns_on_condition_or_timeout(void **state)
     struct world_registry *registry = &fixture->registries[0];
 
     (void)state;
-    expect("wait 30s active registry", WORLD_DONE, "virtual router registry is active after 0 s\n");
+    expect("wait 30s active registry", WORLD_RESULT_DONE,
+           "virtual router registry is active after 0 s\n");
     assert_null(call.wait.poll_result);
-    expect("wait 0s backup storage", WORLD_DONE, "virtual router storage is backup after 0 s\n");
-    expect("wait 0s active storage", WORLD_TIMEOUT,
+    expect("wait 0s backup storage", WORLD_RESULT_DONE,
+           "virtual router storage is backup after 0 s\n");
+    expect("wait 0s active storage", WORLD_RESULT_TIMEOUT,
            "not done after 0 s: virtual router storage is backup, not active; see show history\n");
     expect("wait 30s active storage", COMMAND_PENDING, "");
     fixture->now = monotime_add(fixture->now, 2 * NS_PER_S);
     expect(NULL, COMMAND_PENDING, "");
     fixture->routers[1].status.state = VRRP_ACTIVE;
-    expect(NULL, WORLD_DONE, "virtual router storage is active after 2.0 s\n");
+    expect(NULL, WORLD_RESULT_DONE, "virtual router storage is active after 2.0 s\n");
     registry->status.started_ns = fixture->now.ns;
     /* The probe's last success predates the start. */
     expect("wait 10s ready registry", COMMAND_PENDING, "");
     fixture->now = monotime_add(fixture->now, 10 * NS_PER_S);
-    expect(NULL, WORLD_TIMEOUT,
+    expect(NULL, WORLD_RESULT_TIMEOUT,
            "not done after 10 s: registry registry is running, not ready; see show history\n");
     registry->status.started_ns = 1;
-    expect("wait 10s ready registry", WORLD_DONE, "registry registry is ready after 0 s\n");
-    expect("wait 0s up minio-write", WORLD_TIMEOUT,
+    expect("wait 10s ready registry", WORLD_RESULT_DONE, "registry registry is ready after 0 s\n");
+    expect("wait 0s up minio-write", WORLD_RESULT_TIMEOUT,
            "not done after 0 s: probe minio-write is down, not up; see show history\n");
-    expect("wait 0s heard n3", WORLD_TIMEOUT,
+    expect("wait 0s heard n3", WORLD_RESULT_TIMEOUT,
            "not done after 0 s: node n3 is silent, not heard; see show history\n");
-    expect("wait 0s heard n1", WORLD_DONE, "node n1 is heard after 0 s\n");
+    expect("wait 0s heard n1", WORLD_RESULT_DONE, "node n1 is heard after 0 s\n");
 }
 
 static void test_wait_rejects_invalid_arguments(void **state)
 {
     (void)state;
-    expect("wait 30 active registry", WORLD_USAGE,
+    expect("wait 30 active registry", WORLD_RESULT_USAGE_ERROR,
            "\"30\" is no span up to 10m; write it as in 30s\n");
-    expect("wait 11m active registry", WORLD_USAGE,
+    expect("wait 11m active registry", WORLD_RESULT_USAGE_ERROR,
            "\"11m\" is no span up to 10m; write it as in 30s\n");
-    expect("wait 30s great registry", WORLD_USAGE,
+    expect("wait 30s great registry", WORLD_RESULT_USAGE_ERROR,
            "\"great\" is none of active, backup, ready, up, heard\n");
-    expect("wait 30s ready registri", WORLD_USAGE,
+    expect("wait 30s ready registri", WORLD_RESULT_USAGE_ERROR,
            "there is no registry \"registri\"; see show registries\n");
     assert_null(call.wait.poll_result);
-    expect("wait 30s ready", WORLD_USAGE, "usage: wait DELAY active|backup|ready|up|heard NAME\n");
+    expect("wait 30s ready", WORLD_RESULT_USAGE_ERROR,
+           "usage: wait DELAY active|backup|ready|up|heard NAME\n");
 }
 
 /* If its readiness probe is disabled, a running registry counts as ready. */
@@ -681,7 +690,8 @@ static void test_registry_is_ready_if_probe_disabled(void **state)
     expect(NULL, COMMAND_PENDING, "");
     status->state = REGISTRY_RUNNING;
     status->pid = 4300;
-    expect(NULL, WORLD_DONE, "registry registry runs again as process 4300, ready after 0 s\n");
+    expect(NULL, WORLD_RESULT_DONE,
+           "registry registry runs again as process 4300, ready after 0 s\n");
 }
 
 /* Returns the mdoc markup that the manual uses for these arguments. */

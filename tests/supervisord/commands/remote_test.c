@@ -28,7 +28,7 @@ struct node {
     struct settings settings;
     struct world_node nodes[NODES];
     struct world_node *node_pointers[NODES];
-    struct world_event events[WORLD_EVENTS];
+    struct world_event events[WORLD_EVENTS_MAX];
     struct command_context desk;
     struct remote *remote;
 };
@@ -78,7 +78,7 @@ static void node_init(struct fixture *fixture, int self, int port)
         .self = self, .node_count = NODES, .nodes = fixture->node_settings, .cluster.port = port};
     for (int i = 0; i < NODES; i++) {
         node->nodes[i].settings = fixture->node_settings[i];
-        node->nodes[i].self = i == self;
+        node->nodes[i].is_local = i == self;
     }
     world->settings = &node->settings;
     FILL_POINTERS(node->node_pointers, node->nodes);
@@ -180,11 +180,11 @@ static void command_runs_on_remote_node(void **unused)
 
     (void)unused;
     fixture->nodes[1].core.world.operator.mode = OPERATOR_DRAINED;
-    expect(fixture, "ready n2", WORLD_DONE, "this node takes part again\n");
+    expect(fixture, "ready n2", WORLD_RESULT_DONE, "this node takes part again\n");
     assert_int_equal(remote_overrides->mode, OPERATOR_READY);
     assert_int_equal(remote_overrides->mode_uid, 1000);
     assert_int_equal(fixture->nodes[0].core.world.event_count, 0);
-    expect(fixture, "drain n2 \"--hard\"", WORLD_USAGE, "\"--hard\" is no option");
+    expect(fixture, "drain n2 \"--hard\"", WORLD_RESULT_USAGE_ERROR, "\"--hard\" is no option");
     fixture_free(fixture);
 }
 
@@ -194,7 +194,7 @@ static void waits_for_long_running_remote_command(void **unused)
     struct fixture *fixture = fixture_new();
 
     (void)unused;
-    expect(fixture, "drain n2", WORLD_DONE, "drained after");
+    expect(fixture, "drain n2", WORLD_RESULT_DONE, "drained after");
     assert_int_equal(fixture->nodes[1].core.world.operator.mode, OPERATOR_DRAINED);
     fixture_free(fixture);
 }
@@ -224,7 +224,7 @@ static void expect_refusal(struct fixture *fixture, const char *line, const char
     assert_int_equal(requests_send(fixture->nodes[0].core.requests, &request), 0);
     assert_int_equal(loop_run(fixture->loop), 0);
     assert_string_equal(fixture->reply, text);
-    assert_int_equal(fixture->result, WORLD_USAGE);
+    assert_int_equal(fixture->result, WORLD_RESULT_USAGE_ERROR);
 }
 
 static void rejects_commands_not_allowed_remotely(void **unused)
@@ -250,9 +250,10 @@ static void reports_why_remote_command_failed(void **unused)
 
     (void)unused;
     fixture->nodes[1].core.request_handlers[REQUESTS_COMMAND].handle = NULL;
-    expect(fixture, "ready n2", WORLD_FAILED, "n2 cannot do that");
+    expect(fixture, "ready n2", WORLD_RESULT_FAILED, "n2 cannot do that");
     requests_apply_settings(fixture->nodes[1].core.requests, &fixture->nodes[1].settings, key, 0);
-    expect(fixture, "ready n2", WORLD_PRECONDITION, "n2 cannot be asked: Connection refused");
+    expect(fixture, "ready n2", WORLD_RESULT_PRECONDITION_UNMET,
+           "n2 cannot be asked: Connection refused");
     fixture_free(fixture);
 }
 
@@ -265,12 +266,12 @@ static void pending_remote_commands_are_limited(void **unused)
     (void)unused;
     for (int i = 0; i < COMMAND_REMOTE_PENDING_MAX; i++)
         assert_int_equal(start_command(fixture, &call, "ready n2"), COMMAND_PENDING);
-    assert_int_equal(start_command(fixture, &call, "ready n2"), WORLD_PRECONDITION);
+    assert_int_equal(start_command(fixture, &call, "ready n2"), WORLD_RESULT_PRECONDITION_UNMET);
     assert_string_equal(call.output_text, "n2 cannot be asked: Device or resource busy\n");
     command_cleanup(&call);
     run(fixture);
     assert_int_equal(fixture->nodes[0].desk.forwarded_count, 0);
-    expect(fixture, "ready n2", WORLD_DONE, "this node takes part again");
+    expect(fixture, "ready n2", WORLD_RESULT_DONE, "this node takes part again");
     fixture_free(fixture);
 }
 

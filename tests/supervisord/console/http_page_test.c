@@ -136,7 +136,7 @@ static void test_ready_and_health_status_codes(void **state)
     fixture.routers[1].is_reported = false;
     expect("GET", "/ready", 503, "not ready\n");
     world_fixture_init(&fixture);
-    fixture.world.processes[WORLD_NET].connected = false;
+    fixture.world.processes[WORLD_PROCESS_NET].connected = false;
     expect("GET", "/ready", 503, "not ready\n");
     expect("GET", "/live", 200, "live\n");
     response = request_page("GET", "/health", NULL);

@@ -87,7 +87,7 @@ static void test_promtool_accepts_output(void **state)
 #define PROBE              fixture.probes.states[1]
 #define SHARE_LABELS(node) "{vrouter=\"registry\",family=\"ipv4\",port=\"9000\",node=\"" node "\""
 #define REGISTRY           fixture.registries[0]
-#define LAUNCHER           fixture.world.processes[WORLD_LAUNCHER]
+#define LAUNCHER           fixture.world.processes[WORLD_PROCESS_LAUNCHER]
 
 /* Defines a function that changes one field, as the corresponding event would. */
 #define DEFINE_CHANGE(name, change)                                                                \
@@ -104,7 +104,7 @@ DEFINE_CHANGE(left_active, ROUTER.left_active_at.ns = fixture.now.ns - 5 * NS_PE
 DEFINE_CHANGE(eligible, ROUTER.eligible = false)
 DEFINE_CHANGE(gap, ROUTER.status.gap = true)
 DEFINE_CHANGE(group, ROUTER.settings.params.group[0] = 'x')
-DEFINE_CHANGE(virtual_mac, fixture.routers[1].kernel.device[5] = '3')
+DEFINE_CHANGE(virtual_mac, fixture.routers[1].kernel_status.device[5] = '3')
 DEFINE_CHANGE(orphaned, ROUTER.status.orphaned = true)
 DEFINE_CHANGE(sent, ROUTER.counters.adverts_sent++)
 DEFINE_CHANGE(received, ROUTER.counters.adverts_received++)
@@ -112,28 +112,29 @@ DEFINE_CHANGE(late, ROUTER.counters.adverts_late++)
 DEFINE_CHANGE(resigned, ROUTER.counters.resignations_sent++)
 DEFINE_CHANGE(resignations_received, ROUTER.counters.resignations_received++)
 DEFINE_CHANGE(send_errors, ROUTER.counters.send_errors++)
-DEFINE_CHANGE(hook_runs, ROUTER.hook.runs++)
-DEFINE_CHANGE(hook_failures, ROUTER.hook.failures++)
-DEFINE_CHANGE(registry_hook_runs, REGISTRY.hook.runs++)
-DEFINE_CHANGE(registry_hook_failures, REGISTRY.hook.failures++)
+DEFINE_CHANGE(hook_runs, ROUTER.hook_status.runs++)
+DEFINE_CHANGE(hook_failures, ROUTER.hook_status.failures++)
+DEFINE_CHANGE(registry_hook_runs, REGISTRY.hook_status.runs++)
+DEFINE_CHANGE(registry_hook_failures, REGISTRY.hook_status.failures++)
 DEFINE_CHANGE(discarded, ROUTER.counters.discarded[VRRP_DROP_TTL]++)
 DEFINE_CHANGE(length, ROUTER.counters.discarded[VRRP_DROP_LENGTH]++)
 DEFINE_CHANGE(interval, ROUTER.counters.discarded[VRRP_DROP_INTERVAL]++)
 DEFINE_CHANGE(type, ROUTER.counters.discarded[VRRP_DROP_TYPE]++)
 DEFINE_CHANGE(list, ROUTER.counters.discarded[VRRP_DROP_ADDRESS_COUNT]++)
 DEFINE_CHANGE(stray, fixture.world.strays[0].discarded[VRRP_DROP_CARP]++)
-DEFINE_CHANGE(transition, ROUTER.transitions[VRRP_ACTIVE][VRRP_BACKUP][VRRP_REASON_PREEMPTED]++)
-DEFINE_CHANGE(became, ROUTER.transitions[VRRP_BACKUP][VRRP_ACTIVE][VRRP_REASON_TIMEOUT]++)
+DEFINE_CHANGE(transition,
+              ROUTER.transition_counts[VRRP_ACTIVE][VRRP_BACKUP][VRRP_REASON_PREEMPTED]++)
+DEFINE_CHANGE(became, ROUTER.transition_counts[VRRP_BACKUP][VRRP_ACTIVE][VRRP_REASON_TIMEOUT]++)
 DEFINE_CHANGE(failover, histogram_add(&ROUTER.failover_times, 200 * NS_PER_MS))
-DEFINE_CHANGE(present, ROUTER.kernel.present[0] = false)
-DEFINE_CHANGE(settled, ROUTER.kernel.settled = false)
-DEFINE_CHANGE(announced, ROUTER.kernel.announcements++)
-DEFINE_CHANGE(restored, ROUTER.kernel.restored++)
-DEFINE_CHANGE(strays_removed, ROUTER.kernel.removed_strays++)
+DEFINE_CHANGE(present, ROUTER.kernel_status.present[0] = false)
+DEFINE_CHANGE(settled, ROUTER.kernel_status.settled = false)
+DEFINE_CHANGE(announced, ROUTER.kernel_status.announcements++)
+DEFINE_CHANGE(restored, ROUTER.kernel_status.restored++)
+DEFINE_CHANGE(strays_removed, ROUTER.kernel_status.removed_strays++)
 DEFINE_CHANGE(conflict, ROUTER.conflicts[0].host = ((struct vrrp_address_conflict){
-                            .address = ROUTER.kernel.addresses[0], .count = 3}))
-DEFINE_CHANGE(unguarded, ROUTER.kernel.guarded = false)
-DEFINE_CHANGE(guard_rebuilt, ROUTER.kernel.guard_rebuilt++)
+                            .address = ROUTER.kernel_status.addresses[0], .count = 3}))
+DEFINE_CHANGE(unguarded, ROUTER.kernel_status.guarded = false)
+DEFINE_CHANGE(guard_rebuilt, ROUTER.kernel_status.guard_rebuilt++)
 DEFINE_CHANGE(share_state, fixture.world.shares[0].nodes[0].state = SHARE_STANDBY)
 DEFINE_CHANGE(share_connections, fixture.world.shares[0].nodes[1].report.connections++)
 DEFINE_CHANGE(share_sent, fixture.world.shares[0].nodes[1].report.sent_bytes++)
@@ -159,44 +160,45 @@ DEFINE_CHANGE(digest, REGISTRY.status.digest[0] = '0')
 DEFINE_CHANGE(votes, (REGISTRY.bundle.can_agree = true))
 DEFINE_CHANGE(binary,
               (REGISTRY.bundle.binary_digest[0] = 'e', REGISTRY.bundle.binary_digest[1] = 0))
-DEFINE_CHANGE(binary_differs, REGISTRY.bundle.other_binaries++)
-DEFINE_CHANGE(returned, REGISTRY.bundle.differs = true;
+DEFINE_CHANGE(binary_differs, REGISTRY.bundle.other_binary_count++)
+DEFINE_CHANGE(returned, REGISTRY.bundle.differs_from_local_files = true;
               REGISTRY.bundle.trial.state = BUNDLE_ORDER_TRIAL_ROLLED_BACK)
 DEFINE_CHANGE(gc, (REGISTRY.gc = (struct world_gc){.report = {.phase = GC_PHASE_SWEEPING,
                                                               .stored.bytes = 900,
                                                               .garbage.bytes = 300,
                                                               .longest_pause_ns = 2 * NS_PER_S},
                                                    .is_running = true,
-                                                   .outcomes[GC_PHASE_FAILED] = 1,
+                                                   .outcome_counts[GC_PHASE_FAILED] = 1,
                                                    .freed_bytes = 200,
-                                                   .done_wall_ns = 1000 * NS_PER_S}))
+                                                   .last_success_wall_ns = 1000 * NS_PER_S}))
 DEFINE_CHANGE(closed,
               (fixture.world.gc_pause = (struct world_gc_pause){"registry", WORLD_GC_STOPPED, {0}}))
 DEFINE_CHANGE(node_list_mismatches, REGISTRY.bundle.mismatched_nodes++)
-DEFINE_CHANGE(offers, REGISTRY.bundle.offers[BUNDLE_ORDER_VOTE_CONFLICT]++)
-DEFINE_CHANGE(damaged, REGISTRY.bundle.damaged[WORLD_BUNDLE_FETCHED]++)
+DEFINE_CHANGE(offers, REGISTRY.bundle.offer_counts[BUNDLE_ORDER_VOTE_CONFLICT]++)
+DEFINE_CHANGE(damaged, REGISTRY.bundle.damaged_counts[WORLD_BUNDLE_FETCHED]++)
 DEFINE_CHANGE(confirmed, (REGISTRY.bundle.generation = 1, REGISTRY.bundle.is_confirmed = true))
-DEFINE_CHANGE(drift, REGISTRY.drifted = true)
+DEFINE_CHANGE(drift, REGISTRY.has_config_drift = true)
 DEFINE_CHANGE(peers, fixture.world.node_count--)
 DEFINE_CHANGE(reachable, fixture.peers[2].reachable = true)
 DEFINE_CHANGE(seen, fixture.peers[2].last_seen = fixture.now)
-DEFINE_CHANGE(rejected, fixture.peers[2].rejected[VRRP_FRAME_AUTHENTICATION]++)
+DEFINE_CHANGE(rejected, fixture.peers[2].rejected_counts[VRRP_FRAME_AUTHENTICATION]++)
 DEFINE_CHANGE(reload, fixture.world.reload.last_succeeded = false)
 DEFINE_CHANGE(refused, fixture.world.reload.failures++)
 DEFINE_CHANGE(event, (void)world_fixture_event(&fixture, WORLD_EVENT_PROBE, "p", "t"))
-DEFINE_CHANGE(command, fixture.world.command_results[1][WORLD_DENIED]++)
-DEFINE_CHANGE(unknown_command, fixture.world.command_results[WORLD_COMMANDS_MAX - 1][WORLD_USAGE]++)
+DEFINE_CHANGE(command, fixture.world.command_results[1][WORLD_RESULT_DENIED]++)
+DEFINE_CHANGE(unknown_command,
+              fixture.world.command_results[WORLD_COMMANDS_MAX - 1][WORLD_RESULT_USAGE_ERROR]++)
 DEFINE_CHANGE(lost, LAUNCHER.connected = false)
-DEFINE_CHANGE(lost_vrrp, fixture.world.processes[WORLD_VRRP].connected = false)
+DEFINE_CHANGE(lost_vrrp, fixture.world.processes[WORLD_PROCESS_VRRP].connected = false)
 DEFINE_CHANGE(restarted, LAUNCHER.restarts++)
 DEFINE_CHANGE(cpu, LAUNCHER.state.cpu_ns += 1000)
 DEFINE_CHANGE(resident, LAUNCHER.state.resident_bytes++)
 DEFINE_CHANGE(lag, LAUNCHER.state.lag_count++)
 DEFINE_CHANGE(stalled, LAUNCHER.state.stall_count++)
 DEFINE_CHANGE(stalled_callback,
-              fixture.world.processes[WORLD_NET].state.stalled_callbacks[0].count++)
-DEFINE_CHANGE(own_cpu, fixture.world.processes[WORLD_REGHAD].state.cpu_ns += NS_PER_S)
-DEFINE_CHANGE(own_resident, fixture.world.processes[WORLD_REGHAD].state.resident_bytes++)
+              fixture.world.processes[WORLD_PROCESS_NET].state.stalled_callbacks[0].count++)
+DEFINE_CHANGE(own_cpu, fixture.world.processes[WORLD_PROCESS_REGHAD].state.cpu_ns += NS_PER_S)
+DEFINE_CHANGE(own_resident, fixture.world.processes[WORLD_PROCESS_REGHAD].state.resident_bytes++)
 DEFINE_CHANGE(open_files, input.open_files++)
 DEFINE_CHANGE(max_files, input.max_files++)
 DEFINE_CHANGE(requests_sent, fixture.requests.sent[REQUESTS_COMMAND][REQUESTS_DONE]++)

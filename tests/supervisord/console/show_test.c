@@ -92,7 +92,7 @@ static void test_shows_unknown_and_empty_state(void **state)
     (void)state;
     world_fixture_init(&fixture);
     show.now = fixture.now;
-    fixture.routers[0].is_reported = fixture.routers[0].kernel_known = false;
+    fixture.routers[0].is_reported = fixture.routers[0].is_kernel_status_known = false;
     fixture.registries[0].is_reported = false;
     fixture.probes.states[0].attempts = 0;
     fixture.probes.states[0].health = PROBE_UNKNOWN;

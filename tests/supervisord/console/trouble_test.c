@@ -16,11 +16,11 @@ static struct world_fixture fixture;
 static void test_every_enum_value_has_a_name(void **state)
 {
     (void)state;
-    for (int i = 0; i < WORLD_PROCESSES; i++)
+    for (int i = 0; i < WORLD_PROCESS_COUNT; i++)
         assert_non_null(world_process_name((enum world_process_kind)i));
-    for (int i = 0; i < WORLD_EVENT_KINDS; i++)
+    for (int i = 0; i < WORLD_EVENT_KIND_COUNT; i++)
         assert_non_null(world_event_kind_name((enum world_event_kind)i));
-    for (int i = 0; i < WORLD_RESULTS; i++)
+    for (int i = 0; i < WORLD_RESULT_COUNT; i++)
         assert_non_null(world_result_name((enum world_result)i));
 }
 
@@ -31,15 +31,15 @@ static void test_event_ring_overwrites_oldest(void **state)
     (void)state;
     world_fixture_init(&fixture);
     world->event_count = 0;
-    assert_null(world_event_at(world, 0));
-    assert_null(world_event_at(world, 1));
-    for (int i = 0; i < WORLD_EVENTS + 10; i++)
+    assert_null(world_event_find(world, 0));
+    assert_null(world_event_find(world, 1));
+    for (int i = 0; i < WORLD_EVENTS_MAX + 10; i++)
         (void)world_fixture_event(&fixture, WORLD_EVENT_PROBE, "p", "t");
-    assert_null(world_event_at(world, 0));
-    assert_null(world_event_at(world, 10)); /* Overwritten by newer events. */
-    assert_int_equal(world_event_at(world, 11)->number, 11);
-    assert_int_equal(world_event_at(world, WORLD_EVENTS + 10)->number, WORLD_EVENTS + 10);
-    assert_int_equal(world_event_at(world, UINT64_MAX)->number, WORLD_EVENTS + 10);
+    assert_null(world_event_find(world, 0));
+    assert_null(world_event_find(world, 10)); /* Overwritten by newer events. */
+    assert_int_equal(world_event_find(world, 11)->number, 11);
+    assert_int_equal(world_event_find(world, WORLD_EVENTS_MAX + 10)->number, WORLD_EVENTS_MAX + 10);
+    assert_int_equal(world_event_find(world, UINT64_MAX)->number, WORLD_EVENTS_MAX + 10);
 }
 
 /* A flood of probe events must not evict the router events that explain a failover. */
@@ -55,14 +55,14 @@ static void test_router_events_survive_probe_flood(void **state)
         (void)world_fixture_event(&fixture, i % 10 == 0 ? WORLD_EVENT_ROUTER : WORLD_EVENT_PROBE,
                                   "x", "t");
     for (uint64_t number = world->event_count; number > 0; kept++) {
-        const struct world_event *event = world_event_at(world, number);
+        const struct world_event *event = world_event_find(world, number);
         if (!event)
             break;
         assert_true(event->number <= number);
         router_events += event->kind == WORLD_EVENT_ROUTER;
         number = event->number - 1;
     }
-    assert_int_equal(kept, WORLD_EVENTS);
+    assert_int_equal(kept, WORLD_EVENTS_MAX);
     assert_int_equal(router_events, 200);
 }
 
@@ -88,7 +88,7 @@ static void test_node_role_summarizes_router_states(void **state)
             fixture.routers[j].is_reported = rows[i].known[j];
             fixture.routers[j].status.state = (uint8_t)rows[i].states[j];
         }
-        assert_string_equal(world_role(&fixture.world), rows[i].want);
+        assert_string_equal(world_role_name(&fixture.world), rows[i].want);
     }
 }
 
@@ -177,7 +177,7 @@ static void test_reports_failed_bundle_trial(void **state)
     bundle->trial = (struct bundle_order_trial){
         9, BUNDLE_ORDER_TRIAL_ROLLED_BACK, {8, "b"}, "/etc/config.yml: 503 in 2 ms"};
     expect_issue(0, NULL);
-    bundle->differs = true;
+    bundle->differs_from_local_files = true;
     expect_issue(
         1, "registry registry did not serve with generation 8 of its configuration, and has "
            "the former one back: /etc/config.yml: 503 in 2 ms; look at: reghactl bundle diff");
@@ -336,13 +336,13 @@ static void test_reports_disconnected_launcher(void **state)
 
     (void)state;
     world_fixture_init_healthy(&fixture);
-    launcher = &fixture.world.processes[WORLD_LAUNCHER];
+    launcher = &fixture.world.processes[WORLD_PROCESS_LAUNCHER];
     launcher->connected = false;
     expect_issue(1, "registries run on, but are neither started nor stopped");
     fixture.registries[0].status.state = REGISTRY_STOPPED;
     expect_issue(2, "a registry that is to run here does not, and cannot be started");
     /* The launcher may just be restarting. */
-    launcher->changed = monotime_add(fixture.now, -2 * NS_PER_S);
+    launcher->changed_at = monotime_add(fixture.now, -2 * NS_PER_S);
     expect_issue(2, "registries run on, but are neither started nor stopped");
 }
 
@@ -471,8 +471,8 @@ static void test_explains_why_router_cannot_advertise(void **state)
     router->status.source.family = 0;
     expect_issue(2, ": eth9 does not have 10.0.0.12, which adverts come from");
     fixture.peers[0].active_count = 1;
-    fixture.peers[0].active[0] =
-        (struct world_node_active){router->settings.params.vrid, AF_INET, fixture.now};
+    fixture.peers[0].active_routers[0] =
+        (struct world_node_active_router){router->settings.params.vrid, AF_INET, fixture.now};
     expect_issue(1, "virtual router storage takes no part in the election");
     assert_null(strstr(last_report, "no node holds"));
 }
@@ -516,11 +516,11 @@ static void test_reports_unreachable_or_mismatched_peers(void **state)
     fixture.settings.text_hash = 7;
     expect_issue(0, NULL);
     fixture.peers[3].reachable = false;
-    fixture.world.started = fixture.now; /* Too soon after startup to report. */
+    fixture.world.started_at = fixture.now; /* Too soon after startup to report. */
     expect_issue(0, NULL);
     world_fixture_init_healthy(&fixture);
     fixture.peers[3].reachable = false;
-    fixture.peers[3].leaving = true;
+    fixture.peers[3].is_shutting_down = true;
     expect_issue(1, "regha on node n4 (10.0.0.14) was stopped in order, and has been silent for");
     fixture.peers[3].last_seen.ns = 0;
     fixture.peers[3].wrong_key_at = fixture.now;
@@ -560,11 +560,11 @@ static void test_reports_missing_key_and_unlisted_node(void **state)
 
     (void)state;
     world_fixture_init_healthy(&fixture);
-    fixture.registries[0].drifted = true;
-    snprintf(fixture.registries[0].drift, sizeof(fixture.registries[0].drift),
-             "n1 has 1, here is 2");
+    fixture.registries[0].has_config_drift = true;
+    snprintf(fixture.registries[0].drift_description,
+             sizeof(fixture.registries[0].drift_description), "n1 has 1, here is 2");
     expect_issue(1, "registry registry is not configured identically");
-    fixture.world.has_no_key = true;
+    fixture.world.lacks_cluster_key = true;
     expect_issue(1, "this node has no cluster key");
     /* The drift is expected, because the registry's secret is derived from the key. */
     assert_null(strstr(last_report, "not configured identically"));
@@ -611,16 +611,18 @@ static void test_reports_split_brain(void **state)
     (void)state;
     world_fixture_init_healthy(&fixture);
     other->active_count = 1;
-    other->active[0] = (struct world_node_active){51, AF_INET, {fixture.now.ns - 60 * NS_PER_S}};
+    other->active_routers[0] =
+        (struct world_node_active_router){51, AF_INET, {fixture.now.ns - 60 * NS_PER_S}};
     expect_issue(2, "virtual router registry is Active here and on node n1 for 1 m 0 s: both hold "
                     "its addresses, for adverts do not pass between them; look at: IP protocol "
                     "112 to 224.0.0.18 on eth0");
     other->reachable = false; /* The last status of an unreachable node is ignored. */
     expect_issue(1, "node n1 (10.0.0.11) is heard by its adverts alone");
     other->reachable = true;
-    other->active[0].since.ns = fixture.now.ns - NS_PER_S; /* A handover may be in progress. */
+    other->active_routers[0].since.ns =
+        fixture.now.ns - NS_PER_S; /* A handover may be in progress. */
     expect_issue(0, NULL);
-    other->active[0].since.ns = 1;
+    other->active_routers[0].since.ns = 1;
     router->status.since_ns = fixture.now.ns - NS_PER_S;
     expect_issue(0, NULL);
     router->status.since_ns = 1;
@@ -640,20 +642,20 @@ static void test_reports_address_conflict(void **state)
     world_fixture_init_healthy(&fixture);
     conflict->host =
         (struct vrrp_address_conflict){.held = true,
-                                       .address = fixture.routers[0].kernel.addresses[0],
+                                       .address = fixture.routers[0].kernel_status.addresses[0],
                                        .count = 1,
                                        .at_ns = fixture.now.ns - 5 * NS_PER_S};
     expect_issue(0, "another host had 10.0.0.100, too, which is held here, last seen 5.0 s ago");
-    conflict->previous_ns = fixture.now.ns - 300 * NS_PER_S;
+    conflict->previously_seen_ns = fixture.now.ns - 300 * NS_PER_S;
     expect_issue(0, "another host had 10.0.0.100");
-    conflict->previous_ns = fixture.now.ns - 16 * NS_PER_S;
+    conflict->previously_seen_ns = fixture.now.ns - 16 * NS_PER_S;
     expect_issue(2, "another host has 10.0.0.100, too, which is held here: clients reach it");
     /* This node did not hold the address when the conflict was seen. */
     conflict->host.held = false;
     expect_issue(0, NULL);
     conflict->host.held = true;
     conflict->host.at_ns -= 20 * NS_PER_S;
-    conflict->previous_ns -= 20 * NS_PER_S;
+    conflict->previously_seen_ns -= 20 * NS_PER_S;
     expect_issue(0, "another host had 10.0.0.100");
 }
 

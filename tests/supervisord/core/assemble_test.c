@@ -97,11 +97,11 @@ static void registry_state_follows_name_across_reload(void **state)
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
         apply_settings(fixture, 0, rows[i].before);
         struct role_recovery *past = &world->registries[rows[i].old_index]->recovery;
-        world->routers[0]->memory = (struct role_memory){
+        world->routers[0]->role_memory = (struct role_memory){
             .is_startup_wait_over = true, .failed_until = {9}, .failed_registry = past};
         *past = (struct role_recovery){.retried_at = {8}, .restarted_at = {7}};
         apply_settings(fixture, 1, rows[i].after);
-        const struct role_memory *memory = &world->routers[0]->memory;
+        const struct role_memory *memory = &world->routers[0]->role_memory;
         assert_true(memory->is_startup_wait_over);
         for (int registry_index = 0; registry_index < (int)world->registry_count;
              registry_index++) {
@@ -174,11 +174,11 @@ static void routers_with_same_vrid_get_distinct_numbers(void **state)
     apply_settings(fixture, 0, "");
     assert_int_equal(world->router_count, 4);
     for (size_t i = 0; i < 4; i++)
-        assert_int_equal(world_leader_number(world->routers[i]), numbers[i]);
+        assert_int_equal(world_leader_router_id(world->routers[i]), numbers[i]);
     fixture->routers[1].params.vrid = 255;
     apply_settings(fixture, 1, "");
-    assert_int_equal(world_leader_number(world->routers[3]), 255);
-    assert_int_equal(world->routers[3]->alias, 0);
+    assert_int_equal(world_leader_router_id(world->routers[3]), 255);
+    assert_int_equal(world->routers[3]->vrid_alias, 0);
 }
 
 /*
@@ -196,11 +196,11 @@ static void router_leaves_and_joins_group_on_reload(void **state)
         snprintf(fixture->routers[i].params.group, VRRP_PARAMS_NAME_BYTES, "edge");
     apply_settings(fixture, 0, "a");
     assert_ptr_equal(core->world.routers[1]->leader, core->world.routers[0]);
-    core->world.routers[0]->memory.is_startup_wait_over = true;
+    core->world.routers[0]->role_memory.is_startup_wait_over = true;
     fixture->routers[1].params.group[0] = '\0';
     apply_settings(fixture, 1, "a");
     assert_ptr_equal(core->world.routers[1]->leader, core->world.routers[1]);
-    assert_true(core->world.routers[1]->memory.is_startup_wait_over);
+    assert_true(core->world.routers[1]->role_memory.is_startup_wait_over);
     core->world.routers[1]->handover =
         (struct handover){.phase = HANDOVER_RELEASING, .started_at = {7}};
     snprintf(fixture->routers[1].params.group, VRRP_PARAMS_NAME_BYTES, "edge");

@@ -108,7 +108,7 @@ static void test_rejected_config_is_never_applied(void **unused)
     snprintf(path, sizeof(path), "%s/regha.conf", dir);
     snprintf(policy, sizeof(policy), "%s/policy", dir);
     core.world.settings_path = path;
-    core.world.events = calloc(WORLD_EVENTS, sizeof(*core.world.events));
+    core.world.events = calloc(WORLD_EVENTS_MAX, sizeof(*core.world.events));
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++)
         expect_reload_rejected(&core, i);
     free(core.world.reload.errors);

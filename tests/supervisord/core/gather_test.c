@@ -194,7 +194,7 @@ static void test_group_merges_evidence_of_members(void **unused)
     other->require_count = 2;
     snprintf(fixture.registries[0].settings.follows, VRRP_PARAMS_NAME_BYTES, "%s",
              other->params.name);
-    fixture.registries[0].follows = &fixture.routers[1];
+    fixture.registries[0].tracked_router = &fixture.routers[1];
     gather_inputs(&core, &fixture.routers[0], fixture.now, &got);
     assert_int_equal(got.inputs.requirement_count, 1);
     assert_int_equal(got.inputs.registry_count, 0);
@@ -292,11 +292,11 @@ static void test_peers_substitute_for_disabled_storage_probe(void **unused)
     other->status.probe_count = 1;
     other->status.probes[0] = (struct peer_status_probe){
         peer_status_hash_name(storage_probe->params.name), PROBE_UP, 0, PEER_STATUS_NEVER, 0};
-    other->contradicts_since[0] = fixture.now;
+    other->peer_success_since[0] = fixture.now;
     gather_inputs(&core, &fixture.routers[0], fixture.now, &got);
     /* Too recent: what failed together with the storage may still be recovering. */
     assert_true(got.inputs.requirements[0].is_storage_suspected);
-    other->contradicts_since[0] = monotime_add(fixture.now, -90 * NS_PER_S);
+    other->peer_success_since[0] = monotime_add(fixture.now, -90 * NS_PER_S);
     gather_inputs(&core, &fixture.routers[0], fixture.now, &got);
     assert_false(got.inputs.requirements[0].is_storage_suspected);
 }

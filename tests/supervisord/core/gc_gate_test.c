@@ -27,7 +27,7 @@
 
 REPLACE(launcher_send_with_fd);
 
-#define FULLY_PAUSED (WORLD_GC_HELD | WORLD_GC_STOPPED)
+#define FULLY_PAUSED (WORLD_GC_SYNS_HELD | WORLD_GC_STOPPED)
 #define PENDING      "(waits)"
 
 static struct core *const core = &core_fixture.core;
@@ -88,8 +88,8 @@ static int set_up(void **state)
     *world = core_fixture.world.world;
     command_register_names(world);
     world->breakers = (struct breaker_view){.peer_count = 1};
-    core->may_send_goals = registry->settings.has_drain_timeout = registry->is_sent =
-        registry->sent.run = true;
+    core->may_send_goals = registry->settings.has_drain_timeout = registry->is_goal_sent =
+        registry->last_goal.run = true;
     snprintf(registry->settings.params.listen, REGISTRY_LISTEN_BYTES, ":5000");
     snprintf(dir, sizeof(dir), "/tmp/regha-gate-XXXXXX");
     assert_non_null(mkdtemp(dir));
@@ -120,12 +120,12 @@ static void pause_and_stop_registry(void)
 {
     assert_string_equal(send_order(GC_REQUEST_PAUSE), PENDING);
     advance_time(NS_PER_MS);
-    assert_int_equal(world->gc_pause.effects, WORLD_GC_HELD);
+    assert_int_equal(world->gc_pause.effects, WORLD_GC_SYNS_HELD);
     core->syn_hold = (struct syn_hold_state){.status.held = true, .confirmed_goal_at = now};
     advance_time(0);
     advance_time(100 * NS_PER_MS);
     assert_int_equal(world->gc_pause.effects, FULLY_PAUSED);
-    registry->sent.run = false;
+    registry->last_goal.run = false;
     registry->status.state = REGISTRY_STOPPED;
     registry->status.pid = registry->status.code = 0;
     registry->status.cause = REGISTRY_CAUSE_STOP_REQUESTED;
@@ -161,12 +161,12 @@ static void pause_is_refused_if_any_precondition_fails(void **state)
     probe->params.type = PROBE_TYPE_MINIO;
     EXPECT_PAUSE_REFUSED(probe->health, PROBE_DOWN, "is down");
     EXPECT_PAUSE_REFUSED(probe->healing_drives, 1, "healing");
-    EXPECT_PAUSE_REFUSED(world->breakers.in_doubt, true, "silent");
+    EXPECT_PAUSE_REFUSED(world->breakers.is_storage_unsettled, true, "silent");
     EXPECT_PAUSE_REFUSED(world->breakers.peers[0].is_refusing, true, "degraded");
-    EXPECT_PAUSE_REFUSED(world->has_no_key, true, "no cluster key");
+    EXPECT_PAUSE_REFUSED(world->lacks_cluster_key, true, "no cluster key");
     EXPECT_PAUSE_REFUSED(world->nodes[2]->reachable, false, "n3 is not heard");
     EXPECT_PAUSE_REFUSED(world->nodes[2]->settings.witness, true, "list of nodes");
-    EXPECT_PAUSE_REFUSED(world->processes[WORLD_LAUNCHER].connected, false, "is away");
+    EXPECT_PAUSE_REFUSED(world->processes[WORLD_PROCESS_LAUNCHER].connected, false, "is away");
     EXPECT_PAUSE_REFUSED(world->routers[0]->handover.phase, HANDOVER_RELEASING, "handed over");
     EXPECT_PAUSE_REFUSED(order.bundle_digest[0], 'x', "bundle");
     EXPECT_PAUSE_REFUSED(order.registry[0], 'x', "not known");
@@ -250,7 +250,7 @@ static void readonly_pause_waits_for_readonly_registry(void **state)
     assert_int_equal(world->gc_pause.effects, WORLD_GC_READONLY);
     EXPECT_WITH_VALUE(registry->status.readonly, true, advance_time(0),
                       PENDING); /* The goal has not been sent to the launcher yet. */
-    registry->sent.readonly = true;
+    registry->last_goal.readonly = true;
     assert_string_equal(advance_time(0), PENDING); /* The writable process is still running. */
     registry->status.readonly = true;
     EXPECT_WITH_VALUE(registry->status.draining_pid, 1, advance_time(0), PENDING);
@@ -283,7 +283,7 @@ static void pause_survives_reghad_restart(void **state)
     assert_int_equal(world->gc_pause.effects, FULLY_PAUSED);
     assert_string_equal(send_order(GC_REQUEST_EXTEND), "it has not stayed closed");
     advance_time(1);
-    assert_int_equal(world->gc_pause.effects, WORLD_GC_HELD);
+    assert_int_equal(world->gc_pause.effects, WORLD_GC_SYNS_HELD);
 }
 
 static void round_succeeds_only_if_all_nodes_confirm(void **state)
@@ -291,8 +291,8 @@ static void round_succeeds_only_if_all_nodes_confirm(void **state)
     static const struct {
         int32_t result;
         const char *message;
-    } rows[] = {{WORLD_DONE, ""},
-                {WORLD_FAILED, "n4: it refuses"},
+    } rows[] = {{WORLD_RESULT_DONE, ""},
+                {WORLD_RESULT_FAILED, "n4: it refuses"},
                 {-ETIMEDOUT, "n4: its reghad does not answer: Connection timed out"},
                 {-EOPNOTSUPP, "n4: its version of regha cannot close a registry; upgrade it"}};
     struct gc_round_client client = {.on_done = record_result};
@@ -303,8 +303,8 @@ static void round_succeeds_only_if_all_nodes_confirm(void **state)
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
         record_result(NULL, PENDING);
         gc_round_start(&client, core, gate, &order, now);
-        core_fixture_reply(WORLD_DONE, "");
-        core_fixture_reply(WORLD_DONE, "");
+        core_fixture_reply(WORLD_RESULT_DONE, "");
+        core_fixture_reply(WORLD_RESULT_DONE, "");
         assert_string_equal(last_reply, PENDING);
         core_fixture_reply(rows[i].result, "");
         assert_string_equal(last_reply, rows[i].message);
@@ -320,7 +320,7 @@ static void schedule_hourly(void)
     registry->settings.gc = (struct settings_gc){.every_ns = NS_PER_HOUR};
     assert_int_equal(gc_coordinator_new(core, &err), 0);
     gc_coordinator_tick(core, now);
-    assert_true(registry->gc.next_wall_ns > world->wall_ns);
+    assert_true(registry->gc.next_run_wall_ns > world->wall_ns);
 }
 
 /* Returns why the collection is postponed. */
@@ -328,15 +328,16 @@ static const char *tick_at(int64_t wall_ns)
 {
     world->wall_ns = wall_ns;
     gc_coordinator_tick(core, now);
-    return registry->gc.postponed;
+    return registry->gc.postponed_reason;
 }
 
 static void only_active_node_runs_scheduled_gc(void **state)
 {
     (void)state;
     schedule_hourly();
-    const int64_t due_ns = registry->gc.next_wall_ns;
-    EXPECT_WITH_VALUE(registry->follows->leader->status.state, VRRP_BACKUP, tick_at(due_ns), "");
+    const int64_t due_ns = registry->gc.next_run_wall_ns;
+    EXPECT_WITH_VALUE(registry->tracked_router->leader->status.state, VRRP_BACKUP, tick_at(due_ns),
+                      "");
     /* A node that becomes Active later does not catch up on the missed run. */
     tick_at(due_ns + NS_PER_HOUR - 1);
     assert_int_equal(collectors, 0);
@@ -349,14 +350,14 @@ static void due_gc_is_postponed_while_degraded_or_paused(void **state)
 {
     (void)state;
     schedule_hourly();
-    const int64_t due_ns = registry->gc.next_wall_ns;
+    const int64_t due_ns = registry->gc.next_run_wall_ns;
     EXPECT_WITH_VALUE(world->breakers.peers[0].is_refusing, true, tick_at(due_ns), "degraded");
     EXPECT_WITH_VALUE(world->operator.paused_until_wall_ns, INT64_MAX, tick_at(due_ns + NS_PER_S),
                       "paused");
     assert_int_equal(collectors, 0);
     assert_string_equal(tick_at(due_ns + NS_PER_MINUTE), "");
     assert_int_equal(collectors, 1);
-    assert_int_equal(registry->gc.next_wall_ns, due_ns + NS_PER_HOUR);
+    assert_int_equal(registry->gc.next_run_wall_ns, due_ns + NS_PER_HOUR);
 }
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)

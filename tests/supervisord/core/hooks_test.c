@@ -31,7 +31,7 @@ static void test_hook_goal_is_sent_before_vrrp_reports(void **unused)
     static struct world_router router = {.settings.params.interface = "eth0"};
     static struct world_registry registry = {
         .settings = {.on_transition = "/hook", .on_transition_bytes = sizeof("/hook")},
-        .follows = &router};
+        .tracked_router = &router};
     static struct core core;
     struct world_registry *pointer = &registry;
 

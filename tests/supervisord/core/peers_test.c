@@ -34,7 +34,7 @@ struct fixture {
     struct world_registry *registries[1];
     struct world_node *node_pointers[2];
     struct world_node nodes[2];
-    struct world_event events[WORLD_EVENTS];
+    struct world_event events[WORLD_EVENTS_MAX];
 };
 
 /* Fills a digest with 64 identical digits. */
@@ -52,7 +52,7 @@ static struct fixture *fixture_new(int self, char digest)
     for (int i = 0; i < 2; i++) {
         snprintf(fixture->node_settings[i].name, SETTINGS_NAME_BYTES, "n%d", i + 1);
         fixture->nodes[i].settings = fixture->node_settings[i];
-        fixture->nodes[i].self = i == self;
+        fixture->nodes[i].is_local = i == self;
     }
     fixture->settings =
         (struct settings){.self = self, .node_count = 2, .nodes = fixture->node_settings};
@@ -104,7 +104,7 @@ static void peer_status_is_received(void **unused)
     assert_string_equal(n2->nodes[0].digest, "aaaaaaaaaaaa");
     assert_string_equal(n2->nodes[0].version, REGHA_VERSION);
     assert_true(n2->nodes[1].reachable); /* The node itself. */
-    assert_false(n2->registry.drifted);
+    assert_false(n2->registry.has_config_drift);
     assert_int_equal(n2->core.world.event_count, 1); /* The event "n1 is reachable". */
     free(n1);
     free(n2);
@@ -183,16 +183,17 @@ static void differing_digest_is_drift_until_resolved(void **unused)
 
     (void)unused;
     deliver_heartbeat(n1, n2, true);
-    assert_false(n2->registry.drifted); /* One of the nodes may have just started. */
+    assert_false(n2->registry.has_config_drift); /* One of the nodes may have just started. */
     assert_int_equal(peers_check_drift(&n2->core, now).ns, later.ns);
     assert_int_equal(peers_check_drift(&n2->core, later).ns, MONOTIME_NEVER.ns);
-    assert_true(n2->registry.drifted);
-    assert_string_equal(n2->registry.drift, "n1 has aaaaaaaaaaaa, here is bbbbbbbbbbbb");
+    assert_true(n2->registry.has_config_drift);
+    assert_string_equal(n2->registry.drift_description,
+                        "n1 has aaaaaaaaaaaa, here is bbbbbbbbbbbb");
     deliver_heartbeat(n1, n2, false); /* The status of an unreachable node is ignored. */
-    assert_false(n2->registry.drifted);
+    assert_false(n2->registry.has_config_drift);
     set_digest(n2->registry.status.captured_digest, 'a');
     deliver_heartbeat(n1, n2, true);
-    assert_false(n2->registry.drifted);
+    assert_false(n2->registry.has_config_drift);
     free(n1);
     free(n2);
 }
@@ -205,16 +206,16 @@ static void files_changed_since_start_are_drift(void **unused)
     n1->registry.status.pid = 7;
     peers_check_drift(&n1->core, now);
     peers_check_drift(&n1->core, later);
-    assert_false(n1->registry.drifted); /* Just spawned, so its digest is not known yet. */
+    assert_false(n1->registry.has_config_drift); /* Just spawned, so its digest is not known yet. */
     set_digest(n1->registry.status.digest, 'a');
     n1->registry.status.pid = 0;
     peers_check_drift(&n1->core, now);
     peers_check_drift(&n1->core, later);
-    assert_false(n1->registry.drifted); /* The registry is not running. */
+    assert_false(n1->registry.has_config_drift); /* The registry is not running. */
     n1->registry.status.pid = 7;
     peers_check_drift(&n1->core, now);
     peers_check_drift(&n1->core, later);
-    assert_string_equal(n1->registry.drift, "its files changed since it was started");
+    assert_string_equal(n1->registry.drift_description, "its files changed since it was started");
     free(n1);
 }
 
@@ -437,7 +438,7 @@ static void peer_storage_success_shows_failure_is_local(void **unused)
                                                   PEER_STATUS_NEVER, 0};
     state.blob_bytes = (uint16_t)peer_status_encode(&status, state.blob, sizeof(state.blob));
     peers_handle_state(core, &state, monotime_add(monotime_now(), 5 * NS_PER_S));
-    assert_int_not_equal(n2->nodes[0].contradicts_since[0].ns, 0);
+    assert_int_not_equal(n2->nodes[0].peer_success_since[0].ns, 0);
     probe_set_free(core->world.probes);
     loop_free(core->loop);
     free(n2);

@@ -26,7 +26,7 @@ struct fixture {
     struct world_registry registry;
     struct world_router *routers[1];
     struct world_registry *registries[1];
-    struct world_event events[WORLD_EVENTS];
+    struct world_event events[WORLD_EVENTS_MAX];
 };
 
 static int setup(void **ret_fixture)
@@ -74,7 +74,7 @@ static void report_from_launcher(struct fixture *fixture, const struct wire_layo
 
 static const struct world_event *last_event(const struct fixture *fixture)
 {
-    return world_event_at(&fixture->core.world, fixture->core.world.event_count);
+    return world_event_find(&fixture->core.world, fixture->core.world.event_count);
 }
 
 static struct vrrp_transition became_active(int64_t at_ns, int64_t last_advert_ns)
@@ -101,9 +101,10 @@ static void resent_transition_counts_once(void **test_state)
     report_from_vrrp(fixture, &vrrp_message_transition, &first);
     report_from_vrrp(fixture, &vrrp_message_transition, &second);
     report_from_vrrp(fixture, &vrrp_message_transition, &first);
-    assert_int_equal(fixture->router.transitions[VRRP_BACKUP][VRRP_ACTIVE][VRRP_REASON_TIMEOUT], 2);
+    assert_int_equal(
+        fixture->router.transition_counts[VRRP_BACKUP][VRRP_ACTIVE][VRRP_REASON_TIMEOUT], 2);
     assert_int_equal(fixture->core.world.event_count, 2);
-    assert_string_equal(last_event(fixture)->to, "active");
+    assert_string_equal(last_event(fixture)->to_state, "active");
     assert_string_equal(last_event(fixture)->text, "timeout");
 }
 
@@ -143,7 +144,7 @@ static void status_of_disconnected_vrrp_expires(void **test_state)
     const struct vrrp_status active = {.name = "registry", .family = AF_INET, .state = VRRP_ACTIVE};
 
     report_from_vrrp(fixture, &vrrp_message_status, &active);
-    reports_handle_channel(&fixture->core, WORLD_VRRP, false, now);
+    reports_handle_channel(&fixture->core, WORLD_PROCESS_VRRP, false, now);
     reports_expire_router_states(&fixture->core, monotime_add(now, 14 * NS_PER_S));
     assert_int_equal(fixture->router.status.state, VRRP_ACTIVE); /* regha-vrrp may still resume. */
     assert_false(fixture->router.is_decided);
@@ -151,7 +152,7 @@ static void status_of_disconnected_vrrp_expires(void **test_state)
     assert_int_equal(fixture->router.status.state, VRRP_INITIALIZE);
     assert_true(fixture->router.is_decided);
     assert_int_equal(fixture->router.left_active_at.ns, now.ns + 15 * NS_PER_S);
-    reports_handle_channel(&fixture->core, WORLD_VRRP, true, now);
+    reports_handle_channel(&fixture->core, WORLD_PROCESS_VRRP, true, now);
     /* Undecided until regha-vrrp reports whether it resumes. */
     assert_false(fixture->router.is_decided);
 }
@@ -164,11 +165,11 @@ static void net_disconnect_invalidates_address_status(void **test_state)
     struct channel_message message = {&kernel_message_status, &status, -1};
 
     reports_handle_net(&fixture->core, &message, now);
-    assert_true(fixture->router.kernel_known);
-    reports_handle_channel(&fixture->core, WORLD_VRRP, false, now);
-    assert_true(fixture->router.kernel_known);
-    reports_handle_channel(&fixture->core, WORLD_NET, false, now);
-    assert_false(fixture->router.kernel_known);
+    assert_true(fixture->router.is_kernel_status_known);
+    reports_handle_channel(&fixture->core, WORLD_PROCESS_VRRP, false, now);
+    assert_true(fixture->router.is_kernel_status_known);
+    reports_handle_channel(&fixture->core, WORLD_PROCESS_NET, false, now);
+    assert_false(fixture->router.is_kernel_status_known);
 }
 
 static void new_start_time_counts_as_restart(void **test_state)
@@ -178,11 +179,11 @@ static void new_start_time_counts_as_restart(void **test_state)
 
     report_from_vrrp(fixture, &process_state_layout, &state);
     report_from_vrrp(fixture, &process_state_layout, &state);
-    assert_int_equal(fixture->core.world.processes[WORLD_VRRP].restarts, 0);
+    assert_int_equal(fixture->core.world.processes[WORLD_PROCESS_VRRP].restarts, 0);
     state.started_ns = 2; /* A PID can be reused. */
     report_from_vrrp(fixture, &process_state_layout, &state);
-    assert_int_equal(fixture->core.world.processes[WORLD_VRRP].restarts, 1);
-    assert_string_equal(last_event(fixture)->object, "regha-vrrp");
+    assert_int_equal(fixture->core.world.processes[WORLD_PROCESS_VRRP].restarts, 1);
+    assert_string_equal(last_event(fixture)->object_name, "regha-vrrp");
 }
 
 static struct probe_state success_at(int64_t started_ns, int64_t ended_ns)
@@ -235,7 +236,7 @@ static void start_before_reghad_is_not_timed(void **test_state)
         .name = "registry", .state = REGISTRY_RUNNING, .pid = 7, .started_ns = 101 * S};
     struct probe_state state = success_at(901 * S, 902 * S);
 
-    fixture->core.world.started.ns = 900 * S;
+    fixture->core.world.started_at.ns = 900 * S;
     report_from_vrrp(fixture, &vrrp_message_transition, &transition);
     report_from_launcher(fixture, &registry_message_status, &status);
     reports_handle_probe(&fixture->core, &state, true, now);
@@ -312,11 +313,11 @@ static void probe_event_includes_previous_health(void **test_state)
 
     state.health = PROBE_UP;
     reports_handle_probe(&fixture->core, &state, true, now);
-    assert_string_equal(last_event(fixture)->from, "");
+    assert_string_equal(last_event(fixture)->from_state, "");
     state.health = PROBE_DOWN;
     reports_handle_probe(&fixture->core, &state, true, now);
-    assert_string_equal(last_event(fixture)->from, "up");
-    assert_string_equal(last_event(fixture)->to, "down");
+    assert_string_equal(last_event(fixture)->from_state, "up");
+    assert_string_equal(last_event(fixture)->to_state, "down");
 }
 
 /* An unusable registry configuration triggers an evaluation immediately, not at the next event. */
@@ -326,7 +327,7 @@ static void invalid_registry_config_triggers_evaluation(void **test_state)
     const struct registry_bundle capture = {.name = "registry", .bundle_bytes = 0};
 
     report_from_launcher(fixture, &registry_message_bundle, &capture);
-    assert_true(fixture->registry.facts_error[0] != '\0');
+    assert_true(fixture->registry.config_error[0] != '\0');
     assert_true(fixture->core.is_dirty);
 }
 
@@ -337,14 +338,15 @@ static void exit_during_launcher_outage_is_logged(void **test_state)
     struct registry_status status = {.name = "registry", .state = REGISTRY_RUNNING, .pid = 7};
 
     report_from_launcher(fixture, &registry_message_status, &status);
-    reports_handle_channel(&fixture->core, WORLD_LAUNCHER, false, now);
+    reports_handle_channel(&fixture->core, WORLD_PROCESS_LAUNCHER, false, now);
     assert_false(fixture->registry.is_reported);
     status.state = REGISTRY_BACKOFF;
     status.pid = 0;
     snprintf(status.detail, sizeof(status.detail), "killed by signal 9");
     report_from_launcher(fixture, &registry_message_status, &status);
-    assert_string_equal(last_event(fixture)->from, "running");
-    assert_string_equal(last_event(fixture)->to, registry_message_state_name(REGISTRY_BACKOFF));
+    assert_string_equal(last_event(fixture)->from_state, "running");
+    assert_string_equal(last_event(fixture)->to_state,
+                        registry_message_state_name(REGISTRY_BACKOFF));
     assert_string_equal(last_event(fixture)->text, "killed by signal 9");
     assert_true(fixture->registry.is_reported);
 }
@@ -401,7 +403,7 @@ static void address_conflict_events_are_rate_limited(void **test_state)
     assert_int_equal(fixture->core.world.event_count, 1);
     report_conflict(fixture, &conflict);
     assert_int_equal(world_find_conflicting_host(&fixture->router, &conflict.address)->count, 2);
-    assert_int_equal(fixture->core.world.routers[0]->conflicts[0].previous_ns, NS_PER_S);
+    assert_int_equal(fixture->core.world.routers[0]->conflicts[0].previously_seen_ns, NS_PER_S);
     conflict.mac[5] = 8;
     conflict.at_ns += 10 * NS_PER_S;
     report_conflict(fixture, &conflict);
@@ -412,13 +414,13 @@ static void event_ring_keeps_newest_events(void **test_state)
 {
     struct fixture *fixture = *test_state;
 
-    for (int64_t i = 1; i <= WORLD_EVENTS + 10; i++) {
+    for (int64_t i = 1; i <= WORLD_EVENTS_MAX + 10; i++) {
         const struct vrrp_transition transition = became_active(i, 0);
         report_from_vrrp(fixture, &vrrp_message_transition, &transition);
     }
-    assert_null(world_event_at(&fixture->core.world, 10));
-    assert_int_equal(world_event_at(&fixture->core.world, 11)->number, 11);
-    assert_int_equal(last_event(fixture)->number, WORLD_EVENTS + 10);
+    assert_null(world_event_find(&fixture->core.world, 10));
+    assert_int_equal(world_event_find(&fixture->core.world, 11)->number, 11);
+    assert_int_equal(last_event(fixture)->number, WORLD_EVENTS_MAX + 10);
 }
 
 int main(void)

@@ -32,7 +32,7 @@ struct fixture {
     struct world_registry registry;
     struct world_router *routers[1];
     struct world_registry *registries[1];
-    struct world_event events[WORLD_EVENTS];
+    struct world_event events[WORLD_EVENTS_MAX];
     char dir[32];
     char path[48];
     struct loop *loop;
@@ -75,8 +75,8 @@ static void handle_ready(void *owner, struct monotime now)
 {
     struct fixture *fixture = owner;
 
-    reports_handle_channel(&fixture->core, WORLD_LAUNCHER, true, now);
-    fixture->core.needs_all_goals[WORLD_LAUNCHER] = true;
+    reports_handle_channel(&fixture->core, WORLD_PROCESS_LAUNCHER, true, now);
+    fixture->core.needs_all_goals[WORLD_PROCESS_LAUNCHER] = true;
 }
 
 static void handle_received(void *owner, struct channel_message *state, struct monotime now)
@@ -182,8 +182,9 @@ static int setup(void **ret_fixture)
     fixture->router.is_reported = true;
     fixture->router.status.state = VRRP_ACTIVE;
     fixture->router.is_decided = true;
-    open_client(fixture, WORLD_LAUNCHER, fixture->path);
-    open_client(fixture, WORLD_VRRP, "/nowhere"); /* The test sets the VRRP states directly. */
+    open_client(fixture, WORLD_PROCESS_LAUNCHER, fixture->path);
+    open_client(fixture, WORLD_PROCESS_VRRP,
+                "/nowhere"); /* The test sets the VRRP states directly. */
     *ret_fixture = fixture;
     return 0;
 }
@@ -195,8 +196,8 @@ static int teardown(void **state)
     loop_timer_cancel(fixture->loop, &fixture->timeout_timer);
     loop_timer_cancel(fixture->loop, &fixture->core.recheck_timer);
     loop_timer_cancel(fixture->loop, &fixture->core.ready_poll_timer);
-    channel_client_close(fixture->core.clients[WORLD_LAUNCHER]);
-    channel_client_close(fixture->core.clients[WORLD_VRRP]);
+    channel_client_close(fixture->core.clients[WORLD_PROCESS_LAUNCHER]);
+    channel_client_close(fixture->core.clients[WORLD_PROCESS_VRRP]);
     channel_server_close(fixture->server);
     probe_set_free(fixture->core.world.probes);
     loop_free(fixture->loop);
@@ -251,10 +252,10 @@ static void registry_keeps_running_until_vrrp_decides(void **state)
     struct channel_message message = {&vrrp_message_status, &status, -1};
     struct monotime now = monotime_now();
 
-    fixture->registry.facts_known = fixture->registry.is_reported = fixture->registry.should_run =
-        true;
+    fixture->registry.is_config_read = fixture->registry.is_reported =
+        fixture->registry.should_run = true;
     fixture->registry.status.run = true;
-    reports_handle_channel(&fixture->core, WORLD_VRRP, false, now);
+    reports_handle_channel(&fixture->core, WORLD_PROCESS_VRRP, false, now);
     reports_handle_vrrp(&fixture->core, &message, now);
     now = monotime_add(now, NS_PER_S);
     reconcile_run(&fixture->core, now);
@@ -280,7 +281,7 @@ static void second_family_gets_verdict_of_first(void **state)
     fixture->core.world.routers = pointers;
     fixture->core.world.router_count = 2;
     world_leader_assign(&fixture->core.world);
-    fixture->registry.facts_known = fixture->registry.is_reported = true;
+    fixture->registry.is_config_read = fixture->registry.is_reported = true;
     reconcile_run(&fixture->core, monotime_now());
     assert_true(fixture->registry.should_run);
     assert_int_not_equal(routers[0].verdict.priority, 33);
@@ -297,7 +298,7 @@ static void registry_start_waits_for_its_config(void **state)
     connect_launcher(fixture);
     assert_int_equal(fixture->goal_count, 1);
     assert_false(fixture->runs[0]);
-    fixture->registry.facts_known = true;
+    fixture->registry.is_config_read = true;
     fixture->core.is_dirty = true;
     assert_int_equal(loop_run(fixture->loop), 0);
     assert_int_equal(fixture->goal_count, 2);
@@ -319,7 +320,7 @@ static void readonly_switch_restarts_registry_once(void **state)
 {
     struct fixture *fixture = *state;
 
-    fixture->router.memory.readonly = true; /* The policy has found that writes fail. */
+    fixture->router.role_memory.readonly = true; /* The policy has found that writes fail. */
     set_registry_running(fixture, false);
     connect_launcher(fixture);
     assert_int_equal(fixture->goal_count, 1);
@@ -335,7 +336,7 @@ static void readonly_switch_restarts_registry_once(void **state)
     fixture->registry.status.pid = 8;
     reconcile_run(&fixture->core, monotime_now());
     assert_int_equal(fixture->registry.restart_serial, 1);
-    fixture->router.memory.readonly = false;
+    fixture->router.role_memory.readonly = false;
     reconcile_run(&fixture->core, monotime_now());
     /* Another restart makes it writable again. */
     assert_int_equal(fixture->registry.restart_serial, 2);
@@ -350,7 +351,7 @@ static void adopted_readonly_registry_stays_readonly(void **state)
     connect_launcher(fixture);
     assert_true(fixture->readonly[0]);
     assert_int_equal(fixture->serials[0], 0);
-    assert_true(fixture->router.memory.readonly);
+    assert_true(fixture->router.role_memory.readonly);
 }
 
 /* An operator override takes precedence over the policy, in both directions. */
@@ -365,14 +366,14 @@ static void operator_override_beats_policy(void **state)
     connect_launcher(fixture);
     assert_true(fixture->runs[0] && fixture->readonly[0]);
     override->write_override = OPERATOR_WRITE_READWRITE;
-    fixture->router.memory.readonly = true;
+    fixture->router.role_memory.readonly = true;
     reconcile_run(&fixture->core, monotime_now());
     assert_false(fixture->registry.readonly);
     override->run_override = OPERATOR_RUN_STOP;
     reconcile_run(&fixture->core, monotime_now());
     assert_false(fixture->registry.should_run);
     /* The storage is healthy again, so the override is cleared. */
-    fixture->router.memory.readonly = false;
+    fixture->router.role_memory.readonly = false;
     reconcile_run(&fixture->core, monotime_now());
     assert_int_equal(override->write_override, OPERATOR_WRITE_AUTO);
     assert_int_equal(override->run_override, OPERATOR_RUN_STOP);
@@ -384,12 +385,12 @@ static void clearing_failures_restores_eligibility(void **state)
     struct fixture *fixture = *state;
     const struct monotime now = monotime_now();
 
-    fixture->core.world.processes[WORLD_LAUNCHER].connected = true;
+    fixture->core.world.processes[WORLD_PROCESS_LAUNCHER].connected = true;
     fixture->router.status.state =
         VRRP_BACKUP; /* An Active node without peers would retry on its own. */
     fixture->settings.policy.forget_ns = 300 * NS_PER_S;
     fixture->registry.settings.start_timeout_ns = 10 * NS_PER_S;
-    fixture->registry.facts_known = fixture->registry.is_reported = true;
+    fixture->registry.is_config_read = fixture->registry.is_reported = true;
     fixture->registry.status.state = REGISTRY_FAILED;
     reconcile_run(&fixture->core, now);
     assert_false(fixture->router.eligible);
@@ -434,13 +435,13 @@ static void storage_failure_stops_active_active_registry(void **state)
     struct fixture *fixture = *state;
 
     fixture->registry.settings.mode = RUN_MODE_ACTIVE_ACTIVE;
-    fixture->registry.facts_known = fixture->registry.is_reported = fixture->registry.should_run =
-        true;
-    fixture->router.memory.is_stopped_for_storage = true;
+    fixture->registry.is_config_read = fixture->registry.is_reported =
+        fixture->registry.should_run = true;
+    fixture->router.role_memory.is_stopped_for_storage = true;
     reconcile_run(&fixture->core, monotime_now());
     assert_false(fixture->registry.should_run);
     assert_non_null(strstr(fixture->registry.reason, "the storage is out of order"));
-    fixture->router.memory.is_stopped_for_storage = false;
+    fixture->router.role_memory.is_stopped_for_storage = false;
     reconcile_run(&fixture->core, monotime_now());
     assert_true(fixture->registry.should_run);
 }
@@ -459,8 +460,8 @@ static void node_that_steps_aside_stays_eligible(void **state)
     fixture->core.world.nodes = &pointer;
     fixture->core.world.node_count = 1;
     fixture->router.status.state = VRRP_BACKUP;
-    fixture->registry.facts_known = fixture->registry.is_reported = true;
-    fixture->core.world.processes[WORLD_LAUNCHER].connected = true;
+    fixture->registry.is_config_read = fixture->registry.is_reported = true;
+    fixture->core.world.processes[WORLD_PROCESS_LAUNCHER].connected = true;
     reconcile_run(&fixture->core, now);
     assert_int_equal(fixture->router.verdict.cause, ROLE_STEPPING_ASIDE);
     assert_true(fixture->router.eligible);
