@@ -13,12 +13,13 @@
 /* log lines about dropped packets, limited for each source and reason. The table is of
  * fixed size: a host that forges sources fills it, and not the log. */
 
-#define DISCARD_LOG_EVERY_NS (30 * NS_PER_S)
-#define VRID_OFFSET          1
+#define DISCARD_LOG_INTERVAL_NS (30 * NS_PER_S)
+#define VRID_OFFSET             1
 
-static bool is_free(const struct vrrp_discards_source *slot, struct monotime now)
+static bool is_slot_free(const struct vrrp_discards_source *slot, struct monotime now)
 {
-    return slot->drop == VRRP_ACCEPTED || monotime_reached(slot->limit.next_allowed_at, now);
+    return slot->drop_reason == VRRP_ACCEPTED ||
+           monotime_reached(slot->log_limit.next_allowed_at, now);
 }
 
 /* Returns the slot for this source and reason, else an empty or expired slot, else NULL. */
@@ -26,18 +27,18 @@ static struct vrrp_discards_source *find_slot(struct vrrp_discards *discards,
                                               const struct address *source, enum vrrp_drop drop,
                                               struct monotime now)
 {
-    struct vrrp_discards_source *unused = NULL;
+    struct vrrp_discards_source *free_slot = NULL;
 
     for (size_t i = 0; i < VRRP_DISCARDS_SOURCES; i++) {
         struct vrrp_discards_source *slot = &discards->sources[i];
-        if (slot->drop == drop && address_is_same(&slot->source, source))
+        if (slot->drop_reason == drop && address_is_same(&slot->source, source))
             return slot;
-        if (is_free(slot, now) && (!unused || slot->drop == VRRP_ACCEPTED))
-            unused = slot;
+        if (is_slot_free(slot, now) && (!free_slot || slot->drop_reason == VRRP_ACCEPTED))
+            free_slot = slot;
     }
-    if (unused)
-        *unused = (struct vrrp_discards_source){.source = *source, .drop = drop};
-    return unused;
+    if (free_slot)
+        *free_slot = (struct vrrp_discards_source){.source = *source, .drop_reason = drop};
+    return free_slot;
 }
 
 /*
@@ -46,43 +47,44 @@ static struct vrrp_discards_source *find_slot(struct vrrp_discards *discards,
  */
 static enum log_level choose_log_level(const struct vrrp_discards_source *slot)
 {
-    if (slot->drop != VRRP_DROP_VRID)
+    if (slot->drop_reason != VRRP_DROP_VRID)
         return LOG_LEVEL_WARNING;
-    return slot->limit.next_allowed_at.ns == 0 ? LOG_LEVEL_INFO : LOG_LEVEL_DEBUG;
+    return slot->log_limit.next_allowed_at.ns == 0 ? LOG_LEVEL_INFO : LOG_LEVEL_DEBUG;
 }
 
-static void vrrp_discards_log(struct vrrp_discards *discards, const char *interface,
-                              enum vrrp_drop drop, const struct vrrp_datagram *datagram,
-                              struct monotime now)
+static void log_discarded_packet(struct vrrp_discards *discards, const char *interface,
+                                 enum vrrp_drop drop, const struct vrrp_datagram *datagram,
+                                 struct monotime now)
 {
     struct vrrp_discards_source *slot = find_slot(discards, &datagram->source, drop, now);
     char source[ADDRESS_TEXT_BYTES];
-    char name[4 * IFNAMSIZ];
-    uint64_t suppressed;
+    char quoted_interface[4 * IFNAMSIZ];
+    uint64_t suppressed_count;
 
     if (!slot) {
-        discards->unlogged++;
+        discards->unlogged_count++;
         return;
     }
     const enum log_level level = choose_log_level(slot);
-    if (!log_limit_allows(&slot->limit, DISCARD_LOG_EVERY_NS, now, &suppressed))
+    if (!log_limit_allows(&slot->log_limit, DISCARD_LOG_INTERVAL_NS, now, &suppressed_count))
         return;
     log_write(level, "packet discarded",
               "reason=%s interface=%s source=%s vrid=%u ttl=%u length=%zu suppressed=%llu "
               "unheard=%llu",
-              vrrp_message_drop_name(drop), log_quote(interface, name, sizeof(name)),
+              vrrp_message_drop_name(drop),
+              log_quote(interface, quoted_interface, sizeof(quoted_interface)),
               address_format_host(&datagram->source, source),
               datagram->length_bytes > VRID_OFFSET ? datagram->bytes[VRID_OFFSET] : 0,
-              datagram->ttl, datagram->length_bytes, (unsigned long long)suppressed,
-              (unsigned long long)discards->unlogged);
-    discards->unlogged = 0;
+              datagram->ttl, datagram->length_bytes, (unsigned long long)suppressed_count,
+              (unsigned long long)discards->unlogged_count);
+    discards->unlogged_count = 0;
 }
 
 /* Dispatch of received adverts. */
 
 #define CACHE_LINE_BYTES 64 /* Only a prefetch hint; a different actual size costs little. */
 #define LOG_INTERVAL_NS  (60 * NS_PER_S)
-#define POLL_NS          (1 * NS_PER_MS)
+#define POLL_INTERVAL_NS (1 * NS_PER_MS)
 /*
  * More than the socket can queue. The socket is therefore empty afterwards unless it is being
  * flooded, and a flood cannot starve the timers.
@@ -106,7 +108,7 @@ struct vrrp_dispatch *vrrp_dispatch_new(struct vrrp_shared *shared, struct vrrp_
     dispatch->shared = shared;
     dispatch->batch = batch;
     memcpy(dispatch->interface, interface, strnlen(interface, IFNAMSIZ - 1));
-    memcpy(dispatch->strays.interface, dispatch->interface, IFNAMSIZ);
+    memcpy(dispatch->stray_counters.interface, dispatch->interface, IFNAMSIZ);
     rx_for_family(dispatch, AF_INET)->family = AF_INET;
     rx_for_family(dispatch, AF_INET6)->family = AF_INET6;
     for (size_t i = 0; i < VRRP_DISPATCH_FAMILIES; i++) {
@@ -143,7 +145,7 @@ void vrrp_dispatch_free(struct vrrp_dispatch *dispatch)
 bool vrrp_dispatch_can_receive(const struct vrrp_dispatch *dispatch,
                                const struct vrrp_params *params)
 {
-    return vrrp_filter_has(&dispatch->rx[params->family == AF_INET6].vrids, params->vrid);
+    return vrrp_filter_has_vrid(&dispatch->rx[params->family == AF_INET6].vrids, params->vrid);
 }
 
 void vrrp_dispatch_set_router(struct vrrp_dispatch *dispatch, const struct vrrp_params *params,
@@ -165,13 +167,13 @@ bool vrrp_dispatch_is_empty(const struct vrrp_dispatch *dispatch)
     return true;
 }
 
-static struct vrrp_filter_vrids our_vrids(const struct vrrp_rx *rx)
+static struct vrrp_filter_vrids collect_configured_vrids(const struct vrrp_rx *rx)
 {
     struct vrrp_filter_vrids vrids = {{0}};
 
     for (unsigned vrid = 0; vrid < VRRP_DISPATCH_VRIDS; vrid++)
         if (rx->routers[vrid])
-            vrrp_filter_add(&vrids, (uint8_t)vrid);
+            vrrp_filter_add_vrid(&vrids, (uint8_t)vrid);
     return vrids;
 }
 
@@ -193,16 +195,16 @@ enum vrrp_drop vrrp_dispatch_packet(struct vrrp_dispatch *dispatch,
          * Read peer frames before replying: one may show that the sender took over while this node
          * was stalled.
          */
-        if (shared->read_frames && vrrp_router_state(router) == VRRP_ACTIVE)
-            shared->read_frames(shared->peers, now);
+        if (shared->read_heartbeats && vrrp_router_state(router) == VRRP_ACTIVE)
+            shared->read_heartbeats(shared->peers, now);
         if (shared->on_advert)
             shared->on_advert(shared->peers, &advert, now);
         vrrp_group_handle_advert(router, &advert, now);
         return drop;
     }
     if (!router)
-        dispatch->strays.discarded[drop]++;
-    vrrp_discards_log(&dispatch->discards, dispatch->interface, drop, datagram, now);
+        dispatch->stray_counters.discarded[drop]++;
+    log_discarded_packet(&dispatch->discard_log, dispatch->interface, drop, datagram, now);
     return drop;
 }
 
@@ -210,11 +212,11 @@ enum vrrp_drop vrrp_dispatch_packet(struct vrrp_dispatch *dispatch,
  * Converts a kernel timestamp to monotonic time. The timestamp is wall-clock time, which may step,
  * so the result is clamped to the last time the socket was empty.
  */
-static struct monotime arrival_time(const struct vrrp_rx *rx, int64_t stamp_ns, int64_t wall_ns,
-                                    struct monotime now)
+static struct monotime compute_arrival_time(const struct vrrp_rx *rx, int64_t timestamp_ns,
+                                            int64_t wall_ns, struct monotime now)
 {
     const int64_t max_age_ns = monotime_since(rx->last_drained, now);
-    int64_t age_ns = stamp_ns > 0 ? wall_ns - stamp_ns : 0;
+    int64_t age_ns = timestamp_ns > 0 ? wall_ns - timestamp_ns : 0;
 
     if (age_ns > max_age_ns)
         age_ns = max_age_ns;
@@ -264,9 +266,10 @@ static int receive_batch(struct vrrp_rx *rx, struct monotime now)
     const int64_t wall_ns = wall_clock_ns();
 
     for (int i = 0; i < count; i++) {
-        if (vrrp_socket_datagram(batch, i, rx->family, &datagrams[i]) != VRRP_ACCEPTED)
+        if (vrrp_socket_extract_datagram(batch, i, rx->family, &datagrams[i]) != VRRP_ACCEPTED)
             datagrams[i] = (struct vrrp_datagram){0};
-        datagrams[i].received = arrival_time(rx, vrrp_socket_timestamp_ns(batch, i), wall_ns, now);
+        datagrams[i].received_at =
+            compute_arrival_time(rx, vrrp_socket_timestamp_ns(batch, i), wall_ns, now);
     }
     if (count > 1)
         prefetch_routers(rx, datagrams, count);
@@ -279,7 +282,7 @@ static int receive_batch(struct vrrp_rx *rx, struct monotime now)
  * Returns whether any packet was read. A removed device is reported once as an error; its link
  * event closes the socket.
  */
-static bool read_all(struct vrrp_rx *rx, struct monotime now)
+static bool read_queued_packets(struct vrrp_rx *rx, struct monotime now)
 {
     int count = receive_batch(rx, now);
     const bool got_packets = count > 0;
@@ -295,13 +298,13 @@ static bool read_all(struct vrrp_rx *rx, struct monotime now)
 static void handle_readable(struct loop_io *io, unsigned events, struct monotime now)
 {
     struct vrrp_rx *rx = io->owner;
-    const bool is_burst = monotime_since(rx->last_wakeup, now) < POLL_NS;
+    const bool is_burst = monotime_since(rx->last_wakeup, now) < POLL_INTERVAL_NS;
 
     (void)events;
     rx->last_wakeup = now;
-    if (read_all(rx, now) && is_burst &&
-        loop_timer_set(rx->dispatch->shared->loop, &rx->poll_timer, monotime_add(now, POLL_NS)) ==
-            0)
+    if (read_queued_packets(rx, now) && is_burst &&
+        loop_timer_set(rx->dispatch->shared->loop, &rx->poll_timer,
+                       monotime_add(now, POLL_INTERVAL_NS)) == 0)
         (void)loop_io_start(rx->dispatch->shared->loop, io, 0);
 }
 
@@ -310,7 +313,8 @@ static void handle_poll(struct loop_timer *timer, struct monotime now)
     struct vrrp_rx *rx = timer->owner;
     struct loop *loop = rx->dispatch->shared->loop;
 
-    if (!read_all(rx, now) || loop_timer_set(loop, timer, monotime_add(now, POLL_NS)) < 0)
+    if (!read_queued_packets(rx, now) ||
+        loop_timer_set(loop, timer, monotime_add(now, POLL_INTERVAL_NS)) < 0)
         (void)loop_io_start(loop, &rx->io, LOOP_READ);
 }
 
@@ -321,15 +325,15 @@ void vrrp_dispatch_drain(struct vrrp_dispatch *dispatch, struct monotime deadlin
         struct vrrp_rx *rx = &dispatch->rx[i];
 
         if (rx->io.fd >= 0 && !monotime_reached(deadline, rx->last_drained))
-            (void)read_all(rx, now);
+            (void)read_queued_packets(rx, now);
     }
 }
 
 static void log_listen_failure(struct vrrp_rx *rx, const struct err *err, struct monotime now)
 {
-    uint64_t suppressed;
+    uint64_t suppressed_count;
 
-    if (log_limit_allows(&rx->failure_log, LOG_INTERVAL_NS, now, &suppressed))
+    if (log_limit_allows(&rx->failure_log_limit, LOG_INTERVAL_NS, now, &suppressed_count))
         log_warning("cannot listen for adverts", "interface=%s reason=\"%s\"",
                     rx->dispatch->interface, err->text);
 }
@@ -338,7 +342,7 @@ static bool open_socket(struct vrrp_rx *rx, unsigned ifindex, struct monotime no
 {
     const struct vrrp_socket_iface iface = {
         .interface = rx->dispatch->interface, .ifindex = ifindex, .family = rx->family};
-    const struct vrrp_filter_vrids vrids = our_vrids(rx);
+    const struct vrrp_filter_vrids vrids = collect_configured_vrids(rx);
     struct err err;
     const int fd = vrrp_socket_open_receive(&iface, &vrids, &err);
 
@@ -358,7 +362,7 @@ static bool open_socket(struct vrrp_rx *rx, unsigned ifindex, struct monotime no
 
 static bool update_filter(struct vrrp_rx *rx, struct monotime now)
 {
-    const struct vrrp_filter_vrids vrids = our_vrids(rx);
+    const struct vrrp_filter_vrids vrids = collect_configured_vrids(rx);
     struct err err;
 
     if (memcmp(&vrids, &rx->vrids, sizeof(vrids)) == 0)
@@ -384,9 +388,9 @@ static bool reconcile_rx(struct vrrp_rx *rx, unsigned ifindex, struct monotime n
 bool vrrp_dispatch_reconcile(struct vrrp_dispatch *dispatch, struct monotime now)
 {
     const struct kernel_link *link = vrrp_view_link(&dispatch->shared->view, dispatch->interface);
-    bool done = true;
+    bool are_sockets_ready = true;
 
     for (size_t i = 0; i < VRRP_DISPATCH_FAMILIES; i++)
-        done &= reconcile_rx(&dispatch->rx[i], link ? link->ifindex : 0, now);
-    return done;
+        are_sockets_ready &= reconcile_rx(&dispatch->rx[i], link ? link->ifindex : 0, now);
+    return are_sockets_ready;
 }

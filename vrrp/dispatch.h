@@ -41,13 +41,13 @@
 
 struct vrrp_discards_source {
     struct address source;
-    enum vrrp_drop drop; /* VRRP_ACCEPTED marks an unused slot. */
-    struct log_limit limit;
+    enum vrrp_drop drop_reason; /* VRRP_ACCEPTED marks an unused slot. */
+    struct log_limit log_limit;
 };
 
 struct vrrp_discards {
     struct vrrp_discards_source sources[VRRP_DISCARDS_SOURCES];
-    uint64_t unlogged; /* Packets dropped without a log line because the table was full. */
+    uint64_t unlogged_count; /* Packets dropped without a log line because the table was full. */
 };
 
 #define VRRP_DISPATCH_VRIDS    256
@@ -63,7 +63,7 @@ struct vrrp_rx {
     size_t router_count;
     /* VRIDs that the kernel filter accepts; empty while the socket is closed. */
     struct vrrp_filter_vrids vrids;
-    struct log_limit failure_log;
+    struct log_limit failure_log_limit;
     /* While this timer is armed, the socket is polled instead of watched. */
     struct loop_timer poll_timer;
     struct monotime last_wakeup;  /* When the descriptor last became readable. */
@@ -76,8 +76,8 @@ struct vrrp_dispatch {
     struct vrrp_socket_batch *batch;
     char interface[IFNAMSIZ];
     struct vrrp_rx rx[VRRP_DISPATCH_FAMILIES];
-    struct vrrp_strays strays;
-    struct vrrp_discards discards;
+    struct vrrp_strays stray_counters;
+    struct vrrp_discards discard_log;
     struct vrrp_dispatch *next;
 };
 

@@ -17,35 +17,38 @@ struct writer {
     unsigned short count;
 };
 
-void vrrp_filter_add(struct vrrp_filter_vrids *vrids, uint8_t vrid)
+void vrrp_filter_add_vrid(struct vrrp_filter_vrids *vrids, uint8_t vrid)
 {
     vrids->words[vrid / VRRP_FILTER_WORD_BITS] |= UINT32_C(1) << vrid % VRRP_FILTER_WORD_BITS;
 }
 
-bool vrrp_filter_has(const struct vrrp_filter_vrids *vrids, uint8_t vrid)
+bool vrrp_filter_has_vrid(const struct vrrp_filter_vrids *vrids, uint8_t vrid)
 {
     return vrids->words[vrid / VRRP_FILTER_WORD_BITS] >> vrid % VRRP_FILTER_WORD_BITS & 1;
 }
 
-static void emit(struct writer *writer, struct sock_filter instruction)
+static void emit_instruction(struct writer *writer, struct sock_filter instruction)
 {
     writer->program[writer->count++] = instruction;
 }
 
 /* Ranges [first, end) that are still to be emitted, and the jump that leads to them. */
-struct part {
+struct search_branch {
     size_t first, end;
-    unsigned short jump;
+    unsigned short jump_index;
 };
 
 /* Accepts a number in the range; any other number continues at instruction `miss`. */
-static void emit_leaf(struct writer *writer, const struct vrrp_filter_range *range, size_t miss)
+static void emit_leaf(struct writer *writer, const struct vrrp_filter_range *range,
+                      size_t miss_index)
 {
-    emit(writer, (struct sock_filter)BPF_JUMP(BPF_JMP | BPF_JGE | BPF_K, range->first, 0, 1));
-    emit(writer, (struct sock_filter)BPF_JUMP(BPF_JMP | BPF_JGT | BPF_K, range->last, 0, 1));
-    emit(writer,
-         (struct sock_filter)BPF_STMT(BPF_JMP | BPF_JA, (uint32_t)(miss - writer->count - 1)));
-    emit(writer, (struct sock_filter)BPF_STMT(BPF_RET | BPF_K, ACCEPT_PACKET));
+    emit_instruction(writer,
+                     (struct sock_filter)BPF_JUMP(BPF_JMP | BPF_JGE | BPF_K, range->first, 0, 1));
+    emit_instruction(writer,
+                     (struct sock_filter)BPF_JUMP(BPF_JMP | BPF_JGT | BPF_K, range->last, 0, 1));
+    emit_instruction(writer, (struct sock_filter)BPF_STMT(
+                                 BPF_JMP | BPF_JA, (uint32_t)(miss_index - writer->count - 1)));
+    emit_instruction(writer, (struct sock_filter)BPF_STMT(BPF_RET | BPF_K, ACCEPT_PACKET));
 }
 
 /*
@@ -54,31 +57,34 @@ static void emit_leaf(struct writer *writer, const struct vrrp_filter_range *ran
  */
 static void emit_search(struct writer *writer, const struct vrrp_filter_range *ranges, size_t count)
 {
-    const size_t miss =
+    const size_t miss_index =
         writer->count + count * (LEAF_INSTRUCTIONS + BRANCH_INSTRUCTIONS) - BRANCH_INSTRUCTIONS;
-    struct part parts[SEARCH_DEPTH_MAX] = {{0, count, 0}};
+    struct search_branch pending_branches[SEARCH_DEPTH_MAX] = {{0, count, 0}};
     size_t depth = count > 0;
 
     assert(count <= VRRP_FILTER_RANGES);
     while (depth > 0) {
-        struct part part = parts[--depth];
+        struct search_branch search_branch = pending_branches[--depth];
 
         /*
          * Conditional jumps reach only 255 instructions, so an unconditional jump leads to the
          * upper half.
          */
-        if (part.first > 0)
-            writer->program[part.jump].k = (uint32_t)(writer->count - part.jump - 1);
-        while (part.end - part.first > 1) {
-            const size_t middle = part.first + (part.end - part.first) / 2;
+        if (search_branch.first > 0)
+            writer->program[search_branch.jump_index].k =
+                (uint32_t)(writer->count - search_branch.jump_index - 1);
+        while (search_branch.end - search_branch.first > 1) {
+            const size_t middle =
+                search_branch.first + (search_branch.end - search_branch.first) / 2;
 
-            emit(writer, (struct sock_filter)BPF_JUMP(BPF_JMP | BPF_JGE | BPF_K,
-                                                      ranges[middle].first, 0, 1));
-            parts[depth++] = (struct part){middle, part.end, writer->count};
-            emit(writer, (struct sock_filter)BPF_STMT(BPF_JMP | BPF_JA, 0));
-            part.end = middle;
+            emit_instruction(writer, (struct sock_filter)BPF_JUMP(BPF_JMP | BPF_JGE | BPF_K,
+                                                                  ranges[middle].first, 0, 1));
+            pending_branches[depth++] =
+                (struct search_branch){middle, search_branch.end, writer->count};
+            emit_instruction(writer, (struct sock_filter)BPF_STMT(BPF_JMP | BPF_JA, 0));
+            search_branch.end = middle;
         }
-        emit_leaf(writer, &ranges[part.first], miss);
+        emit_leaf(writer, &ranges[search_branch.first], miss_index);
     }
 }
 
@@ -86,31 +92,33 @@ static void emit_search(struct writer *writer, const struct vrrp_filter_range *r
  * A packet too short to have a VRID is accepted so that it can be counted; reading past its end
  * would drop it.
  */
-static void load_vrid(struct writer *writer, uint8_t family)
+static void emit_vrid_load(struct writer *writer, uint8_t family)
 {
     if (family == AF_INET6)
-        emit(writer, (struct sock_filter)BPF_STMT(BPF_LDX | BPF_IMM, 0));
+        emit_instruction(writer, (struct sock_filter)BPF_STMT(BPF_LDX | BPF_IMM, 0));
     else
-        emit(writer, (struct sock_filter)BPF_STMT(BPF_LDX | BPF_B | BPF_MSH, IP_HEADER_OFFSET));
-    emit(writer, (struct sock_filter)BPF_STMT(BPF_LD | BPF_W | BPF_LEN, 0));
-    emit(writer, (struct sock_filter)BPF_STMT(BPF_ALU | BPF_SUB | BPF_X, 0));
+        emit_instruction(writer,
+                         (struct sock_filter)BPF_STMT(BPF_LDX | BPF_B | BPF_MSH, IP_HEADER_OFFSET));
+    emit_instruction(writer, (struct sock_filter)BPF_STMT(BPF_LD | BPF_W | BPF_LEN, 0));
+    emit_instruction(writer, (struct sock_filter)BPF_STMT(BPF_ALU | BPF_SUB | BPF_X, 0));
     /*
      * If the header is longer than the packet, the difference wraps around and the load drops the
      * packet. The kernel's IP layer has already discarded such packets.
      */
-    emit(writer, (struct sock_filter)BPF_JUMP(BPF_JMP | BPF_JGT | BPF_K, VRID_OFFSET, 1, 0));
-    emit(writer, (struct sock_filter)BPF_STMT(BPF_RET | BPF_K, ACCEPT_PACKET));
-    emit(writer, (struct sock_filter)BPF_STMT(BPF_LD | BPF_B | BPF_IND, VRID_OFFSET));
+    emit_instruction(writer,
+                     (struct sock_filter)BPF_JUMP(BPF_JMP | BPF_JGT | BPF_K, VRID_OFFSET, 1, 0));
+    emit_instruction(writer, (struct sock_filter)BPF_STMT(BPF_RET | BPF_K, ACCEPT_PACKET));
+    emit_instruction(writer, (struct sock_filter)BPF_STMT(BPF_LD | BPF_B | BPF_IND, VRID_OFFSET));
 }
 
-static void emit_sample(struct writer *writer)
+static void emit_random_sampling(struct writer *writer)
 {
-    emit(writer, (struct sock_filter)BPF_STMT(BPF_LD | BPF_W | BPF_ABS,
-                                              (uint32_t)SKF_AD_OFF + SKF_AD_RANDOM));
-    emit(writer, (struct sock_filter)BPF_JUMP(BPF_JMP | BPF_JSET | BPF_K,
-                                              VRRP_FILTER_SAMPLE_RATE - 1, 1, 0));
-    emit(writer, (struct sock_filter)BPF_STMT(BPF_RET | BPF_K, ACCEPT_PACKET));
-    emit(writer, (struct sock_filter)BPF_STMT(BPF_RET | BPF_K, 0));
+    emit_instruction(writer, (struct sock_filter)BPF_STMT(BPF_LD | BPF_W | BPF_ABS,
+                                                          (uint32_t)SKF_AD_OFF + SKF_AD_RANDOM));
+    emit_instruction(writer, (struct sock_filter)BPF_JUMP(BPF_JMP | BPF_JSET | BPF_K,
+                                                          VRRP_FILTER_SAMPLE_RATE - 1, 1, 0));
+    emit_instruction(writer, (struct sock_filter)BPF_STMT(BPF_RET | BPF_K, ACCEPT_PACKET));
+    emit_instruction(writer, (struct sock_filter)BPF_STMT(BPF_RET | BPF_K, 0));
 }
 
 unsigned short vrrp_filter_build(const struct vrrp_filter_vrids *vrids, uint8_t family,
@@ -121,41 +129,41 @@ unsigned short vrrp_filter_build(const struct vrrp_filter_vrids *vrids, uint8_t 
     size_t count = 0;
 
     for (uint32_t vrid = 0; vrid < VRRP_FILTER_VRIDS; vrid++) {
-        if (!vrrp_filter_has(vrids, (uint8_t)vrid))
+        if (!vrrp_filter_has_vrid(vrids, (uint8_t)vrid))
             continue;
         if (count == 0 || ranges[count - 1].last + 1 < vrid)
             ranges[count++].first = vrid;
         ranges[count - 1].last = vrid;
     }
-    load_vrid(&writer, family);
+    emit_vrid_load(&writer, family);
     emit_search(&writer, ranges, count);
-    emit_sample(&writer);
+    emit_random_sampling(&writer);
     return writer.count;
 }
 
-static size_t merge_close_ranges(struct vrrp_filter_range *ranges, size_t count, uint32_t gap)
+static size_t merge_close_ranges(struct vrrp_filter_range *ranges, size_t count, uint32_t max_gap)
 {
-    size_t kept = 0;
+    size_t last_kept_index = 0;
 
     for (size_t i = 1; i < count; i++)
-        if (ranges[i].first - ranges[kept].last <= gap)
-            ranges[kept].last = ranges[i].last;
+        if (ranges[i].first - ranges[last_kept_index].last <= max_gap)
+            ranges[last_kept_index].last = ranges[i].last;
         else
-            ranges[++kept] = ranges[i];
-    return count == 0 ? 0 : kept + 1;
+            ranges[++last_kept_index] = ranges[i];
+    return count == 0 ? 0 : last_kept_index + 1;
 }
 
 size_t vrrp_filter_merge_ranges(const uint32_t *numbers, size_t count,
                                 struct vrrp_filter_range *ranges)
 {
-    uint32_t gap = 1;
+    uint32_t max_gap = 1;
 
     for (size_t i = 0; i < count; i++)
         ranges[i] = (struct vrrp_filter_range){numbers[i], numbers[i]};
-    count = merge_close_ranges(ranges, count, gap);
+    count = merge_close_ranges(ranges, count, max_gap);
     while (count > VRRP_FILTER_RANGES) {
-        gap = gap > UINT32_MAX / 2 ? UINT32_MAX : gap * 2;
-        count = merge_close_ranges(ranges, count, gap);
+        max_gap = max_gap > UINT32_MAX / 2 ? UINT32_MAX : max_gap * 2;
+        count = merge_close_ranges(ranges, count, max_gap);
     }
     return count;
 }
@@ -166,8 +174,8 @@ unsigned short vrrp_filter_build_ranges(const struct vrrp_filter_range *ranges, 
 {
     struct writer writer = {program, 0};
 
-    emit(&writer, (struct sock_filter)BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offset));
+    emit_instruction(&writer, (struct sock_filter)BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offset));
     emit_search(&writer, ranges, count);
-    emit(&writer, (struct sock_filter)BPF_STMT(BPF_RET | BPF_K, 0));
+    emit_instruction(&writer, (struct sock_filter)BPF_STMT(BPF_RET | BPF_K, 0));
     return writer.count;
 }

@@ -41,8 +41,8 @@ struct vrrp_filter_vrids {
     uint32_t words[VRRP_FILTER_WORDS];
 };
 
-void vrrp_filter_add(struct vrrp_filter_vrids *vrids, uint8_t vrid);
-bool vrrp_filter_has(const struct vrrp_filter_vrids *vrids, uint8_t vrid);
+void vrrp_filter_add_vrid(struct vrrp_filter_vrids *vrids, uint8_t vrid);
+bool vrrp_filter_has_vrid(const struct vrrp_filter_vrids *vrids, uint8_t vrid);
 
 /* Builds the advert filter. Returns the instruction count, at most VRRP_FILTER_INSTRUCTIONS. */
 unsigned short vrrp_filter_build(const struct vrrp_filter_vrids *vrids, uint8_t family,

@@ -3,7 +3,7 @@
 
 #define HEARTBEAT_MIN_NS (10 * NS_PER_MS)
 
-static const char *version_error(const struct vrrp_params *params)
+static const char *find_version_error(const struct vrrp_params *params)
 {
     if (params->family != AF_INET && params->family != AF_INET6)
         return "it is of no family that is known";
@@ -22,8 +22,8 @@ const char *vrrp_goal_check_router(const struct vrrp_goal *goal)
 
     if (params->name[0] == '\0' || params->interface[0] == '\0' || params->vrid == 0)
         return "it has no name, interface or VRID";
-    if (version_error(params))
-        return version_error(params);
+    if (find_version_error(params))
+        return find_version_error(params);
     if (params->priority == 0 || goal->priority == 0)
         return "its priority is 0, which means resigning";
     if (params->advert_interval_ns < VRRP_PARAMS_ADVERT_INTERVAL_MIN_NS)

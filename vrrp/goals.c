@@ -4,9 +4,9 @@
 #include "base/os/process.h"
 #include "vrrp/goal_check.h"
 
-#define TICK_NS (1 * NS_PER_S)
+#define REPORT_INTERVAL_NS (1 * NS_PER_S)
 /* One goal for each possible VRID of both families. */
-#define GOALS_MAX 512
+#define ROUTER_GOALS_MAX 512
 
 /* Sends to one connection, or to all if `peer` is NULL. */
 static void send_state(struct vrrp_goals *goals, struct channel_peer *peer,
@@ -34,7 +34,7 @@ static void send_conflicts(struct vrrp_goals *goals, struct channel_peer *peer,
          conflict = conflict->next) {
         struct vrrp_address_conflict message = {
             .family = router->params.family,
-            .held = conflict->held,
+            .held = conflict->was_local,
             .address = conflict->claim.address,
             .source = conflict->claim.source,
             .count = conflict->count,
@@ -60,11 +60,11 @@ static void send_status(struct vrrp_goals *goals, struct channel_peer *peer,
 }
 
 static void send_transitions(struct vrrp_goals *goals, struct channel_peer *peer,
-                             const struct vrrp_router *router, uint64_t from)
+                             const struct vrrp_router *router, uint64_t first_transition)
 {
-    if (router->transition_count > from + VRRP_ROUTER_TRANSITIONS)
-        from = router->transition_count - VRRP_ROUTER_TRANSITIONS;
-    for (uint64_t i = from; i < router->transition_count; i++)
+    if (router->transition_count > first_transition + VRRP_ROUTER_TRANSITIONS)
+        first_transition = router->transition_count - VRRP_ROUTER_TRANSITIONS;
+    for (uint64_t i = first_transition; i < router->transition_count; i++)
         send_state(goals, peer, &vrrp_message_transition,
                    &router->transitions[i % VRRP_ROUTER_TRANSITIONS]);
 }
@@ -73,7 +73,7 @@ static void send_peer_state(struct vrrp_goals *goals, struct channel_peer *peer,
 {
     struct vrrp_peer_state state;
 
-    vrrp_peers_state(goals->peers, node_index, &state);
+    vrrp_peers_get_state(goals->peers, node_index, &state);
     send_state(goals, peer, &vrrp_message_peer, &state);
 }
 
@@ -94,9 +94,9 @@ static void send_counters(struct vrrp_goals *goals, struct channel_peer *peer)
 
     for (const struct vrrp_router *router = routers->first; router; router = router->next)
         send_state(goals, peer, &vrrp_message_counters, &router->counters);
-    for (const struct vrrp_dispatch *dispatch = routers->dispatches; dispatch;
+    for (const struct vrrp_dispatch *dispatch = routers->dispatchers; dispatch;
          dispatch = dispatch->next)
-        send_state(goals, peer, &vrrp_message_strays, &dispatch->strays);
+        send_state(goals, peer, &vrrp_message_strays, &dispatch->stray_counters);
 }
 
 static void handle_connected(void *owner, struct channel_peer *peer)
@@ -116,56 +116,56 @@ static void handle_connected(void *owner, struct channel_peer *peer)
  * The cluster goal is one more object in the set; a complete set without it stops the peer frames.
  */
 static void apply_cluster_goal(struct vrrp_goals *goals, const struct vrrp_cluster_goal *cluster,
-                               bool partial, struct monotime now)
+                               bool is_partial_update, struct monotime now)
 {
     const char *error = cluster ? vrrp_goal_check_cluster(cluster) : NULL;
 
     if (error)
         log_err("the cluster's goal is refused", "reason=\"%s\"", error);
-    else if (cluster || !partial)
+    else if (cluster || !is_partial_update)
         vrrp_peers_set_goal(goals->peers, cluster, now);
 }
 
-static void handle_goals(void *owner, struct channel_peer *peer, const struct channel_goals *set,
-                         struct monotime now)
+static void handle_goals(void *owner, struct channel_peer *peer,
+                         const struct channel_goals *goal_set, struct monotime now)
 {
     struct vrrp_goals *goals = owner;
-    const struct vrrp_goal *router_goals[GOALS_MAX] = {NULL};
+    const struct vrrp_goal *router_goals[ROUTER_GOALS_MAX] = {NULL};
     const struct vrrp_cluster_goal *cluster = NULL;
-    struct kernel_share_goals shares;
+    struct kernel_share_goals share_goals;
     size_t count = 0;
 
     if (goals->stopping)
         return;
-    if (kernel_message_extract_shares(set, &shares)) {
-        vrrp_ring_set_goals(&goals->ring, &shares, now);
+    if (kernel_message_extract_shares(goal_set, &share_goals)) {
+        vrrp_ring_set_goals(&goals->ring, &share_goals, now);
         return;
     }
-    if (set->count > GOALS_MAX + 1) {
+    if (goal_set->count > ROUTER_GOALS_MAX + 1) {
         log_err("more virtual routers than there are VRIDs: all goals refused" LOG_ID(
                     "more virtual routers than there are VRIDs are refused"),
-                "count=%zu", set->count);
+                "count=%zu", goal_set->count);
         return;
     }
-    for (size_t i = 0; i < set->count; i++) {
-        if (set->messages[i].layout == &vrrp_message_cluster)
-            cluster = set->messages[i].value;
-        else if (count < GOALS_MAX)
-            router_goals[count++] = set->messages[i].value;
+    for (size_t i = 0; i < goal_set->count; i++) {
+        if (goal_set->messages[i].layout == &vrrp_message_cluster)
+            cluster = goal_set->messages[i].value;
+        else if (count < ROUTER_GOALS_MAX)
+            router_goals[count++] = goal_set->messages[i].value;
     }
-    goals->reghad = peer;
-    vrrp_routers_set_goals(goals->routers, router_goals, count, set->is_partial, now);
-    apply_cluster_goal(goals, cluster, set->is_partial, now);
-    goals->applied(goals->owner, now);
+    goals->reghad_connection = peer;
+    vrrp_routers_set_goals(goals->routers, router_goals, count, goal_set->is_partial, now);
+    apply_cluster_goal(goals, cluster, goal_set->is_partial, now);
+    goals->on_applied(goals->owner, now);
 }
 
 static void handle_closed(void *owner, struct channel_peer *peer, struct monotime now)
 {
     struct vrrp_goals *goals = owner;
 
-    if (peer != goals->reghad)
+    if (peer != goals->reghad_connection)
         return;
-    goals->reghad = NULL;
+    goals->reghad_connection = NULL;
     log_info("connection to reghad lost" LOG_ID("whoever told us what to do is gone"), "");
     vrrp_routers_handle_disconnect(goals->routers, now);
 }
@@ -174,7 +174,7 @@ static void handle_tick(struct loop_timer *timer, struct monotime now)
 {
     struct vrrp_goals *goals = timer->owner;
 
-    (void)loop_timer_set(goals->routers->shared.loop, timer, monotime_add(now, TICK_NS));
+    (void)loop_timer_set(goals->routers->shared.loop, timer, monotime_add(now, REPORT_INTERVAL_NS));
     vrrp_routers_check_addresses(goals->routers, now);
     if (channel_server_peer_count(goals->channel) == 0)
         return;
@@ -203,20 +203,20 @@ int vrrp_goals_open(struct vrrp_goals *goals, const struct vrrp_goals_access *ac
 
     goals->ring.loop = loop;
     goals->ring.peers = goals->peers;
-    goals->ring.report = send_ring_state;
+    goals->ring.on_report = send_ring_state;
     goals->ring.owner = goals;
     vrrp_ring_init(&goals->ring);
-    loop_timer_init(&goals->tick, "counters", handle_tick, goals);
+    loop_timer_init(&goals->report_timer, "counters", handle_tick, goals);
     const int r = channel_server_open(loop, &params, &goals->channel, err);
     if (r < 0)
         return r;
-    return loop_timer_set(loop, &goals->tick, monotime_now());
+    return loop_timer_set(loop, &goals->report_timer, monotime_now());
 }
 
 void vrrp_goals_close(struct vrrp_goals *goals)
 {
-    goals->reghad = NULL;
-    loop_timer_cancel(goals->routers->shared.loop, &goals->tick);
+    goals->reghad_connection = NULL;
+    loop_timer_cancel(goals->routers->shared.loop, &goals->report_timer);
     vrrp_ring_fini(&goals->ring);
     channel_server_close(goals->channel);
 }
@@ -228,8 +228,8 @@ void vrrp_goals_report(struct vrrp_goals *goals)
             continue;
         router->status_dirty = false;
         /* Send the transitions first, because reghad shows each state with its cause. */
-        send_transitions(goals, NULL, router, router->transition_reported);
-        router->transition_reported = router->transition_count;
+        send_transitions(goals, NULL, router, router->reported_transition_count);
+        router->reported_transition_count = router->transition_count;
         send_status(goals, NULL, router);
     }
     for (size_t i = 0; i < vrrp_peers_count(goals->peers); i++) {

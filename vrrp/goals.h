@@ -12,11 +12,12 @@ struct vrrp_goals {
     struct vrrp_peers *peers;
     struct vrrp_ring ring;
     struct channel_server *channel;
-    struct channel_peer *reghad; /* The last connection that sent goals; NULL if it has closed. */
-    struct loop_timer tick;      /* Reports the counters once a second. */
-    bool stopping;               /* New goals are ignored. */
+    struct channel_peer
+        *reghad_connection; /* The last connection that sent goals; NULL if it has closed. */
+    struct loop_timer report_timer; /* Reports the counters once a second. */
+    bool stopping;                  /* New goals are ignored. */
     /* Called after a set of goals has been applied. */
-    void (*applied)(void *owner, struct monotime now);
+    void (*on_applied)(void *owner, struct monotime now);
     void *owner;
 };
 
@@ -30,7 +31,7 @@ struct vrrp_goals_access {
  * The caller sets `routers`, `peers`, `applied` and `owner` first. Returns 0, or a negative errno
  * and `err`.
  */
-int vrrp_goals_open(struct vrrp_goals *goals, const struct vrrp_goals_access *door,
+int vrrp_goals_open(struct vrrp_goals *goals, const struct vrrp_goals_access *socket_access,
                     struct err *err);
 void vrrp_goals_close(struct vrrp_goals *goals);
 

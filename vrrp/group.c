@@ -4,14 +4,14 @@
 #include <stdlib.h>
 
 /* An advert counts as late if it is delayed by more than a tenth of the interval. */
-#define LATE_DIVISOR 10
+#define LATE_ADVERT_DIVISOR 10
 /* A router that cannot run for this long no longer blocks the rest of its group. */
 #define PARTIAL_START_DELAY_NS (5 * NS_PER_S)
 /*
  * Priority of a group that runs without one of its routers, so that a node with all of them takes
  * over.
  */
-#define PARTIAL_PRIORITY VRRP_PRIORITY_DEGRADED_MAX
+#define PARTIAL_GROUP_PRIORITY VRRP_PRIORITY_DEGRADED_MAX
 
 static struct vrrp_router *first_router(const struct vrrp_group *group)
 {
@@ -24,19 +24,19 @@ static struct vrrp_router *next_router(const struct vrrp_router *router)
 }
 
 /* Merges the conditions of all routers. The group must not be empty. */
-static struct vrrp_conditions merged_conditions(const struct vrrp_group *group)
+static struct vrrp_conditions merge_router_conditions(const struct vrrp_group *group)
 {
     const struct vrrp_router *router = group->election.first->owner;
-    struct vrrp_conditions all = vrrp_router_conditions(router);
+    struct vrrp_conditions merged = vrrp_router_conditions(router);
 
     while ((router = next_router(router))) {
-        const struct vrrp_conditions one = vrrp_router_conditions(router);
-        all = vrrp_conditions_merge(&all, &one);
+        const struct vrrp_conditions router_conditions = vrrp_router_conditions(router);
+        merged = vrrp_conditions_merge(&merged, &router_conditions);
     }
-    all.addresses_failed = group->no_address.has_failed;
-    if (group->is_partial && all.priority > PARTIAL_PRIORITY)
-        all.priority = PARTIAL_PRIORITY;
-    return all;
+    merged.addresses_failed = group->missing_addresses.has_failed;
+    if (group->is_partial && merged.priority > PARTIAL_GROUP_PRIORITY)
+        merged.priority = PARTIAL_GROUP_PRIORITY;
+    return merged;
 }
 
 /* Running the election. */
@@ -58,7 +58,7 @@ static void mark_status_dirty(const struct vrrp_group *group)
 /* Whether both states produce the same status for reghad. */
 static bool has_same_status(const struct vrrp_fsm *a, const struct vrrp_fsm *b)
 {
-    return a->state == b->state && address_is_same(&a->active, &b->active) &&
+    return a->state == b->state && address_is_same(&a->active_address, &b->active_address) &&
            a->active_priority == b->active_priority &&
            vrrp_fsm_active_down_ns(a) == vrrp_fsm_active_down_ns(b);
 }
@@ -68,31 +68,32 @@ static bool has_same_status(const struct vrrp_fsm *a, const struct vrrp_fsm *b)
  * them.
  */
 static void execute_actions(struct vrrp_group *group, unsigned actions,
-                            const struct vrrp_fsm *before, struct monotime now)
+                            const struct vrrp_fsm *previous_fsm, struct monotime now)
 {
     const struct vrrp_fsm *fsm = &group->election.fsm;
-    const bool state_changed = before->state != fsm->state;
+    const bool state_changed = previous_fsm->state != fsm->state;
 
     for (struct vrrp_router *router = actions ? first_router(group) : NULL; router;
          router = next_router(router))
-        vrrp_router_perform(router, actions, now);
+        vrrp_router_execute_actions(router, actions, now);
     if (state_changed && group->shared->tx)
         vrrp_outbox_flush(&group->shared->tx->outbox);
     for (struct vrrp_router *router = state_changed ? first_router(group) : NULL; router;
          router = next_router(router))
-        if (router->member.joined)
-            vrrp_router_record_transition(router, before->state, fsm->reason, now);
-    if (!has_same_status(before, fsm))
+        if (router->member.has_joined)
+            vrrp_router_record_transition(router, previous_fsm->state, fsm->reason, now);
+    if (!has_same_status(previous_fsm, fsm))
         mark_status_dirty(group);
     set_timer(group);
 }
 
-void vrrp_group_handle(struct vrrp_group *group, const struct vrrp_event *event,
-                       struct monotime now)
+void vrrp_group_handle_event(struct vrrp_group *group, const struct vrrp_event *event,
+                             struct monotime now)
 {
-    const struct vrrp_fsm before = group->election.fsm;
+    const struct vrrp_fsm previous_fsm = group->election.fsm;
 
-    execute_actions(group, vrrp_election_handle(&group->election, event, now), &before, now);
+    execute_actions(group, vrrp_election_handle_event(&group->election, event, now), &previous_fsm,
+                    now);
 }
 
 static void handle_timer(struct loop_timer *timer, struct monotime now)
@@ -105,20 +106,21 @@ static void handle_timer(struct loop_timer *timer, struct monotime now)
      * Drain the sockets before acting on the timeout. An advert read now moves the deadline, and
      * the timer event then has no effect.
      */
-    if (fsm->state == VRRP_BACKUP && group->shared->drain)
-        group->shared->drain(group->shared->rx, fsm->deadline, now);
-    if (fsm->state == VRRP_ACTIVE &&
-        monotime_since(fsm->deadline, now) > fsm->conditions.advert_interval_ns / LATE_DIVISOR)
+    if (fsm->state == VRRP_BACKUP && group->shared->drain_adverts)
+        group->shared->drain_adverts(group->shared->rx, fsm->deadline, now);
+    if (fsm->state == VRRP_ACTIVE && monotime_since(fsm->deadline, now) >
+                                         fsm->conditions.advert_interval_ns / LATE_ADVERT_DIVISOR)
         for (struct vrrp_router *router = first_router(group); router; router = next_router(router))
             router->counters.adverts_late++;
-    vrrp_group_handle(group, &event, now);
+    vrrp_group_handle_event(group, &event, now);
 }
 
-static void log_gap(struct vrrp_router *router, struct monotime now)
+static void log_silent_router(struct vrrp_router *router, struct monotime now)
 {
     uint64_t suppressed;
 
-    if (log_limit_allows(&router->log_limits.gap, VRRP_ROUTER_LOG_INTERVAL_NS, now, &suppressed))
+    if (log_limit_allows(&router->log_limits.missing_adverts, VRRP_ROUTER_LOG_INTERVAL_NS, now,
+                         &suppressed))
         log_warning("no adverts for this virtual router, while another one of its group has an "
                     "Active: its segment may be cut" LOG_ID(
                         "nobody is heard for this virtual router, while another one of its group "
@@ -131,19 +133,20 @@ static void log_gap(struct vrrp_router *router, struct monotime now)
  * If the Active router is seen on one segment but not on another, it holds only part of the group
  * or a segment is partitioned.
  */
-static void check_gap(struct vrrp_group *group, struct monotime now)
+static void check_for_silent_router(struct vrrp_group *group, struct monotime now)
 {
-    if (!group->election.first->next || !monotime_reached(group->next_gap_check, now))
+    if (!group->election.first->next || !monotime_reached(group->next_silent_router_check, now))
         return;
-    group->next_gap_check = monotime_add(now, vrrp_fsm_active_down_ns(&group->election.fsm));
-    const struct vrrp_election_member *silent =
+    group->next_silent_router_check =
+        monotime_add(now, vrrp_fsm_active_down_ns(&group->election.fsm));
+    const struct vrrp_election_member *silent_member =
         vrrp_election_find_silent_member(&group->election, now);
     for (struct vrrp_router *router = first_router(group); router; router = next_router(router)) {
-        if (router->gap != (&router->member == silent))
+        if (router->is_missing_adverts != (&router->member == silent_member))
             vrrp_router_mark_status_dirty(router);
-        router->gap = &router->member == silent;
-        if (router->gap)
-            log_gap(router, now);
+        router->is_missing_adverts = &router->member == silent_member;
+        if (router->is_missing_adverts)
+            log_silent_router(router, now);
     }
 }
 
@@ -167,37 +170,39 @@ void vrrp_group_handle_advert(struct vrrp_router *router, const struct vrrp_adve
 {
     struct vrrp_group *group = router->group;
     const struct vrrp_fsm *fsm = &group->election.fsm;
-    const struct vrrp_fsm before = *fsm;
-    const struct address active = router->member.active;
+    const struct vrrp_fsm previous_fsm = *fsm;
+    const struct address previous_active = router->member.active_address;
 
     execute_actions(group,
                     vrrp_election_handle_advert(&group->election, &router->member, advert, now),
-                    &before, now);
-    if (fsm->asserted != before.asserted)
+                    &previous_fsm, now);
+    if (fsm->reply_advert_count != previous_fsm.reply_advert_count)
         log_second_active(router, advert, now);
-    if (!address_is_same(&active, &router->member.active))
+    if (!address_is_same(&previous_active, &router->member.active_address))
         vrrp_router_mark_status_dirty(router);
-    router->counters.asserted += fsm->asserted - before.asserted;
+    router->counters.reply_adverts_sent +=
+        fsm->reply_advert_count - previous_fsm.reply_advert_count;
     router->counters.resignations_ignored +=
-        fsm->resignations_ignored - before.resignations_ignored;
-    check_gap(group, now);
+        fsm->resignations_ignored - previous_fsm.resignations_ignored;
+    check_for_silent_router(group, now);
 }
 
-void vrrp_group_peer_resigned(struct vrrp_group *group, struct monotime now)
+void vrrp_group_handle_peer_resignation(struct vrrp_group *group, struct monotime now)
 {
-    const struct vrrp_fsm before = group->election.fsm;
+    const struct vrrp_fsm previous_fsm = group->election.fsm;
 
-    execute_actions(group, vrrp_election_peer_resigned(&group->election, now), &before, now);
+    execute_actions(group, vrrp_election_handle_peer_resignation(&group->election, now),
+                    &previous_fsm, now);
 }
 
 static void update_conditions(struct vrrp_group *group, struct monotime now)
 {
     const struct vrrp_event event = {.kind = VRRP_EVENT_CONDITIONS,
-                                     .conditions = merged_conditions(group)};
+                                     .conditions = merge_router_conditions(group)};
 
     if (vrrp_conditions_equal(&event.conditions, &group->election.fsm.conditions))
         return;
-    vrrp_group_handle(group, &event, now);
+    vrrp_group_handle_event(group, &event, now);
     mark_status_dirty(group);
 }
 
@@ -207,7 +212,7 @@ static bool has_any_address(const struct vrrp_group *group)
 {
     const struct vrrp_router *router = first_router(group);
 
-    while (router && !vrrp_view_has_any(&group->shared->view, &router->params))
+    while (router && !vrrp_view_has_any_address(&group->shared->view, &router->params))
         router = next_router(router);
     return router != NULL;
 }
@@ -215,12 +220,12 @@ static bool has_any_address(const struct vrrp_group *group)
 void vrrp_group_check_addresses(struct vrrp_group *group, struct monotime now)
 {
     const struct vrrp_fsm *fsm = &group->election.fsm;
-    const enum vrrp_address_presence count = fsm->state != VRRP_ACTIVE || fsm->yielding
-                                                 ? VRRP_PRESENCE_NOT_WANTED
-                                             : has_any_address(group) ? VRRP_PRESENCE_SOME
-                                                                      : VRRP_PRESENCE_NONE;
+    const enum vrrp_address_presence presence = fsm->state != VRRP_ACTIVE || fsm->is_yielding
+                                                    ? VRRP_PRESENCE_NOT_NEEDED
+                                                : has_any_address(group) ? VRRP_PRESENCE_SOME
+                                                                         : VRRP_PRESENCE_NONE;
 
-    vrrp_no_address_update(&group->no_address, count, group->shared->kernel_ready,
+    vrrp_no_address_update(&group->missing_addresses, presence, group->shared->kernel_ready,
                            fsm->active_priority, now);
     if (group->election.first)
         update_conditions(group, now);
@@ -250,11 +255,11 @@ void vrrp_group_free(struct vrrp_group *group)
     free(group);
 }
 
-static bool has_joined(const struct vrrp_group *group)
+static bool has_any_router_joined(const struct vrrp_group *group)
 {
     const struct vrrp_router *router = first_router(group);
 
-    while (router && !router->member.joined)
+    while (router && !router->member.has_joined)
         router = next_router(router);
     return router != NULL;
 }
@@ -264,21 +269,22 @@ static void mark_joined(struct vrrp_router *router, struct monotime now)
     if (vrrp_state_file_is_waiting(&router->state_file))
         vrrp_state_file_record_inactive(&router->state_file);
     router->waiting_to_join = false;
-    router->member.joined = true;
+    router->member.has_joined = true;
     router->member.joined_at = now;
 }
 
-void vrrp_group_join(struct vrrp_group *group, struct vrrp_router *router, struct monotime now)
+void vrrp_group_add_router(struct vrrp_group *group, struct vrrp_router *router,
+                           struct monotime now)
 {
     const bool is_first = !group->election.first;
 
-    router->waiting_to_join |= has_joined(group);
+    router->waiting_to_join |= has_any_router_joined(group);
     router->group = group;
     router->fsm = &group->election.fsm;
-    router->gap = router->member.joined = false;
+    router->is_missing_adverts = router->member.has_joined = false;
     vrrp_election_add(&group->election, &router->member);
     if (is_first && group->election.fsm.state == VRRP_INITIALIZE) {
-        const struct vrrp_conditions conditions = merged_conditions(group);
+        const struct vrrp_conditions conditions = merge_router_conditions(group);
         vrrp_fsm_init(&group->election.fsm, &conditions);
         group->election.fsm.changed_at = now;
     }
@@ -291,64 +297,68 @@ void vrrp_group_join(struct vrrp_group *group, struct vrrp_router *router, struc
 static void leave_election(struct vrrp_router *router, enum vrrp_reason reason, struct monotime now)
 {
     const enum vrrp_state state = vrrp_router_state(router);
-    const bool resigns = state == VRRP_ACTIVE && !router->group->election.first->next;
+    const bool should_resign = state == VRRP_ACTIVE && !router->group->election.first->next;
 
-    vrrp_router_perform(router, VRRP_REMOVE_ADDRESSES | (resigns ? VRRP_SEND_RESIGNATION : 0), now);
-    router->member.joined = false;
+    vrrp_router_execute_actions(
+        router, VRRP_REMOVE_ADDRESSES | (should_resign ? VRRP_SEND_RESIGNATION : 0), now);
+    router->member.has_joined = false;
     vrrp_router_record_transition(router, state, reason, now);
-    router->resigned = resigns; /* Peer frames also carry the resignation. */
+    router->has_resigned = should_resign; /* Peer frames also carry the resignation. */
 }
 
-void vrrp_group_retire(struct vrrp_router *router, enum vrrp_reason reason, struct monotime now)
+void vrrp_group_stop_router(struct vrrp_router *router, enum vrrp_reason reason,
+                            struct monotime now)
 {
     if (vrrp_router_state(router) != VRRP_INITIALIZE)
         leave_election(router, reason, now);
 }
 
 /* Continues the running election of `from` in `to`. */
-static void inherit_election(struct vrrp_group *to, const struct vrrp_group *from)
+static void inherit_election(struct vrrp_group *target_group, const struct vrrp_group *source_group)
 {
-    to->election.fsm = from->election.fsm;
-    to->goals_enabled = from->goals_enabled;
-    to->wants_resume = from->wants_resume;
-    to->no_address = from->no_address;
+    target_group->election.fsm = source_group->election.fsm;
+    target_group->kernel_goals_enabled = source_group->kernel_goals_enabled;
+    target_group->should_resume = source_group->should_resume;
+    target_group->missing_addresses = source_group->missing_addresses;
 }
 
-void vrrp_group_move_router(struct vrrp_router *router, struct vrrp_group *to, struct monotime now)
+void vrrp_group_move_router(struct vrrp_router *router, struct vrrp_group *target_group,
+                            struct monotime now)
 {
-    struct vrrp_group *from = router->group;
-    const bool joined = router->member.joined;
-    const bool yielded = from->election.fsm.yielding;
+    struct vrrp_group *source_group = router->group;
+    const bool had_joined = router->member.has_joined;
+    const bool was_yielding = source_group->election.fsm.is_yielding;
 
-    if (!to->election.first)
-        inherit_election(to, from);
-    const bool keeps_state = joined && to->election.fsm.state == from->election.fsm.state;
-    if (joined && !keeps_state && from->election.fsm.state == VRRP_ACTIVE)
+    if (!target_group->election.first)
+        inherit_election(target_group, source_group);
+    const bool keeps_state =
+        had_joined && target_group->election.fsm.state == source_group->election.fsm.state;
+    if (had_joined && !keeps_state && source_group->election.fsm.state == VRRP_ACTIVE)
         leave_election(router, VRRP_REASON_NOT_CANDIDATE, now);
-    vrrp_election_remove(&from->election, &router->member);
-    vrrp_group_join(to, router, now);
+    vrrp_election_remove(&source_group->election, &router->member);
+    vrrp_group_add_router(target_group, router, now);
     if (keeps_state)
         mark_joined(router, now);
     /* Both groups are Active, but one is yielding and has already removed its addresses. */
-    if (keeps_state && to->election.fsm.yielding != yielded)
-        vrrp_router_perform(
-            router, yielded ? VRRP_ADD_ADDRESSES | VRRP_ANNOUNCE : VRRP_REMOVE_ADDRESSES, now);
-    set_timer(to);
+    if (keeps_state && target_group->election.fsm.is_yielding != was_yielding)
+        vrrp_router_execute_actions(
+            router, was_yielding ? VRRP_ADD_ADDRESSES | VRRP_ANNOUNCE : VRRP_REMOVE_ADDRESSES, now);
+    set_timer(target_group);
 }
 
 /* Start and stop. */
 
 static bool may_all_resume(const struct vrrp_group *group, struct monotime now)
 {
-    bool any = false;
+    bool has_resumable_router = false;
 
     for (const struct vrrp_router *router = first_router(group); router;
          router = next_router(router)) {
         if (!router->waiting_to_join && !vrrp_router_may_resume(router, now))
             return false;
-        any |= !router->waiting_to_join;
+        has_resumable_router |= !router->waiting_to_join;
     }
-    return any;
+    return has_resumable_router;
 }
 
 /*
@@ -357,37 +367,38 @@ static bool may_all_resume(const struct vrrp_group *group, struct monotime now)
  */
 static void enable_kernel_goals(struct vrrp_group *group, struct monotime now)
 {
-    if (!group->goals_enabled)
-        group->wants_resume = may_all_resume(group, now);
-    group->goals_enabled = true;
+    if (!group->kernel_goals_enabled)
+        group->should_resume = may_all_resume(group, now);
+    group->kernel_goals_enabled = true;
     for (struct vrrp_router *router = first_router(group); router; router = next_router(router))
-        vrrp_router_enable_kernel_goal(router, group->wants_resume && !router->waiting_to_join);
+        vrrp_router_enable_kernel_goal(router, group->should_resume && !router->waiting_to_join);
 }
 
 static void end_resumption(struct vrrp_group *group)
 {
-    const bool must_release = group->wants_resume && group->election.fsm.state != VRRP_ACTIVE;
+    const bool must_release = group->should_resume && group->election.fsm.state != VRRP_ACTIVE;
 
     for (struct vrrp_router *router = must_release ? first_router(group) : NULL; router;
          router = next_router(router))
         vrrp_router_release_addresses(router);
-    group->wants_resume = false;
+    group->should_resume = false;
 }
 
 /* Brings routers that were added to a running group into the group's state. */
-static void join_running(struct vrrp_group *group, struct monotime now)
+static void join_running_election(struct vrrp_group *group, struct monotime now)
 {
     const struct vrrp_fsm *fsm = &group->election.fsm;
-    const bool holds = fsm->state == VRRP_ACTIVE && !fsm->yielding;
+    const bool has_addresses = fsm->state == VRRP_ACTIVE && !fsm->is_yielding;
 
     for (struct vrrp_router *router = first_router(group); router; router = next_router(router)) {
-        if (router->member.joined || router->readiness != VRRP_ROUTER_READY)
+        if (router->member.has_joined || router->readiness != VRRP_ROUTER_READY)
             continue;
         mark_joined(router, now);
-        vrrp_router_perform(router,
-                            holds ? VRRP_SEND_ADVERT | VRRP_ADD_ADDRESSES | VRRP_ANNOUNCE
-                                  : VRRP_REMOVE_ADDRESSES,
-                            now);
+        vrrp_router_execute_actions(router,
+                                    has_addresses
+                                        ? VRRP_SEND_ADVERT | VRRP_ADD_ADDRESSES | VRRP_ANNOUNCE
+                                        : VRRP_REMOVE_ADDRESSES,
+                                    now);
         vrrp_router_record_transition(router, VRRP_INITIALIZE, VRRP_REASON_STARTUP, now);
     }
 }
@@ -395,15 +406,16 @@ static void join_running(struct vrrp_group *group, struct monotime now)
 /*
  * Returns the lowest readiness of all routers, or, unless `all`, of those that can block the group.
  */
-static enum vrrp_router_readiness min_readiness(const struct vrrp_group *group, bool all)
+static enum vrrp_router_readiness min_readiness(const struct vrrp_group *group,
+                                                bool include_waiting)
 {
-    enum vrrp_router_readiness lowest = VRRP_ROUTER_READY;
+    enum vrrp_router_readiness lowest_readiness = VRRP_ROUTER_READY;
 
     for (const struct vrrp_router *router = first_router(group); router;
          router = next_router(router))
-        if ((all || !router->waiting_to_join) && router->readiness < lowest)
-            lowest = router->readiness;
-    return lowest;
+        if ((include_waiting || !router->waiting_to_join) && router->readiness < lowest_readiness)
+            lowest_readiness = router->readiness;
+    return lowest_readiness;
 }
 
 static void log_not_ready(struct vrrp_router *router, struct monotime now)
@@ -424,18 +436,19 @@ static void log_not_ready(struct vrrp_router *router, struct monotime now)
 /* Prepares each router's sockets. Returns whether all routers are still waiting to join. */
 static bool prepare_routers(struct vrrp_group *group, struct monotime now)
 {
-    const bool is_alone = !group->election.first->next;
-    bool all_wait = true;
+    const bool is_single_router = !group->election.first->next;
+    bool are_all_waiting = true;
 
     for (struct vrrp_router *router = first_router(group); router; router = next_router(router)) {
-        router->readiness = vrrp_router_prepare(router, now);
-        all_wait &= router->waiting_to_join;
+        router->readiness = vrrp_router_prepare_sockets(router, now);
+        are_all_waiting &= router->waiting_to_join;
         if (router->waiting_to_join && router->readiness != VRRP_ROUTER_READY)
             vrrp_state_file_record_waiting(&router->state_file);
-        if (!is_alone && !router->member.joined && router->readiness < VRRP_ROUTER_UNKNOWN)
+        if (!is_single_router && !router->member.has_joined &&
+            router->readiness < VRRP_ROUTER_UNKNOWN)
             log_not_ready(router, now);
     }
-    return all_wait;
+    return are_all_waiting;
 }
 
 /*
@@ -470,30 +483,30 @@ static void start_election(struct vrrp_group *group, struct monotime now)
 {
     const struct vrrp_event event = {
         .kind = VRRP_EVENT_STARTUP,
-        .resume = group->wants_resume && may_all_resume(group, now),
+        .should_resume = group->should_resume && may_all_resume(group, now),
     };
 
     for (struct vrrp_router *router = first_router(group); router; router = next_router(router))
         if (router->readiness == VRRP_ROUTER_READY)
             mark_joined(router, now);
-    vrrp_group_handle(group, &event, now);
+    vrrp_group_handle_event(group, &event, now);
 }
 
 /*
  * After a handover or a lost election, notifies the state machine once regha-net has removed the
  * addresses of all routers.
  */
-static void check_released(struct vrrp_group *group, struct monotime now)
+static void check_addresses_released(struct vrrp_group *group, struct monotime now)
 {
     const struct vrrp_event event = {.kind = VRRP_EVENT_RELEASED};
 
-    if (!group->election.fsm.yielding && !group->election.fsm.conceding)
+    if (!group->election.fsm.is_yielding && !group->election.fsm.is_conceding)
         return;
     for (const struct vrrp_router *router = first_router(group); router;
          router = next_router(router))
-        if (router->member.joined && !vrrp_router_is_released(router))
+        if (router->member.has_joined && !vrrp_router_is_released(router))
             return;
-    vrrp_group_handle(group, &event, now);
+    vrrp_group_handle_event(group, &event, now);
 }
 
 bool vrrp_group_reconcile(struct vrrp_group *group, struct monotime now)
@@ -502,26 +515,26 @@ bool vrrp_group_reconcile(struct vrrp_group *group, struct monotime now)
      * Nothing is known before regha-net first connects. After it disconnects, its last report is
      * used.
      */
-    if (group->shared->stopping || (!group->goals_enabled && !group->shared->kernel_ready))
+    if (group->shared->stopping || (!group->kernel_goals_enabled && !group->shared->kernel_ready))
         return true;
     /* A restarted regha-net may be able to add the addresses that this one could not. */
     if (!group->shared->kernel_ready)
-        group->no_address.retry_ns = 0;
+        group->missing_addresses.retry_delay_ns = 0;
     update_conditions(group, now);
-    check_released(group, now);
+    check_addresses_released(group, now);
     enable_kernel_goals(group, now);
 
-    const bool all_wait = prepare_routers(group, now);
+    const bool are_all_waiting = prepare_routers(group, now);
     update_partial_mode(group, now);
     const enum vrrp_router_readiness readiness =
-        min_readiness(group, all_wait && !group->is_partial);
+        min_readiness(group, are_all_waiting && !group->is_partial);
     const bool is_running = group->election.fsm.state != VRRP_INITIALIZE;
     if (readiness == VRRP_ROUTER_READY && !is_running)
         start_election(group, now);
     else if (readiness < VRRP_ROUTER_UNKNOWN && is_running)
         vrrp_group_stop(group, VRRP_REASON_INTERFACE_DOWN, now);
     else if (is_running)
-        join_running(group, now);
+        join_running_election(group, now);
     if (readiness != VRRP_ROUTER_UNKNOWN)
         end_resumption(group);
     /*
@@ -536,5 +549,5 @@ void vrrp_group_stop(struct vrrp_group *group, enum vrrp_reason reason, struct m
 {
     const struct vrrp_event event = {.kind = VRRP_EVENT_SHUTDOWN, .reason = reason};
 
-    vrrp_group_handle(group, &event, now);
+    vrrp_group_handle_event(group, &event, now);
 }

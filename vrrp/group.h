@@ -34,12 +34,14 @@ struct vrrp_group {
     struct vrrp_shared *shared;
     struct vrrp_election election; /* The `owner` of each member is a struct vrrp_router. */
     struct loop_timer timer;
-    bool goals_enabled; /* The routers' goals may be sent to regha-net. */
+    bool kernel_goals_enabled; /* The routers' goals may be sent to regha-net. */
     /* Resume as Active once the links are known, if that is still possible then. */
-    bool wants_resume;
-    struct monotime next_gap_check; /* When to check next for a router that receives no adverts. */
-    struct vrrp_no_address no_address; /* Tracks being Active without any of the addresses. */
-    bool is_partial; /* The group runs without some routers that cannot run on this node. */
+    bool should_resume;
+    struct monotime
+        next_silent_router_check; /* When to check next for a router that receives no adverts. */
+    struct vrrp_no_address
+        missing_addresses; /* Tracks being Active without any of the addresses. */
+    bool is_partial;       /* The group runs without some routers that cannot run on this node. */
     struct vrrp_group *next;
 };
 
@@ -48,13 +50,16 @@ struct vrrp_group *vrrp_group_new(struct vrrp_shared *shared, struct monotime no
 void vrrp_group_free(struct vrrp_group *group);
 
 /* Adds a new router. If the group is Active, the router takes its addresses as soon as it can. */
-void vrrp_group_join(struct vrrp_group *group, struct vrrp_router *router, struct monotime now);
+void vrrp_group_add_router(struct vrrp_group *group, struct vrrp_router *router,
+                           struct monotime now);
 
 /* Stops a router that is about to be removed; the rest of its group may keep running. */
-void vrrp_group_retire(struct vrrp_router *router, enum vrrp_reason reason, struct monotime now);
+void vrrp_group_stop_router(struct vrrp_router *router, enum vrrp_reason reason,
+                            struct monotime now);
 
 /* Moves a router to another group. It keeps its state if `to` is empty or in the same state. */
-void vrrp_group_move_router(struct vrrp_router *router, struct vrrp_group *to, struct monotime now);
+void vrrp_group_move_router(struct vrrp_router *router, struct vrrp_group *target_group,
+                            struct monotime now);
 
 /*
  * Starts, stops or updates the group after a change in `shared`, a goal or a link. Returns false if
@@ -63,15 +68,15 @@ void vrrp_group_move_router(struct vrrp_router *router, struct vrrp_group *to, s
 bool vrrp_group_reconcile(struct vrrp_group *group, struct monotime now);
 
 /* Passes an event other than an advert to the election and executes the resulting actions. */
-void vrrp_group_handle(struct vrrp_group *group, const struct vrrp_event *event,
-                       struct monotime now);
+void vrrp_group_handle_event(struct vrrp_group *group, const struct vrrp_event *event,
+                             struct monotime now);
 
 /* Handles an advert for `router` that passed every check. */
 void vrrp_group_handle_advert(struct vrrp_router *router, const struct vrrp_advert *advert,
                               struct monotime now);
 
 /* Handles a resignation that the followed Active router sent in a peer frame. */
-void vrrp_group_peer_resigned(struct vrrp_group *group, struct monotime now);
+void vrrp_group_handle_peer_resignation(struct vrrp_group *group, struct monotime now);
 
 /* Call once a second. Resigns if all addresses have been missing for too long. */
 void vrrp_group_check_addresses(struct vrrp_group *group, struct monotime now);

@@ -36,16 +36,16 @@
 #include "vrrp/net_client.h"
 #include "vrrp/realtime.h"
 
-#define PROGRAM         "regha-vrrp"
-#define PURPOSE         "Elects, for each virtual router, the node that holds its addresses."
-#define STATE_DIR       PROCESS_RUNTIME_DIR "/vrrp"
-#define STALL_NS        (1 * NS_PER_MS)
-#define STOP_TIMEOUT_NS (1 * NS_PER_S)
+#define PROGRAM_NAME            "regha-vrrp"
+#define PROGRAM_DESCRIPTION     "Elects, for each virtual router, the node that holds its addresses."
+#define STATE_DIR               PROCESS_RUNTIME_DIR "/vrrp"
+#define LOOP_STALL_THRESHOLD_NS (1 * NS_PER_MS)
+#define STOP_TIMEOUT_NS         (1 * NS_PER_S)
 /*
  * Higher priority than regha-net (-10), whose work on thousands of addresses must not delay the
  * adverts that keep them on this node.
  */
-#define NICE (-15)
+#define NICE_VALUE (-15)
 
 struct program {
     struct loop *loop;
@@ -53,26 +53,27 @@ struct program {
     struct vrrp_routers routers;
     struct vrrp_peers peers;
     struct vrrp_goals goals;
-    struct vrrp_net_client net;
-    struct loop_timer stop_timer; /* Limits the wait for regha-net to remove the addresses. */
-    int64_t interval_ns;          /* Last value passed to vrrp_realtime_configure(). */
+    struct vrrp_net_client net_client;
+    struct loop_timer stop_timer;   /* Limits the wait for regha-net to remove the addresses. */
+    int64_t min_advert_interval_ns; /* Last value passed to vrrp_realtime_configure(). */
     bool stopping;
 };
 
 /* The users of the processes at the other ends of the sockets. */
 struct peer_users {
-    uid_t reghad, net;
+    uid_t reghad_uid, net_uid;
     gid_t group;
 };
 
-static void write_status(struct program *program)
+static void notify_systemd_status(struct program *program)
 {
-    unsigned counts[VRRP_STATES] = {0};
+    unsigned state_counts[VRRP_STATES] = {0};
 
     for (const struct vrrp_router *router = program->routers.first; router; router = router->next)
-        counts[vrrp_router_state(router)]++;
+        state_counts[vrrp_router_state(router)]++;
     service_status(&program->service, "active %u, backup %u, initialize %u%s%s",
-                   counts[VRRP_ACTIVE], counts[VRRP_BACKUP], counts[VRRP_INITIALIZE],
+                   state_counts[VRRP_ACTIVE], state_counts[VRRP_BACKUP],
+                   state_counts[VRRP_INITIALIZE],
                    program->routers.shared.orphaned ? ", orphaned" : "",
                    program->routers.shared.kernel_ready ? "" : ", without regha-net");
 }
@@ -81,7 +82,7 @@ static void write_status(struct program *program)
  * Adverts are sent first, because peers are waiting for them; then peer frames, goals for regha-net
  * and states for reghad.
  */
-static void handle_pass_end(void *owner, struct monotime now)
+static void handle_loop_iteration_end(void *owner, struct monotime now)
 {
     struct program *program = owner;
 
@@ -90,23 +91,23 @@ static void handle_pass_end(void *owner, struct monotime now)
     if (!program->routers.shared.flush_pending)
         return;
     program->routers.shared.flush_pending = false;
-    vrrp_net_client_flush(&program->net);
+    vrrp_net_client_flush(&program->net_client);
     vrrp_goals_report(&program->goals);
-    write_status(program);
+    notify_systemd_status(program);
     if (program->stopping &&
         (!program->routers.shared.kernel_ready || vrrp_routers_are_released(&program->routers)))
         loop_stop(program->loop, EXIT_SUCCESS);
 }
 
-static void handle_applied(void *owner, struct monotime now)
+static void handle_goals_applied(void *owner, struct monotime now)
 {
     struct program *program = owner;
     const int64_t interval_ns = vrrp_routers_min_interval_ns(&program->routers);
 
     (void)now;
-    if (interval_ns == program->interval_ns)
+    if (interval_ns == program->min_advert_interval_ns)
         return;
-    program->interval_ns = interval_ns;
+    program->min_advert_interval_ns = interval_ns;
     vrrp_realtime_configure(interval_ns);
 }
 
@@ -131,7 +132,7 @@ static void handle_signal(void *owner, int signal, struct monotime now)
     service_stopping(&program->service);
     log_info("stopping: resigns everywhere", "");
     vrrp_routers_stop(&program->routers, now);
-    vrrp_peers_leave(&program->peers, now);
+    vrrp_peers_announce_shutdown(&program->peers, now);
     program->routers.shared.flush_pending = true;
     (void)loop_timer_set(program->loop, &program->stop_timer, monotime_add(now, STOP_TIMEOUT_NS));
 }
@@ -141,9 +142,9 @@ static int lookup_peer_users(struct peer_users *peer_users, struct err *err)
 {
     gid_t group;
     const int r =
-        confine_lookup_user(PROCESS_REGHAD_USER, &peer_users->reghad, &peer_users->group, err);
+        confine_lookup_user(PROCESS_REGHAD_USER, &peer_users->reghad_uid, &peer_users->group, err);
 
-    return r < 0 ? r : confine_lookup_user(PROCESS_NET_USER, &peer_users->net, &group, err);
+    return r < 0 ? r : confine_lookup_user(PROCESS_NET_USER, &peer_users->net_uid, &group, err);
 }
 
 static int drop_privileges(struct err *err)
@@ -166,28 +167,28 @@ static int open_channels(struct program *program, const struct peer_users *peer_
 {
     const struct vrrp_goals_access access = {
         .path = PROCESS_VRRP_SOCKET,
-        .user = peer_users->reghad,
+        .user = peer_users->reghad_uid,
         .group = peer_users->group,
     };
     const int r = vrrp_goals_open(&program->goals, &access, err);
 
     return r < 0 ? r
-                 : vrrp_net_client_open(&program->net, &program->routers, PROCESS_NET_SOCKET,
-                                        peer_users->net, err);
+                 : vrrp_net_client_open(&program->net_client, &program->routers, PROCESS_NET_SOCKET,
+                                        peer_users->net_uid, err);
 }
 
-static int start(struct program *program, struct err *err)
+static int start_program(struct program *program, struct err *err)
 {
     static const int signals[] = {SIGTERM, SIGINT, 0};
     struct peer_users peer_users;
     int r = lookup_peer_users(&peer_users, err);
 
-    process_raise_priority(NICE);
+    process_raise_priority(NICE_VALUE);
     process_exit_on_signal(SIGUSR2);
     if (r == 0)
         r = drop_privileges(err);
     if (r == 0)
-        r = loop_new(STALL_NS, &program->loop, err);
+        r = loop_new(LOOP_STALL_THRESHOLD_NS, &program->loop, err);
     if (r < 0)
         return r;
     r = loop_signals(program->loop, signals, handle_signal, program);
@@ -195,7 +196,7 @@ static int start(struct program *program, struct err *err)
         return err_set(err, -r, "cannot wait for signals: %s", strerror(-r));
     vrrp_realtime_configure(INT64_MAX); /* No real-time scheduling until a goal needs it. */
     service_start(&program->service, program->loop);
-    loop_set_pass_end(program->loop, handle_pass_end, program);
+    loop_set_pass_end(program->loop, handle_loop_iteration_end, program);
     loop_timer_init(&program->stop_timer, "stop", handle_stop_timeout, program);
     vrrp_routers_init(&program->routers, program->loop, STATE_DIR);
     r = vrrp_peers_init(&program->peers, &program->routers, err);
@@ -204,15 +205,15 @@ static int start(struct program *program, struct err *err)
     program->goals = (struct vrrp_goals){
         .routers = &program->routers,
         .peers = &program->peers,
-        .applied = handle_applied,
+        .on_applied = handle_goals_applied,
         .owner = program,
     };
     return open_channels(program, &peer_users, err);
 }
 
-static void finish(struct program *program)
+static void finish_program(struct program *program)
 {
-    vrrp_net_client_close(&program->net);
+    vrrp_net_client_close(&program->net_client);
     vrrp_goals_close(&program->goals);
     vrrp_peers_fini(&program->peers);
     vrrp_routers_fini(&program->routers);
@@ -224,18 +225,18 @@ int main(int argc, char **argv)
     static struct program program; /* Static because its buffers are too large for the stack. */
     enum log_level level;
     struct err err;
-    int status = options_parse(argc, argv, PROGRAM, PURPOSE, &level);
+    int status = options_parse(argc, argv, PROGRAM_NAME, PROGRAM_DESCRIPTION, &level);
 
     if (status != 0)
         return status == OPTIONS_DONE ? EXIT_SUCCESS : OPTIONS_USAGE;
-    log_open(PROGRAM, level);
-    if (start(&program, &err) < 0) {
+    log_open(PROGRAM_NAME, level);
+    if (start_program(&program, &err) < 0) {
         log_err("regha-vrrp cannot start", "reason=\"%s\"", err.text);
         return EXIT_FAILURE;
     }
     service_ready(&program.service);
     log_info("regha-vrrp is ready", "version=%s", REGHA_VERSION);
     status = loop_run(program.loop);
-    finish(&program);
+    finish_program(&program);
     return status;
 }

@@ -47,7 +47,7 @@ static const struct wire_field goal_fields[] = {
     WIRE_BOOL(vrrp_goal, params.accept_any_source),
     WIRE_ARRAY(vrrp_goal, params.peers, params.peer_count, wire_address_fields),
     WIRE_ARRAY(vrrp_goal, params.foreign, params.foreign_count, wire_address_fields),
-    WIRE_UPTO(vrrp_goal, params.password_bytes, VRRP_PARAMS_PASSWORD),
+    WIRE_UPTO(vrrp_goal, params.password_bytes, VRRP_PARAMS_PASSWORD_BYTES),
     WIRE_BYTES(vrrp_goal, params.password),
     WIRE_UPTO(vrrp_goal, params.advert_interval_ns, VRRP_PARAMS_ADVERT_INTERVAL_MAX_NS),
     WIRE_UPTO(vrrp_goal, params.preempt_delay_ns, INT64_MAX),
@@ -79,7 +79,7 @@ static const struct wire_field status_fields[] = {
     WIRE_INT(vrrp_status, active_priority),
     WIRE_INT(vrrp_status, advert_interval_ns),
     WIRE_INT(vrrp_status, down_interval_ns),
-    WIRE_BOOL(vrrp_status, gap),
+    WIRE_BOOL(vrrp_status, is_missing_adverts),
     ADDRESS(vrrp_status, source),
     WIRE_INT(vrrp_status, last_stall_ns),
     WIRE_END,
@@ -109,7 +109,7 @@ static const struct wire_field counters_fields[] = {
     WIRE_INT(vrrp_counters, resignations_sent),
     WIRE_INT(vrrp_counters, resignations_received),
     WIRE_INT(vrrp_counters, resignations_ignored),
-    WIRE_INT(vrrp_counters, asserted),
+    WIRE_INT(vrrp_counters, reply_adverts_sent),
     WIRE_INT(vrrp_counters, checksums_rfc9568),
     WIRE_INT(vrrp_counters, interval_mismatches),
     WIRE_INT(vrrp_counters, address_mismatches),
@@ -202,7 +202,7 @@ static const struct wire_field ring_node_fields[] = {
 
 static const struct wire_field ring_fields[] = {
     WIRE_INT(vrrp_ring_state, id),
-    WIRE_INT(vrrp_ring_state, ended),
+    WIRE_INT(vrrp_ring_state, terminated_count),
     WIRE_ARRAY(vrrp_ring_state, nodes, node_count, ring_node_fields),
     WIRE_END,
 };

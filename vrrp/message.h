@@ -35,8 +35,8 @@ struct vrrp_ring_node {
 };
 
 struct vrrp_ring_state {
-    uint32_t id;    /* ID of the share goal. */
-    uint32_t ended; /* Orphaned connections terminated since regha-vrrp started. */
+    uint32_t id;               /* ID of the share goal. */
+    uint32_t terminated_count; /* Orphaned connections terminated since regha-vrrp started. */
     uint8_t node_count;
     struct vrrp_ring_node nodes[KERNEL_SHARE_NODES];
 };
@@ -114,7 +114,7 @@ struct vrrp_status {
     int64_t advert_interval_ns;
     int64_t down_interval_ns;
     /* No adverts arrive, although another virtual router of the group has an Active node. */
-    bool gap;
+    bool is_missing_adverts;
     struct address source; /* Source address of our adverts; family 0 if there is none. */
     int64_t last_stall_ns; /* When this node last detected that it had stalled; 0 means never. */
 };
@@ -140,7 +140,7 @@ struct vrrp_counters {
     uint64_t resignations_sent;
     uint64_t resignations_received;
     uint64_t resignations_ignored; /* From routers other than the followed Active router. */
-    uint64_t asserted;             /* Adverts sent in immediate reply to a router of lower rank. */
+    uint64_t reply_adverts_sent;   /* Adverts sent in immediate reply to a router of lower rank. */
     uint64_t checksums_rfc9568;    /* Received adverts whose checksum omits the pseudo-header. */
     uint64_t interval_mismatches;  /* Accepted adverts whose interval differs from ours. */
     uint64_t address_mismatches;   /* Accepted adverts whose addresses differ from ours. */

@@ -6,48 +6,48 @@
 #define KEEPALIVE_INTERVAL_NS NS_PER_S
 #define AFTER_STALL_DELAY_NS  (10 * NS_PER_MS)
 
-static void handle_state(void *owner, struct channel_message *state, struct monotime now)
+static void handle_net_message(void *owner, struct channel_message *message, struct monotime now)
 {
     struct vrrp_net_client *client = owner;
     struct vrrp_routers *routers = client->routers;
     struct vrrp_view *view = &routers->shared.view;
     int r = 0;
 
-    if (state->layout == &kernel_message_status)
-        r = vrrp_view_put_status(view, state->value);
-    if (state->layout == &kernel_message_link)
-        r = vrrp_view_put_link(view, state->value);
-    if (state->layout == &kernel_message_macs)
-        memcpy(&client->conflicts.macs, state->value, sizeof(client->conflicts.macs));
+    if (message->layout == &kernel_message_status)
+        r = vrrp_view_store_status(view, message->value);
+    if (message->layout == &kernel_message_link)
+        r = vrrp_view_store_link(view, message->value);
+    if (message->layout == &kernel_message_macs)
+        memcpy(&client->conflicts.local_macs, message->value, sizeof(client->conflicts.local_macs));
     if (r < 0)
         log_err("no memory for a state of regha-net" LOG_ID("no memory for what regha-net says"),
-                "message=%s", state->layout->name);
+                "message=%s", message->layout->name);
     /* Work that depends on this state is done at the end of the pass. */
     routers->shared.flush_pending = true;
     /* The snapshot sent on connect is evaluated as a whole, once it is complete. */
-    if (routers->shared.kernel_ready && state->layout == &kernel_message_link)
+    if (routers->shared.kernel_ready && message->layout == &kernel_message_link)
         vrrp_routers_reconcile(routers, now);
-    else if (routers->shared.kernel_ready && state->layout == &kernel_message_status)
-        vrrp_routers_handle_kernel_status(routers, state->value, now);
+    else if (routers->shared.kernel_ready && message->layout == &kernel_message_status)
+        vrrp_routers_handle_kernel_status(routers, message->value, now);
 }
 
-static void handle_ready(void *owner, struct monotime now)
+static void handle_connected(void *owner, struct monotime now)
 {
     struct vrrp_net_client *client = owner;
 
     log_info("regha-net is there", "");
     client->routers->shared.kernel_ready = true;
-    client->routers->set_changed = client->routers->shared.flush_pending = true;
+    client->routers->needs_full_kernel_update = client->routers->shared.flush_pending = true;
     vrrp_routers_reconcile(client->routers, now);
 }
 
-static void handle_lost(void *owner, struct monotime now)
+static void handle_disconnected(void *owner, struct monotime now)
 {
     struct vrrp_net_client *client = owner;
 
     log_warning("regha-net is gone: what is active resigns unless it is back soon", "");
     client->routers->shared.kernel_ready = false;
-    vrrp_view_forget_statuses(&client->routers->shared.view);
+    vrrp_view_clear_statuses(&client->routers->shared.view);
     vrrp_routers_reconcile(client->routers, now);
 }
 
@@ -60,32 +60,35 @@ static void handle_keepalive(struct loop_timer *timer, struct monotime now)
 {
     struct vrrp_net_client *client = timer->owner;
 
-    const bool stalled = monotime_since(client->last_keepalive, now) > 2 * KEEPALIVE_INTERVAL_NS;
+    const bool has_stalled =
+        monotime_since(client->last_keepalive, now) > 2 * KEEPALIVE_INTERVAL_NS;
 
     client->last_keepalive = now;
-    if (!stalled && client->routers->goals_known && channel_client_is_ready(client->channel))
+    if (!has_stalled && client->routers->has_received_goals &&
+        channel_client_is_ready(client->channel))
         (void)channel_client_commit(client->channel,
                                     true); /* After a failure, reconnecting resends all goals. */
     vrrp_conflicts_check(&client->conflicts, now);
     /* -ENOMEM is ignored, because changed goals also count as keepalives. */
-    (void)loop_timer_set(client->routers->shared.loop, timer,
-                         monotime_add(now, stalled ? AFTER_STALL_DELAY_NS : KEEPALIVE_INTERVAL_NS));
+    (void)loop_timer_set(
+        client->routers->shared.loop, timer,
+        monotime_add(now, has_stalled ? AFTER_STALL_DELAY_NS : KEEPALIVE_INTERVAL_NS));
 }
 
 int vrrp_net_client_open(struct vrrp_net_client *client, struct vrrp_routers *routers,
                          const char *path, uid_t server_user, struct err *err)
 {
-    static const struct wire_layout *const states[] = {&process_state_layout,
-                                                       &kernel_message_status, &kernel_message_link,
-                                                       &kernel_message_macs, NULL};
+    static const struct wire_layout *const message_layouts[] = {
+        &process_state_layout, &kernel_message_status, &kernel_message_link, &kernel_message_macs,
+        NULL};
     const struct channel_client_params params = {
         .path = path,
         .server_user = server_user,
-        .state_layouts = states,
+        .state_layouts = message_layouts,
         .owner = client,
-        .received = handle_state,
-        .ready = handle_ready,
-        .lost = handle_lost,
+        .received = handle_net_message,
+        .ready = handle_connected,
+        .lost = handle_disconnected,
     };
 
     client->routers = routers;
@@ -109,14 +112,14 @@ void vrrp_net_client_close(struct vrrp_net_client *client)
 void vrrp_net_client_flush(struct vrrp_net_client *client)
 {
     struct vrrp_routers *routers = client->routers;
-    const bool send_all = routers->set_changed;
+    const bool send_all = routers->needs_full_kernel_update;
     size_t count = 0;
 
     /* An empty set would remove the addresses that a previous regha-vrrp left for resumption. */
-    if (!routers->goals_known || !channel_client_is_ready(client->channel))
+    if (!routers->has_received_goals || !channel_client_is_ready(client->channel))
         return;
     for (struct vrrp_router *router = routers->first; router; router = router->next) {
-        if (!router->goal_enabled || !(send_all || router->kernel_dirty))
+        if (!router->kernel_goal_enabled || !(send_all || router->kernel_dirty))
             continue;
         if (channel_client_send_goal(client->channel, &kernel_message_goal, &router->kernel_goal) <
             0)
@@ -127,5 +130,5 @@ void vrrp_net_client_flush(struct vrrp_net_client *client)
     if (count == 0 && !send_all)
         return;
     if (channel_client_commit(client->channel, !send_all) == 0)
-        routers->set_changed = false;
+        routers->needs_full_kernel_update = false;
 }

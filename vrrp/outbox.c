@@ -4,14 +4,14 @@
 #include <errno.h>
 #include <string.h>
 
-struct vrrp_outbox_packet *vrrp_outbox_next(struct vrrp_outbox *outbox)
+struct vrrp_outbox_packet *vrrp_outbox_add_packet(struct vrrp_outbox *outbox)
 {
     if (outbox->count == VRRP_OUTBOX_PACKETS)
         vrrp_outbox_flush(outbox);
     return &outbox->packets[outbox->count++];
 }
 
-static void put_mark(uint8_t control[VRRP_OUTBOX_CONTROL_BYTES], uint32_t mark)
+static void write_mark_cmsg(uint8_t control[VRRP_OUTBOX_CONTROL_BYTES], uint32_t mark)
 {
     const struct cmsghdr header = {
         .cmsg_level = SOL_SOCKET,
@@ -24,33 +24,33 @@ static void put_mark(uint8_t control[VRRP_OUTBOX_CONTROL_BYTES], uint32_t mark)
     memcpy(control + CMSG_LEN(0), &mark, sizeof(mark));
 }
 
-static void put_header(struct vrrp_outbox *outbox, size_t slot)
+static void fill_message_header(struct vrrp_outbox *outbox, size_t slot)
 {
     struct vrrp_outbox_packet *packet = &outbox->packets[slot];
     struct msghdr *message = &outbox->headers[slot].msg_hdr;
 
-    outbox->vectors[slot] = (struct iovec){packet->bytes, packet->length_bytes};
+    outbox->iovecs[slot] = (struct iovec){packet->bytes, packet->length_bytes};
     *message = (struct msghdr){
-        .msg_name = &packet->to,
-        .msg_namelen = packet->to_bytes,
-        .msg_iov = &outbox->vectors[slot],
+        .msg_name = &packet->destination,
+        .msg_namelen = packet->destination_bytes,
+        .msg_iov = &outbox->iovecs[slot],
         .msg_iovlen = 1,
     };
     if (packet->mark == 0)
         return;
-    message->msg_control = outbox->controls[slot];
-    message->msg_controllen = sizeof(outbox->controls[slot]);
-    put_mark(outbox->controls[slot], packet->mark);
+    message->msg_control = outbox->control_buffers[slot];
+    message->msg_controllen = sizeof(outbox->control_buffers[slot]);
+    write_mark_cmsg(outbox->control_buffers[slot], packet->mark);
 }
 
 /* Sends the packets [first, end), which all use the same socket. */
-static void send_run(struct vrrp_outbox *outbox, size_t first, size_t end)
+static void send_packet_range(struct vrrp_outbox *outbox, size_t first, size_t end)
 {
     while (first < end) {
-        const int sent = sendmmsg(outbox->packets[first].fd, &outbox->headers[first],
-                                  (unsigned)(end - first), MSG_DONTWAIT | MSG_NOSIGNAL);
-        if (sent > 0) {
-            first += (size_t)sent;
+        const int sent_count = sendmmsg(outbox->packets[first].fd, &outbox->headers[first],
+                                        (unsigned)(end - first), MSG_DONTWAIT | MSG_NOSIGNAL);
+        if (sent_count > 0) {
+            first += (size_t)sent_count;
             continue;
         }
         if (outbox->packets[first].on_error)
@@ -65,10 +65,10 @@ void vrrp_outbox_flush(struct vrrp_outbox *outbox)
     size_t first = 0;
 
     for (size_t i = 0; i < count; i++)
-        put_header(outbox, i);
+        fill_message_header(outbox, i);
     for (size_t i = 1; i <= count; i++)
         if (i == count || outbox->packets[i].fd != outbox->packets[first].fd) {
-            send_run(outbox, first, i);
+            send_packet_range(outbox, first, i);
             first = i;
         }
     outbox->count = 0;

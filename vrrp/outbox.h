@@ -16,8 +16,8 @@
 struct vrrp_outbox_packet {
     int fd;
     uint32_t mark; /* SO_MARK for this packet only; 0 means none. */
-    struct sockaddr_storage to;
-    socklen_t to_bytes;
+    struct sockaddr_storage destination;
+    socklen_t destination_bytes;
     /* Called if the packet could not be sent; may be NULL. */
     void (*on_error)(void *owner, int error);
     void *owner;
@@ -29,14 +29,15 @@ struct vrrp_outbox {
     size_t count;
     struct vrrp_outbox_packet packets[VRRP_OUTBOX_PACKETS];
     struct mmsghdr headers[VRRP_OUTBOX_PACKETS];
-    struct iovec vectors[VRRP_OUTBOX_PACKETS];
-    _Alignas(struct cmsghdr) uint8_t controls[VRRP_OUTBOX_PACKETS][VRRP_OUTBOX_CONTROL_BYTES];
+    struct iovec iovecs[VRRP_OUTBOX_PACKETS];
+    _Alignas(struct cmsghdr) uint8_t
+        control_buffers[VRRP_OUTBOX_PACKETS][VRRP_OUTBOX_CONTROL_BYTES];
 };
 
 /*
  * Returns the next free packet for the caller to fill in. Flushes the outbox first if it is full.
  */
-struct vrrp_outbox_packet *vrrp_outbox_next(struct vrrp_outbox *outbox);
+struct vrrp_outbox_packet *vrrp_outbox_add_packet(struct vrrp_outbox *outbox);
 
 /*
  * Sends all queued packets. Call it at the end of each pass, and before closing a socket or freeing

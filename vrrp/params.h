@@ -17,11 +17,11 @@
 #include "base/monotime.h"
 #include "base/net/address.h"
 
-#define VRRP_PARAMS_NAME_BYTES 32
-#define VRRP_PARAMS_ADDRESSES  20
-#define VRRP_PARAMS_PEERS      32
-#define VRRP_PARAMS_FOREIGN    8
-#define VRRP_PARAMS_PASSWORD   8 /* Bytes of authentication data in version 2. */
+#define VRRP_PARAMS_NAME_BYTES          32
+#define VRRP_PARAMS_ADDRESSES           20
+#define VRRP_PARAMS_PEERS               32
+#define VRRP_PARAMS_FOREIGN_ROUTERS_MAX 8
+#define VRRP_PARAMS_PASSWORD_BYTES      8 /* Bytes of authentication data in version 2. */
 
 /* Max Advertise Interval is 12 bits of centiseconds. */
 #define VRRP_PARAMS_ADVERT_INTERVAL_MIN_NS (1 * NS_PER_CS)
@@ -82,8 +82,8 @@ struct vrrp_params {
     /* The other nodes; adverts from unlisted senders are rejected. */
     struct address peers[VRRP_PARAMS_PEERS];
     /* Routers that are not regha nodes but whose adverts are accepted. */
-    struct address foreign[VRRP_PARAMS_FOREIGN];
-    uint8_t password[VRRP_PARAMS_PASSWORD];
+    struct address foreign[VRRP_PARAMS_FOREIGN_ROUTERS_MAX];
+    uint8_t password[VRRP_PARAMS_PASSWORD_BYTES];
     char name[VRRP_PARAMS_NAME_BYTES];
     /* Routers of one group fail over together; empty means no group. */
     char group[VRRP_PARAMS_NAME_BYTES];

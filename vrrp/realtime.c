@@ -19,7 +19,7 @@
  * RLIMIT_RTTIME. A real-time process that never blocks would monopolise its core, so the kernel
  * kills it and it is restarted.
  */
-#define RUNAWAY_US         500000
+#define RTTIME_LIMIT_US    500000
 #define REALTIME_CAPS_MASK (CAP_TO_MASK(CAP_SYS_NICE) | CAP_TO_MASK(CAP_IPC_LOCK))
 
 static_assert(CAP_TO_INDEX(CAP_SYS_NICE) == 0 && CAP_TO_INDEX(CAP_IPC_LOCK) == 0,
@@ -30,25 +30,25 @@ static_assert(CAP_TO_INDEX(CAP_SYS_NICE) == 0 && CAP_TO_INDEX(CAP_IPC_LOCK) == 0
  * effective set. CAP_IPC_LOCK is kept while memory is locked, because later allocations would fail
  * without it.
  */
-static uint32_t use_capabilities(bool needed)
+static uint32_t set_realtime_capabilities(bool is_needed)
 {
     struct __user_cap_header_struct header = {.version = _LINUX_CAPABILITY_VERSION_3};
     struct __user_cap_data_struct data[_LINUX_CAPABILITY_U32S_3] = {{0}};
 
     if (syscall(SYS_capget, &header, data) < 0)
         return 0;
-    const uint32_t before = data[0].effective;
-    data[0].effective =
-        (before & ~REALTIME_CAPS_MASK) | (needed ? data[0].permitted & REALTIME_CAPS_MASK : 0);
+    const uint32_t previous_effective = data[0].effective;
+    data[0].effective = (previous_effective & ~REALTIME_CAPS_MASK) |
+                        (is_needed ? data[0].permitted & REALTIME_CAPS_MASK : 0);
     if (syscall(SYS_capset, &header, data) == 0)
         return data[0].effective;
     log_warning("cannot set the capabilities for real-time scheduling" LOG_ID(
                     "capabilities for real time are not as they should be"),
                 "error=\"%s\"", strerror(errno));
-    return before;
+    return previous_effective;
 }
 
-static void lock_memory(bool is_capable)
+static void lock_memory(bool has_ipc_lock)
 {
     struct rlimit limit;
 
@@ -56,7 +56,8 @@ static void lock_memory(bool is_capable)
      * Under a memlock limit, MCL_FUTURE would make a later allocation fail, which is worse than a
      * page fault.
      */
-    if (!is_capable && (getrlimit(RLIMIT_MEMLOCK, &limit) < 0 || limit.rlim_cur != RLIM_INFINITY)) {
+    if (!has_ipc_lock &&
+        (getrlimit(RLIMIT_MEMLOCK, &limit) < 0 || limit.rlim_cur != RLIM_INFINITY)) {
         log_warning("memory may not be locked: adverts may be late when it is short" LOG_ID(
                         "adverts may be late when memory is short: it is not locked"),
                     "needs=CAP_IPC_LOCK");
@@ -80,10 +81,10 @@ static int set_sched_policy(int policy, int priority)
 
 static void enable_realtime(int64_t interval_ns)
 {
-    const struct rlimit runaway = {RUNAWAY_US, RUNAWAY_US};
+    const struct rlimit rttime_limit = {RTTIME_LIMIT_US, RTTIME_LIMIT_US};
 
-    lock_memory(use_capabilities(true) & CAP_TO_MASK(CAP_IPC_LOCK));
-    if (setrlimit(RLIMIT_RTTIME, &runaway) < 0)
+    lock_memory(set_realtime_capabilities(true) & CAP_TO_MASK(CAP_IPC_LOCK));
+    if (setrlimit(RLIMIT_RTTIME, &rttime_limit) < 0)
         log_warning(
             "the CPU time of a runaway process is not limited" LOG_ID("a runaway is not limited"),
             "error=\"%s\"", strerror(errno));
@@ -100,7 +101,7 @@ static void disable_realtime(void)
                         "SCHED_FIFO cannot be given back"),
                     "error=\"%s\"", strerror(errno));
     (void)munlockall(); /* Has no effect if no memory is locked. */
-    (void)use_capabilities(false);
+    (void)set_realtime_capabilities(false);
 }
 
 void vrrp_realtime_configure(int64_t interval_ns)

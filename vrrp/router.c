@@ -14,7 +14,7 @@ static void mark_kernel_dirty(struct vrrp_router *router)
 
 bool vrrp_router_has_no_active(const struct vrrp_router *router)
 {
-    return vrrp_router_state(router) == VRRP_BACKUP && router->fsm->active.family == 0;
+    return vrrp_router_state(router) == VRRP_BACKUP && router->fsm->active_address.family == 0;
 }
 
 void vrrp_router_mark_status_dirty(struct vrrp_router *router)
@@ -49,7 +49,7 @@ bool vrrp_router_is_same(const struct vrrp_goal *a, const struct vrrp_goal *b)
 
 enum vrrp_state vrrp_router_state(const struct vrrp_router *router)
 {
-    return router->member.joined ? router->fsm->state : VRRP_INITIALIZE;
+    return router->member.has_joined ? router->fsm->state : VRRP_INITIALIZE;
 }
 
 /* Sending. */
@@ -58,7 +58,7 @@ enum vrrp_state vrrp_router_state(const struct vrrp_router *router)
  * Whether the guard blocks the addresses unless it sees adverts. The guard stays installed if
  * regha-net dies.
  */
-static bool is_guarded(const struct vrrp_router *router)
+static bool is_self_fencing_active(const struct vrrp_router *router)
 {
     const struct kernel_status *status = vrrp_view_status(&router->shared->view, &router->params);
 
@@ -69,16 +69,16 @@ static void handle_send_error(void *owner, int error)
 {
     struct vrrp_router *router = owner;
     const struct vrrp_params *params = &router->params;
-    uint64_t suppressed;
+    uint64_t suppressed_count;
 
     router->counters.send_errors++;
     router->shared->send_failed = true;
     if (log_limit_allows(&router->log_limits.send, VRRP_ROUTER_LOG_INTERVAL_NS, monotime_now(),
-                         &suppressed))
+                         &suppressed_count))
         log_warning("an advert could not be sent",
                     "vrouter=%s vrid=%u interface=%s error=\"%s\" suppressed=%llu", params->name,
                     params->vrid, params->interface, strerror(error),
-                    (unsigned long long)suppressed);
+                    (unsigned long long)suppressed_count);
 }
 
 static void send_advert(struct vrrp_router *router, uint8_t priority, struct monotime now)
@@ -91,9 +91,10 @@ static void send_advert(struct vrrp_router *router, uint8_t priority, struct mon
         .lacks_link_local = router->peer_quirks.lacks_link_local,
     };
     /* False for the adverts sent after losing an election. */
-    const bool active = router->fsm->state == VRRP_ACTIVE;
+    const bool is_active = router->fsm->state == VRRP_ACTIVE;
     const struct vrrp_sender_options options = {
-        .pulse = active && params->transport == VRRP_TRANSPORT_UNICAST && is_guarded(router),
+        .send_guard_pulse = is_active && params->transport == VRRP_TRANSPORT_UNICAST &&
+                            is_self_fencing_active(router),
         .on_error = handle_send_error,
         .owner = router,
     };
@@ -106,7 +107,7 @@ static void send_advert(struct vrrp_router *router, uint8_t priority, struct mon
         return;
     }
     router->counters.adverts_sent++;
-    if (active)
+    if (is_active)
         vrrp_state_file_record_advert(&router->state_file, now);
 }
 
@@ -114,9 +115,9 @@ static void send_advert(struct vrrp_router *router, uint8_t priority, struct mon
  * Actions run in bit order (RFC 9568 section 6.4.2): peers are notified before the kernel is
  * changed.
  */
-void vrrp_router_perform(struct vrrp_router *router, unsigned actions, struct monotime now)
+void vrrp_router_execute_actions(struct vrrp_router *router, unsigned actions, struct monotime now)
 {
-    if (!router->member.joined)
+    if (!router->member.has_joined)
         return;
     if (actions & VRRP_SEND_ADVERT)
         send_advert(router, router->fsm->conditions.priority, now);
@@ -146,15 +147,15 @@ void vrrp_router_record_transition(struct vrrp_router *router, enum vrrp_state f
         .to = (uint8_t)to,
         .reason = (uint8_t)reason,
         .at_ns = now.ns,
-        .last_advert_ns = router->fsm->last_received.ns,
+        .last_advert_ns = router->fsm->last_received_at.ns,
     };
     memcpy(transition->name, router->params.name, sizeof(transition->name));
     if (from == VRRP_ACTIVE)
         vrrp_state_file_record_inactive(&router->state_file);
     if (reason == VRRP_REASON_STALLED)
         router->shared->last_stall = now;
-    router->resigned = from == VRRP_ACTIVE && to == VRRP_INITIALIZE;
-    router->shared->resigned |= router->resigned;
+    router->has_resigned = from == VRRP_ACTIVE && to == VRRP_INITIALIZE;
+    router->shared->has_pending_resignation |= router->has_resigned;
     vrrp_router_mark_status_dirty(router);
     log_write(is_abnormal ? LOG_LEVEL_WARNING : LOG_LEVEL_INFO, "virtual router changed its state",
               "vrouter=%s vrid=%u interface=%s from=%s to=%s reason=%s priority=%u",
@@ -166,8 +167,8 @@ void vrrp_router_record_transition(struct vrrp_router *router, enum vrrp_state f
 /* Receiving. */
 
 /* Counts each difference from our own adverts and logs it, rate-limited. */
-static void log_differences(struct vrrp_router *router, const struct vrrp_advert *advert,
-                            struct monotime now)
+static void log_advert_differences(struct vrrp_router *router, const struct vrrp_advert *advert,
+                                   struct monotime now)
 {
     struct vrrp_counters *counters = &router->counters;
     struct vrrp_router_log_limits *log_limits = &router->log_limits;
@@ -190,16 +191,18 @@ static void log_differences(struct vrrp_router *router, const struct vrrp_advert
          &log_limits->checksum, "another router uses the checksum without pseudo-header"},
     };
     char text[ADDRESS_TEXT_BYTES];
-    uint64_t suppressed;
+    uint64_t suppressed_count;
 
     for (size_t i = 0; i < ARRAY_SIZE(differences); i++) {
         if (!differences[i].seen)
             continue;
         ++*differences[i].counter;
-        if (log_limit_allows(differences[i].limit, VRRP_ROUTER_LOG_INTERVAL_NS, now, &suppressed))
+        if (log_limit_allows(differences[i].limit, VRRP_ROUTER_LOG_INTERVAL_NS, now,
+                             &suppressed_count))
             log_warning(differences[i].message, "vrouter=%s vrid=%u source=%s suppressed=%llu",
                         router->params.name, router->params.vrid,
-                        address_format_host(&advert->sender, text), (unsigned long long)suppressed);
+                        address_format_host(&advert->sender, text),
+                        (unsigned long long)suppressed_count);
     }
 }
 
@@ -214,7 +217,7 @@ enum vrrp_drop vrrp_router_receive(struct vrrp_router *router, const struct vrrp
     }
     router->counters.adverts_received++;
     router->counters.resignations_received += ret_advert->priority == 0;
-    log_differences(router, ret_advert, now);
+    log_advert_differences(router, ret_advert, now);
     vrrp_packet_update_quirks(&router->peer_quirks, ret_advert);
     vrrp_state_file_record_quirks(&router->state_file, &router->peer_quirks);
     return VRRP_ACCEPTED;
@@ -227,14 +230,14 @@ enum vrrp_drop vrrp_router_receive(struct vrrp_router *router, const struct vrrp
  * Whether marks work is unknown until a socket is open; until then, a guard found after a restart
  * is kept.
  */
-static void set_guard(struct vrrp_router *router)
+static void update_kernel_goal(struct vrrp_router *router)
 {
     const bool can_mark = !router->sender.is_open || router->sender.can_mark;
 
     /* Makes vrrp/conflict/conflicts pick up the new addresses. */
     if (vrrp_kernel_goal_write(&router->kernel_goal, &router->params,
                                can_mark ? router->params.guard_ns : 0))
-        router->conflicts.ownership.watched = false;
+        router->conflicts.ownership.is_watched = false;
     mark_kernel_dirty(router);
 }
 
@@ -252,7 +255,7 @@ static void apply_goal(struct vrrp_router *router, const struct vrrp_goal *goal)
     memcpy(router->counters.name, goal->params.name, sizeof(router->counters.name));
     router->counters.vrid = goal->params.vrid;
     router->counters.family = goal->params.family;
-    set_guard(router);
+    update_kernel_goal(router);
     vrrp_router_mark_status_dirty(router);
 }
 
@@ -281,7 +284,7 @@ struct vrrp_router *vrrp_router_new(struct vrrp_shared *shared, const struct vrr
     return router;
 }
 
-void vrrp_router_free(struct vrrp_router *router, bool forget)
+void vrrp_router_free(struct vrrp_router *router, bool erase_saved_state)
 {
     if (!router)
         return;
@@ -292,7 +295,7 @@ void vrrp_router_free(struct vrrp_router *router, bool forget)
         free(conflict);
     }
     vrrp_sender_close(&router->sender);
-    vrrp_state_file_close(&router->state_file, forget);
+    vrrp_state_file_close(&router->state_file, erase_saved_state);
     free(router);
 }
 
@@ -346,11 +349,13 @@ static enum vrrp_router_readiness find_send_interface(const struct vrrp_router *
 }
 
 /* The interface's first IPv4 address needs no check, because regha-net has just reported it. */
-static bool has_source(const struct vrrp_router *router, const struct kernel_link *link,
-                       const struct address *source, struct monotime now)
+static bool is_source_address_present(const struct vrrp_router *router,
+                                      const struct kernel_link *link, const struct address *source,
+                                      struct monotime now)
 {
     return source->family != AF_INET || address_is_same(source, &link->ipv4) ||
-           vrrp_sender_may_send(router->sender.tx, link->interface, link->ifindex, source, now);
+           vrrp_sender_is_source_usable(router->sender.tx, link->interface, link->ifindex, source,
+                                        now);
 }
 
 static int fail_missing_source(struct vrrp_router *router, const struct address *source,
@@ -367,31 +372,32 @@ static int fail_missing_source(struct vrrp_router *router, const struct address 
 static bool open_send_sockets(struct vrrp_router *router, const struct kernel_link *link,
                               const struct vrrp_socket_iface *iface, struct monotime now)
 {
-    const struct address *wanted = choose_source(router, link);
-    uint64_t suppressed;
+    const struct address *desired_source = choose_source(router, link);
+    uint64_t suppressed_count;
     struct err err;
 
-    if (wanted->family != router->params.family) {
+    if (desired_source->family != router->params.family) {
         vrrp_sender_close(&router->sender);
         return false;
     }
-    const int r = has_source(router, link, wanted, now)
-                      ? vrrp_sender_configure(&router->sender, &router->params, iface, wanted, &err)
-                      : fail_missing_source(router, wanted, &err);
+    const int r =
+        is_source_address_present(router, link, desired_source, now)
+            ? vrrp_sender_configure(&router->sender, &router->params, iface, desired_source, &err)
+            : fail_missing_source(router, desired_source, &err);
     if (r < 0) {
         if (log_limit_allows(&router->log_limits.socket, VRRP_ROUTER_LOG_INTERVAL_NS, now,
-                             &suppressed))
+                             &suppressed_count))
             log_warning("virtual router cannot send", "vrouter=%s vrid=%u reason=\"%s\"",
                         router->params.name, router->params.vrid, err.text);
         return false;
     }
-    router->params.source = *wanted;
+    router->params.source = *desired_source;
     if (r == 0)
         return true;
     if (!router->sender.can_mark && router->params.guard_ns > 0)
         log_warning("adverts cannot be marked, so addresses are not guarded", "vrouter=%s vrid=%u",
                     router->params.name, router->params.vrid);
-    set_guard(router);
+    update_kernel_goal(router);
     vrrp_router_mark_status_dirty(
         router); /* The other nodes accept adverts from the reported source. */
     return true;
@@ -409,7 +415,8 @@ static bool is_unable_to_receive(const struct vrrp_router *router)
            !shared->can_receive(shared->rx, &router->params);
 }
 
-enum vrrp_router_readiness vrrp_router_prepare(struct vrrp_router *router, struct monotime now)
+enum vrrp_router_readiness vrrp_router_prepare_sockets(struct vrrp_router *router,
+                                                       struct monotime now)
 {
     const struct kernel_link *link =
         vrrp_view_link(&router->shared->view, router->params.interface);
@@ -427,12 +434,12 @@ enum vrrp_router_readiness vrrp_router_prepare(struct vrrp_router *router, struc
                : VRRP_ROUTER_NO_SOCKET;
 }
 
-void vrrp_router_enable_kernel_goal(struct vrrp_router *router, bool hold)
+void vrrp_router_enable_kernel_goal(struct vrrp_router *router, bool keep_addresses)
 {
-    if (router->goal_enabled)
+    if (router->kernel_goal_enabled)
         return;
-    router->goal_enabled = true;
-    router->kernel_goal.hold = hold;
+    router->kernel_goal_enabled = true;
+    router->kernel_goal.hold = keep_addresses;
     mark_kernel_dirty(router);
 }
 
@@ -445,13 +452,13 @@ void vrrp_router_enable_kernel_goal(struct vrrp_router *router, bool hold)
 bool vrrp_router_may_resume(const struct vrrp_router *router, struct monotime now)
 {
     const struct kernel_status *status = vrrp_view_status(&router->shared->view, &router->params);
-    int64_t within_ns = vrrp_params_down_timeout_ns(router->params.advert_interval_ns);
+    int64_t max_advert_age_ns = vrrp_params_down_timeout_ns(router->params.advert_interval_ns);
 
     if ((!status || status->guarded) && router->params.guard_ns > 0 &&
-        router->params.guard_ns < within_ns)
-        within_ns = router->params.guard_ns;
-    return (!status || vrrp_view_holds(&router->shared->view, &router->params)) &&
-           vrrp_state_file_is_fresh(&router->state_file, within_ns, now);
+        router->params.guard_ns < max_advert_age_ns)
+        max_advert_age_ns = router->params.guard_ns;
+    return (!status || vrrp_view_has_all_addresses(&router->shared->view, &router->params)) &&
+           vrrp_state_file_has_recent_advert(&router->state_file, max_advert_age_ns, now);
 }
 
 void vrrp_router_release_addresses(struct vrrp_router *router)
@@ -465,14 +472,14 @@ bool vrrp_router_is_released(const struct vrrp_router *router)
     const struct vrrp_view *view = &router->shared->view;
 
     return !router->kernel_dirty && vrrp_view_status(view, &router->params) &&
-           vrrp_view_has_removed(view, &router->params);
+           vrrp_view_are_addresses_removed(view, &router->params);
 }
 
 void vrrp_router_status(const struct vrrp_router *router, struct vrrp_status *ret_status)
 {
     const struct vrrp_fsm *fsm = router->fsm;
     const enum vrrp_state state = vrrp_router_state(router);
-    const bool active = state == VRRP_ACTIVE;
+    const bool is_active = state == VRRP_ACTIVE;
 
     *ret_status = (struct vrrp_status){
         .vrid = router->params.vrid,
@@ -483,12 +490,13 @@ void vrrp_router_status(const struct vrrp_router *router, struct vrrp_status *re
         .orphaned = router->shared->orphaned,
         .kernel_ready = router->shared->kernel_ready,
         .since_ns = fsm->changed_at.ns,
-        .active = active ? router->params.source : router->member.active,
-        .active_priority = active ? fsm->conditions.priority : fsm->active_priority,
+        .active = is_active ? router->params.source : router->member.active_address,
+        .active_priority = is_active ? fsm->conditions.priority : fsm->active_priority,
         .advert_interval_ns =
-            active ? router->params.advert_interval_ns : fsm->active_advert_interval_ns,
+            is_active ? router->params.advert_interval_ns : fsm->active_advert_interval_ns,
         .down_interval_ns = vrrp_fsm_active_down_ns(fsm),
-        .gap = router->gap && state == VRRP_BACKUP && fsm->active.family != 0,
+        .is_missing_adverts =
+            router->is_missing_adverts && state == VRRP_BACKUP && fsm->active_address.family != 0,
         .source = router->params.source,
         .last_stall_ns = router->shared->last_stall.ns,
     };

@@ -39,19 +39,19 @@ struct vrrp_shared {
     bool orphaned;     /* reghad has been disconnected for orphan_grace. */
     /* Reghad is disconnected, or the node was orphaned less than orphan_grace ago. */
     bool unsupervised;
-    bool resigned;      /* An Active router lost its link; a peer frame must be sent. */
-    bool send_failed;   /* Sending an advert failed within the last second. */
-    bool stopping;      /* Shutting down; no router may start. */
-    bool flush_pending; /* Something must be sent at the end of the pass. */
+    bool has_pending_resignation; /* An Active router lost its link; a peer frame must be sent. */
+    bool send_failed;             /* Sending an advert failed within the last second. */
+    bool stopping;                /* Shutting down; no router may start. */
+    bool flush_pending;           /* Something must be sent at the end of the pass. */
     /* Reads every advert that arrived before `deadline`. NULL if no adverts are received. */
-    void (*drain)(void *rx, struct monotime deadline, struct monotime now);
+    void (*drain_adverts)(void *rx, struct monotime deadline, struct monotime now);
     /* Whether the virtual router of `params` can receive adverts. NULL means that it always can. */
     bool (*can_receive)(void *rx, const struct vrrp_params *params);
     void *rx;
     /* Called for each accepted advert. NULL if peers are not tracked. */
     void (*on_advert)(void *peers, const struct vrrp_advert *advert, struct monotime now);
     /* Reads the queued peer frames. NULL if peers are not tracked. */
-    void (*read_frames)(void *peers, struct monotime now);
+    void (*read_heartbeats)(void *peers, struct monotime now);
     void *peers;
     struct monotime last_stall; /* When a stall was last detected; 0 means never. */
 };
@@ -69,7 +69,7 @@ enum vrrp_router_readiness {
 #define VRRP_ROUTER_LOG_INTERVAL_NS (60 * NS_PER_S)
 struct vrrp_router_log_limits {
     struct log_limit interval, addresses, link_local, checksum, second_active, send, socket,
-        not_ready, gap;
+        not_ready, missing_adverts;
 };
 
 struct vrrp_router {
@@ -90,13 +90,14 @@ struct vrrp_router {
     /* Ring buffer: transition n is at index n % size. */
     struct vrrp_transition transitions[VRRP_ROUTER_TRANSITIONS];
     uint64_t transition_count;
-    uint64_t transition_reported;
-    bool goal_enabled; /* Its goal may be sent to regha-net. */
+    uint64_t reported_transition_count;
+    bool kernel_goal_enabled; /* Its goal may be sent to regha-net. */
     /* Added to a running group, which it does not block until it has joined. */
     bool waiting_to_join;
-    bool gap; /* It receives no adverts, although another member of its group does. */
+    bool
+        is_missing_adverts; /* It receives no adverts, although another member of its group does. */
     enum vrrp_router_readiness readiness;
-    bool resigned; /* It was Active until its link went down, and has not restarted since. */
+    bool has_resigned; /* It was Active until its link went down, and has not restarted since. */
     bool kernel_dirty;
     bool status_dirty;
     struct vrrp_router *next;
@@ -109,7 +110,7 @@ bool vrrp_router_is_same(const struct vrrp_goal *a, const struct vrrp_goal *b);
 struct vrrp_router *vrrp_router_new(struct vrrp_shared *shared, const struct vrrp_goal *goal);
 
 /* Frees a router that has left its group. Set `forget` if it was removed from the configuration. */
-void vrrp_router_free(struct vrrp_router *router, bool forget);
+void vrrp_router_free(struct vrrp_router *router, bool erase_saved_state);
 
 /*
  * Applies a new goal for the same virtual router with the least possible disruption. The caller
@@ -136,7 +137,7 @@ void vrrp_router_status(const struct vrrp_router *router, struct vrrp_status *re
 struct vrrp_conditions vrrp_router_conditions(const struct vrrp_router *router);
 
 /* Executes a mask of enum vrrp_action. Has no effect until the router has joined. */
-void vrrp_router_perform(struct vrrp_router *router, unsigned actions, struct monotime now);
+void vrrp_router_execute_actions(struct vrrp_router *router, unsigned actions, struct monotime now);
 
 /* Records, logs and reports a transition from state `from` to the current state. */
 void vrrp_router_record_transition(struct vrrp_router *router, enum vrrp_state from,
@@ -144,12 +145,13 @@ void vrrp_router_record_transition(struct vrrp_router *router, enum vrrp_state f
 void vrrp_router_mark_status_dirty(struct vrrp_router *router);
 
 /* Opens the send sockets, or updates them to match the link. */
-enum vrrp_router_readiness vrrp_router_prepare(struct vrrp_router *router, struct monotime now);
+enum vrrp_router_readiness vrrp_router_prepare_sockets(struct vrrp_router *router,
+                                                       struct monotime now);
 
 /*
  * Starts sending the router's goal to regha-net. If `hold`, the goal keeps the addresses for now.
  */
-void vrrp_router_enable_kernel_goal(struct vrrp_router *router, bool hold);
+void vrrp_router_enable_kernel_goal(struct vrrp_router *router, bool keep_addresses);
 bool vrrp_router_may_resume(const struct vrrp_router *router, struct monotime now);
 void vrrp_router_release_addresses(struct vrrp_router *router);
 

@@ -5,14 +5,14 @@
 
 #include "vrrp/goal_check.h"
 
-#define RETRY_NS (1 * NS_PER_S)
+#define RETRY_INTERVAL_NS (1 * NS_PER_S)
 
 static void handle_retry(struct loop_timer *timer, struct monotime now)
 {
     vrrp_routers_reconcile(timer->owner, now);
 }
 
-static void handle_orphan(struct loop_timer *timer, struct monotime now)
+static void handle_orphan_grace_expired(struct loop_timer *timer, struct monotime now)
 {
     struct vrrp_routers *routers = timer->owner;
 
@@ -38,7 +38,7 @@ static void handle_recovery(struct loop_timer *timer, struct monotime now)
     vrrp_routers_reconcile(routers, now);
 }
 
-static int64_t grace_ns(const struct vrrp_routers *routers)
+static int64_t min_orphan_grace_ns(const struct vrrp_routers *routers)
 {
     int64_t min_ns = INT64_MAX;
 
@@ -58,7 +58,7 @@ static void clear_orphaned(struct vrrp_routers *routers, struct monotime now)
     loop_timer_cancel(routers->shared.loop, &routers->orphan_timer);
     if (routers->shared.orphaned && routers->first)
         (void)loop_timer_set(routers->shared.loop, &routers->recovery_timer,
-                             monotime_add(now, grace_ns(routers)));
+                             monotime_add(now, min_orphan_grace_ns(routers)));
     else if (!is_timer_armed(&routers->recovery_timer))
         routers->shared.unsupervised = false;
     routers->shared.orphaned = false;
@@ -68,14 +68,14 @@ static void drain_sockets(void *owner, struct monotime deadline, struct monotime
 {
     struct vrrp_routers *routers = owner;
 
-    for (struct vrrp_dispatch *dispatch = routers->dispatches; dispatch; dispatch = dispatch->next)
+    for (struct vrrp_dispatch *dispatch = routers->dispatchers; dispatch; dispatch = dispatch->next)
         vrrp_dispatch_drain(dispatch, deadline, now);
 }
 
 static struct vrrp_dispatch *find_dispatch(const struct vrrp_routers *routers,
                                            const char *interface)
 {
-    struct vrrp_dispatch *dispatch = routers->dispatches;
+    struct vrrp_dispatch *dispatch = routers->dispatchers;
 
     while (dispatch && strcmp(dispatch->interface, interface) != 0)
         dispatch = dispatch->next;
@@ -96,16 +96,17 @@ void vrrp_routers_init(struct vrrp_routers *routers, struct loop *loop, const ch
         .loop = loop,
         .state_dir = dir,
         .tx = &routers->tx,
-        .drain = drain_sockets,
+        .drain_adverts = drain_sockets,
         .can_receive = can_receive,
         .rx = routers,
     };
     loop_timer_init(&routers->retry_timer, "open sockets", handle_retry, routers);
-    loop_timer_init(&routers->orphan_timer, "orphan grace", handle_orphan, routers);
+    loop_timer_init(&routers->orphan_timer, "orphan grace", handle_orphan_grace_expired, routers);
     loop_timer_init(&routers->recovery_timer, "attended again", handle_recovery, routers);
 }
 
-static struct vrrp_dispatch *get_dispatch(struct vrrp_routers *routers, const char *interface)
+static struct vrrp_dispatch *find_or_create_dispatch(struct vrrp_routers *routers,
+                                                     const char *interface)
 {
     struct vrrp_dispatch *dispatch = find_dispatch(routers, interface);
 
@@ -114,14 +115,14 @@ static struct vrrp_dispatch *get_dispatch(struct vrrp_routers *routers, const ch
     dispatch = vrrp_dispatch_new(&routers->shared, &routers->batch, interface);
     if (!dispatch)
         return NULL;
-    dispatch->next = routers->dispatches;
-    routers->dispatches = dispatch;
+    dispatch->next = routers->dispatchers;
+    routers->dispatchers = dispatch;
     return dispatch;
 }
 
-static void drop_dispatch(struct vrrp_routers *routers, struct vrrp_dispatch *dispatch)
+static void remove_dispatch(struct vrrp_routers *routers, struct vrrp_dispatch *dispatch)
 {
-    struct vrrp_dispatch **link = &routers->dispatches;
+    struct vrrp_dispatch **link = &routers->dispatchers;
 
     while (*link != dispatch)
         link = &(*link)->next;
@@ -129,7 +130,7 @@ static void drop_dispatch(struct vrrp_routers *routers, struct vrrp_dispatch *di
     vrrp_dispatch_free(dispatch);
 }
 
-static void drop_empty_groups(struct vrrp_routers *routers)
+static void remove_empty_groups(struct vrrp_routers *routers)
 {
     for (struct vrrp_group **link = &routers->groups; *link;) {
         struct vrrp_group *group = *link;
@@ -149,19 +150,19 @@ static void drop_empty_groups(struct vrrp_routers *routers)
  */
 static bool is_same_group(const struct vrrp_goal *a, const struct vrrp_goal *b)
 {
-    const struct vrrp_params *one = &a->params, *other = &b->params;
+    const struct vrrp_params *params_a = &a->params, *params_b = &b->params;
 
-    if (one->group[0] != '\0' || other->group[0] != '\0')
-        return strcmp(one->group, other->group) == 0;
-    return strcmp(one->name, other->name) == 0;
+    if (params_a->group[0] != '\0' || params_b->group[0] != '\0')
+        return strcmp(params_a->group, params_b->group) == 0;
+    return strcmp(params_a->name, params_b->name) == 0;
 }
 
 /*
  * Returns the group for the goal's router, creating an empty one if needed, or NULL if out of
  * memory.
  */
-static struct vrrp_group *get_group(struct vrrp_routers *routers, const struct vrrp_goal *goal,
-                                    struct monotime now)
+static struct vrrp_group *find_or_create_group(struct vrrp_routers *routers,
+                                               const struct vrrp_goal *goal, struct monotime now)
 {
     for (struct vrrp_group *group = routers->groups; group; group = group->next) {
         const struct vrrp_router *router =
@@ -178,7 +179,8 @@ static struct vrrp_group *get_group(struct vrrp_routers *routers, const struct v
 }
 
 /* Unlinks and frees the router at `*link`. */
-static void remove_router(struct vrrp_routers *routers, struct vrrp_router **link, bool forget)
+static void remove_router(struct vrrp_routers *routers, struct vrrp_router **link,
+                          bool erase_saved_state)
 {
     struct vrrp_router *router = *link;
     struct vrrp_dispatch *dispatch = find_dispatch(routers, router->params.interface);
@@ -187,10 +189,10 @@ static void remove_router(struct vrrp_routers *routers, struct vrrp_router **lin
     *link = router->next;
     vrrp_dispatch_set_router(dispatch, &router->params, NULL);
     if (vrrp_dispatch_is_empty(dispatch))
-        drop_dispatch(routers, dispatch);
+        remove_dispatch(routers, dispatch);
     vrrp_election_remove(&router->group->election, &router->member);
-    drop_empty_groups(routers);
-    vrrp_router_free(router, forget);
+    remove_empty_groups(routers);
+    vrrp_router_free(router, erase_saved_state);
 }
 
 void vrrp_routers_fini(struct vrrp_routers *routers)
@@ -216,44 +218,45 @@ static struct vrrp_router *find_router(const struct vrrp_routers *routers,
 static void add_router(struct vrrp_routers *routers, const struct vrrp_goal *goal,
                        struct monotime now)
 {
-    struct vrrp_dispatch *dispatch = get_dispatch(routers, goal->params.interface);
-    struct vrrp_group *group = get_group(routers, goal, now);
+    struct vrrp_dispatch *dispatch = find_or_create_dispatch(routers, goal->params.interface);
+    struct vrrp_group *group = find_or_create_group(routers, goal, now);
     struct vrrp_router *router = dispatch && group ? vrrp_router_new(&routers->shared, goal) : NULL;
 
     if (!router) {
         log_err("no memory for another virtual router", "vrouter=%s", goal->params.name);
         if (dispatch && vrrp_dispatch_is_empty(dispatch))
-            drop_dispatch(routers, dispatch);
-        drop_empty_groups(routers);
+            remove_dispatch(routers, dispatch);
+        remove_empty_groups(routers);
         return;
     }
-    struct vrrp_router **last = &routers->first;
-    while (*last)
-        last = &(*last)->next;
-    *last = router;
-    vrrp_group_join(group, router, now);
+    struct vrrp_router **tail_link = &routers->first;
+    while (*tail_link)
+        tail_link = &(*tail_link)->next;
+    *tail_link = router;
+    vrrp_group_add_router(group, router, now);
     vrrp_dispatch_set_router(dispatch, &goal->params, router);
-    routers->set_changed = true;
+    routers->needs_full_kernel_update = true;
 }
 
 /* If the goal names another group, the router is moved before the group is reconciled. */
 static void change_router(struct vrrp_routers *routers, struct vrrp_router *router,
                           const struct vrrp_goal *goal, struct monotime now)
 {
-    struct vrrp_group *group =
-        is_same_group(&router->goal, goal) ? router->group : get_group(routers, goal, now);
+    struct vrrp_group *group = is_same_group(&router->goal, goal)
+                                   ? router->group
+                                   : find_or_create_group(routers, goal, now);
 
     /*
      * regha-net identifies goals by name, so only a complete set removes what it holds under the
      * old name.
      */
-    routers->set_changed |= strcmp(router->goal.params.name, goal->params.name) != 0;
+    routers->needs_full_kernel_update |= strcmp(router->goal.params.name, goal->params.name) != 0;
     vrrp_router_set_goal(router, goal);
     if (!group)
         log_err("no memory for another group", "vrouter=%s", goal->params.name);
     else if (group != router->group)
         vrrp_group_move_router(router, group, now);
-    drop_empty_groups(routers);
+    remove_empty_groups(routers);
 }
 
 static bool is_in_goals(const struct vrrp_router *router, const struct vrrp_goal *const *goals,
@@ -275,7 +278,7 @@ static void stop_removed_groups(struct vrrp_routers *routers, const struct vrrp_
     for (struct vrrp_group *group = routers->groups; group; group = group->next) {
         const struct vrrp_election_member *member = group->election.first;
 
-        while (member && !(member->joined && is_in_goals(member->owner, goals, count)))
+        while (member && !(member->has_joined && is_in_goals(member->owner, goals, count)))
             member = member->next;
         if (!member)
             vrrp_group_stop(group, VRRP_REASON_REMOVED, now);
@@ -292,19 +295,20 @@ static void remove_unlisted_routers(struct vrrp_routers *routers,
             link = &(*link)->next;
             continue;
         }
-        vrrp_group_retire(*link, VRRP_REASON_REMOVED, now);
+        vrrp_group_stop_router(*link, VRRP_REASON_REMOVED, now);
         remove_router(routers, link, true);
-        routers->set_changed = routers->shared.flush_pending = true;
+        routers->needs_full_kernel_update = routers->shared.flush_pending = true;
     }
 }
 
 void vrrp_routers_set_goals(struct vrrp_routers *routers, const struct vrrp_goal *const *goals,
-                            size_t count, bool partial, struct monotime now)
+                            size_t count, bool is_partial_update, struct monotime now)
 {
     clear_orphaned(routers, now);
-    if (!routers->goals_known)
-        routers->goals_known = routers->set_changed = routers->shared.flush_pending = true;
-    if (!partial)
+    if (!routers->has_received_goals)
+        routers->has_received_goals = routers->needs_full_kernel_update =
+            routers->shared.flush_pending = true;
+    if (!is_partial_update)
         remove_unlisted_routers(routers, goals, count, now);
     for (size_t i = 0; i < count; i++) {
         const char *error = vrrp_goal_check_router(goals[i]);
@@ -327,24 +331,24 @@ void vrrp_routers_handle_disconnect(struct vrrp_routers *routers, struct monotim
         return;
     routers->shared.unsupervised = true;
     (void)loop_timer_set(routers->shared.loop, &routers->orphan_timer,
-                         monotime_add(now, grace_ns(routers)));
+                         monotime_add(now, min_orphan_grace_ns(routers)));
     vrrp_routers_reconcile(routers, now);
 }
 
 void vrrp_routers_reconcile(struct vrrp_routers *routers, struct monotime now)
 {
-    bool done = true;
+    bool are_sockets_ready = true;
 
     /*
      * Receive sockets come first, because a router needs one before it starts waiting for adverts.
      */
-    for (struct vrrp_dispatch *dispatch = routers->dispatches; dispatch; dispatch = dispatch->next)
-        done &= vrrp_dispatch_reconcile(dispatch, now);
+    for (struct vrrp_dispatch *dispatch = routers->dispatchers; dispatch; dispatch = dispatch->next)
+        are_sockets_ready &= vrrp_dispatch_reconcile(dispatch, now);
     for (struct vrrp_group *group = routers->groups; group; group = group->next)
-        done &= vrrp_group_reconcile(group, now);
-    if (!done)
+        are_sockets_ready &= vrrp_group_reconcile(group, now);
+    if (!are_sockets_ready)
         (void)loop_timer_set(routers->shared.loop, &routers->retry_timer,
-                             monotime_add(now, RETRY_NS));
+                             monotime_add(now, RETRY_INTERVAL_NS));
 }
 
 void vrrp_routers_check_addresses(struct vrrp_routers *routers, struct monotime now)
@@ -384,7 +388,7 @@ void vrrp_routers_stop(struct vrrp_routers *routers, struct monotime now)
 bool vrrp_routers_are_released(const struct vrrp_routers *routers)
 {
     for (const struct vrrp_router *router = routers->first; router; router = router->next)
-        if (!vrrp_view_has_removed(&routers->shared.view, &router->params))
+        if (!vrrp_view_are_addresses_removed(&routers->shared.view, &router->params))
             return false;
     return true;
 }
@@ -401,14 +405,14 @@ int64_t vrrp_routers_min_interval_ns(const struct vrrp_routers *routers)
 
 struct vrrp_advert_schedule vrrp_routers_advert_schedule(const struct vrrp_routers *routers)
 {
-    struct vrrp_advert_schedule adverts = {0};
+    struct vrrp_advert_schedule schedule = {0};
 
     for (const struct vrrp_router *router = routers->first; router; router = router->next) {
         const struct vrrp_fsm *fsm = &router->group->election.fsm;
         const int64_t interval_ns = fsm->conditions.advert_interval_ns;
         if (vrrp_router_state(router) == VRRP_ACTIVE &&
-            (adverts.interval_ns == 0 || interval_ns < adverts.interval_ns))
-            adverts = (struct vrrp_advert_schedule){interval_ns, fsm->deadline};
+            (schedule.interval_ns == 0 || interval_ns < schedule.interval_ns))
+            schedule = (struct vrrp_advert_schedule){interval_ns, fsm->deadline};
     }
-    return adverts;
+    return schedule;
 }

@@ -15,15 +15,15 @@ struct vrrp_routers {
     struct vrrp_shared shared;
     struct vrrp_router *first;
     struct vrrp_group *groups; /* Each router belongs to exactly one group. */
-    struct vrrp_dispatch *dispatches;
+    struct vrrp_dispatch *dispatchers;
     struct vrrp_socket_batch batch;
     struct vrrp_tx tx;
     struct loop_timer retry_timer;  /* Retries sockets that could not be opened. */
     struct loop_timer orphan_timer; /* Degrades the priority after reghad has disconnected. */
     /* Marks the node as healthy again after reghad has reconnected. */
     struct loop_timer recovery_timer;
-    bool goals_known; /* reghad has sent goals since this process started. */
-    bool set_changed; /* The complete goal set must be sent to regha-net. */
+    bool has_received_goals;       /* reghad has sent goals since this process started. */
+    bool needs_full_kernel_update; /* The complete goal set must be sent to regha-net. */
 };
 
 void vrrp_routers_init(struct vrrp_routers *routers, struct loop *loop, const char *dir);
@@ -31,7 +31,7 @@ void vrrp_routers_fini(struct vrrp_routers *routers);
 
 /* Adds, changes and removes routers to match `goals`. If `partial`, routers not listed are kept. */
 void vrrp_routers_set_goals(struct vrrp_routers *routers, const struct vrrp_goal *const *goals,
-                            size_t count, bool partial, struct monotime now);
+                            size_t count, bool is_partial_update, struct monotime now);
 
 /*
  * Handles the loss of the connection to reghad: VRRP_PRIORITY_ORPHANED is advertised after

@@ -7,7 +7,7 @@
 
 #include "vrrp/kernel/message.h"
 
-#define PULSE_BYTES 8
+#define GUARD_PULSE_BYTES 8
 /* One result serves all virtual routers that are reconciled in the same pass. */
 #define SOURCE_CHECK_TTL_NS (20 * NS_PER_MS)
 
@@ -43,15 +43,17 @@ static bool is_same_socket(const struct vrrp_tx_socket *a, const struct vrrp_tx_
  * Returns a reference to a socket matching `wanted`, opening one if needed; NULL and `err` on
  * failure.
  */
-static struct vrrp_tx_socket *get_socket(struct vrrp_tx *tx, const struct vrrp_socket_iface *iface,
-                                         const struct vrrp_tx_socket *wanted, struct err *err)
+static struct vrrp_tx_socket *acquire_socket(struct vrrp_tx *tx,
+                                             const struct vrrp_socket_iface *iface,
+                                             const struct vrrp_tx_socket *socket_key,
+                                             struct err *err)
 {
     struct vrrp_tx_socket *socket = tx->first;
 
-    while (socket && !is_same_socket(socket, wanted))
+    while (socket && !is_same_socket(socket, socket_key))
         socket = socket->next;
     if (!socket) {
-        const int fd = vrrp_socket_open_send(iface, &wanted->source, err);
+        const int fd = vrrp_socket_open_send(iface, &socket_key->source, err);
         if (fd < 0)
             return NULL;
         socket = malloc(sizeof(*socket));
@@ -60,7 +62,7 @@ static struct vrrp_tx_socket *get_socket(struct vrrp_tx *tx, const struct vrrp_s
             (void)err_set(err, ENOMEM, "no memory for a socket");
             return NULL;
         }
-        *socket = *wanted;
+        *socket = *socket_key;
         socket->fd = fd;
         socket->can_mark = vrrp_socket_can_mark(fd);
         socket->next = tx->first;
@@ -109,8 +111,8 @@ static bool is_up_to_date(const struct vrrp_sender *sender, unsigned ifindex,
     return true;
 }
 
-bool vrrp_sender_may_send(struct vrrp_tx *tx, const char *interface, unsigned ifindex,
-                          const struct address *source, struct monotime now)
+bool vrrp_sender_is_source_usable(struct vrrp_tx *tx, const char *interface, unsigned ifindex,
+                                  const struct address *source, struct monotime now)
 {
     const struct vrrp_socket_iface iface = {
         .interface = interface, .ifindex = ifindex, .family = source->family};
@@ -118,9 +120,9 @@ bool vrrp_sender_may_send(struct vrrp_tx *tx, const char *interface, unsigned if
 
     if (source_check->ifindex != ifindex || !address_is_same(&source_check->source, source) ||
         monotime_since(source_check->checked_at, now) >= SOURCE_CHECK_TTL_NS)
-        *source_check =
-            (struct vrrp_source_check){ifindex, *source, now, vrrp_socket_may_send(&iface, source)};
-    return source_check->may_send;
+        *source_check = (struct vrrp_source_check){ifindex, *source, now,
+                                                   vrrp_socket_is_source_usable(&iface, source)};
+    return source_check->is_usable;
 }
 
 int vrrp_sender_configure(struct vrrp_sender *sender, const struct vrrp_params *params,
@@ -134,9 +136,9 @@ int vrrp_sender_configure(struct vrrp_sender *sender, const struct vrrp_params *
         return 0;
     vrrp_sender_close(sender);
     for (size_t i = 0; i < count; i++) {
-        const struct vrrp_tx_socket wanted = {
+        const struct vrrp_tx_socket socket_key = {
             .ifindex = iface->ifindex, .source = *source, .destination = destinations[i]};
-        sender->sockets[i] = get_socket(sender->tx, iface, &wanted, err);
+        sender->sockets[i] = acquire_socket(sender->tx, iface, &socket_key, err);
         if (!sender->sockets[i]) {
             vrrp_sender_close(sender);
             return -EIO;
@@ -152,8 +154,8 @@ int vrrp_sender_configure(struct vrrp_sender *sender, const struct vrrp_params *
 
 /* Building and queueing packets. */
 
-static uint32_t packet_mark(const struct vrrp_sender *sender, const struct vrrp_params *params,
-                            uint8_t priority)
+static uint32_t compute_packet_mark(const struct vrrp_sender *sender,
+                                    const struct vrrp_params *params, uint8_t priority)
 {
     if (!sender->can_mark || params->guard_ns == 0 || priority == 0)
         return 0;
@@ -164,10 +166,11 @@ static uint32_t packet_mark(const struct vrrp_sender *sender, const struct vrrp_
 static struct vrrp_outbox_packet *new_packet(const struct vrrp_sender *sender, size_t socket_index)
 {
     const struct vrrp_tx_socket *socket = sender->sockets[socket_index];
-    struct vrrp_outbox_packet *packet = vrrp_outbox_next(&sender->tx->outbox);
+    struct vrrp_outbox_packet *packet = vrrp_outbox_add_packet(&sender->tx->outbox);
 
     packet->fd = socket->fd;
-    packet->to_bytes = address_to_socket(&socket->destination, 0, socket->ifindex, &packet->to);
+    packet->destination_bytes =
+        address_to_socket(&socket->destination, 0, socket->ifindex, &packet->destination);
     packet->on_error = NULL;
     packet->owner = NULL;
     return packet;
@@ -177,11 +180,11 @@ static struct vrrp_outbox_packet *new_packet(const struct vrrp_sender *sender, s
  * The pulse has VRRP version 0, so every router discards one that escapes while the guard's rules
  * are being replaced. The guard's drop is reported as a send error, which is ignored.
  */
-static void queue_pulse(const struct vrrp_sender *sender, const struct vrrp_params *params,
-                        uint8_t priority)
+static void queue_guard_pulse(const struct vrrp_sender *sender, const struct vrrp_params *params,
+                              uint8_t priority)
 {
-    const uint8_t bytes[PULSE_BYTES] = {0, params->vrid, priority};
-    const uint32_t mark = packet_mark(sender, params, priority);
+    const uint8_t bytes[GUARD_PULSE_BYTES] = {0, params->vrid, priority};
+    const uint32_t mark = compute_packet_mark(sender, params, priority);
 
     if (mark == 0)
         return;
@@ -195,20 +198,20 @@ void vrrp_sender_queue_advert(const struct vrrp_sender *sender, const struct vrr
                               const struct vrrp_advert *advert,
                               const struct vrrp_sender_options *options)
 {
-    const bool multicast = params->transport == VRRP_TRANSPORT_MULTICAST;
+    const bool is_multicast = params->transport == VRRP_TRANSPORT_MULTICAST;
     /*
      * After a reload to unicast, an advert may be due before the sender has sockets for the peers.
      */
-    const bool to_group = multicast || sender->socket_count == 1;
+    const bool use_multicast_group = is_multicast || sender->socket_count == 1;
 
-    for (size_t i = to_group ? 0 : 1; i < sender->socket_count; i++) {
+    for (size_t i = use_multicast_group ? 0 : 1; i < sender->socket_count; i++) {
         struct vrrp_outbox_packet *packet = new_packet(sender, i);
-        packet->mark = packet_mark(sender, params, advert->priority);
+        packet->mark = compute_packet_mark(sender, params, advert->priority);
         packet->on_error = options->on_error;
         packet->owner = options->owner;
         packet->length_bytes =
             vrrp_packet_encode(params, advert, &sender->sockets[i]->destination, packet->bytes);
     }
-    if (!multicast && options->pulse)
-        queue_pulse(sender, params, advert->priority);
+    if (!is_multicast && options->send_guard_pulse)
+        queue_guard_pulse(sender, params, advert->priority);
 }

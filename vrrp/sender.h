@@ -31,7 +31,7 @@
 #include "vrrp/outbox.h"
 
 /* One for each peer and foreign router, and one for the multicast group. */
-#define VRRP_SENDER_SOCKETS (VRRP_PARAMS_PEERS + VRRP_PARAMS_FOREIGN + 1)
+#define VRRP_SENDER_SOCKETS (VRRP_PARAMS_PEERS + VRRP_PARAMS_FOREIGN_ROUTERS_MAX + 1)
 
 /* A reference-counted socket for one pair of source and destination. */
 struct vrrp_tx_socket {
@@ -49,7 +49,7 @@ struct vrrp_source_check {
     unsigned ifindex;
     struct address source;
     struct monotime checked_at;
-    bool may_send;
+    bool is_usable;
 };
 
 struct vrrp_tx {
@@ -74,8 +74,8 @@ struct vrrp_sender {
  * open but sends nothing. The result is cached, so one kernel query serves all routers of the
  * interface.
  */
-bool vrrp_sender_may_send(struct vrrp_tx *tx, const char *interface, unsigned ifindex,
-                          const struct address *source, struct monotime now);
+bool vrrp_sender_is_source_usable(struct vrrp_tx *tx, const char *interface, unsigned ifindex,
+                                  const struct address *source, struct monotime now);
 
 void vrrp_sender_init(struct vrrp_sender *sender, struct vrrp_tx *tx);
 void vrrp_sender_close(struct vrrp_sender *sender); /* Safe to call on a closed sender. */
@@ -90,7 +90,8 @@ int vrrp_sender_configure(struct vrrp_sender *sender, const struct vrrp_params *
 
 /* Options for sending an advert. */
 struct vrrp_sender_options {
-    bool pulse; /* Also send a pulse, because an installed guard might not see the adverts. */
+    bool
+        send_guard_pulse; /* Also send a pulse, because an installed guard might not see the adverts. */
     /* Called for each packet that could not be sent, when the outbox is flushed. */
     void (*on_error)(void *owner, int error);
     void *owner;

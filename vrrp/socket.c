@@ -9,8 +9,8 @@
 #include "base/cleanup.h"
 #include "base/monotime.h"
 
-#define TRAFFIC_CLASS    0xc0 /* DSCP CS6, as used by routing protocols. */
-#define PRIORITY_CONTROL 6    /* TC_PRIO_INTERACTIVE, which queueing disciplines prefer. */
+#define TRAFFIC_CLASS   0xc0 /* DSCP CS6, as used by routing protocols. */
+#define SOCKET_PRIORITY 6    /* TC_PRIO_INTERACTIVE, which queueing disciplines prefer. */
 /*
  * The kernel doubles this value and charges about 0.8 to 1.3 KB per packet, so one packet can be
  * sent while another is queued.
@@ -155,13 +155,13 @@ int vrrp_socket_open_send(const struct vrrp_socket_iface *iface, const struct ad
         {IPPROTO_IPV6, IPV6_MTU_DISCOVER, IPV6_PMTUDISC_DONT, "IPV6_MTU_DISCOVER"},
         {IPPROTO_IPV6, IPV6_CHECKSUM, NO_KERNEL_CHECKSUM, "IPV6_CHECKSUM"},
         {IPPROTO_IPV6, IPV6_TCLASS, TRAFFIC_CLASS, "IPV6_TCLASS"},
-        {SOL_SOCKET, SO_PRIORITY, PRIORITY_CONTROL,
+        {SOL_SOCKET, SO_PRIORITY, SOCKET_PRIORITY,
          "SO_PRIORITY"}, /* Must follow IP_TOS, which also sets the priority. */
         {0},
     };
     /* A link-local address belongs to one interface, and bind() rejects it on any other. */
-    static const struct option freebind[] = {{IPPROTO_IPV6, IPV6_FREEBIND, 1, "IPV6_FREEBIND"},
-                                             {0}};
+    static const struct option freebind_options[] = {
+        {IPPROTO_IPV6, IPV6_FREEBIND, 1, "IPV6_FREEBIND"}, {0}};
     struct sockaddr_storage from;
     const socklen_t from_bytes = address_to_socket(source, 0, iface->ifindex, &from);
     char text[ADDRESS_TEXT_BYTES];
@@ -172,7 +172,7 @@ int vrrp_socket_open_send(const struct vrrp_socket_iface *iface, const struct ad
         return fd;
     int r = set_options(fd, iface->family, options, err);
     if (r == 0 && iface->nonlocal_source)
-        r = set_options(fd, iface->family, freebind, err);
+        r = set_options(fd, iface->family, freebind_options, err);
     if (r == 0)
         r = set_multicast_interface(fd, iface, err);
     if (r < 0)
@@ -183,15 +183,16 @@ int vrrp_socket_open_send(const struct vrrp_socket_iface *iface, const struct ad
     return cleanup_take_fd(&fd);
 }
 
-void vrrp_socket_limit_queue(int fd, unsigned users)
+void vrrp_socket_limit_queue(int fd, unsigned router_count)
 {
-    const int bytes = SEND_BUFFER_BYTES * (int)users;
+    const int buffer_bytes = SEND_BUFFER_BYTES * (int)router_count;
 
     /* The kernel clamps a value that is too large. */
-    (void)setsockopt(fd, SOL_SOCKET, SO_SNDBUF, &bytes, sizeof(bytes));
+    (void)setsockopt(fd, SOL_SOCKET, SO_SNDBUF, &buffer_bytes, sizeof(buffer_bytes));
 }
 
-bool vrrp_socket_may_send(const struct vrrp_socket_iface *iface, const struct address *source)
+bool vrrp_socket_is_source_usable(const struct vrrp_socket_iface *iface,
+                                  const struct address *source)
 {
     const struct address group = vrrp_packet_multicast_group(source->family);
     struct sockaddr_storage from, to;
@@ -215,13 +216,13 @@ bool vrrp_socket_can_mark(int fd)
 int vrrp_socket_receive(int fd, struct vrrp_socket_batch *batch)
 {
     for (int i = 0; i < VRRP_SOCKET_BATCH; i++) {
-        batch->vectors[i] = (struct iovec){batch->bytes[i], VRRP_SOCKET_PACKET_BYTES};
+        batch->iovecs[i] = (struct iovec){batch->bytes[i], VRRP_SOCKET_PACKET_BYTES};
         batch->headers[i].msg_hdr = (struct msghdr){
-            .msg_name = &batch->names[i],
-            .msg_namelen = sizeof(batch->names[i]),
-            .msg_iov = &batch->vectors[i],
+            .msg_name = &batch->source_addresses[i],
+            .msg_namelen = sizeof(batch->source_addresses[i]),
+            .msg_iov = &batch->iovecs[i],
             .msg_iovlen = 1,
-            .msg_control = batch->controls[i],
+            .msg_control = batch->control_buffers[i],
             .msg_controllen = VRRP_SOCKET_CONTROL_BYTES,
         };
     }
@@ -230,16 +231,16 @@ int vrrp_socket_receive(int fd, struct vrrp_socket_batch *batch)
 }
 
 /* Copies the control message `wanted` of packet `slot`. `wanted->value` is the size of its data. */
-static bool read_control(struct vrrp_socket_batch *batch, int slot, const struct option *wanted,
-                         void *ret_value)
+static bool read_control_message(struct vrrp_socket_batch *batch, int slot,
+                                 const struct option *cmsg_spec, void *ret_value)
 {
     struct msghdr *header = &batch->headers[slot].msg_hdr;
 
     for (struct cmsghdr *control = CMSG_FIRSTHDR(header); control;
          control = CMSG_NXTHDR(header, control))
-        if (control->cmsg_level == wanted->level && control->cmsg_type == wanted->name &&
-            control->cmsg_len >= CMSG_LEN((size_t)wanted->value)) {
-            memcpy(ret_value, CMSG_DATA(control), (size_t)wanted->value);
+        if (control->cmsg_level == cmsg_spec->level && control->cmsg_type == cmsg_spec->name &&
+            control->cmsg_len >= CMSG_LEN((size_t)cmsg_spec->value)) {
+            memcpy(ret_value, CMSG_DATA(control), (size_t)cmsg_spec->value);
             return true;
         }
     return false;
@@ -247,18 +248,19 @@ static bool read_control(struct vrrp_socket_batch *batch, int slot, const struct
 
 int64_t vrrp_socket_timestamp_ns(struct vrrp_socket_batch *batch, int slot)
 {
-    static const struct option wanted = {SOL_SOCKET, SCM_TIMESTAMPNS, sizeof(struct timespec), ""};
-    struct timespec stamp;
+    static const struct option cmsg_spec = {SOL_SOCKET, SCM_TIMESTAMPNS, sizeof(struct timespec),
+                                            ""};
+    struct timespec timestamp;
 
-    if (!read_control(batch, slot, &wanted, &stamp))
+    if (!read_control_message(batch, slot, &cmsg_spec, &timestamp))
         return 0;
-    return stamp.tv_sec * NS_PER_S + stamp.tv_nsec;
+    return timestamp.tv_sec * NS_PER_S + timestamp.tv_nsec;
 }
 
-enum vrrp_drop vrrp_socket_datagram(struct vrrp_socket_batch *batch, int slot, uint8_t family,
-                                    struct vrrp_datagram *ret_datagram)
+enum vrrp_drop vrrp_socket_extract_datagram(struct vrrp_socket_batch *batch, int slot,
+                                            uint8_t family, struct vrrp_datagram *ret_datagram)
 {
-    static const struct option hops = {IPPROTO_IPV6, IPV6_HOPLIMIT, sizeof(int), ""};
+    static const struct option hop_limit_option = {IPPROTO_IPV6, IPV6_HOPLIMIT, sizeof(int), ""};
     static const struct option pktinfo_option = {IPPROTO_IPV6, IPV6_PKTINFO,
                                                  sizeof(struct in6_pktinfo), ""};
     struct in6_pktinfo pktinfo;
@@ -267,11 +269,11 @@ enum vrrp_drop vrrp_socket_datagram(struct vrrp_socket_batch *batch, int slot, u
     if (family != AF_INET6)
         return vrrp_packet_strip_ipv4_header(batch->bytes[slot], batch->headers[slot].msg_len,
                                              ret_datagram);
-    if (!read_control(batch, slot, &hops, &hop_limit) ||
-        !read_control(batch, slot, &pktinfo_option, &pktinfo))
+    if (!read_control_message(batch, slot, &hop_limit_option, &hop_limit) ||
+        !read_control_message(batch, slot, &pktinfo_option, &pktinfo))
         return VRRP_DROP_IP_HEADER;
     *ret_datagram = (struct vrrp_datagram){
-        .source = address_from_bytes(AF_INET6, &batch->names[slot].sin6_addr),
+        .source = address_from_bytes(AF_INET6, &batch->source_addresses[slot].sin6_addr),
         .destination = address_from_bytes(AF_INET6, &pktinfo.ipi6_addr),
         .ttl = (uint8_t)hop_limit,
         .bytes = batch->bytes[slot],

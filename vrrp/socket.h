@@ -43,9 +43,9 @@
 /* Buffers for recvmmsg(2); about 56 KB, allocated once. */
 struct vrrp_socket_batch {
     struct mmsghdr headers[VRRP_SOCKET_BATCH];
-    struct iovec vectors[VRRP_SOCKET_BATCH];
-    struct sockaddr_in6 names[VRRP_SOCKET_BATCH];
-    _Alignas(struct cmsghdr) uint8_t controls[VRRP_SOCKET_BATCH][VRRP_SOCKET_CONTROL_BYTES];
+    struct iovec iovecs[VRRP_SOCKET_BATCH];
+    struct sockaddr_in6 source_addresses[VRRP_SOCKET_BATCH];
+    _Alignas(struct cmsghdr) uint8_t control_buffers[VRRP_SOCKET_BATCH][VRRP_SOCKET_CONTROL_BYTES];
     uint8_t bytes[VRRP_SOCKET_BATCH][VRRP_SOCKET_PACKET_BYTES];
 };
 
@@ -77,13 +77,14 @@ int vrrp_socket_open_send(const struct vrrp_socket_iface *iface, const struct ad
  * Limits the send queue to a few packets for each of `users`. Adverts sent late, after a link or
  * neighbour comes back, would announce a router that is no longer Active.
  */
-void vrrp_socket_limit_queue(int fd, unsigned users);
+void vrrp_socket_limit_queue(int fd, unsigned router_count);
 
 /*
  * Whether an IPv4 address still belongs to this host. It looks up a route from the address, because
  * with ip_nonlocal_bind, bind() alone accepts any address.
  */
-bool vrrp_socket_may_send(const struct vrrp_socket_iface *iface, const struct address *source);
+bool vrrp_socket_is_source_usable(const struct vrrp_socket_iface *iface,
+                                  const struct address *source);
 
 /* Whether SO_MARK is permitted; CAP_NET_RAW suffices since Linux 5.17. */
 bool vrrp_socket_can_mark(int fd);
@@ -95,8 +96,8 @@ int vrrp_socket_receive(int fd, struct vrrp_socket_batch *batch);
  * Extracts packet `slot` of the batch without its IP header. Returns VRRP_ACCEPTED or
  * VRRP_DROP_IP_HEADER.
  */
-enum vrrp_drop vrrp_socket_datagram(struct vrrp_socket_batch *batch, int slot, uint8_t family,
-                                    struct vrrp_datagram *ret_datagram);
+enum vrrp_drop vrrp_socket_extract_datagram(struct vrrp_socket_batch *batch, int slot,
+                                            uint8_t family, struct vrrp_datagram *ret_datagram);
 
 /*
  * Returns the CLOCK_REALTIME time at which the kernel received packet `slot`, or 0 if it has no

@@ -8,15 +8,15 @@
 
 #include "base/cleanup.h"
 
-#define BOOT_ID_PATH  "/proc/sys/kernel/random/boot_id"
-#define BOOT_ID_BYTES 40
-#define VRIDS         256
-#define MAGIC         UINT64_C(0x32616867652d7276) /* Identifies the file and its layout. */
+#define BOOT_ID_PATH     "/proc/sys/kernel/random/boot_id"
+#define BOOT_ID_BYTES    40
+#define VRID_COUNT       256
+#define STATE_FILE_MAGIC UINT64_C(0x32616867652d7276) /* Identifies the file and its layout. */
 
 /* Special values of last_advert_ns[]. */
-#define UNUSED     0
-#define NOT_ACTIVE (-1)
-#define WAITING    (-2)
+#define SLOT_UNUSED          0
+#define SLOT_NOT_ACTIVE      (-1)
+#define SLOT_WAITING_TO_JOIN (-2)
 
 /* Bytes rather than bools, because another version may have written any value. */
 struct stored_quirks {
@@ -31,8 +31,8 @@ struct stored_quirks {
 struct vrrp_state_file_page {
     uint64_t magic;
     char boot_id[BOOT_ID_BYTES];
-    int64_t last_advert_ns[VRIDS];
-    struct stored_quirks quirks[VRIDS];
+    int64_t last_advert_ns[VRID_COUNT];
+    struct stored_quirks quirks[VRID_COUNT];
 };
 
 static int64_t *advert_slot(const struct vrrp_state_file *file)
@@ -40,10 +40,10 @@ static int64_t *advert_slot(const struct vrrp_state_file *file)
     return &file->page->last_advert_ns[file->vrid];
 }
 
-static bool is_unused(const struct vrrp_state_file_page *page)
+static bool are_all_slots_unused(const struct vrrp_state_file_page *page)
 {
-    for (size_t vrid = 0; vrid < VRIDS; vrid++)
-        if (page->last_advert_ns[vrid] != UNUSED)
+    for (size_t vrid = 0; vrid < VRID_COUNT; vrid++)
+        if (page->last_advert_ns[vrid] != SLOT_UNUSED)
             return false;
     return true;
 }
@@ -86,25 +86,26 @@ int vrrp_state_file_open(struct vrrp_state_file *file, const char *dir,
         return err_errno(err, "cannot map %s", file->path);
 
     file->page = page;
-    if (file->page->magic != MAGIC || memcmp(file->page->boot_id, boot_id, BOOT_ID_BYTES) != 0) {
+    if (file->page->magic != STATE_FILE_MAGIC ||
+        memcmp(file->page->boot_id, boot_id, BOOT_ID_BYTES) != 0) {
         memset(file->page, 0, sizeof(*file->page));
-        file->page->magic = MAGIC;
+        file->page->magic = STATE_FILE_MAGIC;
         memcpy(file->page->boot_id, boot_id, BOOT_ID_BYTES);
     }
-    if (*advert_slot(file) == UNUSED)
-        *advert_slot(file) = NOT_ACTIVE;
+    if (*advert_slot(file) == SLOT_UNUSED)
+        *advert_slot(file) = SLOT_NOT_ACTIVE;
     return 0;
 }
 
-void vrrp_state_file_close(struct vrrp_state_file *file, bool forget)
+void vrrp_state_file_close(struct vrrp_state_file *file, bool erase_saved_state)
 {
     if (!file->page)
         return;
-    if (forget) {
-        *advert_slot(file) = UNUSED;
+    if (erase_saved_state) {
+        *advert_slot(file) = SLOT_UNUSED;
         file->page->quirks[file->vrid] = (struct stored_quirks){0};
     }
-    if (forget && is_unused(file->page))
+    if (erase_saved_state && are_all_slots_unused(file->page))
         (void)unlink(file->path); /* A file that cannot be deleted goes stale by itself. */
     munmap(file->page, sizeof(*file->page));
     file->page = NULL;
@@ -119,18 +120,18 @@ void vrrp_state_file_record_advert(struct vrrp_state_file *file, struct monotime
 void vrrp_state_file_record_inactive(struct vrrp_state_file *file)
 {
     if (file->page)
-        *advert_slot(file) = NOT_ACTIVE;
+        *advert_slot(file) = SLOT_NOT_ACTIVE;
 }
 
 void vrrp_state_file_record_waiting(struct vrrp_state_file *file)
 {
     if (file->page)
-        *advert_slot(file) = WAITING;
+        *advert_slot(file) = SLOT_WAITING_TO_JOIN;
 }
 
 bool vrrp_state_file_is_waiting(const struct vrrp_state_file *file)
 {
-    return file->page && *advert_slot(file) == WAITING;
+    return file->page && *advert_slot(file) == SLOT_WAITING_TO_JOIN;
 }
 
 void vrrp_state_file_record_quirks(struct vrrp_state_file *file,
@@ -145,15 +146,16 @@ struct vrrp_peer_quirks vrrp_state_file_quirks(const struct vrrp_state_file *fil
 {
     if (!file->page)
         return (struct vrrp_peer_quirks){0};
-    const struct stored_quirks *stored = &file->page->quirks[file->vrid];
-    return (struct vrrp_peer_quirks){stored->rfc9568_streak, stored->lacks_link_local != 0};
+    const struct stored_quirks *saved_quirks = &file->page->quirks[file->vrid];
+    return (struct vrrp_peer_quirks){saved_quirks->rfc9568_streak,
+                                     saved_quirks->lacks_link_local != 0};
 }
 
-bool vrrp_state_file_is_fresh(const struct vrrp_state_file *file, int64_t within_ns,
-                              struct monotime now)
+bool vrrp_state_file_has_recent_advert(const struct vrrp_state_file *file, int64_t max_age_ns,
+                                       struct monotime now)
 {
     if (!file->page || *advert_slot(file) <= 0)
         return false;
     const int64_t age_ns = now.ns - *advert_slot(file);
-    return age_ns >= 0 && age_ns < within_ns;
+    return age_ns >= 0 && age_ns < max_age_ns;
 }

@@ -31,7 +31,7 @@ int vrrp_state_file_open(struct vrrp_state_file *file, const char *dir,
                          const struct vrrp_params *params, struct err *err);
 
 /* If `forget`, also erases the router's state, and deletes the file if no other router uses it. */
-void vrrp_state_file_close(struct vrrp_state_file *file, bool forget);
+void vrrp_state_file_close(struct vrrp_state_file *file, bool erase_saved_state);
 
 void vrrp_state_file_record_advert(struct vrrp_state_file *file, struct monotime now);
 /* Records that the router is no longer Active. */
@@ -47,7 +47,7 @@ void vrrp_state_file_record_quirks(struct vrrp_state_file *file,
 struct vrrp_peer_quirks vrrp_state_file_quirks(const struct vrrp_state_file *file);
 
 /* Whether the router was Active and advertised less than `within_ns` ago. */
-bool vrrp_state_file_is_fresh(const struct vrrp_state_file *file, int64_t within_ns,
-                              struct monotime now);
+bool vrrp_state_file_has_recent_advert(const struct vrrp_state_file *file, int64_t max_age_ns,
+                                       struct monotime now);
 
 #endif

@@ -379,11 +379,11 @@ static bool is_password(const char *text, size_t length)
     for (size_t i = 0; i < length; i++)
         if (text[i] < ' ' || text[i] > '~')
             return false;
-    return length >= 1 && length <= VRRP_PARAMS_PASSWORD;
+    return length >= 1 && length <= VRRP_PARAMS_PASSWORD_BYTES;
 }
 
-static int read_password(void *owner, const char *path, char password[VRRP_PARAMS_PASSWORD + 1],
-                         struct err *err)
+static int read_password(void *owner, const char *path,
+                         char password[VRRP_PARAMS_PASSWORD_BYTES + 1], struct err *err)
 {
     CLEANUP(file_free)
     struct file file = {.bytes = NULL};
@@ -395,7 +395,7 @@ static int read_password(void *owner, const char *path, char password[VRRP_PARAM
     const size_t length = strcspn(file.bytes, "\r\n");
     const bool is_exposed = (file.stat.st_mode & FORBIDDEN_FILE_MODE) != 0;
     const bool is_usable = !is_exposed && is_password(file.bytes, length);
-    memset(password, 0, VRRP_PARAMS_PASSWORD + 1);
+    memset(password, 0, VRRP_PARAMS_PASSWORD_BYTES + 1);
     if (is_usable)
         memcpy(password, file.bytes, length);
     sodium_memzero(file.bytes, file.length_bytes);

@@ -419,7 +419,7 @@ static const struct key router_keys[] = {
     {"virtual_mac", KEY_BOOL(settings_router, params.virtual_mac), KEY_DEFAULT("false"),
      KEY_HELP("whether the addresses have a MAC address that moves along")},
     {"foreign", KEY_ARRAY(KEY_KIND_HOST, settings_router, params.foreign, params.foreign_count),
-     KEY_COUNT(0, VRRP_PARAMS_FOREIGN), KEY_DEFAULT_RULE("none"),
+     KEY_COUNT(0, VRRP_PARAMS_FOREIGN_ROUTERS_MAX), KEY_DEFAULT_RULE("none"),
      KEY_HELP("routers that are no nodes and may send adverts")},
     {"legacy_password", KEY_TEXT(settings_router, legacy_password), KEY_DEFAULT_RULE("none"),
      KEY_OMIT_IF_UNSET, KEY_SECRET,

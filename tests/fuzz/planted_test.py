@@ -18,8 +18,8 @@ FLAGS = ("-std=c17", "-D_GNU_SOURCE", "-g", "-O1", "-fsanitize=fuzzer,address,un
 
 # What is right, and the same one off.
 PLANTS = {
-    "a password one byte further": ("bytes + datagram->length_bytes - VRRP_PARAMS_PASSWORD,",
-                                    "bytes + datagram->length_bytes - VRRP_PARAMS_PASSWORD + 1,"),
+    "a password one byte further": ("bytes + datagram->length_bytes - VRRP_PARAMS_PASSWORD_BYTES,",
+                                    "bytes + datagram->length_bytes - VRRP_PARAMS_PASSWORD_BYTES + 1,"),
     "one byte too few for the addresses": ("if (datagram->length_bytes !=\n", "if (datagram->length_bytes + 1 <\n"),
     "one byte more than arrived": ("total_bytes > length_bytes", "total_bytes > length_bytes + 1"),
     "one address more than counted": ("for (size_t i = 0; i < count; i++) {\n        const struct address address =",

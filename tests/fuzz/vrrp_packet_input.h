@@ -51,8 +51,8 @@ static inline struct vrrp_params vrrp_packet_input_params(uint8_t flags)
     };
 
     if (kind == INPUT_PASSWORD) {
-        params.password_bytes = VRRP_PARAMS_PASSWORD;
-        memcpy(params.password, "secret12", VRRP_PARAMS_PASSWORD);
+        params.password_bytes = VRRP_PARAMS_PASSWORD_BYTES;
+        memcpy(params.password, "secret12", VRRP_PARAMS_PASSWORD_BYTES);
     }
     if (kind == INPUT_V6) {
         params.addresses[0] = (struct address){AF_INET6, 128, {0xfe, 0x80, [15] = 1}};

@@ -28,15 +28,15 @@ static enum vrrp_frame_drop validate_frame(struct vrrp_peer *peer,
         assert(peer->liveness.frame_timeout_ns <= 35 * NS_PER_S);
         return drop;
     }
-    assert(peer->incarnation == before.incarnation && peer->counter == before.counter);
+    assert(peer->incarnation == before.incarnation && peer->last_sequence == before.last_sequence);
     assert(peer->liveness.last_frame.ns == before.liveness.last_frame.ns &&
-           peer->seen.ns == before.seen.ns);
+           peer->last_seen_at.ns == before.last_seen_at.ns);
     return drop;
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
 {
-    struct vrrp_peer peer = {.incarnation = 2, .counter = 7};
+    struct vrrp_peer peer = {.incarnation = 2, .last_sequence = 7};
     struct vrrp_peer_frame frame;
     uint8_t reencoded[VRRP_PEER_FRAME_BYTES];
     int accepted = 0;

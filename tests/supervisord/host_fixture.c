@@ -113,13 +113,13 @@ static int read_key(void *owner, const char *path, uint8_t key[32])
     return fixture->key_result;
 }
 
-static int read_password(void *owner, const char *path, char password[VRRP_PARAMS_PASSWORD + 1],
-                         struct err *err)
+static int read_password(void *owner, const char *path,
+                         char password[VRRP_PARAMS_PASSWORD_BYTES + 1], struct err *err)
 {
     (void)owner;
     if (strcmp(path, "/etc/regha/vrrp") != 0)
         return err_set(err, ENOENT, "%s cannot be read", path);
-    memcpy(password, "of-file8", VRRP_PARAMS_PASSWORD + 1);
+    memcpy(password, "of-file8", VRRP_PARAMS_PASSWORD_BYTES + 1);
     return 0;
 }
 

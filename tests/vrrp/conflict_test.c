@@ -57,7 +57,7 @@ static void apply_watch_change(struct vrrp_conflict_ownership *watch_state, cons
 {
     if (at_ms != row->changes_ms)
         return;
-    watch_state->watched = row->watched_after;
+    watch_state->is_watched = row->watched_after;
     watch_state->since = (struct monotime){NS_PER_S + at_ms * MS};
 }
 
@@ -97,7 +97,7 @@ static void ignores_claims_for_unwatched_address(void **state)
 
     (void)state;
     vrrp_conflict_record_claim(&conflict, &watch_state, &claim, now, now);
-    assert_false(conflict.pending);
+    assert_false(conflict.is_claim_pending);
 }
 
 /* Claims are read once per second, so a claim can be one second old and date from a failover. */
@@ -110,10 +110,10 @@ static void assumes_earliest_possible_claim_time(void **state)
     (void)state;
     vrrp_conflict_record_claim(&conflict, &watch_state, &claim, (struct monotime){1900 * MS},
                                (struct monotime){2900 * MS});
-    assert_false(conflict.pending);
+    assert_false(conflict.is_claim_pending);
     vrrp_conflict_record_claim(&conflict, &watch_state, &claim, (struct monotime){2000 * MS},
                                (struct monotime){3000 * MS});
-    assert_true(conflict.pending);
+    assert_true(conflict.is_claim_pending);
 }
 
 /*
@@ -123,17 +123,17 @@ static void assumes_earliest_possible_claim_time(void **state)
 static void probes_for_conflicts_periodically(void **state)
 {
     struct vrrp_conflict_watch watch = {.ownership = {true, true, {NS_PER_S}, 300 * MS}};
-    struct vrrp_conflict conflict = {.pending = true, .claimed_at = {3 * NS_PER_S}};
+    struct vrrp_conflict conflict = {.is_claim_pending = true, .claimed_at = {3 * NS_PER_S}};
 
     (void)state;
-    assert_int_equal(vrrp_conflict_probe_due(&watch).ns, 3 * NS_PER_S);
+    assert_int_equal(vrrp_conflict_next_probe_time(&watch).ns, 3 * NS_PER_S);
     watch.probed_at.ns = 3 * NS_PER_S;
-    assert_int_equal(vrrp_conflict_probe_due(&watch).ns, 63 * NS_PER_S);
+    assert_int_equal(vrrp_conflict_next_probe_time(&watch).ns, 63 * NS_PER_S);
     /* The addresses have returned to this node in the meantime. */
     watch.ownership.since.ns = 20 * NS_PER_S;
-    assert_int_equal(vrrp_conflict_probe_due(&watch).ns, 22 * NS_PER_S);
-    watch.ownership.watched = false;
-    assert_int_equal(vrrp_conflict_probe_due(&watch).ns, MONOTIME_NEVER.ns);
+    assert_int_equal(vrrp_conflict_next_probe_time(&watch).ns, 22 * NS_PER_S);
+    watch.ownership.is_watched = false;
+    assert_int_equal(vrrp_conflict_next_probe_time(&watch).ns, MONOTIME_NEVER.ns);
     watch.ownership = (struct vrrp_conflict_ownership){true, true, {NS_PER_S}, 300 * MS};
     assert_true(
         vrrp_conflict_evaluate(&conflict, &watch.ownership, (struct monotime){4 * NS_PER_S}));

@@ -49,7 +49,7 @@ static int setup(void **state)
     fixture->dispatch = vrrp_dispatch_new(&fixture->shared, &batch, goal.params.interface);
     fixture->router = vrrp_router_new(&fixture->shared, &goal);
     fixture->group = vrrp_group_new(&fixture->shared, monotime_now());
-    vrrp_group_join(fixture->group, fixture->router, monotime_now());
+    vrrp_group_add_router(fixture->group, fixture->router, monotime_now());
     vrrp_dispatch_set_router(fixture->dispatch, &goal.params, fixture->router);
     *state = fixture;
     return 0;
@@ -78,7 +78,7 @@ static enum vrrp_drop dispatch_bytes(struct fixture *fixture, const uint8_t *byt
 
     /* Leaves `datagram` unchanged if the IP header is invalid. */
     (void)vrrp_packet_strip_ipv4_header(bytes, length, &datagram);
-    datagram.received = now;
+    datagram.received_at = now;
     return vrrp_dispatch_packet(fixture->dispatch, &datagram, now);
 }
 
@@ -135,11 +135,11 @@ static void test_every_reason_is_counted_and_logged(void **state)
 
     for (size_t i = 0; i < PACKETS_ROWS; i++) {
         const struct packets_row *row = &packets_rows[i];
-        const uint64_t stray_drops = sum_drops(fixture->dispatch->strays.discarded);
+        const uint64_t stray_drops = sum_drops(fixture->dispatch->stray_counters.discarded);
         const uint64_t router_drops = sum_drops(fixture->router->counters.discarded);
         const uint64_t received = fixture->router->counters.adverts_received;
 
-        memset(&fixture->dispatch->discards, 0, sizeof(fixture->dispatch->discards));
+        memset(&fixture->dispatch->discard_log, 0, sizeof(fixture->dispatch->discard_log));
         (void)read_new_log(fixture);
         assert_int_equal(dispatch_row(fixture, row, start), row->expected);
         snprintf(label, sizeof(label), "reason=%s ", vrrp_message_drop_name(row->expected));
@@ -152,14 +152,14 @@ static void test_every_reason_is_counted_and_logged(void **state)
         seen[row->expected] = true;
         if (count_occurrences(text, label) != 1)
             fail_msg("%s: no line with %s", row->description, label);
-        assert_int_equal(sum_drops(fixture->dispatch->strays.discarded),
+        assert_int_equal(sum_drops(fixture->dispatch->stray_counters.discarded),
                          stray_drops + is_stray(row->expected));
         assert_int_equal(sum_drops(fixture->router->counters.discarded),
                          router_drops + !is_stray(row->expected));
     }
     for (size_t i = VRRP_ACCEPTED + 1; i < VRRP_DROP_REASONS; i++) {
         const uint64_t *counters = is_stray((enum vrrp_drop)i)
-                                       ? fixture->dispatch->strays.discarded
+                                       ? fixture->dispatch->stray_counters.discarded
                                        : fixture->router->counters.discarded;
         if (!packets_has_no_row((enum vrrp_drop)i) && (!seen[i] || counters[i] == 0))
             fail_msg("%s is not counted", vrrp_message_drop_name((enum vrrp_drop)i));
@@ -176,7 +176,7 @@ static void test_drop_logging_is_rate_limited(void **state)
     assert_int_equal(count_occurrences(read_new_log(fixture), "packet discarded"), 1);
     dispatch_row(fixture, &ttl, monotime_add(start, 40 * NS_PER_S));
     assert_int_equal(count_occurrences(read_new_log(fixture), "suppressed=999"), 1);
-    assert_int_equal(fixture->dispatch->strays.discarded[VRRP_DROP_TTL], 1001);
+    assert_int_equal(fixture->dispatch->stray_counters.discarded[VRRP_DROP_TTL], 1001);
 }
 
 /* A foreign virtual router is logged once at info level, then only at debug level. */

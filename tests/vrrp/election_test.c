@@ -101,9 +101,9 @@ static void apply_actions(struct simulation *simulation, int node_index, unsigne
 static void handle_event(struct simulation *simulation, int node_index,
                          const struct vrrp_event *event)
 {
-    apply_actions(
-        simulation, node_index,
-        vrrp_election_handle(&simulation->nodes[node_index].election, event, simulation->now));
+    apply_actions(simulation, node_index,
+                  vrrp_election_handle_event(&simulation->nodes[node_index].election, event,
+                                             simulation->now));
 }
 
 static void deliver_packet(struct simulation *simulation, size_t position)
@@ -216,7 +216,7 @@ static void start_node(struct simulation *simulation, int node_index)
             .vrid = (uint8_t)(segment + 1),
             .family = AF_INET,
             .name = names[segment],
-            .joined = true,
+            .has_joined = true,
         };
         vrrp_election_add(&node->election, &node->members[segment]);
     }
@@ -470,10 +470,10 @@ static void test_accepts_resignation_on_any_segment(void **state)
 
     (void)state;
     (void)vrrp_election_handle_advert(&node->election, &node->members[1], &advert, simulation->now);
-    assert_int_equal(node->election.fsm.wait, VRRP_WAIT_DOWN);
-    advert.sender = node->members[1].active;
+    assert_int_equal(node->election.fsm.wait_kind, VRRP_WAIT_DOWN);
+    advert.sender = node->members[1].active_address;
     (void)vrrp_election_handle_advert(&node->election, &node->members[1], &advert, simulation->now);
-    assert_int_equal(node->election.fsm.wait, VRRP_WAIT_SKEW);
+    assert_int_equal(node->election.fsm.wait_kind, VRRP_WAIT_SKEW);
 }
 
 int main(void)

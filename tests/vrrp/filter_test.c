@@ -85,7 +85,7 @@ static void test_own_vrids_always_pass(void **state)
         for (unsigned vrid = 0; vrid < VRRP_FILTER_VRIDS; vrid++) {
             struct vrrp_filter_vrids vrids = {{0}};
 
-            vrrp_filter_add(&vrids, (uint8_t)vrid);
+            vrrp_filter_add_vrid(&vrids, (uint8_t)vrid);
             attach(*state, rows[i].family, &vrids);
             for (int attempt = 0; attempt < 8; attempt++)
                 if (!passes(*state, rows[i].header, 12, (uint8_t)vrid))
@@ -101,7 +101,7 @@ static void test_foreign_vrids_are_sampled(void **state)
         unsigned passed = 0;
 
         for (unsigned vrid = 0; vrid < VRRP_FILTER_VRIDS; vrid += 2)
-            vrrp_filter_add(&vrids, (uint8_t)vrid);
+            vrrp_filter_add_vrid(&vrids, (uint8_t)vrid);
         attach(*state, rows[i].family, &vrids);
         for (unsigned attempt = 0; attempt < 16; attempt++)
             for (unsigned vrid = 1; vrid < VRRP_FILTER_VRIDS; vrid += 2)

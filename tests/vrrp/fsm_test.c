@@ -96,7 +96,7 @@ struct row {
     }
 #define STARTUP(resume_)                                                                           \
     {                                                                                              \
-        .kind = VRRP_EVENT_STARTUP, .resume = (resume_)                                            \
+        .kind = VRRP_EVENT_STARTUP, .should_resume = (resume_)                                     \
     }
 #define SHUTDOWN(why)                                                                              \
     {                                                                                              \
@@ -320,14 +320,14 @@ static struct vrrp_fsm make_fsm(enum vrrp_state state, enum variant variant)
     if (state != VRRP_INITIALIZE)
         fsm.deadline = now;
     if (state == VRRP_BACKUP) {
-        fsm.active = (struct address)PEER;
+        fsm.active_address = (struct address)PEER;
         fsm.active_priority = 200;
         fsm.wait_reason = VRRP_REASON_TIMEOUT;
         fsm.wait_since = monotime_add(now, -vrrp_fsm_active_down_ns(&fsm));
     }
-    fsm.yielding = variant == YIELDING;
-    fsm.conceding = variant == CONCEDING;
-    fsm.last_sent = monotime_add(now, -SECOND);
+    fsm.is_yielding = variant == YIELDING;
+    fsm.is_conceding = variant == CONCEDING;
+    fsm.last_sent_at = monotime_add(now, -SECOND);
     return fsm;
 }
 
@@ -335,7 +335,7 @@ static void check_row(const struct row *row)
 {
     struct vrrp_fsm fsm = make_fsm(row->from, row->variant);
     const struct monotime old_deadline = fsm.deadline;
-    const unsigned actions = vrrp_fsm_handle(&fsm, &row->event, now);
+    const unsigned actions = vrrp_fsm_handle_event(&fsm, &row->event, now);
     struct monotime expected = {now.ns + row->wake_after_ns};
 
     if (row->wake_after_ns == NO_CHANGE)
@@ -375,7 +375,7 @@ static unsigned fire_timer(struct vrrp_fsm *fsm, struct monotime when)
 {
     const struct vrrp_event event = TIMER;
 
-    return vrrp_fsm_handle(fsm, &event, when);
+    return vrrp_fsm_handle_event(fsm, &event, when);
 }
 
 static unsigned receive_advert(struct vrrp_fsm *fsm, struct address sender, uint8_t priority,
@@ -390,7 +390,7 @@ static unsigned receive_advert(struct vrrp_fsm *fsm, struct address sender, uint
                    .sender_is_listed = true},
     };
 
-    return vrrp_fsm_handle(fsm, &event, when);
+    return vrrp_fsm_handle_event(fsm, &event, when);
 }
 
 static const struct address peer = PEER, other_router = OTHER_ROUTER;
@@ -482,7 +482,7 @@ static void test_down_timer_starts_at_arrival(void **state)
 
     (void)state;
     event.advert.received_at = time_after(-SECOND / 2);
-    vrrp_fsm_handle(&fsm, &event, now);
+    vrrp_fsm_handle_event(&fsm, &event, now);
     assert_int_equal(fsm.deadline.ns, now.ns - SECOND / 2 + 2 * DOWN_NS);
 }
 
@@ -497,13 +497,13 @@ static void test_learnt_interval_is_capped(void **state)
     (void)state;
     event.advert.advert_interval_ns = VRRP_PARAMS_ADVERT_INTERVAL_MAX_NS;
     event.advert.sender_is_listed = false;
-    vrrp_fsm_handle(&fsm, &event, now);
+    vrrp_fsm_handle_event(&fsm, &event, now);
     assert_int_equal(fsm.active_advert_interval_ns, 10 * SECOND);
     event.advert.sender_is_listed = true; /* A listed node that was reloaded before this one. */
-    vrrp_fsm_handle(&fsm, &event, now);
+    vrrp_fsm_handle_event(&fsm, &event, now);
     assert_int_equal(fsm.active_advert_interval_ns, VRRP_PARAMS_ADVERT_INTERVAL_MAX_NS);
     event.advert.advert_interval_ns = 2 * VRRP_PARAMS_ADVERT_INTERVAL_MAX_NS;
-    vrrp_fsm_handle(&fsm, &event, now);
+    vrrp_fsm_handle_event(&fsm, &event, now);
     assert_int_equal(fsm.active_advert_interval_ns, VRRP_PARAMS_ADVERT_INTERVAL_MAX_NS);
 }
 
@@ -554,7 +554,7 @@ static void test_ignores_final_advert_of_old_active(void **state)
     receive_advert(&fsm, other_router, 150, now);
     receive_advert(&fsm, peer, 1, time_after(SECOND / 10));
     assert_int_equal(fsm.deadline.ns, now.ns + DOWN_NS);
-    assert_true(address_is_same(&fsm.active, &other_router));
+    assert_true(address_is_same(&fsm.active_address, &other_router));
 }
 
 /* A node that is not a candidate follows a degraded Active router like any other. */
@@ -641,12 +641,12 @@ static void test_replies_are_rate_limited(void **state)
 
     fsm = make_fsm(VRRP_ACTIVE, DEFAULT);
     fsm.conditions.advert_interval_ns = NS_PER_CS;
-    fsm.last_sent = now;
+    fsm.last_sent_at = now;
     replies = 0;
     for (int i = 0; i < 30; i++)
         replies += receive_advert(&fsm, peer, 50, time_after(i * NS_PER_MS)) != 0;
     assert_int_equal(replies, 4);
-    assert_int_equal(fsm.asserted, 4);
+    assert_int_equal(fsm.reply_advert_count, 4);
 }
 
 /*
@@ -690,7 +690,7 @@ static void test_announcements_back_off_on_one_way_link(void **state)
         unsigned actions = fire_timer(&fsm, time_after(i * SECOND));
         answered += (receive_advert(&fsm, peer, 50, time_after(i * SECOND + SECOND / 2)) &
                      VRRP_SEND_ADVERT) != 0;
-        actions |= fsm.replies.last_announcement.ns == now.ns + i * SECOND + SECOND / 2
+        actions |= fsm.reply_limits.last_announcement.ns == now.ns + i * SECOND + SECOND / 2
                        ? VRRP_ANNOUNCE
                        : 0;
         announcements[i >= 10] += (actions & VRRP_ANNOUNCE) != 0;
@@ -721,7 +721,7 @@ static void test_accepts_resignation_after_startup(void **state)
     struct vrrp_fsm fsm = make_fsm(VRRP_INITIALIZE, DEFAULT);
 
     (void)state;
-    vrrp_fsm_handle(&fsm, &startup, now);
+    vrrp_fsm_handle_event(&fsm, &startup, now);
     receive_advert(&fsm, peer, 0, time_after(NS_PER_MS));
     assert_int_equal(fsm.deadline.ns, now.ns + NS_PER_MS + SKEW_NS);
     assert_int_equal(fsm.resignations_ignored, 0);
@@ -736,10 +736,10 @@ static void test_active_steps_down_after_stall(void **state)
     struct vrrp_fsm fsm = make_fsm(VRRP_ACTIVE, DEFAULT);
 
     (void)state;
-    fsm.last_sent = time_after(-3 * SECOND + 1);
+    fsm.last_sent_at = time_after(-3 * SECOND + 1);
     assert_int_equal(fire_timer(&fsm, now), VRRP_SEND_ADVERT);
     fsm = make_fsm(VRRP_ACTIVE, DEFAULT);
-    fsm.last_sent = time_after(-3 * SECOND);
+    fsm.last_sent_at = time_after(-3 * SECOND);
     assert_int_equal(fire_timer(&fsm, now), VRRP_REMOVE_ADDRESSES);
     assert_int_equal(fsm.state, VRRP_BACKUP);
     assert_int_equal(fsm.reason, VRRP_REASON_STALLED);
@@ -772,7 +772,7 @@ static void test_steps_down_if_peer_reports_takeover(void **state)
         assert_int_equal(fire_timer(&fsm, now), VRRP_SEND_ADVERT);
         if (cases[i].answered)
             assert_true(receive_advert(&fsm, peer, 50, time_after(1)) & VRRP_SEND_ADVERT);
-        assert_int_equal(vrrp_fsm_handle(&fsm, &event, time_after(2)),
+        assert_int_equal(vrrp_fsm_handle_event(&fsm, &event, time_after(2)),
                          cases[i].steps_down ? VRRP_REMOVE_ADDRESSES : 0);
         /* If no advert of the peer arrives after all, this node holds the addresses. */
         (void)fire_timer(&fsm, time_after(2 + SECOND + SKEW_NS));
@@ -789,11 +789,11 @@ static void test_follows_new_active_after_stall(void **state)
     struct vrrp_fsm fsm = make_fsm(VRRP_ACTIVE, NO_PREEMPT);
 
     (void)state;
-    fsm.last_sent = time_after(-4 * SECOND);
+    fsm.last_sent_at = time_after(-4 * SECOND);
     assert_int_equal(receive_advert(&fsm, peer, 50, now), VRRP_REMOVE_ADDRESSES);
     assert_int_equal(fsm.state, VRRP_BACKUP);
     assert_int_equal(fsm.deadline.ns, now.ns + DOWN_NS);
-    assert_true(address_is_same(&fsm.active, &peer));
+    assert_true(address_is_same(&fsm.active_address, &peer));
 }
 
 static void test_condition_change_detects_stall(void **state)
@@ -802,8 +802,8 @@ static void test_condition_change_detects_stall(void **state)
     const struct vrrp_event change = CHANGE(1, true, true, SECOND);
 
     (void)state;
-    fsm.last_sent = time_after(-4 * SECOND);
-    assert_int_equal(vrrp_fsm_handle(&fsm, &change, now), VRRP_REMOVE_ADDRESSES);
+    fsm.last_sent_at = time_after(-4 * SECOND);
+    assert_int_equal(vrrp_fsm_handle_event(&fsm, &change, now), VRRP_REMOVE_ADDRESSES);
     assert_int_equal(fsm.state, VRRP_BACKUP);
     assert_int_equal(fsm.conditions.priority, 1);
 }
@@ -874,14 +874,14 @@ static void test_final_advert_never_preempts(void **state)
 
     (void)state;
     fsm.conditions.priority = 201;
-    assert_int_equal(vrrp_fsm_handle(&fsm, &released, now), 0);
+    assert_int_equal(vrrp_fsm_handle_event(&fsm, &released, now), 0);
     fsm.conditions.priority = 100;
     /* The final advert is considered only once. */
-    assert_int_equal(vrrp_fsm_handle(&fsm, &released, now), 0);
+    assert_int_equal(vrrp_fsm_handle_event(&fsm, &released, now), 0);
 
     fsm = make_fsm(VRRP_BACKUP, CONCEDING);
     assert_true(fire_timer(&fsm, now) & VRRP_ADD_ADDRESSES);
-    assert_int_equal(vrrp_fsm_handle(&fsm, &released, now), 0);
+    assert_int_equal(vrrp_fsm_handle_event(&fsm, &released, now), 0);
 }
 
 /*
@@ -894,7 +894,7 @@ static void test_any_advert_ends_link_delay(void **state)
     struct vrrp_fsm fsm = make_fsm(VRRP_INITIALIZE, NEW_LINK);
 
     (void)state;
-    vrrp_fsm_handle(&fsm, &startup, now);
+    vrrp_fsm_handle_event(&fsm, &startup, now);
     receive_advert(&fsm, peer, 50, time_after(SECOND));
     assert_int_equal(fsm.deadline.ns, now.ns + SECOND + DOWN_NS);
     receive_advert(&fsm, peer, 50, time_after(2 * SECOND)); /* Discarded, as the RFC requires. */
@@ -910,8 +910,8 @@ static void test_recovered_owner_waits_for_link_delay(void **state)
 
     (void)state;
     fsm.conditions.candidate = false;
-    vrrp_fsm_handle(&fsm, &startup, now);
-    vrrp_fsm_handle(&fsm, &change, time_after(SECOND));
+    vrrp_fsm_handle_event(&fsm, &startup, now);
+    vrrp_fsm_handle_event(&fsm, &change, time_after(SECOND));
     assert_int_equal(fsm.deadline.ns, now.ns + 8 * SECOND + SECOND / 256);
 }
 
@@ -924,10 +924,10 @@ static void test_final_advert_is_not_a_conflict(void **state)
     fire_timer(&fsm, now);
     assert_int_equal(receive_advert(&fsm, peer, 50, time_after(NS_PER_MS)),
                      VRRP_SEND_ADVERT | VRRP_ANNOUNCE);
-    assert_int_equal(fsm.asserted, 0);
+    assert_int_equal(fsm.reply_advert_count, 0);
     fire_timer(&fsm, time_after(SECOND));
     receive_advert(&fsm, peer, 50, time_after(SECOND + NS_PER_MS));
-    assert_int_equal(fsm.asserted, 1);
+    assert_int_equal(fsm.reply_advert_count, 1);
 }
 
 /*
@@ -945,10 +945,10 @@ static void test_take_over_when_it_becomes_possible(void **state)
 
     (void)state;
     assert_int_equal(fire_timer(&fsm, now), 0);
-    assert_int_equal(fsm.active.family, 0);
+    assert_int_equal(fsm.active_address.family, 0);
     for (int i = 0; i < 3; i++) {
         assert_int_equal(fsm.deadline.ns, MONOTIME_NEVER.ns);
-        vrrp_fsm_handle(&fsm, &changes[i], time_after(i * SECOND));
+        vrrp_fsm_handle_event(&fsm, &changes[i], time_after(i * SECOND));
     }
     assert_int_equal(fsm.deadline.ns, now.ns + 2 * SECOND + SKEW_NS);
     assert_true(fire_timer(&fsm, fsm.deadline) & VRRP_ADD_ADDRESSES);
@@ -962,7 +962,7 @@ static void test_priority_change_adjusts_down_timer(void **state)
 
     (void)state;
     receive_advert(&fsm, peer, 200, now);
-    vrrp_fsm_handle(&fsm, &degraded, time_after(2 * SECOND));
+    vrrp_fsm_handle_event(&fsm, &degraded, time_after(2 * SECOND));
     assert_int_equal(fsm.deadline.ns, now.ns + 3 * SECOND + 255 * SECOND / 256);
 }
 
@@ -975,7 +975,7 @@ static void test_takeover_records_resignation_as_reason(void **state)
     receive_advert(&fsm, peer, 0, time_after(SECOND));
     assert_true(fire_timer(&fsm, time_after(SECOND + SKEW_NS)) & VRRP_SEND_ADVERT);
     assert_int_equal(fsm.reason, VRRP_REASON_PEER_RESIGNED);
-    assert_int_equal(fsm.last_received.ns, now.ns + SECOND);
+    assert_int_equal(fsm.last_received_at.ns, now.ns + SECOND);
 }
 
 static void test_ignored_resignations_are_counted(void **state)

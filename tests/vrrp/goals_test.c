@@ -191,7 +191,7 @@ static int setup(void **state)
     assert_int_equal(vrrp_peers_init(&fixture->peers, &fixture->routers, &err), 0);
     fixture->goals.routers = &fixture->routers;
     fixture->goals.peers = &fixture->peers;
-    fixture->goals.applied = handle_applied;
+    fixture->goals.on_applied = handle_applied;
     assert_int_equal(vrrp_goals_open(&fixture->goals, &access, &err), 0);
     assert_int_equal(
         vrrp_net_client_open(&fixture->net, &fixture->routers, fixture->path[1], geteuid(), &err),
@@ -447,10 +447,10 @@ static void test_resigns_after_addresses_are_released(void **state)
         router->goal.candidate = router->group->election.fsm.conditions.candidate = false;
         router->goal.yield = router->group->election.fsm.conditions.yield = true;
         router->group->election.fsm.state = VRRP_ACTIVE;
-        router->group->election.fsm.yielding = true;
-        router->group->election.fsm.last_sent = monotime_now();
-        router->member.joined = true;
-        router->transition_count = router->transition_reported = 0;
+        router->group->election.fsm.is_yielding = true;
+        router->group->election.fsm.last_sent_at = monotime_now();
+        router->member.has_joined = true;
+        router->transition_count = router->reported_transition_count = 0;
         channel_broadcast(fixture->net_server, &kernel_message_status, &status);
         run_until(fixture, has_transition);
         assert_int_equal(router->transitions[0].reason, rows[i].reason);

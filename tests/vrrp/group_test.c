@@ -55,7 +55,7 @@ static void put_link(struct fixture *fixture, const char *interface, bool up)
     struct kernel_link link = {.ifindex = IFINDEX, .up = up, .ipv4 = own_address};
 
     snprintf(link.interface, sizeof(link.interface), "%s", interface);
-    assert_int_equal(vrrp_view_put_link(&fixture->routers.shared.view, &link), 0);
+    assert_int_equal(vrrp_view_store_link(&fixture->routers.shared.view, &link), 0);
 }
 
 static void put_goal(struct fixture *fixture, uint8_t vrid, const char *interface,
@@ -100,7 +100,8 @@ static void start_routers(struct fixture *fixture, struct loop *loop)
 {
     vrrp_routers_init(&fixture->routers, loop, fixture->dir);
     fixture->routers.shared.kernel_ready = true;
-    fixture->routers.shared.drain = NULL; /* Only the adverts that the test injects arrive. */
+    fixture->routers.shared.drain_adverts =
+        NULL; /* Only the adverts that the test injects arrive. */
     fixture->routers.shared.can_receive = can_receive;
     fixture->routers.shared.rx = fixture;
     make_tx_socket(&fixture->routers.tx, &own_address);
@@ -354,7 +355,7 @@ static void test_member_leaves_without_resigning(void **state)
     become_active(fixture);
     const uint64_t transitions = router_of(fixture, 1)->transition_count;
     /* No resignation, because peers that are not reloaded yet would apply it to the whole group. */
-    vrrp_group_retire(router_of(fixture, 2), VRRP_REASON_REMOVED, fixture->now);
+    vrrp_group_stop_router(router_of(fixture, 2), VRRP_REASON_REMOVED, fixture->now);
     assert_int_equal(router_of(fixture, 2)->counters.resignations_sent, 0);
     assert_false(router_of(fixture, 2)->kernel_goal.hold);
     fixture->count = 1;
@@ -453,13 +454,13 @@ static void test_link_down_resigns_all_members(void **state)
     for (uint8_t vrid = 1; vrid <= 2; vrid++) {
         assert_int_equal(state_of(fixture, vrid), VRRP_INITIALIZE);
         assert_int_equal(router_of(fixture, vrid)->counters.resignations_sent, 1);
-        assert_true(router_of(fixture, vrid)->resigned);
+        assert_true(router_of(fixture, vrid)->has_resigned);
     }
-    assert_true(fixture->routers.shared.resigned);
+    assert_true(fixture->routers.shared.has_pending_resignation);
     put_link(fixture, "wan", true);
     vrrp_routers_reconcile(&fixture->routers, fixture->now);
     assert_int_equal(state_of(fixture, 1), VRRP_BACKUP);
-    assert_false(router_of(fixture, 1)->resigned);
+    assert_false(router_of(fixture, 1)->has_resigned);
 }
 
 /*
@@ -496,7 +497,7 @@ static void put_status(struct fixture *fixture, bool present)
     memcpy(status.interface, "lan", sizeof("lan"));
     status.addresses[0] = fixture->goals[0].params.addresses[0];
     status.present[0] = present;
-    assert_int_equal(vrrp_view_put_status(&fixture->routers.shared.view, &status), 0);
+    assert_int_equal(vrrp_view_store_status(&fixture->routers.shared.view, &status), 0);
 }
 
 static void run_seconds(struct fixture *fixture, int seconds)
@@ -516,7 +517,7 @@ static void test_resigns_only_on_long_net_outage(void **state)
     put_status(fixture, true); /* One member's addresses are enough to keep the group Active. */
     run_seconds(fixture, 10);
     for (int restart = 0; restart < 3; restart++) {
-        vrrp_view_forget_statuses(&fixture->routers.shared.view);
+        vrrp_view_clear_statuses(&fixture->routers.shared.view);
         fixture->routers.shared.kernel_ready = false;
         vrrp_routers_reconcile(&fixture->routers, fixture->now);
         run_seconds(fixture, 3);
@@ -526,7 +527,7 @@ static void test_resigns_only_on_long_net_outage(void **state)
         run_seconds(fixture, 1);
         assert_int_equal(state_of(fixture, 1), VRRP_ACTIVE);
     }
-    vrrp_view_forget_statuses(&fixture->routers.shared.view);
+    vrrp_view_clear_statuses(&fixture->routers.shared.view);
     fixture->routers.shared.kernel_ready = false;
     vrrp_routers_reconcile(&fixture->routers, fixture->now);
     run_seconds(fixture, 5);
@@ -569,7 +570,7 @@ static void test_follows_source_address_change(void **state)
     struct vrrp_router *router = router_of(fixture, 1);
     assert_true(address_is_same(&router->params.source, &own_address));
     make_tx_socket(&fixture->routers.tx, &other_address);
-    assert_int_equal(vrrp_view_put_link(&fixture->routers.shared.view, &link), 0);
+    assert_int_equal(vrrp_view_store_link(&fixture->routers.shared.view, &link), 0);
     router->status_dirty = false;
     vrrp_routers_reconcile(&fixture->routers, fixture->now);
     assert_true(address_is_same(&router->params.source, &other_address));
@@ -649,13 +650,13 @@ static void test_frame_lists_resigned_routers_first(void **state)
 
     fixture->goals[1].params.group[0] = '\0';
     become_active(fixture);
-    vrrp_peers_put_routers(&fixture->routers, &frame);
+    vrrp_peers_write_router_states(&fixture->routers, &frame);
     assert_int_equal(frame.router_count, 2);
     assert_int_equal(frame.routers[0].priority, 150);
     put_link(fixture, "wan", false);
     vrrp_routers_reconcile(&fixture->routers, fixture->now);
     frame.router_count = 0;
-    vrrp_peers_put_routers(&fixture->routers, &frame);
+    vrrp_peers_write_router_states(&fixture->routers, &frame);
     assert_int_equal(frame.router_count, 2);
     assert_int_equal(frame.routers[0].vrid, 2);
     assert_int_equal(frame.routers[0].priority, 0);
@@ -670,15 +671,15 @@ static void test_peer_resignation_shortens_timer(void **state)
     reload(fixture);
     struct vrrp_group *group = router_of(fixture, 1)->group;
     /* Ignored, because no Active router was followed. */
-    vrrp_group_peer_resigned(group, fixture->now);
-    assert_int_equal(group->election.fsm.wait, VRRP_WAIT_DOWN);
+    vrrp_group_handle_peer_resignation(group, fixture->now);
+    assert_int_equal(group->election.fsm.wait_kind, VRRP_WAIT_DOWN);
     receive_advert(fixture, 1, 200);
-    vrrp_group_peer_resigned(group, fixture->now);
-    assert_int_equal(group->election.fsm.wait, VRRP_WAIT_SKEW);
+    vrrp_group_handle_peer_resignation(group, fixture->now);
+    assert_int_equal(group->election.fsm.wait_kind, VRRP_WAIT_SKEW);
     const int64_t deadline_ns = group->timer.deadline.ns;
     assert_int_equal(deadline_ns, fixture->now.ns + vrrp_fsm_skew_ns(&group->election.fsm));
     /* The same resignation, for another member. */
-    vrrp_group_peer_resigned(group, monotime_add(fixture->now, NS_PER_MS));
+    vrrp_group_handle_peer_resignation(group, monotime_add(fixture->now, NS_PER_MS));
     assert_int_equal(group->timer.deadline.ns, deadline_ns);
     advance_time(fixture, NS_PER_S);
     assert_int_equal(state_of(fixture, 2), VRRP_ACTIVE);
@@ -698,12 +699,12 @@ static void test_reports_member_without_adverts(void **state)
         if (second >= 15)
             receive_advert(fixture, 2, 200);
         vrrp_router_status(router_of(fixture, 1), &status);
-        assert_false(status.gap);
+        assert_false(status.is_missing_adverts);
         vrrp_router_status(router_of(fixture, 2), &status);
         if (second == 2 || second == 29)
-            assert_false(status.gap);
+            assert_false(status.is_missing_adverts);
         if (second == 14)
-            assert_true(status.gap);
+            assert_true(status.is_missing_adverts);
     }
 }
 
@@ -720,13 +721,14 @@ static void test_gap_check_skips_unjoined_member(void **state)
         advance_time(fixture, NS_PER_S);
         receive_advert(fixture, 1, 200);
     }
-    assert_true(router_of(fixture, 2)->gap);
+    assert_true(router_of(fixture, 2)->is_missing_adverts);
     for (int second = 0; second < 15; second++) {
         advance_time(fixture, NS_PER_S);
         receive_advert(fixture, 1, 200);
         receive_advert(fixture, 2, 200);
     }
-    assert_false(router_of(fixture, 1)->gap || router_of(fixture, 2)->gap);
+    assert_false(router_of(fixture, 1)->is_missing_adverts ||
+                 router_of(fixture, 2)->is_missing_adverts);
 }
 
 static const struct {
@@ -788,7 +790,7 @@ static void receive_link_loss_frame(struct fixture *fixture, uint8_t priority,
                                           .router_count = 1,
                                           .routers = {{1, AF_INET, 0, 0}}};
     vrrp_peers_handle_frame(peers, 1, &frame, fixture->now);
-    assert_int_equal(peers->nodes[1].peer.received, 1);
+    assert_int_equal(peers->nodes[1].peer.accepted_count, 1);
     vrrp_peers_fini(peers);
     free(peers);
 }
@@ -802,12 +804,12 @@ static void test_only_active_peer_can_resign_by_frame(void **state)
     receive_advert(fixture, 1, 200);
     /* The priority differs from the followed router's. */
     receive_link_loss_frame(fixture, 150, VRRP_BACKUP);
-    assert_int_equal(fsm->wait, VRRP_WAIT_DOWN);
+    assert_int_equal(fsm->wait_kind, VRRP_WAIT_DOWN);
     /* The followed router could be the third node. */
     receive_link_loss_frame(fixture, 200, VRRP_ACTIVE);
-    assert_int_equal(fsm->wait, VRRP_WAIT_DOWN);
+    assert_int_equal(fsm->wait_kind, VRRP_WAIT_DOWN);
     receive_link_loss_frame(fixture, 200, VRRP_BACKUP);
-    assert_int_equal(fsm->wait, VRRP_WAIT_SKEW);
+    assert_int_equal(fsm->wait_kind, VRRP_WAIT_SKEW);
 }
 
 int main(void)

@@ -79,7 +79,8 @@ static void test_detects_overdue_and_silent_nodes(void **unused)
                                        time_at(row->fast_frame));
         if (row->departed >= 0)
             liveness = (struct vrrp_liveness){0};
-        const struct vrrp_liveness_view view = vrrp_liveness_evaluate(&liveness, time_at(row->now));
+        const struct vrrp_liveness_result view =
+            vrrp_liveness_evaluate(&liveness, time_at(row->now));
         const struct monotime next = vrrp_liveness_deadline(&liveness, time_at(row->now));
         if (view.missed_at.ns != (row->missed ? time_at(row->missed).ns : 0) ||
             view.silent != row->silent || next.ns != time_at(row->next).ns)

@@ -61,8 +61,8 @@ static void test_largest_goal_round_trip(void **state)
     params->source = (struct address){AF_INET, 32, {10, 0, 0, 1}};
     params->peer_count = VRRP_PARAMS_PEERS;
     fill_addresses(params->peers, VRRP_PARAMS_PEERS);
-    params->foreign_count = VRRP_PARAMS_FOREIGN;
-    fill_addresses(params->foreign, VRRP_PARAMS_FOREIGN);
+    params->foreign_count = VRRP_PARAMS_FOREIGN_ROUTERS_MAX;
+    fill_addresses(params->foreign, VRRP_PARAMS_FOREIGN_ROUTERS_MAX);
     params->advert_interval_ns = VRRP_PARAMS_ADVERT_INTERVAL_MAX_NS;
     params->preempt_delay_ns = 3 * NS_PER_S;
     params->link_delay_ns = 30 * NS_PER_S;

@@ -25,15 +25,16 @@ static void test_answers_orphans_with_fin_or_rst(void **state)
         enum vrrp_orphan_verdict verdict;
         uint8_t reply;
     } steps[] = {
-        {"a client waits for data", 1, SEGMENT_ACK, 700, 0, VRRP_ORPHAN_FIRST, FIN},
-        {"it had got further", 1, SEGMENT_ACK, UINT32_MAX, 0, VRRP_ORPHAN_AGAIN, FIN},
-        {"the FIN was lost", 1, SEGMENT_ACK, UINT32_MAX, 0, VRRP_ORPHAN_AGAIN, FIN},
+        {"a client waits for data", 1, SEGMENT_ACK, 700, 0, VRRP_ORPHAN_REPLY_NEW, FIN},
+        {"it had got further", 1, SEGMENT_ACK, UINT32_MAX, 0, VRRP_ORPHAN_REPLY_REPEATED, FIN},
+        {"the FIN was lost", 1, SEGMENT_ACK, UINT32_MAX, 0, VRRP_ORPHAN_REPLY_REPEATED, FIN},
         {"it acknowledges the FIN", 1, SEGMENT_ACK, 0, 0, VRRP_ORPHAN_IGNORE, 0},
-        {"it says more", 1, SEGMENT_ACK, 0, 24, VRRP_ORPHAN_AGAIN, SEGMENT_RST},
-        {"it closes", 1, FIN, 0, 0, VRRP_ORPHAN_AGAIN, SEGMENT_RST},
-        {"a window update of HTTP/2", 2, SEGMENT_ACK, 5, 48, VRRP_ORPHAN_FIRST, FIN},
-        {"an upload", 3, SEGMENT_ACK, 5, 1448, VRRP_ORPHAN_FIRST, SEGMENT_RST},
-        {"a client that was done costs nothing", 4, FIN, 5, 0, VRRP_ORPHAN_AGAIN, SEGMENT_RST},
+        {"it says more", 1, SEGMENT_ACK, 0, 24, VRRP_ORPHAN_REPLY_REPEATED, SEGMENT_RST},
+        {"it closes", 1, FIN, 0, 0, VRRP_ORPHAN_REPLY_REPEATED, SEGMENT_RST},
+        {"a window update of HTTP/2", 2, SEGMENT_ACK, 5, 48, VRRP_ORPHAN_REPLY_NEW, FIN},
+        {"an upload", 3, SEGMENT_ACK, 5, 1448, VRRP_ORPHAN_REPLY_NEW, SEGMENT_RST},
+        {"a client that was done costs nothing", 4, FIN, 5, 0, VRRP_ORPHAN_REPLY_REPEATED,
+         SEGMENT_RST},
         {"a reset", 5, SEGMENT_RST | SEGMENT_ACK, 5, 0, VRRP_ORPHAN_IGNORE, 0},
         {"a SYN", 6, SEGMENT_SYN, 0, 0, VRRP_ORPHAN_IGNORE, 0},
     };
@@ -68,17 +69,18 @@ static void test_answers_orphans_with_fin_or_rst(void **state)
 static void test_stops_replying_to_repeated_acks(void **state)
 {
     static struct vrrp_orphans orphans;
-    static bool is_ignored[2 * VRRP_ORPHANS];
+    static bool is_ignored[2 * VRRP_ORPHAN_TABLE_SIZE];
     struct segment reply,
         segment = {.from = {AF_INET, 32, {192, 0, 2, 1}}, .flags = SEGMENT_ACK, .ack_number = 700};
 
     (void)state;
     for (int round = 0; round < 100; round++)
-        for (segment.from_port = 0; segment.from_port < 2 * VRRP_ORPHANS; segment.from_port++)
+        for (segment.from_port = 0; segment.from_port < 2 * VRRP_ORPHAN_TABLE_SIZE;
+             segment.from_port++)
             if (!is_ignored[segment.from_port])
                 is_ignored[segment.from_port] =
                     vrrp_orphan_build_reply(&orphans, &segment, &reply) == VRRP_ORPHAN_IGNORE;
-    for (size_t i = 0; i < 2 * VRRP_ORPHANS; i++)
+    for (size_t i = 0; i < 2 * VRRP_ORPHAN_TABLE_SIZE; i++)
         assert_true(is_ignored[i]);
     assert_int_not_equal(vrrp_orphan_build_reply(&orphans, &segment, &reply), VRRP_ORPHAN_IGNORE);
 }

@@ -60,11 +60,11 @@ static void record_failure(void *owner, int error)
 
 static void enqueue(struct fixture *fixture, int fd, uint8_t value)
 {
-    struct vrrp_outbox_packet *packet = vrrp_outbox_next(&fixture->outbox);
+    struct vrrp_outbox_packet *packet = vrrp_outbox_add_packet(&fixture->outbox);
 
     packet->fd = fd;
     packet->mark = 0;
-    packet->to_bytes = 0; /* The socket pair is connected, so no address is needed. */
+    packet->destination_bytes = 0; /* The socket pair is connected, so no address is needed. */
     packet->on_error = record_failure;
     packet->owner = fixture;
     packet->length_bytes = 1;

@@ -46,7 +46,7 @@ static enum vrrp_frame_drop deliver(struct wire *wire, struct node *to, struct n
     struct vrrp_peer_frame reply_frame = {0};
     bool wants_reply;
 
-    to->self.random++;
+    to->self.fresh_nonce++;
     const enum vrrp_frame_drop drop =
         vrrp_peer_frame_validate(&to->peer, frame, &to->self, wire->now, &wants_reply);
     if (wants_reply && from) {
@@ -63,7 +63,7 @@ static void send_heartbeat(struct wire *wire, struct node *from, struct node *to
 {
     struct vrrp_peer_frame frame = {.leaving = leaving};
 
-    from->self.random++;
+    from->self.fresh_nonce++;
     vrrp_peer_frame_prepare(&from->peer, &from->self, &frame);
     frame.counter = ++from->counter;
     wire->frames[wire->count++] = frame;
@@ -84,7 +84,7 @@ static void test_handshake_makes_peers_reachable(void **state)
     assert_int_equal(wire.count, 3);
     send_heartbeat(&wire, &two, &one, false);
     assert_int_equal(wire.count, 4); /* Known peers need no further handshake. */
-    assert_int_equal(one.peer.received, 2);
+    assert_int_equal(one.peer.accepted_count, 2);
 }
 
 static void test_accepts_restarted_peer(void **state)
@@ -169,11 +169,11 @@ static void test_timeout_follows_peer_interval(void **state)
     struct node one = node_new(1), two = node_new(2);
 
     (void)state;
-    two.self.heartbeat_ns = two.self.next_ns = NS_PER_S;
+    two.self.heartbeat_ns = two.self.next_frame_ns = NS_PER_S;
     send_heartbeat(&wire, &two, &one, false);
     assert_int_equal(one.peer.liveness.frame_timeout_ns, 7 * NS_PER_S / 2);
     assert_int_equal(two.peer.liveness.frame_timeout_ns, 7 * NS_PER_S / 2);
-    two.self.heartbeat_ns = two.self.next_ns = 4000 * NS_PER_S;
+    two.self.heartbeat_ns = two.self.next_frame_ns = 4000 * NS_PER_S;
     send_heartbeat(&wire, &two, &one, false);
     assert_int_equal(one.peer.liveness.frame_timeout_ns, 35 * NS_PER_S);
 }
@@ -185,14 +185,14 @@ static void test_tracks_announced_next_frame(void **state)
     struct node one = node_new(1), two = node_new(2);
 
     (void)state;
-    two.self.next_ns = HEARTBEAT_NS / 2;
+    two.self.next_frame_ns = HEARTBEAT_NS / 2;
     send_heartbeat(&wire, &two, &one, false);
     assert_int_equal(one.peer.liveness.frame_interval_ns, HEARTBEAT_NS / 2);
     assert_int_equal(one.peer.liveness.frame_timeout_ns, 7 * HEARTBEAT_NS / 2);
-    two.self.next_ns = HEARTBEAT_NS; /* The peer is no longer Active. */
+    two.self.next_frame_ns = HEARTBEAT_NS; /* The peer is no longer Active. */
     send_heartbeat(&wire, &two, &one, false);
     assert_int_equal(one.peer.liveness.frame_interval_ns, HEARTBEAT_NS);
-    two.self.next_ns = -NS_PER_MS; /* The heartbeat is already late. */
+    two.self.next_frame_ns = -NS_PER_MS; /* The heartbeat is already late. */
     send_heartbeat(&wire, &two, &one, false);
     assert_true(one.peer.liveness.frame_interval_ns > 0 &&
                 one.peer.liveness.frame_interval_ns < HEARTBEAT_NS);
@@ -242,7 +242,7 @@ static void test_accepts_or_drops_each_frame(void **state)
 
     (void)state;
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
-        struct vrrp_peer peer = {.incarnation = 2, .counter = 7};
+        struct vrrp_peer peer = {.incarnation = 2, .last_sequence = 7};
         bool reply;
         const enum vrrp_frame_drop drop =
             vrrp_peer_frame_validate(&peer, &rows[i].frame, &self, start_time, &reply);
@@ -253,7 +253,7 @@ static void test_accepts_or_drops_each_frame(void **state)
         assert_int_equal(vrrp_liveness_evaluate(&peer.liveness, start_time).reachable,
                          drop == VRRP_FRAME_ACCEPTED);
         assert_int_equal(peer.incarnation, 2);
-        assert_int_equal(peer.rejected[drop], drop != VRRP_FRAME_ACCEPTED);
+        assert_int_equal(peer.rejected_counts[drop], drop != VRRP_FRAME_ACCEPTED);
         assert_int_equal(peer.challenge, rows[i].frame.from == 3 ? 4711 : 0);
     }
 }
@@ -332,7 +332,7 @@ static void test_accepts_compatible_versions(void **state)
     (void)state;
     for (size_t i = 0; i < ARRAY_SIZE(versions); i++) {
         struct wire_layout layout = vrrp_peer_frame_layout;
-        struct vrrp_peer peer = {.incarnation = 2, .counter = 7};
+        struct vrrp_peer peer = {.incarnation = 2, .last_sequence = 7};
         struct vrrp_peer_frame frame;
         uint8_t bytes[VRRP_PEER_FRAME_BYTES_MAX];
         bool reply;

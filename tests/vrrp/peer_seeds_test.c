@@ -15,7 +15,7 @@
 static enum vrrp_frame_drop validate_seed(const char *path)
 {
     const struct vrrp_peer_self self = {1, 4711, 200 * NS_PER_MS, 100 * NS_PER_MS};
-    struct vrrp_peer peer = {.incarnation = 2, .counter = 7};
+    struct vrrp_peer peer = {.incarnation = 2, .last_sequence = 7};
     struct vrrp_peer_frame frame;
     uint8_t bytes[VRRP_PEER_FRAME_BYTES_MAX];
     bool reply;

@@ -27,7 +27,7 @@ static void deliver(struct lan *lan, int from, uint8_t priority);
 static void handle_event(struct lan *lan, int router, const struct vrrp_event *event)
 {
     struct vrrp_fsm *fsm = &lan->routers[router];
-    const unsigned actions = vrrp_fsm_handle(fsm, event, lan->now);
+    const unsigned actions = vrrp_fsm_handle_event(fsm, event, lan->now);
 
     lan->takeovers += (actions & VRRP_ADD_ADDRESSES) != 0;
     if (actions & VRRP_REMOVE_ADDRESSES)
@@ -287,7 +287,7 @@ static void check_heal(bool preempt, int64_t partition_ns, int first, int64_t de
     if (lan.routers[1].state != VRRP_ACTIVE) {
         lan.now = lan.routers[1].deadline;
         lan.routers[2].deadline = monotime_add(lan.now, SECOND / 2);
-        lan.routers[2].last_sent = lan.now;
+        lan.routers[2].last_sent_at = lan.now;
         handle_event(&lan, 1, &timer);
     }
     assert_int_equal(count_holders(&lan), 2);

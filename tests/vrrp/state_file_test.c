@@ -52,16 +52,17 @@ static void test_state_is_fresh_after_quick_restart(void **state)
 {
     struct vrrp_state_file file = open_state_file(*state);
 
-    assert_false(vrrp_state_file_is_fresh(&file, NS_PER_S, now));
+    assert_false(vrrp_state_file_has_recent_advert(&file, NS_PER_S, now));
     vrrp_state_file_record_advert(&file, now);
     vrrp_state_file_close(&file, false); /* Simulates a kill: the file is left as it is. */
     file = open_state_file(*state);
-    assert_true(vrrp_state_file_is_fresh(&file, NS_PER_S, now));
-    assert_true(vrrp_state_file_is_fresh(&file, NS_PER_S, monotime_add(now, NS_PER_S - 1)));
-    assert_false(vrrp_state_file_is_fresh(&file, NS_PER_S, monotime_add(now, NS_PER_S)));
+    assert_true(vrrp_state_file_has_recent_advert(&file, NS_PER_S, now));
+    assert_true(
+        vrrp_state_file_has_recent_advert(&file, NS_PER_S, monotime_add(now, NS_PER_S - 1)));
+    assert_false(vrrp_state_file_has_recent_advert(&file, NS_PER_S, monotime_add(now, NS_PER_S)));
     vrrp_state_file_close(&file, true);
     file = open_state_file(*state);
-    assert_false(vrrp_state_file_is_fresh(&file, NS_PER_S, now));
+    assert_false(vrrp_state_file_has_recent_advert(&file, NS_PER_S, now));
     vrrp_state_file_close(&file, true);
 }
 
@@ -98,7 +99,7 @@ static void test_does_not_resume_after_resignation(void **state)
 
     vrrp_state_file_record_advert(&file, now);
     vrrp_state_file_record_inactive(&file);
-    assert_false(vrrp_state_file_is_fresh(&file, NS_PER_S, now));
+    assert_false(vrrp_state_file_has_recent_advert(&file, NS_PER_S, now));
     vrrp_state_file_close(&file, true);
 }
 
@@ -111,7 +112,7 @@ static void test_persists_waiting_state(void **state)
     vrrp_state_file_close(&file, false);
     file = open_state_file(*state);
     assert_true(vrrp_state_file_is_waiting(&file));
-    assert_false(vrrp_state_file_is_fresh(&file, INT64_MAX, now));
+    assert_false(vrrp_state_file_has_recent_advert(&file, INT64_MAX, now));
     vrrp_state_file_record_inactive(&file);
     assert_false(vrrp_state_file_is_waiting(&file));
     vrrp_state_file_close(&file, true);
@@ -147,7 +148,7 @@ static void test_reads_file_of_older_release(void **state)
     assert_int_equal(truncate(file.path, old_format_bytes), 0);
     vrrp_state_file_close(&file, false);
     file = open_state_file(*state);
-    assert_true(vrrp_state_file_is_fresh(&file, NS_PER_S, now));
+    assert_true(vrrp_state_file_has_recent_advert(&file, NS_PER_S, now));
     assert_false(vrrp_state_file_quirks(&file).lacks_link_local);
     vrrp_state_file_close(&file, true);
 }
@@ -162,7 +163,7 @@ static void test_ignores_state_from_previous_boot(void **state)
     char path[128];
 
     vrrp_state_file_record_advert(&file, now);
-    assert_false(vrrp_state_file_is_fresh(&file, NS_PER_S, monotime_add(now, -1)));
+    assert_false(vrrp_state_file_has_recent_advert(&file, NS_PER_S, monotime_add(now, -1)));
     snprintf(path, sizeof(path), "%s", file.path);
     vrrp_state_file_close(&file, false);
 
@@ -172,7 +173,7 @@ static void test_ignores_state_from_previous_boot(void **state)
     fputc('X', stream);
     fclose(stream);
     file = open_state_file(*state);
-    assert_false(vrrp_state_file_is_fresh(&file, NS_PER_S, now));
+    assert_false(vrrp_state_file_has_recent_advert(&file, NS_PER_S, now));
     vrrp_state_file_close(&file, true);
 }
 
@@ -189,7 +190,7 @@ static void test_ignores_corrupt_file(void **state)
         fputc(0x7f, stream);
     fclose(stream);
     file = open_state_file(*state);
-    assert_false(vrrp_state_file_is_fresh(&file, INT64_MAX, now));
+    assert_false(vrrp_state_file_has_recent_advert(&file, INT64_MAX, now));
     vrrp_state_file_close(&file, true);
 }
 
@@ -214,16 +215,16 @@ static void test_routers_have_separate_entries(void **state)
     assert_int_equal(vrrp_state_file_open(&other, *state, &other_params, &err), 0);
     assert_string_equal(file.path, other.path);
     vrrp_state_file_record_advert(&file, now);
-    assert_false(vrrp_state_file_is_fresh(&other, NS_PER_S, now));
+    assert_false(vrrp_state_file_has_recent_advert(&other, NS_PER_S, now));
     vrrp_state_file_record_advert(&other, now);
     vrrp_state_file_close(&file, true);
     assert_int_equal(access(other.path, F_OK), 0);
     vrrp_state_file_close(&other, false);
     file = open_state_file(*state);
-    assert_false(vrrp_state_file_is_fresh(&file, NS_PER_S, now));
+    assert_false(vrrp_state_file_has_recent_advert(&file, NS_PER_S, now));
     vrrp_state_file_close(&file, true);
     assert_int_equal(vrrp_state_file_open(&other, *state, &other_params, &err), 0);
-    assert_true(vrrp_state_file_is_fresh(&other, NS_PER_S, now));
+    assert_true(vrrp_state_file_has_recent_advert(&other, NS_PER_S, now));
     vrrp_state_file_close(&other, true);
     assert_int_not_equal(access(other.path, F_OK), 0);
 }
@@ -240,7 +241,7 @@ static void test_works_without_directory(void **state)
     vrrp_state_file_record_advert(&file, now);
     vrrp_state_file_record_quirks(&file, &(struct vrrp_peer_quirks){.lacks_link_local = true});
     assert_false(vrrp_state_file_quirks(&file).lacks_link_local);
-    assert_false(vrrp_state_file_is_fresh(&file, INT64_MAX, now));
+    assert_false(vrrp_state_file_has_recent_advert(&file, INT64_MAX, now));
     vrrp_state_file_close(&file, true);
 }
 

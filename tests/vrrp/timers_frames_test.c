@@ -100,7 +100,7 @@ static void test_frames_stay_midway_between_adverts(void **unused)
         frame = monotime_add(frame, 300 * US);
         if (count > 0)
             assert_in_range(monotime_since(advert, frame), 50 * MS, 51 * MS);
-        advert = adverts.next;
+        advert = adverts.next_advert_at;
     }
 }
 

@@ -52,10 +52,10 @@ static void test_detects_held_and_removed_addresses(void **state)
         };
         struct vrrp_view view = {0};
 
-        assert_int_equal(vrrp_view_put_link(&view, &link), 0);
-        assert_int_equal(vrrp_view_put_status(&view, &status), 0);
-        if (vrrp_view_holds(&view, &params) != row->held ||
-            vrrp_view_has_removed(&view, &params) != row->removed)
+        assert_int_equal(vrrp_view_store_link(&view, &link), 0);
+        assert_int_equal(vrrp_view_store_status(&view, &status), 0);
+        if (vrrp_view_has_all_addresses(&view, &params) != row->held ||
+            vrrp_view_are_addresses_removed(&view, &params) != row->removed)
             fail_msg("%s", row->description);
         vrrp_view_fini(&view);
     }
@@ -70,7 +70,7 @@ static void test_latest_link_state_wins(void **state)
     assert_null(vrrp_view_link(&view, "eth0"));
     for (unsigned index = 1; index < 40; index++) {
         link.ifindex = index;
-        assert_int_equal(vrrp_view_put_link(&view, &link), 0);
+        assert_int_equal(vrrp_view_store_link(&view, &link), 0);
     }
     assert_int_equal(view.link_count, 1);
     assert_int_equal(vrrp_view_link(&view, "eth0")->ifindex, 39);

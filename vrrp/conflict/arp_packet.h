@@ -48,6 +48,6 @@ bool vrrp_arp_packet_parse_na(const uint8_t *message, size_t length_bytes, const
 size_t vrrp_arp_packet_build_probe(const struct address *address,
                                    const uint8_t mac[KERNEL_MAC_BYTES],
                                    uint8_t packet[VRRP_ARP_PACKET_PROBE_BYTES],
-                                   uint8_t to[KERNEL_MAC_BYTES]);
+                                   uint8_t ret_destination_mac[KERNEL_MAC_BYTES]);
 
 #endif

@@ -16,8 +16,8 @@
  * Offsets that the filter tests: the ARP sender address, and the last 4 bytes of an advertisement's
  * target.
  */
-#define ARP_OFFSET 14
-#define NA_OFFSET  20
+#define ARP_SENDER_OFFSET     14
+#define NA_TARGET_TAIL_OFFSET 20
 
 static int attach_filter(int fd, const struct vrrp_filter_range *ranges, size_t count,
                          uint32_t offset)
@@ -31,7 +31,7 @@ static int attach_filter(int fd, const struct vrrp_filter_range *ranges, size_t 
     return setsockopt(fd, SOL_SOCKET, SO_ATTACH_FILTER, &filter, sizeof(filter)) < 0 ? -errno : 0;
 }
 
-static int open_arp(struct vrrp_arp_socket *sockets, struct err *err)
+static int open_arp_socket(struct vrrp_arp_socket *sockets, struct err *err)
 {
     const struct sockaddr_ll all_interfaces = {.sll_family = AF_PACKET,
                                                .sll_protocol = htons(ETH_P_ARP)};
@@ -41,7 +41,7 @@ static int open_arp(struct vrrp_arp_socket *sockets, struct err *err)
     sockets->arp_fd = socket(AF_PACKET, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
     if (sockets->arp_fd < 0)
         return err_errno(err, "cannot open a packet socket for ARP");
-    if (attach_filter(sockets->arp_fd, NULL, 0, ARP_OFFSET) < 0 ||
+    if (attach_filter(sockets->arp_fd, NULL, 0, ARP_SENDER_OFFSET) < 0 ||
         setsockopt(sockets->arp_fd, SOL_PACKET, PACKET_IGNORE_OUTGOING, &on, sizeof(on)) < 0 ||
         bind(sockets->arp_fd, (const struct sockaddr *)&all_interfaces, sizeof(all_interfaces)) < 0)
         return err_errno(err, "cannot listen to ARP");
@@ -49,7 +49,7 @@ static int open_arp(struct vrrp_arp_socket *sockets, struct err *err)
 }
 
 /* The kernel discards other ICMPv6 types and packets with bad checksums. */
-static int open_na(struct vrrp_arp_socket *sockets, struct err *err)
+static int open_na_socket(struct vrrp_arp_socket *sockets, struct err *err)
 {
     struct icmp6_filter icmp_filter;
     const int on = 1;
@@ -60,7 +60,7 @@ static int open_na(struct vrrp_arp_socket *sockets, struct err *err)
         return errno == EAFNOSUPPORT ? 0 : err_errno(err, "cannot open a socket for ICMPv6");
     ICMP6_FILTER_SETBLOCKALL(&icmp_filter);
     ICMP6_FILTER_SETPASS(ND_NEIGHBOR_ADVERT, &icmp_filter);
-    if (attach_filter(fd, NULL, 0, NA_OFFSET) < 0 ||
+    if (attach_filter(fd, NULL, 0, NA_TARGET_TAIL_OFFSET) < 0 ||
         setsockopt(fd, IPPROTO_ICMPV6, ICMP6_FILTER, &icmp_filter, sizeof(icmp_filter)) < 0 ||
         setsockopt(fd, IPPROTO_IPV6, IPV6_RECVHOPLIMIT, &on, sizeof(on)) < 0 ||
         setsockopt(fd, IPPROTO_IPV6, IPV6_RECVPKTINFO, &on, sizeof(on)) < 0)
@@ -71,9 +71,9 @@ static int open_na(struct vrrp_arp_socket *sockets, struct err *err)
 int vrrp_arp_socket_open(struct vrrp_arp_socket *sockets, struct err *err)
 {
     *sockets = (struct vrrp_arp_socket){-1, -1};
-    const int r = open_arp(sockets, err);
+    const int r = open_arp_socket(sockets, err);
 
-    return r < 0 ? r : open_na(sockets, err);
+    return r < 0 ? r : open_na_socket(sockets, err);
 }
 
 void vrrp_arp_socket_close(struct vrrp_arp_socket *sockets)
@@ -87,37 +87,38 @@ void vrrp_arp_socket_close(struct vrrp_arp_socket *sockets)
 
 static int compare_u32(const void *a, const void *b)
 {
-    const uint32_t one = *(const uint32_t *)a, other = *(const uint32_t *)b;
+    const uint32_t value_a = *(const uint32_t *)a, value_b = *(const uint32_t *)b;
 
-    return one < other ? -1 : one > other;
+    return value_a < value_b ? -1 : value_a > value_b;
 }
 
 /* Returns the whole IPv4 address, or the last 4 bytes of an IPv6 address. */
 static uint32_t filter_key(const struct address *address)
 {
-    uint32_t word;
+    uint32_t address_bits;
 
-    memcpy(&word, address->bytes + address_bytes(address) - sizeof(word), sizeof(word));
-    return ntohl(word);
+    memcpy(&address_bits, address->bytes + address_bytes(address) - sizeof(address_bits),
+           sizeof(address_bits));
+    return ntohl(address_bits);
 }
 
 static int set_family_filter(int fd, const struct address *const *addresses, size_t count,
                              uint8_t family)
 {
-    uint32_t *numbers = calloc(count + 1, sizeof(*numbers));
+    uint32_t *filter_keys = calloc(count + 1, sizeof(*filter_keys));
     struct vrrp_filter_range *ranges = calloc(count + 1, sizeof(*ranges));
-    size_t found = 0;
+    size_t key_count = 0;
     int r = -ENOMEM;
 
-    if (numbers && ranges) {
+    if (filter_keys && ranges) {
         for (size_t i = 0; i < count; i++)
             if (addresses[i]->family == family)
-                numbers[found++] = filter_key(addresses[i]);
-        qsort(numbers, found, sizeof(*numbers), compare_u32);
-        r = attach_filter(fd, ranges, vrrp_filter_merge_ranges(numbers, found, ranges),
-                          family == AF_INET6 ? NA_OFFSET : ARP_OFFSET);
+                filter_keys[key_count++] = filter_key(addresses[i]);
+        qsort(filter_keys, key_count, sizeof(*filter_keys), compare_u32);
+        r = attach_filter(fd, ranges, vrrp_filter_merge_ranges(filter_keys, key_count, ranges),
+                          family == AF_INET6 ? NA_TARGET_TAIL_OFFSET : ARP_SENDER_OFFSET);
     }
-    free(numbers);
+    free(filter_keys);
     free(ranges);
     return r;
 }
@@ -133,7 +134,7 @@ int vrrp_arp_socket_set_filter(const struct vrrp_arp_socket *sockets,
 }
 
 /* One received packet with its source address and control messages. */
-struct received {
+struct received_packet {
     uint8_t bytes[PACKET_BYTES];
     _Alignas(struct cmsghdr) uint8_t control[CONTROL_BYTES];
     union {
@@ -145,34 +146,37 @@ struct received {
 };
 
 /* Returns false if no packet is queued. */
-static bool receive_packet(int fd, struct received *received)
+static bool receive_packet(int fd, struct received_packet *received_packet)
 {
-    struct iovec iov = {received->bytes, sizeof(received->bytes)};
+    struct iovec iov = {received_packet->bytes, sizeof(received_packet->bytes)};
 
-    received->header = (struct msghdr){
-        .msg_name = &received->from,
-        .msg_namelen = sizeof(received->from),
+    received_packet->header = (struct msghdr){
+        .msg_name = &received_packet->from,
+        .msg_namelen = sizeof(received_packet->from),
         .msg_iov = &iov,
         .msg_iovlen = 1,
-        .msg_control = received->control,
-        .msg_controllen = sizeof(received->control),
+        .msg_control = received_packet->control,
+        .msg_controllen = sizeof(received_packet->control),
     };
-    const ssize_t length = recvmsg(fd, &received->header, MSG_DONTWAIT);
-    received->length_bytes = length > 0 ? (size_t)length : 0;
+    const ssize_t length = recvmsg(fd, &received_packet->header, MSG_DONTWAIT);
+    received_packet->length_bytes = length > 0 ? (size_t)length : 0;
     return length >= 0 || errno == ENETDOWN; /* Reported once when an interface goes down. */
 }
 
-static bool read_arp(struct received *received, struct vrrp_address_claim *ret_claim)
+static bool parse_arp_claim(struct received_packet *received_packet,
+                            struct vrrp_address_claim *ret_claim)
 {
-    if (!vrrp_arp_packet_parse_arp(received->bytes, received->length_bytes, ret_claim))
+    if (!vrrp_arp_packet_parse_arp(received_packet->bytes, received_packet->length_bytes,
+                                   ret_claim))
         return false;
-    ret_claim->ifindex = (uint32_t)received->from.link.sll_ifindex;
+    ret_claim->ifindex = (uint32_t)received_packet->from.link.sll_ifindex;
     return true;
 }
 
-static bool read_na(struct received *received, struct vrrp_address_claim *ret_claim)
+static bool parse_na_claim(struct received_packet *received_packet,
+                           struct vrrp_address_claim *ret_claim)
 {
-    struct msghdr *const header = &received->header;
+    struct msghdr *const header = &received_packet->header;
     struct in6_pktinfo pktinfo = {.ipi6_ifindex = 0};
     int hop_limit = -1;
 
@@ -184,25 +188,27 @@ static bool read_na(struct received *received, struct vrrp_address_claim *ret_cl
         if (cmsg->cmsg_type == IPV6_PKTINFO && cmsg->cmsg_len >= CMSG_LEN(sizeof(pktinfo)))
             memcpy(&pktinfo, CMSG_DATA(cmsg), sizeof(pktinfo));
     }
-    if (!vrrp_arp_packet_parse_na(received->bytes, received->length_bytes,
-                                  received->from.ipv6.sin6_addr.s6_addr, hop_limit, ret_claim))
+    if (!vrrp_arp_packet_parse_na(received_packet->bytes, received_packet->length_bytes,
+                                  received_packet->from.ipv6.sin6_addr.s6_addr, hop_limit,
+                                  ret_claim))
         return false;
     ret_claim->ifindex = (uint32_t)pktinfo.ipi6_ifindex;
     return true;
 }
 
 size_t vrrp_arp_socket_read_claims(const struct vrrp_arp_socket *sockets,
-                                   struct vrrp_address_claim found[2 * VRRP_ARP_SOCKET_BATCH])
+                                   struct vrrp_address_claim ret_claims[2 * VRRP_ARP_SOCKET_BATCH])
 {
-    struct received received;
+    struct received_packet received_packet;
     size_t count = 0;
 
-    for (int i = 0; i < VRRP_ARP_SOCKET_BATCH && receive_packet(sockets->arp_fd, &received); i++)
-        count += read_arp(&received, &found[count]);
-    for (int i = 0; i < VRRP_ARP_SOCKET_BATCH && sockets->na_fd >= 0 &&
-                    receive_packet(sockets->na_fd, &received);
+    for (int i = 0; i < VRRP_ARP_SOCKET_BATCH && receive_packet(sockets->arp_fd, &received_packet);
          i++)
-        count += read_na(&received, &found[count]);
+        count += parse_arp_claim(&received_packet, &ret_claims[count]);
+    for (int i = 0; i < VRRP_ARP_SOCKET_BATCH && sockets->na_fd >= 0 &&
+                    receive_packet(sockets->na_fd, &received_packet);
+         i++)
+        count += parse_na_claim(&received_packet, &ret_claims[count]);
     return count;
 }
 

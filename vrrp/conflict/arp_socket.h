@@ -37,7 +37,7 @@ int vrrp_arp_socket_set_filter(const struct vrrp_arp_socket *sockets,
 
 /* Reads the claims received since the last call and returns their count. */
 size_t vrrp_arp_socket_read_claims(const struct vrrp_arp_socket *sockets,
-                                   struct vrrp_address_claim found[2 * VRRP_ARP_SOCKET_BATCH]);
+                                   struct vrrp_address_claim ret_claims[2 * VRRP_ARP_SOCKET_BATCH]);
 
 /*
  * Sends a probe on interface `ifindex`, whose MAC address is `mac`. Errors are ignored, because

@@ -13,27 +13,28 @@
 
 /* The claims of the last second, sorted by address. */
 struct claims {
-    struct vrrp_address_claim all[2 * VRRP_ARP_SOCKET_BATCH];
+    struct vrrp_address_claim entries[2 * VRRP_ARP_SOCKET_BATCH];
     size_t count;
 };
 
-static int compare_addresses(const struct address *one, const struct address *other)
+static int compare_addresses(const struct address *left, const struct address *right)
 {
-    return one->family != other->family ? one->family - other->family
-                                        : memcmp(one->bytes, other->bytes, address_bytes(one));
+    return left->family != right->family ? left->family - right->family
+                                         : memcmp(left->bytes, right->bytes, address_bytes(left));
 }
 
-static int compare_claims(const void *one, const void *other)
+static int compare_claims(const void *left, const void *right)
 {
-    return compare_addresses(&((const struct vrrp_address_claim *)one)->address,
-                             &((const struct vrrp_address_claim *)other)->address);
+    return compare_addresses(&((const struct vrrp_address_claim *)left)->address,
+                             &((const struct vrrp_address_claim *)right)->address);
 }
 
 static void read_claims(const struct vrrp_conflicts *conflicts, struct claims *claims)
 {
-    claims->count =
-        conflicts->is_watching ? vrrp_arp_socket_read_claims(&conflicts->socket, claims->all) : 0;
-    qsort(claims->all, claims->count, sizeof(claims->all[0]), compare_claims);
+    claims->count = conflicts->is_watching
+                        ? vrrp_arp_socket_read_claims(&conflicts->socket, claims->entries)
+                        : 0;
+    qsort(claims->entries, claims->count, sizeof(claims->entries[0]), compare_claims);
 }
 
 /* Returns the index of the first claim whose address is not less than `address`. */
@@ -44,7 +45,7 @@ static size_t find_claim(const struct claims *claims, const struct address *addr
     while (first < end) {
         const size_t middle = first + (end - first) / 2;
 
-        if (compare_addresses(&claims->all[middle].address, address) < 0)
+        if (compare_addresses(&claims->entries[middle].address, address) < 0)
             first = middle + 1;
         else
             end = middle;
@@ -60,15 +61,15 @@ static bool is_own_mac(const struct vrrp_conflicts *conflicts, const struct vrrp
                        const uint8_t mac[KERNEL_MAC_BYTES])
 {
     static const uint8_t zero_mac[KERNEL_MAC_BYTES];
-    uint8_t virtual[KERNEL_MAC_BYTES];
+    uint8_t virtual_mac[KERNEL_MAC_BYTES];
 
     if (memcmp(mac, zero_mac, sizeof(zero_mac)) == 0)
         return false;
-    kernel_message_virtual_mac(params->family, params->vrid, virtual);
-    if (memcmp(mac, virtual, sizeof(virtual)) == 0)
+    kernel_message_virtual_mac(params->family, params->vrid, virtual_mac);
+    if (memcmp(mac, virtual_mac, sizeof(virtual_mac)) == 0)
         return true;
-    for (size_t i = 0; i < conflicts->macs.bytes; i += KERNEL_MAC_BYTES)
-        if (memcmp(conflicts->macs.all + i, mac, KERNEL_MAC_BYTES) == 0)
+    for (size_t i = 0; i < conflicts->local_macs.bytes; i += KERNEL_MAC_BYTES)
+        if (memcmp(conflicts->local_macs.all + i, mac, KERNEL_MAC_BYTES) == 0)
             return true;
     return false;
 }
@@ -81,17 +82,18 @@ static struct vrrp_conflict_ownership get_ownership(const struct vrrp_router *ro
     struct vrrp_conflict_ownership ownership = router->conflicts.ownership;
 
     if (address_is_same(address, &router->conflicts.source))
-        return (struct vrrp_conflict_ownership){.watched = true, .held = true};
-    if (!ownership.held)
+        return (struct vrrp_conflict_ownership){.is_watched = true, .is_local = true};
+    if (!ownership.is_local)
         return ownership;
-    ownership.watched = status && status->hold && status->settled;
-    if (ownership.watched && status->changed_ns > ownership.since.ns)
+    ownership.is_watched = status && status->hold && status->settled;
+    if (ownership.is_watched && status->changed_ns > ownership.since.ns)
         ownership.since.ns = status->changed_ns;
     return ownership;
 }
 
 /* Returns NULL if out of memory; the next claim tries again. */
-static struct vrrp_conflict *get_conflict(struct vrrp_router *router, const struct address *address)
+static struct vrrp_conflict *find_or_create_conflict(struct vrrp_router *router,
+                                                     const struct address *address)
 {
     struct vrrp_conflict *conflict = router->conflicts.first;
 
@@ -107,24 +109,24 @@ static struct vrrp_conflict *get_conflict(struct vrrp_router *router, const stru
     return conflict;
 }
 
-static size_t virtual_count(const struct vrrp_router *router)
+static size_t count_watched_vips(const struct vrrp_router *router)
 {
-    return router->conflicts.ownership.watched ? router->params.address_count : 0;
+    return router->conflicts.ownership.is_watched ? router->params.address_count : 0;
 }
 
 /*
  * The watched addresses are the virtual ones followed by the advert source. The source is watched
  * because the kernel drops the IPv4 adverts of a clone of this host.
  */
-static size_t watched_count(const struct vrrp_router *router)
+static size_t count_watched_addresses(const struct vrrp_router *router)
 {
-    return virtual_count(router) + (router->conflicts.source.family != 0);
+    return count_watched_vips(router) + (router->conflicts.source.family != 0);
 }
 
-static const struct address *watched_at(const struct vrrp_router *router, size_t position)
+static const struct address *get_watched_address(const struct vrrp_router *router, size_t position)
 {
-    return position < virtual_count(router) ? &router->params.addresses[position]
-                                            : &router->conflicts.source;
+    return position < count_watched_vips(router) ? &router->params.addresses[position]
+                                                 : &router->conflicts.source;
 }
 
 static void record_claims(const struct vrrp_conflicts *conflicts, struct vrrp_router *router,
@@ -133,17 +135,17 @@ static void record_claims(const struct vrrp_conflicts *conflicts, struct vrrp_ro
     const struct kernel_link *link =
         vrrp_view_link(&router->shared->view, router->params.interface);
 
-    for (size_t i = 0; link && i < watched_count(router); i++) {
-        const struct address *address = watched_at(router, i);
+    for (size_t i = 0; link && i < count_watched_addresses(router); i++) {
+        const struct address *address = get_watched_address(router, i);
 
         for (size_t j = find_claim(claims, address);
-             j < claims->count && address_is_same(&claims->all[j].address, address); j++) {
+             j < claims->count && address_is_same(&claims->entries[j].address, address); j++) {
             const struct vrrp_conflict_ownership ownership = get_ownership(router, address);
-            const struct vrrp_address_claim *claim = &claims->all[j];
+            const struct vrrp_address_claim *claim = &claims->entries[j];
             struct vrrp_conflict *conflict =
                 claim->ifindex == link->ifindex &&
                         !is_own_mac(conflicts, &router->params, claim->mac)
-                    ? get_conflict(router, address)
+                    ? find_or_create_conflict(router, address)
                     : NULL;
 
             if (conflict)
@@ -158,9 +160,9 @@ static void log_conflict(struct vrrp_conflicts *conflicts, const struct vrrp_rou
     const struct vrrp_address_claim *claim = &conflict->claim;
     const uint8_t *mac = claim->mac;
     char address[ADDRESS_TEXT_BYTES], source[ADDRESS_TEXT_BYTES] = "none";
-    uint64_t suppressed;
+    uint64_t suppressed_count;
 
-    if (!log_limit_allows(&conflicts->conflict_log, LOG_INTERVAL_NS, now, &suppressed))
+    if (!log_limit_allows(&conflicts->conflict_log_limit, LOG_INTERVAL_NS, now, &suppressed_count))
         return;
     if (claim->source.family != 0)
         (void)address_format_host(&claim->source, source);
@@ -169,12 +171,12 @@ static void log_conflict(struct vrrp_conflicts *conflicts, const struct vrrp_rou
                 "source=%s held=%d times=%llu suppressed=%llu",
                 router->params.name, router->params.interface,
                 address_format_host(&claim->address, address), mac[0], mac[1], mac[2], mac[3],
-                mac[4], mac[5], source, conflict->held, (unsigned long long)conflict->count,
-                (unsigned long long)suppressed);
+                mac[4], mac[5], source, conflict->was_local, (unsigned long long)conflict->count,
+                (unsigned long long)suppressed_count);
 }
 
 /* regha-net announces an address again when its counter in the goal changes. */
-static void defend(struct vrrp_router *router, const struct address *address)
+static void defend_address(struct vrrp_router *router, const struct address *address)
 {
     for (size_t i = 0; i < router->kernel_goal.address_count; i++)
         if (address_is_same(&router->kernel_goal.addresses[i], address))
@@ -205,11 +207,11 @@ static void process_conflict(struct vrrp_conflicts *conflicts, struct vrrp_route
 
     if (vrrp_conflict_evaluate(conflict, &ownership, now)) {
         log_conflict(conflicts, router, conflict, now);
-        if (conflict->held)
-            defend(router, &conflict->claim.address);
+        if (conflict->was_local)
+            defend_address(router, &conflict->claim.address);
         router->status_dirty = router->shared->flush_pending = true;
     }
-    if (conflict->count > 0 && ownership.watched && conflicts->probes_left > 0 &&
+    if (conflict->count > 0 && ownership.is_watched && conflicts->probes_left > 0 &&
         monotime_reached(conflict->probe_at, now)) {
         send_probe(conflicts, router, &conflict->claim.address);
         if (conflicts->probes_left > 0 && router->params.source.family == AF_INET &&
@@ -223,7 +225,7 @@ static void process_conflict(struct vrrp_conflicts *conflicts, struct vrrp_route
 static void probe_all_addresses(struct vrrp_conflicts *conflicts, struct vrrp_router *router,
                                 struct monotime now)
 {
-    if (!monotime_reached(vrrp_conflict_probe_due(&router->conflicts), now) ||
+    if (!monotime_reached(vrrp_conflict_next_probe_time(&router->conflicts), now) ||
         conflicts->probes_left < router->params.address_count)
         return;
     for (size_t i = 0; i < router->params.address_count; i++)
@@ -235,13 +237,14 @@ static void probe_all_addresses(struct vrrp_conflicts *conflicts, struct vrrp_ro
 static bool update_ownership(struct vrrp_router *router, struct monotime now)
 {
     struct vrrp_conflict_ownership *ownership = &router->conflicts.ownership;
-    const bool held = router->kernel_goal.hold;
-    const bool watched = held || vrrp_router_has_no_active(router);
+    const bool has_addresses = router->kernel_goal.hold;
+    const bool is_watched = has_addresses || vrrp_router_has_no_active(router);
 
     ownership->guard_ns = router->kernel_goal.guard_ns;
-    if (watched == ownership->watched && held == ownership->held)
+    if (is_watched == ownership->is_watched && has_addresses == ownership->is_local)
         return false;
-    *ownership = (struct vrrp_conflict_ownership){watched, held, now, ownership->guard_ns};
+    *ownership =
+        (struct vrrp_conflict_ownership){is_watched, has_addresses, now, ownership->guard_ns};
     return true;
 }
 
@@ -252,13 +255,14 @@ static bool update_ownership(struct vrrp_router *router, struct monotime now)
 static bool update_source(struct vrrp_router *router)
 {
     const struct vrrp_params *params = &router->params;
-    const struct address previous = router->conflicts.source;
+    const struct address previous_source = router->conflicts.source;
     bool is_watched = params->source.family == AF_INET;
 
     for (size_t i = 0; i < params->address_count; i++)
         is_watched &= !address_is_same(&params->addresses[i], &params->source);
     router->conflicts.source = is_watched ? params->source : (struct address){0};
-    return is_watched ? !address_is_same(&previous, &params->source) : previous.family != 0;
+    return is_watched ? !address_is_same(&previous_source, &params->source)
+                      : previous_source.family != 0;
 }
 
 /*
@@ -266,37 +270,38 @@ static bool update_source(struct vrrp_router *router)
  */
 static void update_filter(struct vrrp_conflicts *conflicts, struct monotime now)
 {
-    size_t size = 1, count = 0;
-    uint64_t suppressed;
+    size_t capacity = 1, count = 0;
+    uint64_t suppressed_count;
 
     for (const struct vrrp_router *router = conflicts->routers->first; router;
          router = router->next)
-        size += watched_count(router);
-    const struct address **addresses = calloc(size, sizeof(*addresses));
+        capacity += count_watched_addresses(router);
+    const struct address **addresses = calloc(capacity, sizeof(*addresses));
     for (const struct vrrp_router *router = conflicts->routers->first; addresses && router;
          router = router->next)
-        for (size_t i = 0; i < watched_count(router); i++)
-            addresses[count++] = watched_at(router, i);
+        for (size_t i = 0; i < count_watched_addresses(router); i++)
+            addresses[count++] = get_watched_address(router, i);
     conflicts->filter_outdated =
         !addresses || vrrp_arp_socket_set_filter(&conflicts->socket, addresses, count) < 0;
     conflicts->is_watching = count > 0;
     free(addresses);
     if (conflicts->filter_outdated &&
-        log_limit_allows(&conflicts->failure_log, FAILURE_LOG_INTERVAL_NS, now, &suppressed))
+        log_limit_allows(&conflicts->failure_log_limit, FAILURE_LOG_INTERVAL_NS, now,
+                         &suppressed_count))
         log_warning("whether other hosts have an address of ours is not watched, trying again",
-                    "addresses=%zu suppressed=%llu", count, (unsigned long long)suppressed);
+                    "addresses=%zu suppressed=%llu", count, (unsigned long long)suppressed_count);
 }
 
 void vrrp_conflicts_check(struct vrrp_conflicts *conflicts, struct monotime now)
 {
     struct claims claims;
-    bool changed = false;
+    bool has_watch_list_changed = false;
 
     read_claims(conflicts, &claims);
     conflicts->probes_left = PROBES_PER_CHECK_MAX;
     for (struct vrrp_router *router = conflicts->routers->first; router; router = router->next) {
-        changed |= update_ownership(router, now);
-        changed |= update_source(router);
+        has_watch_list_changed |= update_ownership(router, now);
+        has_watch_list_changed |= update_source(router);
         if (claims.count > 0)
             record_claims(conflicts, router, &claims, now);
         for (struct vrrp_conflict *conflict = router->conflicts.first; conflict;
@@ -308,9 +313,9 @@ void vrrp_conflicts_check(struct vrrp_conflicts *conflicts, struct monotime now)
      * Do not rebuild the filter while addresses are moving: no claim counts yet, and the takeover
      * needs the CPU.
      */
-    if (conflicts->filter_outdated && !changed)
+    if (conflicts->filter_outdated && !has_watch_list_changed)
         update_filter(conflicts, now);
-    conflicts->filter_outdated |= changed;
+    conflicts->filter_outdated |= has_watch_list_changed;
     conflicts->last_read = now;
 }
 

@@ -26,12 +26,12 @@
 struct vrrp_conflicts {
     struct vrrp_routers *routers;
     struct vrrp_arp_socket socket;
-    struct kernel_macs macs;   /* MAC addresses of this host. */
-    struct monotime last_read; /* When claims were last read. */
-    bool is_watching;          /* The socket filter accepts at least one address. */
-    bool filter_outdated;      /* The set of watched addresses differs from the socket filter's. */
-    unsigned probes_left;      /* Probes that may still be sent in this check. */
-    struct log_limit failure_log, conflict_log;
+    struct kernel_macs local_macs; /* MAC addresses of this host. */
+    struct monotime last_read;     /* When claims were last read. */
+    bool is_watching;              /* The socket filter accepts at least one address. */
+    bool filter_outdated; /* The set of watched addresses differs from the socket filter's. */
+    unsigned probes_left; /* Probes that may still be sent in this check. */
+    struct log_limit failure_log_limit, conflict_log_limit;
 };
 
 /* Returns 0, or a negative errno and `err`. */

@@ -20,24 +20,25 @@
  */
 
 /* Reports within this time are one stall; every node reports it, in several frames. */
-#define SAME_STALL_NS (1 * NS_PER_S)
+#define STALL_MERGE_WINDOW_NS (1 * NS_PER_S)
 
-static void append_routers(const struct vrrp_routers *routers, bool resigned,
+static void append_routers(const struct vrrp_routers *routers, bool select_resigned,
                            struct vrrp_peer_frame *frame)
 {
     for (const struct vrrp_router *router = routers->first;
          router && frame->router_count < VRRP_PEER_ROUTERS; router = router->next)
-        if (router->resigned == resigned)
+        if (router->has_resigned == select_resigned)
             frame->routers[frame->router_count++] = (struct vrrp_peer_router){
                 .vrid = router->params.vrid,
                 .family = router->params.family,
                 .state = (uint8_t)vrrp_router_state(router),
-                .priority = resigned ? 0 : router->fsm->conditions.priority,
+                .priority = select_resigned ? 0 : router->fsm->conditions.priority,
             };
 }
 
 /* Resignations go first in case not all routers fit, because peers are waiting for them. */
-void vrrp_peers_put_routers(const struct vrrp_routers *routers, struct vrrp_peer_frame *frame)
+void vrrp_peers_write_router_states(const struct vrrp_routers *routers,
+                                    struct vrrp_peer_frame *frame)
 {
     append_routers(routers, true, frame);
     append_routers(routers, false, frame);
@@ -52,21 +53,21 @@ static bool is_same_router(const struct vrrp_peer_router *a, const struct vrrp_p
 static const struct vrrp_peer_router *find_unique_entry(const struct vrrp_peer_frame *frame,
                                                         const struct vrrp_peer_router *key)
 {
-    const struct vrrp_peer_router *found = NULL;
+    const struct vrrp_peer_router *match = NULL;
 
     for (size_t i = 0; i < frame->router_count; i++) {
         if (!is_same_router(&frame->routers[i], key))
             continue;
-        if (found)
+        if (match)
             return NULL;
-        found = &frame->routers[i];
+        match = &frame->routers[i];
     }
-    return found;
+    return match;
 }
 
 /* Whether the sender of `frame` is Active for `router`, on any interface. */
-static bool vrrp_peer_routers_is_active(const struct vrrp_peer_frame *frame,
-                                        const struct vrrp_peer_router *router)
+static bool is_sender_active(const struct vrrp_peer_frame *frame,
+                             const struct vrrp_peer_router *router)
 {
     for (size_t i = 0; i < frame->router_count; i++)
         if (is_same_router(&frame->routers[i], router) && frame->routers[i].state == VRRP_ACTIVE)
@@ -74,33 +75,33 @@ static bool vrrp_peer_routers_is_active(const struct vrrp_peer_frame *frame,
     return false;
 }
 
-const struct vrrp_peer_router *vrrp_peers_find_resigned(const struct vrrp_peer_frame *before,
-                                                        const struct vrrp_peer_frame *frame,
-                                                        size_t entry_index)
+const struct vrrp_peer_router *
+vrrp_peers_find_resigned(const struct vrrp_peer_frame *previous_frame,
+                         const struct vrrp_peer_frame *frame, size_t entry_index)
 {
-    const struct vrrp_peer_router *listed = &frame->routers[entry_index];
-    const struct vrrp_peer_router *previous = find_unique_entry(before, listed);
+    const struct vrrp_peer_router *router_entry = &frame->routers[entry_index];
+    const struct vrrp_peer_router *previous_entry = find_unique_entry(previous_frame, router_entry);
 
-    if (listed->priority != 0 || listed->state != VRRP_INITIALIZE ||
-        !find_unique_entry(frame, listed))
+    if (router_entry->priority != 0 || router_entry->state != VRRP_INITIALIZE ||
+        !find_unique_entry(frame, router_entry))
         return NULL;
-    return previous && previous->state == VRRP_ACTIVE ? previous : NULL;
+    return previous_entry && previous_entry->state == VRRP_ACTIVE ? previous_entry : NULL;
 }
 
 /* Returns our router with that VRID and family, or NULL unless there is exactly one. */
 static struct vrrp_router *find_local_router(const struct vrrp_routers *routers,
                                              const struct vrrp_peer_router *key)
 {
-    struct vrrp_router *found = NULL;
+    struct vrrp_router *match = NULL;
 
     for (struct vrrp_router *router = routers->first; router; router = router->next) {
         if (router->params.vrid != key->vrid || router->params.family != key->family)
             continue;
-        if (found)
+        if (match)
             return NULL;
-        found = router;
+        match = router;
     }
-    return found;
+    return match;
 }
 
 /*
@@ -111,37 +112,37 @@ static struct vrrp_router *find_local_router(const struct vrrp_routers *routers,
  * A node uses different addresses for frames and adverts, so the Active router is identified by its
  * priority.
  */
-static void vrrp_peer_routers_handle_resignation(const struct vrrp_routers *routers,
-                                                 const struct vrrp_peer_router *previous,
-                                                 struct monotime now)
+static void notify_router_of_resignation(const struct vrrp_routers *routers,
+                                         const struct vrrp_peer_router *previous_entry,
+                                         struct monotime now)
 {
-    const struct vrrp_router *router = find_local_router(routers, previous);
+    const struct vrrp_router *router = find_local_router(routers, previous_entry);
 
-    if (router && previous->priority == router->fsm->active_priority)
-        vrrp_group_peer_resigned(router->group, now);
+    if (router && previous_entry->priority == router->fsm->active_priority)
+        vrrp_group_handle_peer_resignation(router->group, now);
 }
 
 /*
  * Returns the time of the last advert from any router that this node took over from; 0 if there is
  * none.
  */
-static struct monotime vrrp_peer_routers_last_followed_advert(const struct vrrp_routers *routers)
+static struct monotime find_last_advert_before_takeover(const struct vrrp_routers *routers)
 {
-    struct monotime last = {0};
+    struct monotime last_advert_at = {0};
 
     for (const struct vrrp_router *router = routers->first; router; router = router->next)
-        if (vrrp_router_state(router) == VRRP_ACTIVE && router->fsm->last_received.ns > last.ns)
-            last = router->fsm->last_received;
-    return last;
+        if (vrrp_router_state(router) == VRRP_ACTIVE &&
+            router->fsm->last_received_at.ns > last_advert_at.ns)
+            last_advert_at = router->fsm->last_received_at;
+    return last_advert_at;
 }
 
 /*
  * Called when `frame` shows that our clock stalled. Notifies the routers for which its sender is
  * Active.
  */
-static void vrrp_peer_routers_handle_replaced(const struct vrrp_routers *routers,
-                                              const struct vrrp_peer_frame *frame,
-                                              struct monotime now)
+static void notify_replaced_routers(const struct vrrp_routers *routers,
+                                    const struct vrrp_peer_frame *frame, struct monotime now)
 {
     const struct vrrp_event event = {
         .kind = VRRP_EVENT_REPLACED,
@@ -149,21 +150,22 @@ static void vrrp_peer_routers_handle_replaced(const struct vrrp_routers *routers
     };
 
     for (size_t i = 0; i < frame->router_count; i++) {
-        const struct vrrp_peer_router *listed = &frame->routers[i];
-        const struct vrrp_router *router = find_local_router(routers, listed);
+        const struct vrrp_peer_router *router_entry = &frame->routers[i];
+        const struct vrrp_router *router = find_local_router(routers, router_entry);
 
         /* Do not step down for a degraded peer, which this node would preempt again immediately. */
-        if (router && find_unique_entry(frame, listed) && listed->state == VRRP_ACTIVE &&
-            listed->priority > VRRP_PRIORITY_DEGRADED_MAX)
-            vrrp_group_handle(router->group, &event, now);
+        if (router && find_unique_entry(frame, router_entry) &&
+            router_entry->state == VRRP_ACTIVE &&
+            router_entry->priority > VRRP_PRIORITY_DEGRADED_MAX)
+            vrrp_group_handle_event(router->group, &event, now);
     }
 }
 
 /* Logs and reports that our clock lost `lost_ns` relative to the clock of `node`. */
-static void vrrp_peer_routers_report_stall(struct vrrp_routers *routers, const char *node,
-                                           int64_t lost_ns, struct monotime now)
+static void report_machine_stall(struct vrrp_routers *routers, const char *node, int64_t lost_ns,
+                                 struct monotime now)
 {
-    if (monotime_since(routers->shared.last_stall, now) < SAME_STALL_NS)
+    if (monotime_since(routers->shared.last_stall, now) < STALL_MERGE_WINDOW_NS)
         return;
     routers->shared.last_stall = now;
     log_warning("this machine stood still, and its clock with it", "at_least_ms=%lld seen_by=%s",
@@ -178,17 +180,18 @@ static void vrrp_peer_routers_report_stall(struct vrrp_routers *routers, const c
 #define REPLY_INTERVAL_NS    (10 * NS_PER_MS)
 #define CIPHERTEXT_BYTES_MAX (VRRP_PEER_FRAME_BYTES_MAX + VRRP_CRYPTO_OVERHEAD_BYTES)
 /* Limit per read, so that a flood cannot starve the timers. */
-#define DATAGRAMS_MAX              64
-#define PRIORITY_CONTROL           6
+#define DATAGRAMS_PER_READ_MAX     64
+#define SOCKET_PRIORITY            6
 #define UNLISTED_CHECK_INTERVAL_NS (100 * NS_PER_MS)
 
-static struct vrrp_peer_self make_self(const struct vrrp_peers *peers, struct monotime now)
+static struct vrrp_peer_self build_local_identity(const struct vrrp_peers *peers,
+                                                  struct monotime now)
 {
     return (struct vrrp_peer_self){
         .incarnation = peers->incarnation,
-        .random = vrrp_crypto_random(),
+        .fresh_nonce = vrrp_crypto_random(),
         .heartbeat_ns = peers->goal.heartbeat_ns,
-        .next_ns = monotime_since(now, peers->frame_timer.deadline),
+        .next_frame_ns = monotime_since(now, peers->frame_timer.deadline),
     };
 }
 
@@ -207,23 +210,22 @@ static void send_frame(struct vrrp_peers *peers, size_t node_index, struct vrrp_
         .from = goal->nodes[goal->self].address,
         .to = goal->nodes[node_index].address,
     };
-    uint8_t plain[VRRP_PEER_FRAME_BYTES], ciphertext[CIPHERTEXT_BYTES_MAX];
+    uint8_t plaintext[VRRP_PEER_FRAME_BYTES], ciphertext[CIPHERTEXT_BYTES_MAX];
     struct sockaddr_storage to;
     const socklen_t to_bytes = address_to_socket(&endpoints.to, goal->port, 0, &to);
 
-    frame->counter = ++peers->counter;
+    frame->counter = ++peers->frame_counter;
     frame->leaving = peers->leaving;
-    vrrp_peers_put_routers(peers->routers, frame);
-    frame->times =
-        vrrp_stall_make_times(&peers->nodes[node_index].stall, frame->to,
-                              vrrp_peer_routers_last_followed_advert(peers->routers), now);
+    vrrp_peers_write_router_states(peers->routers, frame);
+    frame->times = vrrp_stall_make_times(&peers->nodes[node_index].stall, frame->to,
+                                         find_last_advert_before_takeover(peers->routers), now);
     frame->blob_bytes = goal->blob_bytes;
     memcpy(frame->blob, goal->blob, goal->blob_bytes);
-    const int length = wire_encode(&vrrp_peer_frame_layout, frame, plain, sizeof(plain));
+    const int length = wire_encode(&vrrp_peer_frame_layout, frame, plaintext, sizeof(plaintext));
     if (length < 0)
         abort(); /* The buffer is sized for the largest frame. */
     const size_t ciphertext_bytes =
-        vrrp_crypto_encrypt(&goal->keys[0], &endpoints, plain, (size_t)length, ciphertext);
+        vrrp_crypto_encrypt(&goal->keys[0], &endpoints, plaintext, (size_t)length, ciphertext);
     if (sendto(peers->io.fd, ciphertext, ciphertext_bytes, MSG_DONTWAIT | MSG_NOSIGNAL,
                (const struct sockaddr *)&to, to_bytes) < 0)
         peers->send_errors++; /* A node that receives no frames reports this one as silent. */
@@ -232,7 +234,7 @@ static void send_frame(struct vrrp_peers *peers, size_t node_index, struct vrrp_
 static void send_to_all(struct vrrp_peers *peers, struct monotime now)
 {
     for (size_t i = 0; i < peers->goal.node_count; i++) {
-        const struct vrrp_peer_self self = make_self(peers, now);
+        const struct vrrp_peer_self self = build_local_identity(peers, now);
         struct vrrp_peer_frame frame = {0};
 
         if (i == peers->goal.self)
@@ -258,7 +260,7 @@ static void log_reachable(const struct vrrp_peers *peers, size_t node_index)
 {
     const char *name = peers->goal.nodes[node_index].name;
 
-    if (peers->nodes[node_index].view.reachable)
+    if (peers->nodes[node_index].reported_liveness.reachable)
         log_info("a node is reachable", "node=%s", name);
     else if (peers->nodes[node_index].peer.leaving)
         log_info("a node is leaving", "node=%s", name);
@@ -270,26 +272,28 @@ static void log_reachable(const struct vrrp_peers *peers, size_t node_index)
 /* Reports liveness changes caused by a packet or a timeout, not every sign of life. */
 static void check_liveness(struct vrrp_peers *peers, struct monotime now)
 {
-    struct monotime next = MONOTIME_NEVER;
+    struct monotime next_deadline = MONOTIME_NEVER;
 
     for (size_t i = 0; i < peers->goal.node_count; i++) {
         struct vrrp_peers_node *node = &peers->nodes[i];
-        const struct vrrp_liveness_view before = node->view;
+        const struct vrrp_liveness_result previous_liveness = node->reported_liveness;
 
-        node->view = vrrp_liveness_evaluate(&node->peer.liveness, now);
-        next = monotime_earlier(next, vrrp_liveness_deadline(&node->peer.liveness, now));
-        if (node->view.missed_at.ns != before.missed_at.ns || node->view.silent != before.silent)
+        node->reported_liveness = vrrp_liveness_evaluate(&node->peer.liveness, now);
+        next_deadline =
+            monotime_earlier(next_deadline, vrrp_liveness_deadline(&node->peer.liveness, now));
+        if (node->reported_liveness.missed_at.ns != previous_liveness.missed_at.ns ||
+            node->reported_liveness.silent != previous_liveness.silent)
             mark_dirty(peers, i);
-        if (node->view.reachable == before.reachable)
+        if (node->reported_liveness.reachable == previous_liveness.reachable)
             continue;
-        node->since = now;
+        node->reachability_changed_at = now;
         mark_dirty(peers, i);
         log_reachable(peers, i);
     }
-    if (next.ns == MONOTIME_NEVER.ns)
+    if (next_deadline.ns == MONOTIME_NEVER.ns)
         loop_timer_cancel(peers->routers->shared.loop, &peers->liveness_timer);
     else
-        (void)loop_timer_set(peers->routers->shared.loop, &peers->liveness_timer, next);
+        (void)loop_timer_set(peers->routers->shared.loop, &peers->liveness_timer, next_deadline);
 }
 
 static void handle_liveness(struct loop_timer *timer, struct monotime now)
@@ -317,22 +321,23 @@ static void reject_frame(struct vrrp_peers *peers, size_t node_index, enum vrrp_
 {
     struct vrrp_peers_node *node = &peers->nodes[node_index];
     char text[ADDRESS_TEXT_BYTES];
-    uint64_t suppressed;
+    uint64_t suppressed_count;
 
-    node->peer.rejected[drop]++;
-    if (log_limit_allows(&node->reject_log, LOG_INTERVAL_NS, now, &suppressed))
+    node->peer.rejected_counts[drop]++;
+    if (log_limit_allows(&node->reject_log_limit, LOG_INTERVAL_NS, now, &suppressed_count))
         log_warning("peer frame rejected", "reason=%s source=%s suppressed=%llu",
                     vrrp_message_frame_drop_name(drop), address_format_host(source, text),
-                    (unsigned long long)suppressed);
+                    (unsigned long long)suppressed_count);
 }
 
 static bool has_frame_changed(const struct vrrp_peer_frame *frame,
-                              const struct vrrp_peer_frame *last)
+                              const struct vrrp_peer_frame *previous_frame)
 {
-    return frame->from != last->from || frame->leaving != last->leaving ||
-           frame->router_count != last->router_count || frame->blob_bytes != last->blob_bytes ||
-           memcmp(frame->routers, last->routers, sizeof(frame->routers)) != 0 ||
-           memcmp(frame->blob, last->blob, frame->blob_bytes) != 0;
+    return frame->from != previous_frame->from || frame->leaving != previous_frame->leaving ||
+           frame->router_count != previous_frame->router_count ||
+           frame->blob_bytes != previous_frame->blob_bytes ||
+           memcmp(frame->routers, previous_frame->routers, sizeof(frame->routers)) != 0 ||
+           memcmp(frame->blob, previous_frame->blob, frame->blob_bytes) != 0;
 }
 
 /* If two nodes are Active, it is unknown which of them we follow. */
@@ -341,7 +346,7 @@ static bool is_active_elsewhere(const struct vrrp_peers *peers, size_t excluded_
 {
     for (size_t i = 0; i < peers->goal.node_count; i++)
         if (i != excluded_node && i != peers->goal.self &&
-            vrrp_peer_routers_is_active(&peers->nodes[i].last_frame, router))
+            is_sender_active(&peers->nodes[i].last_frame, router))
             return true;
     return false;
 }
@@ -350,10 +355,10 @@ static void handle_resignations(struct vrrp_peers *peers, size_t node_index,
                                 const struct vrrp_peer_frame *frame, struct monotime now)
 {
     for (size_t entry_index = 0; entry_index < frame->router_count; entry_index++) {
-        const struct vrrp_peer_router *previous =
+        const struct vrrp_peer_router *previous_entry =
             vrrp_peers_find_resigned(&peers->nodes[node_index].last_frame, frame, entry_index);
-        if (previous && !is_active_elsewhere(peers, node_index, previous))
-            vrrp_peer_routers_handle_resignation(peers->routers, previous, now);
+        if (previous_entry && !is_active_elsewhere(peers, node_index, previous_entry))
+            notify_router_of_resignation(peers->routers, previous_entry, now);
     }
 }
 
@@ -361,12 +366,12 @@ static void send_reply(struct vrrp_peers *peers, size_t node_index,
                        const struct vrrp_peer_frame *request, struct monotime now)
 {
     struct vrrp_peers_node *node = &peers->nodes[node_index];
-    const struct vrrp_peer_self self = make_self(peers, now);
+    const struct vrrp_peer_self self = build_local_identity(peers, now);
     struct vrrp_peer_frame frame = {0};
 
-    if (!monotime_reached(node->next_reply, now))
+    if (!monotime_reached(node->next_reply_at, now))
         return;
-    node->next_reply = monotime_add(now, REPLY_INTERVAL_NS);
+    node->next_reply_at = monotime_add(now, REPLY_INTERVAL_NS);
     vrrp_peer_frame_prepare_reply(&node->peer, &self, request, &frame);
     send_frame(peers, node_index, &frame, now);
 }
@@ -374,21 +379,21 @@ static void send_reply(struct vrrp_peers *peers, size_t node_index,
 void vrrp_peers_handle_frame(struct vrrp_peers *peers, size_t node_index,
                              const struct vrrp_peer_frame *frame, struct monotime now)
 {
-    const struct vrrp_peer_self self = make_self(peers, now);
+    const struct vrrp_peer_self self = build_local_identity(peers, now);
     struct vrrp_peers_node *node = &peers->nodes[node_index];
-    bool wants_reply;
+    bool needs_reply;
     const enum vrrp_frame_drop drop =
-        vrrp_peer_frame_validate(&node->peer, frame, &self, now, &wants_reply);
+        vrrp_peer_frame_validate(&node->peer, frame, &self, now, &needs_reply);
 
-    if (wants_reply)
+    if (needs_reply)
         send_reply(peers, node_index, frame, now);
     if (drop != VRRP_FRAME_ACCEPTED)
         return;
     /* The frame may have arrived after `now`. */
     const struct monotime received_at = monotime_now();
     const int64_t lost_ns = vrrp_stall_lost_ns(&frame->times, received_at);
-    if (lost_ns > node->lost_ns)
-        node->lost_ns = lost_ns;
+    if (lost_ns > node->clock_lost_ns)
+        node->clock_lost_ns = lost_ns;
     vrrp_stall_record_reading(&node->stall, frame->from, frame->times.clock_ns, received_at);
     if (frame->from == node->last_frame.from)
         handle_resignations(peers, node_index, frame, now);
@@ -405,14 +410,14 @@ void vrrp_peers_handle_frame(struct vrrp_peers *peers, size_t node_index,
 static void check_unknown_sender(struct vrrp_peers *peers, const struct vrrp_ciphertext *ciphertext,
                                  const struct vrrp_crypto_endpoints *endpoints, struct monotime now)
 {
-    uint8_t plain[CIPHERTEXT_BYTES_MAX];
+    uint8_t plaintext[CIPHERTEXT_BYTES_MAX];
 
     if (ciphertext->length_bytes < VRRP_CRYPTO_OVERHEAD_BYTES + WIRE_HEADER_BYTES ||
         ciphertext->length_bytes > CIPHERTEXT_BYTES_MAX ||
         !monotime_reached(peers->next_unlisted_check, now))
         return;
     peers->next_unlisted_check = monotime_add(now, UNLISTED_CHECK_INTERVAL_NS);
-    if (vrrp_crypto_decrypt(ciphertext, endpoints, plain) < 0)
+    if (vrrp_crypto_decrypt(ciphertext, endpoints, plaintext) < 0)
         return;
     peers->unlisted_node = endpoints->from;
     peers->unlisted_node_at = now;
@@ -426,7 +431,7 @@ static void handle_datagram(struct vrrp_peers *peers, const uint8_t *bytes, size
     const struct vrrp_crypto_endpoints endpoints = {.from = *source,
                                                     .to = goal->nodes[goal->self].address};
     const struct vrrp_ciphertext ciphertext = {bytes, length, goal->keys, goal->key_count};
-    uint8_t plain[CIPHERTEXT_BYTES_MAX];
+    uint8_t plaintext[CIPHERTEXT_BYTES_MAX];
     struct vrrp_peer_frame frame;
 
     if (node_index == goal->node_count)
@@ -439,10 +444,10 @@ static void handle_datagram(struct vrrp_peers *peers, const uint8_t *bytes, size
         reject_frame(peers, node_index, VRRP_FRAME_LENGTH, source, now);
         return;
     }
-    const int plain_bytes = vrrp_crypto_decrypt(&ciphertext, &endpoints, plain);
+    const int plaintext_bytes = vrrp_crypto_decrypt(&ciphertext, &endpoints, plaintext);
     const enum vrrp_frame_drop drop =
-        plain_bytes < 0 ? VRRP_FRAME_AUTHENTICATION
-                        : vrrp_peer_frame_decode(plain, (size_t)plain_bytes, &frame);
+        plaintext_bytes < 0 ? VRRP_FRAME_AUTHENTICATION
+                            : vrrp_peer_frame_decode(plaintext, (size_t)plaintext_bytes, &frame);
     if (drop == VRRP_FRAME_ACCEPTED)
         vrrp_peers_handle_frame(peers, node_index, &frame, now);
     else
@@ -458,12 +463,11 @@ static void check_stall(struct vrrp_peers *peers, struct monotime now)
     for (size_t i = 0; i < peers->goal.node_count; i++) {
         struct vrrp_peers_node *node = &peers->nodes[i];
 
-        if (node->lost_ns == 0)
+        if (node->clock_lost_ns == 0)
             continue;
-        vrrp_peer_routers_report_stall(peers->routers, peers->goal.nodes[i].name, node->lost_ns,
-                                       now);
-        vrrp_peer_routers_handle_replaced(peers->routers, &node->last_frame, now);
-        node->lost_ns = 0;
+        report_machine_stall(peers->routers, peers->goal.nodes[i].name, node->clock_lost_ns, now);
+        notify_replaced_routers(peers->routers, &node->last_frame, now);
+        node->clock_lost_ns = 0;
     }
 }
 
@@ -473,7 +477,7 @@ static void read_frames(void *owner, struct monotime now)
     uint8_t bytes[CIPHERTEXT_BYTES_MAX + 1];
     struct sockaddr_storage from;
 
-    for (int count = 0; count < DATAGRAMS_MAX && peers->io.fd >= 0; count++) {
+    for (int count = 0; count < DATAGRAMS_PER_READ_MAX && peers->io.fd >= 0; count++) {
         socklen_t from_bytes = sizeof(from);
         const ssize_t length = recvfrom(peers->io.fd, bytes, sizeof(bytes), MSG_DONTWAIT,
                                         (struct sockaddr *)&from, &from_bytes);
@@ -506,16 +510,16 @@ static void close_socket(struct vrrp_peers *peers)
 
 static int bind_socket(const struct vrrp_cluster_goal *goal)
 {
-    struct sockaddr_storage own;
-    const socklen_t own_bytes =
-        address_to_socket(&goal->nodes[goal->self].address, goal->port, 0, &own);
-    const int fd = socket(own.ss_family, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+    struct sockaddr_storage local_address;
+    const socklen_t local_address_bytes =
+        address_to_socket(&goal->nodes[goal->self].address, goal->port, 0, &local_address);
+    const int fd = socket(local_address.ss_family, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
 
     if (fd < 0)
         return -errno;
     /* On failure, frames only lose their queueing priority. */
-    (void)setsockopt(fd, SOL_SOCKET, SO_PRIORITY, &(int){PRIORITY_CONTROL}, sizeof(int));
-    if (bind(fd, (const struct sockaddr *)&own, own_bytes) < 0) {
+    (void)setsockopt(fd, SOL_SOCKET, SO_PRIORITY, &(int){SOCKET_PRIORITY}, sizeof(int));
+    if (bind(fd, (const struct sockaddr *)&local_address, local_address_bytes) < 0) {
         const int r = -errno;
         close(fd);
         return r;
@@ -530,10 +534,10 @@ static int bind_socket(const struct vrrp_cluster_goal *goal)
 static void open_socket(struct vrrp_peers *peers, struct monotime now)
 {
     const int fd = bind_socket(&peers->goal);
-    uint64_t suppressed;
+    uint64_t suppressed_count;
 
     if (fd < 0) {
-        if (log_limit_allows(&peers->failure_log, LOG_INTERVAL_NS, now, &suppressed))
+        if (log_limit_allows(&peers->failure_log_limit, LOG_INTERVAL_NS, now, &suppressed_count))
             log_warning("peer frames cannot be exchanged", "port=%u error=\"%s\"", peers->goal.port,
                         strerror(-fd));
         return;
@@ -549,10 +553,11 @@ static void open_socket(struct vrrp_peers *peers, struct monotime now)
 static void handle_frame_timer(struct loop_timer *timer, struct monotime now)
 {
     struct vrrp_peers *peers = timer->owner;
-    const struct vrrp_advert_schedule adverts = vrrp_routers_advert_schedule(peers->routers);
+    const struct vrrp_advert_schedule advert_schedule =
+        vrrp_routers_advert_schedule(peers->routers);
 
     (void)loop_timer_set(peers->routers->shared.loop, timer,
-                         vrrp_timers_next_frame(peers->goal.heartbeat_ns, &adverts, now));
+                         vrrp_timers_next_frame(peers->goal.heartbeat_ns, &advert_schedule, now));
     if (peers->io.fd < 0)
         open_socket(peers, now);
     if (peers->io.fd >= 0)
@@ -570,7 +575,7 @@ int vrrp_peers_init(struct vrrp_peers *peers, struct vrrp_routers *routers, stru
     loop_timer_init(&peers->frame_timer, "peer frames", handle_frame_timer, peers);
     loop_timer_init(&peers->liveness_timer, "peer liveness", handle_liveness, peers);
     routers->shared.on_advert = handle_advert;
-    routers->shared.read_frames = read_frames;
+    routers->shared.read_heartbeats = read_frames;
     routers->shared.peers = peers;
     return 0;
 }
@@ -586,56 +591,57 @@ void vrrp_peers_fini(struct vrrp_peers *peers)
 /* Moves the state of each remaining node to its new index. */
 static void reindex_nodes(struct vrrp_peers *peers, const struct vrrp_cluster_goal *goal)
 {
-    struct vrrp_peers_node *previous = calloc(VRRP_CLUSTER_NODES, sizeof(*previous));
+    struct vrrp_peers_node *previous_nodes = calloc(VRRP_CLUSTER_NODES, sizeof(*previous_nodes));
 
-    if (previous)
-        memcpy(previous, peers->nodes, sizeof(peers->nodes));
+    if (previous_nodes)
+        memcpy(previous_nodes, peers->nodes, sizeof(peers->nodes));
     memset(peers->nodes, 0, sizeof(peers->nodes));
-    for (size_t i = 0; previous && i < goal->node_count; i++) {
+    for (size_t i = 0; previous_nodes && i < goal->node_count; i++) {
         const size_t old_index = find_node(peers, &goal->nodes[i].address);
         if (old_index < peers->goal.node_count)
-            peers->nodes[i] = previous[old_index];
+            peers->nodes[i] = previous_nodes[old_index];
     }
     /* If the allocation failed, all nodes are challenged again, which takes one heartbeat. */
-    free(previous);
+    free(previous_nodes);
 }
 
 void vrrp_peers_set_goal(struct vrrp_peers *peers, const struct vrrp_cluster_goal *goal,
                          struct monotime now)
 {
-    struct vrrp_cluster_goal *current = &peers->goal;
+    struct vrrp_cluster_goal *current_goal = &peers->goal;
 
     if (!goal) {
         vrrp_peers_fini(peers);
         return;
     }
-    const bool same_socket =
-        current->node_count > 0 && current->port == goal->port &&
-        address_is_same(&current->nodes[current->self].address, &goal->nodes[goal->self].address);
-    const bool blob_changed = current->blob_bytes != goal->blob_bytes ||
-                              memcmp(current->blob, goal->blob, goal->blob_bytes);
+    const bool is_socket_unchanged =
+        current_goal->node_count > 0 && current_goal->port == goal->port &&
+        address_is_same(&current_goal->nodes[current_goal->self].address,
+                        &goal->nodes[goal->self].address);
+    const bool blob_changed = current_goal->blob_bytes != goal->blob_bytes ||
+                              memcmp(current_goal->blob, goal->blob, goal->blob_bytes);
 
-    if (!same_socket)
+    if (!is_socket_unchanged)
         close_socket(peers);
-    if (current->node_count != goal->node_count ||
-        memcmp(current->nodes, goal->nodes, sizeof(goal->nodes)) != 0)
+    if (current_goal->node_count != goal->node_count ||
+        memcmp(current_goal->nodes, goal->nodes, sizeof(goal->nodes)) != 0)
         reindex_nodes(peers, goal);
-    *current = *goal;
+    *current_goal = *goal;
     for (size_t i = 0; i < goal->node_count; i++)
         mark_dirty(peers, i);
     check_liveness(peers, now);
-    if (!same_socket || blob_changed)
+    if (!is_socket_unchanged || blob_changed)
         (void)loop_timer_set(peers->routers->shared.loop, &peers->frame_timer, now);
 }
 
 void vrrp_peers_flush(struct vrrp_peers *peers, struct monotime now)
 {
-    if (peers->routers->shared.resigned && peers->io.fd >= 0)
+    if (peers->routers->shared.has_pending_resignation && peers->io.fd >= 0)
         send_to_all(peers, now);
-    peers->routers->shared.resigned = false;
+    peers->routers->shared.has_pending_resignation = false;
 }
 
-void vrrp_peers_leave(struct vrrp_peers *peers, struct monotime now)
+void vrrp_peers_announce_shutdown(struct vrrp_peers *peers, struct monotime now)
 {
     peers->leaving = true;
     if (peers->io.fd >= 0)
@@ -647,22 +653,22 @@ size_t vrrp_peers_count(const struct vrrp_peers *peers)
     return peers->goal.node_count;
 }
 
-void vrrp_peers_state(const struct vrrp_peers *peers, size_t node_index,
-                      struct vrrp_peer_state *ret_state)
+void vrrp_peers_get_state(const struct vrrp_peers *peers, size_t node_index,
+                          struct vrrp_peer_state *ret_state)
 {
     const struct vrrp_peers_node *node = &peers->nodes[node_index];
     const struct vrrp_peer *peer = &node->peer;
 
     *ret_state = (struct vrrp_peer_state){
         .node = (uint8_t)node_index,
-        .reachable = node->view.reachable,
+        .reachable = node->reported_liveness.reachable,
         .leaving = peer->leaving,
-        .seen_ns = peer->seen.ns,
-        .since_ns = node->since.ns,
-        .missed_ns = node->view.missed_at.ns,
-        .silent = node->view.silent,
+        .seen_ns = peer->last_seen_at.ns,
+        .since_ns = node->reachability_changed_at.ns,
+        .missed_ns = node->reported_liveness.missed_at.ns,
+        .silent = node->reported_liveness.silent,
         .incarnation = node_index == peers->goal.self ? peers->incarnation : peer->incarnation,
-        .received = peer->received,
+        .received = peer->accepted_count,
         .router_count = node->last_frame.router_count,
         .blob_bytes = node->last_frame.blob_bytes,
     };
@@ -671,7 +677,7 @@ void vrrp_peers_state(const struct vrrp_peers *peers, size_t node_index,
         ret_state->unlisted_node_ns = peers->unlisted_node_at.ns;
     }
     memcpy(ret_state->name, peers->goal.nodes[node_index].name, sizeof(ret_state->name));
-    memcpy(ret_state->rejected, peer->rejected, sizeof(ret_state->rejected));
+    memcpy(ret_state->rejected, peer->rejected_counts, sizeof(ret_state->rejected));
     memcpy(ret_state->routers, node->last_frame.routers, sizeof(ret_state->routers));
     memcpy(ret_state->blob, node->last_frame.blob, node->last_frame.blob_bytes);
 }

@@ -26,26 +26,27 @@
 #include "vrrp/protocol/peer_frame.h"
 #include "vrrp/routers.h"
 
-void vrrp_peers_put_routers(const struct vrrp_routers *routers, struct vrrp_peer_frame *frame);
+void vrrp_peers_write_router_states(const struct vrrp_routers *routers,
+                                    struct vrrp_peer_frame *frame);
 
 /*
  * If entry `entry_index` of `frame` is a resignation, returns the matching Active entry of
  * `before`, the sender's previous frame; otherwise NULL. A VRID that is listed twice is ignored,
  * because it is on two interfaces and frames do not name interfaces.
  */
-const struct vrrp_peer_router *vrrp_peers_find_resigned(const struct vrrp_peer_frame *before,
-                                                        const struct vrrp_peer_frame *frame,
-                                                        size_t entry_index);
+const struct vrrp_peer_router *
+vrrp_peers_find_resigned(const struct vrrp_peer_frame *previous_frame,
+                         const struct vrrp_peer_frame *frame, size_t entry_index);
 
 struct vrrp_peers_node {
     struct vrrp_peer peer;
-    struct vrrp_liveness_view view;    /* Liveness as last reported to reghad. */
-    struct monotime since;             /* When `view.reachable` last changed. */
-    struct vrrp_peer_frame last_frame; /* The last accepted frame. */
-    struct monotime next_reply; /* Rate limit for replies, because old frames may be replayed. */
+    struct vrrp_liveness_result reported_liveness; /* Liveness as last reported to reghad. */
+    struct monotime reachability_changed_at;       /* When `view.reachable` last changed. */
+    struct vrrp_peer_frame last_frame;             /* The last accepted frame. */
+    struct monotime next_reply_at; /* Rate limit for replies, because old frames may be replayed. */
     struct vrrp_stall stall;
-    int64_t lost_ns; /* Time that our clock lost, according to the frames being read. */
-    struct log_limit reject_log;
+    int64_t clock_lost_ns; /* Time that our clock lost, according to the frames being read. */
+    struct log_limit reject_log_limit;
     bool dirty; /* The node's state must be reported to reghad. */
 };
 
@@ -54,11 +55,11 @@ struct vrrp_peers {
     struct vrrp_cluster_goal goal; /* node_count is 0 if there are no peers. */
     struct vrrp_peers_node nodes[VRRP_CLUSTER_NODES];
     uint64_t incarnation;
-    uint64_t counter;
+    uint64_t frame_counter;
     struct loop_io io; /* fd is -1 while the socket is closed. */
     struct loop_timer frame_timer;
     struct loop_timer liveness_timer;
-    struct log_limit failure_log;
+    struct log_limit failure_log_limit;
     /* The last sender that has our key but is not a configured node; family 0 if none. */
     struct address unlisted_node;
     struct monotime unlisted_node_at;
@@ -87,11 +88,11 @@ void vrrp_peers_handle_frame(struct vrrp_peers *peers, size_t node_index,
 void vrrp_peers_flush(struct vrrp_peers *peers, struct monotime now);
 
 /* Announces an orderly shutdown, so that no peer treats the silence as a failure. */
-void vrrp_peers_leave(struct vrrp_peers *peers, struct monotime now);
+void vrrp_peers_announce_shutdown(struct vrrp_peers *peers, struct monotime now);
 
 /* Returns the number of nodes, including this one. */
 size_t vrrp_peers_count(const struct vrrp_peers *peers);
-void vrrp_peers_state(const struct vrrp_peers *peers, size_t node_index,
-                      struct vrrp_peer_state *ret_state);
+void vrrp_peers_get_state(const struct vrrp_peers *peers, size_t node_index,
+                          struct vrrp_peer_state *ret_state);
 
 #endif

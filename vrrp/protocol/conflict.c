@@ -6,27 +6,27 @@
 /* An address counts as stable after `guard_ns` or after this time, whichever is longer. */
 #define STABLE_MIN_NS NS_PER_S
 
-static int64_t stable_after_ns(const struct vrrp_conflict_ownership *ownership)
+static int64_t required_stable_ns(const struct vrrp_conflict_ownership *ownership)
 {
     return MAX(ownership->guard_ns, STABLE_MIN_NS);
 }
 
-static bool was_stable(const struct vrrp_conflict_ownership *ownership, struct monotime when)
+static bool was_stable(const struct vrrp_conflict_ownership *ownership, struct monotime checked_at)
 {
-    return ownership->watched &&
-           monotime_since(ownership->since, when) >= stable_after_ns(ownership);
+    return ownership->is_watched &&
+           monotime_since(ownership->since, checked_at) >= required_stable_ns(ownership);
 }
 
 void vrrp_conflict_record_claim(struct vrrp_conflict *conflict,
                                 const struct vrrp_conflict_ownership *ownership,
-                                const struct vrrp_address_claim *claim, struct monotime after,
-                                struct monotime now)
+                                const struct vrrp_address_claim *claim,
+                                struct monotime arrived_after, struct monotime now)
 {
-    if (!was_stable(ownership, after) || conflict->pending ||
+    if (!was_stable(ownership, arrived_after) || conflict->is_claim_pending ||
         (conflict->count > 0 &&
          monotime_since(conflict->detected_at, now) < VRRP_CONFLICT_DEFEND_INTERVAL_NS))
         return;
-    conflict->pending = true;
+    conflict->is_claim_pending = true;
     conflict->claimed_at = now;
     conflict->claim = *claim;
 }
@@ -34,26 +34,26 @@ void vrrp_conflict_record_claim(struct vrrp_conflict *conflict,
 bool vrrp_conflict_evaluate(struct vrrp_conflict *conflict,
                             const struct vrrp_conflict_ownership *ownership, struct monotime now)
 {
-    if (!conflict->pending ||
-        monotime_since(conflict->claimed_at, now) < stable_after_ns(ownership))
+    if (!conflict->is_claim_pending ||
+        monotime_since(conflict->claimed_at, now) < required_stable_ns(ownership))
         return false;
-    conflict->pending = false;
+    conflict->is_claim_pending = false;
     if (!was_stable(ownership, conflict->claimed_at))
         return false; /* The address has moved since the claim. */
     conflict->count++;
-    conflict->held = ownership->held;
+    conflict->was_local = ownership->is_local;
     conflict->detected_at = now;
     conflict->probe_at = monotime_add(now, VRRP_CONFLICT_DEFEND_INTERVAL_NS);
     return true;
 }
 
-struct monotime vrrp_conflict_probe_due(const struct vrrp_conflict_watch *watch)
+struct monotime vrrp_conflict_next_probe_time(const struct vrrp_conflict_watch *watch)
 {
     const struct vrrp_conflict_ownership *ownership = &watch->ownership;
 
-    if (!ownership->watched)
+    if (!ownership->is_watched)
         return MONOTIME_NEVER;
     return watch->probed_at.ns <= ownership->since.ns
-               ? monotime_add(ownership->since, 2 * stable_after_ns(ownership))
+               ? monotime_add(ownership->since, 2 * required_stable_ns(ownership))
                : monotime_add(watch->probed_at, VRRP_CONFLICT_PROBE_INTERVAL_NS);
 }

@@ -29,8 +29,8 @@
 
 /* Who holds the addresses of a virtual router. */
 struct vrrp_conflict_ownership {
-    bool watched;          /* The addresses are held by this node, or by none of our nodes. */
-    bool held;             /* The addresses are held by this node. */
+    bool is_watched;       /* The addresses are held by this node, or by none of our nodes. */
+    bool is_local;         /* The addresses are held by this node. */
     struct monotime since; /* When `watched` or `held` last changed. */
     int64_t guard_ns;      /* Time an election needs to detect a silent Active router. */
 };
@@ -38,10 +38,10 @@ struct vrrp_conflict_ownership {
 /* One address that another host has claimed. */
 struct vrrp_conflict {
     struct vrrp_address_claim claim; /* The most recent claim. */
-    bool pending;                    /* The claim has not been evaluated yet. */
+    bool is_claim_pending;           /* The claim has not been evaluated yet. */
     struct monotime claimed_at;      /* When the claim was read. */
     uint64_t count; /* Number of conflicts so far; the members below describe the last one. */
-    bool held;      /* This node held the address. */
+    bool was_local; /* This node held the address. */
     struct monotime detected_at;
     struct monotime probe_at; /* When to probe whether the host still has the address. */
     struct vrrp_conflict *next;
@@ -59,14 +59,14 @@ struct vrrp_conflict_watch {
 /* Records a claim that arrived between `after` and `now`. */
 void vrrp_conflict_record_claim(struct vrrp_conflict *conflict,
                                 const struct vrrp_conflict_ownership *ownership,
-                                const struct vrrp_address_claim *claim, struct monotime after,
-                                struct monotime now);
+                                const struct vrrp_address_claim *claim,
+                                struct monotime arrived_after, struct monotime now);
 
 /* Evaluates a pending claim. Returns true, and counts it, if it is a conflict. */
 bool vrrp_conflict_evaluate(struct vrrp_conflict *conflict,
                             const struct vrrp_conflict_ownership *ownership, struct monotime now);
 
 /* Returns when the addresses should next be probed. */
-struct monotime vrrp_conflict_probe_due(const struct vrrp_conflict_watch *watch);
+struct monotime vrrp_conflict_next_probe_time(const struct vrrp_conflict_watch *watch);
 
 #endif

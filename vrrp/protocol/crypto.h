@@ -32,8 +32,8 @@ uint64_t vrrp_crypto_random(void);
  * Returns the ciphertext length.
  */
 size_t vrrp_crypto_encrypt(const struct vrrp_cluster_key *key,
-                           const struct vrrp_crypto_endpoints *endpoints, const uint8_t *plain,
-                           size_t plain_bytes, uint8_t *ciphertext);
+                           const struct vrrp_crypto_endpoints *endpoints, const uint8_t *plaintext,
+                           size_t plaintext_bytes, uint8_t *ciphertext);
 
 /* A received ciphertext and the keys to try on it. */
 struct vrrp_ciphertext {
@@ -48,7 +48,7 @@ struct vrrp_ciphertext {
  * -EBADMSG.
  */
 int vrrp_crypto_decrypt(const struct vrrp_ciphertext *ciphertext,
-                        const struct vrrp_crypto_endpoints *endpoints, uint8_t *plain);
+                        const struct vrrp_crypto_endpoints *endpoints, uint8_t *plaintext);
 
 /* Zeroes a secret in a way that the compiler cannot optimise away. */
 void vrrp_crypto_wipe(void *secret, size_t length_bytes);

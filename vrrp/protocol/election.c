@@ -38,26 +38,27 @@ void vrrp_election_remove(struct vrrp_election *election, struct vrrp_election_m
         link = &(*link)->next;
     *link = member->next;
     member->next = NULL;
-    member->active = NO_ADDRESS;
-    member->last_seen = member->seen_since = (struct monotime){0};
+    member->active_address = NO_ADDRESS;
+    member->last_advert_at = member->adverts_seen_since = (struct monotime){0};
 }
 
 /* If the followed Active router changed, its addresses on the other segments are not known yet. */
-static void forget_previous_active(struct vrrp_election *election, const struct address *before)
+static void forget_previous_active(struct vrrp_election *election,
+                                   const struct address *previous_active)
 {
-    if (address_is_same(&election->fsm.active, before))
+    if (address_is_same(&election->fsm.active_address, previous_active))
         return;
     for (struct vrrp_election_member *member = election->first; member; member = member->next)
-        member->active = NO_ADDRESS;
+        member->active_address = NO_ADDRESS;
 }
 
-unsigned vrrp_election_handle(struct vrrp_election *election, const struct vrrp_event *event,
-                              struct monotime now)
+unsigned vrrp_election_handle_event(struct vrrp_election *election, const struct vrrp_event *event,
+                                    struct monotime now)
 {
-    const struct address before = election->fsm.active;
-    const unsigned actions = vrrp_fsm_handle(&election->fsm, event, now);
+    const struct address previous_active = election->fsm.active_address;
+    const unsigned actions = vrrp_fsm_handle_event(&election->fsm, event, now);
 
-    forget_previous_active(election, &before);
+    forget_previous_active(election, &previous_active);
     return actions;
 }
 
@@ -71,11 +72,11 @@ static struct address canonical_sender(const struct vrrp_election *election,
                                        const struct vrrp_advert *advert)
 {
     const struct vrrp_fsm *fsm = &election->fsm;
-    const bool is_active = member->active.family != 0
-                               ? address_is_same(&member->active, &advert->sender)
+    const bool is_active = member->active_address.family != 0
+                               ? address_is_same(&member->active_address, &advert->sender)
                                : advert->priority == fsm->active_priority;
 
-    return fsm->active.family != 0 && is_active ? fsm->active : advert->sender;
+    return fsm->active_address.family != 0 && is_active ? fsm->active_address : advert->sender;
 }
 
 static bool is_recent(const struct vrrp_election *election, struct monotime last_seen,
@@ -94,11 +95,12 @@ static bool decides_ties(const struct vrrp_election *election,
 {
     if (member == election->first)
         return true;
-    for (const struct vrrp_election_member *other = election->first; other != member;
-         other = other->next)
-        if (is_recent(election, other->last_seen, now))
+    for (const struct vrrp_election_member *earlier_member = election->first;
+         earlier_member != member; earlier_member = earlier_member->next)
+        if (is_recent(election, earlier_member->last_advert_at, now))
             return false;
-    return monotime_since(member->seen_since, now) >= vrrp_fsm_active_down_ns(&election->fsm);
+    return monotime_since(member->adverts_seen_since, now) >=
+           vrrp_fsm_active_down_ns(&election->fsm);
 }
 
 unsigned vrrp_election_handle_advert(struct vrrp_election *election,
@@ -106,42 +108,42 @@ unsigned vrrp_election_handle_advert(struct vrrp_election *election,
                                      const struct vrrp_advert *advert, struct monotime now)
 {
     struct vrrp_event event = {.kind = VRRP_EVENT_ADVERT, .advert = *advert};
-    const struct address before = election->fsm.active;
+    const struct address previous_active = election->fsm.active_address;
 
-    if (!is_recent(election, member->last_seen, advert->received_at))
-        member->seen_since = advert->received_at;
-    member->last_seen = advert->received_at;
+    if (!is_recent(election, member->last_advert_at, advert->received_at))
+        member->adverts_seen_since = advert->received_at;
+    member->last_advert_at = advert->received_at;
     event.advert.sender = canonical_sender(election, member, advert);
     event.advert.sender_is_greater &= decides_ties(election, member, advert->received_at);
-    const unsigned actions = vrrp_fsm_handle(&election->fsm, &event, now);
+    const unsigned actions = vrrp_fsm_handle_event(&election->fsm, &event, now);
 
-    forget_previous_active(election, &before);
-    if (election->fsm.active.family != 0 &&
-        address_is_same(&election->fsm.active, &event.advert.sender))
-        member->active = advert->sender;
+    forget_previous_active(election, &previous_active);
+    if (election->fsm.active_address.family != 0 &&
+        address_is_same(&election->fsm.active_address, &event.advert.sender))
+        member->active_address = advert->sender;
     return actions;
 }
 
-unsigned vrrp_election_peer_resigned(struct vrrp_election *election, struct monotime now)
+unsigned vrrp_election_handle_peer_resignation(struct vrrp_election *election, struct monotime now)
 {
     const struct vrrp_fsm *fsm = &election->fsm;
     const struct vrrp_event event = {
         .kind = VRRP_EVENT_ADVERT,
-        .advert = {.sender = fsm->active, .received_at = now},
+        .advert = {.sender = fsm->active_address, .received_at = now},
     };
-    const bool waits_already =
-        fsm->wait == VRRP_WAIT_SKEW && fsm->wait_reason == VRRP_REASON_PEER_RESIGNED;
+    const bool is_already_waiting =
+        fsm->wait_kind == VRRP_WAIT_SKEW && fsm->wait_reason == VRRP_REASON_PEER_RESIGNED;
 
-    if (fsm->state != VRRP_BACKUP || fsm->active.family == 0 || waits_already)
+    if (fsm->state != VRRP_BACKUP || fsm->active_address.family == 0 || is_already_waiting)
         return 0;
-    return vrrp_election_handle(election, &event, now);
+    return vrrp_election_handle_event(election, &event, now);
 }
 
 const struct vrrp_election_member *
 vrrp_election_find_silent_member(const struct vrrp_election *election, struct monotime now)
 {
     const int64_t threshold_ns = SILENT_DOWN_INTERVALS * vrrp_fsm_active_down_ns(&election->fsm);
-    const struct vrrp_election_member *silent = NULL;
+    const struct vrrp_election_member *silent_member = NULL;
     bool has_active = false;
 
     if (election->fsm.state != VRRP_BACKUP ||
@@ -149,11 +151,11 @@ vrrp_election_find_silent_member(const struct vrrp_election *election, struct mo
         return NULL;
     for (const struct vrrp_election_member *member = election->first; member;
          member = member->next) {
-        if (member->joined && monotime_since(member->last_seen, now) >= threshold_ns &&
+        if (member->has_joined && monotime_since(member->last_advert_at, now) >= threshold_ns &&
             monotime_since(member->joined_at, now) >= threshold_ns)
-            silent = member;
-        has_active |= is_recent(election, member->last_seen, now) &&
-                      monotime_since(member->seen_since, now) >= threshold_ns;
+            silent_member = member;
+        has_active |= is_recent(election, member->last_advert_at, now) &&
+                      monotime_since(member->adverts_seen_since, now) >= threshold_ns;
     }
-    return has_active ? silent : NULL;
+    return has_active ? silent_member : NULL;
 }

@@ -29,12 +29,13 @@ struct vrrp_election_member {
     uint8_t family;
     const char *name; /* VRRP_PARAMS_NAME_BYTES long, zero-padded; not owned. */
     void *owner;
-    bool joined; /* The election's actions apply to this member. */
+    bool has_joined; /* The election's actions apply to this member. */
     struct monotime joined_at;
     /* Address of the followed Active router on this segment; family 0 if not seen here. */
-    struct address active;
-    struct monotime seen_since; /* Since when adverts from any router have arrived without a gap. */
-    struct monotime last_seen;  /* Time of the last advert from any router; 0 means never. */
+    struct address active_address;
+    struct monotime
+        adverts_seen_since; /* Since when adverts from any router have arrived without a gap. */
+    struct monotime last_advert_at; /* Time of the last advert from any router; 0 means never. */
     struct vrrp_election_member *next;
 };
 
@@ -50,8 +51,8 @@ void vrrp_election_remove(struct vrrp_election *election, struct vrrp_election_m
  * Handles any event except VRRP_EVENT_ADVERT. Returns actions like vrrp_fsm_handle(); they apply to
  * every member.
  */
-unsigned vrrp_election_handle(struct vrrp_election *election, const struct vrrp_event *event,
-                              struct monotime now);
+unsigned vrrp_election_handle_event(struct vrrp_election *election, const struct vrrp_event *event,
+                                    struct monotime now);
 
 /* Handles an ADVERTISEMENT received for `member`. */
 unsigned vrrp_election_handle_advert(struct vrrp_election *election,
@@ -59,7 +60,7 @@ unsigned vrrp_election_handle_advert(struct vrrp_election *election,
                                      const struct vrrp_advert *advert, struct monotime now);
 
 /* Handles a resignation that the followed Active router sent in a peer frame. */
-unsigned vrrp_election_peer_resigned(struct vrrp_election *election, struct monotime now);
+unsigned vrrp_election_handle_peer_resignation(struct vrrp_election *election, struct monotime now);
 
 /*
  * Returns a member that has received no advert for a long time while another member has an Active

@@ -14,24 +14,26 @@
  * after some seconds announcements, which are broadcasts, become seldom.
  */
 
-#define PERIOD_MIN_NS           (10 * NS_PER_MS)
+#define REPLY_PERIOD_MIN_NS     (10 * NS_PER_MS)
 #define ADVERT_REPLY_BURST      2 /* The loser of an election sends two adverts. */
 #define RESIGNATION_REPLY_BURST 8 /* This many routers may resign at once. */
 /* Another Active router that has not stepped down after this time is not receiving our adverts. */
-#define ONE_WAY_LOSS_NS        (5 * NS_PER_S)
-#define ANNOUNCE_PERIOD_MAX_NS (60 * NS_PER_S)
+#define ONE_WAY_LOSS_THRESHOLD_NS (5 * NS_PER_S)
+#define ANNOUNCE_PERIOD_MAX_NS    (60 * NS_PER_S)
 /* The final announcement is delayed by a quarter of the advert interval. */
-#define FINAL_DELAY_DIVISOR 4
+#define FINAL_ANNOUNCE_DELAY_DIVISOR 4
 /* The other node's kernel may need this long to remove the addresses. */
-#define FINAL_DELAY_MIN_NS (10 * NS_PER_MS)
-#define FINAL_DELAY_MAX_NS (100 * NS_PER_MS)
+#define FINAL_ANNOUNCE_DELAY_MIN_NS (10 * NS_PER_MS)
+#define FINAL_ANNOUNCE_DELAY_MAX_NS (100 * NS_PER_MS)
 
 /* Rate limiter: allows one packet per `period_ns` on average, with bursts of up to `burst`. */
-static bool may_send(struct monotime *next, int64_t period_ns, int burst, struct monotime now)
+static bool rate_limit_allows(struct monotime *next_allowed_at, int64_t period_ns, int burst,
+                              struct monotime now)
 {
-    if (!monotime_reached(monotime_add(*next, -(burst - 1) * period_ns), now))
+    if (!monotime_reached(monotime_add(*next_allowed_at, -(burst - 1) * period_ns), now))
         return false;
-    *next = monotime_add(monotime_reached(*next, now) ? now : *next, period_ns);
+    *next_allowed_at =
+        monotime_add(monotime_reached(*next_allowed_at, now) ? now : *next_allowed_at, period_ns);
     return true;
 }
 
@@ -40,13 +42,13 @@ static bool may_send(struct monotime *next, int64_t period_ns, int burst, struct
  * back off. A router that steps down sends an advert between its periodic ones, and then the hosts
  * need an announcement soon.
  */
-static bool may_announce(struct vrrp_replies *replies, int64_t period_ns, int64_t pause_ns,
-                         struct monotime now)
+static bool may_announce(struct vrrp_reply_limits *replies, int64_t period_ns,
+                         int64_t advert_gap_ns, struct monotime now)
 {
     const int64_t age_ns = monotime_since(replies->first_seen, now);
 
-    if (age_ns >= ONE_WAY_LOSS_NS)
-        period_ns = pause_ns < period_ns ? NS_PER_S : MIN(age_ns, ANNOUNCE_PERIOD_MAX_NS);
+    if (age_ns >= ONE_WAY_LOSS_THRESHOLD_NS)
+        period_ns = advert_gap_ns < period_ns ? NS_PER_S : MIN(age_ns, ANNOUNCE_PERIOD_MAX_NS);
     if (replies->last_announcement.ns != 0 &&
         !monotime_reached(monotime_add(replies->last_announcement, period_ns), now))
         return false;
@@ -59,41 +61,41 @@ static bool may_announce(struct vrrp_replies *replies, int64_t period_ns, int64_
  * until its kernel has removed them. A router that has long ignored our adverts has stepped down
  * only once its own adverts stop.
  */
-static struct monotime final_announcement_time(const struct vrrp_replies *replies,
+static struct monotime final_announcement_time(const struct vrrp_reply_limits *replies,
                                                int64_t interval_ns, struct monotime now)
 {
-    const int64_t delay_ns = interval_ns / FINAL_DELAY_DIVISOR;
+    const int64_t delay_ns = interval_ns / FINAL_ANNOUNCE_DELAY_DIVISOR;
 
-    if (monotime_since(replies->first_seen, now) >= ONE_WAY_LOSS_NS)
+    if (monotime_since(replies->first_seen, now) >= ONE_WAY_LOSS_THRESHOLD_NS)
         return monotime_add(now, 2 * interval_ns);
-    return monotime_add(now, MIN(MAX(delay_ns, FINAL_DELAY_MIN_NS), FINAL_DELAY_MAX_NS));
+    return monotime_add(
+        now, MIN(MAX(delay_ns, FINAL_ANNOUNCE_DELAY_MIN_NS), FINAL_ANNOUNCE_DELAY_MAX_NS));
 }
 
 /*
  * Returns the reply to an advert or resignation that another router sent while this one is Active.
  */
-static struct vrrp_reply vrrp_replies_handle_advert(struct vrrp_replies *replies,
-                                                    int64_t interval_ns, bool is_resignation,
-                                                    struct monotime now)
+static struct vrrp_reply choose_reply(struct vrrp_reply_limits *replies, int64_t interval_ns,
+                                      bool is_resignation, struct monotime now)
 {
-    const int64_t period_ns = MAX(interval_ns / 2, PERIOD_MIN_NS);
-    const int64_t pause_ns = monotime_since(replies->last_seen, now);
+    const int64_t period_ns = MAX(interval_ns / 2, REPLY_PERIOD_MIN_NS);
+    const int64_t advert_gap_ns = monotime_since(replies->last_seen, now);
     struct vrrp_reply reply;
 
-    if (replies->last_seen.ns == 0 || pause_ns >= vrrp_params_down_timeout_ns(interval_ns))
+    if (replies->last_seen.ns == 0 || advert_gap_ns >= vrrp_params_down_timeout_ns(interval_ns))
         replies->first_seen = now;
     replies->last_seen = now;
-    reply.announcement = may_announce(replies, period_ns, pause_ns, now);
-    reply.advert =
-        is_resignation
-            ? may_send(&replies->next_resignation_reply, period_ns, RESIGNATION_REPLY_BURST, now)
-            : may_send(&replies->next_advert_reply, period_ns, ADVERT_REPLY_BURST, now);
+    reply.send_announcement = may_announce(replies, period_ns, advert_gap_ns, now);
+    reply.send_advert = is_resignation ? rate_limit_allows(&replies->next_resignation_reply,
+                                                           period_ns, RESIGNATION_REPLY_BURST, now)
+                                       : rate_limit_allows(&replies->next_advert_reply, period_ns,
+                                                           ADVERT_REPLY_BURST, now);
     replies->final_announcement_at = final_announcement_time(replies, interval_ns, now);
     return reply;
 }
 
 /* Returns true once when the final announcement is due. Called with each periodic advert. */
-static bool vrrp_replies_final_announcement_due(struct vrrp_replies *replies, struct monotime now)
+static bool consume_final_announcement(struct vrrp_reply_limits *replies, struct monotime now)
 {
     const bool is_due = monotime_reached(replies->final_announcement_at, now);
 
@@ -119,7 +121,7 @@ void vrrp_fsm_init(struct vrrp_fsm *fsm, const struct vrrp_conditions *condition
         .active_advert_interval_ns = conditions->advert_interval_ns,
         .deadline = MONOTIME_NEVER,
         .preempt_at = MONOTIME_NEVER,
-        .replies.final_announcement_at = MONOTIME_NEVER,
+        .reply_limits.final_announcement_at = MONOTIME_NEVER,
     };
 }
 
@@ -147,21 +149,21 @@ static void enter_state(struct vrrp_fsm *fsm, enum vrrp_state state, enum vrrp_r
     fsm->changed_at = now;
 }
 
-static int64_t wait_ns(const struct vrrp_fsm *fsm)
+static int64_t backup_timeout_ns(const struct vrrp_fsm *fsm)
 {
-    if (fsm->wait == VRRP_WAIT_DOWN)
+    if (fsm->wait_kind == VRRP_WAIT_DOWN)
         return vrrp_fsm_active_down_ns(fsm);
     return vrrp_fsm_skew_ns(fsm) +
-           (fsm->wait == VRRP_WAIT_SKEW ? 0 : fsm->active_advert_interval_ns);
+           (fsm->wait_kind == VRRP_WAIT_SKEW ? 0 : fsm->active_advert_interval_ns);
 }
 
-static void wait_for(struct vrrp_fsm *fsm, enum vrrp_wait wait, enum vrrp_reason reason,
-                     struct monotime since)
+static void set_backup_timeout(struct vrrp_fsm *fsm, enum vrrp_wait wait, enum vrrp_reason reason,
+                               struct monotime since)
 {
-    fsm->wait = wait;
+    fsm->wait_kind = wait;
     fsm->wait_reason = reason;
     fsm->wait_since = since;
-    fsm->deadline = monotime_add(since, wait_ns(fsm));
+    fsm->deadline = monotime_add(since, backup_timeout_ns(fsm));
 }
 
 /*
@@ -172,73 +174,73 @@ static bool is_link_new(const struct vrrp_fsm *fsm, struct monotime now)
     return !monotime_reached(fsm->wait_since, now);
 }
 
-static void forget_active(struct vrrp_fsm *fsm)
+static void reset_active_router(struct vrrp_fsm *fsm)
 {
-    fsm->active = NO_ADDRESS;
+    fsm->active_address = NO_ADDRESS;
     fsm->active_priority = 0;
     fsm->active_advert_interval_ns = fsm->conditions.advert_interval_ns;
     fsm->preempt_at = MONOTIME_NEVER;
-    fsm->replies.final_announcement_at = MONOTIME_NEVER;
-    fsm->yielding = fsm->conceding = false;
+    fsm->reply_limits.final_announcement_at = MONOTIME_NEVER;
+    fsm->is_yielding = fsm->is_conceding = false;
 }
 
 static void become_backup(struct vrrp_fsm *fsm, enum vrrp_reason reason, struct monotime now)
 {
     enter_state(fsm, VRRP_BACKUP, reason, now);
-    forget_active(fsm);
-    wait_for(fsm, VRRP_WAIT_DOWN, VRRP_REASON_TIMEOUT, now);
+    reset_active_router(fsm);
+    set_backup_timeout(fsm, VRRP_WAIT_DOWN, VRRP_REASON_TIMEOUT, now);
 }
 
 static void record_active(struct vrrp_fsm *fsm, const struct vrrp_advert *advert)
 {
-    fsm->active = advert->sender;
+    fsm->active_address = advert->sender;
     fsm->active_priority = advert->priority;
-    fsm->last_received = advert->received_at;
+    fsm->last_received_at = advert->received_at;
 }
 
 /* RFC 9568 section 6.4.2. The interval is set first, because both timers are computed from it. */
-static void follow_active(struct vrrp_fsm *fsm, const struct vrrp_advert *advert)
+static void track_active_router(struct vrrp_fsm *fsm, const struct vrrp_advert *advert)
 {
     record_active(fsm, advert);
     fsm->active_advert_interval_ns =
-        vrrp_timers_learnt_ns(fsm->conditions.version, fsm->conditions.advert_interval_ns,
-                              advert->advert_interval_ns, advert->sender_is_listed);
-    wait_for(fsm, VRRP_WAIT_DOWN, VRRP_REASON_TIMEOUT, advert->received_at);
+        vrrp_timers_learned_interval_ns(fsm->conditions.version, fsm->conditions.advert_interval_ns,
+                                        advert->advert_interval_ns, advert->sender_is_listed);
+    set_backup_timeout(fsm, VRRP_WAIT_DOWN, VRRP_REASON_TIMEOUT, advert->received_at);
 }
 
 /*
  * The Adver_Timer keeps a fixed schedule so that delays do not accumulate. After a long pause it
  * restarts instead of sending several adverts at once.
  */
-static unsigned advertise_periodic(struct vrrp_fsm *fsm, struct monotime now)
+static unsigned send_periodic_advert(struct vrrp_fsm *fsm, struct monotime now)
 {
     const int64_t interval_ns = fsm->conditions.advert_interval_ns;
 
     fsm->deadline = monotime_add(fsm->deadline, interval_ns);
     if (monotime_reached(fsm->deadline, now))
         fsm->deadline = monotime_add(now, interval_ns);
-    fsm->last_sent = fsm->last_periodic = now;
+    fsm->last_sent_at = fsm->last_periodic_at = now;
     return VRRP_SEND_ADVERT;
 }
 
-static unsigned advertise(struct vrrp_fsm *fsm, struct monotime now)
+static unsigned send_advert_now(struct vrrp_fsm *fsm, struct monotime now)
 {
     fsm->deadline = vrrp_timers_next_advert(fsm->conditions.advert_interval_ns, now);
-    fsm->last_sent = now;
+    fsm->last_sent_at = now;
     return VRRP_SEND_ADVERT;
 }
 
 static unsigned become_active(struct vrrp_fsm *fsm, enum vrrp_reason reason, struct monotime now)
 {
     enter_state(fsm, VRRP_ACTIVE, reason, now);
-    forget_active(fsm);
-    return advertise(fsm, now) | VRRP_ADD_ADDRESSES;
+    reset_active_router(fsm);
+    return send_advert_now(fsm, now) | VRRP_ADD_ADDRESSES;
 }
 
 static void become_initialize(struct vrrp_fsm *fsm, enum vrrp_reason reason, struct monotime now)
 {
     enter_state(fsm, VRRP_INITIALIZE, reason, now);
-    forget_active(fsm);
+    reset_active_router(fsm);
     fsm->deadline = MONOTIME_NEVER;
 }
 
@@ -248,13 +250,13 @@ static unsigned handle_in_initialize(struct vrrp_fsm *fsm, const struct vrrp_eve
 {
     switch (event->kind) {
     case VRRP_EVENT_STARTUP:
-        if (event->resume && fsm->conditions.candidate)
+        if (event->should_resume && fsm->conditions.candidate)
             return become_active(fsm, VRRP_REASON_RESUMED, now);
         if (vrrp_conditions_is_owner(&fsm->conditions) && fsm->conditions.link_delay_ns == 0)
             return become_active(fsm, VRRP_REASON_STARTUP, now) | VRRP_ANNOUNCE;
         become_backup(fsm, VRRP_REASON_STARTUP, now);
-        wait_for(fsm, VRRP_WAIT_DOWN, VRRP_REASON_TIMEOUT,
-                 monotime_add(now, fsm->conditions.link_delay_ns));
+        set_backup_timeout(fsm, VRRP_WAIT_DOWN, VRRP_REASON_TIMEOUT,
+                           monotime_add(now, fsm->conditions.link_delay_ns));
         return VRRP_REMOVE_ADDRESSES;
     case VRRP_EVENT_CONDITIONS:
         fsm->conditions = event->conditions;
@@ -283,9 +285,9 @@ static bool may_preempt(struct vrrp_fsm *fsm, uint8_t priority, struct monotime 
     return monotime_reached(fsm->preempt_at, now);
 }
 
-static bool is_followed(const struct vrrp_fsm *fsm, const struct vrrp_advert *advert)
+static bool is_from_tracked_router(const struct vrrp_fsm *fsm, const struct vrrp_advert *advert)
 {
-    return address_is_same(&fsm->active, &advert->sender);
+    return address_is_same(&fsm->active_address, &advert->sender);
 }
 
 /* The Active router is degraded, so a healthy Backup takes over after its Skew_Time. */
@@ -294,11 +296,12 @@ static void preempt_degraded(struct vrrp_fsm *fsm, const struct vrrp_advert *adv
     const int64_t skew_ns = vrrp_fsm_skew_ns(fsm);
 
     /* Another router has already taken over; this is the degraded router's last advert. */
-    if (fsm->active.family != 0 && !is_followed(fsm, advert) && !is_degraded(fsm->active_priority))
+    if (fsm->active_address.family != 0 && !is_from_tracked_router(fsm, advert) &&
+        !is_degraded(fsm->active_priority))
         return;
     record_active(fsm, advert);
     if (monotime_add(advert->received_at, skew_ns).ns < fsm->deadline.ns)
-        wait_for(fsm, VRRP_WAIT_SKEW, VRRP_REASON_PEER_DEGRADED, advert->received_at);
+        set_backup_timeout(fsm, VRRP_WAIT_SKEW, VRRP_REASON_PEER_DEGRADED, advert->received_at);
 }
 
 /*
@@ -313,21 +316,21 @@ static unsigned handle_resignation(struct vrrp_fsm *fsm, const struct vrrp_adver
      * Ignore resignations of routers that we do not follow, or any host could force an election. A
      * node that has just started follows no router yet.
      */
-    if (fsm->active.family != 0 && !is_followed(fsm, advert)) {
+    if (fsm->active_address.family != 0 && !is_from_tracked_router(fsm, advert)) {
         fsm->resignations_ignored++;
         return 0;
     }
-    fsm->last_received = advert->received_at;
+    fsm->last_received_at = advert->received_at;
     if (fsm->conditions.successor && vrrp_conditions_may_take_over(&fsm->conditions))
         return become_active(fsm, VRRP_REASON_HANDED_OVER, now) | VRRP_ANNOUNCE;
     fsm->preempt_at = MONOTIME_NEVER;
-    wait_for(fsm, VRRP_WAIT_SKEW, VRRP_REASON_PEER_RESIGNED, advert->received_at);
+    set_backup_timeout(fsm, VRRP_WAIT_SKEW, VRRP_REASON_PEER_RESIGNED, advert->received_at);
     return 0;
 }
 
 /* RFC 9568 section 6.4.2, "If an ADVERTISEMENT is received". */
-static void receive_in_backup(struct vrrp_fsm *fsm, const struct vrrp_advert *advert,
-                              struct monotime now)
+static void handle_advert_in_backup(struct vrrp_fsm *fsm, const struct vrrp_advert *advert,
+                                    struct monotime now)
 {
     if (vrrp_conditions_may_preempt_degraded(&fsm->conditions) && is_degraded(advert->priority)) {
         preempt_degraded(fsm, advert);
@@ -335,16 +338,16 @@ static void receive_in_backup(struct vrrp_fsm *fsm, const struct vrrp_advert *ad
     }
     if (fsm->conditions.unsupervised || !may_preempt(fsm, advert->priority, now) ||
         !vrrp_conditions_may_take_over(&fsm->conditions)) {
-        follow_active(fsm, advert);
+        track_active_router(fsm, advert);
         return;
     }
     /* The RFC's "discard": the down timer keeps running, so this node will preempt. */
-    if (fsm->active.family == 0 || is_followed(fsm, advert))
+    if (fsm->active_address.family == 0 || is_from_tracked_router(fsm, advert))
         record_active(fsm, advert);
     if (is_link_new(fsm, now))
-        wait_for(fsm, VRRP_WAIT_DOWN, VRRP_REASON_PREEMPT,
-                 advert->received_at); /* The advert proves that the link forwards. */
-    if (fsm->wait == VRRP_WAIT_DOWN)
+        set_backup_timeout(fsm, VRRP_WAIT_DOWN, VRRP_REASON_PREEMPT,
+                           advert->received_at); /* The advert proves that the link forwards. */
+    if (fsm->wait_kind == VRRP_WAIT_DOWN)
         fsm->wait_reason = VRRP_REASON_PREEMPT;
 }
 
@@ -358,33 +361,34 @@ static bool has_missed_adverts(const struct vrrp_fsm *fsm, struct monotime now)
  * A node that may not take over keeps listening. Having no deadline then means that there is no
  * Active router, and change_in_backup() takes over as soon as that is allowed.
  */
-static unsigned expire_in_backup(struct vrrp_fsm *fsm, struct monotime now)
+static unsigned handle_timer_in_backup(struct vrrp_fsm *fsm, struct monotime now)
 {
     if (has_missed_adverts(fsm, now)) {
-        wait_for(fsm, VRRP_WAIT_INTERVAL, fsm->wait_reason, now);
+        set_backup_timeout(fsm, VRRP_WAIT_INTERVAL, fsm->wait_reason, now);
         return 0;
     }
     if (vrrp_conditions_may_take_over(&fsm->conditions))
         return become_active(fsm, fsm->wait_reason, now) | VRRP_ANNOUNCE;
-    forget_active(fsm);
+    reset_active_router(fsm);
     fsm->deadline = MONOTIME_NEVER;
     return 0;
 }
 
-static void change_in_backup(struct vrrp_fsm *fsm, const struct vrrp_conditions *conditions,
-                             struct monotime now)
+static void handle_conditions_in_backup(struct vrrp_fsm *fsm,
+                                        const struct vrrp_conditions *conditions,
+                                        struct monotime now)
 {
     const bool was_owner = vrrp_conditions_is_owner(&fsm->conditions);
 
     fsm->conditions = *conditions;
-    if (fsm->active.family == 0)
+    if (fsm->active_address.family == 0)
         fsm->active_advert_interval_ns = conditions->advert_interval_ns;
     if (fsm->deadline.ns != MONOTIME_NEVER.ns)
-        wait_for(fsm, fsm->wait, fsm->wait_reason, fsm->wait_since);
+        set_backup_timeout(fsm, fsm->wait_kind, fsm->wait_reason, fsm->wait_since);
     else if (vrrp_conditions_may_take_over(&fsm->conditions))
-        wait_for(fsm, VRRP_WAIT_SKEW, VRRP_REASON_TIMEOUT, now);
+        set_backup_timeout(fsm, VRRP_WAIT_SKEW, VRRP_REASON_TIMEOUT, now);
     if (vrrp_conditions_is_owner(&fsm->conditions) && !was_owner &&
-        fsm->wait != VRRP_WAIT_INTERVAL && !is_link_new(fsm, now)) {
+        fsm->wait_kind != VRRP_WAIT_INTERVAL && !is_link_new(fsm, now)) {
         fsm->wait_reason = VRRP_REASON_PREEMPT;
         fsm->deadline = now;
     }
@@ -395,12 +399,12 @@ static void change_in_backup(struct vrrp_fsm *fsm, const struct vrrp_conditions 
  * follow an Active router with at least our priority; otherwise it might make other routers change
  * state.
  */
-static unsigned concede(struct vrrp_fsm *fsm)
+static unsigned finish_stepping_down(struct vrrp_fsm *fsm)
 {
-    const bool should_send = fsm->conceding && fsm->active.family != 0 &&
+    const bool should_send = fsm->is_conceding && fsm->active_address.family != 0 &&
                              fsm->active_priority >= fsm->conditions.priority;
 
-    fsm->conceding = false;
+    fsm->is_conceding = false;
     return should_send ? VRRP_SEND_ADVERT : 0;
 }
 
@@ -416,17 +420,17 @@ static unsigned handle_in_backup(struct vrrp_fsm *fsm, const struct vrrp_event *
         become_initialize(fsm, event->reason, now);
         return VRRP_REMOVE_ADDRESSES;
     case VRRP_EVENT_TIMER:
-        return expire_in_backup(fsm, now);
+        return handle_timer_in_backup(fsm, now);
     case VRRP_EVENT_ADVERT:
         if (event->advert.priority == 0)
             return handle_resignation(fsm, &event->advert, now);
-        receive_in_backup(fsm, &event->advert, now);
+        handle_advert_in_backup(fsm, &event->advert, now);
         return 0;
     case VRRP_EVENT_CONDITIONS:
-        change_in_backup(fsm, &event->conditions, now);
+        handle_conditions_in_backup(fsm, &event->conditions, now);
         return 0;
     case VRRP_EVENT_RELEASED:
-        return concede(fsm);
+        return finish_stepping_down(fsm);
     }
     return 0;
 }
@@ -439,12 +443,12 @@ static bool outranks_us(const struct vrrp_fsm *fsm, const struct vrrp_advert *ad
 }
 
 /* Our advert makes the winner announce the addresses and has no effect on other routers. */
-static unsigned yield_to(struct vrrp_fsm *fsm, const struct vrrp_advert *advert,
-                         struct monotime now)
+static unsigned step_down_for_sender(struct vrrp_fsm *fsm, const struct vrrp_advert *advert,
+                                     struct monotime now)
 {
     become_backup(fsm, VRRP_REASON_PREEMPTED, now);
-    follow_active(fsm, advert);
-    fsm->conceding = true;
+    track_active_router(fsm, advert);
+    fsm->is_conceding = true;
     return VRRP_SEND_ADVERT | VRRP_REMOVE_ADDRESSES;
 }
 
@@ -452,33 +456,34 @@ static unsigned yield_to(struct vrrp_fsm *fsm, const struct vrrp_advert *advert,
  * RFC 9568 section 6.4.3, "If an ADVERTISEMENT is received". Two routers were Active, so the one
  * that stays announces the addresses, unless it is about to resign.
  */
-static unsigned receive_in_active(struct vrrp_fsm *fsm, const struct vrrp_advert *advert,
-                                  struct monotime now)
+static unsigned handle_advert_in_active(struct vrrp_fsm *fsm, const struct vrrp_advert *advert,
+                                        struct monotime now)
 {
     if (advert->priority != 0 && outranks_us(fsm, advert))
-        return yield_to(fsm, advert, now);
-    if (fsm->yielding)
+        return step_down_for_sender(fsm, advert, now);
+    if (fsm->is_yielding)
         return 0;
-    const struct vrrp_reply reply = vrrp_replies_handle_advert(
-        &fsm->replies, fsm->conditions.advert_interval_ns, advert->priority == 0, now);
-    const unsigned announcement = reply.announcement ? VRRP_ANNOUNCE : 0;
-    if (!reply.advert)
-        return announcement;
+    const struct vrrp_reply reply = choose_reply(
+        &fsm->reply_limits, fsm->conditions.advert_interval_ns, advert->priority == 0, now);
+    const unsigned announce_action = reply.send_announcement ? VRRP_ANNOUNCE : 0;
+    if (!reply.send_advert)
+        return announce_action;
     if (advert->priority == 0)
-        return advertise(fsm, now) | announcement;
+        return send_advert_now(fsm, now) | announce_action;
     /* Do not count the last advert of a router from which this one has just taken over. */
-    fsm->asserted += monotime_since(fsm->changed_at, now) >= fsm->conditions.advert_interval_ns;
-    fsm->last_sent = now; /* Assert our role without restarting the Adver_Timer. */
-    return VRRP_SEND_ADVERT | announcement;
+    fsm->reply_advert_count +=
+        monotime_since(fsm->changed_at, now) >= fsm->conditions.advert_interval_ns;
+    fsm->last_sent_at = now; /* Assert our role without restarting the Adver_Timer. */
+    return VRRP_SEND_ADVERT | announce_action;
 }
 
 /* The Adver_Timer expired. A final announcement that is due is sent with the advert. */
-static unsigned expire_in_active(struct vrrp_fsm *fsm, struct monotime now)
+static unsigned handle_timer_in_active(struct vrrp_fsm *fsm, struct monotime now)
 {
-    const unsigned advert = advertise_periodic(fsm, now);
+    const unsigned advert_action = send_periodic_advert(fsm, now);
 
-    return vrrp_replies_final_announcement_due(&fsm->replies, now) ? advert | VRRP_ANNOUNCE
-                                                                   : advert;
+    return consume_final_announcement(&fsm->reply_limits, now) ? advert_action | VRRP_ANNOUNCE
+                                                               : advert_action;
 }
 
 static unsigned resign(struct vrrp_fsm *fsm, struct monotime now)
@@ -493,46 +498,47 @@ static unsigned resign(struct vrrp_fsm *fsm, struct monotime now)
  * The successor adds the addresses as soon as it receives the resignation, so they are removed
  * first. The deadline covers a kernel that does not respond.
  */
-static unsigned begin_to_yield(struct vrrp_fsm *fsm, struct monotime now)
+static unsigned begin_handover(struct vrrp_fsm *fsm, struct monotime now)
 {
-    if (!fsm->yielding)
+    if (!fsm->is_yielding)
         fsm->deadline =
             monotime_add(now, fsm->conditions.advert_interval_ns / YIELD_TIMEOUT_DIVISOR);
-    fsm->yielding = true;
+    fsm->is_yielding = true;
     return VRRP_REMOVE_ADDRESSES;
 }
 
-static unsigned change_in_active(struct vrrp_fsm *fsm, const struct vrrp_conditions *conditions,
-                                 struct monotime now)
+static unsigned handle_conditions_in_active(struct vrrp_fsm *fsm,
+                                            const struct vrrp_conditions *conditions,
+                                            struct monotime now)
 {
-    const struct vrrp_conditions previous = fsm->conditions;
+    const struct vrrp_conditions previous_conditions = fsm->conditions;
 
     fsm->conditions = *conditions;
     fsm->active_advert_interval_ns = conditions->advert_interval_ns;
     if (conditions->addresses_failed || (!conditions->candidate && !conditions->yield))
         return resign(fsm, now);
     if (!conditions->candidate)
-        return begin_to_yield(fsm, now);
-    if (fsm->yielding) {
-        fsm->yielding = false;
-        return advertise(fsm, now) | VRRP_ADD_ADDRESSES | VRRP_ANNOUNCE;
+        return begin_handover(fsm, now);
+    if (fsm->is_yielding) {
+        fsm->is_yielding = false;
+        return send_advert_now(fsm, now) | VRRP_ADD_ADDRESSES | VRRP_ANNOUNCE;
     }
     /*
      * Advertise a new interval or priority immediately: peers learn the interval from the advert,
      * and take over if the priority is degraded.
      */
-    if (conditions->advert_interval_ns != previous.advert_interval_ns)
-        return advertise(fsm, now);
-    if (conditions->priority == previous.priority)
+    if (conditions->advert_interval_ns != previous_conditions.advert_interval_ns)
+        return send_advert_now(fsm, now);
+    if (conditions->priority == previous_conditions.priority)
         return 0;
-    fsm->last_sent = now;
+    fsm->last_sent_at = now;
     return VRRP_SEND_ADVERT;
 }
 
 /* Whether the process stalled for so long that a peer may have taken over. */
 static bool has_stalled(const struct vrrp_fsm *fsm, struct monotime now)
 {
-    return monotime_since(fsm->last_sent, now) >=
+    return monotime_since(fsm->last_sent_at, now) >=
            vrrp_params_down_timeout_ns(fsm->conditions.advert_interval_ns);
 }
 
@@ -541,13 +547,13 @@ static bool has_stalled(const struct vrrp_fsm *fsm, struct monotime now)
  * would hold the addresses. An advert sent off schedule may be too close to the previous one to be
  * distinguished from it.
  */
-static bool may_leave_to_peer(const struct vrrp_fsm *fsm, struct monotime last_advert_seen)
+static bool may_step_down_after_stall(const struct vrrp_fsm *fsm, struct monotime last_advert_seen)
 {
     const int64_t tolerance_ns = fsm->conditions.advert_interval_ns / TIME_TOLERANCE_DIVISOR;
 
     return !fsm->conditions.preempt && !vrrp_conditions_is_owner(&fsm->conditions) &&
-           fsm->last_sent.ns == fsm->last_periodic.ns &&
-           last_advert_seen.ns >= fsm->last_sent.ns - tolerance_ns;
+           fsm->last_sent_at.ns == fsm->last_periodic_at.ns &&
+           last_advert_seen.ns >= fsm->last_sent_at.ns - tolerance_ns;
 }
 
 /* Becomes Backup and listens for one advert interval before sending anything. */
@@ -555,7 +561,7 @@ static unsigned recover_from_stall(struct vrrp_fsm *fsm, const struct vrrp_event
                                    struct monotime now)
 {
     become_backup(fsm, VRRP_REASON_STALLED, now);
-    wait_for(fsm, VRRP_WAIT_INTERVAL, VRRP_REASON_TIMEOUT, now);
+    set_backup_timeout(fsm, VRRP_WAIT_INTERVAL, VRRP_REASON_TIMEOUT, now);
     /* A Backup that only listens returns no other actions. */
     if (event->kind != VRRP_EVENT_TIMER)
         (void)handle_in_backup(fsm, event, now);
@@ -576,21 +582,23 @@ static unsigned handle_in_active(struct vrrp_fsm *fsm, const struct vrrp_event *
         become_initialize(fsm, event->reason, now);
         return VRRP_SEND_RESIGNATION | VRRP_REMOVE_ADDRESSES;
     case VRRP_EVENT_TIMER:
-        return fsm->yielding ? resign(fsm, now) : expire_in_active(fsm, now);
+        return fsm->is_yielding ? resign(fsm, now) : handle_timer_in_active(fsm, now);
     case VRRP_EVENT_ADVERT:
-        return receive_in_active(fsm, &event->advert, now);
+        return handle_advert_in_active(fsm, &event->advert, now);
     case VRRP_EVENT_CONDITIONS:
-        return change_in_active(fsm, &event->conditions, now);
+        return handle_conditions_in_active(fsm, &event->conditions, now);
     case VRRP_EVENT_RELEASED:
-        return fsm->yielding ? resign(fsm, now) : 0;
+        return fsm->is_yielding ? resign(fsm, now) : 0;
     case VRRP_EVENT_REPLACED:
-        return may_leave_to_peer(fsm, event->last_advert_seen) ? recover_from_stall(fsm, event, now)
-                                                               : 0;
+        return may_step_down_after_stall(fsm, event->last_advert_seen)
+                   ? recover_from_stall(fsm, event, now)
+                   : 0;
     }
     return 0;
 }
 
-unsigned vrrp_fsm_handle(struct vrrp_fsm *fsm, const struct vrrp_event *event, struct monotime now)
+unsigned vrrp_fsm_handle_event(struct vrrp_fsm *fsm, const struct vrrp_event *event,
+                               struct monotime now)
 {
     if (event->kind == VRRP_EVENT_TIMER && !monotime_reached(fsm->deadline, now))
         return 0;

@@ -40,7 +40,7 @@
 #include "vrrp/protocol/conditions.h"
 #include "vrrp/protocol/packet.h"
 
-struct vrrp_replies {
+struct vrrp_reply_limits {
     struct monotime next_advert_reply;      /* Rate limit for replies to routers of lower rank. */
     struct monotime next_resignation_reply; /* Rate limit for replies to resignations. */
     struct monotime first_seen; /* Start of the current run of adverts from another router. */
@@ -52,7 +52,7 @@ struct vrrp_replies {
 };
 
 struct vrrp_reply {
-    bool advert, announcement;
+    bool send_advert, send_announcement;
 };
 
 enum vrrp_event_kind {
@@ -67,7 +67,8 @@ enum vrrp_event_kind {
 
 struct vrrp_event {
     enum vrrp_event_kind kind;
-    bool resume; /* STARTUP: this node was Active a moment ago and still has the addresses. */
+    bool
+        should_resume; /* STARTUP: this node was Active a moment ago and still has the addresses. */
     enum vrrp_reason reason;           /* Valid for VRRP_EVENT_SHUTDOWN. */
     struct vrrp_advert advert;         /* Valid for VRRP_EVENT_ADVERT. */
     struct vrrp_conditions conditions; /* Valid for VRRP_EVENT_CONDITIONS. */
@@ -99,21 +100,21 @@ struct vrrp_fsm {
     struct monotime changed_at;        /* Time of the last state change. */
     int64_t active_advert_interval_ns; /* Learned from the Active router's adverts. */
     struct monotime deadline;          /* When VRRP_EVENT_TIMER is due. */
-    enum vrrp_wait wait;
+    enum vrrp_wait wait_kind;
     enum vrrp_reason wait_reason; /* Reason to report for the state change when the wait expires. */
     struct monotime wait_since;
     /* End of preempt_delay; MONOTIME_NEVER until a lower-priority Active router is seen. */
     struct monotime preempt_at;
-    bool yielding;  /* Handover: still Active while the kernel removes the addresses. */
-    bool conceding; /* Lost election: already Backup while the kernel removes the addresses. */
-    struct vrrp_replies replies; /* Rate limits for replies to other Active routers. */
-    struct monotime last_sent;
-    struct monotime last_periodic; /* Time of the last advert triggered by the Adver_Timer. */
+    bool is_yielding;  /* Handover: still Active while the kernel removes the addresses. */
+    bool is_conceding; /* Lost election: already Backup while the kernel removes the addresses. */
+    struct vrrp_reply_limits reply_limits; /* Rate limits for replies to other Active routers. */
+    struct monotime last_sent_at;
+    struct monotime last_periodic_at; /* Time of the last advert triggered by the Adver_Timer. */
     /* Last advert from the current or previous followed router; 0 means never. */
-    struct monotime last_received;
-    struct address active; /* The followed Active router; family 0 if none was seen. */
+    struct monotime last_received_at;
+    struct address active_address; /* The followed Active router; family 0 if none was seen. */
     uint8_t active_priority;
-    uint64_t asserted; /* Number of adverts sent in reply to routers of lower rank. */
+    uint64_t reply_advert_count; /* Number of adverts sent in reply to routers of lower rank. */
     /* Resignations from routers other than the followed Active router. */
     uint64_t resignations_ignored;
 };
@@ -121,7 +122,8 @@ struct vrrp_fsm {
 void vrrp_fsm_init(struct vrrp_fsm *fsm, const struct vrrp_conditions *conditions);
 
 /* Handles one event that happened at `now`. Returns a mask of enum vrrp_action. */
-unsigned vrrp_fsm_handle(struct vrrp_fsm *fsm, const struct vrrp_event *event, struct monotime now);
+unsigned vrrp_fsm_handle_event(struct vrrp_fsm *fsm, const struct vrrp_event *event,
+                               struct monotime now);
 
 int64_t vrrp_fsm_skew_ns(const struct vrrp_fsm *fsm);
 

@@ -17,47 +17,49 @@
  */
 #define FRAME_LATE_MIN_NS (25 * NS_PER_MS / 2)
 
-static struct monotime add_quarter_intervals(struct monotime last, int64_t interval_ns,
+static struct monotime add_quarter_intervals(struct monotime last_packet_at, int64_t interval_ns,
                                              int64_t quarters)
 {
-    return last.ns == 0 ? MONOTIME_NEVER : monotime_add(last, interval_ns * quarters / 4);
+    return last_packet_at.ns == 0 ? MONOTIME_NEVER
+                                  : monotime_add(last_packet_at, interval_ns * quarters / 4);
 }
 
-static struct monotime frame_due(const struct vrrp_liveness *liveness)
+static struct monotime frame_due_at(const struct vrrp_liveness *liveness)
 {
     return add_quarter_intervals(liveness->last_frame, liveness->frame_interval_ns, 4);
 }
 
-static struct monotime frame_late(const struct vrrp_liveness *liveness)
+static struct monotime frame_late_at(const struct vrrp_liveness *liveness)
 {
-    const struct monotime earliest = monotime_add(frame_due(liveness), FRAME_LATE_MIN_NS);
-    const struct monotime late =
+    const struct monotime earliest_late_at =
+        monotime_add(frame_due_at(liveness), FRAME_LATE_MIN_NS);
+    const struct monotime late_at =
         add_quarter_intervals(liveness->last_frame, liveness->frame_interval_ns, LATE_QUARTERS);
 
-    return late.ns < earliest.ns ? earliest : late;
+    return late_at.ns < earliest_late_at.ns ? earliest_late_at : late_at;
 }
 
-static struct monotime advert_due(const struct vrrp_liveness *liveness)
+static struct monotime advert_due_at(const struct vrrp_liveness *liveness)
 {
     return add_quarter_intervals(liveness->last_advert, liveness->advert_interval_ns, 4);
 }
 
-static struct monotime advert_late(const struct vrrp_liveness *liveness)
+static struct monotime advert_late_at(const struct vrrp_liveness *liveness)
 {
     return add_quarter_intervals(liveness->last_advert, liveness->advert_interval_ns,
                                  LATE_QUARTERS);
 }
 
-void vrrp_liveness_record_frame(struct vrrp_liveness *liveness, int64_t next_ns, int64_t timeout_ns,
-                                struct monotime now)
+void vrrp_liveness_record_frame(struct vrrp_liveness *liveness, int64_t next_frame_ns,
+                                int64_t timeout_ns, struct monotime now)
 {
-    const struct monotime late =
+    const struct monotime adverts_stopped_at =
         add_quarter_intervals(liveness->last_advert, liveness->advert_interval_ns, 8);
 
     liveness->last_frame = now;
-    liveness->frame_interval_ns = next_ns;
+    liveness->frame_interval_ns = next_frame_ns;
     liveness->frame_timeout_ns = timeout_ns;
-    if (monotime_reached(late, now))
+    if (monotime_reached(adverts_stopped_at, now))
         liveness->last_advert.ns = 0; /* The node is alive but no longer Active. */
 }
 
@@ -81,20 +83,20 @@ static struct monotime advert_timeout_at(const struct vrrp_liveness *liveness)
                                  ADVERTS_LOST_QUARTERS);
 }
 
-struct vrrp_liveness_view vrrp_liveness_evaluate(const struct vrrp_liveness *liveness,
-                                                 struct monotime now)
+struct vrrp_liveness_result vrrp_liveness_evaluate(const struct vrrp_liveness *liveness,
+                                                   struct monotime now)
 {
     const bool frames_timed_out = monotime_reached(frame_timeout_at(liveness), now);
     /* One process sends both, so a frame after the missing advert proves that the node is alive. */
     const bool adverts_timed_out = monotime_reached(advert_timeout_at(liveness), now) &&
-                                   liveness->last_frame.ns < advert_due(liveness).ns;
+                                   liveness->last_frame.ns < advert_due_at(liveness).ns;
     struct monotime missed_at = MONOTIME_NEVER;
 
-    if (monotime_reached(frame_late(liveness), now))
-        missed_at = frame_due(liveness);
-    if (monotime_reached(advert_late(liveness), now))
-        missed_at = monotime_earlier(missed_at, advert_due(liveness));
-    return (struct vrrp_liveness_view){
+    if (monotime_reached(frame_late_at(liveness), now))
+        missed_at = frame_due_at(liveness);
+    if (monotime_reached(advert_late_at(liveness), now))
+        missed_at = monotime_earlier(missed_at, advert_due_at(liveness));
+    return (struct vrrp_liveness_result){
         .missed_at.ns = missed_at.ns == MONOTIME_NEVER.ns ? 0 : missed_at.ns,
         .reachable = liveness->last_frame.ns != 0 && !frames_timed_out,
         .silent = frames_timed_out || adverts_timed_out,
@@ -103,12 +105,12 @@ struct vrrp_liveness_view vrrp_liveness_evaluate(const struct vrrp_liveness *liv
 
 struct monotime vrrp_liveness_deadline(const struct vrrp_liveness *liveness, struct monotime now)
 {
-    const struct monotime changes[] = {frame_late(liveness), frame_timeout_at(liveness),
-                                       advert_late(liveness), advert_timeout_at(liveness)};
-    struct monotime next = MONOTIME_NEVER;
+    const struct monotime change_times[] = {frame_late_at(liveness), frame_timeout_at(liveness),
+                                            advert_late_at(liveness), advert_timeout_at(liveness)};
+    struct monotime next_change_at = MONOTIME_NEVER;
 
-    for (size_t i = 0; i < ARRAY_SIZE(changes); i++)
-        if (!monotime_reached(changes[i], now))
-            next = monotime_earlier(next, changes[i]);
-    return next;
+    for (size_t i = 0; i < ARRAY_SIZE(change_times); i++)
+        if (!monotime_reached(change_times[i], now))
+            next_change_at = monotime_earlier(next_change_at, change_times[i]);
+    return next_change_at;
 }

@@ -24,7 +24,7 @@ struct vrrp_liveness {
     int64_t advert_interval_ns;
 };
 
-struct vrrp_liveness_view {
+struct vrrp_liveness_result {
     struct monotime missed_at; /* When the first missing packet was due; 0 if none is missing. */
     bool reachable;            /* A frame arrived within the frame timeout. */
     bool silent; /* Frames timed out, or three adverts are missing and no frame arrived since. */
@@ -34,8 +34,8 @@ struct vrrp_liveness_view {
  * Records an accepted frame. The next one is due after `next_ns`, and the node is silent after
  * `timeout_ns` without one.
  */
-void vrrp_liveness_record_frame(struct vrrp_liveness *liveness, int64_t next_ns, int64_t timeout_ns,
-                                struct monotime now);
+void vrrp_liveness_record_frame(struct vrrp_liveness *liveness, int64_t next_frame_ns,
+                                int64_t timeout_ns, struct monotime now);
 
 /*
  * Records an accepted advert. `interval_ns` is 0 for a resignation, after which no advert is
@@ -44,8 +44,8 @@ void vrrp_liveness_record_frame(struct vrrp_liveness *liveness, int64_t next_ns,
 void vrrp_liveness_record_advert(struct vrrp_liveness *liveness, int64_t interval_ns,
                                  struct monotime received_at);
 
-struct vrrp_liveness_view vrrp_liveness_evaluate(const struct vrrp_liveness *liveness,
-                                                 struct monotime now);
+struct vrrp_liveness_result vrrp_liveness_evaluate(const struct vrrp_liveness *liveness,
+                                                   struct monotime now);
 
 /* Returns when the view will change if no packet arrives, or MONOTIME_NEVER. */
 struct monotime vrrp_liveness_deadline(const struct vrrp_liveness *liveness, struct monotime now);

@@ -4,9 +4,9 @@
 #include "vrrp/params.h"
 
 /* One check per second gives at least 3 s, longer than a restart of regha-net takes. */
-#define EMPTY_CHECKS_MAX 4
-#define RETRY_NS         (60 * NS_PER_S)
-#define RETRY_MAX_NS     (1800 * NS_PER_S)
+#define FAILED_CHECKS_MAX  4
+#define RETRY_DELAY_MIN_NS (60 * NS_PER_S)
+#define RETRY_DELAY_MAX_NS (1800 * NS_PER_S)
 
 /*
  * If no healthy router is Active, an attempt interrupts no service, so the backoff does not apply.
@@ -14,18 +14,19 @@
 static bool is_retry_due(const struct vrrp_no_address *state, uint8_t active_priority,
                          struct monotime now)
 {
-    const int64_t waited_ns = monotime_since(state->failed_at, now);
+    const int64_t elapsed_ns = monotime_since(state->failed_at, now);
 
-    return waited_ns >= state->retry_ns ||
-           (waited_ns >= RETRY_NS && active_priority <= VRRP_PRIORITY_DEGRADED_MAX);
+    return elapsed_ns >= state->retry_delay_ns ||
+           (elapsed_ns >= RETRY_DELAY_MIN_NS && active_priority <= VRRP_PRIORITY_DEGRADED_MAX);
 }
 
-static void give_up(struct vrrp_no_address *state, bool kernel_ready, struct monotime now)
+static void record_failure(struct vrrp_no_address *state, bool kernel_ready, struct monotime now)
 {
     state->has_failed = true;
     state->failed_at = now;
-    if (kernel_ready && state->retry_ns < RETRY_MAX_NS)
-        state->retry_ns = state->retry_ns > 0 ? 2 * state->retry_ns : RETRY_NS;
+    if (kernel_ready && state->retry_delay_ns < RETRY_DELAY_MAX_NS)
+        state->retry_delay_ns =
+            state->retry_delay_ns > 0 ? 2 * state->retry_delay_ns : RETRY_DELAY_MIN_NS;
 }
 
 /*
@@ -35,11 +36,11 @@ static void give_up(struct vrrp_no_address *state, bool kernel_ready, struct mon
 void vrrp_no_address_update(struct vrrp_no_address *state, enum vrrp_address_presence presence,
                             bool kernel_ready, uint8_t active_priority, struct monotime now)
 {
-    state->empty_checks = presence == VRRP_PRESENCE_NONE ? state->empty_checks + 1 : 0;
+    state->failed_check_count = presence == VRRP_PRESENCE_NONE ? state->failed_check_count + 1 : 0;
     if (presence == VRRP_PRESENCE_SOME)
-        state->retry_ns = 0;
+        state->retry_delay_ns = 0;
     if (state->has_failed)
         state->has_failed = !is_retry_due(state, active_priority, now);
-    else if (state->empty_checks >= EMPTY_CHECKS_MAX)
-        give_up(state, kernel_ready, now);
+    else if (state->failed_check_count >= FAILED_CHECKS_MAX)
+        record_failure(state, kernel_ready, now);
 }

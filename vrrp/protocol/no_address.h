@@ -17,15 +17,15 @@
 #include "base/monotime.h"
 
 struct vrrp_no_address {
-    unsigned empty_checks; /* Consecutive checks that found no address while Active. */
-    bool has_failed;       /* No address could be added, and the retry is not due yet. */
+    unsigned failed_check_count; /* Consecutive checks that found no address while Active. */
+    bool has_failed;             /* No address could be added, and the retry is not due yet. */
     struct monotime failed_at;
     /* Delay from `failed_at` to the retry while a healthy router is Active elsewhere. */
-    int64_t retry_ns;
+    int64_t retry_delay_ns;
 };
 
 enum vrrp_address_presence {
-    VRRP_PRESENCE_NOT_WANTED, /* The router is not Active, or is about to resign. */
+    VRRP_PRESENCE_NOT_NEEDED, /* The router is not Active, or is about to resign. */
     VRRP_PRESENCE_NONE,
     VRRP_PRESENCE_SOME, /* At least one address is present. */
 };

@@ -23,8 +23,8 @@
 #define V2_AUTH_PASSWORD       1 /* RFC 2338 section 5.3.6 */
 #define CARP_PACKET_BYTES                                                                          \
     36 /* Where VRRP has the address count, CARP has the number of words after its header, 7. */
-#define CARP_WORDS          7
-#define QUIRK_AFTER_ADVERTS 3
+#define CARP_WORDS               7
+#define RFC9568_STREAK_THRESHOLD 3
 
 static uint16_t read_be16(const uint8_t *bytes)
 {
@@ -96,14 +96,14 @@ enum vrrp_drop vrrp_packet_peek(const struct vrrp_datagram *datagram, uint8_t *r
 }
 
 /* Adds the 16-bit words of `bytes` to `sum` (RFC 1071). All lengths here are even. */
-static uint32_t add_words(uint32_t sum, const uint8_t *bytes, size_t length_bytes)
+static uint32_t add_checksum_words(uint32_t sum, const uint8_t *bytes, size_t length_bytes)
 {
     for (size_t i = 0; i + 1 < length_bytes; i += 2)
         sum += read_be16(bytes + i);
     return sum;
 }
 
-static uint16_t fold(uint32_t sum)
+static uint16_t fold_checksum(uint32_t sum)
 {
     while (sum >> 16)
         sum = (sum & 0xffff) + (sum >> 16);
@@ -114,20 +114,20 @@ static uint16_t fold(uint32_t sum)
 static uint32_t add_pseudo_header(uint32_t sum, const struct address *source,
                                   const struct address *destination, size_t length_bytes)
 {
-    sum = add_words(sum, source->bytes, address_bytes(source));
-    sum = add_words(sum, destination->bytes, address_bytes(destination));
+    sum = add_checksum_words(sum, source->bytes, address_bytes(source));
+    sum = add_checksum_words(sum, destination->bytes, address_bytes(destination));
     return sum + VRRP_PACKET_PROTOCOL + (uint32_t)length_bytes;
 }
 
 static bool is_valid_sum(uint32_t sum)
 {
-    return fold(sum) == 0xffff;
+    return fold_checksum(sum) == 0xffff;
 }
 
 /* Returns the form of the datagram's checksum, or VRRP_CHECKSUM_AUTO if the checksum is invalid. */
-static enum vrrp_checksum checksum_form(const struct vrrp_datagram *datagram)
+static enum vrrp_checksum detect_checksum_form(const struct vrrp_datagram *datagram)
 {
-    const uint32_t sum = add_words(0, datagram->bytes, datagram->length_bytes);
+    const uint32_t sum = add_checksum_words(0, datagram->bytes, datagram->length_bytes);
     const uint32_t sum_with_pseudo_header =
         add_pseudo_header(sum, &datagram->source, &datagram->destination, datagram->length_bytes);
 
@@ -152,13 +152,14 @@ static bool is_listed(const struct address *list, size_t count, const struct add
  * Whether the source is a valid router address (RFC 1122 section 3.2.1.3, RFC 9568 section
  * 5.1.2.1).
  */
-static bool is_possible_source(const struct vrrp_datagram *datagram, bool multicast)
+static bool is_valid_source(const struct vrrp_datagram *datagram, bool is_multicast)
 {
     const uint8_t *bytes = datagram->source.bytes;
 
     if (datagram->source.family != AF_INET6)
         return bytes[0] != 0 && bytes[0] != 127 && bytes[0] < 224;
-    return multicast ? address_is_link_local(&datagram->source) : bytes[0] != 0 && bytes[0] != 0xff;
+    return is_multicast ? address_is_link_local(&datagram->source)
+                        : bytes[0] != 0 && bytes[0] != 0xff;
 }
 
 static bool is_known_sender(const struct vrrp_datagram *datagram, const struct vrrp_params *params)
@@ -171,13 +172,14 @@ static bool is_known_sender(const struct vrrp_datagram *datagram, const struct v
  * Any unicast destination is accepted, because the kernel delivers only packets addressed to this
  * host.
  */
-static bool is_to_us(const struct vrrp_datagram *datagram, const struct vrrp_params *params)
+static bool is_unicast_to_this_host(const struct vrrp_datagram *datagram,
+                                    const struct vrrp_params *params)
 {
-    const uint8_t first = datagram->destination.bytes[0];
+    const uint8_t first_byte = datagram->destination.bytes[0];
 
     return address_is_same(&datagram->destination, &params->source) ||
            (params->transport == VRRP_TRANSPORT_UNICAST &&
-            (params->family == AF_INET6 ? first != 0xff : first < 224));
+            (params->family == AF_INET6 ? first_byte != 0xff : first_byte < 224));
 }
 
 /*
@@ -188,11 +190,11 @@ static enum vrrp_drop check_endpoints(const struct vrrp_datagram *datagram,
                                       const struct vrrp_params *params)
 {
     const struct address group = vrrp_packet_multicast_group(params->family);
-    const bool to_group = address_is_same(&datagram->destination, &group);
+    const bool is_to_multicast_group = address_is_same(&datagram->destination, &group);
 
-    if (!to_group && !is_to_us(datagram, params))
+    if (!is_to_multicast_group && !is_unicast_to_this_host(datagram, params))
         return VRRP_DROP_DESTINATION;
-    if (!is_possible_source(datagram, to_group))
+    if (!is_valid_source(datagram, is_to_multicast_group))
         return VRRP_DROP_SOURCE;
     if (address_is_same(&datagram->source, &params->source))
         return VRRP_DROP_OWN_SOURCE;
@@ -201,7 +203,7 @@ static enum vrrp_drop check_endpoints(const struct vrrp_datagram *datagram,
     if (params->transport == VRRP_TRANSPORT_UNICAST ||
         params->peer_count + params->foreign_count > 0)
         return VRRP_DROP_FOREIGN_SOURCE;
-    return to_group ? VRRP_ACCEPTED : VRRP_DROP_DESTINATION;
+    return is_to_multicast_group ? VRRP_ACCEPTED : VRRP_DROP_DESTINATION;
 }
 
 static size_t address_size(uint8_t family)
@@ -210,16 +212,18 @@ static size_t address_size(uint8_t family)
 }
 
 /* Whether the advert's addresses differ from ours, ignoring our first `skip` addresses. */
-static bool addresses_differ(const uint8_t *bytes, const struct vrrp_params *params, size_t skip)
+static bool addresses_differ(const uint8_t *bytes, const struct vrrp_params *params,
+                             size_t skip_count)
 {
-    const size_t count = bytes[ADDRESS_COUNT_OFFSET], step = address_size(params->family);
+    const size_t count = bytes[ADDRESS_COUNT_OFFSET],
+                 bytes_per_address = address_size(params->family);
 
-    if (count + skip != params->address_count)
+    if (count + skip_count != params->address_count)
         return true;
     for (size_t i = 0; i < count; i++) {
         const struct address address =
-            address_from_bytes(params->family, bytes + HEADER_BYTES + i * step);
-        if (!is_listed(params->addresses + skip, count, &address))
+            address_from_bytes(params->family, bytes + HEADER_BYTES + i * bytes_per_address);
+        if (!is_listed(params->addresses + skip_count, count, &address))
             return true;
     }
     return false;
@@ -231,12 +235,12 @@ static bool lacks_link_local(const uint8_t *bytes, const struct vrrp_params *par
 }
 
 /* Returns the length of the fields that follow the addresses. */
-static size_t tail_bytes(const struct vrrp_params *params)
+static size_t auth_data_bytes(const struct vrrp_params *params)
 {
-    return params->version == VERSION_2 ? VRRP_PARAMS_PASSWORD : 0;
+    return params->version == VERSION_2 ? VRRP_PARAMS_PASSWORD_BYTES : 0;
 }
 
-static int64_t interval_ns(const uint8_t *bytes, const struct vrrp_params *params)
+static int64_t read_interval_ns(const uint8_t *bytes, const struct vrrp_params *params)
 {
     if (params->version == VERSION_2)
         return bytes[V2_INTERVAL_OFFSET] * NS_PER_S;
@@ -254,12 +258,12 @@ static enum vrrp_drop check_format(const struct vrrp_datagram *datagram,
     if (count == 0) /* erratum 8299 */
         return VRRP_DROP_ADDRESS_COUNT;
     if (datagram->length_bytes !=
-        HEADER_BYTES + count * address_size(params->family) + tail_bytes(params))
+        HEADER_BYTES + count * address_size(params->family) + auth_data_bytes(params))
         return VRRP_DROP_LENGTH;
-    if (checksum_form(datagram) == VRRP_CHECKSUM_AUTO)
+    if (detect_checksum_form(datagram) == VRRP_CHECKSUM_AUTO)
         return VRRP_DROP_CHECKSUM;
     /* Erratum 8301: the down timer would expire immediately, over and over. */
-    if (interval_ns(datagram->bytes, params) == 0)
+    if (read_interval_ns(datagram->bytes, params) == 0)
         return VRRP_DROP_INTERVAL;
     return VRRP_ACCEPTED;
 }
@@ -272,14 +276,15 @@ static enum vrrp_drop check_version_2(const struct vrrp_datagram *datagram,
                                       const struct vrrp_params *params)
 {
     const uint8_t *bytes = datagram->bytes;
-    const uint8_t type = params->password_bytes > 0 ? V2_AUTH_PASSWORD : V2_AUTH_NONE;
+    const uint8_t auth_type = params->password_bytes > 0 ? V2_AUTH_PASSWORD : V2_AUTH_NONE;
 
-    if (bytes[V2_AUTH_TYPE_OFFSET] != type)
+    if (bytes[V2_AUTH_TYPE_OFFSET] != auth_type)
         return VRRP_DROP_AUTHENTICATION;
-    if (type == V2_AUTH_PASSWORD && memcmp(bytes + datagram->length_bytes - VRRP_PARAMS_PASSWORD,
-                                           params->password, VRRP_PARAMS_PASSWORD) != 0)
+    if (auth_type == V2_AUTH_PASSWORD &&
+        memcmp(bytes + datagram->length_bytes - VRRP_PARAMS_PASSWORD_BYTES, params->password,
+               VRRP_PARAMS_PASSWORD_BYTES) != 0)
         return VRRP_DROP_AUTHENTICATION;
-    if (interval_ns(bytes, params) != params->advert_interval_ns)
+    if (read_interval_ns(bytes, params) != params->advert_interval_ns)
         return VRRP_DROP_INTERVAL_MISMATCH;
     if (bytes[2] != VRRP_PRIORITY_OWNER && addresses_differ(bytes, params, 0))
         return VRRP_DROP_ADDRESSES;
@@ -291,12 +296,13 @@ static enum vrrp_drop check_content(const struct vrrp_datagram *datagram,
 {
     if (params->version == VERSION_2)
         return check_version_2(datagram, params);
-    const struct address first = address_from_bytes(params->family, datagram->bytes + HEADER_BYTES);
+    const struct address first_address =
+        address_from_bytes(params->family, datagram->bytes + HEADER_BYTES);
     /*
      * Erratum 8300. Not applied to a router that lists our other addresses, because both routers
      * would stay Active.
      */
-    if (params->family == AF_INET6 && !address_is_link_local(&first) &&
+    if (params->family == AF_INET6 && !address_is_link_local(&first_address) &&
         !lacks_link_local(datagram->bytes, params))
         return VRRP_DROP_LINK_LOCAL;
     return VRRP_ACCEPTED;
@@ -327,14 +333,14 @@ enum vrrp_drop vrrp_packet_decode(const struct vrrp_datagram *datagram,
 
     *ret_advert = (struct vrrp_advert){
         .sender = datagram->source,
-        .received_at = datagram->received,
+        .received_at = datagram->received_at,
         .priority = bytes[2],
-        .advert_interval_ns = interval_ns(bytes, params),
-        .checksum = checksum_form(datagram),
+        .advert_interval_ns = read_interval_ns(bytes, params),
+        .checksum = detect_checksum_form(datagram),
         .sender_is_greater =
             memcmp(datagram->source.bytes, params->source.bytes, address_size(params->family)) > 0,
         .sender_is_listed = is_known_sender(datagram, params),
-        .interval_differs = interval_ns(bytes, params) != params->advert_interval_ns,
+        .interval_differs = read_interval_ns(bytes, params) != params->advert_interval_ns,
         .addresses_differ = addresses_differ(bytes, params, 0) && !lacks_link_local(bytes, params),
         .lacks_link_local = lacks_link_local(bytes, params),
     };
@@ -363,25 +369,26 @@ static bool has_pseudo_header(const struct vrrp_params *params, const struct vrr
 size_t vrrp_packet_encode(const struct vrrp_params *params, const struct vrrp_advert *advert,
                           const struct address *destination, uint8_t bytes[VRRP_PACKET_BYTES])
 {
-    const size_t step = address_size(params->family);
-    const size_t first = advert->lacks_link_local && params->address_count > 1 ? 1 : 0;
+    const size_t bytes_per_address = address_size(params->family);
+    const size_t first_index = advert->lacks_link_local && params->address_count > 1 ? 1 : 0;
     size_t length_bytes = HEADER_BYTES;
     uint32_t sum = 0;
 
     bytes[0] = (uint8_t)(params->version << 4 | TYPE_ADVERTISEMENT);
     bytes[1] = params->vrid;
     bytes[2] = advert->priority;
-    bytes[ADDRESS_COUNT_OFFSET] = (uint8_t)(params->address_count - first);
+    bytes[ADDRESS_COUNT_OFFSET] = (uint8_t)(params->address_count - first_index);
     write_interval(params, bytes);
     write_be16(bytes + CHECKSUM_OFFSET, 0);
-    for (size_t i = first; i < params->address_count; i++, length_bytes += step)
-        memcpy(bytes + length_bytes, params->addresses[i].bytes, step);
+    for (size_t i = first_index; i < params->address_count; i++, length_bytes += bytes_per_address)
+        memcpy(bytes + length_bytes, params->addresses[i].bytes, bytes_per_address);
     memcpy(bytes + length_bytes, params->password,
-           tail_bytes(params)); /* All zero if there is no password. */
-    length_bytes += tail_bytes(params);
+           auth_data_bytes(params)); /* All zero if there is no password. */
+    length_bytes += auth_data_bytes(params);
     if (has_pseudo_header(params, advert))
         sum = add_pseudo_header(0, &params->source, destination, length_bytes);
-    write_be16(bytes + CHECKSUM_OFFSET, (uint16_t)~fold(add_words(sum, bytes, length_bytes)));
+    write_be16(bytes + CHECKSUM_OFFSET,
+               (uint16_t)~fold_checksum(add_checksum_words(sum, bytes, length_bytes)));
     return length_bytes;
 }
 
@@ -390,15 +397,15 @@ void vrrp_packet_update_quirks(struct vrrp_peer_quirks *quirks, const struct vrr
     quirks->lacks_link_local = advert->lacks_link_local;
     if (advert->checksum != VRRP_CHECKSUM_RFC9568)
         quirks->rfc9568_streak = 0;
-    else if (quirks->rfc9568_streak < QUIRK_AFTER_ADVERTS)
+    else if (quirks->rfc9568_streak < RFC9568_STREAK_THRESHOLD)
         quirks->rfc9568_streak++;
 }
 
 enum vrrp_checksum vrrp_packet_choose_checksum(const struct vrrp_peer_quirks *quirks,
-                                               enum vrrp_checksum configured)
+                                               enum vrrp_checksum configured_form)
 {
-    if (configured != VRRP_CHECKSUM_AUTO)
-        return configured;
-    return quirks->rfc9568_streak >= QUIRK_AFTER_ADVERTS ? VRRP_CHECKSUM_RFC9568
-                                                         : VRRP_CHECKSUM_RFC5798;
+    if (configured_form != VRRP_CHECKSUM_AUTO)
+        return configured_form;
+    return quirks->rfc9568_streak >= RFC9568_STREAK_THRESHOLD ? VRRP_CHECKSUM_RFC9568
+                                                              : VRRP_CHECKSUM_RFC5798;
 }

@@ -29,7 +29,7 @@ struct vrrp_datagram {
     uint8_t ttl; /* The hop limit for IPv6. */
     const uint8_t *bytes;
     size_t length_bytes;
-    struct monotime received; /* When the kernel received the packet. */
+    struct monotime received_at; /* When the kernel received the packet. */
 };
 
 /*
@@ -95,6 +95,6 @@ void vrrp_packet_update_quirks(struct vrrp_peer_quirks *quirks, const struct vrr
  * form until peers have used only the other form for a while.
  */
 enum vrrp_checksum vrrp_packet_choose_checksum(const struct vrrp_peer_quirks *quirks,
-                                               enum vrrp_checksum configured);
+                                               enum vrrp_checksum configured_form);
 
 #endif

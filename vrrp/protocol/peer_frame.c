@@ -12,8 +12,8 @@
  * an interval.
  */
 #define TIMEOUT_HALF_INTERVALS 7
-#define NEXT_MIN_NS            (10 * NS_PER_MS)
-#define NEXT_MAX_NS            (10 * NS_PER_S) /* Caps the interval that a peer can announce. */
+#define FRAME_INTERVAL_MIN_NS  (10 * NS_PER_MS)
+#define FRAME_INTERVAL_MAX_NS  (10 * NS_PER_S) /* Caps the interval that a peer can announce. */
 
 static const struct wire_field router_fields[] = {
     WIRE_INT(vrrp_peer_router, vrid),
@@ -60,36 +60,37 @@ enum vrrp_frame_drop vrrp_peer_frame_decode(const uint8_t *bytes, size_t length_
     return r < 0 ? VRRP_FRAME_MALFORMED : VRRP_FRAME_ACCEPTED;
 }
 
-static int64_t clamped_next_ns(const struct vrrp_peer_frame *frame)
+static int64_t clamp_frame_interval_ns(const struct vrrp_peer_frame *frame)
 {
-    const int64_t next_ns = frame->next_us * NS_PER_US;
+    const int64_t frame_interval_ns = frame->next_us * NS_PER_US;
 
-    if (next_ns < NEXT_MIN_NS)
-        return NEXT_MIN_NS;
-    return MIN(next_ns, NEXT_MAX_NS);
+    if (frame_interval_ns < FRAME_INTERVAL_MIN_NS)
+        return FRAME_INTERVAL_MIN_NS;
+    return MIN(frame_interval_ns, FRAME_INTERVAL_MAX_NS);
 }
 
 /* A node that sends more often than the heartbeat interval does not time out sooner than others. */
-static int64_t timeout_ns(int64_t next_ns, const struct vrrp_peer_self *self)
+static int64_t compute_timeout_ns(int64_t frame_interval_ns, const struct vrrp_peer_self *self)
 {
-    return TIMEOUT_HALF_INTERVALS * MAX(next_ns, self->heartbeat_ns) / 2;
+    return TIMEOUT_HALF_INTERVALS * MAX(frame_interval_ns, self->heartbeat_ns) / 2;
 }
 
 static void accept_frame(struct vrrp_peer *peer, const struct vrrp_peer_frame *frame,
                          const struct vrrp_peer_self *self, struct monotime now)
 {
-    const int64_t next_ns = clamped_next_ns(frame);
+    const int64_t frame_interval_ns = clamp_frame_interval_ns(frame);
 
-    peer->received++;
+    peer->accepted_count++;
     peer->leaving = frame->leaving;
     peer->incarnation = frame->from;
-    peer->counter = frame->counter;
+    peer->last_sequence = frame->counter;
     peer->challenge = 0;
-    peer->seen = now;
+    peer->last_seen_at = now;
     if (frame->leaving)
         peer->liveness = (struct vrrp_liveness){0};
     else
-        vrrp_liveness_record_frame(&peer->liveness, next_ns, timeout_ns(next_ns, self), now);
+        vrrp_liveness_record_frame(&peer->liveness, frame_interval_ns,
+                                   compute_timeout_ns(frame_interval_ns, self), now);
 }
 
 static enum vrrp_frame_drop check_frame(const struct vrrp_peer *peer,
@@ -101,7 +102,7 @@ static enum vrrp_frame_drop check_frame(const struct vrrp_peer *peer,
     if (frame->to != self->incarnation)
         return VRRP_FRAME_RECEIVER;
     if (frame->from == peer->incarnation)
-        return frame->counter > peer->counter ? VRRP_FRAME_ACCEPTED : VRRP_FRAME_REPLAY;
+        return frame->counter > peer->last_sequence ? VRRP_FRAME_ACCEPTED : VRRP_FRAME_REPLAY;
     if (peer->challenge == 0 || frame->echo != peer->challenge)
         return VRRP_FRAME_INCARNATION;
     return VRRP_FRAME_ACCEPTED;
@@ -110,19 +111,20 @@ static enum vrrp_frame_drop check_frame(const struct vrrp_peer *peer,
 enum vrrp_frame_drop vrrp_peer_frame_validate(struct vrrp_peer *peer,
                                               const struct vrrp_peer_frame *frame,
                                               const struct vrrp_peer_self *self,
-                                              struct monotime now, bool *ret_reply)
+                                              struct monotime now, bool *ret_needs_reply)
 {
     const enum vrrp_frame_drop drop = check_frame(peer, frame, self);
-    const bool unknown = drop == VRRP_FRAME_INCARNATION ||
-                         (drop == VRRP_FRAME_RECEIVER && frame->from != peer->incarnation);
+    const bool is_sender_unverified =
+        drop == VRRP_FRAME_INCARNATION ||
+        (drop == VRRP_FRAME_RECEIVER && frame->from != peer->incarnation);
 
     /* A reply is needed only between nodes that have not verified each other yet. */
-    *ret_reply = drop != VRRP_FRAME_MALFORMED && drop != VRRP_FRAME_REPLAY &&
-                 (frame->challenge != 0 || drop != VRRP_FRAME_ACCEPTED);
-    if (unknown && peer->challenge == 0)
-        peer->challenge = self->random;
+    *ret_needs_reply = drop != VRRP_FRAME_MALFORMED && drop != VRRP_FRAME_REPLAY &&
+                       (frame->challenge != 0 || drop != VRRP_FRAME_ACCEPTED);
+    if (is_sender_unverified && peer->challenge == 0)
+        peer->challenge = self->fresh_nonce;
     if (drop != VRRP_FRAME_ACCEPTED) {
-        peer->rejected[drop]++;
+        peer->rejected_counts[drop]++;
         return drop;
     }
     accept_frame(peer, frame, self, now);
@@ -133,12 +135,12 @@ void vrrp_peer_frame_prepare(struct vrrp_peer *peer, const struct vrrp_peer_self
                              struct vrrp_peer_frame *frame)
 {
     if (peer->incarnation == 0 && peer->challenge == 0)
-        peer->challenge = self->random;
+        peer->challenge = self->fresh_nonce;
     frame->from = self->incarnation;
     frame->to = peer->incarnation;
     frame->challenge = peer->challenge;
     frame->echo = 0;
-    frame->next_us = self->next_ns > 0 ? (uint32_t)(self->next_ns / NS_PER_US) : 0;
+    frame->next_us = self->next_frame_ns > 0 ? (uint32_t)(self->next_frame_ns / NS_PER_US) : 0;
 }
 
 void vrrp_peer_frame_prepare_reply(struct vrrp_peer *peer, const struct vrrp_peer_self *self,

@@ -47,22 +47,23 @@ enum vrrp_frame_drop vrrp_peer_frame_decode(const uint8_t *bytes, size_t length_
 
 /* Replay protection and liveness state for one other node. */
 struct vrrp_peer {
-    uint64_t incarnation; /* The incarnation that answered our challenge; 0 if none has yet. */
-    uint64_t counter;     /* Sequence number of the last accepted frame. */
-    uint64_t challenge;   /* Our outstanding challenge; 0 means none. */
+    uint64_t incarnation;   /* The incarnation that answered our challenge; 0 if none has yet. */
+    uint64_t last_sequence; /* Sequence number of the last accepted frame. */
+    uint64_t challenge;     /* Our outstanding challenge; 0 means none. */
     bool leaving;
-    struct monotime seen; /* Time of the last accepted frame; 0 means never. */
+    struct monotime last_seen_at; /* Time of the last accepted frame; 0 means never. */
     struct vrrp_liveness liveness;
-    uint64_t received;
-    uint64_t rejected[VRRP_FRAME_DROPS];
+    uint64_t accepted_count;
+    uint64_t rejected_counts[VRRP_FRAME_DROPS];
 };
 
 /* This node's inputs to the frame protocol. */
 struct vrrp_peer_self {
     uint64_t incarnation; /* Random ID of this process; never 0. */
-    uint64_t random; /* Unpredictable value for a new challenge; fresh for each call, never 0. */
+    uint64_t
+        fresh_nonce; /* Unpredictable value for a new challenge; fresh for each call, never 0. */
     int64_t heartbeat_ns;
-    int64_t next_ns; /* Time until this node's next frame. */
+    int64_t next_frame_ns; /* Time until this node's next frame. */
 };
 
 /*
@@ -73,7 +74,7 @@ struct vrrp_peer_self {
 enum vrrp_frame_drop vrrp_peer_frame_validate(struct vrrp_peer *peer,
                                               const struct vrrp_peer_frame *frame,
                                               const struct vrrp_peer_self *self,
-                                              struct monotime now, bool *ret_reply);
+                                              struct monotime now, bool *ret_needs_reply);
 
 /* Fills in the fields that depend on the receiver; the caller fills in the rest. */
 void vrrp_peer_frame_prepare(struct vrrp_peer *peer, const struct vrrp_peer_self *self,

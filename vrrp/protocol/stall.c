@@ -5,14 +5,15 @@
  * Tolerance for clock slew: adjtimex(2) can make each of the two clocks up to 10% faster or slower.
  */
 #define SLEW_DIVISOR 4
-#define LOST_MIN_NS  (50 * NS_PER_MS)
+#define STALL_MIN_NS (50 * NS_PER_MS)
 #define CLOCK_MAX_NS (INT64_MAX / 2)
 
-void vrrp_stall_record_reading(struct vrrp_stall *stall, uint64_t from, int64_t clock_ns,
-                               struct monotime received_at)
+void vrrp_stall_record_reading(struct vrrp_stall *stall, uint64_t sender_incarnation,
+                               int64_t clock_ns, struct monotime received_at)
 {
     if (clock_ns > 0 && clock_ns < CLOCK_MAX_NS)
-        stall->last = (struct vrrp_stall_reading){from, clock_ns, received_at};
+        stall->latest_reading =
+            (struct vrrp_stall_reading){sender_incarnation, clock_ns, received_at};
 }
 
 int64_t vrrp_stall_lost_ns(const struct vrrp_stall_times *times, struct monotime received_at)
@@ -22,25 +23,26 @@ int64_t vrrp_stall_lost_ns(const struct vrrp_stall_times *times, struct monotime
     const int64_t age_ns = received_at.ns - times->returned_ns;
     const int64_t lost_ns = times->kept_ns - age_ns - age_ns / SLEW_DIVISOR;
 
-    return lost_ns >= LOST_MIN_NS ? lost_ns : 0;
+    return lost_ns >= STALL_MIN_NS ? lost_ns : 0;
 }
 
 /*
  * Readings are echoed one frame late, so that a node which sends first after its pause still gets
  * back a reading from before the pause.
  */
-struct vrrp_stall_times vrrp_stall_make_times(struct vrrp_stall *stall, uint64_t to,
-                                              struct monotime followed, struct monotime now)
+struct vrrp_stall_times vrrp_stall_make_times(struct vrrp_stall *stall,
+                                              uint64_t receiver_incarnation,
+                                              struct monotime last_advert_at, struct monotime now)
 {
-    const struct vrrp_stall_reading reading = stall->to_echo;
+    const struct vrrp_stall_reading reading = stall->reading_to_echo;
     struct vrrp_stall_times times = {.clock_ns = now.ns};
 
-    stall->to_echo = stall->last;
-    if (to == 0 || to != reading.incarnation)
+    stall->reading_to_echo = stall->latest_reading;
+    if (receiver_incarnation == 0 || receiver_incarnation != reading.incarnation)
         return times;
     times.returned_ns = reading.clock_ns;
     times.kept_ns = monotime_since(reading.received_at, now);
-    if (followed.ns != 0)
-        times.followed_ns = reading.clock_ns + (followed.ns - reading.received_at.ns);
+    if (last_advert_at.ns != 0)
+        times.followed_ns = reading.clock_ns + (last_advert_at.ns - reading.received_at.ns);
     return times;
 }

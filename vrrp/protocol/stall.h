@@ -30,15 +30,15 @@ struct vrrp_stall_reading {
 
 /* Readings of one other node's clock. */
 struct vrrp_stall {
-    struct vrrp_stall_reading last, to_echo;
+    struct vrrp_stall_reading latest_reading, reading_to_echo;
 };
 
 /*
  * Records the clock reading of an accepted frame. Here and below, `received_at` must be sampled
  * after the frame was read.
  */
-void vrrp_stall_record_reading(struct vrrp_stall *stall, uint64_t from, int64_t clock_ns,
-                               struct monotime received_at);
+void vrrp_stall_record_reading(struct vrrp_stall *stall, uint64_t sender_incarnation,
+                               int64_t clock_ns, struct monotime received_at);
 
 /* Returns a lower bound on how long our clock stopped; 0 if there is no evidence of a stall. */
 int64_t vrrp_stall_lost_ns(const struct vrrp_stall_times *times, struct monotime received_at);
@@ -47,7 +47,8 @@ int64_t vrrp_stall_lost_ns(const struct vrrp_stall_times *times, struct monotime
  * Returns the readings for a frame to incarnation `to`. `followed` is the last advert seen before
  * we took over, or 0.
  */
-struct vrrp_stall_times vrrp_stall_make_times(struct vrrp_stall *stall, uint64_t to,
-                                              struct monotime followed, struct monotime now);
+struct vrrp_stall_times vrrp_stall_make_times(struct vrrp_stall *stall,
+                                              uint64_t receiver_incarnation,
+                                              struct monotime last_advert_at, struct monotime now);
 
 #endif

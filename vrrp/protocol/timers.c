@@ -4,48 +4,52 @@
 #include "base/macro.h"
 
 /* Send slots per interval; each carries about a quarter of all adverts. */
-#define SLOTS_PER_INTERVAL 4
-#define VERSION_2          2
-#define LEARNT_RATIO_MAX   10
+#define SLOTS_PER_INTERVAL         4
+#define VERSION_2                  2
+#define LEARNED_INTERVAL_RATIO_MAX 10
 /* Below this interval adverts alone suffice, and a frame costs more than an advert. */
-#define FRAMES_MIN_NS (50 * NS_PER_MS)
+#define INTERLEAVE_MIN_INTERVAL_NS (50 * NS_PER_MS)
 
-int64_t vrrp_timers_learnt_ns(uint8_t version, int64_t own_ns, int64_t offered_ns, bool listed)
+int64_t vrrp_timers_learned_interval_ns(uint8_t version, int64_t own_interval_ns,
+                                        int64_t advertised_ns, bool is_sender_listed)
 {
-    int64_t max_ns = listed ? VRRP_PARAMS_ADVERT_INTERVAL_MAX_NS : LEARNT_RATIO_MAX * own_ns;
+    int64_t max_ns = is_sender_listed ? VRRP_PARAMS_ADVERT_INTERVAL_MAX_NS
+                                      : LEARNED_INTERVAL_RATIO_MAX * own_interval_ns;
 
     if (version == VERSION_2)
-        return own_ns;
+        return own_interval_ns;
     if (max_ns > VRRP_PARAMS_ADVERT_INTERVAL_MAX_NS)
         max_ns = VRRP_PARAMS_ADVERT_INTERVAL_MAX_NS;
-    return MIN(offered_ns, max_ns);
+    return MIN(advertised_ns, max_ns);
 }
 
 struct monotime vrrp_timers_next_advert(int64_t interval_ns, struct monotime now)
 {
-    const int64_t step_ns = interval_ns / SLOTS_PER_INTERVAL;
+    const int64_t slot_ns = interval_ns / SLOTS_PER_INTERVAL;
     const int64_t due_ns = now.ns + interval_ns;
 
-    return (struct monotime){due_ns - due_ns % step_ns};
+    return (struct monotime){due_ns - due_ns % slot_ns};
 }
 
 /* Returns the latest time midway between two adverts that is not after `latest`. */
-static struct monotime midpoint_before(const struct vrrp_advert_schedule *adverts,
-                                       struct monotime latest)
+static struct monotime midpoint_before(const struct vrrp_advert_schedule *advert_schedule,
+                                       struct monotime limit)
 {
-    const int64_t middle_ns = adverts->next.ns - adverts->interval_ns / 2;
-    int64_t beyond_ns = (latest.ns - middle_ns) % adverts->interval_ns;
+    const int64_t midpoint_ns =
+        advert_schedule->next_advert_at.ns - advert_schedule->interval_ns / 2;
+    int64_t past_midpoint_ns = (limit.ns - midpoint_ns) % advert_schedule->interval_ns;
 
-    if (beyond_ns < 0)
-        beyond_ns += adverts->interval_ns;
-    return monotime_add(latest, -beyond_ns);
+    if (past_midpoint_ns < 0)
+        past_midpoint_ns += advert_schedule->interval_ns;
+    return monotime_add(limit, -past_midpoint_ns);
 }
 
 struct monotime vrrp_timers_next_frame(int64_t heartbeat_ns,
-                                       const struct vrrp_advert_schedule *adverts,
+                                       const struct vrrp_advert_schedule *advert_schedule,
                                        struct monotime now)
 {
-    if (adverts->interval_ns < FRAMES_MIN_NS || adverts->interval_ns >= heartbeat_ns)
+    if (advert_schedule->interval_ns < INTERLEAVE_MIN_INTERVAL_NS ||
+        advert_schedule->interval_ns >= heartbeat_ns)
         return monotime_add(now, heartbeat_ns);
-    return midpoint_before(adverts, monotime_add(now, adverts->interval_ns));
+    return midpoint_before(advert_schedule, monotime_add(now, advert_schedule->interval_ns));
 }

@@ -17,7 +17,8 @@
  * configuration, so that an unknown sender cannot make us wait for minutes. Version 2 always uses
  * our own interval.
  */
-int64_t vrrp_timers_learnt_ns(uint8_t version, int64_t own_ns, int64_t offered_ns, bool listed);
+int64_t vrrp_timers_learned_interval_ns(uint8_t version, int64_t own_interval_ns,
+                                        int64_t advertised_ns, bool is_sender_listed);
 
 /*
  * Returns when the second advert is due if the first is sent `now`: up to a quarter interval early,
@@ -29,7 +30,7 @@ struct monotime vrrp_timers_next_advert(int64_t interval_ns, struct monotime now
 /* Schedule of this node's most frequent adverts; `interval_ns` is 0 if it is not Active. */
 struct vrrp_advert_schedule {
     int64_t interval_ns;
-    struct monotime next;
+    struct monotime next_advert_at;
 };
 
 /*
@@ -39,7 +40,7 @@ struct vrrp_advert_schedule {
  * twice per interval.
  */
 struct monotime vrrp_timers_next_frame(int64_t heartbeat_ns,
-                                       const struct vrrp_advert_schedule *adverts,
+                                       const struct vrrp_advert_schedule *advert_schedule,
                                        struct monotime now);
 
 #endif

@@ -18,7 +18,7 @@ static bool is_same_router(const struct kernel_status *status, const char *inter
            strcmp(status->interface, interface) == 0;
 }
 
-int vrrp_view_put_link(struct vrrp_view *view, const struct kernel_link *link)
+int vrrp_view_store_link(struct vrrp_view *view, const struct kernel_link *link)
 {
     for (size_t i = 0; i < view->link_count; i++)
         if (strcmp(view->links[i].interface, link->interface) == 0) {
@@ -33,7 +33,7 @@ int vrrp_view_put_link(struct vrrp_view *view, const struct kernel_link *link)
     return 0;
 }
 
-int vrrp_view_put_status(struct vrrp_view *view, const struct kernel_status *status)
+int vrrp_view_store_status(struct vrrp_view *view, const struct kernel_status *status)
 {
     for (size_t i = 0; i < view->status_count; i++)
         if (is_same_router(&view->statuses[i], status->interface, status->vrid, status->family)) {
@@ -49,7 +49,7 @@ int vrrp_view_put_status(struct vrrp_view *view, const struct kernel_status *sta
     return 0;
 }
 
-void vrrp_view_forget_statuses(struct vrrp_view *view)
+void vrrp_view_clear_statuses(struct vrrp_view *view)
 {
     view->status_count = 0;
 }
@@ -79,7 +79,7 @@ static bool is_present(const struct kernel_status *status, const struct address 
     return false;
 }
 
-bool vrrp_view_holds(const struct vrrp_view *view, const struct vrrp_params *params)
+bool vrrp_view_has_all_addresses(const struct vrrp_view *view, const struct vrrp_params *params)
 {
     const struct kernel_link *link = vrrp_view_link(view, params->interface);
     const struct kernel_status *status = vrrp_view_status(view, params);
@@ -92,7 +92,7 @@ bool vrrp_view_holds(const struct vrrp_view *view, const struct vrrp_params *par
     return true;
 }
 
-bool vrrp_view_has_any(const struct vrrp_view *view, const struct vrrp_params *params)
+bool vrrp_view_has_any_address(const struct vrrp_view *view, const struct vrrp_params *params)
 {
     const struct kernel_status *status = vrrp_view_status(view, params);
 
@@ -102,7 +102,7 @@ bool vrrp_view_has_any(const struct vrrp_view *view, const struct vrrp_params *p
     return false;
 }
 
-bool vrrp_view_has_removed(const struct vrrp_view *view, const struct vrrp_params *params)
+bool vrrp_view_are_addresses_removed(const struct vrrp_view *view, const struct vrrp_params *params)
 {
     const struct kernel_status *status = vrrp_view_status(view, params);
 

@@ -24,14 +24,14 @@ struct vrrp_view {
 void vrrp_view_fini(struct vrrp_view *view);
 
 /* Returns 0 or -ENOMEM. */
-int vrrp_view_put_link(struct vrrp_view *view, const struct kernel_link *link);
-int vrrp_view_put_status(struct vrrp_view *view, const struct kernel_status *status);
+int vrrp_view_store_link(struct vrrp_view *view, const struct kernel_link *link);
+int vrrp_view_store_status(struct vrrp_view *view, const struct kernel_status *status);
 
 /*
  * Discards the address statuses after the connection to regha-net is lost. Links are kept until
  * they are reported again.
  */
-void vrrp_view_forget_statuses(struct vrrp_view *view);
+void vrrp_view_clear_statuses(struct vrrp_view *view);
 
 /* Both return NULL if there is no report yet. */
 const struct kernel_link *vrrp_view_link(const struct vrrp_view *view, const char *interface);
@@ -39,12 +39,13 @@ const struct kernel_status *vrrp_view_status(const struct vrrp_view *view,
                                              const struct vrrp_params *params);
 
 /* Whether the link is up and regha-net holds every address of `params`. */
-bool vrrp_view_holds(const struct vrrp_view *view, const struct vrrp_params *params);
+bool vrrp_view_has_all_addresses(const struct vrrp_view *view, const struct vrrp_params *params);
 
 /* Whether at least one address of `params` is present. */
-bool vrrp_view_has_any(const struct vrrp_view *view, const struct vrrp_params *params);
+bool vrrp_view_has_any_address(const struct vrrp_view *view, const struct vrrp_params *params);
 
 /* Whether regha-net has removed the addresses of `params`, or never had them. */
-bool vrrp_view_has_removed(const struct vrrp_view *view, const struct vrrp_params *params);
+bool vrrp_view_are_addresses_removed(const struct vrrp_view *view,
+                                     const struct vrrp_params *params);
 
 #endif

@@ -9,7 +9,7 @@
  */
 #define RECEIVER_DATA_BYTES_MAX 64
 /* The window stays open so that a client with more data sends it, and is then reset. */
-#define WINDOW 1024
+#define FIN_WINDOW_BYTES 1024
 /*
  * A client in TIME-WAIT replies to every FIN with its last ACK, immediately and forever. After this
  * many FINs one segment is left unanswered, which ends the exchange. A client that lost the FINs is
@@ -32,18 +32,19 @@ enum vrrp_orphan_verdict vrrp_orphan_build_reply(struct vrrp_orphans *orphans,
     const uint32_t hash =
         hash_endpoint(hash_endpoint(FNV32_INIT, &segment->from, segment->from_port), &segment->to,
                       segment->to_port);
-    struct vrrp_orphan *entry = &orphans->all[(hash ^ hash >> 16) % VRRP_ORPHANS];
-    const bool is_known = entry->hash == hash, client_closes = segment->flags & SEGMENT_FIN;
-    const bool fin_acked = is_known && segment->ack_number == entry->sequence + 1;
-    const bool send_fin =
-        !fin_acked && !client_closes && segment->data_bytes <= RECEIVER_DATA_BYTES_MAX;
+    struct vrrp_orphan *entry = &orphans->entries[(hash ^ hash >> 16) % VRRP_ORPHAN_TABLE_SIZE];
+    const bool is_known = entry->hash == hash, is_client_closing = segment->flags & SEGMENT_FIN;
+    const bool is_fin_acked = is_known && segment->ack_number == entry->sequence + 1;
+    const bool should_send_fin =
+        !is_fin_acked && !is_client_closing && segment->data_bytes <= RECEIVER_DATA_BYTES_MAX;
 
     if ((segment->flags & (SEGMENT_SYN | SEGMENT_RST | SEGMENT_ACK)) != SEGMENT_ACK)
         return VRRP_ORPHAN_IGNORE;
-    entry->unacked_fins =
-        send_fin && entry->unacked_fins < UNACKED_FINS_MAX ? (uint8_t)(entry->unacked_fins + 1) : 0;
-    if (send_fin ? entry->unacked_fins == 0
-                 : fin_acked && !client_closes && segment->data_bytes == 0)
+    entry->unacked_fins = should_send_fin && entry->unacked_fins < UNACKED_FINS_MAX
+                              ? (uint8_t)(entry->unacked_fins + 1)
+                              : 0;
+    if (should_send_fin ? entry->unacked_fins == 0
+                        : is_fin_acked && !is_client_closing && segment->data_bytes == 0)
         return VRRP_ORPHAN_IGNORE;
     *ret_reply = (struct segment){
         .from = segment->to,
@@ -53,12 +54,12 @@ enum vrrp_orphan_verdict vrrp_orphan_build_reply(struct vrrp_orphans *orphans,
         .sequence = segment->ack_number,
         .flags = SEGMENT_RST,
     };
-    if (send_fin) {
+    if (should_send_fin) {
         ret_reply->flags = SEGMENT_FIN | SEGMENT_ACK;
         ret_reply->ack_number = segment->sequence + segment->data_bytes;
-        ret_reply->window = WINDOW;
+        ret_reply->window = FIN_WINDOW_BYTES;
     }
-    if (!fin_acked)
+    if (!is_fin_acked)
         *entry = (struct vrrp_orphan){hash, ret_reply->sequence, entry->unacked_fins};
-    return is_known || client_closes ? VRRP_ORPHAN_AGAIN : VRRP_ORPHAN_FIRST;
+    return is_known || is_client_closing ? VRRP_ORPHAN_REPLY_REPEATED : VRRP_ORPHAN_REPLY_NEW;
 }

@@ -12,7 +12,7 @@
 
 #include "base/net/segment.h"
 
-#define VRRP_ORPHANS 2048
+#define VRRP_ORPHAN_TABLE_SIZE 2048
 
 /*
  * Hash table of recently terminated connections. An evicted connection is merely terminated and
@@ -24,14 +24,14 @@ struct vrrp_orphans {
         uint32_t sequence; /* Sequence number of the FIN or RST that was sent. */
         /* Consecutive unacknowledged FINs, including those of evicted connections. */
         uint8_t unacked_fins;
-    } all[VRRP_ORPHANS];
+    } entries[VRRP_ORPHAN_TABLE_SIZE];
 };
 
 enum vrrp_orphan_verdict {
     VRRP_ORPHAN_IGNORE,
-    VRRP_ORPHAN_FIRST, /* Send the reply; it terminates a connection not seen before. */
+    VRRP_ORPHAN_REPLY_NEW, /* Send the reply; it terminates a connection not seen before. */
     /* Send the reply; the connection was already terminated, by us or by its client. */
-    VRRP_ORPHAN_AGAIN,
+    VRRP_ORPHAN_REPLY_REPEATED,
 };
 
 enum vrrp_orphan_verdict vrrp_orphan_build_reply(struct vrrp_orphans *orphans,

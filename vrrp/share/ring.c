@@ -9,22 +9,22 @@
 
 #include "base/macro.h"
 
-#define TICK_NS      (100 * NS_PER_MS)
-#define REPORT_TICKS 10
-#define LATE_TICKS   5
-#define BROKEN_TICKS 50
+#define TICK_INTERVAL_NS      (100 * NS_PER_MS)
+#define REPORT_INTERVAL_TICKS 10
+#define PATH_LATE_TICKS       5
+#define PATH_BROKEN_TICKS     50
 /*
  * A broken path is tested less often, because packets for a host that is down wait for ARP and fill
  * the socket.
  */
-#define BROKEN_TEST_TICKS 5
+#define BROKEN_PATH_TEST_INTERVAL_TICKS 5
 /* Limit per read, so that a flood cannot starve the timers. */
-#define PACKETS_MAX      32
-#define LOOPBACK_IFINDEX 1 /* lo has this index in every network namespace. */
-#define SETTLE_NS        (2 * NS_PER_S)
-#define LOG_INTERVAL_NS  (60 * NS_PER_S)
+#define PACKETS_PER_READ_MAX 32
+#define LOOPBACK_IFINDEX     1 /* lo has this index in every network namespace. */
+#define MEMBERSHIP_SETTLE_NS (2 * NS_PER_S)
+#define LOG_INTERVAL_NS      (60 * NS_PER_S)
 
-static struct address test_source(uint8_t family)
+static struct address get_test_source_address(uint8_t family)
 {
     struct address address = {0};
 
@@ -33,13 +33,13 @@ static struct address test_source(uint8_t family)
     return address;
 }
 
-static void set_path(struct vrrp_ring *ring, struct vrrp_ring_port *port, size_t node_index,
-                     enum vrrp_ring_path path)
+static void set_path_state(struct vrrp_ring *ring, struct vrrp_ring_port *port, size_t node_index,
+                           enum vrrp_ring_path path)
 {
     if (port->state.nodes[node_index].path == path)
         return;
     port->state.nodes[node_index].path = (uint8_t)path;
-    ring->report(ring->owner, &port->state);
+    ring->on_report(ring->owner, &port->state);
 }
 
 /* Receiving. */
@@ -52,8 +52,8 @@ static void handle_test_reply(struct vrrp_ring *ring, struct vrrp_ring_port *por
     for (size_t i = 0; i < goal->node_count; i++) {
         if (reply->sequence != goal->nodes[goal->self].id || reply->ack_number != goal->nodes[i].id)
             continue;
-        port->unanswered[i] = 0;
-        set_path(ring, port, i, VRRP_RING_REACHABLE);
+        port->unanswered_tests[i] = 0;
+        set_path_state(ring, port, i, VRRP_RING_REACHABLE);
     }
 }
 
@@ -62,20 +62,20 @@ static void terminate_orphan(struct vrrp_ring *ring, struct vrrp_ring_port *port
 {
     char client[ADDRESS_TEXT_BYTES];
     struct segment reply;
-    uint64_t suppressed;
+    uint64_t suppressed_count;
     const enum vrrp_orphan_verdict verdict =
         vrrp_orphan_build_reply(&ring->orphans, segment, &reply);
 
     if (verdict != VRRP_ORPHAN_IGNORE) /* If sending fails, the client is challenged again. */
-        (void)raw_send(&ring->raw, &reply, &reply.to);
-    if (verdict != VRRP_ORPHAN_FIRST)
+        (void)raw_send(&ring->raw_sockets, &reply, &reply.to);
+    if (verdict != VRRP_ORPHAN_REPLY_NEW)
         return;
-    port->state.ended++;
-    if (log_limit_allows(&ring->orphan_log, NS_PER_S, now, &suppressed))
+    port->state.terminated_count++;
+    if (log_limit_allows(&ring->orphan_log_limit, NS_PER_S, now, &suppressed_count))
         log_info("a connection that no node has is ended",
                  "client=%s port=%u by=%s suppressed=%llu",
                  address_format_host(&segment->from, client), segment->to_port,
-                 reply.flags & SEGMENT_FIN ? "FIN" : "RST", (unsigned long long)suppressed);
+                 reply.flags & SEGMENT_FIN ? "FIN" : "RST", (unsigned long long)suppressed_count);
 }
 
 /*
@@ -88,12 +88,13 @@ static bool is_membership_stable(const struct vrrp_peers *peers, struct monotime
 {
     for (size_t i = 0; i < vrrp_peers_count(peers); i++) {
         const struct vrrp_peers_node *node = &peers->nodes[i];
-        const struct monotime advert = node->peer.liveness.last_advert;
+        const struct monotime last_advert_at = node->peer.liveness.last_advert;
 
-        if (node->view.reachable || node->peer.leaving
-                ? monotime_since(node->since, now) < SETTLE_NS
-                : node->since.ns != 0 && advert.ns > node->since.ns &&
-                      monotime_since(advert, now) < SETTLE_NS)
+        if (node->reported_liveness.reachable || node->peer.leaving
+                ? monotime_since(node->reachability_changed_at, now) < MEMBERSHIP_SETTLE_NS
+                : node->reachability_changed_at.ns != 0 &&
+                      last_advert_at.ns > node->reachability_changed_at.ns &&
+                      monotime_since(last_advert_at, now) < MEMBERSHIP_SETTLE_NS)
             return false;
     }
     return true;
@@ -102,12 +103,12 @@ static bool is_membership_stable(const struct vrrp_peers *peers, struct monotime
 static void handle_segment(struct vrrp_ring *ring, const struct segment *segment,
                            struct monotime now)
 {
-    const struct address test = test_source(segment->from.family);
+    const struct address test_source_address = get_test_source_address(segment->from.family);
 
-    for (size_t i = 0; i < ring->count; i++) {
+    for (size_t i = 0; i < ring->port_count; i++) {
         if (!kernel_share_goal_matches(&ring->ports[i].goal, &segment->to, segment->to_port))
             continue;
-        if (address_is_same(&segment->from, &test))
+        if (address_is_same(&segment->from, &test_source_address))
             handle_test_reply(ring, &ring->ports[i], segment);
         else if (is_membership_stable(ring->peers, now))
             terminate_orphan(ring, &ring->ports[i], segment, now);
@@ -120,7 +121,7 @@ static void handle_readable(struct loop_io *io, unsigned events, struct monotime
     struct segment segment;
 
     (void)events;
-    for (int count = 0; count < PACKETS_MAX; count++) {
+    for (int count = 0; count < PACKETS_PER_READ_MAX; count++) {
         const ssize_t length = recv(io->fd, bytes, sizeof(bytes), MSG_DONTWAIT);
 
         if (length < 0)
@@ -133,7 +134,7 @@ static void handle_readable(struct loop_io *io, unsigned events, struct monotime
 /* Sockets. */
 
 /* With protocol 0 no packet arrives before the filter is attached. */
-static int open_listener(void)
+static int open_capture_socket(void)
 {
     struct sock_filter program[] = {
         BPF_STMT(BPF_LD | BPF_W | BPF_ABS, (uint32_t)(SKF_AD_OFF + SKF_AD_MARK)),
@@ -142,7 +143,7 @@ static int open_listener(void)
         BPF_STMT(BPF_RET | BPF_K, 0),
     };
     const struct sock_fprog filter = {ARRAY_SIZE(program), program};
-    const struct sockaddr_ll lo = {
+    const struct sockaddr_ll loopback_address = {
         .sll_family = AF_PACKET, .sll_protocol = htons(ETH_P_ALL), .sll_ifindex = LOOPBACK_IFINDEX};
     const int fd = socket(AF_PACKET, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0), on = 1;
 
@@ -150,7 +151,7 @@ static int open_listener(void)
         return -errno;
     if (setsockopt(fd, SOL_SOCKET, SO_ATTACH_FILTER, &filter, sizeof(filter)) == 0 &&
         setsockopt(fd, SOL_PACKET, PACKET_IGNORE_OUTGOING, &on, sizeof(on)) == 0 &&
-        bind(fd, (const struct sockaddr *)&lo, sizeof(lo)) == 0)
+        bind(fd, (const struct sockaddr *)&loopback_address, sizeof(loopback_address)) == 0)
         return fd;
     const int r = -errno;
     close(fd);
@@ -164,23 +165,23 @@ static void close_sockets(struct vrrp_ring *ring)
     loop_io_stop(ring->loop, &ring->io);
     close(ring->io.fd);
     ring->io.fd = -1;
-    raw_close(&ring->raw);
+    raw_close(&ring->raw_sockets);
 }
 
 static void open_sockets(struct vrrp_ring *ring, struct monotime now)
 {
-    int result = open_listener();
-    uint64_t suppressed;
+    int result = open_capture_socket();
+    uint64_t suppressed_count;
 
     if (result >= 0) {
         ring->io.fd = result;
-        raw_open(&ring->raw);
+        raw_open(&ring->raw_sockets);
         result = loop_io_start(ring->loop, &ring->io, LOOP_READ);
     }
     if (result == 0)
         return;
     close_sockets(ring);
-    if (log_limit_allows(&ring->failure_log, LOG_INTERVAL_NS, now, &suppressed))
+    if (log_limit_allows(&ring->failure_log_limit, LOG_INTERVAL_NS, now, &suppressed_count))
         log_err("the way to other nodes cannot be tested, they get no connections", "error=\"%s\"",
                 strerror(-result));
 }
@@ -190,71 +191,72 @@ static void open_sockets(struct vrrp_ring *ring, struct monotime now)
 static void test_node(struct vrrp_ring *ring, struct vrrp_ring_port *port, size_t node_index)
 {
     const struct kernel_share_goal *goal = &port->goal;
-    const struct segment test = {
-        .from = test_source(goal->addresses[0].family),
+    const struct segment test_packet = {
+        .from = get_test_source_address(goal->addresses[0].family),
         /* Rotate through the addresses, because the node may lack a new one. */
-        .to = goal->addresses[ring->ticks % goal->address_count],
+        .to = goal->addresses[ring->tick_count % goal->address_count],
         .from_port = KERNEL_SHARE_TEST_REQUEST,
         .to_port = goal->port,
         .sequence = goal->nodes[goal->self].id,
         .ack_number = goal->nodes[node_index].id,
         .flags = SEGMENT_RST, /* A host without the rules does not reply to a RST. */
     };
-    const bool is_broken = port->unanswered[node_index] >= BROKEN_TICKS;
+    const bool is_broken = port->unanswered_tests[node_index] >= PATH_BROKEN_TICKS;
 
-    if (port->unanswered[node_index] >= LATE_TICKS)
-        set_path(ring, port, node_index, is_broken ? VRRP_RING_BROKEN : VRRP_RING_LATE);
-    if (is_broken && ring->ticks % BROKEN_TEST_TICKS != 0)
+    if (port->unanswered_tests[node_index] >= PATH_LATE_TICKS)
+        set_path_state(ring, port, node_index, is_broken ? VRRP_RING_BROKEN : VRRP_RING_LATE);
+    if (is_broken && ring->tick_count % BROKEN_PATH_TEST_INTERVAL_TICKS != 0)
         return;
     /* A full socket buffer is not evidence against the node, but a firewall's rejection is. */
-    const int r = raw_send(&ring->raw, &test, &goal->nodes[node_index].address);
-    port->unanswered[node_index] += !is_broken && r != -EAGAIN && r != -ENOBUFS;
+    const int r = raw_send(&ring->raw_sockets, &test_packet, &goal->nodes[node_index].address);
+    port->unanswered_tests[node_index] += !is_broken && r != -EAGAIN && r != -ENOBUFS;
 }
 
 static void handle_tick(struct loop_timer *timer, struct monotime now)
 {
     struct vrrp_ring *ring = timer->owner;
 
-    (void)loop_timer_set(ring->loop, timer, monotime_add(now, TICK_NS));
+    (void)loop_timer_set(ring->loop, timer, monotime_add(now, TICK_INTERVAL_NS));
     if (ring->io.fd < 0)
         open_sockets(ring, now);
-    ring->ticks++;
-    for (size_t port_index = 0; port_index < ring->count && ring->io.fd >= 0; port_index++) {
+    ring->tick_count++;
+    for (size_t port_index = 0; port_index < ring->port_count && ring->io.fd >= 0; port_index++) {
         struct vrrp_ring_port *port = &ring->ports[port_index];
 
         for (size_t i = 0; i < port->goal.node_count; i++)
             if (port->goal.nodes[i].address.family != 0 && !port->goal.is_provisional)
                 test_node(ring, port, i);
-        if (ring->ticks % REPORT_TICKS == 0)
-            ring->report(ring->owner, &port->state);
+        if (ring->tick_count % REPORT_INTERVAL_TICKS == 0)
+            ring->on_report(ring->owner, &port->state);
     }
 }
 
 /* Applying goals. */
 
-static void copy_node_state(const struct vrrp_ring_port *previous, struct vrrp_ring_port *port,
-                            size_t to)
+static void copy_node_state(const struct vrrp_ring_port *previous_port, struct vrrp_ring_port *port,
+                            size_t node_index)
 {
-    for (size_t i = 0; i < previous->goal.node_count; i++) {
-        if (previous->goal.nodes[i].id != port->goal.nodes[to].id ||
-            !address_is_same(&previous->goal.nodes[i].address, &port->goal.nodes[to].address))
+    for (size_t i = 0; i < previous_port->goal.node_count; i++) {
+        if (previous_port->goal.nodes[i].id != port->goal.nodes[node_index].id ||
+            !address_is_same(&previous_port->goal.nodes[i].address,
+                             &port->goal.nodes[node_index].address))
             continue;
-        port->state.nodes[to].path = previous->state.nodes[i].path;
-        port->unanswered[to] = previous->unanswered[i];
+        port->state.nodes[node_index].path = previous_port->state.nodes[i].path;
+        port->unanswered_tests[node_index] = previous_port->unanswered_tests[i];
     }
 }
 
-static void make_port(const struct vrrp_ring *ring, const struct kernel_share_goal *goal,
-                      struct vrrp_ring_port *port)
+static void build_port_state(const struct vrrp_ring *ring, const struct kernel_share_goal *goal,
+                             struct vrrp_ring_port *port)
 {
     *port = (struct vrrp_ring_port){.goal = *goal,
                                     .state = {.id = goal->id, .node_count = goal->node_count}};
     for (size_t i = 0; i < goal->node_count; i++)
         port->state.nodes[i].id = goal->nodes[i].id;
-    for (size_t port_index = 0; port_index < ring->count; port_index++) {
+    for (size_t port_index = 0; port_index < ring->port_count; port_index++) {
         if (ring->ports[port_index].goal.id != goal->id)
             continue;
-        port->state.ended = ring->ports[port_index].state.ended;
+        port->state.terminated_count = ring->ports[port_index].state.terminated_count;
         for (size_t i = 0; i < goal->node_count; i++)
             copy_node_state(&ring->ports[port_index], port, i);
     }
@@ -267,26 +269,26 @@ void vrrp_ring_set_goals(struct vrrp_ring *ring, const struct kernel_share_goals
 
     if (goals->count == 0)
         vrrp_ring_fini(ring);
-    else if (ring->count == 0)
-        (void)loop_timer_set(ring->loop, &ring->tick, now);
+    else if (ring->port_count == 0)
+        (void)loop_timer_set(ring->loop, &ring->tick_timer, now);
     for (size_t i = 0; i < goals->count; i++)
-        make_port(ring, goals->all[i], &ports[i]);
+        build_port_state(ring, goals->all[i], &ports[i]);
     for (size_t i = 0; i < goals->count; i++) {
         ring->ports[i] = ports[i];
-        ring->report(ring->owner, &ports[i].state);
+        ring->on_report(ring->owner, &ports[i].state);
     }
-    ring->count = goals->count;
+    ring->port_count = goals->count;
 }
 
 void vrrp_ring_init(struct vrrp_ring *ring)
 {
     ring->io = (struct loop_io){
         .name = "shared ports", .fd = -1, .handle = handle_readable, .owner = ring};
-    loop_timer_init(&ring->tick, "test packets", handle_tick, ring);
+    loop_timer_init(&ring->tick_timer, "test packets", handle_tick, ring);
 }
 
 void vrrp_ring_fini(struct vrrp_ring *ring)
 {
-    loop_timer_cancel(ring->loop, &ring->tick);
+    loop_timer_cancel(ring->loop, &ring->tick_timer);
     close_sockets(ring);
 }

@@ -29,25 +29,26 @@
 
 struct vrrp_ring_port {
     struct kernel_share_goal goal;
-    struct vrrp_ring_state state;            /* Its nodes are in the same order as the goal's. */
-    unsigned unanswered[KERNEL_SHARE_NODES]; /* Consecutive ticks without a reply, per node. */
+    struct vrrp_ring_state state; /* Its nodes are in the same order as the goal's. */
+    unsigned
+        unanswered_tests[KERNEL_SHARE_NODES]; /* Consecutive ticks without a reply, per node. */
 };
 
 struct vrrp_ring {
     /* The caller sets the members down to `owner`. */
     struct loop *loop;
     const struct vrrp_peers *peers;
-    void (*report)(void *owner, const struct vrrp_ring_state *state);
+    void (*on_report)(void *owner, const struct vrrp_ring_state *state);
     void *owner;
 
-    size_t count;
+    size_t port_count;
     struct vrrp_ring_port ports[KERNEL_SHARES];
     struct vrrp_orphans orphans;
-    struct raw raw;
+    struct raw raw_sockets;
     struct loop_io io; /* fd is -1 while all sockets are closed. */
-    struct loop_timer tick;
-    unsigned ticks;
-    struct log_limit failure_log, orphan_log;
+    struct loop_timer tick_timer;
+    unsigned tick_count;
+    struct log_limit failure_log_limit, orphan_log_limit;
 };
 
 void vrrp_ring_init(struct vrrp_ring *ring);

@@ -170,7 +170,7 @@ static const struct field fields[] = {
     {"orphaned", NULL, VALUE(FLAG, status.orphaned), .known = IF_STATUS_REPORTED,
      FIELD_GAUGE("regha_orphaned"),
      .help = "Whether regha-vrrp was without reghad for longer than orphan_grace."},
-    {"gap", NULL, VALUE(FLAG, status.gap), .known = IF_STATUS_REPORTED,
+    {"gap", NULL, VALUE(FLAG, status.is_missing_adverts), .known = IF_STATUS_REPORTED,
      FIELD_GAUGE("regha_vrrp_gap"),
      .help = "Whether only other virtual routers of the group hear an Active."},
     {"adverts_sent", NULL, VALUE(NUMBER, counters.adverts_sent), .known = IF_STATUS_REPORTED,

@@ -276,7 +276,7 @@ void health_router_report(struct health_report *report, const struct world_route
                           health_report_format_since(status->since_ns, report->now, duration_text),
                           peer_is_active ? "" : ", and no node holds its addresses",
                           interface_issue ? ": " : "", interface_issue ? interface_issue : "");
-    else if (status->gap)
+    else if (status->is_missing_adverts)
         health_report_add(report, HEALTH_DEGRADED, hint,
                           "virtual router %s hears no advert on %s, but others of its group do",
                           name, status->interface);

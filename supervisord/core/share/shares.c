@@ -408,7 +408,7 @@ void shares_handle_ring_state(struct core *core, const struct vrrp_ring_state *s
 
     if (!share)
         return;
-    share->orphans_reset = state->ended;
+    share->orphans_reset = state->terminated_count;
     for (size_t i = 0; i < state->node_count; i++) {
         struct world_share_node *node = find_node(share, state->nodes[i].id);
 

@@ -79,7 +79,7 @@ static void complete_interval(struct derive *derive, struct settings_router *rou
 static void complete_password(struct derive *derive, struct settings_router *router)
 {
     const struct settings_host *host = derive->host;
-    char password[VRRP_PARAMS_PASSWORD + 1] = "";
+    char password[VRRP_PARAMS_PASSWORD_BYTES + 1] = "";
     struct err err;
 
     if (router->legacy_password_file[0] == '\0') {
@@ -89,7 +89,7 @@ static void complete_password(struct derive *derive, struct settings_router *rou
         derive_error(derive, router->legacy_password_file, "%s", err.text);
     }
     router->params.password_bytes = (uint8_t)strlen(password);
-    memcpy(router->params.password, password, VRRP_PARAMS_PASSWORD);
+    memcpy(router->params.password, password, VRRP_PARAMS_PASSWORD_BYTES);
     explicit_bzero(password, sizeof(password));
 }
 

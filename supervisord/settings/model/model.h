@@ -161,7 +161,7 @@ struct settings_cluster {
 struct settings_router {
     struct vrrp_params params; /* Parameters for this node. A witness is never a candidate. */
     /* As configured; "" if there is none or it is in the file. */
-    char legacy_password[VRRP_PARAMS_PASSWORD + 1];
+    char legacy_password[VRRP_PARAMS_PASSWORD_BYTES + 1];
     char legacy_password_file[SETTINGS_PATH_BYTES];
     /* The interface is a guess, because no network of this host contains the addresses. */
     bool interface_guessed;
@@ -304,8 +304,8 @@ struct settings_host {
      */
     int (*read_key)(void *owner, const char *path, uint8_t key[32]);
     /* Reads a password of 1 to 8 characters from a file, or sets `err`. Optional. */
-    int (*read_password)(void *owner, const char *path, char password[VRRP_PARAMS_PASSWORD + 1],
-                         struct err *err);
+    int (*read_password)(void *owner, const char *path,
+                         char password[VRRP_PARAMS_PASSWORD_BYTES + 1], struct err *err);
     /*
      * Checks the secret file for a probe's `credentials`. On failure sets `err` and returns, for
      * example, -EPERM if others may read it or -EINVAL if it is malformed. Optional.

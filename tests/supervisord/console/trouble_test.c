@@ -111,7 +111,7 @@ static void test_health_report_matches_golden_files(void **state)
     world_fixture_init_healthy(&fixture);
     check_health("health_well.txt", 0);
     world_fixture_init(&fixture);
-    fixture.world.routers[1]->status.gap = true;
+    fixture.world.routers[1]->status.is_missing_adverts = true;
     check_health("health_degraded.txt", 1);
     world_fixture_init_down(&fixture);
     check_health("health_down.txt", 2);

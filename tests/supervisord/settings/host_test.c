@@ -173,7 +173,7 @@ static void test_validates_password_file(void **state)
         {"1111", 0640, -EPERM, ""},
     };
     char path[] = "/tmp/regha-password-XXXXXX";
-    char password[VRRP_PARAMS_PASSWORD + 1];
+    char password[VRRP_PARAMS_PASSWORD_BYTES + 1];
     const int fd = mkstemp(path);
     struct host *host;
     struct err err;
