@@ -4,8 +4,8 @@
 #include <assert.h>
 #include <string.h>
 
-bool vrrp_kernel_goal_write(struct kernel_goal *goal, const struct vrrp_params *params,
-                            int64_t guard_ns)
+bool vrrp_kernel_goal_fill(struct kernel_goal *goal, const struct vrrp_params *params,
+                           int64_t guard_ns)
 {
     static_assert(sizeof(goal->name) == sizeof(params->name), "names of one length");
     static_assert(sizeof(goal->addresses) == sizeof(params->addresses), "as many addresses");

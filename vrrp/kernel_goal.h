@@ -15,7 +15,7 @@
  * `guard_ns` is the value from `params`, or 0 if adverts cannot be marked. Returns whether the
  * addresses changed.
  */
-bool vrrp_kernel_goal_write(struct kernel_goal *goal, const struct vrrp_params *params,
-                            int64_t guard_ns);
+bool vrrp_kernel_goal_fill(struct kernel_goal *goal, const struct vrrp_params *params,
+                           int64_t guard_ns);
 
 #endif

@@ -38,7 +38,7 @@ struct vrrp_ring_state {
     uint32_t id;               /* ID of the share goal. */
     uint32_t terminated_count; /* Orphaned connections terminated since regha-vrrp started. */
     uint8_t node_count;
-    struct vrrp_ring_node nodes[KERNEL_SHARE_NODES];
+    struct vrrp_ring_node nodes[KERNEL_SHARE_NODES_MAX];
 };
 
 /* Goals and states of virtual routers and peers. */

@@ -124,7 +124,7 @@ void vrrp_router_execute_actions(struct vrrp_router *router, unsigned actions, s
     if (actions & VRRP_SEND_RESIGNATION)
         send_advert(router, 0, now);
     if (actions & (VRRP_ADD_ADDRESSES | VRRP_REMOVE_ADDRESSES))
-        router->kernel_goal.hold = (actions & VRRP_ADD_ADDRESSES) != 0;
+        router->kernel_goal.should_own = (actions & VRRP_ADD_ADDRESSES) != 0;
     if (actions & VRRP_ANNOUNCE)
         router->kernel_goal.announce_serial++;
     if (actions & (VRRP_ADD_ADDRESSES | VRRP_REMOVE_ADDRESSES | VRRP_ANNOUNCE))
@@ -235,8 +235,8 @@ static void update_kernel_goal(struct vrrp_router *router)
     const bool can_mark = !router->sender.is_open || router->sender.can_mark;
 
     /* Makes vrrp/conflict/conflicts pick up the new addresses. */
-    if (vrrp_kernel_goal_write(&router->kernel_goal, &router->params,
-                               can_mark ? router->params.guard_ns : 0))
+    if (vrrp_kernel_goal_fill(&router->kernel_goal, &router->params,
+                              can_mark ? router->params.guard_ns : 0))
         router->conflicts.ownership.is_watched = false;
     mark_kernel_dirty(router);
 }
@@ -439,7 +439,7 @@ void vrrp_router_enable_kernel_goal(struct vrrp_router *router, bool keep_addres
     if (router->kernel_goal_enabled)
         return;
     router->kernel_goal_enabled = true;
-    router->kernel_goal.hold = keep_addresses;
+    router->kernel_goal.should_own = keep_addresses;
     mark_kernel_dirty(router);
 }
 
@@ -463,7 +463,7 @@ bool vrrp_router_may_resume(const struct vrrp_router *router, struct monotime no
 
 void vrrp_router_release_addresses(struct vrrp_router *router)
 {
-    router->kernel_goal.hold = false;
+    router->kernel_goal.should_own = false;
     mark_kernel_dirty(router);
 }
 

@@ -225,13 +225,13 @@ static void log_kernel_change(struct world *world, const struct kernel_status *p
     const struct journal_entry entry = {WORLD_EVENT_ADDRESS, LOG_LEVEL_WARNING, status->name, "",
                                         ""};
 
-    if (status->restored > previous_status->restored)
+    if (status->restored_count > previous_status->restored_count)
         journal_add(world, now, &entry, "an address was removed by somebody else on %s and is back",
                     status->interface);
-    if (previous_status->guarded && !status->guarded && status->hold)
+    if (previous_status->guarded && !status->guarded && status->should_own)
         journal_add(world, now, &entry, "the addresses on %s are not guarded any more",
                     status->interface);
-    if (status->guard_rebuilt > previous_status->guard_rebuilt)
+    if (status->guard_rebuild_count > previous_status->guard_rebuild_count)
         journal_add(world, now, &entry,
                     "somebody removed the rules of the guard on %s, and they are back",
                     status->interface);

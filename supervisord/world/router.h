@@ -27,7 +27,7 @@ struct world_conflict {
 /* The virtual router. */
 
 /* One extra for the source address of the adverts. */
-#define WORLD_CONFLICTS_MAX (KERNEL_ADDRESSES + 1)
+#define WORLD_CONFLICTS_MAX (KERNEL_ADDRESSES_MAX + 1)
 
 /* The hook state of a virtual router or registry, and the last hook goal sent to the launcher. */
 struct world_hooks {

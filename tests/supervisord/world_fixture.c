@@ -132,7 +132,7 @@ static void init_router(struct world_router *router, const char *name, uint8_t v
     router->kernel_status.device_index = 2;
     router->kernel_status.vrid = vrid;
     router->kernel_status.family = AF_INET;
-    router->kernel_status.hold = router->kernel_status.present[0] = state == VRRP_ACTIVE;
+    router->kernel_status.should_own = router->kernel_status.present[0] = state == VRRP_ACTIVE;
     router->kernel_status.address_count = 1;
     router->kernel_status.addresses[0] = parse_address(vip);
     router->kernel_status.settled = router->kernel_status.guarded = true;
@@ -153,7 +153,7 @@ static void init_routers(struct world_fixture *fixture)
     active->settings.require_count = 1;
     SET_TEXT(active->settings.requires[0], "registry-read");
     active->kernel_status.announcements = 8;
-    active->kernel_status.restored = 1;
+    active->kernel_status.restored_count = 1;
     histogram_add(&active->failover_times, 372 * NS_PER_MS);
     init_router(&fixture->routers[1], "storage", 52, "10.0.0.101", VRRP_BACKUP);
     fixture->routers[1].settings.params.virtual_mac = true;
@@ -334,7 +334,7 @@ static void init_breakers(struct world_fixture *fixture)
     view->peers[1].answered_at = AGO(75);
     view->peers[1].open_counts[BREAKER_REASON_HOST_SILENT] = 1;
     view->peers[1].kernel_status.sockets = 0;
-    view->peers[1].kernel_status.destroyed = 6;
+    view->peers[1].kernel_status.destroyed_sockets = 6;
 }
 
 struct world_event *world_fixture_event(struct world_fixture *fixture, enum world_event_kind kind,

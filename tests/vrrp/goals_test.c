@@ -294,7 +294,7 @@ static void test_sends_nothing_before_first_goals(void **state)
     run_until(fixture, has_goal_set);
     assert_int_equal(fixture->sets[0].count, 2);
     assert_false(fixture->sets[0].partial);
-    assert_false(fixture->sets[0].goals[0].hold);
+    assert_false(fixture->sets[0].goals[0].should_own);
 }
 
 /* Goals that arrive before regha-net connects are kept for it. */
@@ -440,7 +440,7 @@ static void test_resigns_after_addresses_are_released(void **state)
             .interface = "none0",
             .vrid = 1,
             .family = AF_INET,
-            .hold = rows[i].hold,
+            .should_own = rows[i].hold,
             .settled = rows[i].settled,
         };
 

@@ -68,8 +68,8 @@ static bool is_own_mac(const struct vrrp_conflicts *conflicts, const struct vrrp
     kernel_message_virtual_mac(params->family, params->vrid, virtual_mac);
     if (memcmp(mac, virtual_mac, sizeof(virtual_mac)) == 0)
         return true;
-    for (size_t i = 0; i < conflicts->local_macs.bytes; i += KERNEL_MAC_BYTES)
-        if (memcmp(conflicts->local_macs.all + i, mac, KERNEL_MAC_BYTES) == 0)
+    for (size_t i = 0; i < conflicts->local_macs.used_bytes; i += KERNEL_MAC_BYTES)
+        if (memcmp(conflicts->local_macs.addresses + i, mac, KERNEL_MAC_BYTES) == 0)
             return true;
     return false;
 }
@@ -85,7 +85,7 @@ static struct vrrp_conflict_ownership get_ownership(const struct vrrp_router *ro
         return (struct vrrp_conflict_ownership){.is_watched = true, .is_local = true};
     if (!ownership.is_local)
         return ownership;
-    ownership.is_watched = status && status->hold && status->settled;
+    ownership.is_watched = status && status->should_own && status->settled;
     if (ownership.is_watched && status->changed_ns > ownership.since.ns)
         ownership.since.ns = status->changed_ns;
     return ownership;
@@ -237,7 +237,7 @@ static void probe_all_addresses(struct vrrp_conflicts *conflicts, struct vrrp_ro
 static bool update_ownership(struct vrrp_router *router, struct monotime now)
 {
     struct vrrp_conflict_ownership *ownership = &router->conflicts.ownership;
-    const bool has_addresses = router->kernel_goal.hold;
+    const bool has_addresses = router->kernel_goal.should_own;
     const bool is_watched = has_addresses || vrrp_router_has_no_active(router);
 
     ownership->guard_ns = router->kernel_goal.guard_ns;

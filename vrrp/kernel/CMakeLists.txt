@@ -9,8 +9,8 @@ add_library(kernel STATIC address/request.c addresses.c address/announce.c break
   breaker/rules.c clients/challenge.c vmac/device.c goals.c guard/guard.c clients/hold.c
   address/link.c vmac/macvlan.c netlink/netlink.c netlink/nft.c netlink/nft_elements.c
   netlink/nft_query.c address/observe.c address/route.c guard/rules.c share/share.c share/rules.c
-  share/table.c netlink/sockets.c clients/stale_clients.c address/state.c vmac/sysctl_keep.c
-  netlink/text.c address/wanted.c)
+  share/table.c netlink/sockets.c clients/stale_clients.c address/state.c vmac/saved_sysctls.c
+  netlink/text.c address/desired.c)
 target_link_libraries(kernel PUBLIC kernel_message vrrp_kernel_pure base PRIVATE PkgConfig::NL PkgConfig::NFTABLES)
 
 regha_program(regha-net main.c)

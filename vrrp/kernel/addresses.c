@@ -21,11 +21,11 @@
  * A state is sent when it differs from the one that was sent last; counters alone each second.
  */
 
-#define REPORT_LOG_EVERY_NS      NS_PER_S
+#define REPORT_LOG_INTERVAL_NS   NS_PER_S
 #define UNTAGGED_LOG_INTERVAL_NS (60 * 60 * NS_PER_S)
 
 static struct kernel_status build_status(const struct kernel_state *state,
-                                         struct kernel_wanted_goal *goal, struct monotime now)
+                                         struct kernel_desired_goal *goal, struct monotime now)
 {
     struct kernel_status status;
     bool settled = true;
@@ -36,26 +36,27 @@ static struct kernel_status build_status(const struct kernel_state *state,
     memcpy(status.interface, goal->goal.interface, sizeof(status.interface));
     status.vrid = goal->goal.vrid;
     status.family = goal->goal.family;
-    status.hold = goal->goal.hold;
+    status.should_own = goal->goal.should_own;
     status.address_count = goal->goal.address_count;
     memcpy(status.addresses, goal->goal.addresses, sizeof(status.addresses));
     for (size_t i = 0; i < goal->goal.address_count; i++) {
-        const struct kernel_wanted_address *want = &state->wanted.wants[goal->first_want + i];
+        const struct kernel_desired_address *desired_address =
+            &state->desired.addresses[goal->first_address + i];
 
-        status.present[i] = kernel_reconcile_is_present(&state->reconcile, want);
-        settled &= kernel_reconcile_is_settled(&state->reconcile, want);
+        status.present[i] = kernel_reconcile_is_present(&state->reconcile, desired_address);
+        settled &= kernel_reconcile_is_settled(&state->reconcile, desired_address);
         if (status.error == 0)
-            status.error = want->error;
+            status.error = desired_address->error;
     }
-    if (settled && (!goal->settled || goal->last_sent.hold != status.hold))
+    if (settled && (!goal->settled || goal->last_sent.should_own != status.should_own))
         goal->settled_at = now;
     goal->settled = settled;
     status.settled = settled;
     status.announcements = goal->announcements;
-    status.restored = goal->restored;
+    status.restored_count = goal->restored_count;
     status.removed_strays = goal->removed_strays;
     status.guarded = goal->guarded;
-    status.guard_rebuilt = goal->guard_rebuild_count;
+    status.guard_rebuild_count = goal->guard_rebuild_count;
     status.changed_ns = goal->settled_at.ns;
     const struct kernel_link_entry *device =
         kernel_link_by_index(&state->links, goal->device_ifindex);
@@ -66,27 +67,31 @@ static struct kernel_status build_status(const struct kernel_state *state,
     return status;
 }
 
-static void log_status(const struct kernel_status *status, const struct kernel_status *before)
+static void log_status(const struct kernel_status *status,
+                       const struct kernel_status *previous_status)
 {
-    if (status->settled && (!before->settled || before->hold != status->hold))
-        log_info(status->hold ? "the addresses are held" : "the addresses are not here",
+    if (status->settled &&
+        (!previous_status->settled || previous_status->should_own != status->should_own))
+        log_info(status->should_own ? "the addresses are held" : "the addresses are not here",
                  "router=%s vrid=%u interface=%s addresses=%u", status->name, status->vrid,
                  status->interface, status->address_count);
-    if (status->error != 0 && status->error != before->error)
+    if (status->error != 0 && status->error != previous_status->error)
         log_err("the addresses are not as wanted",
                 "router=%s vrid=%u interface=%s hold=%d error=\"%s\"", status->name, status->vrid,
-                status->interface, status->hold, strerror(status->error));
+                status->interface, status->should_own, strerror(status->error));
 }
 
 static void send_status(const struct kernel_report *report, const struct kernel_state *state,
-                        struct kernel_wanted_goal *goal, bool counters, struct monotime now)
+                        struct kernel_desired_goal *goal, bool include_counters,
+                        struct monotime now)
 {
     const struct kernel_status status = build_status(state, goal, now);
-    struct kernel_status comparable = status;
+    struct kernel_status status_to_compare = status;
 
-    if (!counters)
-        comparable.announcements = goal->last_sent.announcements;
-    if (goal->is_sent && memcmp(&comparable, &goal->last_sent, sizeof(comparable)) == 0)
+    if (!include_counters)
+        status_to_compare.announcements = goal->last_sent.announcements;
+    if (goal->is_sent &&
+        memcmp(&status_to_compare, &goal->last_sent, sizeof(status_to_compare)) == 0)
         return;
     log_status(&status, &goal->last_sent);
     goal->last_sent = status;
@@ -95,7 +100,7 @@ static void send_status(const struct kernel_report *report, const struct kernel_
 }
 
 static void send_link(const struct kernel_report *report, const struct kernel_state *state,
-                      struct kernel_wanted_interface *interface)
+                      struct kernel_desired_interface *interface)
 {
     const struct kernel_link link =
         kernel_link_describe(&state->links, interface->name, &state->reconcile);
@@ -115,43 +120,42 @@ static void send_macs(struct kernel_report *report, const struct kernel_links *l
 {
     struct kernel_macs macs = {0};
 
-    for (size_t i = 0; i < links->count && macs.bytes < sizeof(macs.all); i++) {
-        memcpy(macs.all + macs.bytes, links->entries[i].link.mac, KERNEL_MAC_BYTES);
-        macs.bytes += KERNEL_MAC_BYTES;
+    for (size_t i = 0; i < links->count && macs.used_bytes < sizeof(macs.addresses); i++) {
+        memcpy(macs.addresses + macs.used_bytes, links->entries[i].link.mac, KERNEL_MAC_BYTES);
+        macs.used_bytes += KERNEL_MAC_BYTES;
     }
     report->macs = macs;
     report->listener.send(report->listener.owner, &kernel_message_macs, &macs);
 }
 
 /* Sends the states that changed. With `counters`, a changed announcement count is enough. */
-static void kernel_report_changes(struct kernel_report *report, struct kernel_state *state,
-                                  bool counters, struct monotime now)
+static void send_changed_statuses(struct kernel_report *report, struct kernel_state *state,
+                                  bool include_counters, struct monotime now)
 {
     if (state->links.change_count != report->links_change_count)
         send_macs(report, &state->links);
     report->links_change_count = state->links.change_count;
-    for (size_t i = 0; i < state->wanted.interface_count; i++)
-        send_link(report, state, &state->wanted.interfaces[i]);
-    for (size_t i = 0; i < state->wanted.goal_count; i++)
-        send_status(report, state, &state->wanted.goals[i], counters, now);
+    for (size_t i = 0; i < state->desired.interface_count; i++)
+        send_link(report, state, &state->desired.interfaces[i]);
+    for (size_t i = 0; i < state->desired.goal_count; i++)
+        send_status(report, state, &state->desired.goals[i], include_counters, now);
 }
 
 /* Sends the last reported version of every state to `listener`. */
-static void kernel_report_snapshot(const struct kernel_report *report,
-                                   const struct kernel_state *state,
-                                   const struct kernel_listener *listener)
+static void send_snapshot(const struct kernel_report *report, const struct kernel_state *state,
+                          const struct kernel_listener *listener)
 {
     listener->send(listener->owner, &kernel_message_macs, &report->macs);
-    for (size_t i = 0; i < state->wanted.interface_count; i++)
+    for (size_t i = 0; i < state->desired.interface_count; i++)
         listener->send(listener->owner, &kernel_message_link,
-                       &state->wanted.interfaces[i].last_sent);
-    for (size_t i = 0; i < state->wanted.goal_count; i++)
-        listener->send(listener->owner, &kernel_message_status, &state->wanted.goals[i].last_sent);
+                       &state->desired.interfaces[i].last_sent);
+    for (size_t i = 0; i < state->desired.goal_count; i++)
+        listener->send(listener->owner, &kernel_message_status, &state->desired.goals[i].last_sent);
 }
 
 /* Logs that an address was added repeatedly and still lacks our tag. */
-static void kernel_report_untagged(struct kernel_report *report, const struct kernel_change *change,
-                                   struct monotime now)
+static void log_untagged_address(struct kernel_report *report, const struct kernel_change *change,
+                                 struct monotime now)
 {
     char text[ADDRESS_TEXT_BYTES];
     struct utsname kernel;
@@ -167,37 +171,37 @@ static void kernel_report_untagged(struct kernel_report *report, const struct ke
 }
 
 /* Logs the outcome of an address change if it is noteworthy. `error` is 0 or an errno. */
-static void kernel_report_change(struct kernel_report *report, const struct kernel_change *change,
-                                 enum kernel_outcome outcome, int error, struct monotime now)
+static void log_address_change(struct kernel_report *report, const struct kernel_change *change,
+                               enum kernel_outcome outcome, int error, struct monotime now)
 {
     char text[ADDRESS_TEXT_BYTES];
     uint64_t suppressed;
 
     (void)address_format(&change->address, text);
     if (outcome == KERNEL_OUTCOME_FAILED &&
-        log_limit_allows(&report->failure_log, REPORT_LOG_EVERY_NS, now, &suppressed))
+        log_limit_allows(&report->failure_log, REPORT_LOG_INTERVAL_NS, now, &suppressed))
         log_err("the kernel refused to change an address",
                 "address=%s index=%u change=%s error=\"%s\" suppressed=%llu", text, change->ifindex,
                 change->kind == KERNEL_CHANGE_REMOVE ? "remove" : "add", strerror(error),
                 (unsigned long long)suppressed);
     if (outcome == KERNEL_OUTCOME_RESTORED &&
-        log_limit_allows(&report->restored_log, REPORT_LOG_EVERY_NS, now, &suppressed))
+        log_limit_allows(&report->restored_log, REPORT_LOG_INTERVAL_NS, now, &suppressed))
         log_warning("another program removed an address that is held here, it is restored" LOG_ID(
                         "somebody removed an address that is held here, it was put back"),
                     "address=%s index=%u suppressed=%llu", text, change->ifindex,
                     (unsigned long long)suppressed);
     if (outcome == KERNEL_OUTCOME_REMOVED_STRAY &&
-        log_limit_allows(&report->stray_log, REPORT_LOG_EVERY_NS, now, &suppressed))
+        log_limit_allows(&report->stray_log, REPORT_LOG_INTERVAL_NS, now, &suppressed))
         log_info("a leftover address was removed", "address=%s index=%u suppressed=%llu", text,
                  change->ifindex, (unsigned long long)suppressed);
 }
 
 /* Logs that a request could not be sent. */
-static void kernel_report_send_error(struct kernel_report *report, int error, struct monotime now)
+static void log_send_error(struct kernel_report *report, int error, struct monotime now)
 {
     uint64_t suppressed;
 
-    if (log_limit_allows(&report->send_error_log, REPORT_LOG_EVERY_NS, now, &suppressed))
+    if (log_limit_allows(&report->send_error_log, REPORT_LOG_INTERVAL_NS, now, &suppressed))
         log_err("a request to the kernel cannot be sent, trying again" LOG_ID(
                     "the kernel cannot be asked, trying again"),
                 "error=\"%s\" suppressed=%llu", strerror(error), (unsigned long long)suppressed);
@@ -206,7 +210,7 @@ static void kernel_report_send_error(struct kernel_report *report, int error, st
 /* Reconciliation of addresses, and announcements. */
 
 /* Saves the original sysctl values for the next regha-net. */
-#define SYSCTL_KEEP_PATH PROCESS_RUNTIME_DIR "/net/sysctls"
+#define SAVED_SYSCTLS_PATH PROCESS_RUNTIME_DIR "/net/sysctls"
 /* Limit per callback; the rest follows after other descriptors are served. */
 #define CHANGES_MAX 1024
 /* After a renewal, the next one is not due before this time. */
@@ -230,12 +234,12 @@ struct kernel_addresses {
     uint32_t dump_generation; /* Generation number of the last full netlink dump. */
     bool is_dumping;          /* A dump is being read. */
     bool links_changed;
-    bool is_behind;               /* More changes are pending than fit in one callback. */
+    bool has_backlog;             /* More changes are pending than fit in one callback. */
     bool is_released;             /* Shutting down; events are ignored. */
     bool dirty;                   /* A reported state may have changed. */
     struct monotime requested_at; /* Since when replies are outstanding; 0 if none are. */
     struct monotime now;          /* Time of the current callback. */
-    struct log_limit memory_limit;
+    struct log_limit memory_log_limit;
 };
 
 static void run_pass(struct kernel_addresses *addresses, struct monotime now);
@@ -243,28 +247,28 @@ static void run_pass(struct kernel_addresses *addresses, struct monotime now);
 /* Kernel events. */
 
 /* A mere renewal is not a state change. */
-static bool has_entry_changed(const struct kernel_observed_entry *known,
+static bool has_entry_changed(const struct kernel_observed_entry *known_entry,
                               const struct kernel_observed_entry *event)
 {
-    return known == NULL || known->tagged != event->tagged || known->usable != event->usable ||
-           known->scope != event->scope;
+    return known_entry == NULL || known_entry->tagged != event->tagged ||
+           known_entry->usable != event->usable || known_entry->scope != event->scope;
 }
 
 /* A dump does not show when an address was renewed, so that time is kept from its last event. */
-static void handle_address(void *owner, const struct kernel_observed_entry *event, bool gone)
+static void handle_address(void *owner, const struct kernel_observed_entry *event, bool is_removed)
 {
     struct kernel_addresses *addresses = owner;
     struct kernel_observed_entry entry = *event;
-    const struct kernel_observed_entry *known =
+    const struct kernel_observed_entry *known_entry =
         kernel_observed_find(&addresses->state.observed, event->ifindex, &event->address);
     uint64_t suppressed;
 
-    if (known != NULL && known->is_placeholder && !event->tagged)
+    if (known_entry != NULL && known_entry->is_placeholder && !event->tagged)
         return; /* Another program's address, which ours is about to replace. */
-    const bool has_changed = gone || has_entry_changed(known, event);
+    const bool has_changed = is_removed || has_entry_changed(known_entry, event);
     addresses->dirty |= has_changed;
     addresses->state.links.change_count += has_changed && !event->tagged;
-    if (gone) {
+    if (is_removed) {
         kernel_observed_remove(&addresses->state.observed, event->ifindex, &event->address);
         return;
     }
@@ -272,45 +276,49 @@ static void handle_address(void *owner, const struct kernel_observed_entry *even
         kernel_link_mark_has_ipv4(&addresses->state.links, event->ifindex);
     entry.dump_generation = addresses->dump_generation;
     if (addresses->is_dumping) {
-        entry.last_event = known != NULL ? known->last_event : (struct monotime){0};
-        entry.valid_s = known != NULL ? known->valid_s : event->valid_s;
+        entry.last_event_at =
+            known_entry != NULL ? known_entry->last_event_at : (struct monotime){0};
+        entry.valid_s = known_entry != NULL ? known_entry->valid_s : event->valid_s;
     }
     if (!kernel_state_reserve_address(&addresses->state) &&
-        log_limit_allows(&addresses->memory_limit, LOG_INTERVAL_NS, addresses->now, &suppressed))
+        log_limit_allows(&addresses->memory_log_limit, LOG_INTERVAL_NS, addresses->now,
+                         &suppressed))
         log_err("no memory for the kernel's addresses, some are not seen", "known=%zu",
                 addresses->state.observed.count);
-    (void)kernel_observed_put(&addresses->state.observed, &entry); /* A failure was logged above. */
+    (void)kernel_observed_upsert(&addresses->state.observed,
+                                 &entry); /* A failure was logged above. */
 }
 
-static void handle_link(void *owner, const struct kernel_observe_link *link, bool gone)
+static void handle_link(void *owner, const struct kernel_observe_link *link, bool is_removed)
 {
     struct kernel_addresses *addresses = owner;
 
     addresses->dirty = true;
     addresses->links_changed = true;
-    if (gone) {
+    if (is_removed) {
         kernel_link_remove(&addresses->state.links, link->ifindex);
         kernel_observed_remove_link(&addresses->state.observed, link->ifindex);
         return;
     }
     const int needs_announce =
-        kernel_link_put(&addresses->state.links, link, addresses->dump_generation);
+        kernel_link_upsert(&addresses->state.links, link, addresses->dump_generation);
     if (needs_announce < 0)
         log_err("no memory for another interface, it is not seen", "interface=%s", link->name);
     if (needs_announce > 0)
         kernel_announce_link(&addresses->state, link->name, addresses->now);
 }
 
-static void handle_forwarding(void *owner, uint32_t ifindex, bool forwards)
+static void handle_forwarding(void *owner, uint32_t ifindex, bool is_forwarding)
 {
     const struct kernel_addresses *addresses = owner;
-    const struct kernel_link_entry *known = kernel_link_by_index(&addresses->state.links, ifindex);
+    const struct kernel_link_entry *known_entry =
+        kernel_link_by_index(&addresses->state.links, ifindex);
     struct kernel_observe_link link;
 
-    if (known == NULL || known->link.is_router == forwards)
+    if (known_entry == NULL || known_entry->link.is_router == is_forwarding)
         return;
-    link = known->link;
-    link.is_router = forwards;
+    link = known_entry->link;
+    link.is_router = is_forwarding;
     handle_link(owner, &link, false);
 }
 
@@ -344,7 +352,7 @@ static void read_events(void *owner)
 
     (void)kernel_observe_drain(addresses->observe, addresses->now);
     if (addresses->links_changed) {
-        kernel_wanted_resolve(&addresses->state.wanted, &addresses->state.links);
+        kernel_desired_find_devices(&addresses->state.desired, &addresses->state.links);
         kernel_macvlan_mark_outdated(addresses->macvlan);
     }
     addresses->links_changed = false;
@@ -357,7 +365,7 @@ static void read_events(void *owner)
 static void send_announcements(struct kernel_addresses *addresses)
 {
     const struct monotime next =
-        addresses->is_behind
+        addresses->has_backlog
             ? kernel_announce_first(&addresses->announcer, &addresses->state, addresses->now)
             : kernel_announce_all(&addresses->announcer, &addresses->state, addresses->now);
 
@@ -382,28 +390,31 @@ static void handle_reply(void *owner, const struct kernel_change *change, int er
     /* A failure is logged when the address event arrives. */
     (void)kernel_state_reserve_address(&addresses->state);
     const enum kernel_outcome outcome =
-        kernel_reconcile_result(&addresses->state.reconcile, change, error, now);
+        kernel_reconcile_handle_reply(&addresses->state.reconcile, change, error, now);
 
     if (outcome == KERNEL_OUTCOME_RENEWED)
         return;
     addresses->dirty = true;
-    kernel_report_change(&addresses->report, change, outcome, error, now);
+    log_address_change(&addresses->report, change, outcome, error, now);
     if (outcome != KERNEL_OUTCOME_FAILED)
         kernel_stale_clients_record_move(addresses->stale_clients, &change->address,
                                          change->kind != KERNEL_CHANGE_REMOVE, now);
-    if (change->want_index == KERNEL_RECONCILE_NO_WANT)
+    if (change->desired_index == KERNEL_RECONCILE_NO_INDEX)
         return;
-    struct kernel_wanted_goal *goal =
-        &addresses->state.wanted.goals[addresses->state.wanted.goal_of[change->want_index]];
-    const struct kernel_wanted_address *want = &addresses->state.wanted.wants[change->want_index];
-    if (outcome == KERNEL_OUTCOME_RESTORED && want->adds == KERNEL_RECONCILE_ADDS_PER_S &&
-        !kernel_reconcile_is_settled(&addresses->state.reconcile, want) &&
-        kernel_reconcile_is_present(&addresses->state.reconcile, want))
-        kernel_report_untagged(&addresses->report, change, now);
-    goal->restored += outcome == KERNEL_OUTCOME_RESTORED;
+    struct kernel_desired_goal *goal =
+        &addresses->state.desired
+             .goals[addresses->state.desired.goal_indexes[change->desired_index]];
+    const struct kernel_desired_address *desired_address =
+        &addresses->state.desired.addresses[change->desired_index];
+    if (outcome == KERNEL_OUTCOME_RESTORED &&
+        desired_address->add_count == KERNEL_RECONCILE_ADDS_PER_S &&
+        !kernel_reconcile_is_settled(&addresses->state.reconcile, desired_address) &&
+        kernel_reconcile_is_present(&addresses->state.reconcile, desired_address))
+        log_untagged_address(&addresses->report, change, now);
+    goal->restored_count += outcome == KERNEL_OUTCOME_RESTORED;
     goal->removed_strays += outcome == KERNEL_OUTCOME_REMOVED_STRAY;
     if (outcome == KERNEL_OUTCOME_ADDED || outcome == KERNEL_OUTCOME_RESTORED)
-        kernel_pace_start(&addresses->state.wanted.paces[change->want_index],
+        kernel_pace_start(&addresses->state.desired.schedules[change->desired_index],
                           goal->goal.announce_repeat, goal->goal.announce_refresh_ns, now);
 }
 
@@ -414,14 +425,14 @@ static bool apply_changes(struct kernel_addresses *addresses, const struct kerne
                           size_t count)
 {
     for (size_t i = 0; i < count;) {
-        const int sent = kernel_address_request_send(addresses->requester, changes + i, count - i,
-                                                     addresses->now);
+        const int sent_count = kernel_address_request_send(addresses->requester, changes + i,
+                                                           count - i, addresses->now);
 
-        if (sent < 0) {
-            kernel_report_send_error(&addresses->report, -sent, addresses->now);
+        if (sent_count < 0) {
+            log_send_error(&addresses->report, -sent_count, addresses->now);
             return false;
         }
-        i += (size_t)sent;
+        i += (size_t)sent_count;
         read_events(addresses);
         (void)kernel_announce_first(&addresses->announcer, &addresses->state, addresses->now);
     }
@@ -460,11 +471,11 @@ static struct monotime converge(struct kernel_addresses *addresses)
     const size_t count = kernel_reconcile_diff(&addresses->state.reconcile, addresses->now, changes,
                                                CHANGES_MAX, &next);
 
-    addresses->is_behind = false;
+    addresses->has_backlog = false;
     if (count > 0 && (!apply_changes(addresses, changes, count) || !check_replies(addresses)))
         return monotime_add(addresses->now, REPLY_POLL_NS);
-    addresses->is_behind = count == CHANGES_MAX;
-    if (count > 0 && !addresses->is_behind && !addresses->dirty)
+    addresses->has_backlog = count == CHANGES_MAX;
+    if (count > 0 && !addresses->has_backlog && !addresses->dirty)
         return monotime_earlier(next, monotime_add(addresses->now, RENEW_MIN_NS));
     return count > 0 ? addresses->now : next;
 }
@@ -475,15 +486,15 @@ static bool update_guard(struct kernel_addresses *addresses)
     bool changed = false;
 
     kernel_guard_update(addresses->guard, addresses->now);
-    for (size_t i = 0; i < addresses->state.wanted.goal_count; i++) {
-        struct kernel_wanted_goal *goal = &addresses->state.wanted.goals[i];
+    for (size_t i = 0; i < addresses->state.desired.goal_count; i++) {
+        struct kernel_desired_goal *goal = &addresses->state.desired.goals[i];
         const bool guarded = kernel_guard_protects(addresses->guard, &goal->goal);
 
         changed |= goal->guarded != guarded;
         goal->guarded = guarded;
         goal->guard_rebuild_count = guarded ? kernel_guard_rebuild_count(addresses->guard) : 0;
         for (size_t j = 0; j < goal->goal.address_count; j++)
-            addresses->state.wanted.wants[goal->first_want + j].guarded = guarded;
+            addresses->state.desired.addresses[goal->first_address + j].guarded = guarded;
     }
     addresses->dirty |= changed;
     return changed;
@@ -500,7 +511,7 @@ static void handle_guard_changed(void *owner, struct monotime now)
 /* Runs after every event; see addresses.h. */
 static void run_pass(struct kernel_addresses *addresses, struct monotime now)
 {
-    const bool was_behind = addresses->is_behind;
+    const bool had_backlog = addresses->has_backlog;
 
     if (addresses->is_released)
         return;
@@ -509,13 +520,14 @@ static void run_pass(struct kernel_addresses *addresses, struct monotime now)
     struct monotime next = kernel_macvlan_reconcile(addresses->macvlan, now);
     next = monotime_earlier(next, check_replies(addresses) ? converge(addresses)
                                                            : monotime_add(now, REPLY_POLL_NS));
-    if (addresses->dirty || was_behind || monotime_reached(addresses->announce_timer.deadline, now))
+    if (addresses->dirty || had_backlog ||
+        monotime_reached(addresses->announce_timer.deadline, now))
         send_announcements(addresses);
     if (update_guard(addresses))
         next = now;
     if (addresses->dirty)
-        kernel_report_changes(&addresses->report, &addresses->state, false, now);
-    addresses->state.reconcile.are_wants_met &= !addresses->dirty;
+        send_changed_statuses(&addresses->report, &addresses->state, false, now);
+    addresses->state.reconcile.is_converged &= !addresses->dirty;
     addresses->dirty = false;
     /* On -ENOMEM, the next event runs the pass. */
     (void)loop_timer_set(addresses->loop, &addresses->work_timer, next);
@@ -528,23 +540,23 @@ static void handle_work_timer(struct loop_timer *timer, struct monotime now)
 
 /* Interface for goals.c. */
 
-static int open_all(struct kernel_addresses *addresses, struct monotime now, struct err *err)
+static int open_submodules(struct kernel_addresses *addresses, struct monotime now, struct err *err)
 {
     const struct kernel_address_request_params request_params = {
         .owner = addresses, .on_reply = handle_reply, .on_all_replied = handle_drained};
     const struct kernel_observe_params observe = {
         .owner = addresses,
-        .link = handle_link,
-        .address = handle_address,
-        .forwarding = handle_forwarding,
-        .dump_begin = handle_dump_begin,
-        .dump_end = handle_dump_end,
-        .drained = handle_drained,
+        .on_link = handle_link,
+        .on_address = handle_address,
+        .on_forwarding = handle_forwarding,
+        .on_dump_begin = handle_dump_begin,
+        .on_dump_end = handle_dump_end,
+        .on_drained = handle_drained,
     };
     const struct kernel_guard_params guard_params = {
-        .state = &addresses->state, .owner = addresses, .changed = handle_guard_changed};
+        .state = &addresses->state, .owner = addresses, .on_change = handle_guard_changed};
     const struct kernel_macvlan_params macvlan = {.state = &addresses->state,
-                                                  .path = SYSCTL_KEEP_PATH,
+                                                  .path = SAVED_SYSCTLS_PATH,
                                                   .owner = addresses,
                                                   .read_events = read_events};
     int r = kernel_announce_open(&addresses->announcer, err);
@@ -557,7 +569,7 @@ static int open_all(struct kernel_addresses *addresses, struct monotime now, str
     if (r == 0)
         r = kernel_macvlan_open(&macvlan, &addresses->macvlan, err);
     if (r == 0)
-        r = kernel_stale_clients_open(addresses->loop, &addresses->state.shared,
+        r = kernel_stale_clients_open(addresses->loop, &addresses->state.shared_ports,
                                       &addresses->stale_clients, err);
     if (r == 0)
         r = kernel_observe_open(addresses->loop, &observe, now, &addresses->observe, err);
@@ -580,7 +592,7 @@ int kernel_addresses_new(struct loop *loop, const struct kernel_listener *listen
     addresses->state.reconcile.orphaned_at = monotime_add(now, KERNEL_RECONCILE_ORPHAN_NS);
     loop_timer_init(&addresses->work_timer, "addresses", handle_work_timer, addresses);
     loop_timer_init(&addresses->announce_timer, "announcements", handle_announce_timer, addresses);
-    const int r = open_all(addresses, now, err);
+    const int r = open_submodules(addresses, now, err);
     if (r < 0) {
         kernel_addresses_free(addresses);
         return r;
@@ -602,7 +614,7 @@ void kernel_addresses_free(struct kernel_addresses *addresses)
     kernel_stale_clients_close(addresses->stale_clients);
     kernel_address_request_close(addresses->requester);
     kernel_announce_close(&addresses->announcer);
-    kernel_wanted_fini(&addresses->state.wanted);
+    kernel_desired_fini(&addresses->state.desired);
     kernel_link_fini(&addresses->state.links);
     free(addresses->state.observed.entries);
     free(addresses);
@@ -614,10 +626,10 @@ struct kernel_state *kernel_addresses_state(struct kernel_addresses *addresses)
 }
 
 int kernel_addresses_set_goals(struct kernel_addresses *addresses,
-                               const struct kernel_wanted_set *set, struct monotime now,
+                               const struct kernel_desired_set *set, struct monotime now,
                                struct err *err)
 {
-    const int r = kernel_wanted_apply(&addresses->state.wanted, set, err);
+    const int r = kernel_desired_apply(&addresses->state.desired, set, err);
 
     if (r < 0)
         return r;
@@ -628,14 +640,14 @@ int kernel_addresses_set_goals(struct kernel_addresses *addresses,
     kernel_address_request_forget(addresses->requester);
     addresses->requested_at = (struct monotime){0};
     addresses->now = now;
-    addresses->state.reconcile.wants = addresses->state.wanted.wants;
-    addresses->state.reconcile.want_count = addresses->state.wanted.want_count;
-    addresses->state.reconcile.goals_known |= !set->partial;
+    addresses->state.reconcile.desired_addresses = addresses->state.desired.addresses;
+    addresses->state.reconcile.desired_count = addresses->state.desired.address_count;
+    addresses->state.reconcile.has_all_goals |= !set->is_partial;
     addresses->state.reconcile.orphaned_at = monotime_add(now, KERNEL_RECONCILE_ORPHAN_NS);
     addresses->dirty = true;
     kernel_macvlan_mark_outdated(addresses->macvlan);
-    kernel_wanted_resolve(&addresses->state.wanted, &addresses->state.links);
-    kernel_announce_wanted(&addresses->state, now);
+    kernel_desired_find_devices(&addresses->state.desired, &addresses->state.links);
+    kernel_announce_restart_requested(&addresses->state, now);
     /*
      * Defer the work to the end of the loop pass, because virtual routers that fail over together
      * arrive in many sets.
@@ -660,15 +672,15 @@ void kernel_addresses_handle_disconnect(struct kernel_addresses *addresses, stru
     run_pass(addresses, now);
 }
 
-void kernel_addresses_snapshot(struct kernel_addresses *addresses,
-                               const struct kernel_listener *listener)
+void kernel_addresses_send_snapshot(struct kernel_addresses *addresses,
+                                    const struct kernel_listener *listener)
 {
-    kernel_report_snapshot(&addresses->report, &addresses->state, listener);
+    send_snapshot(&addresses->report, &addresses->state, listener);
 }
 
 void kernel_addresses_report_counters(struct kernel_addresses *addresses, struct monotime now)
 {
-    kernel_report_changes(&addresses->report, &addresses->state, true, now);
+    send_changed_statuses(&addresses->report, &addresses->state, true, now);
 }
 
 size_t kernel_addresses_release(struct kernel_addresses *addresses, struct monotime now)
@@ -679,9 +691,9 @@ size_t kernel_addresses_release(struct kernel_addresses *addresses, struct monot
 
     kernel_address_request_forget(addresses->requester);
     addresses->now = now;
-    for (size_t i = 0; i < addresses->state.wanted.want_count; i++)
-        addresses->state.wanted.wants[i].hold = false;
-    addresses->state.reconcile.goals_known = true; /* Also remove leftover addresses. */
+    for (size_t i = 0; i < addresses->state.desired.address_count; i++)
+        addresses->state.desired.addresses[i].should_own = false;
+    addresses->state.reconcile.has_all_goals = true; /* Also remove leftover addresses. */
     addresses->state.reconcile.orphaned_at = MONOTIME_NEVER;
     do {
         count =
@@ -699,14 +711,14 @@ struct kernel_addresses_summary kernel_addresses_summary(const struct kernel_add
                                                          struct monotime now)
 {
     struct kernel_addresses_summary summary = {
-        .goals = addresses->state.wanted.goal_count,
-        .addresses = kernel_observed_count_tagged(&addresses->state.observed),
-        .is_orphan = monotime_reached(addresses->state.reconcile.orphaned_at, now),
+        .router_count = addresses->state.desired.goal_count,
+        .address_count = kernel_observed_count_tagged(&addresses->state.observed),
+        .is_vrrp_silent = monotime_reached(addresses->state.reconcile.orphaned_at, now),
     };
 
-    for (size_t i = 0; i < addresses->state.wanted.goal_count; i++) {
-        summary.held += addresses->state.wanted.goals[i].goal.hold;
-        summary.unsettled += !addresses->state.wanted.goals[i].settled;
+    for (size_t i = 0; i < addresses->state.desired.goal_count; i++) {
+        summary.active_router_count += addresses->state.desired.goals[i].goal.should_own;
+        summary.unsettled_router_count += !addresses->state.desired.goals[i].settled;
     }
     return summary;
 }

@@ -48,11 +48,11 @@ struct kernel_addresses;
 
 /* Summary for the service's status line. */
 struct kernel_addresses_summary {
-    bool is_orphan; /* Keepalives from regha-vrrp have stopped. */
-    size_t goals;
-    size_t held;      /* Goals whose addresses this host should hold. */
-    size_t addresses; /* Number of our addresses that are present. */
-    size_t unsettled;
+    bool is_vrrp_silent; /* Keepalives from regha-vrrp have stopped. */
+    size_t router_count;
+    size_t active_router_count; /* Goals whose addresses this host should hold. */
+    size_t address_count;       /* Number of our addresses that are present. */
+    size_t unsettled_router_count;
 };
 
 int kernel_addresses_new(struct loop *loop, const struct kernel_listener *listener,
@@ -64,7 +64,7 @@ struct kernel_state *kernel_addresses_state(struct kernel_addresses *addresses);
 
 /* Calls kernel_wanted_apply() and schedules the resulting work. */
 int kernel_addresses_set_goals(struct kernel_addresses *addresses,
-                               const struct kernel_wanted_set *set, struct monotime now,
+                               const struct kernel_desired_set *set, struct monotime now,
                                struct err *err);
 
 /*
@@ -77,8 +77,8 @@ void kernel_addresses_keepalive(struct kernel_addresses *addresses, struct monot
 void kernel_addresses_handle_disconnect(struct kernel_addresses *addresses, struct monotime now);
 
 /* Sends the last reported version of every state to `listener`. */
-void kernel_addresses_snapshot(struct kernel_addresses *addresses,
-                               const struct kernel_listener *listener);
+void kernel_addresses_send_snapshot(struct kernel_addresses *addresses,
+                                    const struct kernel_listener *listener);
 
 /* Reports changed counters. Call it once a second. */
 void kernel_addresses_report_counters(struct kernel_addresses *addresses, struct monotime now);

@@ -21,7 +21,7 @@
 #define CLEANUP_DELAY_NS (3 * NS_PER_S)
 #define GOALS_MAX        1024 /* Limit per set, the same as the channel's. */
 
-static const struct wire_layout *const layouts[] = {
+static const struct wire_layout *const goal_layouts[] = {
     &kernel_message_goal, &kernel_message_breaker_goal, &kernel_message_hold_goal,
     &kernel_message_share_goal, NULL};
 
@@ -38,9 +38,9 @@ struct kernel_goals {
     /* Receives the states meant only for reghad; NULL if not connected. */
     struct channel_peer *reghad;
     bool is_silent; /* `address_client` is connected but sends no keepalives. */
-    struct loop_timer tick;
+    struct loop_timer tick_timer;
     struct loop_timer cleanup_timer;
-    struct log_limit refused_limit;
+    struct log_limit rejection_log_limit;
 };
 
 static void broadcast_state(void *owner, const struct wire_layout *layout, const void *state)
@@ -81,7 +81,7 @@ static void handle_connected(void *owner, struct channel_peer *peer)
 
     process_state_read(goals->loop, &state);
     (void)channel_send(peer, &process_state_layout, &state, -1);
-    kernel_addresses_snapshot(goals->addresses, &listener);
+    kernel_addresses_send_snapshot(goals->addresses, &listener);
     if (channel_peer_user(peer) == goals->params.reghad_user) {
         goals->reghad = peer;
         send_breaker_status(goals, kernel_breaker_status(goals->breaker));
@@ -105,50 +105,52 @@ static void reject_goals(struct kernel_goals *goals, const struct channel_peer *
     char quoted[ERR_TEXT_BYTES];
     uint64_t suppressed;
 
-    if (log_limit_allows(&goals->refused_limit, NS_PER_S, now, &suppressed))
+    if (log_limit_allows(&goals->rejection_log_limit, NS_PER_S, now, &suppressed))
         log_err("goals were refused, the former ones stay", "user=%u reason=\"%s\" suppressed=%llu",
                 (unsigned)channel_peer_user(peer), log_quote(reason, quoted, sizeof(quoted)),
                 (unsigned long long)suppressed);
 }
 
 /* reghad sends the breaker's goal in a set of its own, which has one goal or none. */
-static bool is_for_breaker(const struct kernel_goals *goals, const struct channel_peer *peer,
-                           const struct channel_goals *received)
+static bool is_breaker_goal(const struct kernel_goals *goals, const struct channel_peer *peer,
+                            const struct channel_goals *received_goals)
 {
-    if (received->count == 0)
+    if (received_goals->count == 0)
         return channel_peer_user(peer) == goals->params.reghad_user;
-    return received->messages[0].layout == &kernel_message_breaker_goal;
+    return received_goals->messages[0].layout == &kernel_message_breaker_goal;
 }
 
 static void handle_breaker_goal(struct kernel_goals *goals, struct channel_peer *peer,
-                                const struct channel_goals *received, struct monotime now)
+                                const struct channel_goals *received_goals, struct monotime now)
 {
     static const struct kernel_breaker_goal empty_goal;
 
-    if (!may_set_rules(goals, channel_peer_user(peer)) || received->count > 1) {
+    if (!may_set_rules(goals, channel_peer_user(peer)) || received_goals->count > 1) {
         reject_goals(goals, peer, "one goal of the circuit breaker, from reghad", now);
         return;
     }
     goals->reghad = peer;
-    kernel_breaker_set_goal(goals->breaker,
-                            received->count == 1 ? received->messages[0].value : &empty_goal, now);
+    kernel_breaker_set_goal(
+        goals->breaker,
+        received_goals->count == 1 ? received_goals->messages[0].value : &empty_goal, now);
 }
 
-static bool is_for_hold(const struct channel_goals *received)
+static bool is_syn_hold_goal(const struct channel_goals *received_goals)
 {
-    return received->count > 0 && received->messages[0].layout == &kernel_message_hold_goal;
+    return received_goals->count > 0 &&
+           received_goals->messages[0].layout == &kernel_message_hold_goal;
 }
 
 static void handle_hold_goal(struct kernel_goals *goals, struct channel_peer *peer,
-                             const struct channel_goals *received, struct monotime now)
+                             const struct channel_goals *received_goals, struct monotime now)
 {
     struct kernel_hold_status status;
 
-    if (!may_set_rules(goals, channel_peer_user(peer)) || received->count > 1) {
+    if (!may_set_rules(goals, channel_peer_user(peer)) || received_goals->count > 1) {
         reject_goals(goals, peer, "one goal of a hand-over, from reghad", now);
         return;
     }
-    kernel_hold_set_goal(goals->hold, received->messages[0].value, now, &status);
+    kernel_hold_set_goal(goals->hold, received_goals->messages[0].value, now, &status);
     (void)channel_send(peer, &kernel_message_hold_status, &status, -1);
 }
 
@@ -163,49 +165,50 @@ static void handle_share_goals(struct kernel_goals *goals, struct channel_peer *
     kernel_share_set_goals(goals->share, shares, now);
 }
 
-static bool is_address_goal_set(const struct channel_goals *received)
+static bool is_address_goal_set(const struct channel_goals *received_goals)
 {
-    for (size_t i = 0; i < received->count; i++)
-        if (received->messages[i].layout != &kernel_message_goal)
+    for (size_t i = 0; i < received_goals->count; i++)
+        if (received_goals->messages[i].layout != &kernel_message_goal)
             return false;
-    return received->count <= GOALS_MAX;
+    return received_goals->count <= GOALS_MAX;
 }
 
 static void handle_goals(void *owner, struct channel_peer *peer,
-                         const struct channel_goals *received, struct monotime now)
+                         const struct channel_goals *received_goals, struct monotime now)
 {
     struct kernel_goals *goals = owner;
-    const struct kernel_goal *wanted[GOALS_MAX];
-    const struct kernel_wanted_set set = {wanted, received->count, received->is_partial};
+    const struct kernel_goal *address_goals[GOALS_MAX];
+    const struct kernel_desired_set set = {address_goals, received_goals->count,
+                                           received_goals->is_partial};
     struct kernel_share_goals shares;
     struct err err;
 
-    if (kernel_message_extract_shares(received, &shares)) {
+    if (kernel_message_extract_shares(received_goals, &shares)) {
         handle_share_goals(goals, peer, &shares, now);
         return;
     }
-    if (is_for_breaker(goals, peer, received)) {
-        handle_breaker_goal(goals, peer, received, now);
+    if (is_breaker_goal(goals, peer, received_goals)) {
+        handle_breaker_goal(goals, peer, received_goals, now);
         return;
     }
-    if (is_for_hold(received)) {
-        handle_hold_goal(goals, peer, received, now);
+    if (is_syn_hold_goal(received_goals)) {
+        handle_hold_goal(goals, peer, received_goals, now);
         return;
     }
     if (!may_set_addresses(goals, channel_peer_user(peer))) {
         reject_goals(goals, peer, "this user only listens", now);
         return;
     }
-    if (received->count == 0 && received->is_partial) {
+    if (received_goals->count == 0 && received_goals->is_partial) {
         kernel_addresses_keepalive(goals->addresses, now);
         return;
     }
-    if (!is_address_goal_set(received)) {
+    if (!is_address_goal_set(received_goals)) {
         reject_goals(goals, peer, "too many goals, or of two kinds", now);
         return;
     }
-    for (size_t i = 0; i < received->count; i++)
-        wanted[i] = received->messages[i].value;
+    for (size_t i = 0; i < received_goals->count; i++)
+        address_goals[i] = received_goals->messages[i].value;
     if (kernel_addresses_set_goals(goals->addresses, &set, now, &err) < 0) {
         reject_goals(goals, peer, err.text, now);
         return;
@@ -223,7 +226,7 @@ static void handle_closed(void *owner, struct channel_peer *peer, struct monotim
         return;
     goals->address_client = NULL;
     const uint32_t lifetime_factor = kernel_reconcile_lifetime_factor(
-        kernel_addresses_state(goals->addresses)->wanted.want_count);
+        kernel_addresses_state(goals->addresses)->desired.address_count);
     log_warning("regha-vrrp is gone, the addresses stay for a while", "at_most_seconds=%lld",
                 (long long)(KERNEL_RECONCILE_ORPHAN_NS / NS_PER_S +
                             KERNEL_RECONCILE_GUARDED_VALID_S * lifetime_factor));
@@ -234,7 +237,7 @@ static void handle_tick(struct loop_timer *timer, struct monotime now)
 {
     struct kernel_goals *goals = timer->owner;
     const struct kernel_addresses_summary summary = kernel_addresses_summary(goals->addresses, now);
-    const bool is_silent = summary.is_orphan && goals->address_client != NULL;
+    const bool is_silent = summary.is_vrrp_silent && goals->address_client != NULL;
     struct process_state state;
 
     if (is_silent && !goals->is_silent)
@@ -247,9 +250,9 @@ static void handle_tick(struct loop_timer *timer, struct monotime now)
     kernel_addresses_report_counters(goals->addresses, now);
     service_status(goals->params.service,
                    "%zu addresses of %zu out of %zu virtual routers are here%s%s",
-                   summary.addresses, summary.held, summary.goals,
-                   summary.unsettled > 0 ? ", not all as wanted" : "",
-                   summary.is_orphan ? ", regha-vrrp is away" : "");
+                   summary.address_count, summary.active_router_count, summary.router_count,
+                   summary.unsettled_router_count > 0 ? ", not all as wanted" : "",
+                   summary.is_vrrp_silent ? ", regha-vrrp is away" : "");
     /* On -ENOMEM, only the process state is no longer sent. */
     (void)loop_timer_set(goals->loop, timer, monotime_add(now, TICK_NS));
 }
@@ -258,17 +261,17 @@ static void handle_cleanup(struct loop_timer *timer, struct monotime now)
 {
     struct kernel_goals *goals = timer->owner;
     struct err err;
-    struct nl_sock *queries = kernel_nft_query_open(&err);
+    struct nl_sock *query_socket = kernel_nft_query_open(&err);
 
-    if (queries == NULL) {
+    if (query_socket == NULL) {
         log_warning("rules that a killed regha-net may have left are not removed" LOG_ID(
                         "nobody looks for what a former regha-net has left"),
                     "reason=\"%s\"", err.text);
         return;
     }
-    kernel_hold_remove_stale(goals->hold, queries, now);
-    kernel_breaker_remove_stale(goals->breaker, queries, now);
-    kernel_netlink_close(queries);
+    kernel_hold_remove_stale(goals->hold, query_socket, now);
+    kernel_breaker_remove_stale(goals->breaker, query_socket, now);
+    kernel_netlink_close(query_socket);
 }
 
 static int open_server(struct kernel_goals *goals, struct err *err)
@@ -278,7 +281,7 @@ static int open_server(struct kernel_goals *goals, struct err *err)
         .users = {goals->params.vrrp_user, goals->params.reghad_user},
         .user_count = 2,
         .group = goals->params.group,
-        .goal_layouts = layouts,
+        .goal_layouts = goal_layouts,
         .owner = goals,
         .on_connected = handle_connected,
         .on_goals_received = handle_goals,
@@ -307,17 +310,17 @@ int kernel_goals_open(struct loop *loop, const struct kernel_goals_params *param
 
     if (goals == NULL)
         return err_set(err, ENOMEM, "no memory for goals");
-    const struct kernel_listener everyone = {goals, broadcast_state};
+    const struct kernel_listener broadcast_listener = {goals, broadcast_state};
     const struct kernel_breaker_params breaker = {
         .exempt_user = params->reghad_user,
         .owner = goals,
-        .changed = send_breaker_status,
+        .on_change = send_breaker_status,
     };
     goals->params = *params;
     goals->loop = loop;
-    loop_timer_init(&goals->tick, "tick", handle_tick, goals);
+    loop_timer_init(&goals->tick_timer, "tick", handle_tick, goals);
     loop_timer_init(&goals->cleanup_timer, "leftovers", handle_cleanup, goals);
-    int r = kernel_addresses_new(loop, &everyone, now, &goals->addresses, err);
+    int r = kernel_addresses_new(loop, &broadcast_listener, now, &goals->addresses, err);
     if (r == 0)
         r = kernel_breaker_open(loop, &breaker, &goals->breaker, err);
     if (r == 0)
@@ -330,7 +333,7 @@ int kernel_goals_open(struct loop *loop, const struct kernel_goals_params *param
         kernel_goals_close(goals);
         return r;
     }
-    handle_tick(&goals->tick, now);
+    handle_tick(&goals->tick_timer, now);
     /* On -ENOMEM, stale rules stay installed but have no effect. */
     (void)loop_timer_set(loop, &goals->cleanup_timer, monotime_add(now, CLEANUP_DELAY_NS));
     *ret_goals = goals;
@@ -339,21 +342,21 @@ int kernel_goals_open(struct loop *loop, const struct kernel_goals_params *param
 
 void kernel_goals_stop(struct kernel_goals *goals, struct monotime now)
 {
-    const size_t left = kernel_addresses_release(goals->addresses, now);
+    const size_t remaining_count = kernel_addresses_release(goals->addresses, now);
 
     kernel_breaker_remove(goals->breaker, now);
     kernel_hold_remove(goals->hold, now);
     kernel_share_set_goals(goals->share, &(struct kernel_share_goals){0}, now);
-    if (left > 0)
+    if (remaining_count > 0)
         log_err("addresses could not be removed, they end with their lifetime", "addresses=%zu",
-                left);
+                remaining_count);
 }
 
 void kernel_goals_close(struct kernel_goals *goals)
 {
     if (goals == NULL)
         return;
-    loop_timer_cancel(goals->loop, &goals->tick);
+    loop_timer_cancel(goals->loop, &goals->tick_timer);
     loop_timer_cancel(goals->loop, &goals->cleanup_timer);
     goals->address_client = NULL; /* Do not report this disconnect as a loss. */
     channel_server_close(goals->server);

@@ -18,7 +18,7 @@ static const struct wire_field goal_fields[] = {
     WIRE_TEXT(kernel_goal, interface),
     WIRE_INT(kernel_goal, vrid),
     WIRE_UPTO(kernel_goal, family, AF_INET6),
-    WIRE_BOOL(kernel_goal, hold),
+    WIRE_BOOL(kernel_goal, should_own),
     WIRE_ARRAY(kernel_goal, addresses, address_count, wire_address_fields),
     WIRE_INT(kernel_goal, announce_repeat),
     WIRE_UPTO(kernel_goal, announce_refresh_ns, INT64_MAX),
@@ -35,16 +35,16 @@ static const struct wire_field status_fields[] = {
     WIRE_TEXT(kernel_status, interface),
     WIRE_INT(kernel_status, vrid),
     WIRE_UPTO(kernel_status, family, AF_INET6),
-    WIRE_BOOL(kernel_status, hold),
+    WIRE_BOOL(kernel_status, should_own),
     WIRE_ARRAY(kernel_status, addresses, address_count, wire_address_fields),
     WIRE_ARRAY(kernel_status, present, address_count, bool_fields),
     WIRE_BOOL(kernel_status, settled),
     WIRE_INT(kernel_status, error),
     WIRE_INT(kernel_status, announcements),
-    WIRE_INT(kernel_status, restored),
+    WIRE_INT(kernel_status, restored_count),
     WIRE_INT(kernel_status, removed_strays),
     WIRE_BOOL(kernel_status, guarded),
-    WIRE_INT(kernel_status, guard_rebuilt),
+    WIRE_INT(kernel_status, guard_rebuild_count),
     WIRE_UPTO(kernel_status, changed_ns, INT64_MAX),
     WIRE_TEXT(kernel_status, device),
     WIRE_INT(kernel_status, device_index),
@@ -59,7 +59,7 @@ static const struct wire_field link_fields[] = {
 };
 
 static const struct wire_field macs_fields[] = {
-    WIRE_BLOCK(kernel_macs, all, bytes),
+    WIRE_BLOCK(kernel_macs, addresses, used_bytes),
     WIRE_END,
 };
 
@@ -80,8 +80,8 @@ static const struct wire_field breaker_peer_status_fields[] = {
     WIRE_INT(kernel_breaker_peer_status, port),
     WIRE_BOOL(kernel_breaker_peer_status, open),
     WIRE_INT(kernel_breaker_peer_status, sockets),
-    WIRE_BOOL(kernel_breaker_peer_status, forwarded),
-    WIRE_INT(kernel_breaker_peer_status, destroyed),
+    WIRE_BOOL(kernel_breaker_peer_status, has_forwarded_traffic),
+    WIRE_INT(kernel_breaker_peer_status, destroyed_sockets),
     WIRE_END,
 };
 
@@ -106,16 +106,16 @@ static const struct wire_field hold_goal_fields[] = {
 
 static const struct wire_field hold_status_fields[] = {
     WIRE_INT(kernel_hold_status, serial),
-    WIRE_BOOL(kernel_hold_status, held),
+    WIRE_BOOL(kernel_hold_status, is_installed),
     WIRE_INT(kernel_hold_status, error),
-    WIRE_INT(kernel_hold_status, unsent),
+    WIRE_INT(kernel_hold_status, unacked_connections),
     WIRE_END,
 };
 
 static const struct wire_field share_node_fields[] = {
-    WIRE_INT(kernel_share_node, id),      ADDRESS(kernel_share_node, address),
-    WIRE_INT(kernel_share_node, weight),  WIRE_BOOL(kernel_share_node, in_ring),
-    WIRE_BOOL(kernel_share_node, serves), WIRE_END,
+    WIRE_INT(kernel_share_node, id),          ADDRESS(kernel_share_node, address),
+    WIRE_INT(kernel_share_node, weight),      WIRE_BOOL(kernel_share_node, in_ring),
+    WIRE_BOOL(kernel_share_node, is_serving), WIRE_END,
 };
 
 static const struct wire_field share_goal_fields[] = {
@@ -124,18 +124,18 @@ static const struct wire_field share_goal_fields[] = {
     WIRE_INT(kernel_share_goal, port),
     WIRE_ARRAY(kernel_share_goal, addresses, address_count, wire_address_fields),
     WIRE_BOOL(kernel_share_goal, is_provisional),
-    WIRE_BOOL(kernel_share_goal, is_leaving),
-    WIRE_INT(kernel_share_goal, failovers),
-    WIRE_INT(kernel_share_goal, self),
+    WIRE_BOOL(kernel_share_goal, is_draining),
+    WIRE_INT(kernel_share_goal, failover_count),
+    WIRE_INT(kernel_share_goal, self_index),
     WIRE_ARRAY(kernel_share_goal, nodes, node_count, share_node_fields),
     WIRE_END,
 };
 
 static const struct wire_field share_status_fields[] = {
     WIRE_INT(kernel_share_status, id),
-    WIRE_UPTO(kernel_share_status, state, KERNEL_SHARE_STATES - 1),
+    WIRE_UPTO(kernel_share_status, state, KERNEL_SHARE_STATE_COUNT - 1),
     ADDRESS(kernel_share_status, address),
-    WIRE_INT(kernel_share_status, unsent),
+    WIRE_INT(kernel_share_status, unacked_connections),
     WIRE_INT(kernel_share_status, unanswered_syns),
     WIRE_INT(kernel_share_status, counters.connections),
     WIRE_INT(kernel_share_status, counters.sent_bytes),
@@ -184,15 +184,16 @@ const struct wire_layout kernel_message_share_status = {
 static bool is_share_valid(const struct kernel_share_goal *goal)
 {
     const uint8_t family = goal->addresses[0].family;
-    bool is_valid = goal->port != 0 && goal->address_count > 0 && goal->self < goal->node_count &&
+    bool is_valid = goal->port != 0 && goal->address_count > 0 &&
+                    goal->self_index < goal->node_count &&
                     (family == AF_INET || family == AF_INET6);
 
     for (size_t i = 0; i < goal->node_count; i++) {
         const struct kernel_share_node *node = &goal->nodes[i];
 
-        is_valid &= !node->serves || (node->in_ring && node->weight > 0);
+        is_valid &= !node->is_serving || (node->in_ring && node->weight > 0);
         is_valid &= node->address.family == family ||
-                    (node->address.family == 0 && (i == goal->self || !node->in_ring));
+                    (node->address.family == 0 && (i == goal->self_index || !node->in_ring));
     }
     return is_valid;
 }
@@ -200,23 +201,23 @@ static bool is_share_valid(const struct kernel_share_goal *goal)
 bool kernel_message_extract_shares(const struct channel_goals *set,
                                    struct kernel_share_goals *ret_goals)
 {
-    bool any = false;
+    bool has_share_goal = false;
 
     ret_goals->count = 0;
     for (size_t i = 0; i < set->count; i++) {
         if (set->messages[i].layout != &kernel_message_share_goal)
             continue;
-        any = true;
-        if (ret_goals->count < KERNEL_SHARES && is_share_valid(set->messages[i].value))
-            ret_goals->all[ret_goals->count++] = set->messages[i].value;
+        has_share_goal = true;
+        if (ret_goals->count < KERNEL_SHARES_MAX && is_share_valid(set->messages[i].value))
+            ret_goals->items[ret_goals->count++] = set->messages[i].value;
     }
-    return any;
+    return has_share_goal;
 }
 
 void kernel_message_virtual_mac(uint8_t family, uint8_t vrid, uint8_t ret_mac[KERNEL_MAC_BYTES])
 {
-    const uint8_t virtual[KERNEL_MAC_BYTES] = {
+    const uint8_t virtual_mac[KERNEL_MAC_BYTES] = {
         0x00, 0x00, 0x5e, 0x00, family == AF_INET6 ? 0x02 : 0x01, vrid};
 
-    memcpy(ret_mac, virtual, sizeof(virtual));
+    memcpy(ret_mac, virtual_mac, sizeof(virtual_mac));
 }

@@ -24,9 +24,9 @@
  */
 
 /* Maximum number of shared ports; each address family counts separately. */
-#define KERNEL_SHARES          8
-#define KERNEL_SHARE_NODES     32
-#define KERNEL_SHARE_ADDRESSES 20
+#define KERNEL_SHARES_MAX          8
+#define KERNEL_SHARE_NODES_MAX     32
+#define KERNEL_SHARE_ADDRESSES_MAX 20
 
 /* The mark of packets that the rules copy to lo, where regha-vrrp reads them. */
 #define KERNEL_SHARE_MARK_CAPTURED 0x72000400
@@ -50,8 +50,8 @@ struct kernel_share_node {
     /* The node's own address on the link; family 0 if unknown, or for this node. */
     struct address address;
     uint8_t weight;
-    bool in_ring; /* The node may have connections. */
-    bool serves;  /* The node receives new connections. */
+    bool in_ring;    /* The node may have connections. */
+    bool is_serving; /* The node receives new connections. */
 };
 
 struct kernel_share_goal {
@@ -59,20 +59,20 @@ struct kernel_share_goal {
     char interface[IFNAMSIZ];
     uint16_t port;
     uint8_t address_count;
-    struct address addresses[KERNEL_SHARE_ADDRESSES]; /* All of the same family. */
+    struct address addresses[KERNEL_SHARE_ADDRESSES_MAX]; /* All of the same family. */
     /* Not all nodes have been seen yet: keep the rules unchanged and only report a status. */
     bool is_provisional;
-    bool is_leaving; /* This node is draining; count its connections with unacknowledged data. */
+    bool is_draining; /* This node is draining; count its connections with unacknowledged data. */
     /* A change signals a failover, in which packets to the previous Active node were lost. */
-    uint8_t failovers;
-    uint8_t self;
+    uint8_t failover_count;
+    uint8_t self_index;
     uint8_t node_count;
-    struct kernel_share_node nodes[KERNEL_SHARE_NODES]; /* In ring order. */
+    struct kernel_share_node nodes[KERNEL_SHARE_NODES_MAX]; /* In ring order. */
 };
 
 struct kernel_share_goals {
     size_t count;
-    const struct kernel_share_goal *all[KERNEL_SHARES];
+    const struct kernel_share_goal *items[KERNEL_SHARES_MAX];
 };
 
 enum kernel_share_state {
@@ -82,7 +82,7 @@ enum kernel_share_state {
     KERNEL_SHARE_NO_ADDRESS,
     KERNEL_SHARE_NO_ROUTES, /* The kernel rejected the routes. */
     KERNEL_SHARE_NO_RULES,  /* The kernel rejected the rules. */
-    KERNEL_SHARE_STATES,
+    KERNEL_SHARE_STATE_COUNT,
 };
 
 /* Traffic served by this node since regha-net started. */
@@ -97,7 +97,7 @@ struct kernel_share_status {
     uint8_t state;          /* enum kernel_share_state */
     struct address address; /* This node's own address on the link. */
     /* While draining: connections with data that the client has not acknowledged. */
-    uint32_t unsent;
+    uint32_t unacked_connections;
     uint64_t unanswered_syns; /* SYNs accepted from the link since one of them was last answered. */
     struct kernel_share_counters counters;
 };
@@ -113,9 +113,9 @@ static inline bool kernel_share_goal_matches(const struct kernel_share_goal *goa
 
 /* Goals and states of addresses, links and the circuit breaker. */
 
-#define KERNEL_NAME_BYTES 32
-#define KERNEL_ADDRESSES  20
-#define KERNEL_MAC_BYTES  6
+#define KERNEL_NAME_BYTES    32
+#define KERNEL_ADDRESSES_MAX 20
+#define KERNEL_MAC_BYTES     6
 
 /*
  * The tags that identify regha's addresses. The priority (IFA_RT_PRIORITY, since Linux 4.18) is the
@@ -137,16 +137,16 @@ static inline bool kernel_share_goal_matches(const struct kernel_share_goal *goa
 #define KERNEL_GUARD_MARK_PULSE 0x00000200
 
 /* Name format of a virtual router's macvlan: 4 or 6, the VRID, and the parent interface's index. */
-#define KERNEL_DEVICE_NAME "rg%u-%u-%x"
+#define KERNEL_DEVICE_NAME_FORMAT "rg%u-%u-%x"
 
 struct kernel_goal {
     char name[KERNEL_NAME_BYTES];
     char interface[IFNAMSIZ];
     uint8_t vrid;
     uint8_t family;
-    bool hold; /* Whether this host should have the addresses and announce them. */
+    bool should_own; /* Whether this host should have the addresses and announce them. */
     uint8_t address_count;
-    struct address addresses[KERNEL_ADDRESSES];
+    struct address addresses[KERNEL_ADDRESSES_MAX];
     uint8_t announce_repeat; /* Announcements per address in each burst. */
     /* Interval of the periodic announcements after the bursts; 0 means none. */
     int64_t announce_refresh_ns;
@@ -154,7 +154,7 @@ struct kernel_goal {
     /* The addresses are blocked this long after the last advert; 0 means no guard. */
     int64_t guard_ns;
     /* A change in one counter triggers one announcement of that address. */
-    uint8_t defend_serials[KERNEL_ADDRESSES];
+    uint8_t defend_serials[KERNEL_ADDRESSES_MAX];
     bool virtual_mac; /* The addresses go on a macvlan with the virtual MAC address. */
 };
 
@@ -163,18 +163,19 @@ struct kernel_status {
     char interface[IFNAMSIZ];
     uint8_t vrid;
     uint8_t family;
-    bool hold; /* Copied from the goal. */
+    bool should_own; /* Copied from the goal. */
     uint8_t address_count;
-    struct address addresses[KERNEL_ADDRESSES];
-    bool present[KERNEL_ADDRESSES]; /* The kernel has the address, whichever program added it. */
-    bool settled;                   /* The kernel's state matches the goal. */
-    int32_t error;                  /* errno of the last failed change, or 0. */
-    uint64_t announcements;         /* Number of announcements sent. */
-    uint64_t restored;              /* Addresses added back after another program removed them. */
+    struct address addresses[KERNEL_ADDRESSES_MAX];
+    bool
+        present[KERNEL_ADDRESSES_MAX]; /* The kernel has the address, whichever program added it. */
+    bool settled;                      /* The kernel's state matches the goal. */
+    int32_t error;                     /* errno of the last failed change, or 0. */
+    uint64_t announcements;            /* Number of announcements sent. */
+    uint64_t restored_count; /* Addresses added back after another program removed them. */
     uint64_t removed_strays; /* Leftover addresses of a previous regha-net that were removed. */
     bool guarded;            /* The guard's rules are installed. */
-    uint64_t guard_rebuilt;  /* How often another program removed the guard's rules. */
-    int64_t changed_ns;      /* CLOCK_MONOTONIC time at which `settled` last became true. */
+    uint64_t guard_rebuild_count; /* How often another program removed the guard's rules. */
+    int64_t changed_ns;           /* CLOCK_MONOTONIC time at which `settled` last became true. */
     /* Device that carries the addresses: the interface, or a macvlan on it. */
     char device[IFNAMSIZ];
     uint32_t device_index; /* 0 if the device does not exist. */
@@ -199,11 +200,11 @@ struct kernel_link {
 #define KERNEL_MACS 512
 
 struct kernel_macs {
-    uint16_t bytes; /* Number of bytes used in `all`. */
-    uint8_t all[KERNEL_MACS * KERNEL_MAC_BYTES];
+    uint16_t used_bytes; /* Number of bytes used in `all`. */
+    uint8_t addresses[KERNEL_MACS * KERNEL_MAC_BYTES];
 };
 
-#define KERNEL_BREAKER_PEERS 64
+#define KERNEL_BREAKER_PEERS_MAX 64
 /*
  * A cut peer must be reachable again within a second after reghad exits; the margin covers goal
  * delivery and late timers.
@@ -225,7 +226,7 @@ struct kernel_breaker_peer {
  */
 struct kernel_breaker_goal {
     uint8_t peer_count;
-    struct kernel_breaker_peer peers[KERNEL_BREAKER_PEERS];
+    struct kernel_breaker_peer peers[KERNEL_BREAKER_PEERS_MAX];
 };
 
 /* The state of one watched storage peer. */
@@ -235,18 +236,18 @@ struct kernel_breaker_peer_status {
     bool open; /* The breaker is open, so the peer is cut. */
     /* Sockets connected to the peer in this network namespace, at the last count. */
     uint16_t sockets;
-    bool forwarded;     /* Other hosts are known to reach the peer through this host. */
-    uint64_t destroyed; /* Sockets destroyed since regha-net started. */
+    bool has_forwarded_traffic; /* Other hosts are known to reach the peer through this host. */
+    uint64_t destroyed_sockets; /* Sockets destroyed since regha-net started. */
 };
 
 struct kernel_breaker_status {
     bool supported; /* The rules and sock_diag work on this host. */
     int32_t error;  /* errno of the last failed change, or 0. */
     uint8_t peer_count;
-    struct kernel_breaker_peer_status peers[KERNEL_BREAKER_PEERS];
+    struct kernel_breaker_peer_status peers[KERNEL_BREAKER_PEERS_MAX];
 };
 
-#define KERNEL_HOLD_ENDPOINTS 64
+#define KERNEL_HOLD_ENDPOINTS_MAX 64
 /* New connections are delayed for this long after the last goal. */
 #define KERNEL_HOLD_LIFETIME_NS INT64_C(1000000000)
 
@@ -262,16 +263,16 @@ struct kernel_hold_endpoint {
 struct kernel_hold_goal {
     uint32_t serial;
     uint8_t endpoint_count;
-    struct kernel_hold_endpoint endpoints[KERNEL_HOLD_ENDPOINTS];
+    struct kernel_hold_endpoint endpoints[KERNEL_HOLD_ENDPOINTS_MAX];
 };
 
 /* The reply to each kernel_hold_goal. */
 struct kernel_hold_status {
-    uint32_t serial; /* Copied from the goal. */
-    bool held;       /* The rules are installed. */
-    int32_t error;   /* An errno, or 0. */
+    uint32_t serial;   /* Copied from the goal. */
+    bool is_installed; /* The rules are installed. */
+    int32_t error;     /* An errno, or 0. */
     /* Connections to the endpoints that have data the client has not acknowledged. */
-    uint32_t unsent;
+    uint32_t unacked_connections;
 };
 
 enum kernel_message_type {

@@ -84,7 +84,7 @@ bool vrrp_view_has_all_addresses(const struct vrrp_view *view, const struct vrrp
     const struct kernel_link *link = vrrp_view_link(view, params->interface);
     const struct kernel_status *status = vrrp_view_status(view, params);
 
-    if (!link || !link->up || !status || !status->hold)
+    if (!link || !link->up || !status || !status->should_own)
         return false;
     for (size_t i = 0; i < params->address_count; i++)
         if (!is_present(status, &params->addresses[i]))
@@ -106,5 +106,5 @@ bool vrrp_view_are_addresses_removed(const struct vrrp_view *view, const struct 
 {
     const struct kernel_status *status = vrrp_view_status(view, params);
 
-    return !status || (!status->hold && status->settled);
+    return !status || (!status->should_own && status->settled);
 }

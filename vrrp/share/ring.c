@@ -50,7 +50,8 @@ static void handle_test_reply(struct vrrp_ring *ring, struct vrrp_ring_port *por
     const struct kernel_share_goal *goal = &port->goal;
 
     for (size_t i = 0; i < goal->node_count; i++) {
-        if (reply->sequence != goal->nodes[goal->self].id || reply->ack_number != goal->nodes[i].id)
+        if (reply->sequence != goal->nodes[goal->self_index].id ||
+            reply->ack_number != goal->nodes[i].id)
             continue;
         port->unanswered_tests[i] = 0;
         set_path_state(ring, port, i, VRRP_RING_REACHABLE);
@@ -197,7 +198,7 @@ static void test_node(struct vrrp_ring *ring, struct vrrp_ring_port *port, size_
         .to = goal->addresses[ring->tick_count % goal->address_count],
         .from_port = KERNEL_SHARE_TEST_REQUEST,
         .to_port = goal->port,
-        .sequence = goal->nodes[goal->self].id,
+        .sequence = goal->nodes[goal->self_index].id,
         .ack_number = goal->nodes[node_index].id,
         .flags = SEGMENT_RST, /* A host without the rules does not reply to a RST. */
     };
@@ -265,14 +266,14 @@ static void build_port_state(const struct vrrp_ring *ring, const struct kernel_s
 void vrrp_ring_set_goals(struct vrrp_ring *ring, const struct kernel_share_goals *goals,
                          struct monotime now)
 {
-    struct vrrp_ring_port ports[KERNEL_SHARES];
+    struct vrrp_ring_port ports[KERNEL_SHARES_MAX];
 
     if (goals->count == 0)
         vrrp_ring_fini(ring);
     else if (ring->port_count == 0)
         (void)loop_timer_set(ring->loop, &ring->tick_timer, now);
     for (size_t i = 0; i < goals->count; i++)
-        build_port_state(ring, goals->all[i], &ports[i]);
+        build_port_state(ring, goals->items[i], &ports[i]);
     for (size_t i = 0; i < goals->count; i++) {
         ring->ports[i] = ports[i];
         ring->on_report(ring->owner, &ports[i].state);

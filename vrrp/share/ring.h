@@ -31,7 +31,7 @@ struct vrrp_ring_port {
     struct kernel_share_goal goal;
     struct vrrp_ring_state state; /* Its nodes are in the same order as the goal's. */
     unsigned
-        unanswered_tests[KERNEL_SHARE_NODES]; /* Consecutive ticks without a reply, per node. */
+        unanswered_tests[KERNEL_SHARE_NODES_MAX]; /* Consecutive ticks without a reply, per node. */
 };
 
 struct vrrp_ring {
@@ -42,7 +42,7 @@ struct vrrp_ring {
     void *owner;
 
     size_t port_count;
-    struct vrrp_ring_port ports[KERNEL_SHARES];
+    struct vrrp_ring_port ports[KERNEL_SHARES_MAX];
     struct vrrp_orphans orphans;
     struct raw raw_sockets;
     struct loop_io io; /* fd is -1 while all sockets are closed. */

@@ -97,7 +97,7 @@ static const struct field address_fields[] = {
     {"present", "PRESENT", FIELD_GET(FLAG, is_present), .known = IF_KERNEL_REPORTED,
      FIELD_GAUGE("regha_vip_present", "vip", .label = label_address),
      .help = "Whether the kernel has the virtual address, whatever program added it."},
-    {"wanted", "WANTED", VALUE(FLAG, kernel_status.hold), .known = IF_KERNEL_REPORTED,
+    {"wanted", "WANTED", VALUE(FLAG, kernel_status.should_own), .known = IF_KERNEL_REPORTED,
      .help = "Whether this node is to hold the address."},
     {"settled", "SETTLED", VALUE(FLAG, kernel_status.settled), .known = IF_KERNEL_REPORTED,
      FIELD_GAUGE("regha_vip_settled", .known = FIELD_IF(is_first_address)),
@@ -108,7 +108,8 @@ static const struct field address_fields[] = {
      .known = IF_KERNEL_REPORTED,
      FIELD_COUNTER("regha_announcements_sent_total", .known = FIELD_IF(is_first_address)),
      .help = "Gratuitous ARPs and neighbour advertisements sent."},
-    {"restored", "RESTORED", VALUE(NUMBER, kernel_status.restored), .known = IF_KERNEL_REPORTED,
+    {"restored", "RESTORED", VALUE(NUMBER, kernel_status.restored_count),
+     .known = IF_KERNEL_REPORTED,
      FIELD_COUNTER("regha_address_restored_total", .known = FIELD_IF(is_first_address)),
      .help = "Virtual addresses added again after another program had removed them."},
     {"strays_removed", NULL, VALUE(NUMBER, kernel_status.removed_strays),
@@ -148,7 +149,7 @@ const struct field_table fields_address = {
 FIELD_DEFINE_NUMBER(is_guard_enabled, world_router,
                     object->settings.params.guard_ns > 0 && object->is_kernel_status_known)
 FIELD_DEFINE_NUMBER(has_addresses, world_router,
-                    object->is_kernel_status_known && object->kernel_status.hold)
+                    object->is_kernel_status_known && object->kernel_status.should_own)
 FIELD_DEFINE_NUMBER(is_guarded, world_router,
                     object->is_kernel_status_known && object->kernel_status.guarded)
 
@@ -178,7 +179,7 @@ static const struct field guard_fields[] = {
      .help = "Time after the last advert until the kernel drops this traffic."},
     {"advert_interval_seconds", "ADVERTS EACH", VALUE(DURATION, settings.params.advert_interval_ns),
      .help = "Configured time from one advert to the next."},
-    {"rebuilt", "REBUILT", VALUE(NUMBER, kernel_status.guard_rebuilt),
+    {"rebuilt", "REBUILT", VALUE(NUMBER, kernel_status.guard_rebuild_count),
      FIELD_COUNTER("regha_guard_rebuilt_total", .known = IF_KERNEL_REPORTED),
      .help = "Times that the guard's rules were removed by another program and added again."},
     {"why_not", "WHY NOT", FIELD_WRITE(TEXT, write_unguarded_reason),

@@ -58,7 +58,7 @@ static void write_effect(const struct field_context *ctx, FILE *out)
     if (!ctx->world->breakers.is_supported)
         fputs("not supported here", out);
     else if (has_effect(ctx))
-        fputs(peer->kernel_status.forwarded ? "forwarded" : "connections", out);
+        fputs(peer->kernel_status.has_forwarded_traffic ? "forwarded" : "connections", out);
     else
         fputs("no effect here", out);
 }
@@ -98,7 +98,7 @@ static const struct field fields[] = {
                   BREAKER_REASON_NO_ANSWER + 1),
      FIELD_COUNTER("regha_breaker_opened_total", "reason"),
      .help = "Times that the storage peer was cut off, by reason."},
-    {"destroyed", NULL, FIELD_VALUE(NUMBER, breaker_view_peer, kernel_status.destroyed),
+    {"destroyed", NULL, FIELD_VALUE(NUMBER, breaker_view_peer, kernel_status.destroyed_sockets),
      .help = "Connections closed because the peer was cut off."},
     {.help = NULL},
 };

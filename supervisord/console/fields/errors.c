@@ -59,7 +59,7 @@ static const struct source {
                   {"adverts late", FIELD_VALUE(NUMBER, world_router, counters.adverts_late)},
                   {"send errors", FIELD_VALUE(NUMBER, world_router, counters.send_errors)},
                   {"addresses restored",
-                   FIELD_VALUE(NUMBER, world_router, kernel_status.restored)}}},
+                   FIELD_VALUE(NUMBER, world_router, kernel_status.restored_count)}}},
     {"interface", &interfaces,
      .counters = {{"discarded", FIELD_COUNTS(COUNTS, vrrp_strays, discarded, drop_name,
                                              VRRP_ACCEPTED + 1, VRRP_DROP_REASONS)}}},

@@ -16,10 +16,10 @@ static void format_unsettled_addresses(const struct kernel_status *status, char 
     size_t used_bytes = 0;
 
     text[0] = '\0';
-    for (int i = 0; i < status->address_count && i < KERNEL_ADDRESSES; i++) {
+    for (int i = 0; i < status->address_count && i < KERNEL_ADDRESSES_MAX; i++) {
         char address[ADDRESS_TEXT_BYTES];
 
-        if (status->present[i] == status->hold || used_bytes >= size_bytes)
+        if (status->present[i] == status->should_own || used_bytes >= size_bytes)
             continue;
         used_bytes += (size_t)snprintf(text + used_bytes, size_bytes - used_bytes, "%s%s",
                                        used_bytes ? ", " : "",
@@ -39,7 +39,7 @@ static void check_kernel_addresses(struct health_report *report, const struct wo
     format_unsettled_addresses(status, addresses, sizeof(addresses));
     snprintf(hint, sizeof(hint), "ip address show dev %s; journalctl -u regha-net",
              status->interface);
-    if (status->hold)
+    if (status->should_own)
         health_report_add(report, HEALTH_DOWN, hint,
                           "virtual router %s is to hold %s on %s, but cannot: %s", status->name,
                           addresses, status->interface,
@@ -97,7 +97,7 @@ static void check_split_brain(struct health_report *report, const struct world_r
  */
 static void check_address_conflicts(struct health_report *report, const struct world_router *router)
 {
-    for (int i = 0; router->is_kernel_status_known && router->kernel_status.hold &&
+    for (int i = 0; router->is_kernel_status_known && router->kernel_status.should_own &&
                     i < router->kernel_status.address_count;
          i++) {
         const struct address *own_address = &router->kernel_status.addresses[i];
@@ -150,7 +150,7 @@ static void check_guard(struct health_report *report, const struct world_router 
 {
     const struct kernel_status *status = &router->kernel_status;
 
-    if (!router->is_kernel_status_known || !status->hold || status->guarded ||
+    if (!router->is_kernel_status_known || !status->should_own || status->guarded ||
         router->settings.params.guard_ns == 0 ||
         monotime_since((struct monotime){status->changed_ns}, report->now) <
             HEALTH_REPORT_SETTLE_NS)
@@ -344,7 +344,7 @@ static void check_share_node(const struct health_report *report,
 
 void health_router_report_share(struct health_report *report, const struct world_share *share)
 {
-    static const char *const failure_reasons[KERNEL_SHARE_STATES] = {
+    static const char *const failure_reasons[KERNEL_SHARE_STATE_COUNT] = {
         [KERNEL_SHARE_NO_ADDRESS] = "its interface has no address of its own in that network",
         [KERNEL_SHARE_NO_ROUTES] = "the kernel refuses the routes",
         [KERNEL_SHARE_NO_RULES] = "the kernel refuses the rules",

@@ -160,7 +160,7 @@ struct breakers {
 };
 
 _Static_assert((int)BREAKER_PEERS_MAX == SETTINGS_BREAKER_PEERS &&
-                   (int)BREAKER_PEERS_MAX == KERNEL_BREAKER_PEERS,
+                   (int)BREAKER_PEERS_MAX == KERNEL_BREAKER_PEERS_MAX,
                "all peers of the settings are watched and can be cut off");
 _Static_assert(BREAKER_RULE_LIFETIME_NS == KERNEL_BREAKER_LIFETIME_NS, "one life");
 
@@ -581,7 +581,8 @@ void breakers_handle_status(struct core *core, const struct kernel_breaker_statu
                 continue;
             peer->kernel_status = status->peers[i];
             peer->has_kernel_status = true;
-            peer->has_connected |= peer->kernel_status.sockets > 0 || peer->kernel_status.forwarded;
+            peer->has_connected |=
+                peer->kernel_status.sockets > 0 || peer->kernel_status.has_forwarded_traffic;
         }
 }
 

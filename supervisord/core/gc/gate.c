@@ -120,7 +120,7 @@ static void step_holding(struct gc_gate *gate, struct monotime now)
 {
     const struct syn_hold_state *holds = &gate->core->syn_hold;
 
-    if (gate->hold_confirmed_at.ns == 0 && holds->status.held &&
+    if (gate->hold_confirmed_at.ns == 0 && holds->status.is_installed &&
         holds->confirmed_goal_at.ns >= gate->state_since.ns)
         gate->hold_confirmed_at = now;
     if (gate->hold_confirmed_at.ns != 0 &&

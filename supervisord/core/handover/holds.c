@@ -63,7 +63,7 @@ static void add_endpoints(struct kernel_hold_goal *goal, const struct vrrp_param
                           uint16_t port)
 {
     for (size_t i = 0;
-         i < params->address_count && goal->endpoint_count < KERNEL_HOLD_ENDPOINTS && port != 0;
+         i < params->address_count && goal->endpoint_count < KERNEL_HOLD_ENDPOINTS_MAX && port != 0;
          i++)
         goal->endpoints[goal->endpoint_count++] =
             (struct kernel_hold_endpoint){params->addresses[i], port};
@@ -191,11 +191,11 @@ static bool all_stop_gracefully(const struct core *core, const struct world_rout
 struct handover_syn_hold holds_get_state(const struct core *core, const struct world_router *router)
 {
     const struct syn_hold_state *holds = &core->syn_hold;
-    const bool is_held = holds->confirmed_goal_at.ns != 0 && holds->status.held;
+    const bool is_held = holds->confirmed_goal_at.ns != 0 && holds->status.is_installed;
 
     return (struct handover_syn_hold){
         .is_held = is_held && is_syn_hold_desired(router),
-        .has_unsent_data = holds->status.unsent > 0,
+        .has_unsent_data = holds->status.unacked_connections > 0,
         .queried_at = holds->confirmed_goal_at,
         .stops_gracefully = all_stop_gracefully(core, router),
     };

@@ -282,10 +282,11 @@ static void evaluate_port_nodes(struct world *world, struct world_share *share, 
 /* Time from activating a bundle until the settings include its port. */
 #define BUNDLE_APPLY_DELAY_NS (2 * NS_PER_S)
 
-_Static_assert(SETTINGS_SHARES_MAX == KERNEL_SHARES && PEER_STATUS_SHARES_MAX == KERNEL_SHARES,
+_Static_assert(SETTINGS_SHARES_MAX == KERNEL_SHARES_MAX &&
+                   PEER_STATUS_SHARES_MAX == KERNEL_SHARES_MAX,
                "each is sent, and told of");
-_Static_assert(SETTINGS_NODES_MAX == KERNEL_SHARE_NODES, "so is each node");
-_Static_assert(VRRP_PARAMS_ADDRESSES == KERNEL_SHARE_ADDRESSES, "and each address");
+_Static_assert(SETTINGS_NODES_MAX == KERNEL_SHARE_NODES_MAX, "so is each node");
+_Static_assert(VRRP_PARAMS_ADDRESSES == KERNEL_SHARE_ADDRESSES_MAX, "and each address");
 
 /* Creating and finding ports. */
 
@@ -383,7 +384,7 @@ void shares_handle_status(struct core *core, const struct kernel_share_status *s
         return;
     const struct kernel_share_counters *previous_counters = &share->status.counters;
     const uint64_t total_bytes = status->counters.sent_bytes + status->counters.received_bytes;
-    if (status->unsent > 0 ||
+    if (status->unacked_connections > 0 ||
         total_bytes - previous_counters->sent_bytes - previous_counters->received_bytes >=
             SHARE_BUSY_BYTES_PER_S)
         share->leave.last_busy_at = now;
@@ -463,20 +464,20 @@ static void build_port_goal(const struct world_share *share, struct kernel_share
         if (!address_is_link_local(&params->addresses[i]))
             goal->addresses[goal->address_count++] = params->addresses[i];
     goal->is_provisional = share->started_at.ns == 0;
-    goal->failovers = share->failover_count;
-    goal->is_leaving = share->is_finishing;
+    goal->failover_count = share->failover_count;
+    goal->is_draining = share->is_finishing;
     goal->node_count = (uint8_t)share->node_count;
     for (size_t i = 0; i < share->node_count; i++) {
         const struct world_share_node *node = &share->nodes[i];
 
         if (node->node->is_local)
-            goal->self = (uint8_t)i;
+            goal->self_index = (uint8_t)i;
         else
             goal->nodes[i].address = node->report.address;
         goal->nodes[i].id = node->id;
         goal->nodes[i].weight = (uint8_t)node->node->settings.weight;
         goal->nodes[i].in_ring = share_is_in_ring(node->state);
-        goal->nodes[i].serves = node->state == SHARE_SERVING;
+        goal->nodes[i].is_serving = node->state == SHARE_SERVING;
     }
 }
 

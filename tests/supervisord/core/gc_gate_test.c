@@ -121,7 +121,7 @@ static void pause_and_stop_registry(void)
     assert_string_equal(send_order(GC_REQUEST_PAUSE), PENDING);
     advance_time(NS_PER_MS);
     assert_int_equal(world->gc_pause.effects, WORLD_GC_SYNS_HELD);
-    core->syn_hold = (struct syn_hold_state){.status.held = true, .confirmed_goal_at = now};
+    core->syn_hold = (struct syn_hold_state){.status.is_installed = true, .confirmed_goal_at = now};
     advance_time(0);
     advance_time(100 * NS_PER_MS);
     assert_int_equal(world->gc_pause.effects, FULLY_PAUSED);

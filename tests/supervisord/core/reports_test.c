@@ -161,7 +161,7 @@ static void status_of_disconnected_vrrp_expires(void **test_state)
 static void net_disconnect_invalidates_address_status(void **test_state)
 {
     struct fixture *fixture = *test_state;
-    const struct kernel_status status = {.name = "registry", .family = AF_INET, .hold = true};
+    const struct kernel_status status = {.name = "registry", .family = AF_INET, .should_own = true};
     struct channel_message message = {&kernel_message_status, &status, -1};
 
     reports_handle_net(&fixture->core, &message, now);
@@ -362,11 +362,11 @@ static void restored_address_is_logged(void **test_state)
 {
     struct fixture *fixture = *test_state;
     struct kernel_status status = {
-        .name = "registry", .interface = "eth0", .family = AF_INET, .restored = 3};
+        .name = "registry", .interface = "eth0", .family = AF_INET, .restored_count = 3};
 
     report_from_net(fixture, &status); /* The first report only sets the baseline. */
     assert_int_equal(fixture->core.world.event_count, 0);
-    status.restored = 4;
+    status.restored_count = 4;
     report_from_net(fixture, &status);
     assert_int_equal(fixture->core.world.event_count, 1);
     assert_non_null(strstr(last_event(fixture)->text, "is back"));

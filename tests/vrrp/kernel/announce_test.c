@@ -19,7 +19,7 @@
 #define ROUTERS            120
 #define FIRST_DEVICE_INDEX 100 /* Interface index of the first virtual MAC device. */
 #define INTERFACES         2
-#define TOTAL_ADDRESSES    (ROUTERS * KERNEL_ADDRESSES)
+#define TOTAL_ADDRESSES    (ROUTERS * KERNEL_ADDRESSES_MAX)
 #define MAX_BURST          (KERNEL_PACE_FIRST_BURST + 1)
 
 static const struct monotime now = {1000 * NS_PER_S};
@@ -39,7 +39,7 @@ static const struct row rows[] = {
 
 static void put_link(struct kernel_state *state, const struct kernel_observe_link *link)
 {
-    assert_true(kernel_link_put(&state->links, link, 1) >= 0);
+    assert_true(kernel_link_upsert(&state->links, link, 1) >= 0);
 }
 
 static void put_device(struct kernel_state *state, const struct kernel_goal *goal, uint32_t parent)
@@ -48,7 +48,7 @@ static void put_device(struct kernel_state *state, const struct kernel_goal *goa
         .ifindex = FIRST_DEVICE_INDEX + goal->vrid,
         .up = true,
         .enabled = true,
-        .parent = parent,
+        .parent_ifindex = parent,
         .macvlan_mode = MACVLAN_MODE_VEPA,
     };
 
@@ -61,13 +61,13 @@ static void write_goal(struct kernel_goal *goal, const struct row *row, uint8_t 
 {
     *goal = (struct kernel_goal){.vrid = vrid,
                                  .family = AF_INET,
-                                 .hold = true,
-                                 .address_count = KERNEL_ADDRESSES,
+                                 .should_own = true,
+                                 .address_count = KERNEL_ADDRESSES_MAX,
                                  .announce_repeat = 1,
                                  .virtual_mac = row->virtual_mac};
     snprintf(goal->name, sizeof(goal->name), "r%u", vrid);
     snprintf(goal->interface, sizeof(goal->interface), "eth%u", 1U + vrid % row->interfaces);
-    for (uint8_t i = 0; i < KERNEL_ADDRESSES; i++)
+    for (uint8_t i = 0; i < KERNEL_ADDRESSES_MAX; i++)
         goal->addresses[i] = (struct address){AF_INET, 32, {10, 0, vrid, i}};
 }
 
@@ -76,7 +76,7 @@ static void set_up(struct kernel_state *state, const struct row *row)
 {
     static struct kernel_goal goals[ROUTERS];
     const struct kernel_goal *goal_pointers[ROUTERS];
-    const struct kernel_wanted_set set = {goal_pointers, ROUTERS, false};
+    const struct kernel_desired_set set = {goal_pointers, ROUTERS, false};
     struct err err;
 
     for (uint32_t i = 1; i <= INTERFACES; i++) {
@@ -91,15 +91,15 @@ static void set_up(struct kernel_state *state, const struct row *row)
         if (row->virtual_mac)
             put_device(state, &goals[i], 1U + (i + 1U) % row->interfaces);
     }
-    assert_int_equal(kernel_wanted_apply(&state->wanted, &set, &err), 0);
-    kernel_wanted_resolve(&state->wanted, &state->links);
+    assert_int_equal(kernel_desired_apply(&state->desired, &set, &err), 0);
+    kernel_desired_find_devices(&state->desired, &state->links);
     for (size_t i = 0; i < TOTAL_ADDRESSES; i++) {
-        const struct kernel_wanted_address *want = &state->wanted.wants[i];
+        const struct kernel_desired_address *want = &state->desired.addresses[i];
         const struct kernel_observed_entry entry = {
             .ifindex = want->ifindex, .address = want->address, .tagged = true, .usable = true};
 
         assert_true(kernel_state_reserve_address(state));
-        assert_non_null(kernel_observed_put(&state->observed, &entry));
+        assert_non_null(kernel_observed_upsert(&state->observed, &entry));
     }
     state->reconcile.observed = &state->observed;
 }
@@ -115,13 +115,13 @@ static void test_burst_limit_is_per_interface(void **unused)
 
         print_message("%s\n", rows[i].description);
         set_up(&state, &rows[i]);
-        kernel_announce_wanted(&state, now);
+        kernel_announce_restart_requested(&state, now);
         (void)kernel_announce_first(&announce, &state, now);
         for (size_t j = 0; j < TOTAL_ADDRESSES; j++)
-            sent += state.wanted.paces[j].sent;
+            sent += state.desired.schedules[j].sent_count;
         assert_in_range(sent, rows[i].interfaces * KERNEL_PACE_FIRST_BURST,
                         rows[i].interfaces * MAX_BURST);
-        kernel_wanted_fini(&state.wanted);
+        kernel_desired_fini(&state.desired);
         kernel_link_fini(&state.links);
         free(state.observed.entries);
     }

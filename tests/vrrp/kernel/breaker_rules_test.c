@@ -244,7 +244,7 @@ static void parses_forwarded_connections(void **state)
     (void)state;
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
         struct kernel_breaker_peer peer = {.port = rows[i].port};
-        struct kernel_challenge_path paths[3];
+        struct kernel_challenge_connection paths[3];
 
         print_message("%s\n", rows[i].description);
         assert_int_equal(address_parse(rows[i].peer, &peer.address), 0);
@@ -256,7 +256,7 @@ static void parses_forwarded_connections(void **state)
 static void parses_both_connection_endpoints(void **state)
 {
     struct kernel_breaker_peer peer = {.port = 9000};
-    struct kernel_challenge_path path;
+    struct kernel_challenge_connection path;
     char text[ADDRESS_TEXT_BYTES];
 
     (void)state;

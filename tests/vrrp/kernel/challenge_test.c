@@ -37,8 +37,8 @@ static void segments_match_reference_bytes(void **state)
 
     (void)state;
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
-        struct kernel_challenge_path path = {.target_port = rows[i].client_port,
-                                             .peer_port = rows[i].peer_port};
+        struct kernel_challenge_connection path = {.target_port = rows[i].client_port,
+                                                   .peer_port = rows[i].peer_port};
         uint8_t bytes[SEGMENT_BYTES];
 
         print_message("%s\n", rows[i].description);

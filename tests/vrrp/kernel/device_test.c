@@ -17,7 +17,7 @@ static struct kernel_observe_link make_own_device(void)
         .ifindex = 7,
         .name = "rg4-51-2",
         .mac = {0x00, 0x00, 0x5e, 0x00, 0x01, 51},
-        .parent = 2,
+        .parent_ifindex = 2,
         .enabled = true,
         .macvlan_mode = MACVLAN_MODE_VEPA,
         .sysctls = {.arp_ignore = 1, .rp_filter = 2},
@@ -68,7 +68,7 @@ static void test_recognizes_only_own_devices(void **state)
     link.macvlan_mode = 0;
     assert_false(kernel_device_is_ours(&link));
     link = make_own_device();
-    link.parent = 3;
+    link.parent_ifindex = 3;
     assert_false(kernel_device_is_ours(&link));
     link = make_own_device();
     memcpy(link.name, "vrrp.51", sizeof("vrrp.51"));

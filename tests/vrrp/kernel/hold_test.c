@@ -41,7 +41,8 @@ static void goal_and_status_survive_round_trip(void **unused)
 {
     struct kernel_hold_goal goal = {
         .serial = 7, .endpoint_count = 1, .endpoints = {{.port = 5000}}};
-    const struct kernel_hold_status status = {.serial = 7, .held = true, .error = 95, .unsent = 3};
+    const struct kernel_hold_status status = {
+        .serial = 7, .is_installed = true, .error = 95, .unacked_connections = 3};
     struct kernel_hold_goal decoded_goal;
     struct kernel_hold_status decoded_status;
     uint8_t bytes[WIRE_MESSAGE_BYTES];
@@ -59,10 +60,10 @@ static void goal_and_status_survive_round_trip(void **unused)
     assert_int_equal(wire_decode(&kernel_message_hold_status, bytes, (size_t)length,
                                  &decoded_status, sizeof(decoded_status)),
                      0);
-    assert_true(decoded_status.held);
+    assert_true(decoded_status.is_installed);
     assert_int_equal(decoded_status.serial, 7);
     assert_int_equal(decoded_status.error, 95);
-    assert_int_equal(decoded_status.unsent, 3);
+    assert_int_equal(decoded_status.unacked_connections, 3);
 }
 
 int main(void)

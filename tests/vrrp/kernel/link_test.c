@@ -84,8 +84,8 @@ static void selects_primary_address(void **state)
         kernel_observed_rehash(&observed, memory, 16);
         for (size_t j = 0; j < 3; j++)
             if (rows[i].entries[j].ifindex != 0)
-                kernel_observed_put(&observed, &rows[i].entries[j]);
-        assert_int_equal(kernel_link_put(&links, &eth0, 0), 1);
+                kernel_observed_upsert(&observed, &rows[i].entries[j]);
+        assert_int_equal(kernel_link_upsert(&links, &eth0, 0), 1);
         const struct kernel_link link = kernel_link_describe(&links, "eth0", &reconcile);
         assert_int_equal(link.ifindex, IFINDEX);
         assert_true(link.up);
@@ -117,17 +117,17 @@ static void link_changes_restart_announcements(void **state)
     struct kernel_observe_link link = {.ifindex = IFINDEX, .name = "eth0"};
 
     (void)state;
-    assert_int_equal(kernel_link_put(&links, &link, 0), 0); /* The link is down. */
+    assert_int_equal(kernel_link_upsert(&links, &link, 0), 0); /* The link is down. */
     link.up = true;
-    assert_int_equal(kernel_link_put(&links, &link, 0), 1); /* The link came up. */
+    assert_int_equal(kernel_link_upsert(&links, &link, 0), 1); /* The link came up. */
     link.mtu = 9000;
-    assert_int_equal(kernel_link_put(&links, &link, 0), 0);
+    assert_int_equal(kernel_link_upsert(&links, &link, 0), 0);
     link.mac[5] = 1;
-    assert_int_equal(kernel_link_put(&links, &link, 0), 1); /* The MAC address changed. */
+    assert_int_equal(kernel_link_upsert(&links, &link, 0), 1); /* The MAC address changed. */
     link.is_router = true;
     /* Neighbors cache the router flag of an NA. */
-    assert_int_equal(kernel_link_put(&links, &link, 0), 1);
-    assert_int_equal(kernel_link_put(&links, &link, 0), 0);
+    assert_int_equal(kernel_link_upsert(&links, &link, 0), 1);
+    assert_int_equal(kernel_link_upsert(&links, &link, 0), 0);
     assert_int_equal(links.count, 1);
     kernel_link_fini(&links);
 }
@@ -141,17 +141,17 @@ static void forgets_routes_after_link_down(void **state)
     struct kernel_observe_link link = {.ifindex = IFINDEX, .name = "eth0", .enabled = true};
 
     (void)state;
-    assert_int_equal(kernel_link_put(&links, &link, 0), 0);
+    assert_int_equal(kernel_link_upsert(&links, &link, 0), 0);
     kernel_link_by_index(&links, IFINDEX)->has_link_local_route = true;
-    assert_int_equal(kernel_link_put(&links, &link, 0), 0);
+    assert_int_equal(kernel_link_upsert(&links, &link, 0), 0);
     assert_true(kernel_link_by_index(&links, IFINDEX)->has_link_local_route);
     link.enabled = false;
-    assert_int_equal(kernel_link_put(&links, &link, 0), 0);
+    assert_int_equal(kernel_link_upsert(&links, &link, 0), 0);
     link.enabled = true;
-    assert_int_equal(kernel_link_put(&links, &link, 0), 0);
+    assert_int_equal(kernel_link_upsert(&links, &link, 0), 0);
     assert_false(kernel_link_by_index(&links, IFINDEX)->has_link_local_route);
     kernel_link_by_index(&links, IFINDEX)->has_link_local_route = true;
-    assert_int_equal(kernel_link_put(&links, &link, 1), 0);
+    assert_int_equal(kernel_link_upsert(&links, &link, 1), 0);
     assert_false(kernel_link_by_index(&links, IFINDEX)->has_link_local_route);
     kernel_link_fini(&links);
 }
@@ -163,7 +163,7 @@ static void full_dump_removes_stale_links(void **state)
     (void)state;
     for (uint32_t index = 1; index <= 40; index++) {
         const struct kernel_observe_link link = {.ifindex = index, .name = "x"};
-        assert_true(kernel_link_put(&links, &link, index % 2) >= 0);
+        assert_true(kernel_link_upsert(&links, &link, index % 2) >= 0);
     }
     assert_int_equal(links.count, 40);
     kernel_link_sweep(&links, 1);
@@ -182,25 +182,25 @@ static void full_dump_removes_stale_links(void **state)
 static void only_topology_changes_rebuild_guard(void **state)
 {
     struct kernel_links links = {0};
-    struct kernel_observe_link link = {.ifindex = IFINDEX, .name = "eth0", .arp = true};
+    struct kernel_observe_link link = {.ifindex = IFINDEX, .name = "eth0", .uses_arp = true};
 
     (void)state;
-    assert_int_equal(kernel_link_put(&links, &link, 0), 0);
+    assert_int_equal(kernel_link_upsert(&links, &link, 0), 0);
     link.up = link.enabled = link.is_router = true;
-    assert_int_equal(kernel_link_put(&links, &link, 1), 1);
+    assert_int_equal(kernel_link_upsert(&links, &link, 1), 1);
     kernel_link_sweep(&links, 1);
     assert_int_equal(links.generation, 0);
     kernel_link_mark_has_ipv4(&links, IFINDEX);
     kernel_link_mark_has_ipv4(&links, IFINDEX);
     assert_int_equal(links.with_ipv4_count, 1);
     link.mtu = 9000;
-    assert_int_equal(kernel_link_put(&links, &link, 1), 0);
+    assert_int_equal(kernel_link_upsert(&links, &link, 1), 0);
     assert_int_equal(links.generation, 0);
-    link.arp = false; /* The link became a port of another device. */
-    assert_int_equal(kernel_link_put(&links, &link, 1), 0);
+    link.uses_arp = false; /* The link became a port of another device. */
+    assert_int_equal(kernel_link_upsert(&links, &link, 1), 0);
     assert_int_equal(links.generation, 1);
     memcpy(link.name, "eth1", 4);
-    assert_int_equal(kernel_link_put(&links, &link, 1), 0);
+    assert_int_equal(kernel_link_upsert(&links, &link, 1), 0);
     assert_int_equal(links.generation, 2);
     kernel_link_remove(&links, IFINDEX);
     assert_int_equal(links.generation, 3);

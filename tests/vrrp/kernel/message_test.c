@@ -22,15 +22,15 @@ static struct kernel_goal full_goal(void)
         .interface = "eth0",
         .vrid = 255,
         .family = AF_INET,
-        .hold = true,
-        .address_count = KERNEL_ADDRESSES,
+        .should_own = true,
+        .address_count = KERNEL_ADDRESSES_MAX,
         .announce_repeat = 5,
         .announce_refresh_ns = 60 * INT64_C(1000000000),
         .announce_serial = 0xfedcba98,
         .virtual_mac = true,
     };
 
-    for (uint8_t i = 0; i < KERNEL_ADDRESSES; i++)
+    for (uint8_t i = 0; i < KERNEL_ADDRESSES_MAX; i++)
         goal.addresses[i] = ipv4(i);
     return goal;
 }
@@ -49,7 +49,7 @@ static void goal_survives_round_trip(void **state)
     assert_string_equal(decoded.name, goal.name);
     assert_string_equal(decoded.interface, goal.interface);
     assert_int_equal(decoded.vrid, goal.vrid);
-    assert_true(decoded.hold);
+    assert_true(decoded.should_own);
     assert_true(decoded.virtual_mac);
     assert_int_equal(decoded.address_count, goal.address_count);
     assert_memory_equal(decoded.addresses, goal.addresses, sizeof(goal.addresses));
@@ -66,7 +66,7 @@ static void status_survives_round_trip(void **state)
         .present = {true, false, true},
         .settled = true,
         .error = ENODEV,
-        .restored = UINT64_MAX,
+        .restored_count = UINT64_MAX,
         .changed_ns = INT64_MAX,
     };
     struct kernel_status decoded;
@@ -84,7 +84,7 @@ static void status_survives_round_trip(void **state)
     assert_false(decoded.present[1]);
     assert_true(decoded.present[2]);
     assert_int_equal(decoded.error, ENODEV);
-    assert_true(decoded.restored == UINT64_MAX);
+    assert_true(decoded.restored_count == UINT64_MAX);
     assert_true(decoded.changed_ns == INT64_MAX);
 }
 
@@ -134,7 +134,7 @@ static void rejects_out_of_range_values(void **state)
     uint8_t bytes[WIRE_MESSAGE_BYTES];
 
     (void)state;
-    goal.address_count = KERNEL_ADDRESSES + 1;
+    goal.address_count = KERNEL_ADDRESSES_MAX + 1;
     assert_int_equal(wire_encode(&kernel_message_goal, &goal, bytes, sizeof(bytes)), -EINVAL);
     goal = full_goal();
     goal.addresses[7].prefix_bits = 129;

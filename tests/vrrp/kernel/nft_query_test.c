@@ -60,8 +60,8 @@ static void test_parses_only_replies_to_current_query(void **state)
         {"the element of this key", MSG_NEWSETELEM, QUERY_SEQ, BYTES_AND_SIZE(two_elements), 3,
          1000, 0, false},
         {"another key", MSG_NEWSETELEM, QUERY_SEQ, BYTES_AND_SIZE(one_element), 3, 0, 0, false},
-        {"any key", MSG_NEWSETELEM, QUERY_SEQ, BYTES_AND_SIZE(one_element), KERNEL_NFT_QUERY_ANY,
-         300, 0, false},
+        {"any key", MSG_NEWSETELEM, QUERY_SEQ, BYTES_AND_SIZE(one_element),
+         KERNEL_NFT_QUERY_ANY_KEY, 300, 0, false},
         {"cut short", MSG_NEWSETELEM, QUERY_SEQ, BYTES_AND_SIZE(truncated), 2, 0, 0, false},
         {"the end", NLMSG_DONE, QUERY_SEQ, BYTES_AND_SIZE(done_payload), 2, 0, 0, true},
         {"accepted", NLMSG_ERROR, QUERY_SEQ, BYTES_AND_SIZE(ack_payload), 2, 0, 0, true},
@@ -84,10 +84,11 @@ static void test_parses_only_replies_to_current_query(void **state)
 
         feed_message(&search, rows[i].type, rows[i].sequence, rows[i].bytes, rows[i].count);
         assert_int_equal(search.timeout_ms, rows[i].left_ms > 0 ? 3000 : 0);
-        if (search.left_ms != rows[i].left_ms || search.error != rows[i].error ||
+        if (search.remaining_ms != rows[i].left_ms || search.error != rows[i].error ||
             search.done != rows[i].done)
-            fail_msg("%s: %lld ms, error %d, %s", rows[i].description, (long long)search.left_ms,
-                     search.error, search.done ? "done" : "not done");
+            fail_msg("%s: %lld ms, error %d, %s", rows[i].description,
+                     (long long)search.remaining_ms, search.error,
+                     search.done ? "done" : "not done");
     }
 }
 
@@ -99,7 +100,7 @@ static void test_ignores_messages_after_done(void **state)
     feed_message(&search, NLMSG_DONE, QUERY_SEQ, BYTES_AND_SIZE(done_payload));
     feed_message(&search, MSG_NEWSETELEM, QUERY_SEQ, BYTES_AND_SIZE(one_element));
     feed_message(&search, NLMSG_ERROR, QUERY_SEQ, BYTES_AND_SIZE(error_payload));
-    assert_int_equal(search.left_ms, 0);
+    assert_int_equal(search.remaining_ms, 0);
     assert_int_equal(search.error, 0);
 }
 

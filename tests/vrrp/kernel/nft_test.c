@@ -40,7 +40,7 @@ static void logs_repeated_error_once(void **state)
     const struct kernel_nft_params params = {.family = NFPROTO_NETDEV,
                                              .table = "regha_test",
                                              .rejection_message = "it is refused",
-                                             .lost = ignore_table_loss};
+                                             .on_table_lost = ignore_table_loss};
     struct monotime now = monotime_now();
     struct loop *loop;
     struct kernel_nft *nft;

@@ -30,9 +30,9 @@ static void put_find_remove(void **state)
     (void)state;
     assert_null(kernel_observed_find(&observed, 1, &one.address));
     kernel_observed_rehash(&observed, memory, SIZE);
-    assert_non_null(kernel_observed_put(&observed, &one));
-    assert_non_null(kernel_observed_put(&observed, &other));
-    assert_non_null(kernel_observed_put(&observed, &elsewhere));
+    assert_non_null(kernel_observed_upsert(&observed, &one));
+    assert_non_null(kernel_observed_upsert(&observed, &other));
+    assert_non_null(kernel_observed_upsert(&observed, &elsewhere));
     assert_int_equal(observed.count, 3);
 
     /* Finds both prefix lengths of the address, but not the entry of another interface. */
@@ -57,10 +57,10 @@ static void replacing_keeps_insertion_order(void **state)
 
     (void)state;
     kernel_observed_rehash(&observed, memory, SIZE);
-    kernel_observed_put(&observed, &first);
-    kernel_observed_put(&observed, &second);
+    kernel_observed_upsert(&observed, &first);
+    kernel_observed_upsert(&observed, &second);
     first.tagged = true;
-    kernel_observed_put(&observed, &first);
+    kernel_observed_upsert(&observed, &first);
     assert_int_equal(observed.count, 2);
     assert_true(kernel_observed_find(&observed, 1, &first.address)->tagged);
     assert_true(kernel_observed_find(&observed, 1, &first.address)->order <
@@ -76,14 +76,14 @@ static void full_table_rejects_until_grown(void **state)
     kernel_observed_rehash(&observed, small, 8);
     for (uint8_t host = 0; host < 6; host++) {
         const struct kernel_observed_entry next_entry = make_entry(1, host, 32);
-        assert_non_null(kernel_observed_put(&observed, &next_entry));
+        assert_non_null(kernel_observed_upsert(&observed, &next_entry));
     }
     const struct kernel_observed_entry last = make_entry(1, 6, 32);
     assert_true(kernel_observed_is_full(&observed));
-    assert_null(kernel_observed_put(&observed, &last));
+    assert_null(kernel_observed_upsert(&observed, &last));
     kernel_observed_rehash(&observed, large, 16);
     assert_int_equal(observed.count, 6);
-    assert_non_null(kernel_observed_put(&observed, &last));
+    assert_non_null(kernel_observed_upsert(&observed, &last));
     for (uint8_t host = 0; host < 7; host++) {
         const struct kernel_observed_entry wanted = make_entry(1, host, 32);
         assert_non_null(kernel_observed_find(&observed, 1, &wanted.address));
@@ -126,7 +126,7 @@ static void matches_model_under_random_changes(void **state)
         random_entry.dump_generation = random >> 13 & 1;
         is_present[link % LINKS][host] = random >> 9 & 1;
         if (is_present[link % LINKS][host])
-            kernel_observed_put(&observed, &random_entry);
+            kernel_observed_upsert(&observed, &random_entry);
         else
             kernel_observed_remove(&observed, random_entry.ifindex, &random_entry.address);
         if (step % 500 == 0)

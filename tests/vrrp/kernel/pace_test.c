@@ -21,7 +21,7 @@ static size_t simulate(struct kernel_pace *pace, int64_t duration_ns, int64_t se
     struct monotime now = START_TIME;
     size_t count = 0;
 
-    for (; now.ns <= end.ns && count < SENT_MAX; now = kernel_pace_next(pace, &limits))
+    for (; now.ns <= end.ns && count < SENT_MAX; now = kernel_pace_next_time(pace, &limits))
         if (kernel_pace_try_send(pace, &limits, now))
             sent_ms[count++] = monotime_since(START_TIME, now) / MS;
     return count;
@@ -62,7 +62,7 @@ static void sends_nothing_after_stop(void **state)
     assert_true(kernel_pace_try_send(&pace, &limits, START_TIME));
     kernel_pace_stop(&pace);
     assert_false(kernel_pace_try_send(&pace, &limits, monotime_add(START_TIME, 10 * NS_PER_S)));
-    assert_true(kernel_pace_next(&pace, &limits).ns == MONOTIME_NEVER.ns);
+    assert_true(kernel_pace_next_time(&pace, &limits).ns == MONOTIME_NEVER.ns);
 }
 
 /*
@@ -79,9 +79,9 @@ static void first_announcements_bypass_repeat_limit(void **state)
     (void)state;
     kernel_pace_start(&busy, 5, 1, START_TIME);
     assert_true(kernel_pace_try_send(&busy, &limits, START_TIME));
-    busy.due = START_TIME;
+    busy.due_at = START_TIME;
     for (; kernel_pace_try_send(&busy, &limits, START_TIME); repeats++)
-        busy.due = START_TIME;
+        busy.due_at = START_TIME;
     assert_int_equal(repeats, KERNEL_PACE_REPEAT_BURST);
     for (size_t i = 0; i < ARRAY_SIZE(firsts); i++) {
         kernel_pace_start(&firsts[i], 5, 0, START_TIME);

@@ -14,17 +14,17 @@ static void adds_all_routes_before_addresses(void **state)
     static const unsigned steps[] = {KERNEL_CHANGE_ROUTE, KERNEL_CHANGE_ROUTE, KERNEL_CHANGE_ROUTE,
                                      KERNEL_CHANGE_ADD,   KERNEL_CHANGE_ADD,   KERNEL_CHANGE_ADD};
     struct scenario scenario;
-    struct kernel_wanted_address wants[3];
+    struct kernel_desired_address wants[3];
 
     (void)state;
     scenario_init(&scenario, true);
-    scenario.want.routable = true;
+    scenario.want.allows_placeholder_route = true;
     for (uint8_t i = 0; i < 3; i++) {
         wants[i] = scenario.want;
         wants[i].address.bytes[3] = i;
     }
-    scenario.reconcile.wants = wants;
-    scenario.reconcile.want_count = 3;
+    scenario.reconcile.desired_addresses = wants;
+    scenario.reconcile.desired_count = 3;
     for (unsigned i = 0; i < 6; i++) {
         assert_int_equal(next_change(&scenario, NOW), steps[i]);
         assert_int_equal(scenario.change.has_placeholder, i >= 3);
@@ -39,7 +39,7 @@ static void adds_all_routes_before_addresses(void **state)
 static void begin_with_route(struct scenario *scenario)
 {
     scenario_init(scenario, true);
-    scenario->want.routable = true;
+    scenario->want.allows_placeholder_route = true;
     assert_int_equal(next_change(scenario, NOW), KERNEL_CHANGE_ROUTE);
     assert_int_equal(report_result(scenario, 0, NOW), KERNEL_OUTCOME_ADDED);
 }
@@ -50,7 +50,7 @@ static void removes_route_of_unwanted_address(void **state)
 
     (void)state;
     begin_with_route(&scenario);
-    scenario.want.hold = false;
+    scenario.want.should_own = false;
     assert_int_equal(next_change(&scenario, NOW), KERNEL_CHANGE_REMOVE);
     assert_true(scenario.change.has_placeholder);
     /* The route is already gone because its link went down. */
@@ -58,7 +58,7 @@ static void removes_route_of_unwanted_address(void **state)
     assert_int_equal(next_change(&scenario, NOW), NO_CHANGE);
 
     begin_with_route(&scenario);
-    scenario.reconcile.want_count = 0;
+    scenario.reconcile.desired_count = 0;
     assert_int_equal(next_change(&scenario, NOW), KERNEL_CHANGE_REMOVE);
     assert_int_equal(report_result(&scenario, 0, NOW), KERNEL_OUTCOME_REMOVED_STRAY);
     assert_int_equal(next_change(&scenario, NOW), NO_CHANGE);
@@ -85,7 +85,7 @@ static void foreign_address_is_never_routed(void **state)
 
     (void)state;
     scenario_init(&scenario, true);
-    scenario.want.routable = true;
+    scenario.want.allows_placeholder_route = true;
     observe_address(&scenario.observed, FOREIGN, NOW);
     assert_int_equal(next_change(&scenario, NOW), KERNEL_CHANGE_ADD);
 }
@@ -99,7 +99,7 @@ static void foreign_address_is_never_routed(void **state)
 static void begin_with_many_addresses(struct scenario *scenario, size_t routed_from)
 {
     static struct kernel_observed_entry entries[512];
-    static struct kernel_wanted_address wants[MANY_ADDRESSES];
+    static struct kernel_desired_address wants[MANY_ADDRESSES];
 
     scenario_init(scenario, true);
     memset(entries, 0, sizeof(entries));
@@ -111,12 +111,12 @@ static void begin_with_many_addresses(struct scenario *scenario, size_t routed_f
                                                     .address = wants[i].address,
                                                     .tagged = true,
                                                     .is_placeholder = i >= routed_from,
-                                                    .last_event = NOW,
+                                                    .last_event_at = NOW,
                                                     .valid_s = KERNEL_RECONCILE_VALID_S};
-        assert_non_null(kernel_observed_put(&scenario->observed, &entry));
+        assert_non_null(kernel_observed_upsert(&scenario->observed, &entry));
     }
-    scenario->reconcile.wants = wants;
-    scenario->reconcile.want_count = MANY_ADDRESSES;
+    scenario->reconcile.desired_addresses = wants;
+    scenario->reconcile.desired_count = MANY_ADDRESSES;
 }
 
 /*
@@ -133,13 +133,13 @@ static void run_slowly(struct scenario *scenario)
             kernel_reconcile_diff(&scenario->reconcile, now, changes, 40, &scenario->next);
 
         for (size_t i = 0; i < count; i++)
-            kernel_reconcile_result(&scenario->reconcile, &changes[i], 0, now);
+            kernel_reconcile_handle_reply(&scenario->reconcile, &changes[i], 0, now);
         now = count > 0 ? monotime_add(now, (int64_t)count * 8 * NS_PER_MS) : scenario->next;
         for (size_t i = 0; i < scenario->observed.size; i++) {
             const struct kernel_observed_entry *entry = &scenario->observed.entries[i];
 
             if (entry->ifindex != 0 && !entry->is_placeholder)
-                assert_true(monotime_since(entry->last_event, now) <
+                assert_true(monotime_since(entry->last_event_at, now) <
                             KERNEL_RECONCILE_VALID_S * NS_PER_S);
         }
     }

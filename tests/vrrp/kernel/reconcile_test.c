@@ -45,12 +45,13 @@ static void computes_change_for_each_state(void **state)
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
         const struct row *row = &rows[i];
         struct kernel_observed observed;
-        struct kernel_wanted_address want = {.ifindex = IFINDEX, .address = vip, .hold = row->hold};
+        struct kernel_desired_address want = {
+            .ifindex = IFINDEX, .address = vip, .should_own = row->hold};
         struct kernel_reconcile reconcile = {
-            .wants = &want,
-            .want_count = row->wanted,
+            .desired_addresses = &want,
+            .desired_count = row->wanted,
             .observed = &observed,
-            .goals_known = row->goals_known,
+            .has_all_goals = row->goals_known,
             .orphaned_at = row->orphaned ? NOW : MONOTIME_NEVER,
         };
         struct kernel_change changes[CHANGES_MAX];
@@ -194,9 +195,9 @@ static void skips_diff_when_nothing_changed(void **state)
     const uint32_t round = scenario.reconcile.round;
     assert_int_equal(step_unchanged(&scenario, scenario.next), KERNEL_CHANGE_RENEW);
     assert_int_equal(scenario.reconcile.round, round);
-    kernel_observed_find(&scenario.observed, IFINDEX, &vip)->want_index = 7;
+    kernel_observed_find(&scenario.observed, IFINDEX, &vip)->desired_index = 7;
     observe_address(&scenario.observed, TAGGED, NOW); /* The kernel's event for a renewal. */
-    assert_int_equal(kernel_observed_find(&scenario.observed, IFINDEX, &vip)->want_index, 7);
+    assert_int_equal(kernel_observed_find(&scenario.observed, IFINDEX, &vip)->desired_index, 7);
     kernel_observed_remove(&scenario.observed, IFINDEX, &vip);
     assert_int_equal(next_change(&scenario, NOW), KERNEL_CHANGE_ADD);
 }
@@ -246,15 +247,15 @@ static void lifetime_follows_the_guard(void **state)
 
 static void many_addresses_are_renewed_less_often(void **state)
 {
-    static struct kernel_wanted_address wants[5100];
+    static struct kernel_desired_address wants[5100];
     const struct monotime now = monotime_add(NOW, KERNEL_RECONCILE_RETRY_NS);
     struct scenario scenario;
 
     (void)state;
     scenario_init(&scenario, true);
     wants[0] = scenario.want;
-    scenario.reconcile.wants = wants;
-    scenario.reconcile.want_count = ARRAY_SIZE(wants);
+    scenario.reconcile.desired_addresses = wants;
+    scenario.reconcile.desired_count = ARRAY_SIZE(wants);
     assert_int_equal(next_change(&scenario, NOW), KERNEL_CHANGE_ADD);
     /* Without a guard, only the short lifetime fences the address. */
     assert_int_equal(scenario.change.valid_s, KERNEL_RECONCILE_VALID_S);
@@ -279,8 +280,8 @@ static void renews_orphans_only_during_grace_period(void **state)
 
     (void)state;
     scenario_init(&scenario, true);
-    scenario.reconcile.want_count = 0;
-    scenario.reconcile.goals_known = false;
+    scenario.reconcile.desired_count = 0;
+    scenario.reconcile.has_all_goals = false;
     scenario.reconcile.orphaned_at = end;
     observe_address(&scenario.observed, TAGGED, (struct monotime){0}); /* Found at startup. */
     for (struct monotime now = NOW; now.ns != MONOTIME_NEVER.ns; now = scenario.next)
@@ -313,14 +314,14 @@ static void expired_orphan_counts_as_new_add(void **state)
 static void holding_goal_wins_shared_address(void **state)
 {
     struct scenario scenario;
-    struct kernel_wanted_address wants[2];
+    struct kernel_desired_address wants[2];
 
     (void)state;
     scenario_init(&scenario, true);
     wants[0] = wants[1] = scenario.want;
-    wants[0].hold = false;
-    scenario.reconcile.wants = wants;
-    scenario.reconcile.want_count = 2;
+    wants[0].should_own = false;
+    scenario.reconcile.desired_addresses = wants;
+    scenario.reconcile.desired_count = 2;
     assert_int_equal(next_change(&scenario, NOW), KERNEL_CHANGE_ADD);
     observe_address(&scenario.observed, TAGGED, NOW);
     assert_int_equal(next_change(&scenario, NOW), NO_CHANGE);
@@ -329,14 +330,14 @@ static void holding_goal_wins_shared_address(void **state)
 static void remaining_changes_are_due_immediately(void **state)
 {
     struct scenario scenario;
-    struct kernel_wanted_address wants[2];
+    struct kernel_desired_address wants[2];
 
     (void)state;
     scenario_init(&scenario, true);
     wants[0] = wants[1] = scenario.want;
     wants[1].address.bytes[3] = 101;
-    scenario.reconcile.wants = wants;
-    scenario.reconcile.want_count = 2;
+    scenario.reconcile.desired_addresses = wants;
+    scenario.reconcile.desired_count = 2;
     assert_int_equal(next_change(&scenario, NOW), KERNEL_CHANGE_ADD);
     assert_true(scenario.next.ns == NOW.ns);
 }
@@ -350,22 +351,22 @@ static void host_address_is_not_managed(void **state)
     scenario_init(&scenario, false);
     observe_address(&scenario.observed, FOREIGN_OTHER_PREFIX, NOW);
     own.address.bytes[3] = 11;
-    kernel_observed_put(&scenario.observed, &own);
+    kernel_observed_upsert(&scenario.observed, &own);
     next_change(&scenario, NOW);
-    assert_false(kernel_reconcile_is_ours(
+    assert_false(kernel_reconcile_is_virtual(
         &scenario.reconcile, kernel_observed_find(&scenario.observed, IFINDEX, &own.address)));
-    assert_true(kernel_reconcile_is_ours(
+    assert_true(kernel_reconcile_is_virtual(
         &scenario.reconcile, kernel_observed_next(&scenario.observed, IFINDEX, &vip, NULL)));
     assert_true(kernel_reconcile_is_present(&scenario.reconcile, &scenario.want));
 }
 
-static struct kernel_reconcile make_reconcile(struct kernel_wanted_address *want,
+static struct kernel_reconcile make_reconcile(struct kernel_desired_address *want,
                                               struct kernel_observed *observed)
 {
-    return (struct kernel_reconcile){.wants = want,
-                                     .want_count = 1,
+    return (struct kernel_reconcile){.desired_addresses = want,
+                                     .desired_count = 1,
                                      .observed = observed,
-                                     .goals_known = true,
+                                     .has_all_goals = true,
                                      .orphaned_at = MONOTIME_NEVER};
 }
 
@@ -397,9 +398,9 @@ static void removes_mismatched_ipv6_address_first(void **state)
                                                  .tagged = cases[i].tagged,
                                                  .usable = cases[i].usable,
                                                  .valid_s = KERNEL_RECONCILE_VALID_S,
-                                                 .last_event = NOW};
-        struct kernel_wanted_address want = {
-            .ifindex = IFINDEX, .address = existing.address, .hold = true};
+                                                 .last_event_at = NOW};
+        struct kernel_desired_address want = {
+            .ifindex = IFINDEX, .address = existing.address, .should_own = true};
         struct kernel_reconcile reconcile = make_reconcile(&want, &observed);
         struct kernel_change changes[CHANGES_MAX];
         struct monotime next;
@@ -407,7 +408,7 @@ static void removes_mismatched_ipv6_address_first(void **state)
         memset(entries, 0, sizeof(entries));
         kernel_observed_rehash(&observed, entries, 8);
         existing.address.prefix_bits = cases[i].prefix_bits;
-        kernel_observed_put(&observed, &existing);
+        kernel_observed_upsert(&observed, &existing);
         const size_t count = kernel_reconcile_diff(&reconcile, NOW, changes, CHANGES_MAX, &next);
         const unsigned got = count > 0 ? changes[0].kind : NO_CHANGE;
         if (got != cases[i].change || count > 1)
@@ -415,7 +416,7 @@ static void removes_mismatched_ipv6_address_first(void **state)
         if (count == 0 || got == KERNEL_CHANGE_ADD)
             continue;
         assert_int_equal(changes[0].address.prefix_bits, cases[i].prefix_bits);
-        kernel_reconcile_result(&reconcile, &changes[0], 0, NOW);
+        kernel_reconcile_handle_reply(&reconcile, &changes[0], 0, NOW);
         /* The kernel's event for the removal. */
         kernel_observed_remove(&observed, IFINDEX, &existing.address);
         assert_int_equal(kernel_reconcile_diff(&reconcile, NOW, changes, CHANGES_MAX, &next), 1);
@@ -429,8 +430,8 @@ static void ipv6_address_is_present_on_ack(void **state)
 {
     static struct kernel_observed_entry entries[8];
     struct kernel_observed observed = {0};
-    struct kernel_wanted_address want = {
-        .ifindex = IFINDEX, .address = {AF_INET6, 128, {0xfd, [15] = 1}}, .hold = true};
+    struct kernel_desired_address want = {
+        .ifindex = IFINDEX, .address = {AF_INET6, 128, {0xfd, [15] = 1}}, .should_own = true};
     struct kernel_reconcile reconcile = make_reconcile(&want, &observed);
     struct kernel_change changes[CHANGES_MAX];
     struct monotime next;
@@ -438,7 +439,7 @@ static void ipv6_address_is_present_on_ack(void **state)
     (void)state;
     kernel_observed_rehash(&observed, entries, 8);
     assert_int_equal(kernel_reconcile_diff(&reconcile, NOW, changes, CHANGES_MAX, &next), 1);
-    assert_int_equal(kernel_reconcile_result(&reconcile, &changes[0], 0, NOW),
+    assert_int_equal(kernel_reconcile_handle_reply(&reconcile, &changes[0], 0, NOW),
                      KERNEL_OUTCOME_ADDED);
     assert_true(kernel_reconcile_is_settled(&reconcile, &want));
     assert_int_equal(kernel_reconcile_diff(&reconcile, NOW, changes, CHANGES_MAX, &next), 0);

@@ -18,14 +18,15 @@
 #define MS NS_PER_MS
 
 struct fixture {
-    struct kernel_wanted wanted;
+    struct kernel_desired wanted;
     struct kernel_links links;
 };
 
 static struct kernel_goal goal(const char *name, const char *interface, const char *address,
                                int64_t guard_ns)
 {
-    struct kernel_goal goal = {.vrid = 51, .hold = true, .address_count = 1, .guard_ns = guard_ns};
+    struct kernel_goal goal = {
+        .vrid = 51, .should_own = true, .address_count = 1, .guard_ns = guard_ns};
 
     memcpy(goal.name, name, strlen(name));
     memcpy(goal.interface, interface, strlen(interface));
@@ -38,20 +39,20 @@ static void fixture_init(struct fixture *fixture, const struct kernel_goal *firs
                          const struct kernel_goal *other)
 {
     const struct kernel_goal *goals[] = {first_goal, other};
-    const struct kernel_wanted_set wanted = {goals, other != NULL ? 2 : 1, false};
+    const struct kernel_desired_set wanted = {goals, other != NULL ? 2 : 1, false};
     const struct kernel_observe_link links[] = {{.ifindex = 4, .name = "eth0"},
                                                 {.ifindex = 5, .name = "eth\"1"}};
     struct err err;
 
     *fixture = (struct fixture){0};
-    assert_int_equal(kernel_wanted_apply(&fixture->wanted, &wanted, &err), 0);
+    assert_int_equal(kernel_desired_apply(&fixture->wanted, &wanted, &err), 0);
     for (size_t i = 0; i < 2; i++)
-        assert_int_equal(kernel_link_put(&fixture->links, &links[i], 0), 0);
+        assert_int_equal(kernel_link_upsert(&fixture->links, &links[i], 0), 0);
 }
 
 static void fixture_fini(struct fixture *fixture)
 {
-    kernel_wanted_fini(&fixture->wanted);
+    kernel_desired_fini(&fixture->wanted);
     kernel_link_fini(&fixture->links);
 }
 
@@ -148,7 +149,7 @@ static void generates_table_for_one_router(void **state)
     assert_int_equal(element.timeout_ms, 14000);
     assert_int_equal(element.key_bytes, sizeof(index));
     assert_memory_equal(element.key, &index, sizeof(index));
-    fixture.wanted.want_count = 5100;
+    fixture.wanted.address_count = 5100;
     assert_int_equal(kernel_guard_rules_refresh_elements(&fixture.wanted, &fixture.links, &element),
                      1);
     /* With this many addresses, their lifetime is 45 s. */
@@ -230,7 +231,7 @@ static void guards_each_interface_separately(void **state)
 
     (void)state;
     fixture_init(&fixture, &eth0_goal, &eth2_goal);
-    assert_int_equal(kernel_link_put(&fixture.links, &link, 0), 0);
+    assert_int_equal(kernel_link_upsert(&fixture.links, &link, 0), 0);
     char *text = kernel_guard_rules_table(&fixture.wanted, &fixture.links);
     assert_non_null(strstr(text, "adverts { 4 . 0x72000133 : goto advert_6_51_4 }"));
     assert_non_null(strstr(text, "adverts { 6 . 0x72000133 : goto advert_6_51_6 }"));
@@ -252,8 +253,8 @@ static void guards_each_interface_separately(void **state)
 static void filters_arp_on_other_interfaces(void **state)
 {
     const struct kernel_goal first_goal = goal("a", "eth0", "10.0.0.100", 300 * MS);
-    const struct kernel_observe_link links[] = {{.ifindex = 6, .name = "eth2", .arp = true},
-                                                {.ifindex = 7, .name = "veth1", .arp = true},
+    const struct kernel_observe_link links[] = {{.ifindex = 6, .name = "eth2", .uses_arp = true},
+                                                {.ifindex = 7, .name = "veth1", .uses_arp = true},
                                                 {.ifindex = 8, .name = "port1"}};
     struct kernel_nft_element elements[5];
     struct fixture fixture;
@@ -261,7 +262,7 @@ static void filters_arp_on_other_interfaces(void **state)
     (void)state;
     fixture_init(&fixture, &first_goal, NULL);
     for (size_t i = 0; i < 3; i++)
-        assert_int_equal(kernel_link_put(&fixture.links, &links[i], 0), 0);
+        assert_int_equal(kernel_link_upsert(&fixture.links, &links[i], 0), 0);
     kernel_link_mark_has_ipv4(&fixture.links, 6);
     kernel_link_mark_has_ipv4(&fixture.links, 8);
     char *text = kernel_guard_rules_table(&fixture.wanted, &fixture.links);
@@ -283,7 +284,7 @@ static void filters_ingress_of_macvlan_device(void **state)
 {
     struct kernel_goal first_goal = goal("a", "eth0", "fd00::100", 300 * MS);
     struct kernel_observe_link link = {
-        .ifindex = 6, .parent = 4, .macvlan_mode = MACVLAN_MODE_VEPA};
+        .ifindex = 6, .parent_ifindex = 4, .macvlan_mode = MACVLAN_MODE_VEPA};
     struct fixture fixture;
 
     (void)state;
@@ -295,7 +296,7 @@ static void filters_ingress_of_macvlan_device(void **state)
     free(text);
     assert_true(kernel_device_name(AF_INET6, 51, 4, link.name));
     kernel_message_virtual_mac(AF_INET6, 51, link.mac);
-    assert_int_equal(kernel_link_put(&fixture.links, &link, 0), 0);
+    assert_int_equal(kernel_link_upsert(&fixture.links, &link, 0), 0);
     text = kernel_guard_rules_table(&fixture.wanted, &fixture.links);
     assert_int_equal(count_occurrences(text, "in_6 { type filter hook ingress device \"rg6-51-4\""),
                      1);
@@ -314,7 +315,7 @@ static void table_is_independent_of_active_state(void **state)
 
     (void)state;
     fixture_init(&held, &first_goal, NULL);
-    first_goal.hold = false;
+    first_goal.should_own = false;
     fixture_init(&idle, &first_goal, NULL);
     char *text = kernel_guard_rules_table(&held.wanted, &held.links);
     char *other = kernel_guard_rules_table(&idle.wanted, &idle.links);

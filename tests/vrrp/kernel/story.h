@@ -41,14 +41,14 @@ static inline void observe_address(struct kernel_observed *observed, enum presen
         .address = vip,
         .tagged =
             presence == TAGGED || presence == TAGGED_OTHER_PREFIX || presence == TAGGED_ELSEWHERE,
-        .last_event = seen,
+        .last_event_at = seen,
         .valid_s = KERNEL_RECONCILE_VALID_S,
     };
 
     if (presence == TAGGED_OTHER_PREFIX || presence == FOREIGN_OTHER_PREFIX)
         entry.address.prefix_bits = 24;
     if (presence != ABSENT)
-        assert_non_null(kernel_observed_put(observed, &entry));
+        assert_non_null(kernel_observed_upsert(observed, &entry));
 }
 
 static inline void clear_observed(struct kernel_observed *observed)
@@ -60,7 +60,7 @@ static inline void clear_observed(struct kernel_observed *observed)
 
 struct scenario {
     struct kernel_observed observed;
-    struct kernel_wanted_address want;
+    struct kernel_desired_address want;
     struct kernel_reconcile reconcile;
     struct kernel_change change;
     struct monotime next;
@@ -68,13 +68,13 @@ struct scenario {
 
 static inline void scenario_init(struct scenario *scenario, bool hold)
 {
-    *scenario = (struct scenario){.want = {.ifindex = IFINDEX, .address = vip, .hold = hold}};
+    *scenario = (struct scenario){.want = {.ifindex = IFINDEX, .address = vip, .should_own = hold}};
     clear_observed(&scenario->observed);
     scenario->reconcile = (struct kernel_reconcile){
-        .wants = &scenario->want,
-        .want_count = 1,
+        .desired_addresses = &scenario->want,
+        .desired_count = 1,
         .observed = &scenario->observed,
-        .goals_known = true,
+        .has_all_goals = true,
         .orphaned_at = MONOTIME_NEVER,
     };
 }
@@ -90,7 +90,7 @@ static inline unsigned next_change(struct scenario *scenario, struct monotime no
 static inline enum kernel_outcome report_result(struct scenario *scenario, int error,
                                                 struct monotime now)
 {
-    return kernel_reconcile_result(&scenario->reconcile, &scenario->change, error, now);
+    return kernel_reconcile_handle_reply(&scenario->reconcile, &scenario->change, error, now);
 }
 
 #endif

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "vrrp/kernel/vmac/sysctl_keep.h"
+#include "vrrp/kernel/vmac/saved_sysctls.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -32,8 +32,9 @@ static void test_tightens_and_restores_arp_sysctls(void **state)
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
         const struct kernel_observe_sysctls before = {rows[i].before[0], rows[i].before[1], 0};
         const struct kernel_observe_sysctls current = {rows[i].current[0], rows[i].current[1], 0};
-        const struct kernel_observe_sysctls required = kernel_sysctl_keep_required(&before);
-        const struct kernel_observe_sysctls restored = kernel_sysctl_keep_undo(&before, &current);
+        const struct kernel_observe_sysctls required = kernel_saved_sysctls_required(&before);
+        const struct kernel_observe_sysctls restored =
+            kernel_saved_sysctls_values_to_restore(&before, &current);
 
         if (required.arp_ignore != rows[i].required[0] ||
             required.arp_announce != rows[i].required[1] ||
@@ -53,27 +54,27 @@ static struct kernel_observe_link make_link(uint32_t index, const char *name)
 
 static void test_saved_sysctls_survive_round_trip(void **state)
 {
-    struct kernel_sysctl_keep *saved = calloc(2, sizeof(*saved)), *loaded = &saved[1];
-    char *text = malloc(KERNEL_SYSCTL_KEEP_BYTES);
+    struct kernel_saved_sysctls *saved = calloc(2, sizeof(*saved)), *loaded = &saved[1];
+    char *text = malloc(KERNEL_SAVED_SYSCTLS_BYTES);
     struct kernel_observe_link link;
 
     (void)state;
     assert_non_null(saved);
     assert_non_null(text);
-    for (uint32_t index = 1; index <= KERNEL_SYSCTL_KEEP_ENTRIES; index++) {
+    for (uint32_t index = 1; index <= KERNEL_SAVED_SYSCTLS_MAX; index++) {
         link = make_link(UINT32_MAX - index, "abcdefghijklmno");
-        assert_true(kernel_sysctl_keep_save(saved, &link));
+        assert_true(kernel_saved_sysctls_save(saved, &link));
     }
     link = make_link(1, "eth0");
-    assert_false(kernel_sysctl_keep_save(saved, &link));
+    assert_false(kernel_saved_sysctls_save(saved, &link));
     link = make_link(UINT32_MAX - 1, "renamed");
     /* The first record of an interface is kept. */
-    assert_true(kernel_sysctl_keep_save(saved, &link));
-    assert_string_equal(kernel_sysctl_keep_find(saved, UINT32_MAX - 1)->name, "abcdefghijklmno");
-    assert_true(kernel_sysctl_keep_write(saved, BOOT_ID, text) < KERNEL_SYSCTL_KEEP_BYTES);
-    assert_true(kernel_sysctl_keep_read(loaded, BOOT_ID, text));
+    assert_true(kernel_saved_sysctls_save(saved, &link));
+    assert_string_equal(kernel_saved_sysctls_find(saved, UINT32_MAX - 1)->name, "abcdefghijklmno");
+    assert_true(kernel_saved_sysctls_format(saved, BOOT_ID, text) < KERNEL_SAVED_SYSCTLS_BYTES);
+    assert_true(kernel_saved_sysctls_parse(loaded, BOOT_ID, text));
     assert_memory_equal(saved, loaded, sizeof(*saved));
-    assert_false(kernel_sysctl_keep_read(loaded, "another boot", text));
+    assert_false(kernel_saved_sysctls_parse(loaded, "another boot", text));
     assert_int_equal(loaded->count, 0);
     free(text);
     free(saved);
@@ -92,18 +93,18 @@ static void test_rejects_malformed_file(void **state)
         "boot " BOOT_ID "\n2 0 0 abcdefghijklmnop\n",
         "boot " BOOT_ID "\n2 0 0 eth0\n\n",
     };
-    struct kernel_sysctl_keep *saved = calloc(1, sizeof(*saved));
+    struct kernel_saved_sysctls *saved = calloc(1, sizeof(*saved));
 
     (void)state;
     assert_non_null(saved);
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
-        if (kernel_sysctl_keep_read(saved, BOOT_ID, rows[i]))
+        if (kernel_saved_sysctls_parse(saved, BOOT_ID, rows[i]))
             fail_msg("row %zu is taken", i);
         assert_int_equal(saved->count, 0);
     }
-    assert_true(kernel_sysctl_keep_read(saved, BOOT_ID, "boot " BOOT_ID "\n2 0 1 eth0\n"));
-    assert_int_equal(kernel_sysctl_keep_find(saved, 2)->before.arp_announce, 1);
-    assert_null(kernel_sysctl_keep_find(saved, 3));
+    assert_true(kernel_saved_sysctls_parse(saved, BOOT_ID, "boot " BOOT_ID "\n2 0 1 eth0\n"));
+    assert_int_equal(kernel_saved_sysctls_find(saved, 2)->original_values.arp_announce, 1);
+    assert_null(kernel_saved_sysctls_find(saved, 3));
     free(saved);
 }
 

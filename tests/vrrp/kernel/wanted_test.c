@@ -3,7 +3,7 @@
  * Tests the application of goal sets: what is replaced, which state is preserved, and which sets
  * are rejected.
  */
-#include "vrrp/kernel/address/wanted.h"
+#include "vrrp/kernel/address/desired.h"
 
 #include <errno.h>
 #include <setjmp.h>
@@ -13,7 +13,7 @@
 
 static struct kernel_goal goal(const char *name, const char *interface, uint8_t addresses)
 {
-    struct kernel_goal goal = {.family = AF_INET, .hold = true, .address_count = addresses};
+    struct kernel_goal goal = {.family = AF_INET, .should_own = true, .address_count = addresses};
 
     memcpy(goal.name, name, strlen(name));
     memcpy(goal.interface, interface, strlen(interface));
@@ -22,98 +22,98 @@ static struct kernel_goal goal(const char *name, const char *interface, uint8_t 
     return goal;
 }
 
-static void apply_goals(struct kernel_wanted *wanted, const struct kernel_goal *first,
+static void apply_goals(struct kernel_desired *wanted, const struct kernel_goal *first,
                         const struct kernel_goal *second, bool partial)
 {
     const struct kernel_goal *goals[] = {first, second};
-    const struct kernel_wanted_set set = {goals, second != NULL ? 2 : first != NULL, partial};
+    const struct kernel_desired_set set = {goals, second != NULL ? 2 : first != NULL, partial};
     struct err err;
 
-    assert_int_equal(kernel_wanted_apply(wanted, &set, &err), 0);
+    assert_int_equal(kernel_desired_apply(wanted, &set, &err), 0);
 }
 
 static void full_set_replaces_all_goals(void **state)
 {
     const struct kernel_goal a = goal("a", "eth0", 2), b = goal("b", "eth1", 3);
-    struct kernel_wanted wanted = {0};
+    struct kernel_desired wanted = {0};
 
     (void)state;
     apply_goals(&wanted, &a, &b, false);
     assert_int_equal(wanted.goal_count, 2);
-    assert_int_equal(wanted.want_count, 5);
+    assert_int_equal(wanted.address_count, 5);
     assert_int_equal(wanted.interface_count, 2);
-    assert_int_equal(wanted.goals[1].first_want, 2);
-    assert_int_equal(wanted.goal_of[4], 1);
+    assert_int_equal(wanted.goals[1].first_address, 2);
+    assert_int_equal(wanted.goal_indexes[4], 1);
     apply_goals(&wanted, &b, NULL, false);
     assert_int_equal(wanted.goal_count, 1);
-    assert_int_equal(wanted.want_count, 3);
+    assert_int_equal(wanted.address_count, 3);
     assert_int_equal(wanted.interface_count, 1);
     assert_string_equal(wanted.goals[0].goal.name, "b");
     apply_goals(&wanted, NULL, NULL, false);
     assert_int_equal(wanted.goal_count, 0);
-    assert_int_equal(wanted.want_count, 0);
-    kernel_wanted_fini(&wanted);
+    assert_int_equal(wanted.address_count, 0);
+    kernel_desired_fini(&wanted);
 }
 
 static void partial_set_replaces_only_listed_goals(void **state)
 {
     struct kernel_goal a = goal("a", "eth0", 2);
     const struct kernel_goal b = goal("b", "eth0", 3), c = goal("c", "eth0", 1);
-    struct kernel_wanted wanted = {0};
+    struct kernel_desired wanted = {0};
 
     (void)state;
     apply_goals(&wanted, &a, &b, false);
-    a.hold = false;
+    a.should_own = false;
     apply_goals(&wanted, &a, &c, true);
     assert_int_equal(wanted.goal_count, 3);
-    assert_int_equal(wanted.want_count, 6);
+    assert_int_equal(wanted.address_count, 6);
     assert_string_equal(wanted.goals[0].goal.name, "a");
-    assert_false(wanted.wants[0].hold);
-    assert_true(wanted.wants[2].hold);
+    assert_false(wanted.addresses[0].should_own);
+    assert_true(wanted.addresses[2].should_own);
     assert_string_equal(wanted.goals[2].goal.name, "c");
     assert_int_equal(wanted.interface_count, 1);
-    kernel_wanted_fini(&wanted);
+    kernel_desired_fini(&wanted);
 }
 
 static void unchanged_addresses_keep_their_state(void **state)
 {
     struct kernel_goal a = goal("a", "eth0", 2);
     const struct kernel_goal b = goal("b", "eth0", 1);
-    struct kernel_wanted wanted = {0};
+    struct kernel_desired wanted = {0};
 
     (void)state;
     apply_goals(&wanted, &a, NULL, false);
-    wanted.goals[0].restored = 7;
-    wanted.wants[1].was_present = true;
-    wanted.wants[1].ifindex = 4;
-    wanted.paces[1].active = true;
+    wanted.goals[0].restored_count = 7;
+    wanted.addresses[1].was_present = true;
+    wanted.addresses[1].ifindex = 4;
+    wanted.schedules[1].active = true;
     a.address_count = 1;
     a.addresses[0] = a.addresses[1]; /* Remove the first address and keep the second. */
     a.announce_serial++;
     apply_goals(&wanted, &b, &a, false);
-    assert_int_equal(wanted.goals[1].restored, 7);
-    assert_true(wanted.goals[1].announce_again);
-    assert_true(wanted.wants[1].was_present);
-    assert_true(wanted.paces[1].active);
-    assert_int_equal(wanted.goals[0].restored, 0);
-    assert_false(wanted.goals[0].announce_again);
-    assert_false(wanted.wants[0].was_present);
-    kernel_wanted_fini(&wanted);
+    assert_int_equal(wanted.goals[1].restored_count, 7);
+    assert_true(wanted.goals[1].needs_announce);
+    assert_true(wanted.addresses[1].was_present);
+    assert_true(wanted.schedules[1].active);
+    assert_int_equal(wanted.goals[0].restored_count, 0);
+    assert_false(wanted.goals[0].needs_announce);
+    assert_false(wanted.addresses[0].was_present);
+    kernel_desired_fini(&wanted);
 }
 
 static void interface_change_resets_address_state(void **state)
 {
     const struct kernel_goal on_eth0 = goal("a", "eth0", 1), on_eth1 = goal("a", "eth1", 1);
-    struct kernel_wanted wanted = {0};
+    struct kernel_desired wanted = {0};
 
     (void)state;
     apply_goals(&wanted, &on_eth0, NULL, false);
-    wanted.wants[0].was_present = true;
-    wanted.paces[0].active = true;
+    wanted.addresses[0].was_present = true;
+    wanted.schedules[0].active = true;
     apply_goals(&wanted, &on_eth1, NULL, false);
-    assert_false(wanted.wants[0].was_present);
-    assert_false(wanted.paces[0].active);
-    kernel_wanted_fini(&wanted);
+    assert_false(wanted.addresses[0].was_present);
+    assert_false(wanted.schedules[0].active);
+    kernel_desired_fini(&wanted);
 }
 
 /*
@@ -122,31 +122,31 @@ static void interface_change_resets_address_state(void **state)
 static void failover_updates_entries_in_place(void **state)
 {
     struct kernel_goal a = goal("a", "eth0", 2), b = goal("b", "eth0", 1);
-    struct kernel_wanted wanted = {0};
+    struct kernel_desired wanted = {0};
 
     (void)state;
     apply_goals(&wanted, &a, &b, false);
-    const struct kernel_wanted_address *wants = wanted.wants;
-    wanted.wants[2].was_present = true;
-    wanted.wants[2].ifindex = 4;
-    wanted.paces[2].active = true;
-    b.hold = false;
+    const struct kernel_desired_address *wants = wanted.addresses;
+    wanted.addresses[2].was_present = true;
+    wanted.addresses[2].ifindex = 4;
+    wanted.schedules[2].active = true;
+    b.should_own = false;
     b.announce_serial++;
     b.announce_repeat = 3;
     apply_goals(&wanted, &b, NULL, true);
-    assert_ptr_equal(wanted.wants, wants);
+    assert_ptr_equal(wanted.addresses, wants);
     assert_int_equal(wanted.goals[1].goal.announce_repeat, 3);
-    assert_true(wanted.goals[1].announce_again);
-    assert_false(wanted.goals[0].announce_again);
-    assert_true(wanted.wants[0].hold && wanted.wants[1].hold);
-    assert_false(wanted.wants[2].hold);
-    assert_true(wanted.wants[2].was_present && wanted.paces[2].active);
-    assert_int_equal(wanted.wants[2].ifindex, 4);
-    a.hold = false;
+    assert_true(wanted.goals[1].needs_announce);
+    assert_false(wanted.goals[0].needs_announce);
+    assert_true(wanted.addresses[0].should_own && wanted.addresses[1].should_own);
+    assert_false(wanted.addresses[2].should_own);
+    assert_true(wanted.addresses[2].was_present && wanted.schedules[2].active);
+    assert_int_equal(wanted.addresses[2].ifindex, 4);
+    a.should_own = false;
     apply_goals(&wanted, &a, &b, true);
-    assert_false(wanted.goals[1].announce_again); /* The request to announce applies only once. */
-    assert_false(wanted.wants[1].hold);
-    kernel_wanted_fini(&wanted);
+    assert_false(wanted.goals[1].needs_announce); /* The request to announce applies only once. */
+    assert_false(wanted.addresses[1].should_own);
+    kernel_desired_fini(&wanted);
 }
 
 /* The guard is rebuilt only if more than the hold flags changed. */
@@ -154,12 +154,12 @@ static void hold_change_does_not_rebuild_guard(void **state)
 {
     struct kernel_goal a = goal("a", "eth0", 2);
     const struct kernel_goal b = goal("b", "eth0", 1);
-    struct kernel_wanted wanted = {0};
+    struct kernel_desired wanted = {0};
 
     (void)state;
     apply_goals(&wanted, &a, &b, false);
     const uint32_t shape = wanted.generation;
-    a.hold = false;
+    a.should_own = false;
     a.announce_serial++;
     apply_goals(&wanted, &a, NULL, true);
     assert_int_equal(wanted.generation, shape);
@@ -169,7 +169,7 @@ static void hold_change_does_not_rebuild_guard(void **state)
     const uint32_t with_b = wanted.generation;
     apply_goals(&wanted, &a, NULL, false);
     assert_int_not_equal(wanted.generation, with_b);
-    kernel_wanted_fini(&wanted);
+    kernel_desired_fini(&wanted);
 }
 
 /* The two address families of a router are separate goals. */
@@ -177,7 +177,7 @@ static void families_are_separate_goals(void **state)
 {
     const struct kernel_goal ipv4_goal = goal("a", "eth0", 1);
     struct kernel_goal ipv6_goal = goal("a", "eth0", 1);
-    struct kernel_wanted wanted = {0};
+    struct kernel_desired wanted = {0};
 
     (void)state;
     ipv6_goal.family = AF_INET6;
@@ -185,7 +185,7 @@ static void families_are_separate_goals(void **state)
     ipv6_goal.addresses[0].prefix_bits = 128;
     apply_goals(&wanted, &ipv4_goal, &ipv6_goal, false);
     assert_int_equal(wanted.goal_count, 2);
-    kernel_wanted_fini(&wanted);
+    kernel_desired_fini(&wanted);
 }
 
 static void interfaces_are_resolved(void **state)
@@ -193,39 +193,39 @@ static void interfaces_are_resolved(void **state)
     const struct kernel_goal a = goal("a", "eth0", 1);
     struct kernel_observe_link eth0 = {.ifindex = 4, .name = "eth0"};
     struct kernel_links links = {0};
-    struct kernel_wanted wanted = {0};
+    struct kernel_desired wanted = {0};
 
     (void)state;
     apply_goals(&wanted, &a, NULL, false);
-    kernel_wanted_resolve(&wanted, &links);
-    assert_int_equal(wanted.wants[0].ifindex, 0);
-    assert_int_equal(kernel_link_put(&links, &eth0, 0), 0);
-    kernel_wanted_resolve(&wanted, &links);
-    assert_int_equal(wanted.wants[0].ifindex, 4);
-    wanted.wants[0].was_present = true;
+    kernel_desired_find_devices(&wanted, &links);
+    assert_int_equal(wanted.addresses[0].ifindex, 0);
+    assert_int_equal(kernel_link_upsert(&links, &eth0, 0), 0);
+    kernel_desired_find_devices(&wanted, &links);
+    assert_int_equal(wanted.addresses[0].ifindex, 4);
+    wanted.addresses[0].was_present = true;
     const uint32_t shape = wanted.generation;
-    kernel_wanted_resolve(&wanted, &links);
-    assert_true(wanted.wants[0].was_present);
+    kernel_desired_find_devices(&wanted, &links);
+    assert_true(wanted.addresses[0].was_present);
     assert_int_equal(wanted.generation, shape);
     kernel_link_remove(&links, 4);
     eth0.ifindex = 5; /* The interface was recreated. */
-    assert_int_equal(kernel_link_put(&links, &eth0, 0), 0);
-    kernel_wanted_resolve(&wanted, &links);
-    assert_int_equal(wanted.wants[0].ifindex, 5);
-    assert_false(wanted.wants[0].was_present);
+    assert_int_equal(kernel_link_upsert(&links, &eth0, 0), 0);
+    kernel_desired_find_devices(&wanted, &links);
+    assert_int_equal(wanted.addresses[0].ifindex, 5);
+    assert_false(wanted.addresses[0].was_present);
     assert_int_not_equal(wanted.generation, shape);
     kernel_link_fini(&links);
-    kernel_wanted_fini(&wanted);
+    kernel_desired_fini(&wanted);
 }
 
-static void assert_rejected(struct kernel_wanted *wanted, const struct kernel_goal *first,
+static void assert_rejected(struct kernel_desired *wanted, const struct kernel_goal *first,
                             const struct kernel_goal *second)
 {
     const struct kernel_goal *goals[] = {first, second};
-    const struct kernel_wanted_set set = {goals, 2, false};
+    const struct kernel_desired_set set = {goals, 2, false};
     struct err err = {""};
 
-    assert_int_equal(kernel_wanted_apply(wanted, &set, &err), -EINVAL);
+    assert_int_equal(kernel_desired_apply(wanted, &set, &err), -EINVAL);
     assert_string_not_equal(err.text, "");
     assert_int_equal(wanted->goal_count, 1);
 }
@@ -234,7 +234,7 @@ static void invalid_set_changes_nothing(void **state)
 {
     const struct kernel_goal a = goal("a", "eth0", 1);
     struct kernel_goal bad = goal("b", "eth0", 1);
-    struct kernel_wanted wanted = {0};
+    struct kernel_desired wanted = {0};
 
     (void)state;
     apply_goals(&wanted, &a, NULL, false);
@@ -251,7 +251,7 @@ static void invalid_set_changes_nothing(void **state)
     assert_rejected(&wanted, &a, &bad);
     bad.addresses[0].prefix_bits = 0;
     assert_rejected(&wanted, &a, &bad);
-    kernel_wanted_fini(&wanted);
+    kernel_desired_fini(&wanted);
 }
 
 int main(void)

@@ -34,7 +34,7 @@ int kernel_announce_open(struct kernel_announce *announce, struct err *err);
 void kernel_announce_close(struct kernel_announce *announce);
 
 /* Restarts the announcement schedule of every present address of `goal`. */
-void kernel_announce_restart(struct kernel_state *state, const struct kernel_wanted_goal *goal,
+void kernel_announce_restart(struct kernel_state *state, const struct kernel_desired_goal *goal,
                              struct monotime now);
 
 /* Restarts the schedules of all goals on an interface. */
@@ -44,7 +44,7 @@ void kernel_announce_link(struct kernel_state *state, const char *interface, str
  * Restarts the schedules of goals that requested it in the last set, and of addresses adopted after
  * a restart.
  */
-void kernel_announce_wanted(struct kernel_state *state, struct monotime now);
+void kernel_announce_restart_requested(struct kernel_state *state, struct monotime now);
 
 /* Sends the first announcements that are due. Returns when the next one is due. */
 struct monotime kernel_announce_first(struct kernel_announce *announce, struct kernel_state *state,

@@ -5,8 +5,8 @@
 
 #include "base/net/checksum.h"
 
-#define ETHERNET_BYTES 14
-#define NA_BYTES       32 /* Includes a Target Link-Layer Address option. */
+#define ETHERNET_HEADER_BYTES 14
+#define NA_BYTES              32 /* Includes a Target Link-Layer Address option. */
 
 static uint8_t *append_bytes(uint8_t *out, const void *bytes, size_t length_bytes)
 {
@@ -21,12 +21,12 @@ static size_t encode_arp(const struct address *address, const uint8_t mac[KERNEL
     /*
      * EtherType ARP; hardware Ethernet, protocol IPv4, address lengths 6 and 4, operation request.
      */
-    static const uint8_t fixed[] = {0x08, 0x06, 0, 1, 0x08, 0x00, 6, 4, 0, 1};
+    static const uint8_t arp_header[] = {0x08, 0x06, 0, 1, 0x08, 0x00, 6, 4, 0, 1};
     uint8_t *out = frame;
 
     out = append_bytes(out, broadcast, sizeof(broadcast));
     out = append_bytes(out, mac, KERNEL_MAC_BYTES);
-    out = append_bytes(out, fixed, sizeof(fixed));
+    out = append_bytes(out, arp_header, sizeof(arp_header));
     out = append_bytes(out, mac, KERNEL_MAC_BYTES);
     out = append_bytes(out, address->bytes, ADDRESS_IPV4_BYTES);
     out = append_bytes(out, mac, KERNEL_MAC_BYTES);
@@ -46,7 +46,7 @@ static size_t encode_na(const struct address *address, const uint8_t mac[KERNEL_
     static const uint8_t all_nodes[ADDRESS_IPV6_BYTES] = {0xff, 0x02, [15] = 1};
     static const uint8_t ether_type[] = {0x86, 0xdd};
     static const uint8_t ipv6[] = {0x60, 0, 0, 0, 0, NA_BYTES, 58, 255};
-    const uint8_t na[] = {136, 0, 0, 0, is_router ? 0xa0 : 0x20, 0, 0, 0};
+    const uint8_t na_header[] = {136, 0, 0, 0, is_router ? 0xa0 : 0x20, 0, 0, 0};
     static const uint8_t option[] = {2, 1};
     uint8_t *out = frame;
 
@@ -56,12 +56,12 @@ static size_t encode_na(const struct address *address, const uint8_t mac[KERNEL_
     out = append_bytes(out, ipv6, sizeof(ipv6));
     out = append_bytes(out, address->bytes, ADDRESS_IPV6_BYTES);
     out = append_bytes(out, all_nodes, sizeof(all_nodes));
-    out = append_bytes(out, na, sizeof(na));
+    out = append_bytes(out, na_header, sizeof(na_header));
     out = append_bytes(out, address->bytes, ADDRESS_IPV6_BYTES);
     out = append_bytes(out, option, sizeof(option));
     out = append_bytes(out, mac, KERNEL_MAC_BYTES);
 
-    checksum_write_icmpv6(frame + ETHERNET_BYTES, NA_BYTES);
+    checksum_write_icmpv6(frame + ETHERNET_HEADER_BYTES, NA_BYTES);
     return (size_t)(out - frame);
 }
 

@@ -32,8 +32,8 @@ struct kernel_link_entry *kernel_link_find(const struct kernel_links *links, con
     return NULL;
 }
 
-struct kernel_link_entry *kernel_link_of_goal(const struct kernel_links *links,
-                                              const struct kernel_goal *goal)
+struct kernel_link_entry *kernel_link_find_for_goal(const struct kernel_links *links,
+                                                    const struct kernel_goal *goal)
 {
     struct kernel_link_entry *parent = kernel_link_find(links, goal->interface);
     char name[IFNAMSIZ];
@@ -62,8 +62,8 @@ static struct kernel_link_entry *append_entry(struct kernel_links *links)
     return entry;
 }
 
-int kernel_link_put(struct kernel_links *links, const struct kernel_observe_link *link,
-                    uint32_t dump_generation)
+int kernel_link_upsert(struct kernel_links *links, const struct kernel_observe_link *link,
+                       uint32_t dump_generation)
 {
     struct kernel_link_entry *entry = kernel_link_by_index(links, link->ifindex);
 
@@ -81,7 +81,7 @@ int kernel_link_put(struct kernel_links *links, const struct kernel_observe_link
     entry->has_link_local_route =
         entry->has_link_local_route && link->enabled && entry->dump_generation == dump_generation;
     links->generation += entry->had_ipv4 && (strcmp(entry->link.name, link->name) != 0 ||
-                                             entry->link.arp != link->arp);
+                                             entry->link.uses_arp != link->uses_arp);
     entry->link = *link;
     entry->dump_generation = dump_generation;
     links->change_count++;
@@ -146,28 +146,28 @@ struct kernel_link kernel_link_describe(const struct kernel_links *links, const 
                                         const struct kernel_reconcile *reconcile)
 {
     const struct kernel_observed *observed = reconcile->observed;
-    const struct kernel_link_entry *found = kernel_link_find(links, name);
+    const struct kernel_link_entry *link_entry = kernel_link_find(links, name);
     const struct kernel_observed_entry *ipv4 = NULL, *ipv6 = NULL;
     struct kernel_link link;
 
     /* Clear the padding too, because the struct is compared with memcmp(). */
     memset(&link, 0, sizeof(link));
     memcpy(link.interface, name, strnlen(name, sizeof(link.interface) - 1));
-    if (found == NULL)
+    if (link_entry == NULL)
         return link;
     for (size_t i = 0; i < observed->size; i++) {
         const struct kernel_observed_entry *entry = &observed->entries[i];
         const struct kernel_observed_entry **best =
             entry->address.family == AF_INET6 ? &ipv6 : &ipv4;
 
-        if (entry->ifindex == found->link.ifindex && is_better_source(entry, *best) &&
-            !kernel_reconcile_is_ours(reconcile, entry))
+        if (entry->ifindex == link_entry->link.ifindex && is_better_source(entry, *best) &&
+            !kernel_reconcile_is_virtual(reconcile, entry))
             *best = entry;
     }
-    link.ifindex = found->link.ifindex;
-    link.up = found->link.up;
-    memcpy(link.mac, found->link.mac, sizeof(link.mac));
-    link.mtu = found->link.mtu;
+    link.ifindex = link_entry->link.ifindex;
+    link.up = link_entry->link.up;
+    memcpy(link.mac, link_entry->link.mac, sizeof(link.mac));
+    link.mtu = link_entry->link.mtu;
     if (ipv4 != NULL)
         link.ipv4 = ipv4->address;
     if (ipv6 != NULL)

@@ -37,8 +37,8 @@ void kernel_link_fini(struct kernel_links *links);
  * addresses must be announced again (the link came up, or its MAC address or IPv6 router status
  * changed), otherwise 0, or -ENOMEM.
  */
-int kernel_link_put(struct kernel_links *links, const struct kernel_observe_link *link,
-                    uint32_t dump_generation);
+int kernel_link_upsert(struct kernel_links *links, const struct kernel_observe_link *link,
+                       uint32_t dump_generation);
 /* Records that the interface has an IPv4 address of its own. */
 void kernel_link_mark_has_ipv4(struct kernel_links *links, uint32_t ifindex);
 void kernel_link_remove(struct kernel_links *links, uint32_t ifindex);
@@ -53,8 +53,8 @@ struct kernel_link_entry *kernel_link_by_index(const struct kernel_links *links,
  * Returns the interface for a goal's addresses: the one it names, or its macvlan on that interface.
  * NULL if it does not exist yet.
  */
-struct kernel_link_entry *kernel_link_of_goal(const struct kernel_links *links,
-                                              const struct kernel_goal *goal);
+struct kernel_link_entry *kernel_link_find_for_goal(const struct kernel_links *links,
+                                                    const struct kernel_goal *goal);
 
 /*
  * Returns the interface's state for reghad and regha-vrrp, with its first own address of each

@@ -22,9 +22,9 @@
 #include "vrrp/kernel/netlink/netlink.h"
 
 /* Thousands of events may come at once when many addresses move. */
-#define RECEIVE_BYTES (8 * 1024 * 1024)
-#define RETRY_NS      (50 * NS_PER_MS)
-#define DUMP_ATTEMPTS 3
+#define RECEIVE_BUFFER_BYTES (8 * 1024 * 1024)
+#define RETRY_NS             (50 * NS_PER_MS)
+#define DUMP_ATTEMPTS        3
 
 struct kernel_observe {
     struct kernel_observe_params params;
@@ -104,8 +104,8 @@ static void handle_forwarding(struct kernel_observe *observe, struct nlmsghdr *m
         nla_len(attributes[NETCONFA_IFINDEX]) < (int)sizeof(int32_t) ||
         nla_len(attributes[NETCONFA_FORWARDING]) < (int)sizeof(int32_t))
         return;
-    observe->params.forwarding(observe->params.owner, nla_get_u32(attributes[NETCONFA_IFINDEX]),
-                               nla_get_u32(attributes[NETCONFA_FORWARDING]) != 0);
+    observe->params.on_forwarding(observe->params.owner, nla_get_u32(attributes[NETCONFA_IFINDEX]),
+                                  nla_get_u32(attributes[NETCONFA_FORWARDING]) != 0);
 }
 
 static void handle_link(struct kernel_observe *observe, struct nlmsghdr *message)
@@ -129,24 +129,24 @@ static void handle_link(struct kernel_observe *observe, struct nlmsghdr *message
         memcpy(link.mac, nla_data(attributes[IFLA_ADDRESS]), sizeof(link.mac));
     link.enabled = (header->ifi_flags & IFF_UP) != 0;
     if (attributes[IFLA_LINK] != NULL && nla_len(attributes[IFLA_LINK]) >= (int)sizeof(uint32_t))
-        link.parent = nla_get_u32(attributes[IFLA_LINK]);
-    link.arp = header->ifi_type == ARPHRD_ETHER && (header->ifi_flags & IFF_NOARP) == 0 &&
-               attributes[IFLA_MASTER] == NULL;
+        link.parent_ifindex = nla_get_u32(attributes[IFLA_LINK]);
+    link.uses_arp = header->ifi_type == ARPHRD_ETHER && (header->ifi_flags & IFF_NOARP) == 0 &&
+                    attributes[IFLA_MASTER] == NULL;
     link.macvlan_mode = read_macvlan_mode(attributes[IFLA_LINKINFO]);
     read_sysctls(attributes[IFLA_AF_SPEC], &link.sysctls);
     link.is_router = read_ipv6_forwarding(attributes[IFLA_AF_SPEC]);
-    observe->params.link(observe->params.owner, &link, message->nlmsg_type == RTM_DELLINK);
+    observe->params.on_link(observe->params.owner, &link, message->nlmsg_type == RTM_DELLINK);
 }
 
 /* IFA_LOCAL is this host's address; an IPv6 address without a peer has only IFA_ADDRESS. */
 static bool read_address(struct nlattr *const attributes[], struct address *address)
 {
-    const struct nlattr *found =
+    const struct nlattr *attribute =
         attributes[IFA_LOCAL] != NULL ? attributes[IFA_LOCAL] : attributes[IFA_ADDRESS];
 
-    if (found == NULL || nla_len(found) != (int)address_bytes(address))
+    if (attribute == NULL || nla_len(attribute) != (int)address_bytes(address))
         return false;
-    memcpy(address->bytes, nla_data(found), address_bytes(address));
+    memcpy(address->bytes, nla_data(attribute), address_bytes(address));
     return true;
 }
 
@@ -163,7 +163,7 @@ static bool is_tagged(struct nlattr *const attributes[IFA_PROTO + 1])
 static void handle_address(struct kernel_observe *observe, struct nlmsghdr *message)
 {
     struct nlattr *attributes[IFA_PROTO + 1];
-    struct kernel_observed_entry entry = {.last_event = observe->now};
+    struct kernel_observed_entry entry = {.last_event_at = observe->now};
 
     if (nlmsg_parse(message, sizeof(struct ifaddrmsg), attributes, IFA_PROTO, NULL) < 0)
         return;
@@ -185,7 +185,7 @@ static void handle_address(struct kernel_observe *observe, struct nlmsghdr *mess
     if (entry.ifindex == 0 || (header->ifa_family != AF_INET && header->ifa_family != AF_INET6) ||
         !read_address(attributes, &entry.address))
         return;
-    observe->params.address(observe->params.owner, &entry, message->nlmsg_type == RTM_DELADDR);
+    observe->params.on_address(observe->params.owner, &entry, message->nlmsg_type == RTM_DELADDR);
 }
 
 static void handle_event(void *owner, struct nlmsghdr *message)
@@ -252,7 +252,8 @@ static int read_dump(struct kernel_observe *observe, int type)
 {
     struct dump dump = {.observe = observe};
     struct err err;
-    struct nl_sock *socket = kernel_netlink_open(NETLINK_ROUTE, 4 * KERNEL_NETLINK_BYTES, &err);
+    struct nl_sock *socket =
+        kernel_netlink_open(NETLINK_ROUTE, 4 * KERNEL_NETLINK_DATAGRAM_BYTES, &err);
 
     if (socket == NULL)
         return -EIO;
@@ -265,16 +266,16 @@ static int read_dump(struct kernel_observe *observe, int type)
     return dump.interrupted ? -EINTR : dump.error;
 }
 
-static int read_all(struct kernel_observe *observe)
+static int read_links_and_addresses(struct kernel_observe *observe)
 {
     int r;
 
-    observe->params.dump_begin(observe->params.owner);
+    observe->params.on_dump_begin(observe->params.owner);
     r = read_dump(observe, RTM_GETLINK);
     if (r == 0)
         r = read_dump(observe, RTM_GETADDR);
     if (r == 0)
-        observe->params.dump_end(observe->params.owner);
+        observe->params.on_dump_end(observe->params.owner);
     return r;
 }
 
@@ -284,7 +285,7 @@ void kernel_observe_resync(struct kernel_observe *observe, struct monotime now)
 
     observe->now = now;
     for (int attempt = 0; attempt < DUMP_ATTEMPTS && r == -EINTR; attempt++)
-        r = read_all(observe);
+        r = read_links_and_addresses(observe);
     if (r == 0)
         return;
 
@@ -298,8 +299,8 @@ void kernel_observe_resync(struct kernel_observe *observe, struct monotime now)
 
 bool kernel_observe_drain(struct kernel_observe *observe, struct monotime now)
 {
-    bool lost = false;
-    bool any = false;
+    bool events_lost = false;
+    bool had_events = false;
     int count;
 
     observe->now = now;
@@ -307,14 +308,14 @@ bool kernel_observe_drain(struct kernel_observe *observe, struct monotime now)
         count = kernel_netlink_receive(observe->socket, handle_event, observe);
         if (count < 0 && count != -ENOBUFS && count != -EINTR)
             break;
-        any = true;
-        lost |= count == -ENOBUFS;
+        had_events = true;
+        events_lost |= count == -ENOBUFS;
     }
-    if (lost) {
+    if (events_lost) {
         log_warning("events of the kernel were lost, everything is read again", "");
         kernel_observe_resync(observe, now);
     }
-    return any;
+    return had_events;
 }
 
 static void handle_readable(struct loop_io *io, unsigned events, struct monotime now)
@@ -323,7 +324,7 @@ static void handle_readable(struct loop_io *io, unsigned events, struct monotime
 
     (void)events;
     if (kernel_observe_drain(observe, now))
-        observe->params.drained(observe->params.owner, now);
+        observe->params.on_drained(observe->params.owner, now);
 }
 
 static void handle_retry(struct loop_timer *timer, struct monotime now)
@@ -331,12 +332,12 @@ static void handle_retry(struct loop_timer *timer, struct monotime now)
     struct kernel_observe *observe = timer->owner;
 
     kernel_observe_resync(observe, now);
-    observe->params.drained(observe->params.owner, now);
+    observe->params.on_drained(observe->params.owner, now);
 }
 
 static int subscribe(struct kernel_observe *observe, struct err *err)
 {
-    observe->socket = kernel_netlink_open(NETLINK_ROUTE, RECEIVE_BYTES, err);
+    observe->socket = kernel_netlink_open(NETLINK_ROUTE, RECEIVE_BUFFER_BYTES, err);
     if (observe->socket == NULL)
         return -EIO;
     if (nl_socket_add_memberships(observe->socket, RTNLGRP_LINK, RTNLGRP_IPV4_IFADDR,

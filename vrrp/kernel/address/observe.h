@@ -29,10 +29,10 @@ struct kernel_observe_link {
     bool up; /* Administratively up, with carrier, and not dormant (RFC 2863). */
     uint8_t mac[KERNEL_MAC_BYTES];
     uint32_t mtu;
-    bool enabled;          /* Administratively up. */
-    uint32_t parent;       /* Index of the underlying interface; 0 if none. */
-    uint32_t macvlan_mode; /* MACVLAN_MODE_*; 0 if the link is not a macvlan. */
-    bool arp; /* Does its own ARP: it is Ethernet and not enslaved to another interface. */
+    bool enabled;            /* Administratively up. */
+    uint32_t parent_ifindex; /* Index of the underlying interface; 0 if none. */
+    uint32_t macvlan_mode;   /* MACVLAN_MODE_*; 0 if the link is not a macvlan. */
+    bool uses_arp; /* Does its own ARP: it is Ethernet and not enslaved to another interface. */
     struct kernel_observe_sysctls sysctls;
     /* Forwards IPv6 and advertises that to its neighbours (RFC 4861 section 6.2.1). */
     bool is_router;
@@ -42,18 +42,18 @@ struct kernel_observe;
 
 struct kernel_observe_params {
     void *owner;
-    void (*link)(void *owner, const struct kernel_observe_link *link, bool gone);
+    void (*on_link)(void *owner, const struct kernel_observe_link *link, bool is_removed);
     /* Called when IPv6 forwarding on an interface is enabled or disabled. */
-    void (*forwarding)(void *owner, uint32_t ifindex, bool forwards);
-    void (*address)(void *owner, const struct kernel_observed_entry *entry, bool gone);
+    void (*on_forwarding)(void *owner, uint32_t ifindex, bool is_forwarding);
+    void (*on_address)(void *owner, const struct kernel_observed_entry *entry, bool is_removed);
     /*
      * These bracket a full dump, delivered through the callbacks above. Links and addresses missing
      * from it no longer exist.
      */
-    void (*dump_begin)(void *owner);
-    void (*dump_end)(void *owner);
+    void (*on_dump_begin)(void *owner);
+    void (*on_dump_end)(void *owner);
     /* Called after an event loop callback has read all queued events. */
-    void (*drained)(void *owner, struct monotime now);
+    void (*on_drained)(void *owner, struct monotime now);
 };
 
 /* Subscribes to events and reads the first dump. */

@@ -6,7 +6,7 @@
 #include "base/fnv.h"
 
 /* FNV-1a over interface and host address, so that all prefix lengths share a probe sequence. */
-static size_t hash(uint32_t ifindex, const struct address *address)
+static size_t hash_address(uint32_t ifindex, const struct address *address)
 {
     const uint64_t sum = fnv64_add(FNV64_INIT ^ ifindex, address->bytes, address_bytes(address));
 
@@ -16,7 +16,7 @@ static size_t hash(uint32_t ifindex, const struct address *address)
 static size_t home_slot(const struct kernel_observed *observed,
                         const struct kernel_observed_entry *entry)
 {
-    return hash(entry->ifindex, &entry->address) & (observed->size - 1);
+    return hash_address(entry->ifindex, &entry->address) & (observed->size - 1);
 }
 
 static bool matches_host(const struct kernel_observed_entry *entry, uint32_t ifindex,
@@ -40,7 +40,7 @@ static struct kernel_observed_entry *insert(struct kernel_observed *observed,
 void kernel_observed_rehash(struct kernel_observed *observed, struct kernel_observed_entry *entries,
                             size_t size)
 {
-    struct kernel_observed moved = {
+    struct kernel_observed new_table = {
         .entries = entries,
         .size = size,
         .next_order = observed->next_order,
@@ -48,8 +48,8 @@ void kernel_observed_rehash(struct kernel_observed *observed, struct kernel_obse
 
     for (size_t i = 0; i < observed->size; i++)
         if (observed->entries[i].ifindex != 0)
-            insert(&moved, &observed->entries[i]);
-    *observed = moved;
+            insert(&new_table, &observed->entries[i]);
+    *observed = new_table;
 }
 
 bool kernel_observed_is_full(const struct kernel_observed *observed)
@@ -59,14 +59,14 @@ bool kernel_observed_is_full(const struct kernel_observed *observed)
 
 struct kernel_observed_entry *kernel_observed_next(struct kernel_observed *observed,
                                                    uint32_t ifindex, const struct address *address,
-                                                   const struct kernel_observed_entry *after)
+                                                   const struct kernel_observed_entry *previous)
 {
     if (observed->size == 0 || ifindex == 0)
         return NULL;
 
     const size_t mask = observed->size - 1;
-    size_t slot = after != NULL ? (size_t)(after - observed->entries + 1) & mask
-                                : hash(ifindex, address) & mask;
+    size_t slot = previous != NULL ? (size_t)(previous - observed->entries + 1) & mask
+                                   : hash_address(ifindex, address) & mask;
     for (; observed->entries[slot].ifindex != 0; slot = (slot + 1) & mask)
         if (matches_host(&observed->entries[slot], ifindex, address))
             return &observed->entries[slot];
@@ -84,22 +84,22 @@ struct kernel_observed_entry *kernel_observed_find(struct kernel_observed *obser
     return entry;
 }
 
-struct kernel_observed_entry *kernel_observed_put(struct kernel_observed *observed,
-                                                  const struct kernel_observed_entry *entry)
+struct kernel_observed_entry *kernel_observed_upsert(struct kernel_observed *observed,
+                                                     const struct kernel_observed_entry *entry)
 {
-    struct kernel_observed_entry *old =
+    struct kernel_observed_entry *old_entry =
         kernel_observed_find(observed, entry->ifindex, &entry->address);
 
-    if (old == NULL && kernel_observed_is_full(observed))
+    if (old_entry == NULL && kernel_observed_is_full(observed))
         return NULL;
-    struct kernel_observed_entry new = *entry;
-    new.order = old != NULL ? old->order : observed->next_order++;
-    new.mark = old != NULL ? old->mark : 0;
-    new.want_index = old != NULL ? old->want_index : 0;
-    if (old == NULL)
-        return insert(observed, &new);
-    *old = new;
-    return old;
+    struct kernel_observed_entry new_entry = *entry;
+    new_entry.order = old_entry != NULL ? old_entry->order : observed->next_order++;
+    new_entry.mark = old_entry != NULL ? old_entry->mark : 0;
+    new_entry.desired_index = old_entry != NULL ? old_entry->desired_index : 0;
+    if (old_entry == NULL)
+        return insert(observed, &new_entry);
+    *old_entry = new_entry;
+    return old_entry;
 }
 
 /*
@@ -111,10 +111,10 @@ static void remove_at(struct kernel_observed *observed, size_t gap)
     const size_t mask = observed->size - 1;
 
     for (size_t i = (gap + 1) & mask; observed->entries[i].ifindex != 0; i = (i + 1) & mask) {
-        const size_t from_home = (i - home_slot(observed, &observed->entries[i])) & mask;
-        const size_t from_gap = (i - gap) & mask;
+        const size_t distance_from_home = (i - home_slot(observed, &observed->entries[i])) & mask;
+        const size_t distance_from_gap = (i - gap) & mask;
 
-        if (from_home >= from_gap) {
+        if (distance_from_home >= distance_from_gap) {
             observed->entries[gap] = observed->entries[i];
             gap = i;
         }
@@ -148,15 +148,15 @@ static bool should_remove(const struct kernel_observed_entry *entry, uint32_t du
 static void remove_matching(struct kernel_observed *observed, uint32_t dump_generation,
                             uint32_t ifindex)
 {
-    bool moved = true;
+    bool removed_any = true;
 
     /* A gap near the end may be filled from the start of the table, which was already scanned. */
-    while (moved) {
-        moved = false;
+    while (removed_any) {
+        removed_any = false;
         for (size_t i = 0; i < observed->size; i++)
             while (should_remove(&observed->entries[i], dump_generation, ifindex)) {
                 remove_at(observed, i);
-                moved = true;
+                removed_any = true;
             }
     }
 }

@@ -23,13 +23,13 @@ struct kernel_observed_entry {
     bool tagged;            /* Carries regha's tag. */
     bool usable;            /* Usable as a source address: neither tentative nor a duplicate. */
     bool is_placeholder;    /* Only our placeholder route exists so far; the address will follow. */
-    struct monotime last_event;       /* Time of the last event, including renewals. */
+    struct monotime last_event_at;    /* Time of the last event, including renewals. */
     uint32_t valid_s;                 /* Lifetime at that time; UINT32_MAX means forever. */
     struct monotime renew_not_before; /* After a failed renewal, the earliest time to retry. */
     uint32_t order;                   /* Insertion order in the kernel; lower is older. */
     uint32_t dump_generation;         /* Generation of the last dump that contained it. */
     uint32_t mark;                    /* Set by reconcile if a goal names the address. */
-    uint32_t want_index;              /* Index of the wanted address that matches it. */
+    uint32_t desired_index;           /* Index of the wanted address that matches it. */
 };
 
 struct kernel_observed {
@@ -59,14 +59,14 @@ struct kernel_observed_entry *kernel_observed_find(struct kernel_observed *obser
  */
 struct kernel_observed_entry *kernel_observed_next(struct kernel_observed *observed,
                                                    uint32_t ifindex, const struct address *address,
-                                                   const struct kernel_observed_entry *after);
+                                                   const struct kernel_observed_entry *previous);
 
 /*
  * Inserts or replaces an entry; a replaced entry keeps its order. Returns NULL if the table is
  * full.
  */
-struct kernel_observed_entry *kernel_observed_put(struct kernel_observed *observed,
-                                                  const struct kernel_observed_entry *entry);
+struct kernel_observed_entry *kernel_observed_upsert(struct kernel_observed *observed,
+                                                     const struct kernel_observed_entry *entry);
 
 /* Other entries may move, which invalidates pointers to them. */
 void kernel_observed_remove(struct kernel_observed *observed, uint32_t ifindex,

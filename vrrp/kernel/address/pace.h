@@ -44,10 +44,10 @@ struct kernel_pace_limits {
 struct kernel_pace {
     bool active;
     uint8_t repeat;
-    uint32_t sent;
+    uint32_t sent_count;
     int64_t refresh_ns;
-    struct monotime start;
-    struct monotime due;
+    struct monotime started_at;
+    struct monotime due_at;
 };
 
 /*
@@ -71,7 +71,7 @@ bool kernel_pace_try_send(struct kernel_pace *pace, struct kernel_pace_limits *l
                           struct monotime now);
 
 /* Returns when the next announcement is allowed, given the current state. */
-struct monotime kernel_pace_next(const struct kernel_pace *pace,
-                                 const struct kernel_pace_limits *limits);
+struct monotime kernel_pace_next_time(const struct kernel_pace *pace,
+                                      const struct kernel_pace_limits *limits);
 
 #endif

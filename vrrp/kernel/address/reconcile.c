@@ -3,7 +3,7 @@
 
 #include <errno.h>
 
-#define WINDOW_NS NS_PER_S
+#define ADD_WINDOW_NS NS_PER_S
 
 /*
  * Renewals are spread over the last quarter of their period, so that they are not all due at once.
@@ -15,9 +15,9 @@
 
 /* Marks for observed addresses that a goal names. */
 enum mark_kind {
-    MARK_WANTED,
-    MARK_UNWANTED,
-    MARK_KINDS,
+    MARK_DESIRED,
+    MARK_UNDESIRED,
+    MARK_KIND_COUNT,
 };
 
 /* Collects the changes. If one does not fit, the next call is due immediately. */
@@ -28,41 +28,42 @@ struct output {
     size_t max;
     struct monotime now;
     struct monotime next;
-    bool orphaned;
-    size_t replacements; /* Placeholder routes found so far that need replacing. */
+    bool is_orphaned;
+    size_t replacement_count; /* Placeholder routes found so far that need replacing. */
 };
 
-static void wait_for(struct output *output, struct monotime deadline)
+static void schedule_next_call(struct output *output, struct monotime deadline)
 {
     output->next = monotime_earlier(output->next, deadline);
 }
 
-static bool is_guarded(const struct kernel_reconcile *reconcile, uint32_t want_index)
+static bool is_guarded(const struct kernel_reconcile *reconcile, uint32_t desired_index)
 {
-    return want_index != KERNEL_RECONCILE_NO_WANT && reconcile->wants[want_index].guarded;
+    return desired_index != KERNEL_RECONCILE_NO_INDEX &&
+           reconcile->desired_addresses[desired_index].guarded;
 }
 
-static uint32_t valid_s(const struct kernel_reconcile *reconcile, uint32_t want_index)
+static uint32_t valid_s(const struct kernel_reconcile *reconcile, uint32_t desired_index)
 {
-    return is_guarded(reconcile, want_index)
+    return is_guarded(reconcile, desired_index)
                ? KERNEL_RECONCILE_GUARDED_VALID_S *
-                     kernel_reconcile_lifetime_factor(reconcile->want_count)
+                     kernel_reconcile_lifetime_factor(reconcile->desired_count)
                : KERNEL_RECONCILE_VALID_S;
 }
 
 static void emit_change(struct output *output, enum kernel_change_kind kind,
-                        const struct kernel_observed_entry *entry, uint32_t want_index)
+                        const struct kernel_observed_entry *entry, uint32_t desired_index)
 {
     if (output->count == output->max) {
-        wait_for(output, output->now);
+        schedule_next_call(output, output->now);
         return;
     }
     output->changes[output->count++] = (struct kernel_change){
         .kind = kind,
         .ifindex = entry->ifindex,
         .address = entry->address,
-        .want_index = want_index,
-        .valid_s = kind == KERNEL_CHANGE_REMOVE ? 0 : valid_s(output->reconcile, want_index),
+        .desired_index = desired_index,
+        .valid_s = kind == KERNEL_CHANGE_REMOVE ? 0 : valid_s(output->reconcile, desired_index),
         .has_placeholder = entry->is_placeholder,
     };
 }
@@ -70,19 +71,20 @@ static void emit_change(struct output *output, enum kernel_change_kind kind,
 /* The value differs in each comparison, so that old marks need not be cleared. */
 static uint32_t current_mark(const struct kernel_reconcile *reconcile, enum mark_kind mark_kind)
 {
-    return reconcile->round * MARK_KINDS + (uint32_t)mark_kind;
+    return reconcile->round * MARK_KIND_COUNT + (uint32_t)mark_kind;
 }
 
 /* Rate-limits adding an address that another program keeps removing. */
-static struct monotime earliest_add(struct kernel_wanted_address *want, struct monotime now)
+static struct monotime earliest_add_time(struct kernel_desired_address *desired_address,
+                                         struct monotime now)
 {
-    if (monotime_reached(monotime_add(want->window_start, WINDOW_NS), now)) {
-        want->window_start = now;
-        want->adds = 0;
+    if (monotime_reached(monotime_add(desired_address->window_start, ADD_WINDOW_NS), now)) {
+        desired_address->window_start = now;
+        desired_address->add_count = 0;
     }
-    if (want->adds >= KERNEL_RECONCILE_ADDS_PER_S)
-        return monotime_add(want->window_start, WINDOW_NS);
-    return want->not_before;
+    if (desired_address->add_count >= KERNEL_RECONCILE_ADDS_PER_S)
+        return monotime_add(desired_address->window_start, ADD_WINDOW_NS);
+    return desired_address->not_before;
 }
 
 /*
@@ -90,68 +92,72 @@ static struct monotime earliest_add(struct kernel_wanted_address *want, struct m
  * neither the prefix length nor the flag for failed duplicate address detection, which makes the
  * address unusable. Such an address must be removed first (see inet6_addr_modify() in Linux).
  */
-static struct kernel_observed_entry *find_blocker(const struct kernel_reconcile *reconcile,
-                                                  const struct kernel_wanted_address *want)
+static struct kernel_observed_entry *
+find_blocker(const struct kernel_reconcile *reconcile,
+             const struct kernel_desired_address *desired_address)
 {
     struct kernel_observed_entry *entry =
-        want->address.family == AF_INET6
-            ? kernel_observed_next(reconcile->observed, want->ifindex, &want->address, NULL)
+        desired_address->address.family == AF_INET6
+            ? kernel_observed_next(reconcile->observed, desired_address->ifindex,
+                                   &desired_address->address, NULL)
             : NULL;
 
-    if (!entry || (entry->usable && entry->address.prefix_bits == want->address.prefix_bits))
+    if (!entry ||
+        (entry->usable && entry->address.prefix_bits == desired_address->address.prefix_bits))
         return NULL;
     return entry;
 }
 
-static void request_add(struct kernel_wanted_address *want, uint32_t want_index,
+static void request_add(struct kernel_desired_address *desired_address, uint32_t desired_index,
                         struct output *output)
 {
-    const struct kernel_observed_entry absent = {.ifindex = want->ifindex,
-                                                 .address = want->address};
-    struct kernel_observed_entry *blocker = find_blocker(output->reconcile, want);
-    const struct monotime earliest = earliest_add(want, output->now);
+    const struct kernel_observed_entry missing_entry = {.ifindex = desired_address->ifindex,
+                                                        .address = desired_address->address};
+    struct kernel_observed_entry *blocker = find_blocker(output->reconcile, desired_address);
+    const struct monotime earliest_at = earliest_add_time(desired_address, output->now);
 
-    if (!monotime_reached(earliest, output->now)) {
-        wait_for(output, earliest);
+    if (!monotime_reached(earliest_at, output->now)) {
+        schedule_next_call(output, earliest_at);
         return;
     }
     if (!blocker) {
-        emit_change(output, KERNEL_CHANGE_ADD, &absent, want_index);
+        emit_change(output, KERNEL_CHANGE_ADD, &missing_entry, desired_index);
         return;
     }
-    blocker->mark = current_mark(output->reconcile, MARK_UNWANTED);
+    blocker->mark = current_mark(output->reconcile, MARK_UNDESIRED);
     emit_change(output, KERNEL_CHANGE_REMOVE, blocker,
-                want_index); /* The removal's event triggers the next comparison. */
+                desired_index); /* The removal's event triggers the next comparison. */
 }
 
 /* A tagged address with a different prefix length is not marked, so it is removed as a leftover. */
-static void reconcile_held(struct kernel_reconcile *reconcile, uint32_t want_index,
-                           struct output *output)
+static void reconcile_owned(struct kernel_reconcile *reconcile, uint32_t desired_index,
+                            struct output *output)
 {
-    struct kernel_wanted_address *want = &reconcile->wants[want_index];
+    struct kernel_desired_address *desired_address = &reconcile->desired_addresses[desired_index];
     struct kernel_observed_entry *entry = NULL;
     bool is_present = false;
 
-    if (want->ifindex == 0) {
-        want->error = ENODEV;
+    if (desired_address->ifindex == 0) {
+        desired_address->error = ENODEV;
         return;
     }
-    while ((entry = kernel_observed_next(reconcile->observed, want->ifindex, &want->address,
-                                         entry)) != NULL) {
-        const bool exact = entry->address.prefix_bits == want->address.prefix_bits;
+    while ((entry = kernel_observed_next(reconcile->observed, desired_address->ifindex,
+                                         &desired_address->address, entry)) != NULL) {
+        const bool has_same_prefix =
+            entry->address.prefix_bits == desired_address->address.prefix_bits;
 
-        if (entry->tagged && !exact)
+        if (entry->tagged && !has_same_prefix)
             continue;
-        entry->mark = current_mark(reconcile, MARK_WANTED);
-        entry->want_index = want_index;
+        entry->mark = current_mark(reconcile, MARK_DESIRED);
+        entry->desired_index = desired_index;
         is_present |= entry->tagged;
     }
     if (is_present)
-        want->was_present = true;
-    else if (output->orphaned)
-        want->was_present = false; /* Its lifetime has expired. */
+        desired_address->was_present = true;
+    else if (output->is_orphaned)
+        desired_address->was_present = false; /* Its lifetime has expired. */
     else
-        request_add(want, want_index, output);
+        request_add(desired_address, desired_index, output);
 }
 
 /*
@@ -166,49 +172,49 @@ static void prefer_routes(struct kernel_reconcile *reconcile, const struct outpu
         struct kernel_change *change = &output->changes[i];
 
         /* Another program's address is replaced directly. */
-        if (reconcile->wants[change->want_index].routable &&
+        if (reconcile->desired_addresses[change->desired_index].allows_placeholder_route &&
             kernel_observed_find(reconcile->observed, change->ifindex, &change->address) == NULL)
             change->kind = KERNEL_CHANGE_ROUTE;
     }
 }
 
-static void reconcile_released(struct kernel_reconcile *reconcile, uint32_t want_index,
+static void reconcile_released(struct kernel_reconcile *reconcile, uint32_t desired_index,
                                struct output *output)
 {
-    struct kernel_wanted_address *want = &reconcile->wants[want_index];
+    struct kernel_desired_address *desired_address = &reconcile->desired_addresses[desired_index];
     struct kernel_observed_entry *entry = NULL;
-    bool is_left = false;
+    bool is_still_present = false;
 
-    while ((entry = kernel_observed_next(reconcile->observed, want->ifindex, &want->address,
-                                         entry)) != NULL) {
-        if (entry->mark == current_mark(reconcile, MARK_WANTED))
+    while ((entry = kernel_observed_next(reconcile->observed, desired_address->ifindex,
+                                         &desired_address->address, entry)) != NULL) {
+        if (entry->mark == current_mark(reconcile, MARK_DESIRED))
             continue;
-        entry->mark = current_mark(reconcile, MARK_UNWANTED);
-        is_left |= entry->tagged;
+        entry->mark = current_mark(reconcile, MARK_UNDESIRED);
+        is_still_present |= entry->tagged;
         if (!entry->tagged)
             continue;
-        if (monotime_reached(want->not_before, output->now))
-            emit_change(output, KERNEL_CHANGE_REMOVE, entry, want_index);
+        if (monotime_reached(desired_address->not_before, output->now))
+            emit_change(output, KERNEL_CHANGE_REMOVE, entry, desired_index);
         else
-            wait_for(output, want->not_before);
+            schedule_next_call(output, desired_address->not_before);
     }
-    if (!is_left) {
-        want->error = 0;
-        want->was_present = false;
+    if (!is_still_present) {
+        desired_address->error = 0;
+        desired_address->was_present = false;
     }
 }
 
-static int64_t period_ns(const struct kernel_reconcile *reconcile, uint32_t want_index)
+static int64_t renewal_period_ns(const struct kernel_reconcile *reconcile, uint32_t desired_index)
 {
-    return is_guarded(reconcile, want_index)
+    return is_guarded(reconcile, desired_index)
                ? KERNEL_RECONCILE_GUARDED_RENEW_NS *
-                     kernel_reconcile_lifetime_factor(reconcile->want_count)
+                     kernel_reconcile_lifetime_factor(reconcile->desired_count)
                : KERNEL_RECONCILE_RENEW_NS;
 }
 
-static int64_t slot_ns(const struct kernel_reconcile *reconcile, uint32_t want_index)
+static int64_t spread_slot_ns(const struct kernel_reconcile *reconcile, uint32_t desired_index)
 {
-    return period_ns(reconcile, want_index) / SPREAD_DIVISOR / SPREAD_SLOTS;
+    return renewal_period_ns(reconcile, desired_index) / SPREAD_DIVISOR / SPREAD_SLOTS;
 }
 
 /*
@@ -216,57 +222,59 @@ static int64_t slot_ns(const struct kernel_reconcile *reconcile, uint32_t want_i
  * or removed.
  */
 static struct monotime renewal_time(const struct kernel_reconcile *reconcile,
-                                    const struct kernel_observed_entry *entry, uint32_t want_index)
+                                    const struct kernel_observed_entry *entry,
+                                    uint32_t desired_index)
 {
-    const uint32_t wanted_s = valid_s(reconcile, want_index);
+    const uint32_t desired_valid_s = valid_s(reconcile, desired_index);
     const int64_t slots = entry->order % SPREAD_SLOTS;
 
     /* The kernel rounds lifetimes. */
-    if (entry->valid_s > wanted_s || entry->valid_s + 1 < wanted_s)
-        return monotime_add(entry->last_event, KERNEL_RECONCILE_RETRY_NS);
-    return monotime_add(entry->last_event,
-                        period_ns(reconcile, want_index) - slots * slot_ns(reconcile, want_index));
+    if (entry->valid_s > desired_valid_s || entry->valid_s + 1 < desired_valid_s)
+        return monotime_add(entry->last_event_at, KERNEL_RECONCILE_RETRY_NS);
+    return monotime_add(entry->last_event_at, renewal_period_ns(reconcile, desired_index) -
+                                                  slots * spread_slot_ns(reconcile, desired_index));
 }
 
-static void renew(const struct kernel_observed_entry *entry, uint32_t want_index,
-                  struct output *output)
+static void renew_if_due(const struct kernel_observed_entry *entry, uint32_t desired_index,
+                         struct output *output)
 {
-    const struct monotime due = renewal_time(output->reconcile, entry, want_index);
+    const struct monotime due_at = renewal_time(output->reconcile, entry, desired_index);
     /* Addresses that are due soon are renewed early, to save wake-ups. */
-    const struct monotime soon = monotime_add(output->now, slot_ns(output->reconcile, want_index));
+    const struct monotime early_limit =
+        monotime_add(output->now, spread_slot_ns(output->reconcile, desired_index));
 
     if (!monotime_reached(entry->renew_not_before, output->now))
-        wait_for(output, entry->renew_not_before);
-    else if (monotime_reached(due, soon))
-        emit_change(output, KERNEL_CHANGE_RENEW, entry, want_index);
+        schedule_next_call(output, entry->renew_not_before);
+    else if (monotime_reached(due_at, early_limit))
+        emit_change(output, KERNEL_CHANGE_RENEW, entry, desired_index);
     else
-        wait_for(output, due);
+        schedule_next_call(output, due_at);
 }
 
 /* Only a few per call, because each takes the kernel 0.1 ms and delays announcements. */
 static void replace_placeholder(const struct kernel_observed_entry *entry, struct output *output)
 {
-    if (output->replacements++ < REPLACEMENTS_MAX)
-        emit_change(output, KERNEL_CHANGE_ADD, entry, entry->want_index);
+    if (output->replacement_count++ < REPLACEMENTS_MAX)
+        emit_change(output, KERNEL_CHANGE_ADD, entry, entry->desired_index);
     else
-        wait_for(output, output->now);
+        schedule_next_call(output, output->now);
 }
 
 static void reconcile_entry(const struct kernel_reconcile *reconcile,
                             const struct kernel_observed_entry *entry, struct output *output)
 {
-    if (entry->mark == current_mark(reconcile, MARK_WANTED) && entry->is_placeholder)
+    if (entry->mark == current_mark(reconcile, MARK_DESIRED) && entry->is_placeholder)
         replace_placeholder(entry, output);
-    else if (entry->mark == current_mark(reconcile, MARK_WANTED))
-        renew(entry, entry->want_index, output);
-    else if (!reconcile->goals_known)
-        renew(entry, KERNEL_RECONCILE_NO_WANT, output);
-    else if (entry->mark == current_mark(reconcile, MARK_UNWANTED))
+    else if (entry->mark == current_mark(reconcile, MARK_DESIRED))
+        renew_if_due(entry, entry->desired_index, output);
+    else if (!reconcile->has_all_goals)
+        renew_if_due(entry, KERNEL_RECONCILE_NO_INDEX, output);
+    else if (entry->mark == current_mark(reconcile, MARK_UNDESIRED))
         return;
     else if (monotime_reached(reconcile->strays_not_before, output->now))
-        emit_change(output, KERNEL_CHANGE_REMOVE, entry, KERNEL_RECONCILE_NO_WANT);
+        emit_change(output, KERNEL_CHANGE_REMOVE, entry, KERNEL_RECONCILE_NO_INDEX);
     else
-        wait_for(output, reconcile->strays_not_before);
+        schedule_next_call(output, reconcile->strays_not_before);
 }
 
 /*
@@ -289,37 +297,38 @@ static void reconcile_entries(struct kernel_reconcile *reconcile, struct output 
     }
 }
 
-static void reconcile_wants(struct kernel_reconcile *reconcile, struct output *output)
+static void reconcile_desired_addresses(struct kernel_reconcile *reconcile, struct output *output)
 {
-    reconcile->round = (reconcile->round + 1) % (UINT32_MAX / MARK_KINDS);
-    for (uint32_t i = 0; i < reconcile->want_count; i++)
-        if (reconcile->wants[i].hold)
-            reconcile_held(reconcile, i, output);
+    reconcile->round = (reconcile->round + 1) % (UINT32_MAX / MARK_KIND_COUNT);
+    for (uint32_t i = 0; i < reconcile->desired_count; i++)
+        if (reconcile->desired_addresses[i].should_own)
+            reconcile_owned(reconcile, i, output);
     prefer_routes(reconcile, output);
-    for (uint32_t i = 0; i < reconcile->want_count; i++)
-        if (!reconcile->wants[i].hold)
+    for (uint32_t i = 0; i < reconcile->desired_count; i++)
+        if (!reconcile->desired_addresses[i].should_own)
             reconcile_released(reconcile, i, output);
-    reconcile->are_wants_met =
-        !output->orphaned && output->count == 0 && output->next.ns == MONOTIME_NEVER.ns;
+    reconcile->is_converged =
+        !output->is_orphaned && output->count == 0 && output->next.ns == MONOTIME_NEVER.ns;
 }
 
 size_t kernel_reconcile_diff(struct kernel_reconcile *reconcile, struct monotime now,
                              struct kernel_change *changes, size_t max, struct monotime *ret_next)
 {
-    const bool orphaned = monotime_reached(reconcile->orphaned_at, now);
+    const bool is_orphaned = monotime_reached(reconcile->orphaned_at, now);
     /* Marks are set even when orphaned, because kernel_reconcile_is_ours() needs them. */
     struct output output = {.reconcile = reconcile,
                             .changes = changes,
-                            .max = orphaned ? 0 : max,
+                            .max = is_orphaned ? 0 : max,
                             .now = now,
                             .next = MONOTIME_NEVER,
-                            .orphaned = orphaned};
+                            .is_orphaned = is_orphaned};
 
-    if (orphaned || !reconcile->is_unchanged || !reconcile->are_wants_met)
-        reconcile_wants(reconcile, &output);
+    if (is_orphaned || !reconcile->is_unchanged || !reconcile->is_converged)
+        reconcile_desired_addresses(reconcile, &output);
     reconcile->is_unchanged = false;
     reconcile_entries(reconcile, &output);
-    *ret_next = orphaned ? MONOTIME_NEVER : monotime_earlier(output.next, reconcile->orphaned_at);
+    *ret_next =
+        is_orphaned ? MONOTIME_NEVER : monotime_earlier(output.next, reconcile->orphaned_at);
     return output.count;
 }
 
@@ -337,7 +346,7 @@ static void record_observed(struct kernel_reconcile *reconcile, const struct ker
         .address = change->address,
         .tagged = true,
         .usable = true,
-        .last_event = now,
+        .last_event_at = now,
         .valid_s = change->valid_s,
         .is_placeholder = change->kind == KERNEL_CHANGE_ROUTE,
     };
@@ -345,25 +354,26 @@ static void record_observed(struct kernel_reconcile *reconcile, const struct ker
     if ((change->address.family == AF_INET6 || entry.is_placeholder) &&
         kernel_observed_find(reconcile->observed, change->ifindex, &change->address) == NULL)
         /* If the table is full, the address's event grows it. */
-        (void)kernel_observed_put(reconcile->observed, &entry);
+        (void)kernel_observed_upsert(reconcile->observed, &entry);
 }
 
 static enum kernel_outcome handle_add_result(struct kernel_reconcile *reconcile,
                                              const struct kernel_change *change, int error,
                                              struct monotime now)
 {
-    struct kernel_wanted_address *want = &reconcile->wants[change->want_index];
-    const bool restored = want->was_present;
+    struct kernel_desired_address *desired_address =
+        &reconcile->desired_addresses[change->desired_index];
+    const bool is_restored = desired_address->was_present;
 
-    want->adds++;
-    want->error = error;
+    desired_address->add_count++;
+    desired_address->error = error;
     if (error != 0) {
-        want->not_before = monotime_add(now, KERNEL_RECONCILE_RETRY_NS);
+        desired_address->not_before = monotime_add(now, KERNEL_RECONCILE_RETRY_NS);
         return KERNEL_OUTCOME_FAILED;
     }
-    want->was_present = true;
+    desired_address->was_present = true;
     record_observed(reconcile, change, now);
-    return restored ? KERNEL_OUTCOME_RESTORED : KERNEL_OUTCOME_ADDED;
+    return is_restored ? KERNEL_OUTCOME_RESTORED : KERNEL_OUTCOME_ADDED;
 }
 
 /* Afterwards either the address has replaced its route, or neither exists. */
@@ -380,7 +390,7 @@ static enum kernel_outcome handle_replace_result(struct kernel_reconcile *reconc
     }
     if (entry != NULL && entry->is_placeholder) {
         entry->is_placeholder = false;
-        entry->last_event = now;
+        entry->last_event_at = now;
         entry->valid_s = change->valid_s;
     }
     return KERNEL_OUTCOME_RENEWED;
@@ -391,27 +401,28 @@ static enum kernel_outcome handle_remove_result(struct kernel_reconcile *reconci
                                                 const struct kernel_change *change, int error,
                                                 struct monotime now)
 {
-    struct kernel_wanted_address *want = change->want_index == KERNEL_RECONCILE_NO_WANT
-                                             ? NULL
-                                             : &reconcile->wants[change->want_index];
+    struct kernel_desired_address *desired_address =
+        change->desired_index == KERNEL_RECONCILE_NO_INDEX
+            ? NULL
+            : &reconcile->desired_addresses[change->desired_index];
     const struct monotime retry_at = monotime_add(now, KERNEL_RECONCILE_RETRY_NS);
-    bool ours = false;
+    bool was_added_here = false;
 
     if (error == EADDRNOTAVAIL || error == ENODEV || (change->has_placeholder && error == ESRCH))
         error = 0; /* Already gone, which is the desired result. */
     if (change->has_placeholder && error == 0)
         kernel_observed_remove(reconcile->observed, change->ifindex, &change->address);
-    if (want == NULL && error != 0)
+    if (desired_address == NULL && error != 0)
         reconcile->strays_not_before = retry_at;
-    if (want != NULL) {
-        ours = want->was_present;
-        want->error = error;
-        want->not_before = error == 0 ? now : retry_at;
-        want->was_present = false;
+    if (desired_address != NULL) {
+        was_added_here = desired_address->was_present;
+        desired_address->error = error;
+        desired_address->not_before = error == 0 ? now : retry_at;
+        desired_address->was_present = false;
     }
     if (error != 0)
         return KERNEL_OUTCOME_FAILED;
-    return ours ? KERNEL_OUTCOME_REMOVED : KERNEL_OUTCOME_REMOVED_STRAY;
+    return was_added_here ? KERNEL_OUTCOME_REMOVED : KERNEL_OUTCOME_REMOVED_STRAY;
 }
 
 static enum kernel_outcome handle_renew_result(struct kernel_reconcile *reconcile,
@@ -422,19 +433,19 @@ static enum kernel_outcome handle_renew_result(struct kernel_reconcile *reconcil
         kernel_observed_find(reconcile->observed, change->ifindex, &change->address);
 
     if (entry != NULL && error == 0) {
-        entry->last_event = now; /* The event arrives later. */
+        entry->last_event_at = now; /* The event arrives later. */
         entry->valid_s = change->valid_s;
     } else if (entry != NULL) {
         entry->renew_not_before = monotime_add(now, KERNEL_RECONCILE_RETRY_NS);
     }
-    if (change->want_index != KERNEL_RECONCILE_NO_WANT)
-        reconcile->wants[change->want_index].error = error;
+    if (change->desired_index != KERNEL_RECONCILE_NO_INDEX)
+        reconcile->desired_addresses[change->desired_index].error = error;
     return error == 0 ? KERNEL_OUTCOME_RENEWED : KERNEL_OUTCOME_FAILED;
 }
 
-enum kernel_outcome kernel_reconcile_result(struct kernel_reconcile *reconcile,
-                                            const struct kernel_change *change, int error,
-                                            struct monotime now)
+enum kernel_outcome kernel_reconcile_handle_reply(struct kernel_reconcile *reconcile,
+                                                  const struct kernel_change *change, int error,
+                                                  struct monotime now)
 {
     switch (change->kind) {
     case KERNEL_CHANGE_ADD:
@@ -451,25 +462,26 @@ enum kernel_outcome kernel_reconcile_result(struct kernel_reconcile *reconcile,
 }
 
 bool kernel_reconcile_is_present(const struct kernel_reconcile *reconcile,
-                                 const struct kernel_wanted_address *want)
+                                 const struct kernel_desired_address *desired_address)
 {
-    return kernel_observed_next(reconcile->observed, want->ifindex, &want->address, NULL) != NULL;
+    return kernel_observed_next(reconcile->observed, desired_address->ifindex,
+                                &desired_address->address, NULL) != NULL;
 }
 
 bool kernel_reconcile_is_settled(const struct kernel_reconcile *reconcile,
-                                 const struct kernel_wanted_address *want)
+                                 const struct kernel_desired_address *desired_address)
 {
-    const struct kernel_observed_entry *entry =
-        kernel_observed_find(reconcile->observed, want->ifindex, &want->address);
+    const struct kernel_observed_entry *entry = kernel_observed_find(
+        reconcile->observed, desired_address->ifindex, &desired_address->address);
 
-    if (want->hold)
+    if (desired_address->should_own)
         return entry != NULL && entry->tagged;
-    return !kernel_reconcile_is_present(reconcile, want);
+    return !kernel_reconcile_is_present(reconcile, desired_address);
 }
 
-bool kernel_reconcile_is_ours(const struct kernel_reconcile *reconcile,
-                              const struct kernel_observed_entry *entry)
+bool kernel_reconcile_is_virtual(const struct kernel_reconcile *reconcile,
+                                 const struct kernel_observed_entry *entry)
 {
-    return entry->tagged || entry->mark == current_mark(reconcile, MARK_WANTED) ||
-           entry->mark == current_mark(reconcile, MARK_UNWANTED);
+    return entry->tagged || entry->mark == current_mark(reconcile, MARK_DESIRED) ||
+           entry->mark == current_mark(reconcile, MARK_UNDESIRED);
 }

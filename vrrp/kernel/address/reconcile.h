@@ -41,27 +41,28 @@
  * walks all of an interface's addresses to renew one, so with a fixed period the idle cost would be
  * quadratic.
  */
-static inline uint32_t kernel_reconcile_lifetime_factor(size_t want_count)
+static inline uint32_t kernel_reconcile_lifetime_factor(size_t desired_count)
 {
-    return 1 + (uint32_t)(want_count / 1024);
+    return 1 + (uint32_t)(desired_count / 1024);
 }
 
 #define KERNEL_RECONCILE_ADDS_PER_S 20 /* Limit per address. */
-#define KERNEL_RECONCILE_NO_WANT    UINT32_MAX
+#define KERNEL_RECONCILE_NO_INDEX   UINT32_MAX
 #define KERNEL_RECONCILE_RETRY_NS   (100 * NS_PER_MS)
 
 /* The desired state and history of one address of one goal. */
-struct kernel_wanted_address {
+struct kernel_desired_address {
     uint32_t ifindex; /* 0 if the interface does not exist. */
     struct address address;
-    bool hold;
+    bool should_own;
     bool guarded;
-    bool routable;              /* A placeholder route may stand in for it; see address/route.h. */
-    bool was_present;           /* It was present, so if it is absent now, it was removed. */
-    int error;                  /* errno of its last change; 0 on success. */
-    struct monotime not_before; /* After a failure, the earliest time to retry. */
+    bool
+        allows_placeholder_route; /* A placeholder route may stand in for it; see address/route.h. */
+    bool was_present;             /* It was present, so if it is absent now, it was removed. */
+    int error;                    /* errno of its last change; 0 on success. */
+    struct monotime not_before;   /* After a failure, the earliest time to retry. */
     struct monotime window_start; /* Start of the one-second window in which `adds` are counted. */
-    uint32_t adds;
+    uint32_t add_count;
 };
 
 enum kernel_change_kind {
@@ -75,16 +76,16 @@ struct kernel_change {
     enum kernel_change_kind kind;
     uint32_t ifindex;
     struct address address;
-    uint32_t want_index;  /* Index into `wants`, or KERNEL_RECONCILE_NO_WANT. */
-    uint32_t valid_s;     /* The new lifetime; 0 for a removal. */
-    bool has_placeholder; /* A placeholder route exists, and this change removes it. */
+    uint32_t desired_index; /* Index into `wants`, or KERNEL_RECONCILE_NO_WANT. */
+    uint32_t valid_s;       /* The new lifetime; 0 for a removal. */
+    bool has_placeholder;   /* A placeholder route exists, and this change removes it. */
 };
 
 struct kernel_reconcile {
-    struct kernel_wanted_address *wants;
-    size_t want_count;
+    struct kernel_desired_address *desired_addresses;
+    size_t desired_count;
     struct kernel_observed *observed;
-    bool goals_known;
+    bool has_all_goals;
     /* More addresses were absent than fit in one call, and some still are. */
     bool use_placeholders;
     /* No changes are made after this time; each keepalive from regha-vrrp extends it. */
@@ -97,7 +98,7 @@ struct kernel_reconcile {
      * renewals are frequent.
      */
     /* Result of the last comparison; the caller clears it after any event other than a renewal. */
-    bool are_wants_met;
+    bool is_converged;
     bool is_unchanged; /* Set by the caller for one call if no such event is pending. */
 };
 
@@ -119,21 +120,21 @@ size_t kernel_reconcile_diff(struct kernel_reconcile *reconcile, struct monotime
                              struct kernel_change *changes, size_t max, struct monotime *ret_next);
 
 /* Processes the kernel's reply to a change; `error` is 0 or an errno. */
-enum kernel_outcome kernel_reconcile_result(struct kernel_reconcile *reconcile,
-                                            const struct kernel_change *change, int error,
-                                            struct monotime now);
+enum kernel_outcome kernel_reconcile_handle_reply(struct kernel_reconcile *reconcile,
+                                                  const struct kernel_change *change, int error,
+                                                  struct monotime now);
 
 /*
  * Whether the kernel has the wanted address, from any program and with any prefix length; and
  * whether its state is as wanted.
  */
 bool kernel_reconcile_is_present(const struct kernel_reconcile *reconcile,
-                                 const struct kernel_wanted_address *want);
+                                 const struct kernel_desired_address *desired_address);
 bool kernel_reconcile_is_settled(const struct kernel_reconcile *reconcile,
-                                 const struct kernel_wanted_address *want);
+                                 const struct kernel_desired_address *desired_address);
 
 /* Whether this address is tagged, or a goal named it in the last comparison. */
-bool kernel_reconcile_is_ours(const struct kernel_reconcile *reconcile,
-                              const struct kernel_observed_entry *entry);
+bool kernel_reconcile_is_virtual(const struct kernel_reconcile *reconcile,
+                                 const struct kernel_observed_entry *entry);
 
 #endif

@@ -25,11 +25,11 @@
  */
 #define REQUEST_BYTES 192
 /* The kernel charges about 1 KB per reply. */
-#define RECEIVE_BYTES (1024 * 1024)
+#define RECEIVE_BUFFER_BYTES (1024 * 1024)
 
 struct request {
     uint32_t sequence;
-    bool outstanding;
+    bool is_outstanding;
     struct kernel_change change;
 };
 
@@ -39,7 +39,7 @@ struct kernel_address_request {
     struct nl_sock *socket;
     struct loop_io io;
     struct request requests[KERNEL_ADDRESS_REQUEST_BATCH];
-    size_t outstanding;
+    size_t outstanding_count;
     uint32_t sequence;
     struct monotime now; /* Time of the callback that is reading replies. */
 };
@@ -51,13 +51,13 @@ static void handle_reply(void *owner, struct nlmsghdr *message)
         &requester->requests[message->nlmsg_seq % KERNEL_ADDRESS_REQUEST_BATCH];
 
     if (message->nlmsg_type != NLMSG_ERROR ||
-        nlmsg_datalen(message) < (int)sizeof(struct nlmsgerr) || !request->outstanding ||
+        nlmsg_datalen(message) < (int)sizeof(struct nlmsgerr) || !request->is_outstanding ||
         request->sequence != message->nlmsg_seq)
         return;
     const struct nlmsgerr *reply = nlmsg_data(message);
     const struct kernel_change change = request->change;
-    request->outstanding = false;
-    requester->outstanding--;
+    request->is_outstanding = false;
+    requester->outstanding_count--;
     requester->params.on_reply(requester->params.owner, &change, -reply->error, requester->now);
 }
 
@@ -74,11 +74,11 @@ static void read_replies(struct kernel_address_request *requester, struct monoti
 static void handle_readable(struct loop_io *io, unsigned events, struct monotime now)
 {
     struct kernel_address_request *requester = io->owner;
-    const size_t before = requester->outstanding;
+    const size_t previous_outstanding = requester->outstanding_count;
 
     (void)events;
     read_replies(requester, now);
-    if (before > 0 && requester->outstanding == 0)
+    if (previous_outstanding > 0 && requester->outstanding_count == 0)
         requester->params.on_all_replied(requester->params.owner, now);
 }
 
@@ -92,7 +92,7 @@ int kernel_address_request_open(struct loop *loop,
         return err_set(err, ENOMEM, "no memory for requests to the kernel");
     requester->params = *params;
     requester->loop = loop;
-    requester->socket = kernel_netlink_open(NETLINK_ROUTE, RECEIVE_BYTES, err);
+    requester->socket = kernel_netlink_open(NETLINK_ROUTE, RECEIVE_BUFFER_BYTES, err);
     if (requester->socket == NULL) {
         free(requester);
         return -EIO;
@@ -108,11 +108,11 @@ int kernel_address_request_open(struct loop *loop,
         kernel_address_request_close(requester);
         return err_set(err, -r, "cannot watch the netlink socket");
     }
-    const int left = kernel_route_purge();
-    if (left > 0)
+    const int removed_count = kernel_route_purge();
+    if (removed_count > 0)
         log_info("routes that a killed regha-net left are removed" LOG_ID(
                      "routes that a former regha-net left are removed"),
-                 "count=%d", left);
+                 "count=%d", removed_count);
     *ret_requester = requester;
     return 0;
 }
@@ -139,7 +139,7 @@ void kernel_address_request_close(struct kernel_address_request *requester)
  * address (vrrp/conflict/conflicts). The kernel joins and leaves the solicited-node group together
  * with the address (RFC 4291 section 2.7.1).
  */
-static int put_lifetime_and_tag(struct nl_msg *message, const struct kernel_change *change)
+static int append_lifetime_and_tag(struct nl_msg *message, const struct kernel_change *change)
 {
     const struct address *address = &change->address;
     const bool ipv6 = address->family == AF_INET6;
@@ -158,8 +158,8 @@ static int put_lifetime_and_tag(struct nl_msg *message, const struct kernel_chan
     return 0;
 }
 
-static int put_request(struct nl_msg *message, const struct kernel_change *change,
-                       uint32_t sequence, uint32_t port)
+static int build_address_request(struct nl_msg *message, const struct kernel_change *change,
+                                 uint32_t sequence, uint32_t port)
 {
     const bool is_removal = change->kind == KERNEL_CHANGE_REMOVE;
     const int flags = NLM_F_REQUEST | NLM_F_ACK | (is_removal ? 0 : NLM_F_CREATE | NLM_F_REPLACE);
@@ -178,7 +178,7 @@ static int put_request(struct nl_msg *message, const struct kernel_change *chang
     if (nla_put(message, IFA_LOCAL, length, change->address.bytes) < 0 ||
         nla_put(message, IFA_ADDRESS, length, change->address.bytes) < 0)
         return -EMSGSIZE;
-    return is_removal ? 0 : put_lifetime_and_tag(message, change);
+    return is_removal ? 0 : append_lifetime_and_tag(message, change);
 }
 
 /*
@@ -186,8 +186,8 @@ static int put_request(struct nl_msg *message, const struct kernel_change *chang
  * own address in the same subnet is added back while ours is present, the kernel treats it as
  * secondary and would otherwise remove it together with ours.
  */
-static int put_promote_secondaries(struct nl_msg *message, const struct kernel_change *change,
-                                   uint32_t sequence, uint32_t port)
+static int build_promote_secondaries(struct nl_msg *message, const struct kernel_change *change,
+                                     uint32_t sequence, uint32_t port)
 {
     const struct ifinfomsg header = {.ifi_family = AF_UNSPEC, .ifi_index = (int)change->ifindex};
 
@@ -206,27 +206,29 @@ static int put_promote_secondaries(struct nl_msg *message, const struct kernel_c
 }
 
 /* Builds one netlink message for a change; with `sequence` 0 no reply is requested. */
-typedef int put_message(struct nl_msg *message, const struct kernel_change *change,
-                        uint32_t sequence, uint32_t port);
+typedef int message_builder(struct nl_msg *message, const struct kernel_change *change,
+                            uint32_t sequence, uint32_t port);
 
 /* Collects the messages of one change. */
 struct writer {
     const struct kernel_change *change;
     uint32_t port;
     uint8_t *bytes;
-    int used; /* Bytes written, or a negative errno. */
+    int used_bytes; /* Bytes written, or a negative errno. */
 };
 
-static void write_message(struct writer *writer, uint32_t sequence, put_message *put)
+static void write_message(struct writer *writer, uint32_t sequence, message_builder *build)
 {
-    struct nl_msg *message = writer->used >= 0 ? nlmsg_alloc_size(REQUEST_BYTES) : NULL;
-    const int r = message != NULL ? put(message, writer->change, sequence, writer->port) : -ENOMEM;
+    struct nl_msg *message = writer->used_bytes >= 0 ? nlmsg_alloc_size(REQUEST_BYTES) : NULL;
+    const int r =
+        message != NULL ? build(message, writer->change, sequence, writer->port) : -ENOMEM;
 
     if (r == 0) {
-        memcpy(writer->bytes + writer->used, nlmsg_hdr(message), nlmsg_hdr(message)->nlmsg_len);
-        writer->used += nlmsg_total_size(nlmsg_datalen(nlmsg_hdr(message)));
-    } else if (writer->used >= 0) {
-        writer->used = r;
+        memcpy(writer->bytes + writer->used_bytes, nlmsg_hdr(message),
+               nlmsg_hdr(message)->nlmsg_len);
+        writer->used_bytes += nlmsg_total_size(nlmsg_datalen(nlmsg_hdr(message)));
+    } else if (writer->used_bytes >= 0) {
+        writer->used_bytes = r;
     }
     nlmsg_free(message);
 }
@@ -246,18 +248,18 @@ static int write_request(struct kernel_address_request *requester,
     };
 
     if (is_add && change->address.family == AF_INET && change->address.prefix_bits < 32)
-        write_message(&writer, 0, put_promote_secondaries);
-    write_message(&writer, sequence, is_route ? kernel_route_put : put_request);
+        write_message(&writer, 0, build_promote_secondaries);
+    write_message(&writer, sequence, is_route ? kernel_route_build_request : build_address_request);
     /* The placeholder route is removed after the address is added. */
     if (is_add && change->has_placeholder)
-        write_message(&writer, 0, kernel_route_put);
-    if (writer.used < 0)
-        return writer.used;
+        write_message(&writer, 0, kernel_route_build_request);
+    if (writer.used_bytes < 0)
+        return writer.used_bytes;
     requester->sequence = sequence;
     requester->requests[sequence % KERNEL_ADDRESS_REQUEST_BATCH] =
         (struct request){sequence, true, *change};
-    requester->outstanding++;
-    return writer.used;
+    requester->outstanding_count++;
+    return writer.used_bytes;
 }
 
 int kernel_address_request_send(struct kernel_address_request *requester,
@@ -265,20 +267,20 @@ int kernel_address_request_send(struct kernel_address_request *requester,
                                 struct monotime now)
 {
     _Alignas(struct nlmsghdr) uint8_t bytes[KERNEL_ADDRESS_REQUEST_BATCH * REQUEST_BYTES] = {0};
-    size_t used = 0;
+    size_t used_bytes = 0;
     int length = 0;
 
-    if (requester->outstanding > 0)
+    if (requester->outstanding_count > 0)
         return -EBUSY;
     if (count > KERNEL_ADDRESS_REQUEST_BATCH)
         count = KERNEL_ADDRESS_REQUEST_BATCH;
-    for (size_t i = 0; i < count && length >= 0; i++, used += (size_t)length) {
-        length = write_request(requester, &changes[i], bytes + used);
+    for (size_t i = 0; i < count && length >= 0; i++, used_bytes += (size_t)length) {
+        length = write_request(requester, &changes[i], bytes + used_bytes);
         if (length < 0)
             break;
     }
     if (length >= 0)
-        length = nl_sendto(requester->socket, bytes, used);
+        length = nl_sendto(requester->socket, bytes, used_bytes);
     if (length < 0) {
         kernel_address_request_forget(requester);
         return length == -ENOMEM ? -ENOMEM : -EIO;
@@ -289,11 +291,11 @@ int kernel_address_request_send(struct kernel_address_request *requester,
 
 size_t kernel_address_request_outstanding(const struct kernel_address_request *requester)
 {
-    return requester->outstanding;
+    return requester->outstanding_count;
 }
 
 void kernel_address_request_forget(struct kernel_address_request *requester)
 {
     memset(requester->requests, 0, sizeof(requester->requests));
-    requester->outstanding = 0;
+    requester->outstanding_count = 0;
 }

@@ -15,7 +15,7 @@
 #include "vrrp/kernel/netlink/netlink.h"
 
 /* The first round finds all routes, unless another program changes the table concurrently. */
-#define ROUNDS 3
+#define PURGE_ROUNDS_MAX 3
 
 static const struct rtmsg local_route = {
     .rtm_family = AF_INET,
@@ -27,8 +27,8 @@ static const struct rtmsg local_route = {
 };
 
 /* NLM_F_APPEND adds the route next to the kernel's own if the address already exists. */
-int kernel_route_put(struct nl_msg *message, const struct kernel_change *change, uint32_t sequence,
-                     uint32_t port)
+int kernel_route_build_request(struct nl_msg *message, const struct kernel_change *change,
+                               uint32_t sequence, uint32_t port)
 {
     const bool is_add = change->kind == KERNEL_CHANGE_ROUTE;
     const int flags = NLM_F_REQUEST | (sequence != 0 ? NLM_F_ACK : 0) |
@@ -47,7 +47,7 @@ int kernel_route_put(struct nl_msg *message, const struct kernel_change *change,
 }
 
 /* State of a route dump in progress. */
-struct visit {
+struct route_dump {
     const struct kernel_route_filter *filter;
     void (*handle)(void *owner, struct nlmsghdr *message);
     void *owner;
@@ -56,50 +56,51 @@ struct visit {
 
 static void handle_dump_message(void *owner, struct nlmsghdr *message)
 {
-    struct visit *visit = owner;
+    struct route_dump *route_dump = owner;
     const struct rtmsg *route = nlmsg_data(message);
 
-    visit->done |= message->nlmsg_type == NLMSG_DONE || message->nlmsg_type == NLMSG_ERROR;
+    route_dump->done |= message->nlmsg_type == NLMSG_DONE || message->nlmsg_type == NLMSG_ERROR;
     if (message->nlmsg_type == RTM_NEWROUTE && nlmsg_datalen(message) >= (int)sizeof(*route) &&
-        route->rtm_family == visit->filter->family &&
-        route->rtm_protocol == visit->filter->protocol && route->rtm_type == RTN_LOCAL)
-        visit->handle(visit->owner, message);
+        route->rtm_family == route_dump->filter->family &&
+        route->rtm_protocol == route_dump->filter->protocol && route->rtm_type == RTN_LOCAL)
+        route_dump->handle(route_dump->owner, message);
 }
 
 /* The kernel filters the dump, because a host may have a million other routes. */
 static int request_dump(struct nl_sock *dump_socket, const struct kernel_route_filter *filter)
 {
-    struct rtmsg wanted = {
+    struct rtmsg filter_header = {
         .rtm_family = filter->family, .rtm_protocol = filter->protocol, .rtm_type = RTN_LOCAL};
     struct nl_msg *message =
-        kernel_netlink_new_request(RTM_GETROUTE, NLM_F_DUMP, &wanted, sizeof(wanted));
-    const int fd = nl_socket_get_fd(dump_socket), on = 1;
-    const bool sent = message != NULL && nla_put_u32(message, RTA_TABLE, filter->table) == 0 &&
-                      setsockopt(fd, SOL_NETLINK, NETLINK_GET_STRICT_CHK, &on, sizeof(on)) == 0 &&
-                      nl_send_auto(dump_socket, message) >= 0;
+        kernel_netlink_new_request(RTM_GETROUTE, NLM_F_DUMP, &filter_header, sizeof(filter_header));
+    const int fd = nl_socket_get_fd(dump_socket), enable = 1;
+    const bool is_sent =
+        message != NULL && nla_put_u32(message, RTA_TABLE, filter->table) == 0 &&
+        setsockopt(fd, SOL_NETLINK, NETLINK_GET_STRICT_CHK, &enable, sizeof(enable)) == 0 &&
+        nl_send_auto(dump_socket, message) >= 0;
 
     nlmsg_free(message);
-    return sent ? 0 : -EIO;
+    return is_sent ? 0 : -EIO;
 }
 
 int kernel_route_visit(const struct kernel_route_filter *filter,
                        void (*handle)(void *owner, struct nlmsghdr *message), void *owner)
 {
-    struct visit visit = {filter, handle, owner, false};
+    struct route_dump route_dump = {filter, handle, owner, false};
     struct err err;
     struct nl_sock *dump_socket =
-        kernel_netlink_open(NETLINK_ROUTE, 4 * KERNEL_NETLINK_BYTES, &err);
+        kernel_netlink_open(NETLINK_ROUTE, 4 * KERNEL_NETLINK_DATAGRAM_BYTES, &err);
     int r = dump_socket == NULL ? -EIO : request_dump(dump_socket, filter);
 
-    while (r >= 0 && !visit.done)
-        r = kernel_netlink_receive(dump_socket, handle_dump_message, &visit);
+    while (r >= 0 && !route_dump.done)
+        r = kernel_netlink_receive(dump_socket, handle_dump_message, &route_dump);
     kernel_netlink_close(dump_socket);
     return r < 0 ? r : 0;
 }
 
 struct purge {
     struct nl_sock *remove_socket;
-    int removed;
+    int removed_count;
 };
 
 /* The dump message of a route is reused as the request that removes it. */
@@ -110,33 +111,34 @@ static void remove_route(void *owner, struct nlmsghdr *message)
     message->nlmsg_type = RTM_DELROUTE;
     message->nlmsg_flags = NLM_F_REQUEST;
     message->nlmsg_seq = 0;
-    purge->removed += nl_sendto(purge->remove_socket, message, message->nlmsg_len) > 0;
+    purge->removed_count += nl_sendto(purge->remove_socket, message, message->nlmsg_len) > 0;
 }
 
 /* Returns the number of routes removed. */
 static int purge_once(struct nl_sock *remove_socket)
 {
-    static const struct kernel_route_filter ours = {AF_INET, KERNEL_ADDRESS_PROTOCOL,
-                                                    RT_TABLE_LOCAL};
+    static const struct kernel_route_filter regha_routes = {AF_INET, KERNEL_ADDRESS_PROTOCOL,
+                                                            RT_TABLE_LOCAL};
     struct purge purge = {.remove_socket = remove_socket};
-    const int r = kernel_route_visit(&ours, remove_route, &purge);
+    const int r = kernel_route_visit(&regha_routes, remove_route, &purge);
 
-    return r < 0 ? r : purge.removed;
+    return r < 0 ? r : purge.removed_count;
 }
 
 int kernel_route_purge(void)
 {
     struct err err;
-    struct nl_sock *remove_socket = kernel_netlink_open(NETLINK_ROUTE, KERNEL_NETLINK_BYTES, &err);
-    int removed = 0;
-    int found = 1;
+    struct nl_sock *remove_socket =
+        kernel_netlink_open(NETLINK_ROUTE, KERNEL_NETLINK_DATAGRAM_BYTES, &err);
+    int removed_count = 0;
+    int found_count = 1;
 
     if (remove_socket == NULL)
         return -EIO;
-    for (int round = 0; round < ROUNDS && found > 0; round++) {
-        found = purge_once(remove_socket);
-        removed += found > 0 ? found : 0;
+    for (int round = 0; round < PURGE_ROUNDS_MAX && found_count > 0; round++) {
+        found_count = purge_once(remove_socket);
+        removed_count += found_count > 0 ? found_count : 0;
     }
     kernel_netlink_close(remove_socket);
-    return found < 0 ? found : removed;
+    return found_count < 0 ? found_count : removed_count;
 }

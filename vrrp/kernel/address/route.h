@@ -28,8 +28,8 @@ struct nlmsghdr;
  * Builds the request that adds (KERNEL_CHANGE_ROUTE) or otherwise removes the route for
  * `change->address`. With `sequence` 0 the kernel replies only on failure. Returns 0 or -EMSGSIZE.
  */
-int kernel_route_put(struct nl_msg *message, const struct kernel_change *change, uint32_t sequence,
-                     uint32_t port);
+int kernel_route_build_request(struct nl_msg *message, const struct kernel_change *change,
+                               uint32_t sequence, uint32_t port);
 
 struct kernel_route_filter {
     uint8_t family, protocol;

@@ -8,7 +8,7 @@
 bool kernel_state_reserve_address(struct kernel_state *state)
 {
     const size_t size = state->observed.size == 0 ? OBSERVED_SIZE_MIN : 2 * state->observed.size;
-    struct kernel_observed_entry *old = state->observed.entries;
+    struct kernel_observed_entry *old_entries = state->observed.entries;
 
     if (!kernel_observed_is_full(&state->observed))
         return true;
@@ -16,6 +16,6 @@ bool kernel_state_reserve_address(struct kernel_state *state)
     if (entries == NULL)
         return false;
     kernel_observed_rehash(&state->observed, entries, size);
-    free(old);
+    free(old_entries);
     return true;
 }

@@ -5,17 +5,17 @@
 #ifndef VRRP_KERNEL_ADDRESS_STATE_H
 #define VRRP_KERNEL_ADDRESS_STATE_H
 
+#include "vrrp/kernel/address/desired.h"
 #include "vrrp/kernel/address/link.h"
 #include "vrrp/kernel/address/reconcile.h"
-#include "vrrp/kernel/address/wanted.h"
 
 struct kernel_state {
     struct kernel_links links;
     struct kernel_observed observed;
-    struct kernel_wanted wanted;
+    struct kernel_desired desired;
     struct kernel_reconcile reconcile; /* Compares `observed` with `wanted`. */
     /* Shared ports whose rules are installed; written by share.c. */
-    struct kernel_share_goals shared;
+    struct kernel_share_goals shared_ports;
 };
 
 /* Ensures capacity for one more observed address. Returns false if out of memory. */

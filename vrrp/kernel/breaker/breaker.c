@@ -18,7 +18,7 @@
 
 #define SURVEY_INTERVAL_NS (10 * NS_PER_S)
 /* Readers that were waiting for the cut need the CPU first. */
-#define AFTER_CUT_NS (1 * NS_PER_S)
+#define SURVEY_DELAY_AFTER_CUT_NS (1 * NS_PER_S)
 /* Limit on forwarded connections that are challenged when a peer is cut. */
 #define CHALLENGE_MAX 256
 
@@ -26,16 +26,17 @@ struct kernel_breaker {
     struct kernel_breaker_params params;
     struct loop *loop;
     struct kernel_nft *nft;
-    struct nl_sock *queries; /* Used only to update set elements. */
+    struct nl_sock *query_socket; /* Used only to update set elements. */
     struct raw raw;
     struct kernel_breaker_goal goal;
     /* When the set element that cuts each peer expires. */
-    struct monotime cut_until[KERNEL_BREAKER_PEERS];
+    struct monotime cut_until[KERNEL_BREAKER_PEERS_MAX];
     /* The peer was just cut, and its sockets must be destroyed. */
-    bool newly_cut[KERNEL_BREAKER_PEERS];
-    bool counting[KERNEL_BREAKER_PEERS]; /* The peer's sockets are being counted. */
-    bool has_table;                      /* The table for the current peers is installed. */
-    bool no_destroy_logged; /* The warning that sockets cannot be destroyed has been logged. */
+    bool newly_cut[KERNEL_BREAKER_PEERS_MAX];
+    bool is_counting_sockets[KERNEL_BREAKER_PEERS_MAX]; /* The peer's sockets are being counted. */
+    bool has_table; /* The table for the current peers is installed. */
+    bool
+        has_logged_destroy_unsupported; /* The warning that sockets cannot be destroyed has been logged. */
     struct kernel_breaker_status status;
     struct kernel_breaker_status last_sent;
     struct loop_timer expiry_timer; /* Fires when the first element expires. */
@@ -54,7 +55,7 @@ static void report_status(struct kernel_breaker *breaker, struct monotime now)
     if (memcmp(&breaker->status, &breaker->last_sent, sizeof(breaker->status)) == 0)
         return;
     breaker->last_sent = breaker->status;
-    breaker->params.changed(breaker->params.owner, &breaker->last_sent);
+    breaker->params.on_change(breaker->params.owner, &breaker->last_sent);
 }
 
 /* Matches a connection from this host to the peer, or from the peer to the same port here. */
@@ -77,10 +78,10 @@ static void handle_socket(void *owner, const struct kernel_socket *socket)
         if (!is_peer_socket(socket, &breaker->goal.peers[i]))
             continue;
         /* Between two storage servers, a connection carries requests in both directions. */
-        if (breaker->counting[i] && peer_status->sockets < UINT16_MAX)
+        if (breaker->is_counting_sockets[i] && peer_status->sockets < UINT16_MAX)
             peer_status->sockets++;
         if (breaker->newly_cut[i])
-            peer_status->destroyed += kernel_sockets_destroy(socket) == 0;
+            peer_status->destroyed_sockets += kernel_sockets_destroy(socket) == 0;
     }
 }
 
@@ -112,16 +113,16 @@ static void log_cut(const struct kernel_breaker *breaker, struct monotime starte
 /* The rules still work on a kernel that cannot destroy sockets. */
 static int check_destroy_support(struct kernel_breaker *breaker)
 {
-    const int r = kernel_sockets_probe();
+    const int r = kernel_sockets_check_destroy_support();
 
     if (r != -EOPNOTSUPP)
         return r;
-    if (!breaker->no_destroy_logged)
+    if (!breaker->has_logged_destroy_unsupported)
         log_warning(
             "this kernel cannot end connections of its own: one to a cut peer is reset when "
             "it next sends something",
             "missing=CONFIG_INET_DIAG_DESTROY");
-    breaker->no_destroy_logged = true;
+    breaker->has_logged_destroy_unsupported = true;
     return 0;
 }
 
@@ -131,9 +132,9 @@ static void visit_sockets(struct kernel_breaker *breaker, struct monotime now)
     int r = check_destroy_support(breaker);
 
     for (size_t i = 0; i < breaker->goal.peer_count; i++) {
-        breaker->counting[i] =
+        breaker->is_counting_sockets[i] =
             breaker->newly_cut[i] || monotime_reached(breaker->cut_until[i], now);
-        if (breaker->counting[i])
+        if (breaker->is_counting_sockets[i])
             breaker->status.peers[i].sockets = 0;
     }
     if (r == 0)
@@ -149,7 +150,7 @@ static void challenge_forwarded(struct kernel_breaker *breaker,
                                 const struct kernel_breaker_peer *peer, struct monotime now)
 {
     const char *const command = kernel_breaker_rules_list_forwarded(peer->address.family);
-    struct kernel_challenge_path paths[CHALLENGE_MAX];
+    struct kernel_challenge_connection paths[CHALLENGE_MAX];
     char text[ADDRESS_TEXT_BYTES];
     int error;
 
@@ -157,11 +158,11 @@ static void challenge_forwarded(struct kernel_breaker *breaker,
         return;
     const size_t count = kernel_breaker_rules_parse_forwarded(kernel_nft_output(breaker->nft), peer,
                                                               paths, CHALLENGE_MAX);
-    const size_t sent = kernel_challenge_send(&breaker->raw, paths, count, &error);
+    const size_t sent_count = kernel_challenge_send(&breaker->raw, paths, count, &error);
     if (error != 0)
         log_warning("some forwarded connections wait for their own keepalive",
                     "address=%s connections=%zu sent=%zu error=\"%s\"",
-                    address_format_host(&peer->address, text), count, sent, strerror(error));
+                    address_format_host(&peer->address, text), count, sent_count, strerror(error));
     else if (count > 0)
         log_info("forwarded connections to a cut peer are being reset" LOG_ID(
                      "forwarded connections are made to speak"),
@@ -189,7 +190,7 @@ static void find_forwarded(struct kernel_breaker *breaker, uint8_t family, struc
             return;
         if (output == NULL)
             output = kernel_nft_output(breaker->nft);
-        breaker->status.peers[i].forwarded =
+        breaker->status.peers[i].has_forwarded_traffic =
             kernel_breaker_rules_is_listed(output, &breaker->goal.peers[i]);
     }
 }
@@ -200,7 +201,7 @@ static void find_forwarded(struct kernel_breaker *breaker, uint8_t family, struc
  */
 static bool update_elements(struct kernel_breaker *breaker, struct monotime now)
 {
-    struct kernel_nft_element elements[KERNEL_BREAKER_PEERS];
+    struct kernel_nft_element elements[KERNEL_BREAKER_PEERS_MAX];
     const struct kernel_nft_elements change = {
         .family = NFPROTO_INET,
         .table = KERNEL_BREAKER_RULES_TABLE,
@@ -211,7 +212,7 @@ static bool update_elements(struct kernel_breaker *breaker, struct monotime now)
             kernel_breaker_rules_cut_elements(&breaker->goal, breaker->cut_until, now, elements),
     };
 
-    return breaker->has_table && kernel_nft_elements_replace(breaker->queries, &change) == 0;
+    return breaker->has_table && kernel_nft_elements_replace(breaker->query_socket, &change) == 0;
 }
 
 /* Installs the elements of all cut peers, and the table if it is missing, in one transaction. */
@@ -221,11 +222,11 @@ static int install_with_nft(struct kernel_breaker *breaker, struct monotime now)
 
     if (!breaker->has_table) {
         char *table = kernel_breaker_rules_table(&breaker->goal, breaker->params.exempt_user);
-        char *both = kernel_text_join(table, commands);
+        char *table_and_elements = kernel_text_join(table, commands);
 
         free(table);
         free(commands);
-        commands = both;
+        commands = table_and_elements;
     }
     const int r = commands == NULL ? -ENOMEM : kernel_nft_run(breaker->nft, commands, now);
     free(commands);
@@ -254,16 +255,16 @@ static void install_rules(struct kernel_breaker *breaker, struct monotime now)
 
 static void schedule_expiry(struct kernel_breaker *breaker, struct monotime now)
 {
-    struct monotime first = MONOTIME_NEVER;
+    struct monotime earliest_expiry = MONOTIME_NEVER;
 
     for (size_t i = 0; i < breaker->goal.peer_count; i++)
         if (!monotime_reached(breaker->cut_until[i], now))
-            first = monotime_earlier(first, breaker->cut_until[i]);
+            earliest_expiry = monotime_earlier(earliest_expiry, breaker->cut_until[i]);
     /* On -ENOMEM, the status is updated later. */
-    (void)loop_timer_set(breaker->loop, &breaker->expiry_timer, first);
+    (void)loop_timer_set(breaker->loop, &breaker->expiry_timer, earliest_expiry);
 }
 
-static void survey(struct kernel_breaker *breaker, struct monotime now)
+static void survey_connections(struct kernel_breaker *breaker, struct monotime now)
 {
     visit_sockets(breaker, now);
     challenge_newly_cut(breaker, now);
@@ -279,17 +280,17 @@ static void survey_newly_cut(struct kernel_breaker *breaker, struct monotime now
 {
     visit_sockets(breaker, now);
     challenge_newly_cut(breaker, now);
-    (void)loop_timer_set(breaker->loop, &breaker->survey_timer, monotime_add(now, AFTER_CUT_NS));
+    (void)loop_timer_set(breaker->loop, &breaker->survey_timer,
+                         monotime_add(now, SURVEY_DELAY_AFTER_CUT_NS));
 }
 
-static bool are_same_peers(const struct kernel_breaker_goal *one,
-                           const struct kernel_breaker_goal *other)
+static bool are_same_peers(const struct kernel_breaker_goal *a, const struct kernel_breaker_goal *b)
 {
-    if (one->peer_count != other->peer_count)
+    if (a->peer_count != b->peer_count)
         return false;
-    for (size_t i = 0; i < one->peer_count; i++)
-        if (one->peers[i].port != other->peers[i].port ||
-            !address_is_same(&one->peers[i].address, &other->peers[i].address))
+    for (size_t i = 0; i < a->peer_count; i++)
+        if (a->peers[i].port != b->peers[i].port ||
+            !address_is_same(&a->peers[i].address, &b->peers[i].address))
             return false;
     return true;
 }
@@ -297,9 +298,9 @@ static bool are_same_peers(const struct kernel_breaker_goal *one,
 /* A peer keeps its status even if its position in the goal changes. */
 static void remap_peers(struct kernel_breaker *breaker, const struct kernel_breaker_goal *goal)
 {
-    const struct kernel_breaker_goal old = breaker->goal;
-    const struct kernel_breaker_status before = breaker->status;
-    struct monotime cut_until[KERNEL_BREAKER_PEERS] = {{0}};
+    const struct kernel_breaker_goal old_goal = breaker->goal;
+    const struct kernel_breaker_status old_status = breaker->status;
+    struct monotime cut_until[KERNEL_BREAKER_PEERS_MAX] = {{0}};
 
     /* Clear the padding too, because the status is compared with memcmp(). */
     memset(breaker->status.peers, 0, sizeof(breaker->status.peers));
@@ -309,12 +310,12 @@ static void remap_peers(struct kernel_breaker *breaker, const struct kernel_brea
 
         peer_status->address = goal->peers[i].address;
         peer_status->port = goal->peers[i].port;
-        for (size_t old_index = 0; old_index < old.peer_count; old_index++) {
-            if (peer_status->port != old.peers[old_index].port ||
-                !address_is_same(&peer_status->address, &old.peers[old_index].address))
+        for (size_t old_index = 0; old_index < old_goal.peer_count; old_index++) {
+            if (peer_status->port != old_goal.peers[old_index].port ||
+                !address_is_same(&peer_status->address, &old_goal.peers[old_index].address))
                 continue;
-            peer_status->destroyed = before.peers[old_index].destroyed;
-            peer_status->forwarded = before.peers[old_index].forwarded;
+            peer_status->destroyed_sockets = old_status.peers[old_index].destroyed_sockets;
+            peer_status->has_forwarded_traffic = old_status.peers[old_index].has_forwarded_traffic;
             cut_until[i] = breaker->cut_until[old_index];
         }
     }
@@ -325,21 +326,21 @@ static void remap_peers(struct kernel_breaker *breaker, const struct kernel_brea
 /* Returns whether any peer is or was cut. */
 static bool update_cuts(struct kernel_breaker *breaker, struct monotime now)
 {
-    bool any = false;
+    bool is_any_cut = false;
 
     for (size_t i = 0; i < breaker->goal.peer_count; i++) {
         const bool was_cut = !monotime_reached(breaker->cut_until[i], now);
-        const bool open =
+        const bool is_open =
             breaker->goal.peers[i].open && kernel_breaker_rules_may_cut(&breaker->goal.peers[i]);
 
-        any |= was_cut || open;
-        breaker->newly_cut[i] = open && !was_cut;
+        is_any_cut |= was_cut || is_open;
+        breaker->newly_cut[i] = is_open && !was_cut;
         breaker->cut_until[i] =
-            open ? monotime_add(now, KERNEL_BREAKER_LIFETIME_NS) : (struct monotime){0};
-        if (was_cut && !open)
+            is_open ? monotime_add(now, KERNEL_BREAKER_LIFETIME_NS) : (struct monotime){0};
+        if (was_cut && !is_open)
             log_cut_ended(&breaker->goal.peers[i]);
     }
-    return any;
+    return is_any_cut;
 }
 
 static void remove_table(struct kernel_breaker *breaker, struct monotime now)
@@ -354,15 +355,15 @@ static void remove_table(struct kernel_breaker *breaker, struct monotime now)
     loop_timer_cancel(breaker->loop, &breaker->survey_timer);
 }
 
-static void handle_lost(void *owner, struct monotime now)
+static void handle_table_lost(void *owner, struct monotime now)
 {
     struct kernel_breaker *breaker = owner;
 
-    bool removed;
+    bool was_removed;
 
     /* The result is always true in this callback. */
-    (void)kernel_nft_consume_loss(breaker->nft, &removed);
-    if (removed)
+    (void)kernel_nft_consume_loss(breaker->nft, &was_removed);
+    if (was_removed)
         log_warning(
             "another program removed the rules of the circuit breaker, they are restored" LOG_ID(
                 "somebody removed the circuit breaker's rules, they are put back"),
@@ -379,7 +380,7 @@ static int open_nft(struct kernel_breaker *breaker)
         .table = KERNEL_BREAKER_RULES_TABLE,
         .rejection_message = "the circuit breaker's rules were refused, nothing is cut",
         .owner = breaker,
-        .lost = handle_lost,
+        .on_table_lost = handle_table_lost,
     };
     struct err err;
 
@@ -394,9 +395,9 @@ static int open_nft(struct kernel_breaker *breaker)
 void kernel_breaker_set_goal(struct kernel_breaker *breaker, const struct kernel_breaker_goal *goal,
                              struct monotime now)
 {
-    const bool is_new = !are_same_peers(&breaker->goal, goal);
+    const bool peers_changed = !are_same_peers(&breaker->goal, goal);
 
-    if (is_new)
+    if (peers_changed)
         remap_peers(breaker, goal);
     breaker->goal = *goal;
     if (goal->peer_count == 0) {
@@ -416,8 +417,8 @@ void kernel_breaker_set_goal(struct kernel_breaker *breaker, const struct kernel
     bool any_newly_cut = false;
     for (size_t i = 0; i < goal->peer_count; i++)
         any_newly_cut |= breaker->newly_cut[i];
-    if (is_new)
-        survey(breaker, now);
+    if (peers_changed)
+        survey_connections(breaker, now);
     else if (any_newly_cut)
         survey_newly_cut(breaker, now);
     schedule_expiry(breaker, now);
@@ -441,7 +442,7 @@ static void handle_survey(struct loop_timer *timer, struct monotime now)
 {
     struct kernel_breaker *breaker = timer->owner;
 
-    survey(breaker, now);
+    survey_connections(breaker, now);
     report_status(breaker, now);
 }
 
@@ -457,8 +458,8 @@ int kernel_breaker_open(struct loop *loop, const struct kernel_breaker_params *p
     loop_timer_init(&breaker->expiry_timer, "breaker lapse", handle_expiry, breaker);
     loop_timer_init(&breaker->survey_timer, "breaker sockets", handle_survey, breaker);
     raw_open(&breaker->raw);
-    breaker->queries = kernel_nft_query_open(err);
-    if (breaker->queries == NULL) {
+    breaker->query_socket = kernel_nft_query_open(err);
+    if (breaker->query_socket == NULL) {
         kernel_breaker_close(breaker);
         return -EIO;
     }
@@ -473,7 +474,7 @@ void kernel_breaker_close(struct kernel_breaker *breaker)
     loop_timer_cancel(breaker->loop, &breaker->expiry_timer);
     loop_timer_cancel(breaker->loop, &breaker->survey_timer);
     kernel_nft_close(breaker->nft);
-    kernel_netlink_close(breaker->queries);
+    kernel_netlink_close(breaker->query_socket);
     raw_close(&breaker->raw);
     free(breaker);
 }
@@ -483,11 +484,11 @@ void kernel_breaker_remove(struct kernel_breaker *breaker, struct monotime now)
     remove_table(breaker, now);
 }
 
-void kernel_breaker_remove_stale(struct kernel_breaker *breaker, struct nl_sock *queries,
+void kernel_breaker_remove_stale(struct kernel_breaker *breaker, struct nl_sock *query_socket,
                                  struct monotime now)
 {
     if (breaker->nft != NULL ||
-        kernel_nft_query_table_exists(queries, NFPROTO_INET, KERNEL_BREAKER_RULES_TABLE) != 1)
+        kernel_nft_query_table_exists(query_socket, NFPROTO_INET, KERNEL_BREAKER_RULES_TABLE) != 1)
         return;
     log_info("rules that a killed regha-net left of the circuit breaker are removed" LOG_ID(
                  "rules of the circuit breaker that a former regha-net has left are removed"),

@@ -37,7 +37,7 @@ struct nl_sock;
 struct kernel_breaker_params {
     uid_t exempt_user; /* The user whose sockets are never cut: reghad's. */
     void *owner;
-    void (*changed)(void *owner, const struct kernel_breaker_status *status);
+    void (*on_change)(void *owner, const struct kernel_breaker_status *status);
 };
 
 int kernel_breaker_open(struct loop *loop, const struct kernel_breaker_params *params,
@@ -61,7 +61,7 @@ void kernel_breaker_remove(struct kernel_breaker *breaker, struct monotime now);
  * Removes the inactive table left by a killed regha-net, unless peers are being watched. `queries`
  * is a socket from kernel_nft_query_open().
  */
-void kernel_breaker_remove_stale(struct kernel_breaker *breaker, struct nl_sock *queries,
+void kernel_breaker_remove_stale(struct kernel_breaker *breaker, struct nl_sock *query_socket,
                                  struct monotime now);
 
 #endif

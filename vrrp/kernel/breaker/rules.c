@@ -7,20 +7,20 @@
 #include "vrrp/kernel/netlink/text.h"
 
 #define TABLE "inet " KERNEL_BREAKER_RULES_TABLE
-#define REMOVAL                                                                                    \
+#define REMOVE_TABLE_COMMANDS                                                                      \
     "add table " TABLE "\n"                                                                        \
     "delete table " TABLE "\n"
 
 /* Set size for connections that peers opened through this host while they were cut. */
-#define SINCE_MAX 16384
+#define SINCE_SET_SIZE 16384
 
 /* Set size for forwarded connections with peers that were active within two minutes. */
-#define PASSING_MAX   4096
-#define ELEMENT_BYTES 160 /* Maximum length of one set element as text. */
+#define PASSING_SET_SIZE 4096
+#define ELEMENT_BYTES    160 /* Maximum length of one set element as text. */
 
 const char *kernel_breaker_rules_removal(void)
 {
-    return REMOVAL;
+    return REMOVE_TABLE_COMMANDS;
 }
 
 const char *kernel_breaker_rules_list_peers(uint8_t family)
@@ -77,7 +77,7 @@ static int peer_ip_version(const struct kernel_breaker_peer *peer)
  * if they began before the cut, because their sockets are not local and cannot be destroyed. New
  * ones pass, so that a wrongly cut peer is not left waiting.
  */
-static void write_forwarding(FILE *file, int ip_version)
+static void write_forward_rules(FILE *file, int ip_version)
 {
     const char *const ip = ip_version == 6 ? "ip6" : "ip";
 
@@ -115,7 +115,7 @@ static void write_forwarding(FILE *file, int ip_version)
  * Local packets with a cut peer's source address are challenges. conntrack would treat them as a
  * different connection and drop them. The resets, in contrast, belong to a tracked connection.
  */
-static void write_untracked(FILE *file, int ip_version)
+static void write_notrack_rules(FILE *file, int ip_version)
 {
     const char *const ip = ip_version == 6 ? "ip6" : "ip";
 
@@ -144,13 +144,13 @@ static void write_rules(FILE *file, uid_t exempt_user)
           "add rule " TABLE " output ip6 daddr . tcp dport @cut_6 goto local\n"
           "add chain " TABLE " forward { type filter hook forward priority 0; policy accept; }\n",
           file);
-    write_forwarding(file, 4);
-    write_forwarding(file, 6);
+    write_forward_rules(file, 4);
+    write_forward_rules(file, 6);
     fputs("add chain " TABLE
           " untracked { type filter hook output priority -300; policy accept; }\n",
           file);
-    write_untracked(file, 4);
-    write_untracked(file, 6);
+    write_notrack_rules(file, 4);
+    write_notrack_rules(file, 6);
 }
 
 /*
@@ -166,15 +166,15 @@ static void write_sets(FILE *file, int ip_version)
     fprintf(file,
             "add set " TABLE " through_%d { type ipv%d_addr . inet_service; size %d; "
             "flags dynamic,timeout; timeout 10m; }\n",
-            ip_version, ip_version, KERNEL_BREAKER_PEERS);
+            ip_version, ip_version, KERNEL_BREAKER_PEERS_MAX);
     fprintf(file,
             "add set " TABLE " since_%d { type ipv%d_addr . inet_service . inet_service; size %d; "
             "flags dynamic,timeout; timeout 10m; }\n",
-            ip_version, ip_version, SINCE_MAX);
+            ip_version, ip_version, SINCE_SET_SIZE);
     fprintf(file,
             "add set " TABLE " passing_%d { type ipv%d_addr . inet_service . ipv%d_addr . "
             "inet_service; size %d; flags dynamic,timeout; timeout 2m; }\n",
-            ip_version, ip_version, ip_version, PASSING_MAX);
+            ip_version, ip_version, ip_version, PASSING_SET_SIZE);
 }
 
 char *kernel_breaker_rules_table(const struct kernel_breaker_goal *goal, uid_t exempt_user)
@@ -184,7 +184,7 @@ char *kernel_breaker_rules_table(const struct kernel_breaker_goal *goal, uid_t e
 
     if (!kernel_text_begin(&text))
         return NULL;
-    fputs(REMOVAL "add table " TABLE "\n", text.file);
+    fputs(REMOVE_TABLE_COMMANDS "add table " TABLE "\n", text.file);
     write_sets(text.file, 4);
     write_sets(text.file, 6);
     write_rules(text.file, exempt_user);
@@ -197,7 +197,7 @@ char *kernel_breaker_rules_table(const struct kernel_breaker_goal *goal, uid_t e
 }
 
 char *kernel_breaker_rules_elements(const struct kernel_breaker_goal *goal,
-                                    const struct monotime *until, struct monotime now)
+                                    const struct monotime *cut_until, struct monotime now)
 {
     struct kernel_text text;
     char peer[ADDRESS_TEXT_BYTES + 10];
@@ -208,12 +208,12 @@ char *kernel_breaker_rules_elements(const struct kernel_breaker_goal *goal,
           "flush set " TABLE " cut_6\n",
           text.file);
     for (size_t i = 0; i < goal->peer_count; i++) {
-        const int64_t left_ms = monotime_since(now, until[i]) / NS_PER_MS;
+        const int64_t remaining_ms = monotime_since(now, cut_until[i]) / NS_PER_MS;
 
-        if (left_ms > 0 && kernel_breaker_rules_may_cut(&goal->peers[i]))
+        if (remaining_ms > 0 && kernel_breaker_rules_may_cut(&goal->peers[i]))
             fprintf(text.file, "add element " TABLE " cut_%d { %s timeout %lldms }\n",
                     peer_ip_version(&goal->peers[i]),
-                    format_peer(&goal->peers[i], peer, sizeof(peer)), (long long)left_ms);
+                    format_peer(&goal->peers[i], peer, sizeof(peer)), (long long)remaining_ms);
     }
     return kernel_text_end(&text);
 }
@@ -221,38 +221,38 @@ char *kernel_breaker_rules_elements(const struct kernel_breaker_goal *goal,
 const char *const kernel_breaker_rules_sets[2] = {"cut_4", "cut_6"};
 
 size_t kernel_breaker_rules_cut_elements(const struct kernel_breaker_goal *goal,
-                                         const struct monotime *until, struct monotime now,
+                                         const struct monotime *cut_until, struct monotime now,
                                          struct kernel_nft_element *elements)
 {
     size_t count = 0;
 
     for (size_t i = 0; i < goal->peer_count; i++) {
         const struct kernel_breaker_peer *peer = &goal->peers[i];
-        const int64_t left_ms = monotime_since(now, until[i]) / NS_PER_MS;
+        const int64_t remaining_ms = monotime_since(now, cut_until[i]) / NS_PER_MS;
 
-        if (left_ms <= 0 || !kernel_breaker_rules_may_cut(peer))
+        if (remaining_ms <= 0 || !kernel_breaker_rules_may_cut(peer))
             continue;
         elements[count].set = kernel_breaker_rules_sets[peer_ip_version(peer) == 6];
-        elements[count].timeout_ms = left_ms;
+        elements[count].timeout_ms = remaining_ms;
         kernel_nft_elements_set_key(&elements[count++], &peer->address, peer->port);
     }
     return count;
 }
 
-bool kernel_breaker_rules_is_listed(const char *list, const struct kernel_breaker_peer *peer)
+bool kernel_breaker_rules_is_listed(const char *listing, const struct kernel_breaker_peer *peer)
 {
     char text[ADDRESS_TEXT_BYTES + 10];
     const size_t length = strlen(format_peer(peer, text, sizeof(text)));
 
-    for (const char *match = strstr(list, text); match != NULL; match = strstr(match + 1, text))
-        if (match > list && isspace((unsigned char)match[-1]) &&
+    for (const char *match = strstr(listing, text); match != NULL; match = strstr(match + 1, text))
+        if (match > listing && isspace((unsigned char)match[-1]) &&
             !isdigit((unsigned char)match[length]))
             return true;
     return false;
 }
 
 /* Parses one element such as "192.0.2.2 . 40000 . 192.0.2.11 . 9000 expires 1m". */
-static bool parse_element(const char *text, struct kernel_challenge_path *path)
+static bool parse_element(const char *text, struct kernel_challenge_connection *path)
 {
     char element[ELEMENT_BYTES], target[ADDRESS_TEXT_BYTES], peer[ADDRESS_TEXT_BYTES];
     const size_t length = strcspn(text, ",}");
@@ -272,22 +272,23 @@ static bool parse_element(const char *text, struct kernel_challenge_path *path)
            path->target.family == path->peer.family;
 }
 
-static bool involves_peer(const struct kernel_challenge_path *path,
+static bool involves_peer(const struct kernel_challenge_connection *path,
                           const struct kernel_breaker_peer *peer)
 {
     return (path->peer_port == peer->port || path->target_port == peer->port) &&
            address_is_same(&path->peer, &peer->address);
 }
 
-size_t kernel_breaker_rules_parse_forwarded(const char *list,
+size_t kernel_breaker_rules_parse_forwarded(const char *listing,
                                             const struct kernel_breaker_peer *peer,
-                                            struct kernel_challenge_path ret_paths[], size_t size)
+                                            struct kernel_challenge_connection ret_paths[],
+                                            size_t size)
 {
     size_t count = 0;
 
-    for (const char *cursor = strpbrk(list, "{,"); cursor != NULL && count < size;
+    for (const char *cursor = strpbrk(listing, "{,"); cursor != NULL && count < size;
          cursor = strpbrk(cursor + 1, "{,")) {
-        struct kernel_challenge_path path;
+        struct kernel_challenge_connection path;
 
         if (parse_element(cursor + 1, &path) && involves_peer(&path, peer))
             ret_paths[count++] = path;

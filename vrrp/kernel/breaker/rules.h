@@ -42,14 +42,14 @@ char *kernel_breaker_rules_table(const struct kernel_breaker_goal *goal, uid_t e
  * NULL if out of memory.
  */
 char *kernel_breaker_rules_elements(const struct kernel_breaker_goal *goal,
-                                    const struct monotime *until, struct monotime now);
+                                    const struct monotime *cut_until, struct monotime now);
 
 /*
  * Like kernel_breaker_rules_elements(), but fills in `elements`, which needs space for all peers.
  * Returns their count.
  */
 size_t kernel_breaker_rules_cut_elements(const struct kernel_breaker_goal *goal,
-                                         const struct monotime *until, struct monotime now,
+                                         const struct monotime *cut_until, struct monotime now,
                                          struct kernel_nft_element *elements);
 extern const char *const kernel_breaker_rules_sets[2];
 
@@ -61,16 +61,17 @@ const char *kernel_breaker_rules_list_peers(uint8_t family);
 const char *kernel_breaker_rules_list_forwarded(uint8_t family);
 
 /* Whether the peer appears in the output of the kernel_breaker_rules_list_peers() command. */
-bool kernel_breaker_rules_is_listed(const char *list, const struct kernel_breaker_peer *peer);
+bool kernel_breaker_rules_is_listed(const char *listing, const struct kernel_breaker_peer *peer);
 
 /*
  * Extracts the peer's connections from the output of the kernel_breaker_rules_list_forwarded()
  * command: those to its port, and those from the peer to the same port. Returns their count, at
  * most `size`.
  */
-size_t kernel_breaker_rules_parse_forwarded(const char *list,
+size_t kernel_breaker_rules_parse_forwarded(const char *listing,
                                             const struct kernel_breaker_peer *peer,
-                                            struct kernel_challenge_path ret_paths[], size_t size);
+                                            struct kernel_challenge_connection ret_paths[],
+                                            size_t size);
 
 /* Returns commands that remove the table, whether or not it exists. */
 const char *kernel_breaker_rules_removal(void);

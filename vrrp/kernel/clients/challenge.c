@@ -1,31 +1,32 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "vrrp/kernel/clients/challenge.h"
 
-struct segment kernel_challenge_segment(const struct kernel_challenge_path *path)
+struct segment kernel_challenge_segment(const struct kernel_challenge_connection *connection)
 {
     return (struct segment){
-        .from = path->peer,
-        .to = path->target,
-        .from_port = path->peer_port,
-        .to_port = path->target_port,
+        .from = connection->peer,
+        .to = connection->target,
+        .from_port = connection->peer_port,
+        .to_port = connection->target_port,
         .flags = SEGMENT_SYN | SEGMENT_ACK,
     };
 }
 
-size_t kernel_challenge_send(const struct raw *raw, const struct kernel_challenge_path paths[],
-                             size_t count, int *ret_error)
+size_t kernel_challenge_send(const struct raw *raw,
+                             const struct kernel_challenge_connection connections[], size_t count,
+                             int *ret_error)
 {
-    size_t sent = 0;
+    size_t sent_count = 0;
 
     *ret_error = 0;
     for (size_t i = 0; i < count; i++) {
-        const struct segment segment = kernel_challenge_segment(&paths[i]);
+        const struct segment segment = kernel_challenge_segment(&connections[i]);
         const int r = raw_send(raw, &segment, &segment.to);
 
         if (r < 0)
             *ret_error = -r;
         else
-            sent++;
+            sent_count++;
     }
-    return sent;
+    return sent_count;
 }

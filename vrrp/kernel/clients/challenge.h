@@ -19,7 +19,7 @@
 #include "base/net/raw.h"
 
 /* A connection: `target` receives the challenge, which is sent with the address of `peer`. */
-struct kernel_challenge_path {
+struct kernel_challenge_connection {
     struct address target;
     struct address peer; /* Has the same family as `target`. */
     uint16_t target_port;
@@ -27,10 +27,11 @@ struct kernel_challenge_path {
 };
 
 /* Returns the number of segments sent. `*ret_error` is the errno of the last failure, or 0. */
-size_t kernel_challenge_send(const struct raw *raw, const struct kernel_challenge_path paths[],
-                             size_t count, int *ret_error);
+size_t kernel_challenge_send(const struct raw *raw,
+                             const struct kernel_challenge_connection connections[], size_t count,
+                             int *ret_error);
 
 /* Builds the challenge segment; its sequence number, acknowledgement number and window are 0. */
-struct segment kernel_challenge_segment(const struct kernel_challenge_path *path);
+struct segment kernel_challenge_segment(const struct kernel_challenge_connection *connection);
 
 #endif

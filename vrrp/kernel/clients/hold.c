@@ -12,15 +12,15 @@
 #include "vrrp/kernel/netlink/sockets.h"
 #include "vrrp/kernel/netlink/text.h"
 
-#define TABLE_NAME "regha_hold"
-#define TABLE      "inet " TABLE_NAME
-#define REMOVAL    "add table " TABLE "\ndelete table " TABLE "\n"
+#define TABLE_NAME            "regha_hold"
+#define TABLE                 "inet " TABLE_NAME
+#define REMOVE_TABLE_COMMANDS "add table " TABLE "\ndelete table " TABLE "\n"
 
 struct kernel_hold {
     struct loop *loop;
     struct kernel_nft *nft; /* NULL while no connections are being delayed. */
     struct kernel_hold_goal goal;
-    uint32_t unsent_connections;
+    uint32_t unacked_connections;
     struct loop_timer expiry_timer;
 };
 
@@ -38,7 +38,7 @@ char *kernel_hold_rules(const struct kernel_hold_goal *goal)
 
     if (!kernel_text_begin(&text))
         return NULL;
-    fputs(REMOVAL "add table " TABLE "\n", text.file);
+    fputs(REMOVE_TABLE_COMMANDS "add table " TABLE "\n", text.file);
     for (int ip_version = 4; ip_version <= 6; ip_version += 2)
         fprintf(text.file,
                 "add set " TABLE " held_%d { type ipv%d_addr . inet_service; flags timeout; }\n",
@@ -54,7 +54,7 @@ char *kernel_hold_rules(const struct kernel_hold_goal *goal)
 }
 
 /* Nothing to do if the rules were flushed: the next goal restores them within milliseconds. */
-static void handle_lost(void *owner, struct monotime now)
+static void handle_table_lost(void *owner, struct monotime now)
 {
     (void)owner;
     (void)now;
@@ -65,7 +65,7 @@ static void remove_table(struct kernel_hold *hold, struct monotime now)
     if (hold->nft == NULL)
         return;
     /* kernel_nft_run() logs a failure; the elements expire anyway. */
-    (void)kernel_nft_run(hold->nft, REMOVAL, now);
+    (void)kernel_nft_run(hold->nft, REMOVE_TABLE_COMMANDS, now);
     kernel_nft_close(hold->nft);
     hold->nft = NULL;
     loop_timer_cancel(hold->loop, &hold->expiry_timer);
@@ -91,7 +91,7 @@ static int open_nft(struct kernel_hold *hold)
             "the rules of a hand-over were refused, requests under way may be cut" LOG_ID(
                 "the rules of a hand-over were refused, what is under way may be cut"),
         .owner = hold,
-        .lost = handle_lost,
+        .on_table_lost = handle_table_lost,
     };
     struct err err;
     const int r = hold->nft != NULL ? 0 : kernel_nft_open(hold->loop, &params, &hold->nft, &err);
@@ -119,10 +119,10 @@ static void handle_socket(void *owner, const struct kernel_socket *socket)
 {
     struct kernel_hold *hold = owner;
 
-    for (size_t i = 0; i < hold->goal.endpoint_count && socket->unsent_bytes > 0; i++)
+    for (size_t i = 0; i < hold->goal.endpoint_count && socket->unacked_bytes > 0; i++)
         if (socket->local_port == hold->goal.endpoints[i].port &&
             address_is_same(&socket->local, &hold->goal.endpoints[i].address)) {
-            hold->unsent_connections++;
+            hold->unacked_connections++;
             return;
         }
 }
@@ -134,17 +134,17 @@ void kernel_hold_set_goal(struct kernel_hold *hold, const struct kernel_hold_goa
 
     memset(ret_status, 0, sizeof(*ret_status));
     hold->goal = *goal;
-    hold->unsent_connections = 0;
+    hold->unacked_connections = 0;
     if (goal->endpoint_count == 0)
         remove_table(hold, now);
     else
         r = install_rules(hold, now);
     ret_status->serial = goal->serial;
-    ret_status->held = goal->endpoint_count > 0 && r == 0;
+    ret_status->is_installed = goal->endpoint_count > 0 && r == 0;
     if (r == 0 && goal->endpoint_count > 0)
         r = kernel_sockets_visit(KERNEL_SOCKETS_UNCLOSED, handle_socket, hold);
     ret_status->error = -r;
-    ret_status->unsent = hold->unsent_connections;
+    ret_status->unacked_connections = hold->unacked_connections;
 }
 
 int kernel_hold_open(struct loop *loop, struct kernel_hold **ret_hold, struct err *err)
@@ -173,10 +173,11 @@ void kernel_hold_remove(struct kernel_hold *hold, struct monotime now)
     remove_table(hold, now);
 }
 
-void kernel_hold_remove_stale(struct kernel_hold *hold, struct nl_sock *queries,
+void kernel_hold_remove_stale(struct kernel_hold *hold, struct nl_sock *query_socket,
                               struct monotime now)
 {
-    if (hold->nft != NULL || kernel_nft_query_table_exists(queries, NFPROTO_INET, TABLE_NAME) != 1)
+    if (hold->nft != NULL ||
+        kernel_nft_query_table_exists(query_socket, NFPROTO_INET, TABLE_NAME) != 1)
         return;
     log_info("rules that a killed regha-net left during a hand-over are removed" LOG_ID(
                  "rules of a hand-over that a former regha-net has left are removed"),

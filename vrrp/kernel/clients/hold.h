@@ -35,7 +35,7 @@ void kernel_hold_remove(struct kernel_hold *hold, struct monotime now);
  * Removes the empty table left by a killed regha-net, unless a handover is in progress. `queries`
  * is a socket from kernel_nft_query_open().
  */
-void kernel_hold_remove_stale(struct kernel_hold *hold, struct nl_sock *queries,
+void kernel_hold_remove_stale(struct kernel_hold *hold, struct nl_sock *query_socket,
                               struct monotime now);
 
 /*

@@ -11,64 +11,64 @@
 #include "vrrp/kernel/message.h"
 #include "vrrp/kernel/netlink/sockets.h"
 
-#define ADDRESSES_MAX (255 * KERNEL_ADDRESSES)
-#define PATHS_MAX     2048 /* Limit per family; further clients fall back on their keepalive. */
+#define ADDRESSES_MAX   (255 * KERNEL_ADDRESSES_MAX)
+#define CONNECTIONS_MAX 2048 /* Limit per family; further clients fall back on their keepalive. */
 /* Delay after losing an address; by then a designated successor has taken over. */
-#define AFTER_REMOVE_NS (5 * NS_PER_MS)
+#define DELAY_AFTER_REMOVE_NS (5 * NS_PER_MS)
 /* Delay after gaining an address, because a node that takes over has more urgent work. */
-#define AFTER_ADD_NS (100 * NS_PER_MS)
+#define DELAY_AFTER_ADD_NS (100 * NS_PER_MS)
 /*
  * Linux sends at most two challenge ACKs a second (tcp_invalid_ratelimit), whether or not they
  * arrive.
  */
 #define ROUND_INTERVAL_NS (600 * NS_PER_MS)
-#define ROUNDS            10
+#define ROUNDS_MAX        10
 /* At shutdown: the delay before the first round, and the number of rounds. */
 #define SHUTDOWN_DELAY_NS (50 * NS_PER_MS)
 #define SHUTDOWN_ROUNDS   4
 
-struct moved {
+struct address_move {
     struct address address;
-    bool is_here;
+    bool was_added;
     uint32_t sequence; /* If an address moved twice, the higher number wins. */
 };
 
-struct paths {
-    struct kernel_challenge_path all[PATHS_MAX];
+struct connection_list {
+    struct kernel_challenge_connection items[CONNECTIONS_MAX];
     size_t count;
 };
 
 struct kernel_stale_clients {
     struct loop *loop;
-    const struct kernel_share_goals *shared;
+    const struct kernel_share_goals *shared_ports;
     struct raw raw;
-    struct moved moved[ADDRESSES_MAX];
-    size_t moved_count;
+    struct address_move moves[ADDRESSES_MAX];
+    size_t move_count;
     uint32_t sequence;
-    struct paths ipv4, ipv6;
-    unsigned rounds; /* Rounds sent since an address last moved. */
+    struct connection_list ipv4, ipv6;
+    unsigned round_count; /* Rounds sent since an address last moved. */
     struct loop_timer timer;
 };
 
 /* Returns 0 if address_is_same() is true. */
-static int by_address(const void *a, const void *b)
+static int compare_by_address(const void *a, const void *b)
 {
-    const struct address *one = &((const struct moved *)a)->address;
-    const struct address *other = &((const struct moved *)b)->address;
+    const struct address *left = &((const struct address_move *)a)->address;
+    const struct address *right = &((const struct address_move *)b)->address;
 
-    return one->family != other->family ? one->family - other->family
-                                        : memcmp(one->bytes, other->bytes, address_bytes(one));
+    return left->family != right->family ? left->family - right->family
+                                         : memcmp(left->bytes, right->bytes, address_bytes(left));
 }
 
 /* Sorts the latest move first; sequence numbers are unique. */
-static int by_address_and_age(const void *a, const void *b)
+static int compare_by_address_and_age(const void *a, const void *b)
 {
-    const struct moved *one = a, *other = b;
-    const int order = by_address(a, b);
+    const struct address_move *left = a, *right = b;
+    const int order = compare_by_address(a, b);
 
     if (order != 0)
         return order;
-    return one->sequence > other->sequence ? -1 : 1;
+    return left->sequence > right->sequence ? -1 : 1;
 }
 
 /* Sorts the moves and keeps only the latest for each address. */
@@ -76,38 +76,41 @@ static void sort_moves(struct kernel_stale_clients *clients)
 {
     size_t count = 0;
 
-    qsort(clients->moved, clients->moved_count, sizeof(clients->moved[0]), by_address_and_age);
-    for (size_t i = 0; i < clients->moved_count; i++)
-        if (count == 0 || by_address(&clients->moved[count - 1], &clients->moved[i]) != 0)
-            clients->moved[count++] = clients->moved[i];
-    clients->moved_count = count;
+    qsort(clients->moves, clients->move_count, sizeof(clients->moves[0]),
+          compare_by_address_and_age);
+    for (size_t i = 0; i < clients->move_count; i++)
+        if (count == 0 || compare_by_address(&clients->moves[count - 1], &clients->moves[i]) != 0)
+            clients->moves[count++] = clients->moves[i];
+    clients->move_count = count;
 }
 
 static bool has_moved(const struct kernel_stale_clients *clients, const struct address *address,
-                      bool is_here)
+                      bool was_added)
 {
-    const struct moved wanted = {.address = *address};
-    const struct moved *found = bsearch(&wanted, clients->moved, clients->moved_count,
-                                        sizeof(clients->moved[0]), by_address);
+    const struct address_move key = {.address = *address};
+    const struct address_move *move = bsearch(&key, clients->moves, clients->move_count,
+                                              sizeof(clients->moves[0]), compare_by_address);
 
-    return found != NULL && found->is_here == is_here;
+    return move != NULL && move->was_added == was_added;
 }
 
 static void handle_socket(void *owner, const struct kernel_socket *socket)
 {
     struct kernel_stale_clients *clients = owner;
-    struct paths *paths = socket->local.family == AF_INET6 ? &clients->ipv6 : &clients->ipv4;
+    struct connection_list *connections =
+        socket->local.family == AF_INET6 ? &clients->ipv6 : &clients->ipv4;
 
-    if (paths->count == PATHS_MAX)
+    if (connections->count == CONNECTIONS_MAX)
         return;
-    for (size_t i = 0; i < clients->shared->count; i++)
-        if (kernel_share_goal_matches(clients->shared->all[i], &socket->local, socket->local_port))
+    for (size_t i = 0; i < clients->shared_ports->count; i++)
+        if (kernel_share_goal_matches(clients->shared_ports->items[i], &socket->local,
+                                      socket->local_port))
             return;
     if (has_moved(clients, &socket->local, false))
-        paths->all[paths->count++] = (struct kernel_challenge_path){
+        connections->items[connections->count++] = (struct kernel_challenge_connection){
             socket->remote, socket->local, socket->remote_port, socket->local_port};
     else if (has_moved(clients, &socket->remote, true))
-        paths->all[paths->count++] = (struct kernel_challenge_path){
+        connections->items[connections->count++] = (struct kernel_challenge_connection){
             socket->local, socket->remote, socket->local_port, socket->remote_port};
 }
 
@@ -119,47 +122,49 @@ static bool challenge_clients(struct kernel_stale_clients *clients)
     sort_moves(clients);
     clients->ipv4.count = clients->ipv6.count = 0;
     const int r = kernel_sockets_visit(KERNEL_SOCKETS_UNCLOSED, handle_socket, clients);
-    const size_t found = clients->ipv4.count + clients->ipv6.count;
+    const size_t connection_count = clients->ipv4.count + clients->ipv6.count;
     if (r < 0)
         log_warning("clients of an address that moved wait for their own keepalive", "error=\"%s\"",
                     strerror(-r));
-    else if (found > 0 && clients->rounds == 0)
+    else if (connection_count > 0 && clients->round_count == 0)
         log_info("connections to an address that moved are being reset" LOG_ID(
                      "clients of an address that moved are told"),
-                 "connections=%zu", found);
-    clients->rounds++;
+                 "connections=%zu", connection_count);
+    clients->round_count++;
     /* Errors are ignored: without a route to the clients nothing more can be done. */
-    (void)kernel_challenge_send(&clients->raw, clients->ipv4.all, clients->ipv4.count, &error);
-    (void)kernel_challenge_send(&clients->raw, clients->ipv6.all, clients->ipv6.count, &error);
-    return found > 0;
+    (void)kernel_challenge_send(&clients->raw, clients->ipv4.items, clients->ipv4.count, &error);
+    (void)kernel_challenge_send(&clients->raw, clients->ipv6.items, clients->ipv6.count, &error);
+    return connection_count > 0;
 }
 
 static void handle_timer(struct loop_timer *timer, struct monotime now)
 {
     struct kernel_stale_clients *clients = timer->owner;
 
-    if (challenge_clients(clients) && clients->rounds < ROUNDS)
+    if (challenge_clients(clients) && clients->round_count < ROUNDS_MAX)
         /* On -ENOMEM, the clients have at least been challenged once. */
         (void)loop_timer_set(clients->loop, timer, monotime_add(now, ROUND_INTERVAL_NS));
     else
-        clients->moved_count = 0;
+        clients->move_count = 0;
 }
 
 void kernel_stale_clients_record_move(struct kernel_stale_clients *clients,
-                                      const struct address *address, bool is_here,
+                                      const struct address *address, bool was_added,
                                       struct monotime now)
 {
-    const struct monotime due = monotime_add(now, is_here ? AFTER_ADD_NS : AFTER_REMOVE_NS);
+    const struct monotime due_at =
+        monotime_add(now, was_added ? DELAY_AFTER_ADD_NS : DELAY_AFTER_REMOVE_NS);
 
-    if (clients->moved_count == ADDRESSES_MAX)
+    if (clients->move_count == ADDRESSES_MAX)
         return;
-    clients->moved[clients->moved_count++] = (struct moved){*address, is_here, ++clients->sequence};
-    clients->rounds = 0;
+    clients->moves[clients->move_count++] =
+        (struct address_move){*address, was_added, ++clients->sequence};
+    clients->round_count = 0;
     (void)loop_timer_set(clients->loop, &clients->timer,
-                         monotime_earlier(clients->timer.deadline, due));
+                         monotime_earlier(clients->timer.deadline, due_at));
 }
 
-int kernel_stale_clients_open(struct loop *loop, const struct kernel_share_goals *shared,
+int kernel_stale_clients_open(struct loop *loop, const struct kernel_share_goals *shared_ports,
                               struct kernel_stale_clients **ret_clients, struct err *err)
 {
     struct kernel_stale_clients *clients = calloc(1, sizeof(*clients));
@@ -167,7 +172,7 @@ int kernel_stale_clients_open(struct loop *loop, const struct kernel_share_goals
     if (clients == NULL)
         return err_set(err, ENOMEM, "no memory for clients of addresses that move");
     clients->loop = loop;
-    clients->shared = shared;
+    clients->shared_ports = shared_ports;
     raw_open(&clients->raw);
     loop_timer_init(&clients->timer, "stale clients", handle_timer, clients);
     *ret_clients = clients;
@@ -179,7 +184,7 @@ static void flush_challenges(struct kernel_stale_clients *clients)
 {
     struct timespec pause = {.tv_nsec = SHUTDOWN_DELAY_NS};
 
-    for (int count = 0; count < SHUTDOWN_ROUNDS && clients->moved_count > 0; count++) {
+    for (int count = 0; count < SHUTDOWN_ROUNDS && clients->move_count > 0; count++) {
         (void)nanosleep(&pause, NULL);
         if (!challenge_clients(clients))
             return;

@@ -22,7 +22,7 @@
 struct kernel_stale_clients;
 
 /* Connections that this host serves on a port in `shared` survive a move and are skipped. */
-int kernel_stale_clients_open(struct loop *loop, const struct kernel_share_goals *shared,
+int kernel_stale_clients_open(struct loop *loop, const struct kernel_share_goals *shared_ports,
                               struct kernel_stale_clients **ret_clients, struct err *err);
 
 /* Sends the pending challenges, which takes up to 2 seconds. Accepts NULL. */
@@ -30,7 +30,7 @@ void kernel_stale_clients_close(struct kernel_stale_clients *clients);
 
 /* Records that the kernel removed the address or, if `is_here`, added it. */
 void kernel_stale_clients_record_move(struct kernel_stale_clients *clients,
-                                      const struct address *address, bool is_here,
+                                      const struct address *address, bool was_added,
                                       struct monotime now);
 
 #endif

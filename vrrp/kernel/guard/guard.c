@@ -28,15 +28,15 @@
  * a stalled regha-vrrp would keep its addresses for as long as another program keeps flushing the
  * ruleset.
  */
-#define GRACES_MAX      3
-#define PROOF_DELAY_NS  (50 * NS_PER_MS)
-#define LOG_INTERVAL_NS (60 * 60 * NS_PER_S)
+#define GRACE_PERIODS_MAX     3
+#define ADVERT_CHECK_DELAY_NS (50 * NS_PER_MS)
+#define LOG_INTERVAL_NS       (60 * 60 * NS_PER_S)
 
 struct kernel_guard {
     struct kernel_guard_params params;
     struct loop *loop;
     struct kernel_nft *nft;
-    struct nl_sock *queries;
+    struct nl_sock *query_socket;
     struct loop_timer refresh_timer;
     char *table;          /* Text of the installed table; NULL if there is none. */
     uint64_t fingerprint; /* Fingerprint of the installed table. */
@@ -52,23 +52,23 @@ struct kernel_guard {
 };
 
 /* Context for computing grace periods while a new table is generated. */
-struct grace {
+struct grace_context {
     struct kernel_guard *guard;
-    bool lost; /* Another program removed all or part of the old table. */
-    bool used;
+    bool was_lost; /* Another program removed all or part of the old table. */
+    bool was_granted;
 };
 
 /*
  * Returns the remaining validity and the age of the last advert, like kernel_nft_query_left_ms().
  */
-static int64_t query_left_ms(const struct kernel_guard *guard, const struct kernel_goal *goal,
-                             uint32_t ifindex, int64_t *ret_age_ms)
+static int64_t query_remaining_ms(const struct kernel_guard *guard, const struct kernel_goal *goal,
+                                  uint32_t ifindex, int64_t *ret_age_ms)
 {
     char name[KERNEL_GUARD_RULES_NAME_BYTES];
     const struct kernel_nft_query_set set = {KERNEL_GUARD_RULES_TABLE,
                                              kernel_guard_rules_alive_set(goal, name)};
 
-    return kernel_nft_query_left_ms(guard->queries, &set, ifindex, ret_age_ms);
+    return kernel_nft_query_remaining_ms(guard->query_socket, &set, ifindex, ret_age_ms);
 }
 
 /*
@@ -76,40 +76,41 @@ static int64_t query_left_ms(const struct kernel_guard *guard, const struct kern
  * after the interval is increased, the next advert comes later than the old rules would wait.
  * Without a recent advert the addresses stay blocked.
  */
-static int64_t grace_left_ms(void *owner, const struct kernel_goal *goal, uint32_t ifindex)
+static int64_t grace_remaining_ms(void *owner, const struct kernel_goal *goal, uint32_t ifindex)
 {
-    struct grace *grace = owner;
+    struct grace_context *grace_context = owner;
     const int64_t max_ms = kernel_guard_rules_timeout_ms(goal);
     int64_t age_ms = 0;
-    const int64_t known_ms = query_left_ms(grace->guard, goal, ifindex, &age_ms);
+    const int64_t remaining_ms = query_remaining_ms(grace_context->guard, goal, ifindex, &age_ms);
 
-    if (known_ms > 0) /* This also covers a table that was only partly removed. */
+    if (remaining_ms > 0) /* This also covers a table that was only partly removed. */
         return age_ms < max_ms ? max_ms - age_ms : 0;
-    if ((known_ms == 0 && !grace->lost) || grace->guard->grace_count >= GRACES_MAX)
+    if ((remaining_ms == 0 && !grace_context->was_lost) ||
+        grace_context->guard->grace_count >= GRACE_PERIODS_MAX)
         return 0;
-    grace->used = true;
+    grace_context->was_granted = true;
     return max_ms;
 }
 
-static bool is_alive(const struct kernel_guard *guard, const struct kernel_goal *goal)
+static bool is_advertising(const struct kernel_guard *guard, const struct kernel_goal *goal)
 {
     const struct kernel_links *links = &guard->params.state->links;
 
-    return goal->hold && kernel_guard_rules_covers(links, goal) &&
-           query_left_ms(guard, goal, kernel_link_find(links, goal->interface)->link.ifindex,
-                         NULL) > 0;
+    return goal->should_own && kernel_guard_rules_covers(links, goal) &&
+           query_remaining_ms(guard, goal, kernel_link_find(links, goal->interface)->link.ifindex,
+                              NULL) > 0;
 }
 
 /* Returns the longest grace period of any held goal. */
 static int64_t longest_grace_ns(const struct kernel_guard *guard)
 {
-    const struct kernel_wanted *wanted = &guard->params.state->wanted;
+    const struct kernel_desired *desired = &guard->params.state->desired;
     int64_t longest_ms = 0;
 
-    for (size_t i = 0; i < wanted->goal_count; i++)
-        if (wanted->goals[i].goal.hold &&
-            longest_ms < kernel_guard_rules_timeout_ms(&wanted->goals[i].goal))
-            longest_ms = kernel_guard_rules_timeout_ms(&wanted->goals[i].goal);
+    for (size_t i = 0; i < desired->goal_count; i++)
+        if (desired->goals[i].goal.should_own &&
+            longest_ms < kernel_guard_rules_timeout_ms(&desired->goals[i].goal))
+            longest_ms = kernel_guard_rules_timeout_ms(&desired->goals[i].goal);
     return longest_ms * NS_PER_MS;
 }
 
@@ -117,15 +118,15 @@ static int64_t longest_grace_ns(const struct kernel_guard *guard)
  * A virtual router that is still alive after its grace period has advertised since. One such router
  * is proof for all, because they share a process.
  */
-static void check_advert_proof(struct kernel_guard *guard, struct monotime now)
+static void reset_grace_count_if_advertising(struct kernel_guard *guard, struct monotime now)
 {
-    const struct kernel_wanted *wanted = &guard->params.state->wanted;
+    const struct kernel_desired *desired = &guard->params.state->desired;
 
     if (guard->grace_count == 0 ||
         monotime_since(guard->last_grace_at, now) <= longest_grace_ns(guard))
         return;
-    for (size_t i = 0; i < wanted->goal_count; i++)
-        if (is_alive(guard, &wanted->goals[i].goal)) {
+    for (size_t i = 0; i < desired->goal_count; i++)
+        if (is_advertising(guard, &desired->goals[i].goal)) {
             guard->grace_count = 0;
             return;
         }
@@ -137,10 +138,11 @@ static void check_advert_proof(struct kernel_guard *guard, struct monotime now)
 static void warn_if_unmarked(struct kernel_guard *guard, struct monotime now)
 {
     static const struct kernel_nft_query_set set = {KERNEL_GUARD_RULES_TABLE,
-                                                    KERNEL_GUARD_RULES_UNMARKED};
+                                                    KERNEL_GUARD_RULES_UNMARKED_SET};
     uint64_t suppressed;
 
-    if (kernel_nft_query_left_ms(guard->queries, &set, KERNEL_NFT_QUERY_ANY, NULL) > 0 &&
+    if (kernel_nft_query_remaining_ms(guard->query_socket, &set, KERNEL_NFT_QUERY_ANY_KEY, NULL) >
+            0 &&
         log_limit_allows(&guard->unmarked_log, LOG_INTERVAL_NS, now, &suppressed))
         log_warning("adverts leave without their mark, a rule of the packet filter takes it away",
                     "look_at=\"nft list ruleset\" suppressed=%llu", (unsigned long long)suppressed);
@@ -149,7 +151,7 @@ static void warn_if_unmarked(struct kernel_guard *guard, struct monotime now)
 /* Runs every 3 s, so it avoids libnftables, which would read all of the host's tables each time. */
 static bool refresh_elements(const struct kernel_guard *guard)
 {
-    static const char *const sets[] = {KERNEL_GUARD_RULES_GUARDING};
+    static const char *const sets[] = {KERNEL_GUARD_RULES_GUARDING_SET};
     const struct kernel_state *state = guard->params.state;
     struct kernel_nft_element *elements = calloc(state->links.count + 1, sizeof(*elements));
 
@@ -162,9 +164,9 @@ static bool refresh_elements(const struct kernel_guard *guard)
         .set_count = 1,
         .elements = elements,
         .element_count =
-            kernel_guard_rules_refresh_elements(&state->wanted, &state->links, elements),
+            kernel_guard_rules_refresh_elements(&state->desired, &state->links, elements),
     };
-    const int r = kernel_nft_elements_replace(guard->queries, &change);
+    const int r = kernel_nft_elements_replace(guard->query_socket, &change);
     free(elements);
     return r == 0;
 }
@@ -176,7 +178,7 @@ static int refresh_table(struct kernel_guard *guard, struct monotime now)
 
     if (refresh_elements(guard))
         return 0;
-    char *commands = kernel_guard_rules_refresh(&state->wanted, &state->links);
+    char *commands = kernel_guard_rules_refresh(&state->desired, &state->links);
     const int r = commands == NULL ? -ENOMEM : kernel_nft_run(guard->nft, commands, now);
 
     free(commands);
@@ -187,20 +189,20 @@ static int refresh_table(struct kernel_guard *guard, struct monotime now)
  * Installs the table and the grace periods in one transaction, so that no packet sees one without
  * the other.
  */
-static int install_table(struct kernel_guard *guard, const char *table, bool lost,
+static int install_table(struct kernel_guard *guard, const char *table, bool was_lost,
                          struct monotime now)
 {
     const struct kernel_state *state = guard->params.state;
-    struct grace grace = {guard, lost, false};
-    const struct kernel_guard_rules_grace_source source = {&grace, grace_left_ms};
-    char *grace_commands = kernel_guard_rules_grace(&state->wanted, &state->links, &source);
+    struct grace_context grace_context = {guard, was_lost, false};
+    const struct kernel_guard_rules_grace_source source = {&grace_context, grace_remaining_ms};
+    char *grace_commands = kernel_guard_rules_grace(&state->desired, &state->links, &source);
     char *commands = kernel_text_join(table, grace_commands);
     int r = commands == NULL ? -ENOMEM : kernel_nft_replace(guard->nft, commands, now);
 
     guard->may_have_table = true;
     free(grace_commands);
     free(commands);
-    if (r == 0 && grace.used) {
+    if (r == 0 && grace_context.was_granted) {
         guard->grace_count++;
         guard->last_grace_at = now;
     }
@@ -221,10 +223,10 @@ static void schedule_refresh(struct kernel_guard *guard, int64_t wait_ns, struct
 
 static int64_t next_refresh_ns(const struct kernel_guard *guard)
 {
-    const int64_t proof_ns = longest_grace_ns(guard) + PROOF_DELAY_NS;
+    const int64_t advert_check_ns = longest_grace_ns(guard) + ADVERT_CHECK_DELAY_NS;
 
-    return guard->grace_count > 0 && proof_ns < KERNEL_GUARD_RULES_REFRESH_NS
-               ? proof_ns
+    return guard->grace_count > 0 && advert_check_ns < KERNEL_GUARD_RULES_REFRESH_NS
+               ? advert_check_ns
                : KERNEL_GUARD_RULES_REFRESH_NS;
 }
 
@@ -233,9 +235,9 @@ static int64_t next_refresh_ns(const struct kernel_guard *guard)
  * kept until the link event arrives. After a second rejection it is removed, because it may block
  * virtual routers that it has no rules for.
  */
-static void handle_rejection(struct kernel_guard *guard, bool lost, struct monotime now)
+static void handle_rejection(struct kernel_guard *guard, bool was_lost, struct monotime now)
 {
-    if (guard->table != NULL && !lost && !guard->was_rejected) {
+    if (guard->table != NULL && !was_lost && !guard->was_rejected) {
         guard->was_rejected = true;
         schedule_refresh(guard, FIRST_RETRY_NS, now);
         return;
@@ -249,7 +251,7 @@ static void handle_rejection(struct kernel_guard *guard, bool lost, struct monot
 }
 
 /* Takes ownership of `table`. `lost` means that another program removed the old one. */
-static void apply_table(struct kernel_guard *guard, char *table, bool lost, struct monotime now)
+static void apply_table(struct kernel_guard *guard, char *table, bool was_lost, struct monotime now)
 {
     const bool was_installed = guard->table != NULL;
 
@@ -260,11 +262,11 @@ static void apply_table(struct kernel_guard *guard, char *table, bool lost, stru
             guard->may_have_table =
                 kernel_nft_run(guard->nft, kernel_guard_rules_removal(), now) < 0;
         loop_timer_cancel(guard->loop, &guard->refresh_timer);
-    } else if (install_table(guard, table, lost, now) == 0) {
+    } else if (install_table(guard, table, was_lost, now) == 0) {
         forget_table(guard);
         guard->table = table;
         kernel_nft_mark_accepted(guard->nft);
-        if (kernel_nft_query_fingerprint(guard->queries, KERNEL_GUARD_RULES_TABLE,
+        if (kernel_nft_query_fingerprint(guard->query_socket, KERNEL_GUARD_RULES_TABLE,
                                          &guard->fingerprint) < 0)
             guard->fingerprint = 0; /* If in doubt, the table will be rebuilt. */
         guard->was_rejected = false;
@@ -272,7 +274,7 @@ static void apply_table(struct kernel_guard *guard, char *table, bool lost, stru
         schedule_refresh(guard, next_refresh_ns(guard), now);
     } else {
         free(table);
-        handle_rejection(guard, lost, now);
+        handle_rejection(guard, was_lost, now);
     }
     if (was_installed != (guard->table != NULL))
         log_info(guard->table != NULL ? "the guard is in force" : "the guard is not in force", "");
@@ -284,32 +286,32 @@ static bool is_installed(const struct kernel_guard *guard, const char *table)
     if (guard->table != NULL)
         return strcmp(guard->table, table) == 0;
     return table[0] == '\0' &&
-           !(guard->may_have_table && guard->params.state->reconcile.goals_known);
+           !(guard->may_have_table && guard->params.state->reconcile.has_all_goals);
 }
 
 /* Replaces the table if goals or links require a different one. Returns whether it did. */
-static bool update_table(struct kernel_guard *guard, bool lost, struct monotime now)
+static bool update_table(struct kernel_guard *guard, bool was_lost, struct monotime now)
 {
     const struct kernel_state *state = guard->params.state;
 
-    if (guard->is_current && guard->goals_generation == state->wanted.generation &&
+    if (guard->is_current && guard->goals_generation == state->desired.generation &&
         guard->links_generation == state->links.generation)
         return false;
-    char *table = kernel_guard_rules_table(&state->wanted, &state->links);
+    char *table = kernel_guard_rules_table(&state->desired, &state->links);
     if (table == NULL) {
         schedule_refresh(guard, RETRY_NS, now);
         return false;
     }
-    guard->goals_generation = state->wanted.generation;
+    guard->goals_generation = state->desired.generation;
     guard->links_generation = state->links.generation;
     guard->links_with_ipv4 = state->links.with_ipv4_count;
-    guard->is_current = state->reconcile.goals_known;
+    guard->is_current = state->reconcile.has_all_goals;
     if (is_installed(guard, table)) {
         guard->was_rejected = false;
         free(table);
         return false;
     }
-    apply_table(guard, table, lost, now);
+    apply_table(guard, table, was_lost, now);
     return true;
 }
 
@@ -338,8 +340,8 @@ static bool is_table_intact(const struct kernel_guard *guard)
 {
     uint64_t fingerprint;
 
-    return kernel_nft_query_fingerprint(guard->queries, KERNEL_GUARD_RULES_TABLE, &fingerprint) ==
-               0 &&
+    return kernel_nft_query_fingerprint(guard->query_socket, KERNEL_GUARD_RULES_TABLE,
+                                        &fingerprint) == 0 &&
            fingerprint == guard->fingerprint;
 }
 
@@ -347,20 +349,20 @@ static bool is_table_intact(const struct kernel_guard *guard)
 static bool is_intact_after_overrun(struct kernel_guard *guard, struct monotime now)
 {
     uint64_t suppressed;
-    const bool intact = is_table_intact(guard);
+    const bool is_intact = is_table_intact(guard);
 
-    if (intact && log_limit_allows(&guard->overrun_log, LOG_INTERVAL_NS, now, &suppressed))
+    if (is_intact && log_limit_allows(&guard->overrun_log, LOG_INTERVAL_NS, now, &suppressed))
         log_info("events of the packet filter were lost, the guard's rules are complete" LOG_ID(
                      "news of the packet filter were lost, the guard's rules are all there"),
                  "suppressed=%llu", (unsigned long long)suppressed);
-    return intact;
+    return is_intact;
 }
 
 /*
  * Deferred to the end of the pass: rules also disappear with their interface, and by then its link
  * event has arrived.
  */
-static void handle_lost(void *owner, struct monotime now)
+static void handle_table_lost(void *owner, struct monotime now)
 {
     schedule_refresh(owner, 0, now);
 }
@@ -368,15 +370,15 @@ static void handle_lost(void *owner, struct monotime now)
 static void handle_refresh(struct loop_timer *timer, struct monotime now)
 {
     struct kernel_guard *guard = timer->owner;
-    bool removed;
-    const bool in_doubt = kernel_nft_consume_loss(guard->nft, &removed);
+    bool was_removed;
+    const bool may_be_lost = kernel_nft_consume_loss(guard->nft, &was_removed);
 
     /* A rejected table is retried on this timer, not on every event. */
     guard->is_current &= guard->table != NULL && !guard->was_rejected;
-    if (!update_table(guard, removed, now) && guard->table != NULL) {
-        check_advert_proof(guard, now);
+    if (!update_table(guard, was_removed, now) && guard->table != NULL) {
+        reset_grace_count_if_advertising(guard, now);
         warn_if_unmarked(guard, now);
-        if (removed || (in_doubt && !is_intact_after_overrun(guard, now)) ||
+        if (was_removed || (may_be_lost && !is_intact_after_overrun(guard, now)) ||
             (refresh_table(guard, now) < 0 && !is_table_intact(guard)))
             rebuild_table(guard, now);
         else
@@ -387,7 +389,7 @@ static void handle_refresh(struct loop_timer *timer, struct monotime now)
      * timer.
      */
     guard->is_current &= guard->links_with_ipv4 == guard->params.state->links.with_ipv4_count;
-    guard->params.changed(guard->params.owner, now);
+    guard->params.on_change(guard->params.owner, now);
 }
 
 int kernel_guard_open(struct loop *loop, const struct kernel_guard_params *params,
@@ -406,14 +408,14 @@ int kernel_guard_open(struct loop *loop, const struct kernel_guard_params *param
         .table = KERNEL_GUARD_RULES_TABLE,
         .rejection_message = "the guard's rules were refused, addresses are not guarded",
         .owner = guard,
-        .lost = handle_lost,
+        .on_table_lost = handle_table_lost,
     };
     int r = kernel_nft_open(loop, &nft, &guard->nft, err);
-    guard->queries = kernel_nft_query_open(err);
-    if (guard->queries == NULL)
+    guard->query_socket = kernel_nft_query_open(err);
+    if (guard->query_socket == NULL)
         r = -EIO;
     else
-        guard->may_have_table = kernel_nft_query_table_exists(guard->queries, NFPROTO_NETDEV,
+        guard->may_have_table = kernel_nft_query_table_exists(guard->query_socket, NFPROTO_NETDEV,
                                                               KERNEL_GUARD_RULES_TABLE) > 0;
     if (r < 0) {
         kernel_guard_close(guard);
@@ -429,7 +431,7 @@ void kernel_guard_close(struct kernel_guard *guard)
         return;
     loop_timer_cancel(guard->loop, &guard->refresh_timer);
     kernel_nft_close(guard->nft);
-    kernel_netlink_close(guard->queries);
+    kernel_netlink_close(guard->query_socket);
     forget_table(guard);
     free(guard);
 }

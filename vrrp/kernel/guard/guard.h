@@ -37,7 +37,7 @@ struct kernel_guard_params {
     const struct kernel_state *state;
     void *owner;
     /* Called when the table may have been installed or removed. */
-    void (*changed)(void *owner, struct monotime now);
+    void (*on_change)(void *owner, struct monotime now);
 };
 
 int kernel_guard_open(struct loop *loop, const struct kernel_guard_params *params,

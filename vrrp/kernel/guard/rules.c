@@ -14,15 +14,15 @@
  */
 #define TICK_MS 4
 /* How long the kernel remembers that adverts arrived without their mark. */
-#define UNMARKED_S 10
+#define UNMARKED_TIMEOUT_S 10
 
-#define REMOVAL                                                                                    \
+#define REMOVE_TABLE_COMMANDS                                                                      \
     "add table netdev " KERNEL_GUARD_RULES_TABLE "\n"                                              \
     "delete table netdev " KERNEL_GUARD_RULES_TABLE "\n"
 
 const char *kernel_guard_rules_removal(void)
 {
-    return REMOVAL;
+    return REMOVE_TABLE_COMMANDS;
 }
 
 /* Whether the name is safe inside a quoted nft string. */
@@ -53,9 +53,9 @@ static uint32_t advert_mark(const struct kernel_goal *goal)
 
 int64_t kernel_guard_rules_timeout_ms(const struct kernel_goal *goal)
 {
-    const int64_t rounded = goal->guard_ns / NS_PER_MS / TICK_MS * TICK_MS;
+    const int64_t rounded_ms = goal->guard_ns / NS_PER_MS / TICK_MS * TICK_MS;
 
-    return MAX(rounded, TICK_MS);
+    return MAX(rounded_ms, TICK_MS);
 }
 
 /* A virtual router's chains are named by family, VRID and interface index, for example "4_51_2". */
@@ -71,52 +71,52 @@ static const char *format_chain_suffix(const struct kernel_goal *goal, uint32_t 
 static void write_router(FILE *file, const struct kernel_goal *goal, uint32_t ifindex)
 {
     const char *const table = "netdev " KERNEL_GUARD_RULES_TABLE;
-    char alive[KERNEL_GUARD_RULES_NAME_BYTES], router[NAME_BYTES];
+    char alive_set[KERNEL_GUARD_RULES_NAME_BYTES], chain_suffix[NAME_BYTES];
 
-    kernel_guard_rules_alive_set(goal, alive);
-    format_chain_suffix(goal, ifindex, router);
+    kernel_guard_rules_alive_set(goal, alive_set);
+    format_chain_suffix(goal, ifindex, chain_suffix);
     fprintf(file, "add set %s %s { typeof meta oif; size 1024; flags dynamic,timeout; }\n", table,
-            alive);
-    fprintf(file, "add chain %s check_%s\n", table, router);
+            alive_set);
+    fprintf(file, "add chain %s check_%s\n", table, chain_suffix);
     /*
      * "oif and 0 or N" evaluates to N, the virtual router's own interface, whichever interface the
      * packet leaves by. It is needed because nft cannot look up a constant in a set.
      */
-    fprintf(file, "add rule %s check_%s meta oif and 0 or %u @%s accept\n", table, router, ifindex,
-            alive);
-    fprintf(file, "add rule %s check_%s drop\n", table, router);
-    fprintf(file, "add chain %s advert_%s\n", table, router);
+    fprintf(file, "add rule %s check_%s meta oif and 0 or %u @%s accept\n", table, chain_suffix,
+            ifindex, alive_set);
+    fprintf(file, "add rule %s check_%s drop\n", table, chain_suffix);
+    fprintf(file, "add chain %s advert_%s\n", table, chain_suffix);
     /* Resignations do not count. The priority is byte 2 of the message in both version 2 and 3. */
     fprintf(file, "add rule %s advert_%s @th,16,8 != 0 update @%s { meta oif timeout %lldms }\n",
-            table, router, alive, (long long)kernel_guard_rules_timeout_ms(goal));
+            table, chain_suffix, alive_set, (long long)kernel_guard_rules_timeout_ms(goal));
     fprintf(file, "add element %s adverts { %u . 0x%08x : goto advert_%s }\n", table, ifindex,
-            advert_mark(goal), router);
-    fprintf(file, "add chain %s pulse_%s\n", table, router);
-    fprintf(file, "add rule %s pulse_%s jump advert_%s\n", table, router, router);
-    fprintf(file, "add rule %s pulse_%s drop\n", table, router);
+            advert_mark(goal), chain_suffix);
+    fprintf(file, "add chain %s pulse_%s\n", table, chain_suffix);
+    fprintf(file, "add rule %s pulse_%s jump advert_%s\n", table, chain_suffix, chain_suffix);
+    fprintf(file, "add rule %s pulse_%s drop\n", table, chain_suffix);
     fprintf(file, "add element %s adverts { %u . 0x%08x : goto pulse_%s }\n", table, ifindex,
-            advert_mark(goal) | KERNEL_GUARD_MARK_PULSE, router);
+            advert_mark(goal) | KERNEL_GUARD_MARK_PULSE, chain_suffix);
 }
 
 /*
  * If another program's rule strips the mark, adverts are recognised by their VRID and local source
  * address. Otherwise that rule would fence a healthy Active node.
  */
-static void write_unmarked(FILE *file, const struct kernel_goal *goal, uint32_t ifindex)
+static void write_unmarked_advert_rule(FILE *file, const struct kernel_goal *goal, uint32_t ifindex)
 {
-    char router[NAME_BYTES];
+    char chain_suffix[NAME_BYTES];
 
     fprintf(file,
             "add rule netdev " KERNEL_GUARD_RULES_TABLE " unmarked_%d meta oif %u @th,8,8 %u "
-            "@th,16,8 != 0 update @" KERNEL_GUARD_RULES_UNMARKED
+            "@th,16,8 != 0 update @" KERNEL_GUARD_RULES_UNMARKED_SET
             " { meta oif timeout %ds } goto advert_%s\n",
-            ip_version(goal), ifindex, goal->vrid, UNMARKED_S,
-            format_chain_suffix(goal, ifindex, router));
+            ip_version(goal), ifindex, goal->vrid, UNMARKED_TIMEOUT_S,
+            format_chain_suffix(goal, ifindex, chain_suffix));
 }
 
 /* nft 1.0.6 cannot look up a Neighbor Advertisement's target in a set; it can only compare it. */
-static void write_target(FILE *file, const struct address *address, uint32_t ifindex,
-                         const char *router)
+static void write_na_target_rule(FILE *file, const struct address *address, uint32_t ifindex,
+                                 const char *chain_suffix)
 {
     fprintf(file,
             "add rule netdev " KERNEL_GUARD_RULES_TABLE
@@ -124,7 +124,7 @@ static void write_target(FILE *file, const struct address *address, uint32_t ifi
             ifindex);
     for (size_t i = 0; i < ADDRESS_IPV6_BYTES; i++)
         fprintf(file, "%02x", address->bytes[i]);
-    fprintf(file, " goto check_%s\n", router);
+    fprintf(file, " goto check_%s\n", chain_suffix);
 }
 
 /*
@@ -135,18 +135,18 @@ static void write_target(FILE *file, const struct address *address, uint32_t ifi
 static void write_address(FILE *file, const struct kernel_goal *goal, uint32_t ifindex,
                           const struct address *address)
 {
-    char router[NAME_BYTES], text[ADDRESS_TEXT_BYTES];
+    char chain_suffix[NAME_BYTES], text[ADDRESS_TEXT_BYTES];
 
-    format_chain_suffix(goal, ifindex, router);
+    format_chain_suffix(goal, ifindex, chain_suffix);
     fprintf(file,
             "add element netdev " KERNEL_GUARD_RULES_TABLE
             " guarded_%d { %u . %s : goto check_%s }\n",
-            ip_version(goal), ifindex, address_format_host(address, text), router);
+            ip_version(goal), ifindex, address_format_host(address, text), chain_suffix);
     if (goal->family == AF_INET6)
-        write_target(file, address, ifindex, router);
+        write_na_target_rule(file, address, ifindex, chain_suffix);
 }
 
-static void write_hook(FILE *file, const struct kernel_link_entry *link)
+static void write_egress_chain(FILE *file, const struct kernel_link_entry *link)
 {
     fprintf(file,
             "add chain netdev " KERNEL_GUARD_RULES_TABLE
@@ -160,7 +160,7 @@ static void write_interface(FILE *file, const struct kernel_link_entry *link)
     const unsigned ifindex = link->link.ifindex;
     const char *const rule = "add rule netdev " KERNEL_GUARD_RULES_TABLE;
 
-    write_hook(file, link);
+    write_egress_chain(file, link);
     fprintf(file, "%s out_%u meta oif . meta mark vmap @adverts\n", rule, ifindex);
     fprintf(file, "%s out_%u meta oif != @guarding accept\n", rule, ifindex);
     fprintf(file, "%s out_%u meta mark 0x%08x accept\n", rule, ifindex, KERNEL_SHARE_MARK_REPLY);
@@ -183,7 +183,7 @@ static void write_interface(FILE *file, const struct kernel_link_entry *link)
  */
 static void write_other_interface(FILE *file, const struct kernel_link_entry *link)
 {
-    write_hook(file, link);
+    write_egress_chain(file, link);
     fprintf(file,
             "add rule netdev " KERNEL_GUARD_RULES_TABLE
             " out_%u meta protocol arp meta oif @guarding goto local_arp\n",
@@ -191,11 +191,11 @@ static void write_other_interface(FILE *file, const struct kernel_link_entry *li
 }
 
 /* Whether a guarded virtual router is on this interface. */
-static bool is_guarded(const struct kernel_wanted *wanted, const struct kernel_link_entry *link)
+static bool is_guarded(const struct kernel_desired *desired, const struct kernel_link_entry *link)
 {
-    for (size_t i = 0; i < wanted->goal_count; i++)
-        if (wanted->goals[i].goal.guard_ns > 0 &&
-            strcmp(wanted->goals[i].goal.interface, link->link.name) == 0)
+    for (size_t i = 0; i < desired->goal_count; i++)
+        if (desired->goals[i].goal.guard_ns > 0 &&
+            strcmp(desired->goals[i].goal.interface, link->link.name) == 0)
             return is_safe_name(link->link.name);
     return false;
 }
@@ -207,7 +207,7 @@ static bool is_guarded(const struct kernel_wanted *wanted, const struct kernel_l
  */
 static bool answers_arp(const struct kernel_link_entry *link)
 {
-    return link->had_ipv4 && link->link.arp && is_safe_name(link->link.name);
+    return link->had_ipv4 && link->link.uses_arp && is_safe_name(link->link.name);
 }
 
 /*
@@ -218,7 +218,7 @@ static void write_device(FILE *file, const struct kernel_goal *goal, uint32_t if
                          const struct kernel_link_entry *device)
 {
     const unsigned device_ifindex = device->link.ifindex;
-    char router[NAME_BYTES];
+    char chain_suffix[NAME_BYTES];
 
     fprintf(file,
             "add chain netdev " KERNEL_GUARD_RULES_TABLE
@@ -227,34 +227,34 @@ static void write_device(FILE *file, const struct kernel_goal *goal, uint32_t if
     fprintf(file,
             "add rule netdev " KERNEL_GUARD_RULES_TABLE
             " in_%u meta iif and 0 or %u @guarding goto check_%s\n",
-            device_ifindex, ifindex, format_chain_suffix(goal, ifindex, router));
+            device_ifindex, ifindex, format_chain_suffix(goal, ifindex, chain_suffix));
 }
 
 /* An address on an interface. */
 struct guarded_address {
     uint32_t ifindex;
     const struct kernel_goal *goal;
-    const struct kernel_wanted_address *want;
+    const struct kernel_desired_address *desired_address;
 };
 
-static int compare_hosts(const struct guarded_address *one, const struct guarded_address *other)
+static int compare_hosts(const struct guarded_address *left, const struct guarded_address *right)
 {
-    const struct address *address = &one->want->address;
+    const struct address *address = &left->desired_address->address;
 
-    if (one->ifindex != other->ifindex)
-        return one->ifindex < other->ifindex ? -1 : 1;
-    if (one->goal->family != other->goal->family)
-        return one->goal->family < other->goal->family ? -1 : 1;
-    return memcmp(address->bytes, other->want->address.bytes, address_bytes(address));
+    if (left->ifindex != right->ifindex)
+        return left->ifindex < right->ifindex ? -1 : 1;
+    if (left->goal->family != right->goal->family)
+        return left->goal->family < right->goal->family ? -1 : 1;
+    return memcmp(address->bytes, right->desired_address->address.bytes, address_bytes(address));
 }
 
 /* Entries with the same address keep the order of their goals. */
-static int compare_guarded_addresses(const void *one, const void *other)
+static int compare_guarded_addresses(const void *left, const void *right)
 {
-    const struct guarded_address *a = one, *b = other;
+    const struct guarded_address *a = left, *b = right;
     const int order = compare_hosts(a, b);
 
-    return order != 0 ? order : a->want < b->want ? -1 : 1;
+    return order != 0 ? order : a->desired_address < b->desired_address ? -1 : 1;
 }
 
 /* Writes each address only once, because nft rejects the whole table for a duplicate. */
@@ -264,41 +264,42 @@ static void write_addresses(FILE *file, struct guarded_address *addresses, size_
     for (size_t i = 0; i < count; i++)
         if (i == 0 || compare_hosts(&addresses[i - 1], &addresses[i]) != 0)
             write_address(file, addresses[i].goal, addresses[i].ifindex,
-                          &addresses[i].want->address);
+                          &addresses[i].desired_address->address);
 }
 
 /* Returns false if out of memory. */
-static bool write_routers(FILE *file, const struct kernel_wanted *wanted,
+static bool write_routers(FILE *file, const struct kernel_desired *desired,
                           const struct kernel_links *links)
 {
-    struct guarded_address *addresses = calloc(wanted->want_count + 1, sizeof(*addresses));
+    struct guarded_address *addresses = calloc(desired->address_count + 1, sizeof(*addresses));
     size_t count = 0;
 
     if (addresses == NULL)
         return false;
-    for (size_t i = 0; i < wanted->goal_count; i++) {
-        const struct kernel_wanted_goal *entry = &wanted->goals[i];
+    for (size_t i = 0; i < desired->goal_count; i++) {
+        const struct kernel_desired_goal *entry = &desired->goals[i];
         const struct kernel_goal *goal = &entry->goal;
 
         if (!kernel_guard_rules_covers(links, goal))
             continue;
         const uint32_t ifindex = kernel_link_find(links, goal->interface)->link.ifindex;
         write_router(file, goal, ifindex);
-        write_unmarked(file, goal, ifindex);
-        const struct kernel_link_entry *device = kernel_link_of_goal(links, goal);
+        write_unmarked_advert_rule(file, goal, ifindex);
+        const struct kernel_link_entry *device = kernel_link_find_for_goal(links, goal);
         if (goal->virtual_mac && device != NULL)
             write_device(file, goal, ifindex, device);
-        for (size_t j = entry->first_want; j < entry->first_want + goal->address_count; j++)
-            addresses[count++] = (struct guarded_address){ifindex, goal, &wanted->wants[j]};
+        for (size_t j = entry->first_address; j < entry->first_address + goal->address_count; j++)
+            addresses[count++] = (struct guarded_address){ifindex, goal, &desired->addresses[j]};
     }
     write_addresses(file, addresses, count);
     free(addresses);
     return true;
 }
 
-char *kernel_guard_rules_table(const struct kernel_wanted *wanted, const struct kernel_links *links)
+char *kernel_guard_rules_table(const struct kernel_desired *desired,
+                               const struct kernel_links *links)
 {
-    static const char head[] = REMOVAL
+    static const char head[] = REMOVE_TABLE_COMMANDS
         "add table netdev " KERNEL_GUARD_RULES_TABLE "\n"
         "add map netdev " KERNEL_GUARD_RULES_TABLE
         " adverts { typeof meta oif . meta mark : verdict; }\n"
@@ -313,27 +314,27 @@ char *kernel_guard_rules_table(const struct kernel_wanted *wanted, const struct 
         "add rule netdev " KERNEL_GUARD_RULES_TABLE
         " local_6 meta oif . ip6 saddr vmap @guarded_6\n"
         "add chain netdev " KERNEL_GUARD_RULES_TABLE " local_arp\n"
-        "add set netdev " KERNEL_GUARD_RULES_TABLE " " KERNEL_GUARD_RULES_UNMARKED
+        "add set netdev " KERNEL_GUARD_RULES_TABLE " " KERNEL_GUARD_RULES_UNMARKED_SET
         " { typeof meta oif; size 1024; flags dynamic,timeout; }\n"
         "add chain netdev " KERNEL_GUARD_RULES_TABLE " unmarked_4\n"
         "add chain netdev " KERNEL_GUARD_RULES_TABLE " unmarked_6\n";
     struct kernel_text text;
-    bool any = false;
+    bool has_guarded_link = false;
 
-    for (size_t i = 0; i < links->count && !any; i++)
-        any = is_guarded(wanted, &links->entries[i]);
+    for (size_t i = 0; i < links->count && !has_guarded_link; i++)
+        has_guarded_link = is_guarded(desired, &links->entries[i]);
     if (!kernel_text_begin(&text))
         return NULL;
-    fputs(any ? head : "", text.file);
-    for (size_t i = 0; i < links->count && any; i++) {
+    fputs(has_guarded_link ? head : "", text.file);
+    for (size_t i = 0; i < links->count && has_guarded_link; i++) {
         const struct kernel_link_entry *link = &links->entries[i];
 
-        if (is_guarded(wanted, link))
+        if (is_guarded(desired, link))
             write_interface(text.file, link);
         else if (answers_arp(link))
             write_other_interface(text.file, link);
     }
-    const bool is_complete = !any || write_routers(text.file, wanted, links);
+    const bool is_complete = !has_guarded_link || write_routers(text.file, desired, links);
     char *table = kernel_text_end(&text);
     if (is_complete)
         return table;
@@ -348,22 +349,23 @@ const char *kernel_guard_rules_alive_set(const struct kernel_goal *goal,
     return name;
 }
 
-char *kernel_guard_rules_grace(const struct kernel_wanted *wanted, const struct kernel_links *links,
+char *kernel_guard_rules_grace(const struct kernel_desired *desired,
+                               const struct kernel_links *links,
                                const struct kernel_guard_rules_grace_source *source)
 {
     struct kernel_text text;
 
     if (!kernel_text_begin(&text))
         return NULL;
-    for (size_t i = 0; i < wanted->goal_count; i++) {
-        const struct kernel_goal *goal = &wanted->goals[i].goal;
+    for (size_t i = 0; i < desired->goal_count; i++) {
+        const struct kernel_goal *goal = &desired->goals[i].goal;
         char name[KERNEL_GUARD_RULES_NAME_BYTES];
 
-        if (!goal->hold || !kernel_guard_rules_covers(links, goal))
+        if (!goal->should_own || !kernel_guard_rules_covers(links, goal))
             continue;
         const uint32_t ifindex = kernel_link_find(links, goal->interface)->link.ifindex;
-        const int64_t left_ms = source->left_ms(source->owner, goal, ifindex);
-        if (left_ms > 0)
+        const int64_t remaining_ms = source->remaining_ms(source->owner, goal, ifindex);
+        if (remaining_ms > 0)
             /*
              * Use the rule's timeout, so that the remaining time still reveals when the last advert
              * was sent.
@@ -372,17 +374,17 @@ char *kernel_guard_rules_grace(const struct kernel_wanted *wanted, const struct 
                     "add element netdev " KERNEL_GUARD_RULES_TABLE
                     " %s { %u timeout %lldms expires %lldms }\n",
                     kernel_guard_rules_alive_set(goal, name), ifindex,
-                    (long long)kernel_guard_rules_timeout_ms(goal), (long long)left_ms);
+                    (long long)kernel_guard_rules_timeout_ms(goal), (long long)remaining_ms);
     }
     return kernel_text_end(&text);
 }
 
-static uint32_t valid_s(const struct kernel_wanted *wanted)
+static uint32_t valid_s(const struct kernel_desired *desired)
 {
-    return KERNEL_GUARD_RULES_VALID_S * kernel_reconcile_lifetime_factor(wanted->want_count);
+    return KERNEL_GUARD_RULES_VALID_S * kernel_reconcile_lifetime_factor(desired->address_count);
 }
 
-char *kernel_guard_rules_refresh(const struct kernel_wanted *wanted,
+char *kernel_guard_rules_refresh(const struct kernel_desired *desired,
                                  const struct kernel_links *links)
 {
     struct kernel_text text;
@@ -393,16 +395,16 @@ char *kernel_guard_rules_refresh(const struct kernel_wanted *wanted,
     for (size_t i = 0; i < links->count; i++) {
         const struct kernel_link_entry *link = &links->entries[i];
 
-        if (answers_arp(link) || is_guarded(wanted, link))
+        if (answers_arp(link) || is_guarded(desired, link))
             fprintf(text.file,
                     "add element netdev " KERNEL_GUARD_RULES_TABLE " guarding { %u timeout %us }\n",
-                    link->link.ifindex, valid_s(wanted));
+                    link->link.ifindex, valid_s(desired));
     }
     return kernel_text_end(&text);
 }
 
 /* The key is the interface index in host byte order. */
-size_t kernel_guard_rules_refresh_elements(const struct kernel_wanted *wanted,
+size_t kernel_guard_rules_refresh_elements(const struct kernel_desired *desired,
                                            const struct kernel_links *links,
                                            struct kernel_nft_element *elements)
 {
@@ -412,11 +414,11 @@ size_t kernel_guard_rules_refresh_elements(const struct kernel_wanted *wanted,
         const struct kernel_link_entry *link = &links->entries[i];
         struct kernel_nft_element *element = &elements[count];
 
-        if (!answers_arp(link) && !is_guarded(wanted, link))
+        if (!answers_arp(link) && !is_guarded(desired, link))
             continue;
-        *element = (struct kernel_nft_element){.set = KERNEL_GUARD_RULES_GUARDING,
+        *element = (struct kernel_nft_element){.set = KERNEL_GUARD_RULES_GUARDING_SET,
                                                .key_bytes = sizeof(link->link.ifindex),
-                                               .timeout_ms = valid_s(wanted) * 1000};
+                                               .timeout_ms = valid_s(desired) * 1000};
         memcpy(element->key, &link->link.ifindex, sizeof(link->link.ifindex));
         count++;
     }

@@ -16,8 +16,8 @@
 #ifndef VRRP_KERNEL_GUARD_RULES_H
 #define VRRP_KERNEL_GUARD_RULES_H
 
+#include "vrrp/kernel/address/desired.h"
 #include "vrrp/kernel/address/link.h"
-#include "vrrp/kernel/address/wanted.h"
 #include "vrrp/kernel/netlink/nft_elements.h"
 
 #define KERNEL_GUARD_RULES_TABLE "regha"
@@ -34,7 +34,7 @@
  * Returns commands that replace the table with one for these goals; "" if there is nothing to
  * guard, NULL if out of memory.
  */
-char *kernel_guard_rules_table(const struct kernel_wanted *wanted,
+char *kernel_guard_rules_table(const struct kernel_desired *desired,
                                const struct kernel_links *links);
 
 /* Returns the name of the set of interfaces on which this VRID recently advertised. */
@@ -46,7 +46,7 @@ const char *kernel_guard_rules_alive_set(const struct kernel_goal *goal,
  * The set of interfaces that recently sent adverts whose mark another rule had removed. Those
  * adverts still count.
  */
-#define KERNEL_GUARD_RULES_UNMARKED "unmarked"
+#define KERNEL_GUARD_RULES_UNMARKED_SET "unmarked"
 
 /* Returns how long the addresses may be used after an advert. */
 int64_t kernel_guard_rules_timeout_ms(const struct kernel_goal *goal);
@@ -57,26 +57,27 @@ struct kernel_guard_rules_grace_source {
      * Returns how many more milliseconds the addresses may be used on this interface without an
      * advert; 0 if not at all.
      */
-    int64_t (*left_ms)(void *owner, const struct kernel_goal *goal, uint32_t ifindex);
+    int64_t (*remaining_ms)(void *owner, const struct kernel_goal *goal, uint32_t ifindex);
 };
 
 /*
  * Returns the set elements to add in the same transaction as a new table, one for each virtual
  * router that holds its addresses and advertised recently.
  */
-char *kernel_guard_rules_grace(const struct kernel_wanted *wanted, const struct kernel_links *links,
+char *kernel_guard_rules_grace(const struct kernel_desired *desired,
+                               const struct kernel_links *links,
                                const struct kernel_guard_rules_grace_source *source);
 
 /* Returns commands that extend the validity of the rules. */
-char *kernel_guard_rules_refresh(const struct kernel_wanted *wanted,
+char *kernel_guard_rules_refresh(const struct kernel_desired *desired,
                                  const struct kernel_links *links);
 
 /*
  * The same refresh as elements of this set; `elements` needs space for one per link. Returns their
  * count.
  */
-#define KERNEL_GUARD_RULES_GUARDING "guarding"
-size_t kernel_guard_rules_refresh_elements(const struct kernel_wanted *wanted,
+#define KERNEL_GUARD_RULES_GUARDING_SET "guarding"
+size_t kernel_guard_rules_refresh_elements(const struct kernel_desired *desired,
                                            const struct kernel_links *links,
                                            struct kernel_nft_element *elements);
 

@@ -14,13 +14,13 @@
 static void set_buffer(const struct nl_sock *socket, int receive_bytes)
 {
     const int fd = nl_socket_get_fd(socket);
-    const int on = 1;
+    const int enable = 1;
 
     /* With a smaller buffer, a burst of events forces another full dump. */
     if (setsockopt(fd, SOL_SOCKET, SO_RCVBUFFORCE, &receive_bytes, sizeof(receive_bytes)) < 0)
         (void)setsockopt(fd, SOL_SOCKET, SO_RCVBUF, &receive_bytes, sizeof(receive_bytes));
     /* Omit the copy of the request from replies. Older kernels still send it, which is harmless. */
-    (void)setsockopt(fd, SOL_NETLINK, NETLINK_CAP_ACK, &on, sizeof(on));
+    (void)setsockopt(fd, SOL_NETLINK, NETLINK_CAP_ACK, &enable, sizeof(enable));
 }
 
 struct nl_sock *kernel_netlink_open(int protocol, int receive_bytes, struct err *err)
@@ -57,23 +57,24 @@ int kernel_netlink_fd(const struct nl_sock *socket)
 int kernel_netlink_receive(struct nl_sock *socket,
                            void (*handle)(void *owner, struct nlmsghdr *message), void *owner)
 {
-    _Alignas(struct nlmsghdr) uint8_t bytes[KERNEL_NETLINK_BYTES];
-    struct sockaddr_nl from = {0};
-    socklen_t from_bytes = sizeof(from);
+    _Alignas(struct nlmsghdr) uint8_t bytes[KERNEL_NETLINK_DATAGRAM_BYTES];
+    struct sockaddr_nl sender = {0};
+    socklen_t sender_bytes = sizeof(sender);
     int count = 0;
     ssize_t length = recvfrom(nl_socket_get_fd(socket), bytes, sizeof(bytes),
-                              MSG_DONTWAIT | MSG_TRUNC, (struct sockaddr *)&from, &from_bytes);
+                              MSG_DONTWAIT | MSG_TRUNC, (struct sockaddr *)&sender, &sender_bytes);
 
     if (length < 0)
         return -errno;
-    if (from.nl_pid != 0)
+    if (sender.nl_pid != 0)
         return 0; /* Another process wrote to this socket. */
     if (length > (ssize_t)sizeof(bytes))
         return -ENOBUFS;
 
-    int left = (int)length;
+    int remaining_bytes = (int)length;
     struct nlmsghdr *message = (struct nlmsghdr *)bytes;
-    for (; nlmsg_ok(message, left); message = nlmsg_next(message, &left), count++)
+    for (; nlmsg_ok(message, remaining_bytes);
+         message = nlmsg_next(message, &remaining_bytes), count++)
         handle(owner, message);
     return count;
 }

@@ -12,7 +12,7 @@
 #include "base/err.h"
 
 /* Maximum size of one part of a kernel dump. */
-#define KERNEL_NETLINK_BYTES 32768
+#define KERNEL_NETLINK_DATAGRAM_BYTES 32768
 
 struct nl_msg;
 struct nlmsghdr;

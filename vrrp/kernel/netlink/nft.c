@@ -19,8 +19,8 @@
 #include "vrrp/kernel/netlink/netlink.h"
 
 /* A large ruleset generates one event per element. */
-#define RECEIVE_BYTES   (1024 * 1024)
-#define LOG_INTERVAL_NS (60 * 60 * NS_PER_S)
+#define RECEIVE_BUFFER_BYTES (1024 * 1024)
+#define LOG_INTERVAL_NS      (60 * 60 * NS_PER_S)
 
 /* The libnftables context is freed after being idle this long, because it caches 1 MB or more. */
 #define IDLE_NS (500 * NS_PER_MS)
@@ -30,7 +30,7 @@
 struct kernel_nft {
     struct kernel_nft_params params;
     struct loop *loop;
-    struct nl_sock *events;
+    struct nl_sock *event_socket;
     struct loop_io io;
     struct loop_timer loss_timer; /* Reports a removal that was read outside the event callback. */
     struct loop_timer idle_timer; /* Frees the context when it is idle. */
@@ -71,12 +71,12 @@ static void handle_removal(struct kernel_nft *nft, struct nlmsghdr *message)
 static void handle_transaction_end(struct kernel_nft *nft, struct nlmsghdr *message)
 {
     struct nlattr *attributes[NFTA_GEN_PROC_NAME + 1];
-    const bool is_ours =
+    const bool is_own_transaction =
         nlmsg_parse(message, sizeof(struct nfgenmsg), attributes, NFTA_GEN_PROC_NAME, NULL) == 0 &&
         attributes[NFTA_GEN_PROC_NAME] != NULL &&
         nla_strcmp(attributes[NFTA_GEN_PROC_NAME], nft->task_name) == 0;
 
-    if (!is_ours)
+    if (!is_own_transaction)
         nft->is_lost |= nft->has_pending_removal;
     else if (nft->is_replacing)
         nft->is_lost = false;
@@ -100,16 +100,16 @@ static void handle_event(void *owner, struct nlmsghdr *message)
  */
 static bool read_events(struct kernel_nft *nft)
 {
-    bool overrun = false;
+    bool has_overrun = false;
     int count;
 
     do {
-        count = kernel_netlink_receive(nft->events, handle_event, nft);
-        overrun |= count == -ENOBUFS;
+        count = kernel_netlink_receive(nft->event_socket, handle_event, nft);
+        has_overrun |= count == -ENOBUFS;
     } while (count >= 0 || count == -ENOBUFS || count == -EINTR);
     nft->is_lost |= nft->has_pending_removal;
     nft->has_pending_removal = false;
-    return overrun;
+    return has_overrun;
 }
 
 static int open_context(struct kernel_nft *nft)
@@ -197,11 +197,11 @@ const char *kernel_nft_output(const struct kernel_nft *nft)
 
 bool kernel_nft_consume_loss(struct kernel_nft *nft, bool *ret_certain)
 {
-    const bool any = nft->is_lost || nft->is_overrun;
+    const bool may_be_lost = nft->is_lost || nft->is_overrun;
 
     *ret_certain = nft->is_lost;
     nft->is_lost = nft->is_overrun = false;
-    return any;
+    return may_be_lost;
 }
 
 static void handle_loss(struct loop_timer *timer, struct monotime now)
@@ -209,7 +209,7 @@ static void handle_loss(struct loop_timer *timer, struct monotime now)
     struct kernel_nft *nft = timer->owner;
 
     if (nft->is_lost || nft->is_overrun)
-        nft->params.lost(nft->params.owner, now);
+        nft->params.on_table_lost(nft->params.owner, now);
 }
 
 static void free_context(struct kernel_nft *nft)
@@ -237,14 +237,14 @@ static void handle_readable(struct loop_io *io, unsigned events, struct monotime
 
 static int subscribe(struct kernel_nft *nft, struct err *err)
 {
-    nft->events = kernel_netlink_open(NETLINK_NETFILTER, RECEIVE_BYTES, err);
-    if (nft->events == NULL)
+    nft->event_socket = kernel_netlink_open(NETLINK_NETFILTER, RECEIVE_BUFFER_BYTES, err);
+    if (nft->event_socket == NULL)
         return -EIO;
-    if (nl_socket_add_memberships(nft->events, NFNLGRP_NFTABLES, 0) < 0)
+    if (nl_socket_add_memberships(nft->event_socket, NFNLGRP_NFTABLES, 0) < 0)
         return err_set(err, EIO, "cannot subscribe to changes of the packet filter");
     nft->io = (struct loop_io){
         .name = "nftables events",
-        .fd = kernel_netlink_fd(nft->events),
+        .fd = kernel_netlink_fd(nft->event_socket),
         .handle = handle_readable,
         .owner = nft,
     };
@@ -282,7 +282,7 @@ void kernel_nft_close(struct kernel_nft *nft)
     loop_timer_cancel(nft->loop, &nft->loss_timer);
     loop_timer_cancel(nft->loop, &nft->idle_timer);
     loop_io_stop(nft->loop, &nft->io);
-    kernel_netlink_close(nft->events);
+    kernel_netlink_close(nft->event_socket);
     free_context(nft);
     free(nft);
 }

@@ -28,7 +28,7 @@ struct kernel_nft_params {
     const char *rejection_message; /* Log message for rejected commands. */
     void *owner;
     /* Called from the event loop when another program may have removed part of the table. */
-    void (*lost)(void *owner, struct monotime now);
+    void (*on_table_lost)(void *owner, struct monotime now);
 };
 
 int kernel_nft_open(struct loop *loop, const struct kernel_nft_params *params,

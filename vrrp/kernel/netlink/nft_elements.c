@@ -123,8 +123,8 @@ uint8_t *kernel_nft_elements_encode(const struct kernel_nft_elements *change, ui
 /* The acknowledgements of one transaction. */
 struct acks {
     /* Range of the commands' sequence numbers; each command is acknowledged once. */
-    uint32_t first, last;
-    size_t accepted;
+    uint32_t first_sequence, last_sequence;
+    size_t accepted_count;
     int error;
 };
 
@@ -134,19 +134,19 @@ static void handle_ack(void *owner, struct nlmsghdr *message)
 
     if (message->nlmsg_type != NLMSG_ERROR ||
         nlmsg_datalen(message) < (int)sizeof(struct nlmsgerr) ||
-        message->nlmsg_seq - acks->first > acks->last - acks->first)
+        message->nlmsg_seq - acks->first_sequence > acks->last_sequence - acks->first_sequence)
         return;
     const int error = ((const struct nlmsgerr *)nlmsg_data(message))->error;
-    acks->accepted += error == 0;
+    acks->accepted_count += error == 0;
     if (error != 0 && acks->error == 0)
         acks->error = error;
 }
 
 int kernel_nft_elements_replace(struct nl_sock *socket, const struct kernel_nft_elements *change)
 {
-    const size_t commands = change->set_count + change->element_count;
+    const size_t command_count = change->set_count + change->element_count;
     const uint32_t sequence = nl_socket_use_seq(socket);
-    struct acks acks = {sequence, sequence + (uint32_t)commands + 1, 0, 0};
+    struct acks acks = {sequence, sequence + (uint32_t)command_count + 1, 0, 0};
     size_t length;
     uint8_t *bytes = kernel_nft_elements_encode(change, sequence, &length);
     int count;
@@ -154,15 +154,15 @@ int kernel_nft_elements_replace(struct nl_sock *socket, const struct kernel_nft_
     if (bytes == NULL)
         return -ENOMEM;
     /* Reserve the numbers, so that no later query reuses them. */
-    for (size_t i = 0; i <= commands; i++)
+    for (size_t i = 0; i <= command_count; i++)
         (void)nl_socket_use_seq(socket);
-    const int sent = nl_sendto(socket, bytes, length);
+    const int send_result = nl_sendto(socket, bytes, length);
     free(bytes);
     /* The kernel replies synchronously, so no acknowledgement can arrive later. */
     do
         count = kernel_netlink_receive(socket, handle_ack, &acks);
     while (count >= 0);
-    if (sent < 0 || acks.error != 0)
-        return sent < 0 ? -EIO : acks.error;
-    return acks.accepted == commands ? 0 : -EIO;
+    if (send_result < 0 || acks.error != 0)
+        return send_result < 0 ? -EIO : acks.error;
+    return acks.accepted_count == command_count ? 0 : -EIO;
 }

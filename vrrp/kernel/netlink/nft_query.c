@@ -20,7 +20,7 @@
 
 struct nl_sock *kernel_nft_query_open(struct err *err)
 {
-    return kernel_netlink_open(NETLINK_NETFILTER, 4 * KERNEL_NETLINK_BYTES, err);
+    return kernel_netlink_open(NETLINK_NETFILTER, 4 * KERNEL_NETLINK_DATAGRAM_BYTES, err);
 }
 
 /*
@@ -29,11 +29,11 @@ struct nl_sock *kernel_nft_query_open(struct err *err)
  */
 static void drain_replies(struct nl_sock *socket)
 {
-    struct kernel_nft_query_search ignored = {.done = true};
+    struct kernel_nft_query_search discard_search = {.done = true};
     int count;
 
     do
-        count = kernel_netlink_receive(socket, kernel_nft_query_handle_message, &ignored);
+        count = kernel_netlink_receive(socket, kernel_nft_query_handle_message, &discard_search);
     while (count >= 0 || count == -ENOBUFS);
 }
 
@@ -90,9 +90,9 @@ static void read_element(struct nlattr *element, struct kernel_nft_query_search 
         search->handle(search->owner, nla_data(key[NFTA_DATA_VALUE]),
                        (size_t)nla_len(key[NFTA_DATA_VALUE]));
     memcpy(&ifindex, nla_data(key[NFTA_DATA_VALUE]), sizeof(ifindex));
-    if (search->key != KERNEL_NFT_QUERY_ANY && search->key != ifindex)
+    if (search->key != KERNEL_NFT_QUERY_ANY_KEY && search->key != ifindex)
         return;
-    search->left_ms = (int64_t)read_be64(attrs[NFTA_SET_ELEM_EXPIRATION]);
+    search->remaining_ms = (int64_t)read_be64(attrs[NFTA_SET_ELEM_EXPIRATION]);
     search->timeout_ms = (int64_t)read_be64(attrs[NFTA_SET_ELEM_TIMEOUT]);
 }
 
@@ -122,7 +122,7 @@ void kernel_nft_query_handle_message(void *owner, struct nlmsghdr *message)
     struct nlattr *attrs[NFTA_SET_ELEM_LIST_ELEMENTS + 1];
     struct kernel_nft_query_search *search = owner;
     struct nlattr *element;
-    int left;
+    int remaining_bytes;
 
     if (search->done || message->nlmsg_seq != search->sequence)
         return;
@@ -144,9 +144,9 @@ void kernel_nft_query_handle_message(void *owner, struct nlmsghdr *message)
             0 ||
         attrs[NFTA_SET_ELEM_LIST_ELEMENTS] == NULL)
         return;
-    left = nla_len(attrs[NFTA_SET_ELEM_LIST_ELEMENTS]);
-    for (element = nla_data(attrs[NFTA_SET_ELEM_LIST_ELEMENTS]); nla_ok(element, left);
-         element = nla_next(element, &left))
+    remaining_bytes = nla_len(attrs[NFTA_SET_ELEM_LIST_ELEMENTS]);
+    for (element = nla_data(attrs[NFTA_SET_ELEM_LIST_ELEMENTS]); nla_ok(element, remaining_bytes);
+         element = nla_next(element, &remaining_bytes))
         read_element(element, search);
 }
 
@@ -164,7 +164,7 @@ static int dump_set(struct nl_sock *socket, const struct kernel_nft_query_object
 }
 
 int kernel_nft_query_keys(struct nl_sock *socket, const struct kernel_nft_query_object *set,
-                          kernel_nft_query_handle *handle, void *owner)
+                          kernel_nft_query_key_handler *handle, void *owner)
 {
     struct kernel_nft_query_search search = {.handle = handle, .owner = owner};
 
@@ -188,8 +188,9 @@ int kernel_nft_query_counter(struct nl_sock *socket, const struct kernel_nft_que
     return r;
 }
 
-int64_t kernel_nft_query_left_ms(struct nl_sock *socket, const struct kernel_nft_query_set *set,
-                                 uint32_t key, int64_t *ret_age_ms)
+int64_t kernel_nft_query_remaining_ms(struct nl_sock *socket,
+                                      const struct kernel_nft_query_set *set, uint32_t key,
+                                      int64_t *ret_age_ms)
 {
     const struct kernel_nft_query_object object = {NFPROTO_NETDEV, set->table, set->name};
     struct kernel_nft_query_search search = {.key = key};
@@ -198,8 +199,9 @@ int64_t kernel_nft_query_left_ms(struct nl_sock *socket, const struct kernel_nft
     if (r < 0)
         return r;
     if (ret_age_ms != NULL)
-        *ret_age_ms = search.timeout_ms > search.left_ms ? search.timeout_ms - search.left_ms : 0;
-    return search.left_ms;
+        *ret_age_ms =
+            search.timeout_ms > search.remaining_ms ? search.timeout_ms - search.remaining_ms : 0;
+    return search.remaining_ms;
 }
 
 int kernel_nft_query_table_exists(struct nl_sock *socket, uint8_t family, const char *table)

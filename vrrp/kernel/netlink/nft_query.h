@@ -21,7 +21,7 @@ struct nlmsghdr;
 /* Opens the NETLINK_NETFILTER socket for queries; close it with kernel_netlink_close(). */
 struct nl_sock *kernel_nft_query_open(struct err *err);
 
-#define KERNEL_NFT_QUERY_ANY UINT32_MAX
+#define KERNEL_NFT_QUERY_ANY_KEY UINT32_MAX
 
 struct kernel_nft_query_set {
     const char *table; /* A table of the netdev family. */
@@ -34,8 +34,9 @@ struct kernel_nft_query_set {
  * negative errno. If not NULL, `ret_age_ms` receives the time since the element was added or
  * updated.
  */
-int64_t kernel_nft_query_left_ms(struct nl_sock *socket, const struct kernel_nft_query_set *set,
-                                 uint32_t key, int64_t *ret_age_ms);
+int64_t kernel_nft_query_remaining_ms(struct nl_sock *socket,
+                                      const struct kernel_nft_query_set *set, uint32_t key,
+                                      int64_t *ret_age_ms);
 
 /* Whether the table exists in `family` (NFPROTO_*). Returns 1, 0 or a negative errno. */
 int kernel_nft_query_table_exists(struct nl_sock *socket, uint8_t family, const char *table);
@@ -53,14 +54,14 @@ struct kernel_nft_query_object {
     const char *table, *name;
 };
 
-typedef void kernel_nft_query_handle(void *owner, const uint8_t *key, size_t key_bytes);
+typedef void kernel_nft_query_key_handler(void *owner, const uint8_t *key, size_t key_bytes);
 
 /*
  * Passes the key of each element of a set with timeouts to `handle`. Returns 0, or a negative
  * errno, possibly after some keys.
  */
 int kernel_nft_query_keys(struct nl_sock *socket, const struct kernel_nft_query_object *set,
-                          kernel_nft_query_handle *handle, void *owner);
+                          kernel_nft_query_key_handler *handle, void *owner);
 
 struct kernel_nft_query_counter {
     uint64_t packets, bytes;
@@ -80,13 +81,13 @@ struct nl_msg *kernel_nft_query_new_message(int kind, int flags, uint8_t family,
 struct kernel_nft_query_search {
     uint32_t sequence; /* Messages with another number belong to an earlier query. */
     uint32_t key;
-    int64_t left_ms;
+    int64_t remaining_ms;
     int64_t timeout_ms;   /* The element's full timeout, from when it was added or updated. */
     uint64_t fingerprint; /* Hash of all table and rule handles in the reply. */
     int error;            /* 0, or a negative errno */
     bool done;
     struct kernel_nft_query_counter counter;
-    kernel_nft_query_handle *handle; /* Receives every key; may be NULL. */
+    kernel_nft_query_key_handler *handle; /* Receives every key; may be NULL. */
     void *owner;
 };
 

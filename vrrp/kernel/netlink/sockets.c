@@ -11,8 +11,8 @@
 
 #include "vrrp/kernel/netlink/netlink.h"
 
-#define RECEIVE_BYTES (256 * 1024)
-#define OPEN_STATES   ((1U << TCP_ESTABLISHED) | (1U << TCP_SYN_SENT) | (1U << TCP_CLOSE_WAIT))
+#define RECEIVE_BUFFER_BYTES (256 * 1024)
+#define OPEN_STATES          ((1U << TCP_ESTABLISHED) | (1U << TCP_SYN_SENT) | (1U << TCP_CLOSE_WAIT))
 #define UNCLOSED_STATES                                                                            \
     (OPEN_STATES | (1U << TCP_FIN_WAIT1) | (1U << TCP_CLOSING) | (1U << TCP_LAST_ACK))
 
@@ -54,18 +54,18 @@ static struct address read_address(uint8_t family, const __be32 bytes[4])
     return address_from_bytes(family, &ipv6);
 }
 
-static void handle_socket(const struct exchange *exchange, const struct inet_diag_msg *listed)
+static void handle_socket(const struct exchange *exchange, const struct inet_diag_msg *diag_message)
 {
     const struct kernel_socket socket = {
-        .local = read_address(listed->idiag_family, listed->id.idiag_src),
-        .remote = read_address(listed->idiag_family, listed->id.idiag_dst),
-        .unsent_bytes = listed->idiag_wqueue,
-        .retransmits = listed->idiag_retrans,
-        .remote_port = ntohs(listed->id.idiag_dport),
-        .local_port = ntohs(listed->id.idiag_sport),
-        .user = listed->idiag_uid,
-        .family = listed->idiag_family,
-        .id = listed->id,
+        .local = read_address(diag_message->idiag_family, diag_message->id.idiag_src),
+        .remote = read_address(diag_message->idiag_family, diag_message->id.idiag_dst),
+        .unacked_bytes = diag_message->idiag_wqueue,
+        .retransmits = diag_message->idiag_retrans,
+        .remote_port = ntohs(diag_message->id.idiag_dport),
+        .local_port = ntohs(diag_message->id.idiag_sport),
+        .user = diag_message->idiag_uid,
+        .family = diag_message->idiag_family,
+        .id = diag_message->id,
         .destroy_socket = exchange->destroy_socket,
     };
 
@@ -120,8 +120,8 @@ int kernel_sockets_visit(enum kernel_sockets_states states,
     };
     struct err err;
     struct exchange exchange = {
-        .socket = kernel_netlink_open(NETLINK_SOCK_DIAG, RECEIVE_BYTES, &err),
-        .destroy_socket = kernel_netlink_open(NETLINK_SOCK_DIAG, RECEIVE_BYTES, &err),
+        .socket = kernel_netlink_open(NETLINK_SOCK_DIAG, RECEIVE_BUFFER_BYTES, &err),
+        .destroy_socket = kernel_netlink_open(NETLINK_SOCK_DIAG, RECEIVE_BUFFER_BYTES, &err),
         .handle = handle,
         .owner = owner,
     };
@@ -151,16 +151,17 @@ int kernel_sockets_destroy(const struct kernel_socket *socket)
 }
 
 /* No socket has port 0 at both ends, so a kernel that can destroy sockets returns ENOENT. */
-int kernel_sockets_probe(void)
+int kernel_sockets_check_destroy_support(void)
 {
     struct err err;
-    const struct kernel_socket nonexistent = {
+    const struct kernel_socket dummy_socket = {
         .family = AF_INET,
         .id = {.idiag_cookie = {INET_DIAG_NOCOOKIE, INET_DIAG_NOCOOKIE}},
-        .destroy_socket = kernel_netlink_open(NETLINK_SOCK_DIAG, RECEIVE_BYTES, &err),
+        .destroy_socket = kernel_netlink_open(NETLINK_SOCK_DIAG, RECEIVE_BUFFER_BYTES, &err),
     };
-    const int r = nonexistent.destroy_socket == NULL ? -EIO : kernel_sockets_destroy(&nonexistent);
+    const int r =
+        dummy_socket.destroy_socket == NULL ? -EIO : kernel_sockets_destroy(&dummy_socket);
 
-    kernel_netlink_close(nonexistent.destroy_socket);
+    kernel_netlink_close(dummy_socket.destroy_socket);
     return r == -ENOENT ? 0 : r;
 }

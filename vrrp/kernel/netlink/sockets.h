@@ -20,8 +20,8 @@ struct kernel_socket {
     struct address remote; /* An IPv4 address if an IPv6 socket has an IPv4 peer. */
     uint16_t remote_port;
     uint16_t local_port;
-    uint32_t unsent_bytes; /* Bytes written but not acknowledged; a FIN counts as one. */
-    uint8_t retransmits;   /* Consecutive retransmissions or window probes. */
+    uint32_t unacked_bytes; /* Bytes written but not acknowledged; a FIN counts as one. */
+    uint8_t retransmits;    /* Consecutive retransmissions or window probes. */
     uid_t user;
     uint8_t family;                 /* Address family of the socket itself. */
     struct inet_diag_sockid id;     /* Identifies the socket to the kernel. */
@@ -46,6 +46,6 @@ int kernel_sockets_visit(enum kernel_sockets_states states,
 int kernel_sockets_destroy(const struct kernel_socket *socket);
 
 /* Returns 0 if the kernel can destroy sockets, otherwise -EOPNOTSUPP or another negative errno. */
-int kernel_sockets_probe(void);
+int kernel_sockets_check_destroy_support(void);
 
 #endif

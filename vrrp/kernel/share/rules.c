@@ -21,7 +21,7 @@ static void write_address(FILE *file, const struct address *address)
     fputs(address_format_host(address, text), file);
 }
 
-static void write_virtual(FILE *file, const struct kernel_share_binding *binding)
+static void write_virtual_addresses(FILE *file, const struct kernel_share_binding *binding)
 {
     for (size_t i = 0; i < binding->goal.address_count; i++) {
         fputs(i == 0 ? "{ " : ", ", file);
@@ -69,7 +69,7 @@ static void write_variable(FILE *file, const struct kernel_share_binding *bindin
     else if (strcmp(name, "own") == 0)
         write_address(file, &binding->own_address);
     else if (strcmp(name, "virtual") == 0)
-        write_virtual(file, binding);
+        write_virtual_addresses(file, binding);
     else
         fputs(lookup_variable(name, binding->own_address.family), file);
 }
@@ -79,8 +79,7 @@ static void write_variable(FILE *file, const struct kernel_share_binding *bindin
  * $link, $mac and $own come from `binding`; all others come from a fixed table.
  */
 __attribute__((format(printf, 3, 4))) static void
-kernel_share_template_printf(FILE *file, const struct kernel_share_binding *binding,
-                             const char *format, ...)
+template_printf(FILE *file, const struct kernel_share_binding *binding, const char *format, ...)
 {
     char line[LINE_BYTES], name[16];
     va_list arguments;
@@ -102,43 +101,42 @@ kernel_share_template_printf(FILE *file, const struct kernel_share_binding *bind
 
 /* Generates the chains that pick the node for a client's packet; part of share/rules. */
 
-#define TTL_KEPT 140 /* The packet is delivered on this node. */
+#define TTL_ACCEPTED 140 /* The packet is delivered on this node. */
 /* The packet is on the last node of the ring; one is added for each node still to try. */
-#define TTL_LAST 150
-#define TTL_RING (TTL_LAST + KERNEL_SHARE_NODES)
-#define TTL_COPY 190 /* The packet is a copy, only to be recorded. */
+#define TTL_LAST_NODE 150
+#define TTL_RING_MAX  (TTL_LAST_NODE + KERNEL_SHARE_NODES_MAX)
+#define TTL_COPY      190 /* The packet is a copy, only to be recorded. */
 
 /* Hash attempts over all nodes before the final one over the serving nodes only. */
-#define ROUNDS 4
+#define HASH_ROUNDS 4
 
 static unsigned sum_weights(const struct kernel_share_goal *goal, bool include_all)
 {
     unsigned sum = 0;
 
     for (size_t i = 0; i < goal->node_count; i++)
-        sum += include_all || goal->nodes[i].serves ? goal->nodes[i].weight : 0U;
+        sum += include_all || goal->nodes[i].is_serving ? goal->nodes[i].weight : 0U;
     return sum;
 }
 
-static void write_round(FILE *file, const struct kernel_share_binding *binding, unsigned round)
+static void write_hash_round(FILE *file, const struct kernel_share_binding *binding, unsigned round)
 {
     const struct kernel_share_goal *goal = &binding->goal;
-    const bool include_all = round < ROUNDS;
-    unsigned first = 0;
+    const bool include_all = round < HASH_ROUNDS;
+    unsigned range_start = 0;
 
     /* The weights are doubled, because the kernel rejects a hash modulo 1. */
-    kernel_share_template_printf(file, binding,
-                                 " jhash $ip saddr . tcp sport mod %u seed %u vmap {",
-                                 2 * sum_weights(goal, include_all), round + 1);
+    template_printf(file, binding, " jhash $ip saddr . tcp sport mod %u seed %u vmap {",
+                    2 * sum_weights(goal, include_all), round + 1);
     for (size_t i = 0; i < goal->node_count; i++) {
         const unsigned width = 2U * goal->nodes[i].weight;
 
-        if (goal->nodes[i].serves)
-            kernel_share_template_printf(file, binding, " %u-%u : goto to_$id_%zu,", first,
-                                         first + width - 1, i);
-        first += include_all || goal->nodes[i].serves ? width : 0;
+        if (goal->nodes[i].is_serving)
+            template_printf(file, binding, " %u-%u : goto to_$id_%zu,", range_start,
+                            range_start + width - 1, i);
+        range_start += include_all || goal->nodes[i].is_serving ? width : 0;
     }
-    kernel_share_template_printf(file, binding, " }\n");
+    template_printf(file, binding, " }\n");
 }
 
 /*
@@ -150,33 +148,33 @@ static void write_round(FILE *file, const struct kernel_share_binding *binding, 
  * retried with another seed, so the shares are exact and a node that joins or leaves moves only its
  * own share. If no node serves, the Active node accepts everything, as it does without sharing.
  */
-static void kernel_share_spread_write(FILE *file, const struct kernel_share_binding *binding,
-                                      bool is_netdev)
+static void write_spread_chains(FILE *file, const struct kernel_share_binding *binding,
+                                bool is_netdev)
 {
     const struct kernel_share_goal *goal = &binding->goal;
-    const unsigned serving = sum_weights(goal, false);
-    const unsigned rounds = serving == sum_weights(goal, true) ? 1 : ROUNDS + 1;
+    const unsigned serving_weight = sum_weights(goal, false);
+    const unsigned rounds = serving_weight == sum_weights(goal, true) ? 1 : HASH_ROUNDS + 1;
     char text[ADDRESS_TEXT_BYTES];
 
     for (size_t i = 0; i < goal->node_count; i++) {
-        if (!goal->nodes[i].serves)
+        if (!goal->nodes[i].is_serving)
             continue;
-        kernel_share_template_printf(file, binding, "chain to_$id_%zu {\n", i);
-        if (i == goal->self)
-            kernel_share_template_printf(file, binding, " accept\n}\n");
+        template_printf(file, binding, "chain to_$id_%zu {\n", i);
+        if (i == goal->self_index)
+            template_printf(file, binding, " accept\n}\n");
         else
-            kernel_share_template_printf(file, binding,
-                                         is_netdev ? " fwd $ip to %s device $link\n}\n"
-                                                   : " dup to %s device $link drop\n}\n",
-                                         address_format_host(&goal->nodes[i].address, text));
+            template_printf(file, binding,
+                            is_netdev ? " fwd $ip to %s device $link\n}\n"
+                                      : " dup to %s device $link drop\n}\n",
+                            address_format_host(&goal->nodes[i].address, text));
     }
-    kernel_share_template_printf(file, binding, "chain spread_$id {\n $ttl set %d\n",
-                                 TTL_LAST + goal->node_count);
-    if (serving == 0)
-        kernel_share_template_printf(file, binding, " $syn $ttl set %d\n", TTL_KEPT);
-    for (unsigned round = 0; serving > 0 && round < rounds; round++)
-        write_round(file, binding, round);
-    kernel_share_template_printf(file, binding, "}\n");
+    template_printf(file, binding, "chain spread_$id {\n $ttl set %d\n",
+                    TTL_LAST_NODE + goal->node_count);
+    if (serving_weight == 0)
+        template_printf(file, binding, " $syn $ttl set %d\n", TTL_ACCEPTED);
+    for (unsigned round = 0; serving_weight > 0 && round < rounds; round++)
+        write_hash_round(file, binding, round);
+    template_printf(file, binding, "}\n");
 }
 
 /* The table and its other chains. */
@@ -190,12 +188,11 @@ struct writer {
     const struct kernel_share_binding *binding; /* The shared port whose rules are being written. */
 };
 
-#define put(writer, ...)                                                                           \
-    kernel_share_template_printf((writer)->file, (writer)->binding, __VA_ARGS__)
+#define emit_rules(writer, ...) template_printf((writer)->file, (writer)->binding, __VA_ARGS__)
 
 const char *kernel_share_rules_name(const struct kernel_share_rules *rules)
 {
-    if (rules->kind == KERNEL_SHARE_RULES_FAST)
+    if (rules->kind == KERNEL_SHARE_RULES_INGRESS)
         return rules->family == AF_INET6 ? "regha_forward6" : "regha_forward";
     return rules->kind == KERNEL_SHARE_RULES_OWNED ? "regha_share_owned" : "regha_share";
 }
@@ -206,122 +203,125 @@ static void write_dup(const struct writer *writer, const struct kernel_share_nod
 {
     char text[ADDRESS_TEXT_BYTES];
 
-    put(writer, " dup to %s device $link", address_format_host(&node->address, text));
+    emit_rules(writer, " dup to %s device $link", address_format_host(&node->address, text));
 }
 
 /*
  * Returns the next node after this one that is in the ring or, if `serving`, that serves; NULL if
  * there is none.
  */
-static const struct kernel_share_node *find_next(const struct kernel_share_goal *goal, bool serving)
+static const struct kernel_share_node *find_next_node(const struct kernel_share_goal *goal,
+                                                      bool must_serve)
 {
     for (size_t step = 1; step < goal->node_count; step++) {
-        const struct kernel_share_node *node = &goal->nodes[(goal->self + step) % goal->node_count];
+        const struct kernel_share_node *node =
+            &goal->nodes[(goal->self_index + step) % goal->node_count];
 
-        if (serving ? node->serves : node->in_ring)
+        if (must_serve ? node->is_serving : node->in_ring)
             return node;
     }
     return NULL;
 }
 
-static bool serves_here(const struct writer *writer)
+static bool is_local_node_serving(const struct writer *writer)
 {
-    return writer->binding->goal.nodes[writer->binding->goal.self].serves;
+    return writer->binding->goal.nodes[writer->binding->goal.self_index].is_serving;
 }
 
 /* The chains of one port. */
 
 /* The kernel reflects test packets, so a node whose regha has crashed stays in the ring. */
-static void write_test(const struct writer *writer)
+static void write_test_chain(const struct writer *writer)
 {
     const struct kernel_share_goal *goal = &writer->binding->goal;
 
-    put(writer,
-        "chain test_$id {\n"
-        " tcp sport %d goto hear\n"
-        " tcp ackseq != %u drop\n"
-        " tcp sport set %d\n",
-        KERNEL_SHARE_TEST_REPLY, goal->nodes[goal->self].id, KERNEL_SHARE_TEST_REPLY);
+    emit_rules(writer,
+               "chain test_$id {\n"
+               " tcp sport %d goto hear\n"
+               " tcp ackseq != %u drop\n"
+               " tcp sport set %d\n",
+               KERNEL_SHARE_TEST_REPLY, goal->nodes[goal->self_index].id, KERNEL_SHARE_TEST_REPLY);
     for (size_t i = 0; i < goal->node_count; i++) {
         if (goal->nodes[i].address.family == 0)
             continue;
-        put(writer, " tcp sequence %u", goal->nodes[i].id);
+        emit_rules(writer, " tcp sequence %u", goal->nodes[i].id);
         write_dup(writer, &goal->nodes[i]);
-        put(writer, "\n");
+        emit_rules(writer, "\n");
     }
-    put(writer, " drop\n}\n");
+    emit_rules(writer, " drop\n}\n");
 }
 
 /* "Packet too big" errors arrive at the Active node but are meant for the node that is sending. */
-static void write_error(const struct writer *writer)
+static void write_icmp_error_chain(const struct writer *writer)
 {
     const struct kernel_share_goal *goal = &writer->binding->goal;
 
-    put(writer,
-        "chain error_$id {\n"
-        " $ttl %d-%d $ttl set %d accept\n"
-        " limit rate over 1000/second burst 1000 packets accept\n"
-        " $ttl set %d\n",
-        TTL_KEPT, TTL_COPY, TTL_KEPT, TTL_COPY);
+    emit_rules(writer,
+               "chain error_$id {\n"
+               " $ttl %d-%d $ttl set %d accept\n"
+               " limit rate over 1000/second burst 1000 packets accept\n"
+               " $ttl set %d\n",
+               TTL_ACCEPTED, TTL_COPY, TTL_ACCEPTED, TTL_COPY);
     for (size_t i = 0; i < goal->node_count; i++) {
-        if (i == goal->self || !goal->nodes[i].in_ring)
+        if (i == goal->self_index || !goal->nodes[i].in_ring)
             continue;
         write_dup(writer, &goal->nodes[i]);
-        put(writer, "\n");
+        emit_rules(writer, "\n");
     }
-    put(writer, " $ttl set %d\n}\n", TTL_KEPT);
+    emit_rules(writer, " $ttl set %d\n}\n", TTL_ACCEPTED);
 }
 
-static void write_arrive(const struct writer *writer)
+static void write_arrive_chain(const struct writer *writer)
 {
-    put(writer,
-        "chain arrive_$id {\n"
-        " $ip saddr $test goto test_$id\n"
-        " $ttl %d-%d accept\n"
-        " $ttl %d-%d goto note\n"
-        " iif $link goto spread_$id\n"
-        " iifname \"$macvlans\" goto spread_$id\n"
-        "}\n",
-        TTL_KEPT, TTL_RING, TTL_RING + 1, TTL_COPY);
+    emit_rules(writer,
+               "chain arrive_$id {\n"
+               " $ip saddr $test goto test_$id\n"
+               " $ttl %d-%d accept\n"
+               " $ttl %d-%d goto note\n"
+               " iif $link goto spread_$id\n"
+               " iifname \"$macvlans\" goto spread_$id\n"
+               "}\n",
+               TTL_ACCEPTED, TTL_RING_MAX, TTL_RING_MAX + 1, TTL_COPY);
 }
 
 /*
  * A SYN that no node accepts is dropped: the client retransmits it, whereas a refusal would fail
  * its pull.
  */
-static void write_next(const struct writer *writer)
+static void write_forward_chain(const struct writer *writer)
 {
-    const struct kernel_share_node *next = find_next(&writer->binding->goal, false);
+    const struct kernel_share_node *next = find_next_node(&writer->binding->goal, false);
 
-    put(writer, "chain next_$id {\n");
+    emit_rules(writer, "chain next_$id {\n");
     if (next != NULL) {
-        put(writer, " $ttl > %d", TTL_LAST);
+        emit_rules(writer, " $ttl > %d", TTL_LAST_NODE);
         write_dup(writer, next);
-        put(writer, " drop\n");
+        emit_rules(writer, " drop\n");
     }
-    put(writer,
+    emit_rules(
+        writer,
         " tcp flags & (syn | ack | rst) == ack limit rate 5000/second burst 200 packets goto hear\n"
         " drop\n}\n");
 }
 
-static void write_keep(const struct writer *writer)
+static void write_accept_chains(const struct writer *writer)
 {
-    const struct kernel_share_node *next = find_next(&writer->binding->goal, false);
+    const struct kernel_share_node *next = find_next_node(&writer->binding->goal, false);
 
-    put(writer, "chain copy_$id {\n");
+    emit_rules(writer, "chain copy_$id {\n");
     if (next != NULL) {
-        put(writer, " $ttl set %d", TTL_COPY);
+        emit_rules(writer, " $ttl set %d", TTL_COPY);
         write_dup(writer, next);
     }
-    put(writer,
-        " $ttl set %d\n"
-        "}\n"
-        "chain keep_$id {\n"
-        " counter name received_$id $ttl set %d\n"
-        " tcp flags & (fin | rst) != 0 goto copy_$id\n"
-        " $flow != @copied add @copied { $flow } goto copy_$id\n"
-        "}\n",
-        TTL_KEPT, TTL_KEPT);
+    emit_rules(writer,
+               " $ttl set %d\n"
+               "}\n"
+               "chain keep_$id {\n"
+               " counter name received_$id $ttl set %d\n"
+               " tcp flags & (fin | rst) != 0 goto copy_$id\n"
+               " $flow != @copied add @copied { $flow } goto copy_$id\n"
+               "}\n",
+               TTL_ACCEPTED, TTL_ACCEPTED);
 }
 
 /*
@@ -330,9 +330,10 @@ static void write_keep(const struct writer *writer)
  * node. A tracked connection without a socket began here while another node held the address, and
  * continues with its original source.
  */
-static void write_inner(const struct writer *writer)
+static void write_internal_client_chains(const struct writer *writer)
 {
-    put(writer,
+    emit_rules(
+        writer,
         "chain stray_$id {\n"
         " tcp flags & syn != 0 accept\n"
         " fib daddr type != local accept\n"
@@ -343,16 +344,17 @@ static void write_inner(const struct writer *writer)
         "chain inner_$id {\n"
         " iiftype loopback $syn accept\n"
         " iiftype loopback $ip saddr $virtual accept\n",
-        TTL_LAST + writer->binding->goal.node_count);
-    if (serves_here(writer))
-        put(writer, " $syn update @begun { $flow }\n $syn $ttl set %d goto begin_$id\n", TTL_LAST);
-    put(writer,
-        " tcp flags & syn == 0 $flow @begun $ttl set %d accept\n"
-        " socket wildcard 1 goto stray_$id\n"
-        " $socket $ttl set %d accept\n"
-        " goto stray_$id\n"
-        "}\n",
-        TTL_KEPT, TTL_KEPT);
+        TTL_LAST_NODE + writer->binding->goal.node_count);
+    if (is_local_node_serving(writer))
+        emit_rules(writer, " $syn update @begun { $flow }\n $syn $ttl set %d goto begin_$id\n",
+                   TTL_LAST_NODE);
+    emit_rules(writer,
+               " tcp flags & syn == 0 $flow @begun $ttl set %d accept\n"
+               " socket wildcard 1 goto stray_$id\n"
+               " $socket $ttl set %d accept\n"
+               " goto stray_$id\n"
+               "}\n",
+               TTL_ACCEPTED, TTL_ACCEPTED);
 }
 
 /*
@@ -364,49 +366,51 @@ static void write_inner(const struct writer *writer)
  * cookie) or has a non-listening socket. An earlier connection from the same port stays tracked for
  * two more minutes and may have a socket in TIME-WAIT; for that connection the packet is invalid.
  */
-static void write_own(const struct writer *writer)
+static void write_ownership_chains(const struct writer *writer)
 {
-    put(writer,
-        "chain offer_$id {\n"
-        " update @offered { $ip saddr } counter name offered_$id\n"
-        "}\n"
-        "chain listen_$id {\n"
-        " iif $link $socket jump offer_$id\n"
-        " $socket $ttl set %d accept\n"
-        " goto next_$id\n"
-        "}\n",
-        TTL_KEPT);
-    put(writer, "chain begin_$id {\n%s}\n",
-        serves_here(writer) ? " ct state new $ip daddr set $own accept\n goto listen_$id\n"
-                            : " goto next_$id\n");
-    put(writer,
-        "chain own_$id {\n"
-        " $ttl %d accept\n"
-        " $ttl != %d-%d goto inner_$id\n"
-        " fib saddr type local goto next_$id\n"
-        " $syn goto begin_$id\n"
-        " ct state established ct expiration > 2m1s goto keep_$id\n"
-        " ct state established ct status dnat goto keep_$id\n"
-        " socket wildcard 0 goto keep_$id\n"
-        " socket wildcard 1 goto next_$id\n"
-        " ct state != invalid $socket goto keep_$id\n"
-        " goto next_$id\n"
-        "}\n",
-        TTL_KEPT, TTL_KEPT, TTL_RING);
+    emit_rules(writer,
+               "chain offer_$id {\n"
+               " update @offered { $ip saddr } counter name offered_$id\n"
+               "}\n"
+               "chain listen_$id {\n"
+               " iif $link $socket jump offer_$id\n"
+               " $socket $ttl set %d accept\n"
+               " goto next_$id\n"
+               "}\n",
+               TTL_ACCEPTED);
+    emit_rules(writer, "chain begin_$id {\n%s}\n",
+               is_local_node_serving(writer)
+                   ? " ct state new $ip daddr set $own accept\n goto listen_$id\n"
+                   : " goto next_$id\n");
+    emit_rules(writer,
+               "chain own_$id {\n"
+               " $ttl %d accept\n"
+               " $ttl != %d-%d goto inner_$id\n"
+               " fib saddr type local goto next_$id\n"
+               " $syn goto begin_$id\n"
+               " ct state established ct expiration > 2m1s goto keep_$id\n"
+               " ct state established ct status dnat goto keep_$id\n"
+               " socket wildcard 0 goto keep_$id\n"
+               " socket wildcard 1 goto next_$id\n"
+               " ct state != invalid $socket goto keep_$id\n"
+               " goto next_$id\n"
+               "}\n",
+               TTL_ACCEPTED, TTL_ACCEPTED, TTL_RING_MAX);
 }
 
-static void write_port(const struct writer *writer)
+static void write_port_chains(const struct writer *writer)
 {
-    put(writer, "counter connections_$id { }\ncounter sent_$id { }\ncounter received_$id { }\n"
-                "counter offered_$id { }\ncounter answered_$id { }\n");
-    kernel_share_spread_write(writer->file, writer->binding, false);
-    write_test(writer);
-    write_error(writer);
-    write_arrive(writer);
-    write_next(writer);
-    write_keep(writer);
-    write_inner(writer);
-    write_own(writer);
+    emit_rules(writer,
+               "counter connections_$id { }\ncounter sent_$id { }\ncounter received_$id { }\n"
+               "counter offered_$id { }\ncounter answered_$id { }\n");
+    write_spread_chains(writer->file, writer->binding, false);
+    write_test_chain(writer);
+    write_icmp_error_chain(writer);
+    write_arrive_chain(writer);
+    write_forward_chain(writer);
+    write_accept_chains(writer);
+    write_internal_client_chains(writer);
+    write_ownership_chains(writer);
 }
 
 /* The rules of one port in each base chain. */
@@ -416,26 +420,27 @@ static void write_port(const struct writer *writer)
  */
 static void write_bridged_bypass(const struct writer *writer)
 {
-    put(writer, " iif $link meta iifkind \"bridge\" ether daddr != $mac"
-                " ether daddr != 00:00:5e:00:01:00-00:00:5e:00:02:ff accept\n");
+    emit_rules(writer, " iif $link meta iifkind \"bridge\" ether daddr != $mac"
+                       " ether daddr != 00:00:5e:00:01:00-00:00:5e:00:02:ff accept\n");
 }
 
-static void hook_arrive(const struct writer *writer)
+static void write_hook_arrive(const struct writer *writer)
 {
     write_bridged_bypass(writer);
-    put(writer, " $ip daddr $virtual tcp dport $port goto arrive_$id\n"
-                " $ip daddr $virtual $error goto error_$id\n");
+    emit_rules(writer, " $ip daddr $virtual tcp dport $port goto arrive_$id\n"
+                       " $ip daddr $virtual $error goto error_$id\n");
 }
 
-static void hook_own(const struct writer *writer)
+static void write_hook_ownership(const struct writer *writer)
 {
     write_bridged_bypass(writer);
-    put(writer, " $ip daddr $virtual tcp dport $port goto own_$id\n");
+    emit_rules(writer, " $ip daddr $virtual tcp dport $port goto own_$id\n");
 }
 
-static void hook_unmapped(const struct writer *writer)
+static void write_hook_unmapped(const struct writer *writer)
 {
-    put(writer,
+    emit_rules(
+        writer,
         " $ip daddr $own tcp dport $port ct status & dnat == 0 ct original $ip daddr $virtual"
         " $ip daddr set ct original $ip daddr goto listen_$id\n"
         " $syn iif $link ct status dnat ct original $ip daddr $virtual ct original proto-dst $port"
@@ -443,63 +448,67 @@ static void hook_unmapped(const struct writer *writer)
 }
 
 /* The prober connects to the Active node, unless that node could only forward it back here. */
-static void hook_local_client(const struct writer *writer)
+static void write_hook_local_client(const struct writer *writer)
 {
-    if (!serves_here(writer))
+    if (!is_local_node_serving(writer))
         return;
-    if (find_next(&writer->binding->goal, true) != NULL ||
-        find_next(&writer->binding->goal, false) == NULL)
-        put(writer, " $ip daddr $virtual tcp dport $port meta skuid %u accept\n",
-            (unsigned)writer->rules->prober_user);
-    put(writer, " $ip daddr $virtual tcp dport $port $syn ct state new $ip daddr set $own\n");
+    if (find_next_node(&writer->binding->goal, true) != NULL ||
+        find_next_node(&writer->binding->goal, false) == NULL)
+        emit_rules(writer, " $ip daddr $virtual tcp dport $port meta skuid %u accept\n",
+                   (unsigned)writer->rules->prober_user);
+    emit_rules(writer,
+               " $ip daddr $virtual tcp dport $port $syn ct state new $ip daddr set $own\n");
 }
 
 /*
  * An Active node that does not serve cannot accept replies from the virtual address, because that
  * address is its own.
  */
-static void hook_detour(const struct writer *writer)
+static void write_hook_dnat_to_peer(const struct writer *writer)
 {
-    const struct kernel_share_node *next = find_next(&writer->binding->goal, true);
+    const struct kernel_share_node *next = find_next_node(&writer->binding->goal, true);
     char text[ADDRESS_TEXT_BYTES];
 
-    if (!serves_here(writer) && next != NULL)
-        put(writer,
+    if (!is_local_node_serving(writer) && next != NULL)
+        emit_rules(
+            writer,
             " $ip daddr $virtual $ip daddr @addresses tcp dport $port $syn fib daddr type local"
             " dnat to %s\n",
             address_format_host(&next->address, text));
 }
 
-static void hook_local_client_nat(const struct writer *writer)
+static void write_hook_local_client_nat(const struct writer *writer)
 {
-    put(writer, " $ip daddr $own tcp dport $port ct original $ip daddr $virtual dnat to $own\n");
-    hook_detour(writer);
+    emit_rules(writer,
+               " $ip daddr $own tcp dport $port ct original $ip daddr $virtual dnat to $own\n");
+    write_hook_dnat_to_peer(writer);
 }
 
-static void hook_detour_source(const struct writer *writer)
+static void write_hook_snat_to_peer(const struct writer *writer)
 {
-    if (!serves_here(writer))
-        put(writer, " oif $link tcp dport $port ct status dnat ct original $ip daddr $virtual"
-                    " snat to $own\n");
+    if (!is_local_node_serving(writer))
+        emit_rules(writer,
+                   " oif $link tcp dport $port ct status dnat ct original $ip daddr $virtual"
+                   " snat to $own\n");
 }
 
 /*
  * A local client that connected while this node was Active keeps the virtual source address, even
  * after a failover.
  */
-static void hook_reply(const struct writer *writer)
+static void write_hook_reply(const struct writer *writer)
 {
-    put(writer,
-        " ct direction reply ct status dnat ct original $ip daddr $virtual meta l4proto tcp"
-        " meta mark set 0x%x\n",
-        KERNEL_SHARE_MARK_LOCAL);
+    emit_rules(writer,
+               " ct direction reply ct status dnat ct original $ip daddr $virtual meta l4proto tcp"
+               " meta mark set 0x%x\n",
+               KERNEL_SHARE_MARK_LOCAL);
 }
 
-static void hook_deliver(const struct writer *writer)
+static void write_hook_deliver(const struct writer *writer)
 {
-    put(writer, " $ip daddr $virtual $ttl %d meta mark set 0x%x accept\n", TTL_KEPT,
-        KERNEL_SHARE_MARK_LOCAL);
-    hook_reply(writer);
+    emit_rules(writer, " $ip daddr $virtual $ttl %d meta mark set 0x%x accept\n", TTL_ACCEPTED,
+               KERNEL_SHARE_MARK_LOCAL);
+    write_hook_reply(writer);
 }
 
 /* Matches another node's reply on a connection that this node opened to the virtual address. */
@@ -511,30 +520,31 @@ static void hook_deliver(const struct writer *writer)
  * IPv4 does not route packets with a local source address, which the virtual address becomes once
  * it moves here. Such a reply therefore carries a neighbour's address while it is routed.
  */
-static void hook_rewrite_source(const struct writer *writer)
+static void write_hook_rewrite_source(const struct writer *writer)
 {
-    const struct kernel_share_node *next = find_next(&writer->binding->goal, false);
+    const struct kernel_share_node *next = find_next_node(&writer->binding->goal, false);
     char text[ADDRESS_TEXT_BYTES];
 
     if (writer->rules->family != AF_INET || next == NULL)
         return;
     write_bridged_bypass(writer);
-    put(writer, MATCH_REMOTE_REPLY " fib saddr type local ip saddr set %s\n",
-        address_format_host(&next->address, text));
+    emit_rules(writer, MATCH_REMOTE_REPLY " fib saddr type local ip saddr set %s\n",
+               address_format_host(&next->address, text));
 }
 
-static void hook_restore_source(const struct writer *writer)
+static void write_hook_restore_source(const struct writer *writer)
 {
     if (writer->rules->family == AF_INET)
-        put(writer, MATCH_REMOTE_REPLY " ip saddr set ct original ip daddr\n");
+        emit_rules(writer, MATCH_REMOTE_REPLY " ip saddr set ct original ip daddr\n");
 }
 
 /*
  * A reply may leave by another interface. Behind a port mapping, a refusal also counts as a reply.
  */
-static void hook_outgoing_reply(const struct writer *writer)
+static void write_hook_outgoing_reply(const struct writer *writer)
 {
-    put(writer,
+    emit_rules(
+        writer,
         " $ip saddr $virtual tcp sport $port counter name sent_$id oif $link meta mark set 0x%x\n"
         " $ip saddr $virtual tcp sport $port tcp flags & syn != 0 tcp window != 0"
         " counter name connections_$id $ip daddr @offered counter name answered_$id\n"
@@ -545,33 +555,34 @@ static void hook_outgoing_reply(const struct writer *writer)
 
 #define STRINGIFY(number)       #number
 #define STRINGIFY_VALUE(number) STRINGIFY(number)
-#define ONLY_SHARED             " $ip daddr != @addresses accept\n"
+#define SKIP_OTHER_ADDRESSES    " $ip daddr != @addresses accept\n"
 
 /* Defragmentation runs at priority -400, connection tracking at -200, and NAT at -100 and 100. */
 static const struct hook {
     const char *name, *kind;
     int priority;
-    const char *head;
+    const char *leading_rules;
     void (*write)(const struct writer *writer);
 } hooks[] = {
     {"arrive", "filter hook prerouting", -310,
-     " meta mark " STRINGIFY_VALUE(KERNEL_SHARE_MARK_CAPTURED) " drop\n" ONLY_SHARED, hook_arrive},
-    {"own", "filter hook prerouting", -110, ONLY_SHARED, hook_own},
-    {"detour", "nat hook prerouting", -110, "", hook_detour},
-    {"unmapped", "filter hook prerouting", -98, "", hook_unmapped},
-    {"deliver", "filter hook prerouting", 300, ONLY_SHARED, hook_deliver},
-    {"disguise", "filter hook prerouting", 310, "", hook_rewrite_source},
+     " meta mark " STRINGIFY_VALUE(KERNEL_SHARE_MARK_CAPTURED) " drop\n" SKIP_OTHER_ADDRESSES,
+     write_hook_arrive},
+    {"own", "filter hook prerouting", -110, SKIP_OTHER_ADDRESSES, write_hook_ownership},
+    {"detour", "nat hook prerouting", -110, "", write_hook_dnat_to_peer},
+    {"unmapped", "filter hook prerouting", -98, "", write_hook_unmapped},
+    {"deliver", "filter hook prerouting", 300, SKIP_OTHER_ADDRESSES, write_hook_deliver},
+    {"disguise", "filter hook prerouting", 310, "", write_hook_rewrite_source},
     {"unmark", "filter hook input", -310,
      " meta mark " STRINGIFY_VALUE(KERNEL_SHARE_MARK_LOCAL) " meta mark set 0\n",
-     hook_restore_source},
-    {"reveal", "filter hook forward", -310, "", hook_restore_source},
+     write_hook_restore_source},
+    {"reveal", "filter hook forward", -310, "", write_hook_restore_source},
     {"untrack", "filter hook output", -310, " $ip saddr $test notrack\n", NULL},
-    {"ask", "filter hook output", -110, ONLY_SHARED, hook_local_client},
-    {"ask_nat", "nat hook output", -90, "", hook_local_client_nat},
-    {"reply_here", "route hook output", 300, ONLY_SHARED, hook_reply},
-    {"detour_source", "nat hook postrouting", 90, "", hook_detour_source},
+    {"ask", "filter hook output", -110, SKIP_OTHER_ADDRESSES, write_hook_local_client},
+    {"ask_nat", "nat hook output", -90, "", write_hook_local_client_nat},
+    {"reply_here", "route hook output", 300, SKIP_OTHER_ADDRESSES, write_hook_reply},
+    {"detour_source", "nat hook postrouting", 90, "", write_hook_snat_to_peer},
     {"answer", "filter hook postrouting", 300, " $ip saddr != @addresses accept\n",
-     hook_outgoing_reply},
+     write_hook_outgoing_reply},
 };
 
 /* Assembling the table. */
@@ -580,7 +591,7 @@ static const struct hook {
  * Calls `write` for each shared port of the family and returns their count. Afterwards
  * `writer->binding` is the last of them, if any.
  */
-static size_t write_each(struct writer *writer, void (*write)(const struct writer *writer))
+static size_t write_each_port(struct writer *writer, void (*write)(const struct writer *writer))
 {
     size_t count = 0;
 
@@ -597,58 +608,61 @@ static size_t write_each(struct writer *writer, void (*write)(const struct write
 
 static void write_flow_set(const struct writer *writer, const char *name, int timeout_s)
 {
-    put(writer,
-        "set %s { type $type . inet_service . $type . inet_service;"
-        " size 16384; flags dynamic,timeout; timeout %ds; }\n",
-        name, timeout_s);
+    emit_rules(writer,
+               "set %s { type $type . inet_service . $type . inet_service;"
+               " size 16384; flags dynamic,timeout; timeout %ds; }\n",
+               name, timeout_s);
 }
 
-static void write_head(const struct writer *writer)
+static void write_table_header(const struct writer *writer)
 {
-    put(writer, "table $ip %s {\n", kernel_share_rules_name(writer->rules));
+    emit_rules(writer, "table $ip %s {\n", kernel_share_rules_name(writer->rules));
     if (writer->rules->kind == KERNEL_SHARE_RULES_OWNED)
-        put(writer, "flags owner\nset addresses { type $type; }\n");
+        emit_rules(writer, "flags owner\nset addresses { type $type; }\n");
     else
-        put(writer, "set addresses { type $type; timeout %ds; }\n", KERNEL_SHARE_RULES_VALID_S);
-    put(writer, "set offered { type $type; size 16384; flags dynamic,timeout; timeout 2s; }\n");
+        emit_rules(writer, "set addresses { type $type; timeout %ds; }\n",
+                   KERNEL_SHARE_RULES_VALID_S);
+    emit_rules(writer,
+               "set offered { type $type; size 16384; flags dynamic,timeout; timeout 2s; }\n");
     write_flow_set(writer, "begun", 5); /* A SYN cookie leaves no socket. */
     write_flow_set(writer, "copied", 1);
-    write_flow_set(writer, KERNEL_SHARE_RULES_SENDERS, 2);
-    write_flow_set(writer, KERNEL_SHARE_RULES_CLIENTS, 60); /* Idle clients send keepalives. */
-    put(writer,
-        "chain hear {\n"
-        " meta mark set 0x%x dup to $lo device \"lo\" drop\n"
-        "}\n"
-        "chain note {\n"
-        " tcp flags & (fin | rst) != 0 delete @clients { $flow } drop\n"
-        " meta length >= %d update @senders { $flow }\n"
-        " update @clients { $flow }\n"
-        " drop\n"
-        "}\n",
-        KERNEL_SHARE_MARK_CAPTURED, UPLOAD_PACKET_BYTES);
+    write_flow_set(writer, KERNEL_SHARE_RULES_SENDER_SET, 2);
+    write_flow_set(writer, KERNEL_SHARE_RULES_CLIENT_SET, 60); /* Idle clients send keepalives. */
+    emit_rules(writer,
+               "chain hear {\n"
+               " meta mark set 0x%x dup to $lo device \"lo\" drop\n"
+               "}\n"
+               "chain note {\n"
+               " tcp flags & (fin | rst) != 0 delete @clients { $flow } drop\n"
+               " meta length >= %d update @senders { $flow }\n"
+               " update @clients { $flow }\n"
+               " drop\n"
+               "}\n",
+               KERNEL_SHARE_MARK_CAPTURED, UPLOAD_PACKET_BYTES);
 }
 
 static void write_elements(const struct writer *writer)
 {
-    put(writer, "add element $ip %s addresses $virtual\n", kernel_share_rules_name(writer->rules));
+    emit_rules(writer, "add element $ip %s addresses $virtual\n",
+               kernel_share_rules_name(writer->rules));
 }
 
 /*
  * Packets that this table skips, such as fragments and frames for a virtual MAC address, are
  * balanced by the `arrive` chain.
  */
-static void write_fast(const struct writer *writer)
+static void write_ingress_chain(const struct writer *writer)
 {
     if (strpbrk(writer->binding->goal.interface, "\"$") != NULL)
         return;
-    kernel_share_spread_write(writer->file, writer->binding, true);
-    put(writer,
-        "chain arrive_$id_$link {\n"
-        " type filter hook ingress device \"%s\" priority 100\n"
-        " ether type $ip $ip daddr $virtual $whole tcp dport $port $ttl != %d-%d"
-        " meta pkttype host $ip saddr != $test goto spread_$id\n"
-        "}\n",
-        writer->binding->goal.interface, TTL_KEPT, TTL_COPY);
+    write_spread_chains(writer->file, writer->binding, true);
+    emit_rules(writer,
+               "chain arrive_$id_$link {\n"
+               " type filter hook ingress device \"%s\" priority 100\n"
+               " ether type $ip $ip daddr $virtual $whole tcp dport $port $ttl != %d-%d"
+               " meta pkttype host $ip saddr != $test goto spread_$id\n"
+               "}\n",
+               writer->binding->goal.interface, TTL_ACCEPTED, TTL_COPY);
 }
 
 char *kernel_share_rules_table(const struct kernel_share_rules *rules)
@@ -658,23 +672,24 @@ char *kernel_share_rules_table(const struct kernel_share_rules *rules)
     if (!kernel_text_begin(&text))
         return NULL;
     struct writer writer = {text.file, rules, NULL};
-    if (write_each(&writer, NULL) == 0)
+    if (write_each_port(&writer, NULL) == 0)
         return kernel_text_end(&text);
-    if (rules->kind == KERNEL_SHARE_RULES_FAST) {
-        put(&writer, "table netdev %s {\nflags owner\n", kernel_share_rules_name(rules));
-        write_each(&writer, write_fast);
-        put(&writer, "}\n");
+    if (rules->kind == KERNEL_SHARE_RULES_INGRESS) {
+        emit_rules(&writer, "table netdev %s {\nflags owner\n", kernel_share_rules_name(rules));
+        write_each_port(&writer, write_ingress_chain);
+        emit_rules(&writer, "}\n");
         return kernel_text_end(&text);
     }
-    write_head(&writer);
-    write_each(&writer, write_port);
+    write_table_header(&writer);
+    write_each_port(&writer, write_port_chains);
     for (size_t i = 0; i < ARRAY_SIZE(hooks); i++) {
-        put(&writer, "chain %s {\n type %s priority %d\n%s", hooks[i].name, hooks[i].kind,
-            hooks[i].priority + (rules->kind == KERNEL_SHARE_RULES_PLAIN), hooks[i].head);
-        write_each(&writer, hooks[i].write);
-        put(&writer, "}\n");
+        emit_rules(&writer, "chain %s {\n type %s priority %d\n%s", hooks[i].name, hooks[i].kind,
+                   hooks[i].priority + (rules->kind == KERNEL_SHARE_RULES_PLAIN),
+                   hooks[i].leading_rules);
+        write_each_port(&writer, hooks[i].write);
+        emit_rules(&writer, "}\n");
     }
-    put(&writer, "}\n");
-    write_each(&writer, write_elements);
+    emit_rules(&writer, "}\n");
+    write_each_port(&writer, write_elements);
     return kernel_text_end(&text);
 }

@@ -53,15 +53,15 @@ struct kernel_share_binding {
  * The rules apply to the addresses in this set. Unless the table is owned, its elements expire
  * after KERNEL_SHARE_RULES_VALID_S.
  */
-#define KERNEL_SHARE_RULES_ADDRESSES "addresses"
-#define KERNEL_SHARE_RULES_VALID_S   20
+#define KERNEL_SHARE_RULES_ADDRESS_SET "addresses"
+#define KERNEL_SHARE_RULES_VALID_S     20
 
 /*
  * Sets with the preceding node's connections, and with those among them whose clients are
  * uploading.
  */
-#define KERNEL_SHARE_RULES_CLIENTS "clients"
-#define KERNEL_SHARE_RULES_SENDERS "senders"
+#define KERNEL_SHARE_RULES_CLIENT_SET "clients"
+#define KERNEL_SHARE_RULES_SENDER_SET "senders"
 
 /*
  * In the order in which the tables see a packet. Owned tables disappear with this process but
@@ -69,10 +69,10 @@ struct kernel_share_binding {
  */
 enum kernel_share_rules_kind {
     /* Owned; has only `spread`, at ingress, which saves routing and a packet copy. */
-    KERNEL_SHARE_RULES_FAST,
+    KERNEL_SHARE_RULES_INGRESS,
     KERNEL_SHARE_RULES_OWNED,
     KERNEL_SHARE_RULES_PLAIN,
-    KERNEL_SHARE_RULES_KINDS,
+    KERNEL_SHARE_RULES_KIND_COUNT,
 };
 
 struct kernel_share_rules {

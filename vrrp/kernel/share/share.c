@@ -38,7 +38,7 @@
 
 struct nl_sock; /* A NETLINK_ROUTE socket. */
 
-#define TABLE            KERNEL_ADDRESS_PRIORITY /* No other program uses this table number. */
+#define ROUTING_TABLE    KERNEL_ADDRESS_PRIORITY /* No other program uses this table number. */
 #define RULE_PRIORITY    1
 #define LOOPBACK_IFINDEX 1 /* lo has this index in every network namespace. */
 
@@ -46,7 +46,7 @@ struct nl_sock; /* A NETLINK_ROUTE socket. */
  * systemd-networkd removes rules and routes that it did not create, except those with this
  * protocol.
  */
-#define PROTOCOL RTPROT_KERNEL
+#define ROUTE_PROTOCOL RTPROT_KERNEL
 
 static int request_rule(struct nl_sock *socket, int type, uint8_t family)
 {
@@ -56,8 +56,8 @@ static int request_rule(struct nl_sock *socket, int type, uint8_t family)
     const bool is_complete = message != NULL &&
                              nla_put_u32(message, FRA_PRIORITY, RULE_PRIORITY) == 0 &&
                              nla_put_u32(message, FRA_FWMARK, KERNEL_SHARE_MARK_LOCAL) == 0 &&
-                             nla_put_u32(message, FRA_TABLE, TABLE) == 0 &&
-                             nla_put_u8(message, FRA_PROTOCOL, PROTOCOL) == 0;
+                             nla_put_u32(message, FRA_TABLE, ROUTING_TABLE) == 0 &&
+                             nla_put_u8(message, FRA_PROTOCOL, ROUTE_PROTOCOL) == 0;
 
     return kernel_netlink_call(socket, message, is_complete);
 }
@@ -68,7 +68,7 @@ static int request_route(struct nl_sock *socket, int type, const struct address 
     const size_t length = address_bytes(address);
     struct rtmsg header = {.rtm_family = address->family,
                            .rtm_dst_len = (uint8_t)(8 * length),
-                           .rtm_protocol = PROTOCOL,
+                           .rtm_protocol = ROUTE_PROTOCOL,
                            .rtm_scope = RT_SCOPE_HOST,
                            .rtm_type = RTN_LOCAL};
     struct nl_msg *message = kernel_netlink_new_request(
@@ -103,9 +103,9 @@ static int request_address(struct nl_sock *socket, int type, const struct addres
     return kernel_netlink_call(socket, message, is_complete);
 }
 
-static int ignore_errno(int r, int harmless)
+static int ignore_errno(int r, int ignored_errno)
 {
-    return r == -harmless ? 0 : r;
+    return r == -ignored_errno ? 0 : r;
 }
 
 /* Adds whatever is missing and renews the lifetime. Returns 0 or a negative errno. */
@@ -113,13 +113,13 @@ static int ignore_errno(int r, int harmless)
  * The rule is added first: without any policy rule, the kernel rejects packets from an address that
  * lo has.
  */
-static int kernel_share_routes_install(struct nl_sock *socket, const struct address *address,
-                                       uint32_t valid_s)
+static int install_address_route(struct nl_sock *socket, const struct address *address,
+                                 uint32_t valid_s)
 {
     int r = ignore_errno(request_rule(socket, RTM_NEWRULE, address->family), EEXIST);
 
     if (r == 0)
-        r = ignore_errno(request_route(socket, RTM_NEWROUTE, address, TABLE), EEXIST);
+        r = ignore_errno(request_route(socket, RTM_NEWROUTE, address, ROUTING_TABLE), EEXIST);
     if (r < 0 || address->family != AF_INET)
         return r;
     r = request_address(socket, RTM_NEWADDR, address, valid_s);
@@ -131,9 +131,9 @@ static int kernel_share_routes_install(struct nl_sock *socket, const struct addr
 /* State of a sweep over the routing table. */
 struct sweep {
     struct nl_sock *socket;
-    bool (*is_wanted)(void *owner, const struct address *address);
+    bool (*is_address_in_use)(void *owner, const struct address *address);
     void *owner;
-    size_t kept, removed;
+    size_t kept_count, removed_count;
 };
 
 /* After a failure, the address expires and the route is unused. */
@@ -141,19 +141,19 @@ static void sweep_route(void *owner, struct nlmsghdr *message)
 {
     struct sweep *sweep = owner;
     const struct rtmsg *route = nlmsg_data(message);
-    const struct nlattr *to = nlmsg_find_attr(message, sizeof(*route), RTA_DST);
+    const struct nlattr *destination = nlmsg_find_attr(message, sizeof(*route), RTA_DST);
     struct address address = {.family = route->rtm_family};
 
-    if (to == NULL || nla_len(to) != (int)address_bytes(&address))
+    if (destination == NULL || nla_len(destination) != (int)address_bytes(&address))
         return;
-    address = address_from_bytes(address.family, nla_data(to));
-    if (sweep->is_wanted(sweep->owner, &address)) {
-        sweep->kept++;
+    address = address_from_bytes(address.family, nla_data(destination));
+    if (sweep->is_address_in_use(sweep->owner, &address)) {
+        sweep->kept_count++;
         return;
     }
-    if (request_route(sweep->socket, RTM_DELROUTE, &address, TABLE) < 0)
+    if (request_route(sweep->socket, RTM_DELROUTE, &address, ROUTING_TABLE) < 0)
         return;
-    sweep->removed++;
+    sweep->removed_count++;
     if (address.family == AF_INET)
         (void)request_address(sweep->socket, RTM_DELADDR, &address, 0);
 }
@@ -162,14 +162,16 @@ static void sweep_route(void *owner, struct nlmsghdr *message)
  * Removes the unwanted addresses of a family, including those of a previous regha-net. The policy
  * rule is removed with the last one.
  */
-static void kernel_share_routes_sweep(struct nl_sock *socket, uint8_t family,
-                                      bool (*is_wanted)(void *owner, const struct address *address),
-                                      void *owner)
+static void remove_unused_routes(struct nl_sock *socket, uint8_t family,
+                                 bool (*is_address_in_use)(void *owner,
+                                                           const struct address *address),
+                                 void *owner)
 {
-    const struct kernel_route_filter ours = {family, PROTOCOL, TABLE};
-    struct sweep sweep = {socket, is_wanted, owner, 0, 0};
+    const struct kernel_route_filter regha_routes = {family, ROUTE_PROTOCOL, ROUTING_TABLE};
+    struct sweep sweep = {socket, is_address_in_use, owner, 0, 0};
 
-    if (kernel_route_visit(&ours, sweep_route, &sweep) == 0 && sweep.kept == 0 && sweep.removed > 0)
+    if (kernel_route_visit(&regha_routes, sweep_route, &sweep) == 0 && sweep.kept_count == 0 &&
+        sweep.removed_count > 0)
         (void)request_rule(socket, RTM_DELRULE, family);
 }
 
@@ -184,21 +186,21 @@ static void kernel_share_routes_sweep(struct nl_sock *socket, uint8_t family,
  * reset that this provokes.
  */
 
-#define PATHS_MAX  4096 /* Further clients fall back on their keepalive. */
-#define PORT_BYTES 4    /* Size of a port in a set key; each part is padded to a whole register. */
+#define CONNECTIONS_MAX 4096 /* Further clients fall back on their keepalive. */
+#define PORT_BYTES      4 /* Size of a port in a set key; each part is padded to a whole register. */
 
-struct paths {
+struct connection_list {
     const struct kernel_share_goal *goal;
     size_t count;
-    struct kernel_challenge_path all[PATHS_MAX];
+    struct kernel_challenge_connection items[CONNECTIONS_MAX];
 };
 
-_Static_assert(sizeof(struct kernel_challenge_path) == 2 * (sizeof(struct address) + 2),
+_Static_assert(sizeof(struct kernel_challenge_connection) == 2 * (sizeof(struct address) + 2),
                "no padding: paths are compared as bytes");
 
-static int compare_paths(const void *one, const void *other)
+static int compare_connections(const void *a, const void *b)
 {
-    return memcmp(one, other, sizeof(struct kernel_challenge_path));
+    return memcmp(a, b, sizeof(struct kernel_challenge_connection));
 }
 
 /*
@@ -206,52 +208,54 @@ static int compare_paths(const void *one, const void *other)
  */
 static void parse_key(void *owner, const uint8_t *key, size_t key_bytes)
 {
-    struct paths *paths = owner;
-    const uint8_t family = paths->goal->addresses[0].family;
-    const size_t length = address_bytes(&paths->goal->addresses[0]);
+    struct connection_list *connections = owner;
+    const uint8_t family = connections->goal->addresses[0].family;
+    const size_t length = address_bytes(&connections->goal->addresses[0]);
 
-    if (key_bytes != 2 * (length + PORT_BYTES) || paths->count == PATHS_MAX)
+    if (key_bytes != 2 * (length + PORT_BYTES) || connections->count == CONNECTIONS_MAX)
         return;
     const uint8_t *peer = key + length + PORT_BYTES;
-    const struct kernel_challenge_path path = {
+    const struct kernel_challenge_connection connection = {
         .target = address_from_bytes(family, key),
         .peer = address_from_bytes(family, peer),
         .target_port = (uint16_t)(key[length] << 8 | key[length + 1]),
         .peer_port = (uint16_t)(peer[length] << 8 | peer[length + 1]),
     };
-    if (kernel_share_goal_matches(paths->goal, &path.peer, path.peer_port))
-        paths->all[paths->count++] = path;
+    if (kernel_share_goal_matches(connections->goal, &connection.peer, connection.peer_port))
+        connections->items[connections->count++] = connection;
 }
 
 /* Returns NULL if out of memory. A truncated list is better than none. */
-static struct paths *list_connections(const struct kernel_share_table *table,
-                                      const struct kernel_share_goal *goal, const char *name)
+static struct connection_list *list_connections(const struct kernel_share_table *table,
+                                                const struct kernel_share_goal *goal,
+                                                const char *name)
 {
     const struct kernel_nft_query_object set = kernel_share_table_object(table, name);
-    struct paths *paths = calloc(1, sizeof(*paths));
+    struct connection_list *connections = calloc(1, sizeof(*connections));
 
-    if (paths == NULL)
+    if (connections == NULL)
         return NULL;
-    paths->goal = goal;
-    (void)kernel_nft_query_keys(table->queries, &set, parse_key, paths);
-    qsort(paths->all, paths->count, sizeof(paths->all[0]), compare_paths);
-    return paths;
+    connections->goal = goal;
+    (void)kernel_nft_query_keys(table->query_socket, &set, parse_key, connections);
+    qsort(connections->items, connections->count, sizeof(connections->items[0]),
+          compare_connections);
+    return connections;
 }
 
 /* Challenges the clients that `table` has recorded for the port. Returns their count. */
-static size_t kernel_share_clients_challenge(const struct kernel_share_table *table,
-                                             const struct kernel_share_goal *goal,
-                                             const struct raw *raw)
+static size_t challenge_recorded_clients(const struct kernel_share_table *table,
+                                         const struct kernel_share_goal *goal,
+                                         const struct raw *raw)
 {
-    struct paths *clients = list_connections(table, goal, KERNEL_SHARE_RULES_CLIENTS);
-    struct paths *senders = list_connections(table, goal, KERNEL_SHARE_RULES_SENDERS);
+    struct connection_list *clients = list_connections(table, goal, KERNEL_SHARE_RULES_CLIENT_SET);
+    struct connection_list *senders = list_connections(table, goal, KERNEL_SHARE_RULES_SENDER_SET);
     size_t count = 0;
     int error;
 
     for (size_t i = 0; clients != NULL && senders != NULL && i < clients->count; i++)
-        if (!bsearch(&clients->all[i], senders->all, senders->count, sizeof(senders->all[0]),
-                     compare_paths))
-            count += kernel_challenge_send(raw, &clients->all[i], 1, &error);
+        if (!bsearch(&clients->items[i], senders->items, senders->count, sizeof(senders->items[0]),
+                     compare_connections))
+            count += kernel_challenge_send(raw, &clients->items[i], 1, &error);
     free(clients);
     free(senders);
     return count;
@@ -259,28 +263,28 @@ static size_t kernel_share_clients_challenge(const struct kernel_share_table *ta
 
 /* Goals and states of shared ports. */
 
-#define TICK_NS  NS_PER_S
-#define RENEW_NS (3 * NS_PER_S)
-#define FAMILIES 2
+#define TICK_NS      NS_PER_S
+#define RENEW_NS     (3 * NS_PER_S)
+#define FAMILY_COUNT 2
 /* The other nodes update their rings within one test packet interval. */
-#define CHALLENGE_FIRST_NS (100 * NS_PER_MS)
+#define CHALLENGE_DELAY_NS (100 * NS_PER_MS)
 /*
  * Linux sends at most two challenge ACKs a second, and the next Active node may take seconds to
  * appear.
  */
-#define CHALLENGE_AGAIN_NS (600 * NS_PER_MS)
-#define CHALLENGE_ROUNDS   10
+#define CHALLENGE_INTERVAL_NS (600 * NS_PER_MS)
+#define CHALLENGE_ROUNDS      10
 /* A client that has ignored this many retransmissions (at least six seconds) is not waited for. */
 #define RETRANSMITS_MAX 5
 
-static const uint8_t families[FAMILIES] = {AF_INET, AF_INET6};
+static const uint8_t families[FAMILY_COUNT] = {AF_INET, AF_INET6};
 
 /* Per-goal state that is kept from one goal set to the next. */
 struct port {
     struct kernel_share_status status;
     struct kernel_share_counters last_read; /* The kernel's counter values at the last read. */
     /* Values of these two kernel counters at the last read. */
-    uint64_t last_offered, last_answered;
+    uint64_t last_received_syns, last_answered_syns;
     int routes_error;
     unsigned challenge_rounds; /* Remaining rounds of challenges. */
 };
@@ -288,16 +292,16 @@ struct port {
 struct kernel_share {
     struct kernel_share_params params;
     struct loop *loop;
-    struct nl_sock *queries, *routes;
+    struct nl_sock *query_socket, *route_socket;
     struct raw raw;
     size_t count;
-    struct kernel_share_binding bindings[KERNEL_SHARES];
-    struct port ports[KERNEL_SHARES]; /* Parallel to `bindings`. */
-    struct kernel_share_table tables[FAMILIES][KERNEL_SHARE_RULES_KINDS];
+    struct kernel_share_binding bindings[KERNEL_SHARES_MAX];
+    struct port ports[KERNEL_SHARES_MAX]; /* Parallel to `bindings`. */
+    struct kernel_share_table tables[FAMILY_COUNT][KERNEL_SHARE_RULES_KIND_COUNT];
     struct monotime renew_at;
     /* Before this time a client would not reply to another challenge. */
     struct monotime next_challenge_at;
-    struct loop_timer tick, challenge_timer;
+    struct loop_timer tick_timer, challenge_timer;
 };
 
 /* Resolving interfaces and addresses. */
@@ -306,13 +310,13 @@ struct kernel_share {
  * A virtual address with a subnet prefix provides the route to that subnet, which only the Active
  * node then has.
  */
-static bool reaches_clients(const struct address *own, const struct kernel_share_goal *goal)
+static bool reaches_clients(const struct address *own_address, const struct kernel_share_goal *goal)
 {
     for (size_t i = 0; i < goal->address_count; i++) {
         const struct address *address = &goal->addresses[i];
 
         if (address->prefix_bits < 8 * address_bytes(address) &&
-            !address_network_contains(own, address))
+            !address_network_contains(own_address, address))
             return false;
     }
     return true;
@@ -329,7 +333,7 @@ static struct address find_own_address(const struct kernel_state *state, uint32_
 
         if (entry->ifindex == ifindex && entry->address.family == goal->addresses[0].family &&
             entry->usable && entry->scope < RT_SCOPE_LINK &&
-            !kernel_reconcile_is_ours(&state->reconcile, entry) &&
+            !kernel_reconcile_is_virtual(&state->reconcile, entry) &&
             reaches_clients(&entry->address, goal) && (best == NULL || entry->order < best->order))
             best = entry;
     }
@@ -337,7 +341,7 @@ static struct address find_own_address(const struct kernel_state *state, uint32_
                         : (struct address){0};
 }
 
-static void resolve_binding(const struct kernel_state *state, struct kernel_share_binding *binding)
+static void update_binding(const struct kernel_state *state, struct kernel_share_binding *binding)
 {
     const struct kernel_link_entry *link = kernel_link_find(&state->links, binding->goal.interface);
 
@@ -354,7 +358,7 @@ static const struct kernel_share_table *find_table(const struct kernel_share *sh
     const struct kernel_share_table *tables =
         share->tables[binding->own_address.family == AF_INET6];
 
-    for (int kind = KERNEL_SHARE_RULES_OWNED; kind < KERNEL_SHARE_RULES_KINDS; kind++)
+    for (int kind = KERNEL_SHARE_RULES_OWNED; kind < KERNEL_SHARE_RULES_KIND_COUNT; kind++)
         if (binding->own_address.family != 0 && tables[kind].text != NULL)
             return &tables[kind];
     return NULL;
@@ -368,8 +372,8 @@ static void install_routes(struct kernel_share *share, const struct kernel_share
     int r = 0;
 
     for (size_t i = 0; i < goal->address_count && r == 0; i++)
-        r = kernel_share_routes_install(share->routes, &goal->addresses[i],
-                                        KERNEL_SHARE_RULES_VALID_S);
+        r = install_address_route(share->route_socket, &goal->addresses[i],
+                                  KERNEL_SHARE_RULES_VALID_S);
     if (r < 0 && port->routes_error != -r)
         log_err("the routes for a shared port were refused", "port=%u error=\"%s\"", goal->port,
                 strerror(-r));
@@ -381,21 +385,22 @@ static void install_tables(struct kernel_share *share, bool is_provisional, stru
 {
     const bool is_renewal_due = monotime_reached(share->renew_at, now);
 
-    for (size_t i = 0; i < FAMILIES; i++) {
+    for (size_t i = 0; i < FAMILY_COUNT; i++) {
         struct kernel_share_table *tables = share->tables[i];
-        struct kernel_share_table *owned = &tables[KERNEL_SHARE_RULES_OWNED];
-        struct kernel_share_table *plain = &tables[KERNEL_SHARE_RULES_PLAIN];
+        struct kernel_share_table *owned_table = &tables[KERNEL_SHARE_RULES_OWNED];
+        struct kernel_share_table *plain_table = &tables[KERNEL_SHARE_RULES_PLAIN];
 
-        owned->rules.binding_count = plain->rules.binding_count = share->count;
+        owned_table->rules.binding_count = plain_table->rules.binding_count = share->count;
         if (!is_provisional) {
-            kernel_share_table_update(owned, now);
+            kernel_share_table_update(owned_table, now);
             /* The fast table must not forward packets on a node that cannot take part. */
-            tables[KERNEL_SHARE_RULES_FAST].rules.binding_count = owned->text ? share->count : 0;
-            kernel_share_table_update(&tables[KERNEL_SHARE_RULES_FAST], now);
-            kernel_share_table_update(plain, now);
+            tables[KERNEL_SHARE_RULES_INGRESS].rules.binding_count =
+                owned_table->text ? share->count : 0;
+            kernel_share_table_update(&tables[KERNEL_SHARE_RULES_INGRESS], now);
+            kernel_share_table_update(plain_table, now);
         }
         if (is_renewal_due)
-            kernel_share_table_renew(plain);
+            kernel_share_table_renew(plain_table);
     }
     if (is_renewal_due)
         share->renew_at = monotime_add(now, RENEW_NS);
@@ -417,7 +422,7 @@ static bool read_counter(const struct kernel_share_table *table, const char *kin
 
     snprintf(name, sizeof(name), "%s_%08x", kind, id);
     const struct kernel_nft_query_object object = kernel_share_table_object(table, name);
-    return kernel_nft_query_counter(table->queries, &object, ret_counter) == 0;
+    return kernel_nft_query_counter(table->query_socket, &object, ret_counter) == 0;
 }
 
 static void read_counters(const struct kernel_share_table *table, struct port *port)
@@ -432,10 +437,10 @@ static void read_counters(const struct kernel_share_table *table, struct port *p
     if (read_counter(table, "received", port->status.id, &counter))
         accumulate(counter.bytes, &port->last_read.received_bytes, &sum->received_bytes);
     if (read_counter(table, "offered", port->status.id, &counter))
-        accumulate(counter.packets, &port->last_offered, &port->status.unanswered_syns);
+        accumulate(counter.packets, &port->last_received_syns, &port->status.unanswered_syns);
     if (read_counter(table, "answered", port->status.id, &counter) &&
-        counter.packets != port->last_answered) {
-        port->last_answered = counter.packets;
+        counter.packets != port->last_answered_syns) {
+        port->last_answered_syns = counter.packets;
         port->status.unanswered_syns = 0;
     }
 }
@@ -444,28 +449,28 @@ static void handle_socket(void *owner, const struct kernel_socket *socket)
 {
     struct kernel_share *share = owner;
 
-    if (socket->unsent_bytes == 0 || socket->retransmits >= RETRANSMITS_MAX)
+    if (socket->unacked_bytes == 0 || socket->retransmits >= RETRANSMITS_MAX)
         return;
     for (size_t i = 0; i < share->count; i++) {
         const struct kernel_share_binding *binding = &share->bindings[i];
 
         /* Local clients are served at this node's own address. */
-        share->ports[i].status.unsent +=
+        share->ports[i].status.unacked_connections +=
             kernel_share_goal_matches(&binding->goal, &socket->local, socket->local_port) ||
             (socket->local_port == binding->goal.port &&
              address_is_same(&socket->local, &binding->own_address));
     }
 }
 
-static void count_unsent(struct kernel_share *share)
+static void count_unacked_connections(struct kernel_share *share)
 {
-    bool is_leaving = false;
+    bool is_draining = false;
 
     for (size_t i = 0; i < share->count; i++) {
-        share->ports[i].status.unsent = 0;
-        is_leaving |= share->bindings[i].goal.is_leaving;
+        share->ports[i].status.unacked_connections = 0;
+        is_draining |= share->bindings[i].goal.is_draining;
     }
-    if (is_leaving) /* After a failure, the counters still show whether traffic flows. */
+    if (is_draining) /* After a failure, the counters still show whether traffic flows. */
         (void)kernel_sockets_visit(KERNEL_SOCKETS_UNCLOSED, handle_socket, share);
 }
 
@@ -473,7 +478,7 @@ static void report_status(struct kernel_share *share, size_t port_index, bool is
 {
     const struct kernel_share_binding *binding = &share->bindings[port_index];
     const struct kernel_share_table *table = find_table(share, binding);
-    struct kernel_share_goals *shared = &share->params.state->shared;
+    struct kernel_share_goals *shared_ports = &share->params.state->shared_ports;
     struct port *port = &share->ports[port_index];
 
     port->status.address = binding->own_address;
@@ -483,7 +488,7 @@ static void report_status(struct kernel_share *share, size_t port_index, bool is
                          : is_provisional                   ? KERNEL_SHARE_WAITING
                                                             : KERNEL_SHARE_NO_RULES;
     if (table != NULL) {
-        shared->all[shared->count++] = &binding->goal;
+        shared_ports->items[shared_ports->count++] = &binding->goal;
         read_counters(table, port);
     }
     share->params.report(share->params.owner, &port->status);
@@ -496,19 +501,19 @@ static void run_pass(struct kernel_share *share, struct monotime now)
     for (size_t i = 0; i < share->count; i++) {
         struct kernel_share_binding *binding = &share->bindings[i];
 
-        resolve_binding(share->params.state, binding);
+        update_binding(share->params.state, binding);
         install_routes(share, &binding->goal, &share->ports[i]);
         if (share->ports[i].routes_error != 0)
             binding->own_address = (struct address){0};
         is_provisional |= binding->goal.is_provisional;
     }
     install_tables(share, is_provisional, now);
-    count_unsent(share);
-    share->params.state->shared.count = 0;
+    count_unacked_connections(share);
+    share->params.state->shared_ports.count = 0;
     for (size_t i = 0; i < share->count; i++)
         report_status(share, i, is_provisional);
     if (share->count > 0) /* On -ENOMEM, the rules expire unless a goal arrives. */
-        (void)loop_timer_set(share->loop, &share->tick, monotime_add(now, TICK_NS));
+        (void)loop_timer_set(share->loop, &share->tick_timer, monotime_add(now, TICK_NS));
 }
 
 static void handle_tick(struct loop_timer *timer, struct monotime now)
@@ -516,12 +521,12 @@ static void handle_tick(struct loop_timer *timer, struct monotime now)
     run_pass(timer->owner, now);
 }
 
-static void handle_lost(void *owner, struct monotime now)
+static void handle_table_lost(void *owner, struct monotime now)
 {
     struct kernel_share *share = owner;
 
     /* On -ENOMEM, the next tick restores the table. */
-    (void)loop_timer_set(share->loop, &share->tick, now);
+    (void)loop_timer_set(share->loop, &share->tick_timer, now);
 }
 
 /* Challenging the clients of a node that has left. */
@@ -529,7 +534,7 @@ static void handle_lost(void *owner, struct monotime now)
 static bool has_serving_node(const struct kernel_share_goal *goal)
 {
     for (size_t i = 0; i < goal->node_count; i++)
-        if (goal->nodes[i].serves)
+        if (goal->nodes[i].is_serving)
             return true;
     return false;
 }
@@ -546,12 +551,12 @@ static void challenge_clients(struct kernel_share *share,
 
     if (port->challenge_rounds == 0 || table == NULL || !has_serving_node(&binding->goal))
         return;
-    const size_t challenged = kernel_share_clients_challenge(table, &binding->goal, &share->raw);
-    if (challenged > 0)
-        share->next_challenge_at = monotime_add(now, CHALLENGE_AGAIN_NS);
-    if (port->challenge_rounds-- == CHALLENGE_ROUNDS && challenged > 0)
+    const size_t challenged_count = challenge_recorded_clients(table, &binding->goal, &share->raw);
+    if (challenged_count > 0)
+        share->next_challenge_at = monotime_add(now, CHALLENGE_INTERVAL_NS);
+    if (port->challenge_rounds-- == CHALLENGE_ROUNDS && challenged_count > 0)
         log_info("clients of a node that has left are challenged", "port=%u connections=%zu",
-                 binding->goal.port, challenged);
+                 binding->goal.port, challenged_count);
 }
 
 static void handle_challenge(struct loop_timer *timer, struct monotime now)
@@ -562,7 +567,7 @@ static void handle_challenge(struct loop_timer *timer, struct monotime now)
         challenge_clients(share, &share->bindings[i], &share->ports[i], now);
         /* On -ENOMEM, clients fall back on their keepalive. */
         if (share->ports[i].challenge_rounds > 0)
-            (void)loop_timer_set(share->loop, timer, monotime_add(now, CHALLENGE_AGAIN_NS));
+            (void)loop_timer_set(share->loop, timer, monotime_add(now, CHALLENGE_INTERVAL_NS));
     }
 }
 
@@ -580,7 +585,7 @@ static bool has_lost_predecessor(const struct kernel_share_goal *previous,
 {
     for (size_t step = previous->node_count - 1U; step > 0 && !goal->is_provisional; step--) {
         const struct kernel_share_node *node =
-            &previous->nodes[(previous->self + step) % previous->node_count];
+            &previous->nodes[(previous->self_index + step) % previous->node_count];
 
         if (node->in_ring)
             return !is_in_ring(goal, node->id);
@@ -605,19 +610,20 @@ static struct port carry_over_port(struct kernel_share *share, const struct kern
             continue;
         if (has_lost_predecessor(previous, goal))
             port.challenge_rounds = CHALLENGE_ROUNDS;
-        else if (previous->failovers != goal->failovers && port.challenge_rounds < CHALLENGE_ROUNDS)
+        else if (previous->failover_count != goal->failover_count &&
+                 port.challenge_rounds < CHALLENGE_ROUNDS)
             port.challenge_rounds++;
         else
             return port;
         (void)loop_timer_set(
             share->loop, &share->challenge_timer,
-            monotime_later(monotime_add(now, CHALLENGE_FIRST_NS), share->next_challenge_at));
+            monotime_later(monotime_add(now, CHALLENGE_DELAY_NS), share->next_challenge_at));
         return port;
     }
     return (struct port){.status.id = goal->id};
 }
 
-static bool is_wanted(void *owner, const struct address *address)
+static bool is_address_in_use(void *owner, const struct address *address)
 {
     const struct kernel_share *share = owner;
 
@@ -631,29 +637,29 @@ static bool is_wanted(void *owner, const struct address *address)
 void kernel_share_set_goals(struct kernel_share *share, const struct kernel_share_goals *goals,
                             struct monotime now)
 {
-    struct port ports[KERNEL_SHARES];
+    struct port ports[KERNEL_SHARES_MAX];
 
     for (size_t i = 0; i < goals->count; i++)
-        ports[i] = carry_over_port(share, goals->all[i], now);
+        ports[i] = carry_over_port(share, goals->items[i], now);
     for (size_t i = 0; i < goals->count; i++) {
-        share->bindings[i].goal = *goals->all[i];
+        share->bindings[i].goal = *goals->items[i];
         share->ports[i] = ports[i];
     }
     share->count = goals->count;
     run_pass(share, now);
-    for (size_t i = 0; i < FAMILIES; i++)
-        kernel_share_routes_sweep(share->routes, families[i], is_wanted, share);
+    for (size_t i = 0; i < FAMILY_COUNT; i++)
+        remove_unused_routes(share->route_socket, families[i], is_address_in_use, share);
 }
 
 static void init_tables(struct kernel_share *share)
 {
-    for (size_t i = 0; i < FAMILIES; i++) {
-        for (unsigned kind = 0; kind < KERNEL_SHARE_RULES_KINDS; kind++)
+    for (size_t i = 0; i < FAMILY_COUNT; i++) {
+        for (unsigned kind = 0; kind < KERNEL_SHARE_RULES_KIND_COUNT; kind++)
             share->tables[i][kind] = (struct kernel_share_table){
                 .rules = {families[i], kind, share->params.prober_user, share->bindings, 0},
                 .loop = share->loop,
-                .queries = share->queries,
-                .lost = handle_lost,
+                .query_socket = share->query_socket,
+                .on_table_lost = handle_table_lost,
                 .owner = share,
             };
     }
@@ -668,12 +674,12 @@ int kernel_share_open(struct loop *loop, const struct kernel_share_params *param
         return err_set(err, ENOMEM, "no memory for shared ports");
     share->params = *params;
     share->loop = loop;
-    loop_timer_init(&share->tick, "shared ports", handle_tick, share);
+    loop_timer_init(&share->tick_timer, "shared ports", handle_tick, share);
     loop_timer_init(&share->challenge_timer, "clients of a lost node", handle_challenge, share);
     raw_open(&share->raw);
-    share->queries = kernel_nft_query_open(err);
-    share->routes = kernel_netlink_open(NETLINK_ROUTE, KERNEL_NETLINK_BYTES, err);
-    if (share->queries == NULL || share->routes == NULL) {
+    share->query_socket = kernel_nft_query_open(err);
+    share->route_socket = kernel_netlink_open(NETLINK_ROUTE, KERNEL_NETLINK_DATAGRAM_BYTES, err);
+    if (share->query_socket == NULL || share->route_socket == NULL) {
         kernel_share_close(share);
         return -EIO;
     }
@@ -686,15 +692,15 @@ void kernel_share_close(struct kernel_share *share)
 {
     if (share == NULL)
         return;
-    share->params.state->shared.count = 0;
-    loop_timer_cancel(share->loop, &share->tick);
+    share->params.state->shared_ports.count = 0;
+    loop_timer_cancel(share->loop, &share->tick_timer);
     loop_timer_cancel(share->loop, &share->challenge_timer);
-    for (size_t i = 0; i < FAMILIES; i++) {
-        for (unsigned kind = 0; kind < KERNEL_SHARE_RULES_KINDS; kind++)
+    for (size_t i = 0; i < FAMILY_COUNT; i++) {
+        for (unsigned kind = 0; kind < KERNEL_SHARE_RULES_KIND_COUNT; kind++)
             kernel_share_table_close(&share->tables[i][kind]);
     }
     raw_close(&share->raw);
-    kernel_netlink_close(share->queries);
-    kernel_netlink_close(share->routes);
+    kernel_netlink_close(share->query_socket);
+    kernel_netlink_close(share->route_socket);
     free(share);
 }

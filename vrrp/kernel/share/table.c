@@ -14,15 +14,15 @@
 #define RETRY_MAX_NS (64 * NS_PER_S)
 
 /* NFPROTO_IPV4 and NFPROTO_IPV6 equal AF_INET and AF_INET6. */
-static uint8_t family_of(const struct kernel_share_table *table)
+static uint8_t nft_family(const struct kernel_share_table *table)
 {
-    return table->rules.kind == KERNEL_SHARE_RULES_FAST ? NFPROTO_NETDEV : table->rules.family;
+    return table->rules.kind == KERNEL_SHARE_RULES_INGRESS ? NFPROTO_NETDEV : table->rules.family;
 }
 
 struct kernel_nft_query_object kernel_share_table_object(const struct kernel_share_table *table,
                                                          const char *name)
 {
-    return (struct kernel_nft_query_object){family_of(table),
+    return (struct kernel_nft_query_object){nft_family(table),
                                             kernel_share_rules_name(&table->rules), name};
 }
 
@@ -41,18 +41,18 @@ void kernel_share_table_close(struct kernel_share_table *table)
 
 static int open_nft(struct kernel_share_table *table)
 {
-    static const char *const rejection_messages[KERNEL_SHARE_RULES_KINDS] = {
+    static const char *const rejection_messages[KERNEL_SHARE_RULES_KIND_COUNT] = {
         "the ingress rules for shared ports were refused, packets take a slower way",
         "an owned table was refused, a flush of the ruleset cuts shared connections",
         "the rules for shared ports were refused",
     };
     const struct kernel_nft_params params = {
-        .family = family_of(table),
+        .family = nft_family(table),
         .table = kernel_share_rules_name(&table->rules),
         .is_owned = table->rules.kind != KERNEL_SHARE_RULES_PLAIN,
         .rejection_message = rejection_messages[table->rules.kind],
         .owner = table->owner,
-        .lost = table->lost,
+        .on_table_lost = table->on_table_lost,
     };
     struct err err;
 
@@ -66,7 +66,7 @@ static int open_nft(struct kernel_share_table *table)
 
 static bool table_exists(const struct kernel_share_table *table)
 {
-    return kernel_nft_query_table_exists(table->queries, family_of(table),
+    return kernel_nft_query_table_exists(table->query_socket, nft_family(table),
                                          kernel_share_rules_name(&table->rules)) > 0;
 }
 
@@ -84,9 +84,9 @@ static int replace_table(struct kernel_share_table *table, const char *text, str
     if (table_exists(table))
         snprintf(head, sizeof(head), "%s table %s %s\n",
                  table->text != NULL && text[0] != '\0' ? "flush" : "delete",
-                 family_of(table) == NFPROTO_NETDEV ? "netdev"
-                 : family_of(table) == NFPROTO_IPV6 ? "ip6"
-                                                    : "ip",
+                 nft_family(table) == NFPROTO_NETDEV ? "netdev"
+                 : nft_family(table) == NFPROTO_IPV6 ? "ip6"
+                                                     : "ip",
                  kernel_share_rules_name(&table->rules));
     char *commands = kernel_text_join(head, text);
     r = commands == NULL ? -ENOMEM : kernel_nft_replace(table->nft, commands, now);
@@ -107,7 +107,7 @@ static void install_table(struct kernel_share_table *table, char *text, struct m
         return;
     }
     free(text);
-    if (table->rules.kind == KERNEL_SHARE_RULES_FAST && table_exists(table))
+    if (table->rules.kind == KERNEL_SHARE_RULES_INGRESS && table_exists(table))
         (void)replace_table(table, "", now); /* Its old rules would override the other tables. */
     table->retry_at = monotime_add(now, table->retry_ns);
     if (table->retry_ns < RETRY_MAX_NS)
@@ -157,7 +157,7 @@ static size_t list_addresses(const struct kernel_share_rules *rules,
             continue;
         for (size_t i = 0; i < goal->address_count; i++, count++) {
             elements[count] = (struct kernel_nft_element){
-                .set = KERNEL_SHARE_RULES_ADDRESSES,
+                .set = KERNEL_SHARE_RULES_ADDRESS_SET,
                 .key_bytes = address_bytes(&goal->addresses[i]),
                 .timeout_ms = KERNEL_SHARE_RULES_VALID_S * 1000,
             };
@@ -169,11 +169,11 @@ static size_t list_addresses(const struct kernel_share_rules *rules,
 
 void kernel_share_table_renew(struct kernel_share_table *table)
 {
-    static const char *const sets[] = {KERNEL_SHARE_RULES_ADDRESSES};
-    struct kernel_nft_element elements[KERNEL_SHARES * KERNEL_SHARE_ADDRESSES];
+    static const char *const sets[] = {KERNEL_SHARE_RULES_ADDRESS_SET};
+    struct kernel_nft_element elements[KERNEL_SHARES_MAX * KERNEL_SHARE_ADDRESSES_MAX];
 
     const struct kernel_nft_elements change = {
-        .family = family_of(table),
+        .family = nft_family(table),
         .table = kernel_share_rules_name(&table->rules),
         .sets = sets,
         .set_count = 1,
@@ -181,6 +181,6 @@ void kernel_share_table_renew(struct kernel_share_table *table)
         .element_count = list_addresses(&table->rules, elements),
     };
     if (change.element_count > 0 && table_exists(table) &&
-        kernel_nft_elements_replace(table->queries, &change) < 0)
+        kernel_nft_elements_replace(table->query_socket, &change) < 0)
         forget_text(table);
 }

@@ -19,8 +19,9 @@ struct kernel_share_table {
     /* The caller sets the members down to `owner`. */
     struct kernel_share_rules rules;
     struct loop *loop;
-    struct nl_sock *queries;
-    void (*lost)(void *owner, struct monotime now); /* Called when the table must be reinstalled. */
+    struct nl_sock *query_socket;
+    void (*on_table_lost)(void *owner,
+                          struct monotime now); /* Called when the table must be reinstalled. */
     void *owner;
 
     struct kernel_nft *nft;   /* NULL if this process has no table. */

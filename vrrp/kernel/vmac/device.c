@@ -6,10 +6,10 @@
 #include <string.h>
 #include <sys/socket.h>
 
-bool kernel_device_name(uint8_t family, uint8_t vrid, uint32_t parent, char name[IFNAMSIZ])
+bool kernel_device_name(uint8_t family, uint8_t vrid, uint32_t parent_ifindex, char name[IFNAMSIZ])
 {
-    const int length =
-        snprintf(name, IFNAMSIZ, KERNEL_DEVICE_NAME, family == AF_INET6 ? 6U : 4U, vrid, parent);
+    const int length = snprintf(name, IFNAMSIZ, KERNEL_DEVICE_NAME_FORMAT,
+                                family == AF_INET6 ? 6U : 4U, vrid, parent_ifindex);
 
     return length > 0 && length < IFNAMSIZ;
 }
@@ -22,7 +22,7 @@ bool kernel_device_is_ours(const struct kernel_observe_link *link)
 
     kernel_message_virtual_mac(family, link->mac[5], mac);
     return link->macvlan_mode == MACVLAN_MODE_VEPA && memcmp(mac, link->mac, sizeof(mac)) == 0 &&
-           kernel_device_name(family, link->mac[5], link->parent, name) &&
+           kernel_device_name(family, link->mac[5], link->parent_ifindex, name) &&
            strcmp(name, link->name) == 0;
 }
 

@@ -23,7 +23,7 @@
  * Builds a name such as "rg4-51-2": family, VRID and the parent's index in hexadecimal. Returns
  * false if it is too long.
  */
-bool kernel_device_name(uint8_t family, uint8_t vrid, uint32_t parent, char name[IFNAMSIZ]);
+bool kernel_device_name(uint8_t family, uint8_t vrid, uint32_t parent_ifindex, char name[IFNAMSIZ]);
 
 /* Whether regha-net created the device. */
 bool kernel_device_is_ours(const struct kernel_observe_link *link);

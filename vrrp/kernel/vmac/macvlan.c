@@ -21,7 +21,7 @@
 #include "vrrp/kernel/address/observe.h"
 #include "vrrp/kernel/netlink/netlink.h"
 #include "vrrp/kernel/vmac/device.h"
-#include "vrrp/kernel/vmac/sysctl_keep.h"
+#include "vrrp/kernel/vmac/saved_sysctls.h"
 
 /*
  * Netlink requests that create, configure and remove macvlan devices.
@@ -30,28 +30,28 @@
  * linux/if_link.h, linux/ip.h.
  */
 
-struct kernel_link_request;
+struct link_requester;
 
-struct kernel_link_request_device {
+struct macvlan_spec {
     uint32_t parent;
     char name[IFNAMSIZ];
     uint8_t mac[KERNEL_MAC_BYTES];
 };
 
-#define RECEIVE_BYTES (64 * 1024)
-#define ROUTE_METRIC  1024 /* The kernel's own link-local routes have metric 256. */
+#define RECEIVE_BUFFER_BYTES (64 * 1024)
+#define ROUTE_METRIC         1024 /* The kernel's own link-local routes have metric 256. */
 
-struct kernel_link_request {
+struct link_requester {
     struct nl_sock *socket;
 };
 
-static int kernel_link_request_open(struct kernel_link_request **ret_requester, struct err *err)
+static int open_requester(struct link_requester **ret_requester, struct err *err)
 {
-    struct kernel_link_request *requester = calloc(1, sizeof(*requester));
+    struct link_requester *requester = calloc(1, sizeof(*requester));
 
     if (requester == NULL)
         return err_set(err, ENOMEM, "no memory for requests to the kernel");
-    requester->socket = kernel_netlink_open(NETLINK_ROUTE, RECEIVE_BYTES, err);
+    requester->socket = kernel_netlink_open(NETLINK_ROUTE, RECEIVE_BUFFER_BYTES, err);
     if (requester->socket == NULL) {
         free(requester);
         return -EIO;
@@ -61,7 +61,7 @@ static int kernel_link_request_open(struct kernel_link_request **ret_requester, 
 }
 
 /* Accepts NULL. */
-static void kernel_link_request_close(struct kernel_link_request *requester)
+static void close_requester(struct link_requester *requester)
 {
     if (requester == NULL)
         return;
@@ -74,7 +74,7 @@ static struct nl_msg *new_link_message(int type, int flags, const struct ifinfom
     return kernel_netlink_new_request(type, flags, header, sizeof(*header));
 }
 
-static bool put_kind(struct nl_msg *message)
+static bool append_macvlan_info(struct nl_msg *message)
 {
     struct nlattr *info = nla_nest_start(message, IFLA_LINKINFO);
 
@@ -89,20 +89,21 @@ static bool put_kind(struct nl_msg *message)
 }
 
 /* Creates a macvlan in vepa mode; it is initially down. */
-static int kernel_link_request_create(struct kernel_link_request *requester,
-                                      const struct kernel_link_request_device *device)
+static int request_create_macvlan(struct link_requester *requester,
+                                  const struct macvlan_spec *device)
 {
     const struct ifinfomsg header = {.ifi_family = AF_UNSPEC};
     struct nl_msg *message = new_link_message(RTM_NEWLINK, NLM_F_CREATE | NLM_F_EXCL, &header);
     const bool is_complete =
         message != NULL && nla_put_string(message, IFLA_IFNAME, device->name) == 0 &&
         nla_put_u32(message, IFLA_LINK, device->parent) == 0 &&
-        nla_put(message, IFLA_ADDRESS, sizeof(device->mac), device->mac) == 0 && put_kind(message);
+        nla_put(message, IFLA_ADDRESS, sizeof(device->mac), device->mac) == 0 &&
+        append_macvlan_info(message);
 
     return kernel_netlink_call(requester->socket, message, is_complete);
 }
 
-static int kernel_link_request_up(struct kernel_link_request *requester, uint32_t ifindex)
+static int request_link_up(struct link_requester *requester, uint32_t ifindex)
 {
     const struct ifinfomsg header = {.ifi_family = AF_UNSPEC,
                                      .ifi_index = (int)ifindex,
@@ -112,7 +113,7 @@ static int kernel_link_request_up(struct kernel_link_request *requester, uint32_
     return kernel_netlink_call(requester->socket, new_link_message(RTM_SETLINK, 0, &header), true);
 }
 
-static int kernel_link_request_remove(struct kernel_link_request *requester, uint32_t ifindex)
+static int request_remove_link(struct link_requester *requester, uint32_t ifindex)
 {
     const struct ifinfomsg header = {.ifi_family = AF_UNSPEC, .ifi_index = (int)ifindex};
 
@@ -120,7 +121,7 @@ static int kernel_link_request_remove(struct kernel_link_request *requester, uin
 }
 
 /* Starts a message that changes the settings of one address family. */
-static struct nl_msg *begin_family(uint32_t ifindex, int family, struct nlattr *nests[2])
+static struct nl_msg *begin_af_spec_message(uint32_t ifindex, int family, struct nlattr *nests[2])
 {
     const struct ifinfomsg header = {.ifi_family = AF_UNSPEC, .ifi_index = (int)ifindex};
     struct nl_msg *message = new_link_message(RTM_SETLINK, 0, &header);
@@ -135,13 +136,13 @@ static struct nl_msg *begin_family(uint32_t ifindex, int family, struct nlattr *
     return NULL;
 }
 
-static void end_family(struct nl_msg *message, struct nlattr *nests[2])
+static void end_af_spec_message(struct nl_msg *message, struct nlattr *nests[2])
 {
     nla_nest_end(message, nests[1]);
     nla_nest_end(message, nests[0]);
 }
 
-static bool put_sysctls(struct nl_msg *message, const struct kernel_observe_sysctls *sysctls)
+static bool append_sysctls(struct nl_msg *message, const struct kernel_observe_sysctls *sysctls)
 {
     struct nlattr *values = nla_nest_start(message, IFLA_INET_CONF);
 
@@ -156,31 +157,30 @@ static bool put_sysctls(struct nl_msg *message, const struct kernel_observe_sysc
 }
 
 /* Sets all the sysctls, but rp_filter only if it is not 0. */
-static int kernel_link_request_sysctls(struct kernel_link_request *requester, uint32_t ifindex,
-                                       const struct kernel_observe_sysctls *sysctls)
+static int request_set_sysctls(struct link_requester *requester, uint32_t ifindex,
+                               const struct kernel_observe_sysctls *sysctls)
 {
     struct nlattr *nests[2];
-    struct nl_msg *message = begin_family(ifindex, AF_INET, nests);
-    const bool is_complete = message != NULL && put_sysctls(message, sysctls);
+    struct nl_msg *message = begin_af_spec_message(ifindex, AF_INET, nests);
+    const bool is_complete = message != NULL && append_sysctls(message, sysctls);
 
     if (is_complete)
-        end_family(message, nests);
+        end_af_spec_message(message, nests);
     return kernel_netlink_call(requester->socket, message, is_complete);
 }
 
 /*
  * Disables automatic IPv6 addresses. The kernel then also omits the route to link-local neighbours.
  */
-static int kernel_link_request_disable_addr_gen(struct kernel_link_request *requester,
-                                                uint32_t ifindex)
+static int request_disable_addr_gen(struct link_requester *requester, uint32_t ifindex)
 {
     struct nlattr *nests[2];
-    struct nl_msg *message = begin_family(ifindex, AF_INET6, nests);
+    struct nl_msg *message = begin_af_spec_message(ifindex, AF_INET6, nests);
     const bool is_complete = message != NULL && nla_put_u8(message, IFLA_INET6_ADDR_GEN_MODE,
                                                            IN6_ADDR_GEN_MODE_NONE) == 0;
 
     if (is_complete)
-        end_family(message, nests);
+        end_af_spec_message(message, nests);
     return kernel_netlink_call(requester->socket, message, is_complete);
 }
 
@@ -190,7 +190,7 @@ static int kernel_link_request_disable_addr_gen(struct kernel_link_request *requ
  * removes it when the device is deleted or goes down. Its metric is higher than that of the parent
  * interface's route. NLM_F_REPLACE is not used, because it would replace another device's route.
  */
-static int kernel_link_request_route(struct kernel_link_request *requester, uint32_t ifindex)
+static int request_link_local_route(struct link_requester *requester, uint32_t ifindex)
 {
     static const uint8_t link_local[16] = {0xfe, 0x80};
     struct rtmsg header = {.rtm_family = AF_INET6,
@@ -220,15 +220,15 @@ static int kernel_link_request_route(struct kernel_link_request *requester, uint
 
 struct kernel_macvlan {
     struct kernel_macvlan_params params;
-    struct kernel_link_request *requester;
-    bool outdated;       /* Goals or links have changed. */
+    struct link_requester *requester;
+    bool is_outdated;    /* Goals or links have changed. */
     bool made_changes;   /* This round changed something in the kernel. */
     struct monotime now; /* Time of the current call. */
     char boot_id[BOOT_ID_BYTES];
-    struct kernel_sysctl_keep saved_sysctls;
-    char text[KERNEL_SYSCTL_KEEP_BYTES];
-    struct monotime retry_at;         /* When to retry failed steps. */
-    struct monotime clean_not_before; /* Delays the cleanup after a failure. */
+    struct kernel_saved_sysctls saved_sysctls;
+    char text[KERNEL_SAVED_SYSCTLS_BYTES];
+    struct monotime retry_at;           /* When to retry failed steps. */
+    struct monotime cleanup_not_before; /* Delays the cleanup after a failure. */
     struct log_limit failure_log, sysctl_failure_log;
 };
 
@@ -242,7 +242,7 @@ static int save_sysctls(struct kernel_macvlan *macvlan, struct err *err)
 {
     const struct file_target target = {.path = macvlan->params.path, .mode = 0600};
     const size_t length =
-        kernel_sysctl_keep_write(&macvlan->saved_sysctls, macvlan->boot_id, macvlan->text);
+        kernel_saved_sysctls_format(&macvlan->saved_sysctls, macvlan->boot_id, macvlan->text);
 
     if (macvlan->saved_sysctls.count == 0) {
         if (unlink(macvlan->params.path) < 0 && errno != ENOENT)
@@ -258,9 +258,9 @@ static void load_sysctls(struct kernel_macvlan *macvlan)
     struct file file;
     struct err err;
 
-    if (file_read(macvlan->params.path, KERNEL_SYSCTL_KEEP_BYTES, &file, &err) < 0)
+    if (file_read(macvlan->params.path, KERNEL_SAVED_SYSCTLS_BYTES, &file, &err) < 0)
         return;
-    if (!kernel_sysctl_keep_read(&macvlan->saved_sysctls, macvlan->boot_id, file.bytes))
+    if (!kernel_saved_sysctls_parse(&macvlan->saved_sysctls, macvlan->boot_id, file.bytes))
         log_info("former values of sysctls are of another boot, and ignored" LOG_ID(
                      "what sysctls were is of another boot, and is forgotten"),
                  "file=%s", macvlan->params.path);
@@ -289,7 +289,7 @@ int kernel_macvlan_open(const struct kernel_macvlan_params *params,
     macvlan->retry_at = MONOTIME_NEVER;
     int r = read_boot_id(macvlan->boot_id, err);
     if (r == 0)
-        r = kernel_link_request_open(&macvlan->requester, err);
+        r = open_requester(&macvlan->requester, err);
     if (r < 0) {
         kernel_macvlan_close(macvlan);
         return r;
@@ -303,7 +303,7 @@ void kernel_macvlan_close(struct kernel_macvlan *macvlan)
 {
     if (macvlan == NULL)
         return;
-    kernel_link_request_close(macvlan->requester);
+    close_requester(macvlan->requester);
     free(macvlan);
 }
 
@@ -312,26 +312,27 @@ void kernel_macvlan_close(struct kernel_macvlan *macvlan)
 static int prepare_parent(struct kernel_macvlan *macvlan, const struct kernel_observe_link *link,
                           struct err *err)
 {
-    const struct kernel_observe_sysctls required = kernel_sysctl_keep_required(&link->sysctls);
+    const struct kernel_observe_sysctls required_sysctls =
+        kernel_saved_sysctls_required(&link->sysctls);
 
-    if (kernel_sysctl_keep_is_same(&required, &link->sysctls))
+    if (kernel_saved_sysctls_is_same(&required_sysctls, &link->sysctls))
         return 0;
-    if (kernel_sysctl_keep_find(&macvlan->saved_sysctls, link->ifindex) == NULL) {
-        if (!kernel_sysctl_keep_save(&macvlan->saved_sysctls, link))
+    if (kernel_saved_sysctls_find(&macvlan->saved_sysctls, link->ifindex) == NULL) {
+        if (!kernel_saved_sysctls_save(&macvlan->saved_sysctls, link))
             return err_set(err, ENOSPC, "too many interfaces with virtual MAC addresses");
         const int r = save_sysctls(macvlan, err);
         if (r < 0) {
-            kernel_sysctl_keep_forget(&macvlan->saved_sysctls, macvlan->saved_sysctls.count - 1);
+            kernel_saved_sysctls_forget(&macvlan->saved_sysctls, macvlan->saved_sysctls.count - 1);
             return r;
         }
     }
-    const int r = kernel_link_request_sysctls(macvlan->requester, link->ifindex, &required);
+    const int r = request_set_sysctls(macvlan->requester, link->ifindex, &required_sysctls);
     if (r < 0)
         return err_set(err, -r, "cannot set arp_ignore and arp_announce of %s: %s", link->name,
                        strerror(-r));
     log_info("an interface is prepared for virtual MAC addresses",
              "interface=%s arp_ignore=%u arp_announce=%u before=%u,%u", link->name,
-             required.arp_ignore, required.arp_announce, link->sysctls.arp_ignore,
+             required_sysctls.arp_ignore, required_sysctls.arp_announce, link->sysctls.arp_ignore,
              link->sysctls.arp_announce);
     macvlan->made_changes = true;
     return 0;
@@ -341,22 +342,26 @@ static int prepare_parent(struct kernel_macvlan *macvlan, const struct kernel_ob
 static int restore_interface(struct kernel_macvlan *macvlan, const struct kernel_state *state,
                              size_t position, struct err *err)
 {
-    const struct kernel_sysctl_kept *kept = &macvlan->saved_sysctls.entries[position];
-    const struct kernel_link_entry *entry = kernel_link_by_index(&state->links, kept->ifindex);
+    const struct kernel_saved_sysctls_entry *saved_entry =
+        &macvlan->saved_sysctls.entries[position];
+    const struct kernel_link_entry *entry =
+        kernel_link_by_index(&state->links, saved_entry->ifindex);
 
     if (entry != NULL) {
-        const struct kernel_observe_sysctls restored =
-            kernel_sysctl_keep_undo(&kept->before, &entry->link.sysctls);
-        const int r = kernel_link_request_sysctls(macvlan->requester, kept->ifindex, &restored);
+        const struct kernel_observe_sysctls restored_sysctls =
+            kernel_saved_sysctls_values_to_restore(&saved_entry->original_values,
+                                                   &entry->link.sysctls);
+        const int r =
+            request_set_sysctls(macvlan->requester, saved_entry->ifindex, &restored_sysctls);
         if (r < 0 && r != -ENODEV)
             return err_set(err, -r, "cannot restore the sysctls of %s: %s", entry->link.name,
                            strerror(-r));
         log_info("the sysctls of an interface are restored" LOG_ID(
                      "the sysctls of an interface are as they were"),
                  "interface=%s arp_ignore=%u arp_announce=%u", entry->link.name,
-                 restored.arp_ignore, restored.arp_announce);
+                 restored_sysctls.arp_ignore, restored_sysctls.arp_announce);
     }
-    kernel_sysctl_keep_forget(&macvlan->saved_sysctls, position);
+    kernel_saved_sysctls_forget(&macvlan->saved_sysctls, position);
     return save_sysctls(macvlan, err);
 }
 
@@ -399,9 +404,9 @@ static bool sync_forwarding(struct kernel_macvlan *macvlan,
  * Disables automatic addresses, both from the MAC address, which two hosts share, and from router
  * advertisements.
  */
-static void set_ipv6(struct kernel_macvlan *macvlan, const struct kernel_goal *goal,
-                     const struct kernel_observe_link *device,
-                     const struct kernel_observe_link *parent)
+static void set_ipv6_sysctls(struct kernel_macvlan *macvlan, const struct kernel_goal *goal,
+                             const struct kernel_observe_link *device,
+                             const struct kernel_observe_link *parent)
 {
     if (goal->family != AF_INET6) {
         (void)write_sysctl(macvlan, device->name, "disable_ipv6",
@@ -424,7 +429,7 @@ static int maintain_ipv6(struct kernel_macvlan *macvlan, struct kernel_link_entr
         macvlan->made_changes |= sync_forwarding(macvlan, &device->link, parent);
     if (device->has_link_local_route)
         return 0;
-    const int r = kernel_link_request_route(macvlan->requester, device->link.ifindex);
+    const int r = request_link_local_route(macvlan->requester, device->link.ifindex);
     if (r == 0)
         device->has_link_local_route = true;
     return r;
@@ -436,29 +441,29 @@ static int configure_device(struct kernel_macvlan *macvlan, const struct kernel_
 {
     const struct kernel_observe_sysctls sysctls = {.arp_ignore = KERNEL_DEVICE_ARP_IGNORE,
                                                    .rp_filter = KERNEL_DEVICE_RP_FILTER};
-    const bool down = kernel_device_state(device) == KERNEL_DEVICE_DOWN;
-    int r = kernel_link_request_sysctls(macvlan->requester, device->ifindex, &sysctls);
+    const bool is_down = kernel_device_state(device) == KERNEL_DEVICE_DOWN;
+    int r = request_set_sysctls(macvlan->requester, device->ifindex, &sysctls);
 
-    if (r == 0 && down) {
-        set_ipv6(macvlan, goal, device, parent);
-        r = kernel_link_request_disable_addr_gen(macvlan->requester, device->ifindex);
+    if (r == 0 && is_down) {
+        set_ipv6_sysctls(macvlan, goal, device, parent);
+        r = request_disable_addr_gen(macvlan->requester, device->ifindex);
         if (r < 0 && goal->family != AF_INET6)
             r = 0; /* The kernel may have no IPv6. */
     }
-    if (r == 0 && down)
-        r = kernel_link_request_up(macvlan->requester, device->ifindex);
+    if (r == 0 && is_down)
+        r = request_link_up(macvlan->requester, device->ifindex);
     return r;
 }
 
 static int create_device(struct kernel_macvlan *macvlan, const struct kernel_goal *goal,
                          const struct kernel_observe_link *parent, struct err *err)
 {
-    struct kernel_link_request_device device = {.parent = parent->ifindex};
+    struct macvlan_spec device = {.parent = parent->ifindex};
 
     if (!kernel_device_name(goal->family, goal->vrid, parent->ifindex, device.name))
         return err_set(err, ENAMETOOLONG, "no name for a device on %s", parent->name);
     kernel_message_virtual_mac(goal->family, goal->vrid, device.mac);
-    const int r = kernel_link_request_create(macvlan->requester, &device);
+    const int r = request_create_macvlan(macvlan->requester, &device);
     if (r < 0)
         return err_set(err, -r, "cannot make %s on %s: %s", device.name, parent->name,
                        strerror(-r));
@@ -472,7 +477,7 @@ static int reconcile_device(struct kernel_macvlan *macvlan, const struct kernel_
                             const struct kernel_goal *goal, struct err *err)
 {
     const struct kernel_link_entry *parent = kernel_link_find(&state->links, goal->interface);
-    struct kernel_link_entry *device = kernel_link_of_goal(&state->links, goal);
+    struct kernel_link_entry *device = kernel_link_find_for_goal(&state->links, goal);
 
     if (parent == NULL)
         return 0;
@@ -498,11 +503,11 @@ static int reconcile_device(struct kernel_macvlan *macvlan, const struct kernel_
     return 0;
 }
 
-static bool is_device_wanted(const struct kernel_state *state, const struct kernel_link_entry *link)
+static bool is_device_in_use(const struct kernel_state *state, const struct kernel_link_entry *link)
 {
-    for (size_t i = 0; i < state->wanted.goal_count; i++) {
-        const struct kernel_goal *goal = &state->wanted.goals[i].goal;
-        if (goal->virtual_mac && kernel_link_of_goal(&state->links, goal) == link)
+    for (size_t i = 0; i < state->desired.goal_count; i++) {
+        const struct kernel_goal *goal = &state->desired.goals[i].goal;
+        if (goal->virtual_mac && kernel_link_find_for_goal(&state->links, goal) == link)
             return true;
     }
     return false;
@@ -511,7 +516,7 @@ static bool is_device_wanted(const struct kernel_state *state, const struct kern
 static int remove_device(struct kernel_macvlan *macvlan, const struct kernel_observe_link *link,
                          struct err *err)
 {
-    const int r = kernel_link_request_remove(macvlan->requester, link->ifindex);
+    const int r = request_remove_link(macvlan->requester, link->ifindex);
 
     if (r < 0 && r != -ENODEV)
         return err_set(err, -r, "cannot remove %s: %s", link->name, strerror(-r));
@@ -521,14 +526,14 @@ static int remove_device(struct kernel_macvlan *macvlan, const struct kernel_obs
 
 /* Continues after a failure and returns the last error. */
 static int remove_leftovers(struct kernel_macvlan *macvlan, const struct kernel_state *state,
-                            bool all, struct err *err)
+                            bool remove_all, struct err *err)
 {
     int r = 0;
 
     for (size_t i = 0; i < state->links.count; i++) {
         const struct kernel_link_entry *entry = &state->links.entries[i];
 
-        if (!kernel_device_is_ours(&entry->link) || (!all && is_device_wanted(state, entry)))
+        if (!kernel_device_is_ours(&entry->link) || (!remove_all && is_device_in_use(state, entry)))
             continue;
         macvlan->made_changes = true;
         const int error = remove_device(macvlan, &entry->link, err);
@@ -538,12 +543,12 @@ static int remove_leftovers(struct kernel_macvlan *macvlan, const struct kernel_
     return r;
 }
 
-static bool is_needed(const struct kernel_state *state, uint32_t ifindex)
+static bool is_macvlan_parent(const struct kernel_state *state, uint32_t ifindex)
 {
     const struct kernel_link_entry *entry = kernel_link_by_index(&state->links, ifindex);
 
-    for (size_t i = 0; entry != NULL && i < state->wanted.goal_count; i++) {
-        const struct kernel_goal *goal = &state->wanted.goals[i].goal;
+    for (size_t i = 0; entry != NULL && i < state->desired.goal_count; i++) {
+        const struct kernel_goal *goal = &state->desired.goals[i].goal;
         if (goal->virtual_mac && strcmp(goal->interface, entry->link.name) == 0)
             return true;
     }
@@ -553,11 +558,11 @@ static bool is_needed(const struct kernel_state *state, uint32_t ifindex)
 /*
  * Call this after removing the devices, or the parent would briefly answer ARP for their addresses.
  */
-static int restore_unneeded(struct kernel_macvlan *macvlan, const struct kernel_state *state,
-                            bool all, struct err *err)
+static int restore_unused_parents(struct kernel_macvlan *macvlan, const struct kernel_state *state,
+                                  bool restore_all, struct err *err)
 {
     for (size_t i = 0; i < macvlan->saved_sysctls.count;) {
-        if (!all && is_needed(state, macvlan->saved_sysctls.entries[i].ifindex)) {
+        if (!restore_all && is_macvlan_parent(state, macvlan->saved_sysctls.entries[i].ifindex)) {
             i++;
             continue;
         }
@@ -571,7 +576,7 @@ static int restore_unneeded(struct kernel_macvlan *macvlan, const struct kernel_
 
 void kernel_macvlan_mark_outdated(struct kernel_macvlan *macvlan)
 {
-    macvlan->outdated = true;
+    macvlan->is_outdated = true;
 }
 
 static void report_failure(struct kernel_macvlan *macvlan, const struct err *err)
@@ -583,7 +588,7 @@ static void report_failure(struct kernel_macvlan *macvlan, const struct err *err
                 "reason=\"%s\" suppressed=%llu", err->text, (unsigned long long)suppressed);
 }
 
-static struct monotime try_later(struct kernel_macvlan *macvlan, const struct err *err)
+static struct monotime log_and_get_retry_time(struct kernel_macvlan *macvlan, const struct err *err)
 {
     report_failure(macvlan, err);
     return monotime_add(macvlan->now, RETRY_NS);
@@ -594,16 +599,17 @@ static void reconcile_devices(struct kernel_macvlan *macvlan, const struct kerne
 {
     struct err err;
 
-    for (size_t i = 0; i < state->wanted.goal_count; i++) {
-        struct kernel_wanted_goal *wanted = &state->wanted.goals[i];
+    for (size_t i = 0; i < state->desired.goal_count; i++) {
+        struct kernel_desired_goal *desired_goal = &state->desired.goals[i];
 
-        if (!wanted->goal.virtual_mac)
+        if (!desired_goal->goal.virtual_mac)
             continue;
-        if (monotime_reached(wanted->device_not_before, macvlan->now) &&
-            reconcile_device(macvlan, state, &wanted->goal, &err) < 0)
-            wanted->device_not_before = try_later(macvlan, &err);
-        if (!monotime_reached(wanted->device_not_before, macvlan->now))
-            macvlan->retry_at = monotime_earlier(macvlan->retry_at, wanted->device_not_before);
+        if (monotime_reached(desired_goal->device_not_before, macvlan->now) &&
+            reconcile_device(macvlan, state, &desired_goal->goal, &err) < 0)
+            desired_goal->device_not_before = log_and_get_retry_time(macvlan, &err);
+        if (!monotime_reached(desired_goal->device_not_before, macvlan->now))
+            macvlan->retry_at =
+                monotime_earlier(macvlan->retry_at, desired_goal->device_not_before);
     }
 }
 
@@ -611,12 +617,12 @@ static void clean_up(struct kernel_macvlan *macvlan, const struct kernel_state *
 {
     struct err err;
 
-    if (monotime_reached(macvlan->clean_not_before, macvlan->now) &&
+    if (monotime_reached(macvlan->cleanup_not_before, macvlan->now) &&
         (remove_leftovers(macvlan, state, false, &err) < 0 ||
-         restore_unneeded(macvlan, state, false, &err) < 0))
-        macvlan->clean_not_before = try_later(macvlan, &err);
-    if (!monotime_reached(macvlan->clean_not_before, macvlan->now))
-        macvlan->retry_at = monotime_earlier(macvlan->retry_at, macvlan->clean_not_before);
+         restore_unused_parents(macvlan, state, false, &err) < 0))
+        macvlan->cleanup_not_before = log_and_get_retry_time(macvlan, &err);
+    if (!monotime_reached(macvlan->cleanup_not_before, macvlan->now))
+        macvlan->retry_at = monotime_earlier(macvlan->retry_at, macvlan->cleanup_not_before);
 }
 
 struct monotime kernel_macvlan_reconcile(struct kernel_macvlan *macvlan, struct monotime now)
@@ -624,14 +630,14 @@ struct monotime kernel_macvlan_reconcile(struct kernel_macvlan *macvlan, struct 
     const struct kernel_state *state = macvlan->params.state;
 
     macvlan->now = now;
-    macvlan->outdated |= monotime_reached(macvlan->retry_at, now);
+    macvlan->is_outdated |= monotime_reached(macvlan->retry_at, now);
     for (int round = 0; round < ROUNDS_MAX; round++) {
-        if (!macvlan->outdated)
+        if (!macvlan->is_outdated)
             return macvlan->retry_at;
-        macvlan->outdated = macvlan->made_changes = false;
+        macvlan->is_outdated = macvlan->made_changes = false;
         macvlan->retry_at = MONOTIME_NEVER;
         reconcile_devices(macvlan, state);
-        if (state->reconcile.goals_known)
+        if (state->reconcile.has_all_goals)
             clean_up(macvlan, state);
         if (macvlan->made_changes)
             macvlan->params.read_events(macvlan->params.owner);
@@ -644,7 +650,7 @@ void kernel_macvlan_release(struct kernel_macvlan *macvlan)
     struct err err;
 
     if (remove_leftovers(macvlan, macvlan->params.state, true, &err) < 0 ||
-        restore_unneeded(macvlan, macvlan->params.state, true, &err) < 0)
+        restore_unused_parents(macvlan, macvlan->params.state, true, &err) < 0)
         log_err("devices or sysctls of virtual MAC addresses are left behind" LOG_ID(
                     "what virtual MAC addresses need is left behind"),
                 "reason=\"%s\"", err.text);

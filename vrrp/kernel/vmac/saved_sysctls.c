@@ -1,0 +1,119 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "vrrp/kernel/vmac/saved_sysctls.h"
+
+#include <stdio.h>
+#include <string.h>
+
+/* Values from the kernel's Documentation/networking/ip-sysctl. */
+#define ARP_IGNORE_ANY        0 /* Reply for any address of this host. */
+#define ARP_IGNORE_INTERFACE  1 /* Reply only for addresses of the interface. */
+#define ARP_IGNORE_HOST_SCOPE 3 /* Reply for any address that does not have host scope. */
+#define ARP_ANNOUNCE_BEST     2 /* Send requests only from an address of the interface. */
+
+struct kernel_observe_sysctls
+kernel_saved_sysctls_required(const struct kernel_observe_sysctls *current)
+{
+    struct kernel_observe_sysctls required_values = *current;
+
+    if (current->arp_ignore == ARP_IGNORE_ANY || current->arp_ignore == ARP_IGNORE_HOST_SCOPE)
+        required_values.arp_ignore = ARP_IGNORE_INTERFACE;
+    required_values.arp_announce = ARP_ANNOUNCE_BEST;
+    return required_values;
+}
+
+struct kernel_observe_sysctls
+kernel_saved_sysctls_values_to_restore(const struct kernel_observe_sysctls *original_values,
+                                       const struct kernel_observe_sysctls *current)
+{
+    const struct kernel_observe_sysctls required_values =
+        kernel_saved_sysctls_required(original_values);
+    struct kernel_observe_sysctls restored_values = *current;
+
+    if (current->arp_ignore == required_values.arp_ignore)
+        restored_values.arp_ignore = original_values->arp_ignore;
+    if (current->arp_announce == required_values.arp_announce)
+        restored_values.arp_announce = original_values->arp_announce;
+    return restored_values;
+}
+
+bool kernel_saved_sysctls_is_same(const struct kernel_observe_sysctls *a,
+                                  const struct kernel_observe_sysctls *b)
+{
+    return a->arp_ignore == b->arp_ignore && a->arp_announce == b->arp_announce;
+}
+
+const struct kernel_saved_sysctls_entry *
+kernel_saved_sysctls_find(const struct kernel_saved_sysctls *saved_sysctls, uint32_t ifindex)
+{
+    for (size_t i = 0; i < saved_sysctls->count; i++)
+        if (saved_sysctls->entries[i].ifindex == ifindex)
+            return &saved_sysctls->entries[i];
+    return NULL;
+}
+
+bool kernel_saved_sysctls_save(struct kernel_saved_sysctls *saved_sysctls,
+                               const struct kernel_observe_link *link)
+{
+    if (kernel_saved_sysctls_find(saved_sysctls, link->ifindex) != NULL)
+        return true;
+    if (saved_sysctls->count == KERNEL_SAVED_SYSCTLS_MAX)
+        return false;
+    struct kernel_saved_sysctls_entry *entry = &saved_sysctls->entries[saved_sysctls->count++];
+    *entry = (struct kernel_saved_sysctls_entry){.ifindex = link->ifindex,
+                                                 .original_values = link->sysctls};
+    memcpy(entry->name, link->name, sizeof(entry->name));
+    return true;
+}
+
+void kernel_saved_sysctls_forget(struct kernel_saved_sysctls *saved_sysctls, size_t position)
+{
+    saved_sysctls->entries[position] = saved_sysctls->entries[--saved_sysctls->count];
+}
+
+size_t kernel_saved_sysctls_format(const struct kernel_saved_sysctls *saved_sysctls,
+                                   const char *boot_id, char text[KERNEL_SAVED_SYSCTLS_BYTES])
+{
+    size_t used_bytes =
+        (size_t)snprintf(text, KERNEL_SAVED_SYSCTLS_LINE_BYTES, "boot %.40s\n", boot_id);
+
+    for (size_t i = 0; i < saved_sysctls->count; i++) {
+        const struct kernel_saved_sysctls_entry *entry = &saved_sysctls->entries[i];
+        used_bytes += (size_t)snprintf(
+            text + used_bytes, KERNEL_SAVED_SYSCTLS_LINE_BYTES, "%u %u %u %s\n", entry->ifindex,
+            entry->original_values.arp_ignore, entry->original_values.arp_announce, entry->name);
+    }
+    return used_bytes;
+}
+
+/* The name is only for human readers; the index identifies the interface. */
+static bool read_line(struct kernel_saved_sysctls_entry *entry, const char *line, int *ret_length)
+{
+    *entry = (struct kernel_saved_sysctls_entry){0};
+    *ret_length = 0;
+    return sscanf(line, "%10u %10u %10u %15s%n", &entry->ifindex,
+                  &entry->original_values.arp_ignore, &entry->original_values.arp_announce,
+                  entry->name, ret_length) == 4 &&
+           line[*ret_length] == '\n' && entry->ifindex != 0;
+}
+
+bool kernel_saved_sysctls_parse(struct kernel_saved_sysctls *saved_sysctls, const char *boot_id,
+                                const char *text)
+{
+    char head[KERNEL_SAVED_SYSCTLS_LINE_BYTES];
+    const int head_length = snprintf(head, sizeof(head), "boot %.40s\n", boot_id);
+    int length;
+
+    saved_sysctls->count = 0;
+    if (strncmp(text, head, (size_t)head_length) != 0)
+        return false;
+    for (text += head_length; *text != '\0'; text += length + 1) {
+        struct kernel_saved_sysctls_entry *entry = &saved_sysctls->entries[saved_sysctls->count];
+
+        if (saved_sysctls->count == KERNEL_SAVED_SYSCTLS_MAX || !read_line(entry, text, &length)) {
+            saved_sysctls->count = 0;
+            return false;
+        }
+        saved_sysctls->count++;
+    }
+    return true;
+}

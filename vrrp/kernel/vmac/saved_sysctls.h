@@ -1,0 +1,70 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * vmac/sysctl_keep - remembers the original values of sysctls that were changed for virtual MAC
+ * addresses.
+ *
+ * While an interface has a macvlan, the interface itself must not answer ARP for the macvlan's
+ * addresses (arp_ignore), nor send ARP requests from them with its own MAC address (arp_announce).
+ * The caller writes the original values to a file, so that the next regha-net can restore them if
+ * this one is killed. A value that another program has changed since is left alone.
+ */
+#ifndef VRRP_KERNEL_VMAC_SAVED_SYSCTLS_H
+#define VRRP_KERNEL_VMAC_SAVED_SYSCTLS_H
+
+#include "vrrp/kernel/address/observe.h"
+
+#define KERNEL_SAVED_SYSCTLS_MAX        512
+#define KERNEL_SAVED_SYSCTLS_LINE_BYTES 64
+#define KERNEL_SAVED_SYSCTLS_BYTES                                                                 \
+    ((KERNEL_SAVED_SYSCTLS_MAX + 1) * KERNEL_SAVED_SYSCTLS_LINE_BYTES)
+
+struct kernel_saved_sysctls_entry {
+    uint32_t ifindex;
+    char name[IFNAMSIZ];
+    struct kernel_observe_sysctls original_values;
+};
+
+struct kernel_saved_sysctls {
+    size_t count;
+    struct kernel_saved_sysctls_entry entries[KERNEL_SAVED_SYSCTLS_MAX];
+};
+
+/*
+ * Returns the required values, given the current ones. A value that is already strict enough is
+ * kept.
+ */
+struct kernel_observe_sysctls
+kernel_saved_sysctls_required(const struct kernel_observe_sysctls *current);
+
+/* Returns the values to restore, given the current ones. */
+struct kernel_observe_sysctls
+kernel_saved_sysctls_values_to_restore(const struct kernel_observe_sysctls *original_values,
+                                       const struct kernel_observe_sysctls *current);
+
+bool kernel_saved_sysctls_is_same(const struct kernel_observe_sysctls *a,
+                                  const struct kernel_observe_sysctls *b);
+
+/* Returns NULL if nothing is saved for this interface. */
+const struct kernel_saved_sysctls_entry *
+kernel_saved_sysctls_find(const struct kernel_saved_sysctls *saved_sysctls, uint32_t ifindex);
+
+/*
+ * Saves the link's values, unless earlier ones are already saved. Returns false if the table is
+ * full.
+ */
+bool kernel_saved_sysctls_save(struct kernel_saved_sysctls *saved_sysctls,
+                               const struct kernel_observe_link *link);
+void kernel_saved_sysctls_forget(struct kernel_saved_sysctls *saved_sysctls, size_t position);
+
+/* Serialises the saved values with the boot ID. Returns the length. */
+size_t kernel_saved_sysctls_format(const struct kernel_saved_sysctls *saved_sysctls,
+                                   const char *boot_id, char text[KERNEL_SAVED_SYSCTLS_BYTES]);
+
+/*
+ * Parses saved values. Returns false, with nothing loaded, if the text is from another boot or
+ * malformed.
+ */
+bool kernel_saved_sysctls_parse(struct kernel_saved_sysctls *saved_sysctls, const char *boot_id,
+                                const char *text);
+
+#endif
