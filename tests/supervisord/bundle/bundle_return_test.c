@@ -71,7 +71,7 @@ static void set_bucket_probe(enum bucket bucket)
     fixture.world.operator.probe_count = bucket == BUCKET_PROBE_DISABLED;
 }
 
-static void test_bucket_probe_is_trial_evidence(void **state)
+static void test_bucket_probe_is_trial_inputs(void **state)
 {
     static struct bundles bundles = {.world = &fixture.world};
     static struct agreement agreement = {.bundles = &bundles, .registry = &fixture.registries[0]};
@@ -96,7 +96,7 @@ static void test_bucket_probe_is_trial_evidence(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_bucket_probe_is_trial_evidence)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(test_bucket_probe_is_trial_inputs)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -94,7 +94,7 @@ static void test_read_state_has_own_change_time(void **unused)
                      bucket->readable_changed_at.ns);
 }
 
-static void test_full_storage_is_not_write_evidence(void **unused)
+static void test_full_storage_is_not_write_inputs(void **unused)
 {
     struct world_fixture fixture;
     struct gathered_inputs got;
@@ -149,7 +149,7 @@ static void test_bundle_trial_extends_start_timeout(void **unused)
     assert_true(got.inputs.registries[0].start_timeout_ns > usual_ns);
 }
 
-static void test_bucket_probe_yields_read_and_write_evidence(void **unused)
+static void test_bucket_probe_yields_read_and_write_inputs(void **unused)
 {
     (void)unused;
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
@@ -177,7 +177,7 @@ static void test_bucket_probe_yields_read_and_write_evidence(void **unused)
 /*
  * The required probes and the registries of all group members count for the whole group, each once.
  */
-static void test_group_merges_evidence_of_members(void **unused)
+static void test_group_merges_inputs_of_members(void **unused)
 {
     struct world_fixture fixture;
     struct gathered_inputs got;
@@ -207,7 +207,7 @@ static void test_group_merges_evidence_of_members(void **unused)
 }
 
 /* An operator's stop override is evidence; a read-only override is not. */
-static void test_stop_override_is_evidence(void **unused)
+static void test_stop_override_is_inputs(void **unused)
 {
     struct world_fixture fixture;
     struct gathered_inputs got;
@@ -306,11 +306,11 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_registry_recovers_after_stable_period),
         cmocka_unit_test(test_bundle_trial_extends_start_timeout),
-        cmocka_unit_test(test_bucket_probe_yields_read_and_write_evidence),
+        cmocka_unit_test(test_bucket_probe_yields_read_and_write_inputs),
         cmocka_unit_test(test_read_state_has_own_change_time),
-        cmocka_unit_test(test_full_storage_is_not_write_evidence),
-        cmocka_unit_test(test_group_merges_evidence_of_members),
-        cmocka_unit_test(test_stop_override_is_evidence),
+        cmocka_unit_test(test_full_storage_is_not_write_inputs),
+        cmocka_unit_test(test_group_merges_inputs_of_members),
+        cmocka_unit_test(test_stop_override_is_inputs),
         cmocka_unit_test(test_adverts_identify_unreachable_active_peer),
         cmocka_unit_test(test_peers_substitute_for_disabled_storage_probe)};
 

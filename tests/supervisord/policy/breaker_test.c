@@ -239,7 +239,7 @@ static struct monotime ago(int64_t age_ns)
     return (struct monotime){age_ns == 0 ? 0 : NOW - age_ns};
 }
 
-static struct breaker_inputs make_evidence(const struct row *row)
+static struct breaker_inputs make_inputs(const struct row *row)
 {
     const struct breaker_peer other = {
         .host_reachability = BREAKER_HOST_REACHABLE,
@@ -247,17 +247,17 @@ static struct breaker_inputs make_evidence(const struct row *row)
         .answered_probe_start = ago(row->others_answered + 2 * MS),
         .slowest_response_ns = row->others_slow,
     };
-    struct breaker_inputs evidence = {.params = params,
-                                      .is_disabled = row->is_off,
-                                      .peer_count = 3,
-                                      .peers[1] = other,
-                                      .peers[2] = other};
+    struct breaker_inputs inputs = {.params = params,
+                                    .is_disabled = row->is_off,
+                                    .peer_count = 3,
+                                    .peers[1] = other,
+                                    .peers[2] = other};
 
-    evidence.params.max_open = row->max_open;
-    evidence.params.drives_per_node = row->drives_per_node;
-    evidence.params.drives_per_set = row->drives_per_set;
-    evidence.params.read_quorum = row->quorum;
-    evidence.peers[0] = (struct breaker_peer){
+    inputs.params.max_open = row->max_open;
+    inputs.params.drives_per_node = row->drives_per_node;
+    inputs.params.drives_per_set = row->drives_per_set;
+    inputs.params.read_quorum = row->quorum;
+    inputs.peers[0] = (struct breaker_peer){
         .is_excluded = row->is_excluded,
         .host_reachability = row->host,
         .heartbeat_missed_at = ago(row->missed_ago),
@@ -273,7 +273,7 @@ static struct breaker_inputs make_evidence(const struct row *row)
         .slowest_response_ns = row->slow,
     };
     if (row->third_probed || row->third_refused)
-        evidence.peers[2] = (struct breaker_peer){
+        inputs.peers[2] = (struct breaker_peer){
             .host_reachability = BREAKER_HOST_REACHABLE,
             .answered_at = ago(5000 * MS),
             .answered_probe_start = ago(5001 * MS),
@@ -282,7 +282,7 @@ static struct breaker_inputs make_evidence(const struct row *row)
             .refused_at = ago(row->third_refused),
             .refused_probe_start = ago(row->third_refused ? row->third_refused + MS : 0),
         };
-    return evidence;
+    return inputs;
 }
 
 static void test_state_and_reason_for_each_rule(void **unused)
@@ -290,7 +290,7 @@ static void test_state_and_reason_for_each_rule(void **unused)
     (void)unused;
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
         const struct row *row = &rows[i];
-        const struct breaker_inputs evidence = make_evidence(row);
+        const struct breaker_inputs inputs = make_inputs(row);
         struct breaker breaker = {.peers[0] = {.state = row->state,
                                                .state_entered_at = ago(row->since),
                                                .open_streak = row->state != BREAKER_CLOSED,
@@ -302,7 +302,7 @@ static void test_state_and_reason_for_each_rule(void **unused)
         breaker.last_isolated_at = ago(row->all_silent_ago);
         breaker.next_check = ago(row->late);
         const struct breaker_verdict verdict =
-            breaker_evaluate(&breaker, &evidence, (struct monotime){NOW});
+            breaker_evaluate(&breaker, &inputs, (struct monotime){NOW});
         const struct breaker_peer_verdict *peer = &verdict.peers[0];
         if (peer->state != row->expected_state || peer->reason != row->reason ||
             peer->is_suspect == row->is_trusted ||
@@ -323,7 +323,7 @@ static void test_reopen_delay_doubles_up_to_limit(void **unused)
     static const int64_t waits_s[] = {1, 2, 4, 8, 16, 32, 60, 60};
     struct row row = {SILENT_HOST};
     struct breaker breaker = {0};
-    struct breaker_inputs evidence = make_evidence(&row);
+    struct breaker_inputs inputs = make_inputs(&row);
     int64_t shift = 0;
 
     (void)unused;
@@ -333,19 +333,19 @@ static void test_reopen_delay_doubles_up_to_limit(void **unused)
         struct breaker_verdict verdict;
 
         for (size_t peer = 0; peer < 3; peer++) {
-            evidence.peers[peer].unanswered_since.ns = peer == 0 ? now.ns - 490 * MS : 0;
-            evidence.peers[peer].second_attempt_at.ns = now.ns - 400 * MS;
-            evidence.peers[peer].last_attempt_at.ns = now.ns - 11 * MS;
-            evidence.peers[peer].heartbeat_missed_at.ns = peer == 0 ? now.ns - 550 * MS : 0;
-            evidence.peers[peer].answered_at.ns = now.ns - (peer == 0 ? 900 * MS : 10 * MS);
-            evidence.peers[peer].answered_probe_start.ns = evidence.peers[peer].answered_at.ns - MS;
+            inputs.peers[peer].unanswered_since.ns = peer == 0 ? now.ns - 490 * MS : 0;
+            inputs.peers[peer].second_attempt_at.ns = now.ns - 400 * MS;
+            inputs.peers[peer].last_attempt_at.ns = now.ns - 11 * MS;
+            inputs.peers[peer].heartbeat_missed_at.ns = peer == 0 ? now.ns - 550 * MS : 0;
+            inputs.peers[peer].answered_at.ns = now.ns - (peer == 0 ? 900 * MS : 10 * MS);
+            inputs.peers[peer].answered_probe_start.ns = inputs.peers[peer].answered_at.ns - MS;
         }
         breaker.evaluated_at.ns = 0;
-        verdict = breaker_evaluate(&breaker, &evidence, now);
+        verdict = breaker_evaluate(&breaker, &inputs, now);
         assert_int_equal(verdict.peers[0].state, BREAKER_OPEN);
-        evidence.peers[0].answered_at.ns = evidence.peers[0].answered_probe_start.ns = now.ns + MS;
-        evidence.peers[0].unanswered_since.ns = 0;
-        verdict = breaker_evaluate(&breaker, &evidence, monotime_add(now, MS));
+        inputs.peers[0].answered_at.ns = inputs.peers[0].answered_probe_start.ns = now.ns + MS;
+        inputs.peers[0].unanswered_since.ns = 0;
+        verdict = breaker_evaluate(&breaker, &inputs, monotime_add(now, MS));
         assert_int_equal(verdict.peers[0].state, BREAKER_HALF_OPEN);
         open_again = breaker.peers[0].backoff_until;
         assert_int_equal(monotime_since(now, open_again), MS + waits_s[i] * NS_PER_S);
@@ -417,7 +417,7 @@ struct node {
 struct simulation {
     struct node nodes[NODES];
     struct breaker breaker;
-    struct breaker_inputs evidence;
+    struct breaker_inputs inputs;
     int64_t now, link_down_until, stalled_until, last_link_flap;
     struct monotime again;
     bool is_doubted;
@@ -465,7 +465,7 @@ static bool is_unreachable(const struct simulation *simulation, const struct nod
 static void simulate_heartbeats(struct simulation *simulation, size_t node_index)
 {
     struct node *node = &simulation->nodes[node_index];
-    struct breaker_peer *peer = &simulation->evidence.peers[node_index];
+    struct breaker_peer *peer = &simulation->inputs.peers[node_index];
     const bool is_gone =
         is_unreachable(simulation, node) || node->fault == REGHA_GONE || node->fault == HOST_FROZEN;
 
@@ -483,7 +483,7 @@ static void simulate_heartbeats(struct simulation *simulation, size_t node_index
 static void simulate_probe(struct simulation *simulation, size_t node_index)
 {
     struct node *node = &simulation->nodes[node_index];
-    struct breaker_peer *peer = &simulation->evidence.peers[node_index];
+    struct breaker_peer *peer = &simulation->inputs.peers[node_index];
     const bool is_waiting = node->first_probe != 0;
 
     if (simulation->now >= node->next_probe) {
@@ -532,9 +532,9 @@ static void check_readable(const struct simulation *simulation,
     unsigned gone = 0;
 
     for (size_t i = 1; i < NODES; i++)
-        gone += verdict->peers[i].state == BREAKER_OPEN ||
-                simulation->evidence.peers[i].refused_at.ns >
-                    simulation->evidence.peers[i].answered_at.ns;
+        gone +=
+            verdict->peers[i].state == BREAKER_OPEN ||
+            simulation->inputs.peers[i].refused_at.ns > simulation->inputs.peers[i].answered_at.ns;
     if (verdict->open_count > 0 && gone > verdict->unavailable_limit)
         fail_msg("seed %u at %lld ms: %zu open, %u of %u gone", simulation->seed,
                  (long long)(simulation->now / MS), verdict->open_count, gone,
@@ -550,7 +550,7 @@ static void probe_all_now(struct simulation *simulation)
 static void evaluate_breaker(struct simulation *simulation)
 {
     const struct breaker_verdict verdict = breaker_evaluate(
-        &simulation->breaker, &simulation->evidence, (struct monotime){simulation->now});
+        &simulation->breaker, &simulation->inputs, (struct monotime){simulation->now});
 
     simulation->again = verdict.next_check;
     if (verdict.has_suspect_peer && !simulation->is_doubted)
@@ -588,16 +588,16 @@ static struct simulation simulation_new(unsigned seed)
 {
     struct simulation simulation = {.now = NOW, .seed = seed};
 
-    simulation.evidence.params = params;
-    simulation.evidence.peer_count = NODES;
-    simulation.evidence.peers[0].is_excluded = true;
+    simulation.inputs.params = params;
+    simulation.inputs.peer_count = NODES;
+    simulation.inputs.peers[0].is_excluded = true;
     for (size_t i = 0; i < NODES; i++)
         simulation.nodes[i].last_heartbeat = NOW;
     if (seed % 2) {
-        simulation.evidence.params.max_open = 2;
-        simulation.evidence.params.drives_per_node = 1;
-        simulation.evidence.params.drives_per_set = 4;
-        simulation.evidence.params.read_quorum = 2;
+        simulation.inputs.params.max_open = 2;
+        simulation.inputs.params.drives_per_node = 1;
+        simulation.inputs.params.drives_per_set = 4;
+        simulation.inputs.params.read_quorum = 2;
     }
     return simulation;
 }

@@ -318,7 +318,7 @@ static bool is_active(const struct model *model, size_t node_index)
     return true;
 }
 
-static struct bundle_step_inputs gather_evidence(const struct model *model, size_t node_index)
+static struct bundle_step_inputs gather_inputs(const struct model *model, size_t node_index)
 {
     const struct node *node = &model->nodes[node_index];
     const bool fails = is_broken(model, node->running);
@@ -404,10 +404,10 @@ static void evaluate_node(struct model *model, size_t node_index)
 
     publish(model, node_index);
     while (step != BUNDLE_STEP_NONE) {
-        const struct bundle_step_inputs evidence = gather_evidence(model, node_index);
+        const struct bundle_step_inputs inputs = gather_inputs(model, node_index);
         const bool was_ready = state->is_ready;
 
-        step = bundle_step_next(state, &evidence, done, now_of(model));
+        step = bundle_step_next(state, &inputs, done, now_of(model));
         check_property(model,
                        was_ready || !state->is_confirmed ||
                            bundle_order_undecided_version(&state->order).generation == 0,

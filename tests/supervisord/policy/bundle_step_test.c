@@ -19,7 +19,7 @@ static const struct monotime now = {100 * NS_PER_S};
 
 struct fixture {
     struct bundle_step_state state;
-    struct bundle_step_inputs evidence;
+    struct bundle_step_inputs inputs;
     struct bundle_order_report *own, *second, *third;
     unsigned done;
 };
@@ -27,7 +27,7 @@ struct fixture {
 static struct fixture make_fixture(void)
 {
     struct fixture fixture = {
-        .evidence = {.has_voted_bundle = true, .auto_publish = true, .should_run = true}};
+        .inputs = {.has_voted_bundle = true, .auto_publish = true, .should_run = true}};
     struct bundle_order *order = &fixture.state.order;
 
     order->node_count = 3;
@@ -38,7 +38,7 @@ static struct fixture make_fixture(void)
                                                          .current = {1, "a"},
                                                          .files_digest = "a"};
     fixture.state.own_report = order->reports[0];
-    fixture.evidence.running_digest = "a";
+    fixture.inputs.running_digest = "a";
     return fixture;
 }
 
@@ -163,7 +163,7 @@ static void undecided_with_peer_down(struct fixture *fixture)
 static void undecided_without_bundle_data(struct fixture *fixture)
 {
     undecided_with_peer_down(fixture);
-    fixture->evidence.has_voted_bundle = false;
+    fixture->inputs.has_voted_bundle = false;
 }
 
 static void new_files_everywhere(struct fixture *fixture)
@@ -175,7 +175,7 @@ static void new_files_everywhere(struct fixture *fixture)
 static void new_files_not_settled(struct fixture *fixture)
 {
     new_files_everywhere(fixture);
-    fixture->evidence.auto_publish_delay_ns = 1;
+    fixture->inputs.auto_publish_delay_ns = 1;
 }
 
 static void new_files_other_publisher(struct fixture *fixture)
@@ -187,7 +187,7 @@ static void new_files_other_publisher(struct fixture *fixture)
 static void new_files_auto_publish_off(struct fixture *fixture)
 {
     new_files_everywhere(fixture);
-    fixture->evidence.auto_publish = false;
+    fixture->inputs.auto_publish = false;
 }
 
 static void new_files_already_replaced(struct fixture *fixture)
@@ -200,30 +200,30 @@ static void new_files_already_replaced(struct fixture *fixture)
 static void new_files_invalid(struct fixture *fixture)
 {
     new_files_everywhere(fixture);
-    fixture->evidence.has_config_error = true;
+    fixture->inputs.has_config_error = true;
 }
 
 static void new_files_while_paused(struct fixture *fixture)
 {
     new_files_everywhere(fixture);
-    fixture->evidence.is_paused = true;
+    fixture->inputs.is_paused = true;
 }
 
 static void outdated_registry(struct fixture *fixture)
 {
-    fixture->evidence.running_digest = "0";
+    fixture->inputs.running_digest = "0";
 }
 
 static void outdated_registry_while_paused(struct fixture *fixture)
 {
     outdated_registry(fixture);
-    fixture->evidence.is_paused = true;
+    fixture->inputs.is_paused = true;
 }
 
 static void outdated_registry_before_turn(struct fixture *fixture)
 {
     outdated_registry(fixture);
-    fixture->evidence.restart_delay_ns = 1;
+    fixture->inputs.restart_delay_ns = 1;
 }
 
 static void outdated_registry_already_restarted(struct fixture *fixture)
@@ -236,7 +236,7 @@ static void outdated_registry_without_quorum(struct fixture *fixture)
 {
     outdated_registry(fixture);
     fixture->second->is_reachable = fixture->third->is_reachable = false;
-    fixture->evidence.wait_expired = true;
+    fixture->inputs.wait_expired = true;
 }
 
 /* Generation 2 ("b") runs and is on trial; "a" is the rollback target. */
@@ -252,16 +252,16 @@ static void trial_running(struct fixture *fixture)
         memcpy(report->files_digest, "b", 2);
     }
     fixture->state.own_report = *fixture->own;
-    fixture->evidence.running_digest = "b";
-    fixture->evidence.trial.is_known = true;
-    fixture->evidence.trial.start_timeout_ns = NS_PER_S;
+    fixture->inputs.running_digest = "b";
+    fixture->inputs.trial.is_known = true;
+    fixture->inputs.trial.start_timeout_ns = NS_PER_S;
 }
 
 static void trial_failing(struct fixture *fixture)
 {
     trial_running(fixture);
-    fixture->evidence.trial.is_crashing = true;
-    fixture->evidence.trial.start_count = 2;
+    fixture->inputs.trial.is_crashing = true;
+    fixture->inputs.trial.start_count = 2;
     fixture->state.trial_monitor =
         (struct bundle_trial_watch){.version = {2, "b"}, .started_at = now};
 }
@@ -269,32 +269,32 @@ static void trial_failing(struct fixture *fixture)
 static void trial_passed(struct fixture *fixture)
 {
     trial_failing(fixture);
-    fixture->evidence.trial.is_serving = true;
+    fixture->inputs.trial.is_serving = true;
 }
 
 static void trial_failing_while_paused(struct fixture *fixture)
 {
     trial_failing(fixture);
-    fixture->evidence.is_paused = true;
+    fixture->inputs.is_paused = true;
 }
 
 static void trial_failing_without_quorum(struct fixture *fixture)
 {
     trial_failing(fixture);
-    fixture->evidence.wait_expired = true;
+    fixture->inputs.wait_expired = true;
     fixture->second->is_reachable = fixture->third->is_reachable = false;
 }
 
 static void trial_on_other_node(struct fixture *fixture)
 {
     trial_failing(fixture);
-    fixture->evidence.should_run = false;
+    fixture->inputs.should_run = false;
 }
 
 static void trial_without_launcher(struct fixture *fixture)
 {
     trial_failing(fixture);
-    fixture->evidence.trial.is_known = false;
+    fixture->inputs.trial.is_known = false;
 }
 
 static void trial_passed_on_peer(struct fixture *fixture)
@@ -308,8 +308,8 @@ static void trial_passed_on_peer(struct fixture *fixture)
 static void trial_before_turn(struct fixture *fixture)
 {
     trial_running(fixture);
-    fixture->evidence.running_digest = "a";
-    fixture->evidence.restart_delay_ns = 1;
+    fixture->inputs.running_digest = "a";
+    fixture->inputs.restart_delay_ns = 1;
     fixture->state.restart_version = (struct bundle_order_version){2, "b"};
     fixture->state.restart_due_since = monotime_add(now, -1);
 }
@@ -384,8 +384,8 @@ static void test_next_step_for_each_state(void **state)
         fixture.third = &reports[2];
         rows[i].change(&fixture);
         const enum bundle_step step =
-            bundle_step_next(&fixture.state, &fixture.evidence, fixture.done, now);
-        const char *wait_reason = bundle_step_delay_reason(&fixture.state, &fixture.evidence, now);
+            bundle_step_next(&fixture.state, &fixture.inputs, fixture.done, now);
+        const char *wait_reason = bundle_step_delay_reason(&fixture.state, &fixture.inputs, now);
         if (step != rows[i].step)
             fail_msg("row %zu: step %d instead of %d", i, (int)step, (int)rows[i].step);
         if (step == BUNDLE_STEP_NONE &&
@@ -403,14 +403,14 @@ static void test_start_waits_for_quorum_then_falls_back(void **state)
 
     (void)state;
     reports[1].is_reachable = reports[2].is_reachable = false;
-    (void)bundle_step_next(&fixture.state, &fixture.evidence, 0, now);
+    (void)bundle_step_next(&fixture.state, &fixture.inputs, 0, now);
     assert_false(fixture.state.is_ready);
-    fixture.evidence.wait_expired = true;
-    (void)bundle_step_next(&fixture.state, &fixture.evidence, 0, now);
+    fixture.inputs.wait_expired = true;
+    (void)bundle_step_next(&fixture.state, &fixture.inputs, 0, now);
     assert_true(fixture.state.is_ready && !fixture.state.is_confirmed);
     assert_int_equal(fixture.state.active.generation, 1);
     reports[1].is_reachable = true;
-    (void)bundle_step_next(&fixture.state, &fixture.evidence, 0, now);
+    (void)bundle_step_next(&fixture.state, &fixture.inputs, 0, now);
     assert_true(fixture.state.is_confirmed);
 }
 
@@ -423,9 +423,9 @@ static void test_failing_bundle_is_no_rollback_target(void **state)
 
         fixture.own = &fixture.state.order.reports[0];
         trial_running(&fixture);
-        fixture.evidence.running_digest = "a";
-        fixture.evidence.trial.is_down = is_down != 0;
-        (void)bundle_step_next(&fixture.state, &fixture.evidence, 0, now);
+        fixture.inputs.running_digest = "a";
+        fixture.inputs.trial.is_down = is_down != 0;
+        (void)bundle_step_next(&fixture.state, &fixture.inputs, 0, now);
         assert_int_equal(fixture.state.own_report.trial.state,
                          is_down ? BUNDLE_ORDER_TRIAL_ACCEPTED : BUNDLE_ORDER_TRIAL_NEW);
     }
@@ -439,7 +439,7 @@ static void test_rollback_publishes_previous_bundle(void **state)
     (void)state;
     fixture.own = &fixture.state.order.reports[0];
     trial_failing(&fixture);
-    assert_int_equal(bundle_step_next(&fixture.state, &fixture.evidence, 0, now),
+    assert_int_equal(bundle_step_next(&fixture.state, &fixture.inputs, 0, now),
                      BUNDLE_STEP_PROPOSE);
     const struct bundle_order_version version = bundle_step_version_to_propose(&fixture.state);
     assert_int_equal(version.generation, 3);

@@ -132,7 +132,7 @@ static void test_trial_failure_deadline_per_symptom(void **state)
 {
     static const struct {
         const char *name;
-        struct bundle_trial_inputs evidence;
+        struct bundle_trial_inputs inputs;
         int64_t fails_ns;                    /* When the trial fails; -1 means never. */
         enum bundle_order_trial_state state; /* Final state, starting from NEW. */
     } rows[] = {
@@ -147,17 +147,17 @@ static void test_trial_failure_deadline_per_symptom(void **state)
     (void)state;
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
         struct bundle_order_report own = make_report(NEW);
-        struct bundle_trial_inputs evidence = rows[i].evidence;
+        struct bundle_trial_inputs inputs = rows[i].inputs;
         struct bundle_trial_watch watch = {.started_at = {0}};
 
-        const uint32_t starts = evidence.start_count; /* Restarts per second. */
+        const uint32_t starts = inputs.start_count; /* Restarts per second. */
 
-        evidence.start_timeout_ns = 10 * S;
+        inputs.start_timeout_ns = 10 * S;
         for (int64_t ns = 0; ns <= 20 * S; ns += S) {
             const bool fails =
-                bundle_trial_watch(&watch, &own, &evidence, (struct monotime){100 * S + ns});
+                bundle_trial_watch(&watch, &own, &inputs, (struct monotime){100 * S + ns});
 
-            evidence.start_count += starts;
+            inputs.start_count += starts;
             if (fails != (rows[i].fails_ns >= 0 && ns >= rows[i].fails_ns))
                 fail_msg("%s: %d after %lld s", rows[i].name, fails, (long long)(ns / S));
         }
@@ -172,19 +172,19 @@ static void test_trial_failure_deadline_per_symptom(void **state)
 static void test_error_timer_resets_and_rollback_completes(void **state)
 {
     struct bundle_order_report own = make_report(BACK);
-    struct bundle_trial_inputs evidence = {.has_errors = true, .start_timeout_ns = 60 * S};
+    struct bundle_trial_inputs inputs = {.has_errors = true, .start_timeout_ns = 60 * S};
     struct bundle_trial_watch watch = {.started_at = {0}};
 
     (void)state;
-    assert_false(bundle_trial_watch(&watch, &own, &evidence, (struct monotime){100 * S}));
-    evidence.has_errors = false;
-    assert_false(bundle_trial_watch(&watch, &own, &evidence, (struct monotime){104 * S}));
-    evidence.has_errors = true;
-    assert_false(bundle_trial_watch(&watch, &own, &evidence, (struct monotime){105 * S}));
-    assert_false(bundle_trial_watch(&watch, &own, &evidence, (struct monotime){109 * S}));
-    assert_true(bundle_trial_watch(&watch, &own, &evidence, (struct monotime){110 * S}));
-    evidence.is_serving = true;
-    assert_false(bundle_trial_watch(&watch, &own, &evidence, (struct monotime){111 * S}));
+    assert_false(bundle_trial_watch(&watch, &own, &inputs, (struct monotime){100 * S}));
+    inputs.has_errors = false;
+    assert_false(bundle_trial_watch(&watch, &own, &inputs, (struct monotime){104 * S}));
+    inputs.has_errors = true;
+    assert_false(bundle_trial_watch(&watch, &own, &inputs, (struct monotime){105 * S}));
+    assert_false(bundle_trial_watch(&watch, &own, &inputs, (struct monotime){109 * S}));
+    assert_true(bundle_trial_watch(&watch, &own, &inputs, (struct monotime){110 * S}));
+    inputs.is_serving = true;
+    assert_false(bundle_trial_watch(&watch, &own, &inputs, (struct monotime){111 * S}));
     assert_int_equal(own.trial.state, RETURNED);
     assert_true(bundle_trial_has_failed(&own, "a"));
     assert_false(bundle_trial_has_failed(&own, "b"));

@@ -14,7 +14,7 @@
 #define PREPARE_TIMEOUT_NS (15 * NS_PER_S)
 #define DRAIN_TIMEOUT_NS   (30 * NS_PER_S)
 
-static struct handover_inputs healthy_evidence(void)
+static struct handover_inputs healthy_inputs(void)
 {
     return (struct handover_inputs){
         .is_active = true,
@@ -34,10 +34,10 @@ static struct handover begin_handover(int requested_node)
     return handover;
 }
 
-static enum handover_phase step_at(struct handover *handover,
-                                   const struct handover_inputs *evidence, int64_t after_ns)
+static enum handover_phase step_at(struct handover *handover, const struct handover_inputs *inputs,
+                                   int64_t after_ns)
 {
-    (void)handover_step(handover, evidence, (struct monotime){START_NS + after_ns});
+    (void)handover_step(handover, inputs, (struct monotime){START_NS + after_ns});
     return handover->phase;
 }
 
@@ -48,62 +48,62 @@ static int64_t next_deadline(const struct handover *handover, int64_t after_ns)
 
 static void runs_through_phases_in_order(void **unused)
 {
-    struct handover_inputs evidence = healthy_evidence();
+    struct handover_inputs inputs = healthy_inputs();
     struct handover handover = begin_handover(HANDOVER_ANY_NODE);
 
     (void)unused;
-    assert_int_equal(step_at(&handover, &evidence, 0), HANDOVER_PREPARING);
+    assert_int_equal(step_at(&handover, &inputs, 0), HANDOVER_PREPARING);
     assert_int_equal(handover.successor, 2); /* The eligible peer with the highest priority. */
-    evidence.peers[1].is_ready = true;
-    assert_int_equal(step_at(&handover, &evidence, HANDOVER_ANNOUNCE_DELAY_NS - 1),
+    inputs.peers[1].is_ready = true;
+    assert_int_equal(step_at(&handover, &inputs, HANDOVER_ANNOUNCE_DELAY_NS - 1),
                      HANDOVER_PREPARING);
     assert_int_equal(next_deadline(&handover, HANDOVER_ANNOUNCE_DELAY_NS - 1),
                      HANDOVER_ANNOUNCE_DELAY_NS);
-    assert_int_equal(step_at(&handover, &evidence, HANDOVER_ANNOUNCE_DELAY_NS), HANDOVER_RELEASING);
-    assert_int_equal(step_at(&handover, &evidence, NS_PER_S), HANDOVER_RELEASING);
-    evidence.is_active = false;
-    assert_int_equal(step_at(&handover, &evidence, NS_PER_S), HANDOVER_VERIFYING);
-    evidence.is_other_active = true;
-    assert_int_equal(step_at(&handover, &evidence, NS_PER_S),
+    assert_int_equal(step_at(&handover, &inputs, HANDOVER_ANNOUNCE_DELAY_NS), HANDOVER_RELEASING);
+    assert_int_equal(step_at(&handover, &inputs, NS_PER_S), HANDOVER_RELEASING);
+    inputs.is_active = false;
+    assert_int_equal(step_at(&handover, &inputs, NS_PER_S), HANDOVER_VERIFYING);
+    inputs.is_other_active = true;
+    assert_int_equal(step_at(&handover, &inputs, NS_PER_S),
                      HANDOVER_DRAINING); /* There is no read probe to verify with. */
     assert_false(handover.is_verified);
-    assert_int_equal(step_at(&handover, &evidence, 2 * NS_PER_S), HANDOVER_DRAINING);
-    evidence.is_drained = true;
-    assert_int_equal(step_at(&handover, &evidence, 3 * NS_PER_S), HANDOVER_DONE);
+    assert_int_equal(step_at(&handover, &inputs, 2 * NS_PER_S), HANDOVER_DRAINING);
+    inputs.is_drained = true;
+    assert_int_equal(step_at(&handover, &inputs, 3 * NS_PER_S), HANDOVER_DONE);
     assert_false(handover_is_in_progress(&handover));
     assert_int_equal(next_deadline(&handover, 3 * NS_PER_S), MONOTIME_NEVER.ns - START_NS);
 }
 
 static void requested_successor_has_no_fallback(void **unused)
 {
-    struct handover_inputs evidence = healthy_evidence();
+    struct handover_inputs inputs = healthy_inputs();
     struct handover handover = begin_handover(0);
 
     (void)unused;
-    assert_int_equal(step_at(&handover, &evidence, 0), HANDOVER_PREPARING);
+    assert_int_equal(step_at(&handover, &inputs, 0), HANDOVER_PREPARING);
     assert_int_equal(handover.successor, 0);
-    evidence.peers[0].can_take_over = false;
-    assert_int_equal(step_at(&handover, &evidence, 1), HANDOVER_FAILED);
-    assert_int_equal(handover_choose_successor(&evidence, 0), -1);
-    assert_int_equal(handover_choose_successor(&evidence, 3), -1);
-    assert_int_equal(handover_choose_successor(&evidence, HANDOVER_ANY_NODE), 2);
+    inputs.peers[0].can_take_over = false;
+    assert_int_equal(step_at(&handover, &inputs, 1), HANDOVER_FAILED);
+    assert_int_equal(handover_choose_successor(&inputs, 0), -1);
+    assert_int_equal(handover_choose_successor(&inputs, 3), -1);
+    assert_int_equal(handover_choose_successor(&inputs, HANDOVER_ANY_NODE), 2);
 }
 
 static void unfit_successor_is_replaced_while_preparing(void **unused)
 {
-    struct handover_inputs evidence = healthy_evidence();
+    struct handover_inputs inputs = healthy_inputs();
     struct handover handover = begin_handover(HANDOVER_ANY_NODE);
 
     (void)unused;
-    (void)step_at(&handover, &evidence, 0);
-    evidence.peers[1].can_take_over = false;
-    evidence.peers[0].is_ready = true;
-    assert_int_equal(step_at(&handover, &evidence, NS_PER_S), HANDOVER_PREPARING);
+    (void)step_at(&handover, &inputs, 0);
+    inputs.peers[1].can_take_over = false;
+    inputs.peers[0].is_ready = true;
+    assert_int_equal(step_at(&handover, &inputs, NS_PER_S), HANDOVER_PREPARING);
     assert_int_equal(handover.successor, 0);
-    assert_int_equal(step_at(&handover, &evidence, NS_PER_S + HANDOVER_ANNOUNCE_DELAY_NS),
+    assert_int_equal(step_at(&handover, &inputs, NS_PER_S + HANDOVER_ANNOUNCE_DELAY_NS),
                      HANDOVER_RELEASING);
-    evidence.peers[0].can_take_over = false; /* Too late to choose another successor. */
-    assert_int_equal(step_at(&handover, &evidence, 2 * NS_PER_S), HANDOVER_FAILED);
+    inputs.peers[0].can_take_over = false; /* Too late to choose another successor. */
+    assert_int_equal(step_at(&handover, &inputs, 2 * NS_PER_S), HANDOVER_FAILED);
 }
 
 /*
@@ -112,172 +112,172 @@ static void unfit_successor_is_replaced_while_preparing(void **unused)
  */
 static void tries_next_candidate_after_prepare_timeout(void **unused)
 {
-    struct handover_inputs evidence = healthy_evidence();
+    struct handover_inputs inputs = healthy_inputs();
     struct handover handover = begin_handover(HANDOVER_ANY_NODE);
 
     (void)unused;
-    evidence.peers[2].can_take_over = true;
-    (void)step_at(&handover, &evidence, 0);
+    inputs.peers[2].can_take_over = true;
+    (void)step_at(&handover, &inputs, 0);
     assert_int_equal(handover.successor, 3);
-    assert_int_equal(step_at(&handover, &evidence, PREPARE_TIMEOUT_NS), HANDOVER_PREPARING);
+    assert_int_equal(step_at(&handover, &inputs, PREPARE_TIMEOUT_NS), HANDOVER_PREPARING);
     assert_int_equal(handover.successor, 2);
     assert_int_equal(next_deadline(&handover, PREPARE_TIMEOUT_NS),
                      PREPARE_TIMEOUT_NS + HANDOVER_ANNOUNCE_DELAY_NS);
-    evidence.peers[1].can_take_over = false;
-    assert_int_equal(step_at(&handover, &evidence, PREPARE_TIMEOUT_NS + NS_PER_S),
+    inputs.peers[1].can_take_over = false;
+    assert_int_equal(step_at(&handover, &inputs, PREPARE_TIMEOUT_NS + NS_PER_S),
                      HANDOVER_PREPARING);
     assert_int_equal(handover.successor, 0);
     assert_int_equal(next_deadline(&handover, PREPARE_TIMEOUT_NS + 2 * NS_PER_S),
                      2 * PREPARE_TIMEOUT_NS + NS_PER_S);
-    evidence.peers[1].can_take_over = true;
-    assert_int_equal(step_at(&handover, &evidence, 2 * PREPARE_TIMEOUT_NS + NS_PER_S),
+    inputs.peers[1].can_take_over = true;
+    assert_int_equal(step_at(&handover, &inputs, 2 * PREPARE_TIMEOUT_NS + NS_PER_S),
                      HANDOVER_FAILED);
     assert_int_equal(handover.successor, 0);
     assert_string_equal(handover.failure_reason, "the successor did not get ready in time");
 
     handover = begin_handover(3);
-    (void)step_at(&handover, &evidence, 0);
-    assert_int_equal(step_at(&handover, &evidence, PREPARE_TIMEOUT_NS),
+    (void)step_at(&handover, &inputs, 0);
+    assert_int_equal(step_at(&handover, &inputs, PREPARE_TIMEOUT_NS),
                      HANDOVER_FAILED); /* No fallback for an explicitly requested node. */
     handover_begin(&handover, HANDOVER_ANY_NODE, PREPARE_TIMEOUT_NS, DRAIN_TIMEOUT_NS,
                    (struct monotime){START_NS});
-    (void)step_at(&handover, &evidence, 0);
+    (void)step_at(&handover, &inputs, 0);
     assert_int_equal(handover.successor, 2);
 }
 
 static void fails_without_eligible_successor(void **unused)
 {
-    struct handover_inputs evidence = {.is_active = true};
+    struct handover_inputs inputs = {.is_active = true};
     struct handover handover = begin_handover(HANDOVER_ANY_NODE);
 
     (void)unused;
-    assert_int_equal(step_at(&handover, &evidence, 0), HANDOVER_FAILED);
+    assert_int_equal(step_at(&handover, &inputs, 0), HANDOVER_FAILED);
     assert_string_equal(handover.failure_reason, "no other node could take over");
-    evidence.peers[evidence.peer_count++] =
+    inputs.peers[inputs.peer_count++] =
         (struct handover_peer){.node = 3, .is_available = true, .blocked_reason = "it is drained"};
     handover = begin_handover(3);
-    assert_int_equal(step_at(&handover, &evidence, 0), HANDOVER_FAILED);
+    assert_int_equal(step_at(&handover, &inputs, 0), HANDOVER_FAILED);
     assert_string_equal(handover.failure_reason, "the successor cannot take over: it is drained");
     assert_int_equal(handover_destination(&handover), 3);
 }
 
 static void every_phase_has_a_timeout(void **unused)
 {
-    struct handover_inputs evidence = healthy_evidence();
+    struct handover_inputs inputs = healthy_inputs();
     struct handover handover = begin_handover(2);
 
     (void)unused;
-    (void)step_at(&handover, &evidence, 0);
-    assert_int_equal(step_at(&handover, &evidence, HANDOVER_ANNOUNCE_DELAY_NS), HANDOVER_PREPARING);
+    (void)step_at(&handover, &inputs, 0);
+    assert_int_equal(step_at(&handover, &inputs, HANDOVER_ANNOUNCE_DELAY_NS), HANDOVER_PREPARING);
     assert_int_equal(next_deadline(&handover, HANDOVER_ANNOUNCE_DELAY_NS),
                      PREPARE_TIMEOUT_NS); /* Waits for the timeout instead of busy-looping. */
-    assert_int_equal(step_at(&handover, &evidence, PREPARE_TIMEOUT_NS - 1), HANDOVER_PREPARING);
-    assert_int_equal(step_at(&handover, &evidence, PREPARE_TIMEOUT_NS), HANDOVER_FAILED);
+    assert_int_equal(step_at(&handover, &inputs, PREPARE_TIMEOUT_NS - 1), HANDOVER_PREPARING);
+    assert_int_equal(step_at(&handover, &inputs, PREPARE_TIMEOUT_NS), HANDOVER_FAILED);
 
     handover = begin_handover(HANDOVER_ANY_NODE);
-    evidence.peers[1].is_ready = true;
-    (void)step_at(&handover, &evidence, 0);
-    assert_int_equal(step_at(&handover, &evidence, NS_PER_S), HANDOVER_RELEASING);
+    inputs.peers[1].is_ready = true;
+    (void)step_at(&handover, &inputs, 0);
+    assert_int_equal(step_at(&handover, &inputs, NS_PER_S), HANDOVER_RELEASING);
     assert_int_equal(next_deadline(&handover, NS_PER_S), NS_PER_S + HANDOVER_RELEASE_TIMEOUT_NS);
-    assert_int_equal(step_at(&handover, &evidence, NS_PER_S + HANDOVER_RELEASE_TIMEOUT_NS),
+    assert_int_equal(step_at(&handover, &inputs, NS_PER_S + HANDOVER_RELEASE_TIMEOUT_NS),
                      HANDOVER_FAILED);
 
     handover = begin_handover(HANDOVER_ANY_NODE);
-    evidence.is_active = false; /* The router failed over in the meantime. */
-    assert_int_equal(step_at(&handover, &evidence, 0), HANDOVER_VERIFYING);
-    evidence.is_other_active = true;
-    assert_int_equal(step_at(&handover, &evidence, 0), HANDOVER_DRAINING);
-    evidence.is_other_active = false;
-    assert_int_equal(step_at(&handover, &evidence, DRAIN_TIMEOUT_NS - 1), HANDOVER_DRAINING);
-    assert_int_equal(step_at(&handover, &evidence, DRAIN_TIMEOUT_NS), HANDOVER_FAILED);
+    inputs.is_active = false; /* The router failed over in the meantime. */
+    assert_int_equal(step_at(&handover, &inputs, 0), HANDOVER_VERIFYING);
+    inputs.is_other_active = true;
+    assert_int_equal(step_at(&handover, &inputs, 0), HANDOVER_DRAINING);
+    inputs.is_other_active = false;
+    assert_int_equal(step_at(&handover, &inputs, DRAIN_TIMEOUT_NS - 1), HANDOVER_DRAINING);
+    assert_int_equal(step_at(&handover, &inputs, DRAIN_TIMEOUT_NS), HANDOVER_FAILED);
     assert_string_equal(handover.failure_reason, "no other node is Active");
 }
 
 static void fails_if_router_returns(void **unused)
 {
-    struct handover_inputs evidence = healthy_evidence();
+    struct handover_inputs inputs = healthy_inputs();
     struct handover handover = begin_handover(HANDOVER_ANY_NODE);
 
     (void)unused;
-    evidence.is_active = false;
-    (void)step_at(&handover, &evidence, 0);
-    evidence.is_active = true;
-    assert_int_equal(step_at(&handover, &evidence, NS_PER_S), HANDOVER_FAILED);
+    inputs.is_active = false;
+    (void)step_at(&handover, &inputs, 0);
+    inputs.is_active = true;
+    assert_int_equal(step_at(&handover, &inputs, NS_PER_S), HANDOVER_FAILED);
 }
 
 /*
  * Runs a handover until this node is no longer Active. A read through the address worked
  * beforehand.
  */
-static struct handover run_until_verifying(struct handover_inputs *evidence)
+static struct handover run_until_verifying(struct handover_inputs *inputs)
 {
     struct handover handover = begin_handover(HANDOVER_ANY_NODE);
 
-    *evidence = healthy_evidence();
-    evidence->peers[1].is_ready = true;
-    evidence->test_read = HANDOVER_READ_SUCCEEDED;
-    (void)step_at(&handover, evidence, 0);
-    (void)step_at(&handover, evidence, NS_PER_S);
-    evidence->is_active = false;
-    evidence->test_read = HANDOVER_READ_PENDING;
-    assert_int_equal(step_at(&handover, evidence, NS_PER_S), HANDOVER_VERIFYING);
+    *inputs = healthy_inputs();
+    inputs->peers[1].is_ready = true;
+    inputs->test_read = HANDOVER_READ_SUCCEEDED;
+    (void)step_at(&handover, inputs, 0);
+    (void)step_at(&handover, inputs, NS_PER_S);
+    inputs->is_active = false;
+    inputs->test_read = HANDOVER_READ_PENDING;
+    assert_int_equal(step_at(&handover, inputs, NS_PER_S), HANDOVER_VERIFYING);
     return handover;
 }
 
 static void verification_needs_read_through_vip(void **unused)
 {
-    struct handover_inputs evidence;
-    struct handover handover = run_until_verifying(&evidence);
+    struct handover_inputs inputs;
+    struct handover handover = run_until_verifying(&inputs);
 
     (void)unused;
     assert_int_equal(next_deadline(&handover, NS_PER_S), NS_PER_S + HANDOVER_VERIFY_TIMEOUT_NS);
-    evidence.is_other_active = true;
-    assert_int_equal(step_at(&handover, &evidence, 2 * NS_PER_S), HANDOVER_VERIFYING);
-    evidence.test_read = HANDOVER_READ_FAILED; /* Not final, because the read is retried. */
-    assert_int_equal(step_at(&handover, &evidence, 3 * NS_PER_S), HANDOVER_VERIFYING);
-    evidence.test_read = HANDOVER_READ_SUCCEEDED;
-    evidence.is_other_active = false; /* The address answers, but none of our nodes is Active. */
-    assert_int_equal(step_at(&handover, &evidence, 3 * NS_PER_S), HANDOVER_VERIFYING);
-    evidence.is_other_active = true;
-    assert_int_equal(step_at(&handover, &evidence, 4 * NS_PER_S), HANDOVER_DRAINING);
+    inputs.is_other_active = true;
+    assert_int_equal(step_at(&handover, &inputs, 2 * NS_PER_S), HANDOVER_VERIFYING);
+    inputs.test_read = HANDOVER_READ_FAILED; /* Not final, because the read is retried. */
+    assert_int_equal(step_at(&handover, &inputs, 3 * NS_PER_S), HANDOVER_VERIFYING);
+    inputs.test_read = HANDOVER_READ_SUCCEEDED;
+    inputs.is_other_active = false; /* The address answers, but none of our nodes is Active. */
+    assert_int_equal(step_at(&handover, &inputs, 3 * NS_PER_S), HANDOVER_VERIFYING);
+    inputs.is_other_active = true;
+    assert_int_equal(step_at(&handover, &inputs, 4 * NS_PER_S), HANDOVER_DRAINING);
     assert_true(handover.is_verified);
 }
 
 static void rolls_back_if_verification_read_fails(void **unused)
 {
-    struct handover_inputs evidence;
-    struct handover handover = run_until_verifying(&evidence);
+    struct handover_inputs inputs;
+    struct handover handover = run_until_verifying(&inputs);
     const int64_t verify_deadline_ns = NS_PER_S + HANDOVER_VERIFY_TIMEOUT_NS;
 
     (void)unused;
-    evidence.is_other_active = true;
-    evidence.test_read = HANDOVER_READ_FAILED;
-    evidence.test_read_text = "connection refused";
-    assert_int_equal(step_at(&handover, &evidence, verify_deadline_ns - 1), HANDOVER_VERIFYING);
-    assert_int_equal(step_at(&handover, &evidence, verify_deadline_ns), HANDOVER_REVERTING);
+    inputs.is_other_active = true;
+    inputs.test_read = HANDOVER_READ_FAILED;
+    inputs.test_read_text = "connection refused";
+    assert_int_equal(step_at(&handover, &inputs, verify_deadline_ns - 1), HANDOVER_VERIFYING);
+    assert_int_equal(step_at(&handover, &inputs, verify_deadline_ns), HANDOVER_REVERTING);
     assert_string_equal(handover.failure_reason,
                         "no read through the address worked: connection refused");
-    assert_int_equal(step_at(&handover, &evidence, verify_deadline_ns), HANDOVER_REVERTING);
+    assert_int_equal(step_at(&handover, &inputs, verify_deadline_ns), HANDOVER_REVERTING);
     assert_false(handover.is_requesting_return); /* Not before the local registry is ready. */
-    evidence.is_ready_here = true;
-    assert_int_equal(step_at(&handover, &evidence, verify_deadline_ns), HANDOVER_REVERTING);
+    inputs.is_ready_here = true;
+    assert_int_equal(step_at(&handover, &inputs, verify_deadline_ns), HANDOVER_REVERTING);
     assert_true(handover.is_requesting_return);
-    evidence.is_active = true;
-    assert_int_equal(step_at(&handover, &evidence, verify_deadline_ns + 1), HANDOVER_FAILED);
+    inputs.is_active = true;
+    assert_int_equal(step_at(&handover, &inputs, verify_deadline_ns + 1), HANDOVER_FAILED);
     assert_false(handover.is_requesting_return);
 
-    handover = run_until_verifying(&evidence); /* This time the router is not handed back. */
-    evidence.is_other_active = true;
-    evidence.test_read_text =
+    handover = run_until_verifying(&inputs); /* This time the router is not handed back. */
+    inputs.is_other_active = true;
+    inputs.test_read_text =
         "a sentence that is longer than there is room for it, which is cut, and "
         "no byte behind its end is written, however long it may be";
-    (void)step_at(&handover, &evidence, verify_deadline_ns);
+    (void)step_at(&handover, &inputs, verify_deadline_ns);
     /* The local registry needs time to start again. */
     assert_int_equal(next_deadline(&handover, verify_deadline_ns),
                      verify_deadline_ns + PREPARE_TIMEOUT_NS);
-    assert_int_equal(step_at(&handover, &evidence, verify_deadline_ns + PREPARE_TIMEOUT_NS - 1),
+    assert_int_equal(step_at(&handover, &inputs, verify_deadline_ns + PREPARE_TIMEOUT_NS - 1),
                      HANDOVER_REVERTING);
-    assert_int_equal(step_at(&handover, &evidence, verify_deadline_ns + PREPARE_TIMEOUT_NS),
+    assert_int_equal(step_at(&handover, &inputs, verify_deadline_ns + PREPARE_TIMEOUT_NS),
                      HANDOVER_FAILED);
     assert_int_equal(strlen(handover.failure_reason), HANDOVER_REASON_BYTES - 1);
 }
@@ -287,23 +287,23 @@ static void rolls_back_if_verification_read_fails(void **unused)
  */
 static void rolls_back_if_no_node_takes_over(void **unused)
 {
-    struct handover_inputs evidence = healthy_evidence();
+    struct handover_inputs inputs = healthy_inputs();
     struct handover handover = begin_handover(HANDOVER_ANY_NODE);
 
     (void)unused;
-    evidence.peers[1].is_ready = true; /* There is no read probe. */
-    (void)step_at(&handover, &evidence, 0);
-    (void)step_at(&handover, &evidence, NS_PER_S);
-    evidence.is_active = false;
-    assert_int_equal(step_at(&handover, &evidence, NS_PER_S), HANDOVER_VERIFYING);
-    assert_int_equal(step_at(&handover, &evidence, NS_PER_S + 1), HANDOVER_VERIFYING);
-    assert_int_equal(step_at(&handover, &evidence, NS_PER_S + HANDOVER_VERIFY_TIMEOUT_NS),
+    inputs.peers[1].is_ready = true; /* There is no read probe. */
+    (void)step_at(&handover, &inputs, 0);
+    (void)step_at(&handover, &inputs, NS_PER_S);
+    inputs.is_active = false;
+    assert_int_equal(step_at(&handover, &inputs, NS_PER_S), HANDOVER_VERIFYING);
+    assert_int_equal(step_at(&handover, &inputs, NS_PER_S + 1), HANDOVER_VERIFYING);
+    assert_int_equal(step_at(&handover, &inputs, NS_PER_S + HANDOVER_VERIFY_TIMEOUT_NS),
                      HANDOVER_REVERTING);
     assert_string_equal(handover.failure_reason, "no other node is Active");
     assert_int_equal(handover.revert_count, 1);
     /* The successor took over late and may keep the router. */
-    evidence.is_other_active = evidence.is_ready_here = true;
-    assert_int_equal(step_at(&handover, &evidence, 8 * NS_PER_S), HANDOVER_DRAINING);
+    inputs.is_other_active = inputs.is_ready_here = true;
+    assert_int_equal(step_at(&handover, &inputs, 8 * NS_PER_S), HANDOVER_DRAINING);
     assert_false(handover.is_requesting_return);
     assert_string_equal(handover.failure_reason, "");
 }
@@ -317,26 +317,26 @@ static void begin_again(struct handover *handover, int requested_node, int64_t a
 /* After a rollback, the next attempt prefers another node and is delayed longer. */
 static void failed_successor_is_chosen_last(void **unused)
 {
-    struct handover_inputs evidence;
-    struct handover handover = run_until_verifying(&evidence);
+    struct handover_inputs inputs;
+    struct handover handover = run_until_verifying(&inputs);
 
     (void)unused;
-    evidence.is_active = true;
-    assert_int_equal(step_at(&handover, &evidence, 2 * NS_PER_S), HANDOVER_FAILED);
+    inputs.is_active = true;
+    assert_int_equal(step_at(&handover, &inputs, 2 * NS_PER_S), HANDOVER_FAILED);
     assert_int_equal(handover_retry_time(&handover).ns - START_NS,
                      2 * NS_PER_S + 2 * HANDOVER_RETRY_DELAY_NS);
 
     begin_again(&handover, 2, 30 * NS_PER_S); /* An explicitly requested node is still used. */
-    (void)step_at(&handover, &evidence, 30 * NS_PER_S);
+    (void)step_at(&handover, &inputs, 30 * NS_PER_S);
     assert_int_equal(handover.successor, 2);
-    evidence.peers[1].can_take_over = false;
-    assert_int_equal(step_at(&handover, &evidence, 31 * NS_PER_S), HANDOVER_FAILED);
-    evidence.peers[1].can_take_over = true;
+    inputs.peers[1].can_take_over = false;
+    assert_int_equal(step_at(&handover, &inputs, 31 * NS_PER_S), HANDOVER_FAILED);
+    inputs.peers[1].can_take_over = true;
     begin_again(&handover, HANDOVER_ANY_NODE, 60 * NS_PER_S);
-    (void)step_at(&handover, &evidence, 60 * NS_PER_S);
+    (void)step_at(&handover, &inputs, 60 * NS_PER_S);
     assert_int_equal(handover.successor, 0);
-    evidence.peers[0].can_take_over = false; /* The node that failed is better than none. */
-    (void)step_at(&handover, &evidence, 61 * NS_PER_S);
+    inputs.peers[0].can_take_over = false; /* The node that failed is better than none. */
+    (void)step_at(&handover, &inputs, 61 * NS_PER_S);
     assert_int_equal(handover.successor, 2);
 }
 
@@ -361,75 +361,75 @@ static void retry_delay_grows_with_each_rollback(void **unused)
 /*
  * Runs a handover until new connections are to be held; the kernel has not confirmed the hold yet.
  */
-static struct handover run_until_emptying(struct handover_inputs *evidence, bool can_end)
+static struct handover run_until_emptying(struct handover_inputs *inputs, bool can_end)
 {
     struct handover handover = begin_handover(HANDOVER_ANY_NODE);
 
     handover.syn_hold_ns = NS_PER_S / 2;
-    *evidence = healthy_evidence();
-    evidence->peers[1].is_ready = true;
-    evidence->syn_hold.stops_gracefully = can_end;
-    (void)step_at(&handover, evidence, 0);
-    assert_int_equal(step_at(&handover, evidence, NS_PER_S), HANDOVER_QUIESCING);
+    *inputs = healthy_inputs();
+    inputs->peers[1].is_ready = true;
+    inputs->syn_hold.stops_gracefully = can_end;
+    (void)step_at(&handover, inputs, 0);
+    assert_int_equal(step_at(&handover, inputs, NS_PER_S), HANDOVER_QUIESCING);
     assert_false(handover.must_stop_registries);
     return handover;
 }
 
-static void report_hold(struct handover_inputs *evidence, int64_t after_ns, bool is_unsent)
+static void report_hold(struct handover_inputs *inputs, int64_t after_ns, bool is_unsent)
 {
-    evidence->syn_hold.is_held = true;
-    evidence->syn_hold.has_unsent_data = is_unsent;
-    evidence->syn_hold.queried_at.ns = START_NS + after_ns;
+    inputs->syn_hold.is_held = true;
+    inputs->syn_hold.has_unsent_data = is_unsent;
+    inputs->syn_hold.queried_at.ns = START_NS + after_ns;
 }
 
 static void requests_in_flight_finish_before_release(void **unused)
 {
-    struct handover_inputs evidence;
-    struct handover handover = run_until_emptying(&evidence, true);
+    struct handover_inputs inputs;
+    struct handover handover = run_until_emptying(&inputs, true);
     const int64_t held_ns = NS_PER_S + 2, stop_ns = held_ns + HANDOVER_ACCEPT_DELAY_NS;
 
     (void)unused;
     assert_int_equal(next_deadline(&handover, NS_PER_S), NS_PER_S + HANDOVER_SYN_HOLD_SETUP_NS);
-    assert_int_equal(step_at(&handover, &evidence, NS_PER_S + 1), HANDOVER_QUIESCING);
-    report_hold(&evidence, held_ns, false);
-    (void)step_at(&handover, &evidence, held_ns);
+    assert_int_equal(step_at(&handover, &inputs, NS_PER_S + 1), HANDOVER_QUIESCING);
+    report_hold(&inputs, held_ns, false);
+    (void)step_at(&handover, &inputs, held_ns);
     assert_int_equal(next_deadline(&handover, held_ns), stop_ns);
-    (void)step_at(&handover, &evidence, stop_ns - 1);
+    (void)step_at(&handover, &inputs, stop_ns - 1);
     assert_false(handover.must_stop_registries); /* Established connections are accepted first. */
-    (void)step_at(&handover, &evidence, stop_ns);
+    (void)step_at(&handover, &inputs, stop_ns);
     assert_true(handover.must_stop_registries);
-    evidence.is_drained = true;
-    assert_int_equal(step_at(&handover, &evidence, stop_ns + 10),
+    inputs.is_drained = true;
+    assert_int_equal(step_at(&handover, &inputs, stop_ns + 10),
                      HANDOVER_QUIESCING); /* The hold status predates the exit. */
-    report_hold(&evidence, stop_ns + 11, true);
-    assert_int_equal(step_at(&handover, &evidence, stop_ns + 12),
+    report_hold(&inputs, stop_ns + 11, true);
+    assert_int_equal(step_at(&handover, &inputs, stop_ns + 12),
                      HANDOVER_QUIESCING); /* Some data is still unsent. */
-    report_hold(&evidence, stop_ns + 13, false);
-    assert_int_equal(step_at(&handover, &evidence, stop_ns + 14), HANDOVER_RELEASING);
+    report_hold(&inputs, stop_ns + 13, false);
+    assert_int_equal(step_at(&handover, &inputs, stop_ns + 14), HANDOVER_RELEASING);
     /* The registry is not restarted just before the router leaves. */
     assert_true(handover.must_stop_registries);
     assert_false(handover.was_interrupted);
-    evidence.is_active = false;
-    (void)step_at(&handover, &evidence, 2 * NS_PER_S);
+    inputs.is_active = false;
+    (void)step_at(&handover, &inputs, 2 * NS_PER_S);
     assert_false(handover.must_stop_registries);
 }
 
 static void connections_are_cut_after_hold_timeout(void **unused)
 {
-    struct handover_inputs evidence;
-    struct handover handover = run_until_emptying(&evidence, true);
+    struct handover_inputs inputs;
+    struct handover handover = run_until_emptying(&inputs, true);
 
     (void)unused;
-    report_hold(&evidence, NS_PER_S, false);
-    (void)step_at(&handover, &evidence, NS_PER_S);
-    assert_int_equal(step_at(&handover, &evidence, 2 * NS_PER_S), HANDOVER_RELEASING);
+    report_hold(&inputs, NS_PER_S, false);
+    (void)step_at(&handover, &inputs, NS_PER_S);
+    assert_int_equal(step_at(&handover, &inputs, 2 * NS_PER_S), HANDOVER_RELEASING);
     assert_true(handover.was_interrupted);
 
     /*
      * The hold is never confirmed: the handover proceeds without it and does not stop the registry.
      */
-    handover = run_until_emptying(&evidence, true);
-    (void)step_at(&handover, &evidence, NS_PER_S + HANDOVER_SYN_HOLD_SETUP_NS);
+    handover = run_until_emptying(&inputs, true);
+    (void)step_at(&handover, &inputs, NS_PER_S + HANDOVER_SYN_HOLD_SETUP_NS);
     assert_int_equal(handover.phase, HANDOVER_RELEASING);
     assert_true(handover.was_interrupted);
     assert_false(handover.must_stop_registries);
@@ -437,62 +437,62 @@ static void connections_are_cut_after_hold_timeout(void **unused)
 
 static void registry_that_keeps_running_gets_short_pause(void **unused)
 {
-    struct handover_inputs evidence;
-    struct handover handover = run_until_emptying(&evidence, false);
+    struct handover_inputs inputs;
+    struct handover handover = run_until_emptying(&inputs, false);
     const int64_t pause_end_ns = NS_PER_S + HANDOVER_IN_FLIGHT_GRACE_NS;
 
     (void)unused;
-    report_hold(&evidence, NS_PER_S, true);
-    (void)step_at(&handover, &evidence, NS_PER_S);
-    assert_int_equal(step_at(&handover, &evidence, pause_end_ns), HANDOVER_QUIESCING);
+    report_hold(&inputs, NS_PER_S, true);
+    (void)step_at(&handover, &inputs, NS_PER_S);
+    assert_int_equal(step_at(&handover, &inputs, pause_end_ns), HANDOVER_QUIESCING);
     assert_false(handover.must_stop_registries);
-    report_hold(&evidence, pause_end_ns, false);
-    assert_int_equal(step_at(&handover, &evidence, pause_end_ns), HANDOVER_RELEASING);
+    report_hold(&inputs, pause_end_ns, false);
+    assert_int_equal(step_at(&handover, &inputs, pause_end_ns), HANDOVER_RELEASING);
 }
 
 static void aborts_if_successor_fails_while_emptying(void **unused)
 {
-    struct handover_inputs evidence;
-    struct handover handover = run_until_emptying(&evidence, true);
+    struct handover_inputs inputs;
+    struct handover handover = run_until_emptying(&inputs, true);
 
     (void)unused;
-    report_hold(&evidence, NS_PER_S, false);
-    (void)step_at(&handover, &evidence, NS_PER_S);
-    (void)step_at(&handover, &evidence, NS_PER_S + HANDOVER_ACCEPT_DELAY_NS);
-    evidence.peers[1].can_take_over = false;
-    (void)step_at(&handover, &evidence, NS_PER_S + HANDOVER_ACCEPT_DELAY_NS);
+    report_hold(&inputs, NS_PER_S, false);
+    (void)step_at(&handover, &inputs, NS_PER_S);
+    (void)step_at(&handover, &inputs, NS_PER_S + HANDOVER_ACCEPT_DELAY_NS);
+    inputs.peers[1].can_take_over = false;
+    (void)step_at(&handover, &inputs, NS_PER_S + HANDOVER_ACCEPT_DELAY_NS);
     assert_int_equal(handover.phase, HANDOVER_FAILED);
     assert_false(handover.must_stop_registries);
 }
 
 static void forced_handover_is_not_rolled_back(void **unused)
 {
-    struct handover_inputs evidence;
-    struct handover handover = run_until_verifying(&evidence);
+    struct handover_inputs inputs;
+    struct handover handover = run_until_verifying(&inputs);
 
     (void)unused;
     handover.is_forced = true;
-    assert_int_equal(step_at(&handover, &evidence, 2 * NS_PER_S), HANDOVER_DRAINING);
+    assert_int_equal(step_at(&handover, &inputs, 2 * NS_PER_S), HANDOVER_DRAINING);
     assert_false(handover.is_verified);
 }
 
 /* A forced successor need not be healthy or ready, but it must be reachable. */
 static void forced_handover_only_needs_reachable_peer(void **unused)
 {
-    struct handover_inputs evidence = healthy_evidence();
+    struct handover_inputs inputs = healthy_inputs();
     struct handover handover = begin_handover(3);
 
     (void)unused;
     handover.is_forced = true;
-    assert_int_equal(step_at(&handover, &evidence, 0), HANDOVER_PREPARING);
+    assert_int_equal(step_at(&handover, &inputs, 0), HANDOVER_PREPARING);
     assert_int_equal(handover.successor, 3);
-    assert_int_equal(step_at(&handover, &evidence, HANDOVER_ANNOUNCE_DELAY_NS), HANDOVER_RELEASING);
-    assert_int_equal(step_at(&handover, &evidence, NS_PER_S), HANDOVER_RELEASING);
-    evidence.peers[2].is_available = false;
-    assert_int_equal(step_at(&handover, &evidence, NS_PER_S), HANDOVER_FAILED);
+    assert_int_equal(step_at(&handover, &inputs, HANDOVER_ANNOUNCE_DELAY_NS), HANDOVER_RELEASING);
+    assert_int_equal(step_at(&handover, &inputs, NS_PER_S), HANDOVER_RELEASING);
+    inputs.peers[2].is_available = false;
+    assert_int_equal(step_at(&handover, &inputs, NS_PER_S), HANDOVER_FAILED);
     handover = begin_handover(3);
     handover.is_forced = true;
-    assert_int_equal(step_at(&handover, &evidence, 0), HANDOVER_FAILED);
+    assert_int_equal(step_at(&handover, &inputs, 0), HANDOVER_FAILED);
 }
 
 int main(void)

@@ -343,14 +343,14 @@ static bool is_out(const struct node *node)
     return node->mode != ROLE_MODE_READY && node->state != VRRP_ACTIVE;
 }
 
-static void add_peers(const struct model *model, size_t self, struct role_inputs *evidence)
+static void add_peers(const struct model *model, size_t self, struct role_inputs *inputs)
 {
     for (size_t i = 0; i < NODES; i++) {
         const struct node *node = &model->nodes[i];
 
         if (i == self)
             continue;
-        evidence->peers[evidence->peer_count++] = (struct role_peer){
+        inputs->peers[inputs->peer_count++] = (struct role_peer){
             .is_reachable = !node->is_silent && !model->nodes[self].is_silent,
             .is_active = node->state == VRRP_ACTIVE,
             .stopped_mask = node->stopped_by_operator,
@@ -361,12 +361,12 @@ static void add_peers(const struct model *model, size_t self, struct role_inputs
     }
 }
 
-static struct role_inputs make_evidence(struct model *model, size_t self)
+static struct role_inputs make_inputs(struct model *model, size_t self)
 {
     struct node *node = &model->nodes[self];
     const struct role_store_backend storage_probe = {
         node->read.health, node->read.changed, node->read.success_started, node->store_failed};
-    struct role_inputs evidence = {
+    struct role_inputs inputs = {
         .requirement_count = 4,
         .requirements =
             {{.health = node->other.health, .registry_index = ROLE_NO_REGISTRY},
@@ -406,8 +406,8 @@ static struct role_inputs make_evidence(struct model *model, size_t self)
         .policy = model->stream->policy,
     };
 
-    add_peers(model, self, &evidence);
-    return evidence;
+    add_peers(model, self, &inputs);
+    return inputs;
 }
 
 /* Property checks for one verdict. */
@@ -525,7 +525,7 @@ static void check_verdict(struct model *model, size_t self)
 
 /* Counts the cases that this evaluation covered. */
 static void count_coverage(struct model *model, const struct node *node,
-                           const struct role_inputs *evidence)
+                           const struct role_inputs *inputs)
 {
     const struct role_verdict *verdict = &node->verdict;
     const bool active = node->state == VRRP_ACTIVE;
@@ -536,9 +536,9 @@ static void count_coverage(struct model *model, const struct node *node,
     coverage[verdict->cause]++;
     coverage[CASE_RESTART] += verdict->restart_mask != 0;
     coverage[CASE_RETRY] += verdict->retry_mask != 0;
-    coverage[CASE_DOUBT] += read_fails && evidence->requirements[1].is_storage_suspected;
-    coverage[CASE_UNSETTLED] += read_fails && evidence->is_storage_unsettled;
-    const int lost = role_store_find_local_failure(evidence, model->now, &again);
+    coverage[CASE_DOUBT] += read_fails && inputs->requirements[1].is_storage_suspected;
+    coverage[CASE_UNSETTLED] += read_fails && inputs->is_storage_unsettled;
+    const int lost = role_store_find_local_failure(inputs, model->now, &again);
     coverage[CASE_YIELD_RATE_LIMITED] += active && lost >= 0 && verdict->cause == ROLE_HEALTHY;
     coverage[CASE_YIELD_PENDING] += active && lost < 0 && again.ns != MONOTIME_NEVER.ns;
     coverage[CASE_STORE_STOP] +=
@@ -549,7 +549,7 @@ static void count_coverage(struct model *model, const struct node *node,
     coverage[CASE_UNKNOWN] += active && node->other.health == PROBE_UNKNOWN;
     coverage[CASE_JUST_STARTED] += read_fails && node->is_broken &&
                                    monotime_since(node->started, model->now) < START_TIMEOUT_NS;
-    coverage[CASE_ALONE_HOLDS] += active && evidence->is_alone && verdict->is_candidate;
+    coverage[CASE_ALONE_HOLDS] += active && inputs->is_alone && verdict->is_candidate;
     coverage[CASE_SUCCESSOR] += verdict->is_successor;
     coverage[CASE_IMPOSED] += active && node->is_imposed && verdict->cause != ROLE_HEALTHY &&
                               verdict->is_candidate && !is_degraded(verdict);
@@ -577,12 +577,12 @@ static void simulate_launcher(struct model *model, struct node *node)
 static void evaluate_node(struct model *model, size_t self)
 {
     struct node *node = &model->nodes[self];
-    const struct role_inputs evidence = make_evidence(model, self);
+    const struct role_inputs inputs = make_inputs(model, self);
 
     node->previous_verdict = node->verdict;
-    node->verdict = role_evaluate(&evidence, &node->memory, model->now);
+    node->verdict = role_evaluate(&inputs, &node->memory, model->now);
     check_verdict(model, self);
-    count_coverage(model, node, &evidence);
+    count_coverage(model, node, &inputs);
     simulate_launcher(model, node);
 }
 
@@ -835,7 +835,7 @@ enum behavior {
 
 struct breaker_model {
     struct breaker breaker;
-    struct breaker_inputs evidence;
+    struct breaker_inputs inputs;
     enum behavior behaviors[PEERS];
     struct monotime now;
     uint64_t random_state;
@@ -878,9 +878,9 @@ static void advance_peers(struct breaker_model *breaker_model)
                     ? ANSWERS
                     : (enum behavior)random_below(&breaker_model->random_state, BEHAVIOR_COUNT);
         if (*behavior == ANSWERS)
-            simulate_answer(&breaker_model->evidence.peers[i], breaker_model->now);
+            simulate_answer(&breaker_model->inputs.peers[i], breaker_model->now);
         else
-            simulate_silence(&breaker_model->evidence.peers[i], *behavior, breaker_model->now);
+            simulate_silence(&breaker_model->inputs.peers[i], *behavior, breaker_model->now);
     }
 }
 
@@ -888,11 +888,11 @@ static void advance_peers(struct breaker_model *breaker_model)
  * Whether another peer answered a probe that began no earlier, which rules out a local or total
  * failure.
  */
-static bool other_peer_answered(const struct breaker_inputs *evidence, size_t opened)
+static bool other_peer_answered(const struct breaker_inputs *inputs, size_t opened)
 {
     for (size_t i = 0; i < PEERS; i++)
-        if (i != opened && evidence->peers[i].answered_probe_start.ns >=
-                               evidence->peers[opened].unanswered_since.ns)
+        if (i != opened &&
+            inputs->peers[i].answered_probe_start.ns >= inputs->peers[opened].unanswered_since.ns)
             return true;
     return false;
 }
@@ -912,27 +912,27 @@ static bool stays_readable(const struct breaker_params *params, unsigned open)
 static void check_breaker_properties(struct breaker_model *breaker_model,
                                      const struct breaker_verdict *verdict)
 {
-    const struct breaker_inputs *evidence = &breaker_model->evidence;
+    const struct breaker_inputs *inputs = &breaker_model->inputs;
     unsigned open = 0;
 
     for (size_t i = 0; i < PEERS; i++) {
-        const struct breaker_peer *peer = &evidence->peers[i];
+        const struct breaker_peer *peer = &inputs->peers[i];
         const struct breaker_peer_verdict *peer_verdict = &verdict->peers[i];
 
         open += peer_verdict->state == BREAKER_OPEN;
         if (peer_verdict->state != BREAKER_OPEN || !peer_verdict->has_changed)
             continue;
-        if (peer->is_excluded || evidence->is_disabled || peer->unanswered_since.ns == 0)
+        if (peer->is_excluded || inputs->is_disabled || peer->unanswered_since.ns == 0)
             breaker_model->violation =
                 "P8: nothing is cut off that answers, is here, or while it is off";
         if (verdict->has_stalled)
             breaker_model->violation = "P8: nothing is cut off because we stood still";
-        if (!other_peer_answered(evidence, i))
+        if (!other_peer_answered(inputs, i))
             breaker_model->violation = "P8: nothing is cut off when nobody answers";
     }
-    if (!stays_readable(&evidence->params, open))
+    if (!stays_readable(&inputs->params, open))
         breaker_model->violation = "P8: what is cut off never makes a readable store unreadable";
-    if (open > evidence->params.max_open)
+    if (open > inputs->params.max_open)
         breaker_model->violation = "P8: never more than max_open";
 }
 
@@ -977,7 +977,7 @@ static const char *run_breaker(uint64_t number, uint64_t *coverage)
 {
     struct breaker_model breaker_model = {.now = {START_NS}, .random_state = number * 7919 + 3};
 
-    breaker_model.evidence.params = (struct breaker_params){
+    breaker_model.inputs.params = (struct breaker_params){
         .interval_ns = NS_PER_S,
         .suspect_interval_ns = 100 * NS_PER_MS,
         .connect_timeout_ns = 150 * NS_PER_MS,
@@ -985,16 +985,16 @@ static const char *run_breaker(uint64_t number, uint64_t *coverage)
         .silence_ns = 200 * NS_PER_MS,
         .max_open = 1 + random_below(&breaker_model.random_state, 3),
     };
-    random_drive_layout(&breaker_model.random_state, &breaker_model.evidence.params);
-    breaker_model.evidence.is_disabled = random_below(&breaker_model.random_state, 10) == 0;
-    breaker_model.evidence.peer_count = PEERS;
-    breaker_model.evidence.peers[0].is_excluded = random_below(&breaker_model.random_state, 2);
+    random_drive_layout(&breaker_model.random_state, &breaker_model.inputs.params);
+    breaker_model.inputs.is_disabled = random_below(&breaker_model.random_state, 10) == 0;
+    breaker_model.inputs.peer_count = PEERS;
+    breaker_model.inputs.peers[0].is_excluded = random_below(&breaker_model.random_state, 2);
     for (int step = 0; step < 32 && !breaker_model.violation; step++) {
         const bool is_stalled = random_below(&breaker_model.random_state, 40) == 0;
         breaker_model.now = monotime_add(breaker_model.now, (is_stalled ? 2000 : 50) * NS_PER_MS);
         advance_peers(&breaker_model);
         const struct breaker_verdict verdict =
-            breaker_evaluate(&breaker_model.breaker, &breaker_model.evidence, breaker_model.now);
+            breaker_evaluate(&breaker_model.breaker, &breaker_model.inputs, breaker_model.now);
         check_breaker_properties(&breaker_model, &verdict);
         count_breaker_coverage(&verdict, coverage);
     }

@@ -362,10 +362,10 @@ static struct role_shared_probe shared_of(const struct row *row, enum probe_heal
     };
 }
 
-static void add_peers(struct role_inputs *evidence, const char *letters)
+static void add_peers(struct role_inputs *inputs, const char *letters)
 {
     for (; *letters != '\0'; letters++)
-        evidence->peers[evidence->peer_count++] = (struct role_peer){
+        inputs->peers[inputs->peer_count++] = (struct role_peer){
             .is_reachable = *letters != 's' && *letters != 'g' && *letters != 'a',
             .is_active = *letters == 'a',
             .is_out_of_service = *letters == 'o',
@@ -384,10 +384,10 @@ static struct role_memory fresh_memory(void)
     return (struct role_memory){.is_startup_wait_over = false};
 }
 
-static struct role_inputs make_evidence(const struct row *row)
+static struct role_inputs make_inputs(const struct row *row)
 {
     const struct monotime started = {row->age_ns > 0 ? NOW - row->age_ns : 0};
-    struct role_inputs evidence = {
+    struct role_inputs inputs = {
         .requirement_count = 4,
         .requirements =
             {
@@ -430,10 +430,10 @@ static struct role_inputs make_evidence(const struct row *row)
     };
 
     if (row->reads_ns > 0)
-        evidence.storage_probes[1].shared_probe.changed_at.ns = NOW - row->reads_ns;
+        inputs.storage_probes[1].shared_probe.changed_at.ns = NOW - row->reads_ns;
     if (row->peers)
-        add_peers(&evidence, row->peers);
-    return evidence;
+        add_peers(&inputs, row->peers);
+    return inputs;
 }
 
 static struct role_memory make_memory(const struct row *row)
@@ -453,10 +453,10 @@ static struct role_memory make_memory(const struct row *row)
 
 static void check_row(const struct row *row)
 {
-    const struct role_inputs evidence = make_evidence(row);
+    const struct role_inputs inputs = make_inputs(row);
     struct role_memory memory = make_memory(row);
 
-    const struct role_verdict got = role_evaluate(&evidence, &memory, (struct monotime){NOW});
+    const struct role_verdict got = role_evaluate(&inputs, &memory, (struct monotime){NOW});
     if (got.is_candidate != row->candidate || got.priority != row->priority ||
         got.cause != row->cause || got.restart_mask != row->restart ||
         got.retry_mask != row->retry || got.should_run_registries != row->run ||
@@ -490,23 +490,23 @@ static void failed_registry_is_retried_after_forget_time(void **unused)
         if (rows[i].registry_state == REGISTRY_FAILED)
             crash_loop = &rows[i];
     assert_non_null(crash_loop);
-    const struct role_inputs evidence = make_evidence(crash_loop);
+    const struct role_inputs inputs = make_inputs(crash_loop);
 
-    struct role_verdict verdict = role_evaluate(&evidence, &memory, (struct monotime){NOW});
+    struct role_verdict verdict = role_evaluate(&inputs, &memory, (struct monotime){NOW});
     assert_int_equal(verdict.priority, PRIORITY_FAILED);
     assert_int_equal(verdict.next_check.ns, NOW + FORGET_NS);
-    verdict = role_evaluate(&evidence, &memory, (struct monotime){NOW + FORGET_NS - 1});
+    verdict = role_evaluate(&inputs, &memory, (struct monotime){NOW + FORGET_NS - 1});
     assert_int_equal(verdict.priority, PRIORITY_FAILED);
     assert_int_equal(verdict.retry_mask, 0);
-    verdict = role_evaluate(&evidence, &memory, (struct monotime){NOW + FORGET_NS});
+    verdict = role_evaluate(&inputs, &memory, (struct monotime){NOW + FORGET_NS});
     assert_int_equal(verdict.priority, PRIORITY);
     assert_int_equal(verdict.retry_mask, 1);
     /* The launcher has not responded yet, so its old report is not a new failure. */
-    verdict = role_evaluate(&evidence, &memory, (struct monotime){NOW + FORGET_NS + 1});
+    verdict = role_evaluate(&inputs, &memory, (struct monotime){NOW + FORGET_NS + 1});
     assert_int_equal(verdict.priority, PRIORITY);
     assert_int_equal(verdict.retry_mask, 0);
     verdict =
-        role_evaluate(&evidence, &memory, (struct monotime){NOW + FORGET_NS + START_TIMEOUT_NS});
+        role_evaluate(&inputs, &memory, (struct monotime){NOW + FORGET_NS + START_TIMEOUT_NS});
     assert_int_equal(verdict.priority, PRIORITY_FAILED);
     assert_int_equal(verdict.next_check.ns, NOW + FORGET_NS + START_TIMEOUT_NS + FORGET_NS);
 }
@@ -520,36 +520,36 @@ static void operator_can_clear_a_failure(void **unused)
 
     (void)unused;
     row.registry_state = REGISTRY_FAILED;
-    const struct role_inputs evidence = make_evidence(&row);
-    assert_int_equal(role_evaluate(&evidence, &memory, (struct monotime){NOW}).priority,
+    const struct role_inputs inputs = make_inputs(&row);
+    assert_int_equal(role_evaluate(&inputs, &memory, (struct monotime){NOW}).priority,
                      PRIORITY_FAILED);
     role_clear_failure(&memory, &another, (struct monotime){NOW + 1}); /* A different registry. */
-    assert_int_equal(role_evaluate(&evidence, &memory, (struct monotime){NOW + 1}).priority,
+    assert_int_equal(role_evaluate(&inputs, &memory, (struct monotime){NOW + 1}).priority,
                      PRIORITY_FAILED);
     role_clear_failure(&memory, &past, (struct monotime){NOW + 1});
-    assert_int_equal(role_evaluate(&evidence, &memory, (struct monotime){NOW + 2}).priority,
+    assert_int_equal(role_evaluate(&inputs, &memory, (struct monotime){NOW + 2}).priority,
                      PRIORITY);
     assert_int_equal(
-        role_evaluate(&evidence, &memory, (struct monotime){NOW + START_TIMEOUT_NS}).priority,
+        role_evaluate(&inputs, &memory, (struct monotime){NOW + START_TIMEOUT_NS}).priority,
         PRIORITY);
     assert_int_equal(
-        role_evaluate(&evidence, &memory, (struct monotime){NOW + 1 + START_TIMEOUT_NS}).priority,
+        role_evaluate(&inputs, &memory, (struct monotime){NOW + 1 + START_TIMEOUT_NS}).priority,
         PRIORITY_FAILED);
 }
 
 /* If the second of two registries fails, the verdict identifies it. */
 static void verdict_identifies_failed_registry(void **unused)
 {
-    struct role_inputs evidence = make_evidence(&rows[0]);
+    struct role_inputs inputs = make_inputs(&rows[0]);
     struct role_memory memory = fresh_memory();
 
     (void)unused;
-    evidence.registry_count = 2;
+    inputs.registry_count = 2;
     struct role_recovery second = {.retried_at = {0}};
-    evidence.registries[1] = evidence.registries[0];
-    evidence.registries[1].recovery = &second;
-    evidence.registries[1].state = REGISTRY_FAILED;
-    const struct role_verdict verdict = role_evaluate(&evidence, &memory, (struct monotime){NOW});
+    inputs.registries[1] = inputs.registries[0];
+    inputs.registries[1].recovery = &second;
+    inputs.registries[1].state = REGISTRY_FAILED;
+    const struct role_verdict verdict = role_evaluate(&inputs, &memory, (struct monotime){NOW});
     assert_int_equal(verdict.cause, ROLE_REGISTRY_FAILED);
     assert_int_equal(verdict.cause_index, 1);
 }
@@ -563,15 +563,14 @@ static void restart_waits_until_storage_has_settled(void **unused)
     (void)unused;
     row.unsettled = true;
     row.registry_probe = PROBE_DOWN;
-    struct role_inputs evidence = make_evidence(&row);
-    assert_int_equal(role_evaluate(&evidence, &memory, (struct monotime){NOW}).restart_mask, 0);
-    evidence.is_storage_unsettled = false;
-    const struct role_verdict verdict =
-        role_evaluate(&evidence, &memory, (struct monotime){NOW + 1});
+    struct role_inputs inputs = make_inputs(&row);
+    assert_int_equal(role_evaluate(&inputs, &memory, (struct monotime){NOW}).restart_mask, 0);
+    inputs.is_storage_unsettled = false;
+    const struct role_verdict verdict = role_evaluate(&inputs, &memory, (struct monotime){NOW + 1});
     assert_int_equal(verdict.restart_mask, 0);
     assert_int_equal(verdict.next_check.ns, NOW + ROLE_STORAGE_SETTLE_NS);
     assert_int_equal(
-        role_evaluate(&evidence, &memory, (struct monotime){NOW + ROLE_STORAGE_SETTLE_NS})
+        role_evaluate(&inputs, &memory, (struct monotime){NOW + ROLE_STORAGE_SETTLE_NS})
             .restart_mask,
         1);
 }
@@ -615,11 +614,10 @@ static void degraded_priorities_keep_node_order(void **unused)
     (void)unused;
     assert_int_equal(row.cause, ROLE_REQUIREMENT_DOWN);
     for (size_t better_nodes = 0; better_nodes < SETTINGS_NODES; better_nodes++) {
-        struct role_inputs evidence = make_evidence(&row);
+        struct role_inputs inputs = make_inputs(&row);
         struct role_memory memory = fresh_memory();
-        evidence.higher_priority_nodes = better_nodes;
-        const struct role_verdict verdict =
-            role_evaluate(&evidence, &memory, (struct monotime){NOW});
+        inputs.higher_priority_nodes = better_nodes;
+        const struct role_verdict verdict = role_evaluate(&inputs, &memory, (struct monotime){NOW});
         assert_true(better_nodes < 3 ? verdict.priority < last : verdict.priority <= last);
         assert_in_range(verdict.priority, VRRP_PRIORITY_ORPHANED + 1, VRRP_PRIORITY_DEGRADED_MAX);
         last = verdict.priority;
@@ -628,31 +626,31 @@ static void degraded_priorities_keep_node_order(void **unused)
 
 static void a_witness_is_never_a_candidate(void **unused)
 {
-    struct role_inputs evidence = make_evidence(&rows[0]);
+    struct role_inputs inputs = make_inputs(&rows[0]);
     struct role_memory memory = fresh_memory();
 
     (void)unused;
-    evidence.is_witness = true;
-    const struct role_verdict verdict = role_evaluate(&evidence, &memory, (struct monotime){NOW});
+    inputs.is_witness = true;
+    const struct role_verdict verdict = role_evaluate(&inputs, &memory, (struct monotime){NOW});
     assert_false(verdict.is_candidate);
     assert_int_equal(verdict.cause, ROLE_WITNESS);
 }
 
 static void other_vrrp_daemon_blocks_candidacy(void **unused)
 {
-    struct role_inputs evidence = make_evidence(&rows[0]);
+    struct role_inputs inputs = make_inputs(&rows[0]);
     struct role_memory memory = fresh_memory();
 
     (void)unused;
-    evidence.state = VRRP_ACTIVE;
-    evidence.vrid_in_use = true;
-    struct role_verdict verdict = role_evaluate(&evidence, &memory, (struct monotime){NOW});
+    inputs.state = VRRP_ACTIVE;
+    inputs.vrid_in_use = true;
+    struct role_verdict verdict = role_evaluate(&inputs, &memory, (struct monotime){NOW});
     assert_false(verdict.is_candidate);
     assert_false(verdict.should_run_registries);
     assert_int_equal(verdict.cause, ROLE_VRID_IN_USE);
     /* Once the other daemon is gone, the node is a candidate again. */
-    evidence.vrid_in_use = false;
-    verdict = role_evaluate(&evidence, &memory, (struct monotime){NOW});
+    inputs.vrid_in_use = false;
+    verdict = role_evaluate(&inputs, &memory, (struct monotime){NOW});
     assert_true(verdict.is_candidate);
 }
 
@@ -662,14 +660,14 @@ static void other_vrrp_daemon_blocks_candidacy(void **unused)
  */
 static void first_write_success_does_not_skip_readonly_hold(void **unused)
 {
-    struct role_inputs evidence = make_evidence(&rows[1]);
+    struct role_inputs inputs = make_inputs(&rows[1]);
     struct role_memory memory = fresh_memory();
 
     (void)unused;
-    evidence.storage_probes[0].shared_probe = (struct role_shared_probe){
+    inputs.storage_probes[0].shared_probe = (struct role_shared_probe){
         .health = PROBE_DOWN, .changed_at = {NOW - READONLY_HOLD_NS + 1}};
-    assert_false(role_evaluate(&evidence, &memory, (struct monotime){NOW}).readonly);
-    assert_true(role_evaluate(&evidence, &memory, (struct monotime){NOW + 1}).readonly);
+    assert_false(role_evaluate(&inputs, &memory, (struct monotime){NOW}).readonly);
+    assert_true(role_evaluate(&inputs, &memory, (struct monotime){NOW + 1}).readonly);
 }
 
 /*
@@ -678,32 +676,31 @@ static void first_write_success_does_not_skip_readonly_hold(void **unused)
  */
 static void guessed_interface_causes_no_split_brain(void **unused)
 {
-    struct role_inputs evidence = make_evidence(&rows[1]);
+    struct role_inputs inputs = make_inputs(&rows[1]);
     struct role_memory memory = fresh_memory();
 
     (void)unused;
-    evidence.state = VRRP_BACKUP;
-    evidence.probing_since.ns = NOW - 1;
-    evidence.interface_guessed = true;
-    evidence.peer_count = 1;
-    evidence.peers[0] = (struct role_peer){.is_reachable = false};
-    assert_int_equal(role_evaluate(&evidence, &memory, (struct monotime){NOW}).cause,
-                     ROLE_STARTING);
-    evidence.peers[0].is_reachable = true;
-    assert_int_equal(role_evaluate(&evidence, &memory, (struct monotime){NOW}).cause, ROLE_HEALTHY);
-    evidence.peers[0].is_active = true;
-    const struct role_verdict verdict = role_evaluate(&evidence, &memory, (struct monotime){NOW});
+    inputs.state = VRRP_BACKUP;
+    inputs.probing_since.ns = NOW - 1;
+    inputs.interface_guessed = true;
+    inputs.peer_count = 1;
+    inputs.peers[0] = (struct role_peer){.is_reachable = false};
+    assert_int_equal(role_evaluate(&inputs, &memory, (struct monotime){NOW}).cause, ROLE_STARTING);
+    inputs.peers[0].is_reachable = true;
+    assert_int_equal(role_evaluate(&inputs, &memory, (struct monotime){NOW}).cause, ROLE_HEALTHY);
+    inputs.peers[0].is_active = true;
+    const struct role_verdict verdict = role_evaluate(&inputs, &memory, (struct monotime){NOW});
     assert_int_equal(verdict.cause, ROLE_WRONG_NETWORK);
     assert_false(verdict.is_candidate);
     /* The Active node's adverts arrive, so the guess was right. */
-    evidence.receives_adverts = true;
-    assert_int_equal(role_evaluate(&evidence, &memory, (struct monotime){NOW}).cause, ROLE_HEALTHY);
-    evidence.receives_adverts = false;
-    evidence.state = VRRP_ACTIVE; /* Split brain: the two nodes must not both step down. */
-    assert_int_equal(role_evaluate(&evidence, &memory, (struct monotime){NOW}).cause, ROLE_HEALTHY);
-    evidence.state = VRRP_BACKUP;
-    evidence.interface_guessed = false;
-    assert_int_equal(role_evaluate(&evidence, &memory, (struct monotime){NOW}).cause, ROLE_HEALTHY);
+    inputs.receives_adverts = true;
+    assert_int_equal(role_evaluate(&inputs, &memory, (struct monotime){NOW}).cause, ROLE_HEALTHY);
+    inputs.receives_adverts = false;
+    inputs.state = VRRP_ACTIVE; /* Split brain: the two nodes must not both step down. */
+    assert_int_equal(role_evaluate(&inputs, &memory, (struct monotime){NOW}).cause, ROLE_HEALTHY);
+    inputs.state = VRRP_BACKUP;
+    inputs.interface_guessed = false;
+    assert_int_equal(role_evaluate(&inputs, &memory, (struct monotime){NOW}).cause, ROLE_HEALTHY);
 }
 
 /*
@@ -712,79 +709,79 @@ static void guessed_interface_causes_no_split_brain(void **unused)
  */
 static void pause_freezes_verdict(void **unused)
 {
-    struct role_inputs evidence = make_evidence(&rows[1]);
+    struct role_inputs inputs = make_inputs(&rows[1]);
     struct role_memory memory = fresh_memory();
     struct monotime now = {NOW};
 
     (void)unused;
-    assert_int_equal(role_evaluate(&evidence, &memory, now).cause, ROLE_HEALTHY);
-    evidence.is_paused = true;
-    evidence.requirements[0].health = PROBE_DOWN;
-    evidence.registries[0].state = REGISTRY_FAILED;
-    evidence.storage_probes[0].shared_probe =
+    assert_int_equal(role_evaluate(&inputs, &memory, now).cause, ROLE_HEALTHY);
+    inputs.is_paused = true;
+    inputs.requirements[0].health = PROBE_DOWN;
+    inputs.registries[0].state = REGISTRY_FAILED;
+    inputs.storage_probes[0].shared_probe =
         (struct role_shared_probe){.health = PROBE_DOWN, .failure_started = {1}};
-    evidence.is_alone = true;
-    evidence.gateway_health = PROBE_DOWN;
-    struct role_verdict verdict = role_evaluate(&evidence, &memory, now);
+    inputs.is_alone = true;
+    inputs.gateway_health = PROBE_DOWN;
+    struct role_verdict verdict = role_evaluate(&inputs, &memory, now);
     assert_int_equal(verdict.cause, ROLE_HEALTHY);
     assert_int_equal(verdict.priority, PRIORITY);
     assert_true(verdict.is_candidate);
     assert_false(verdict.readonly);
     assert_int_equal(verdict.restart_mask | verdict.retry_mask, 0);
-    evidence.state = VRRP_BACKUP;
-    assert_false(role_evaluate(&evidence, &memory, now).should_run_registries);
-    evidence.mode = ROLE_MODE_MAINTENANCE;
-    assert_int_equal(role_evaluate(&evidence, &memory, now).cause, ROLE_MAINTENANCE);
-    evidence.mode = ROLE_MODE_READY;
-    assert_true(role_evaluate(&evidence, &memory, now).is_candidate);
-    evidence.registries[0].is_stopped_by_operator = true;
-    assert_int_equal(role_evaluate(&evidence, &memory, now).cause, ROLE_REGISTRY_STOPPED);
-    evidence.registries[0].is_stopped_by_operator = false;
-    assert_int_equal(role_evaluate(&evidence, &memory, now).cause, ROLE_HEALTHY);
-    evidence.is_paused = false;
-    assert_int_equal(role_evaluate(&evidence, &memory, now).cause, ROLE_ISOLATED);
+    inputs.state = VRRP_BACKUP;
+    assert_false(role_evaluate(&inputs, &memory, now).should_run_registries);
+    inputs.mode = ROLE_MODE_MAINTENANCE;
+    assert_int_equal(role_evaluate(&inputs, &memory, now).cause, ROLE_MAINTENANCE);
+    inputs.mode = ROLE_MODE_READY;
+    assert_true(role_evaluate(&inputs, &memory, now).is_candidate);
+    inputs.registries[0].is_stopped_by_operator = true;
+    assert_int_equal(role_evaluate(&inputs, &memory, now).cause, ROLE_REGISTRY_STOPPED);
+    inputs.registries[0].is_stopped_by_operator = false;
+    assert_int_equal(role_evaluate(&inputs, &memory, now).cause, ROLE_HEALTHY);
+    inputs.is_paused = false;
+    assert_int_equal(role_evaluate(&inputs, &memory, now).cause, ROLE_ISOLATED);
 }
 
 /* A probe that is down just after boot must not stay frozen as down for the whole pause. */
 static void pause_at_startup_freezes_only_once_healthy(void **unused)
 {
-    struct role_inputs evidence = make_evidence(&rows[1]);
+    struct role_inputs inputs = make_inputs(&rows[1]);
     struct role_memory memory = fresh_memory();
     struct monotime now = {NOW};
 
     (void)unused;
-    evidence.is_paused = true;
-    evidence.requirements[0].health = PROBE_DOWN;
-    evidence.requirements[3].health = PROBE_DOWN;
-    struct role_verdict verdict = role_evaluate(&evidence, &memory, now);
+    inputs.is_paused = true;
+    inputs.requirements[0].health = PROBE_DOWN;
+    inputs.requirements[3].health = PROBE_DOWN;
+    struct role_verdict verdict = role_evaluate(&inputs, &memory, now);
     assert_int_equal(verdict.cause, ROLE_REQUIREMENT_DOWN);
     assert_int_equal(verdict.restart_mask | verdict.retry_mask, 0);
-    evidence.requirements[0].health = PROBE_UP;
-    verdict = role_evaluate(&evidence, &memory, now);
+    inputs.requirements[0].health = PROBE_UP;
+    verdict = role_evaluate(&inputs, &memory, now);
     assert_int_equal(verdict.cause, ROLE_HEALTHY);
     assert_int_equal(verdict.priority, PRIORITY);
     assert_int_equal(verdict.restart_mask | verdict.retry_mask, 0);
-    evidence.requirements[0].health = PROBE_DOWN;
-    assert_int_equal(role_evaluate(&evidence, &memory, now).cause, ROLE_HEALTHY);
-    evidence.requirements[0].health = PROBE_UP;
-    evidence.is_paused = false;
-    assert_int_equal(role_evaluate(&evidence, &memory, now).restart_mask,
+    inputs.requirements[0].health = PROBE_DOWN;
+    assert_int_equal(role_evaluate(&inputs, &memory, now).cause, ROLE_HEALTHY);
+    inputs.requirements[0].health = PROBE_UP;
+    inputs.is_paused = false;
+    assert_int_equal(role_evaluate(&inputs, &memory, now).restart_mask,
                      1); /* The restart was deferred during the pause. */
 }
 
 /* A failure from before the pause stays in the verdict, so that a recovery causes no failover. */
 static void pause_freezes_earlier_failure(void **unused)
 {
-    struct role_inputs evidence = make_evidence(&rows[1]);
+    struct role_inputs inputs = make_inputs(&rows[1]);
     struct role_memory memory = fresh_memory();
     struct monotime now = {NOW};
 
     (void)unused;
-    evidence.requirements[0].health = PROBE_DOWN;
-    assert_int_equal(role_evaluate(&evidence, &memory, now).cause, ROLE_REQUIREMENT_DOWN);
-    evidence.is_paused = true;
-    evidence.requirements[0].health = PROBE_UP;
-    assert_int_equal(role_evaluate(&evidence, &memory, now).cause, ROLE_REQUIREMENT_DOWN);
+    inputs.requirements[0].health = PROBE_DOWN;
+    assert_int_equal(role_evaluate(&inputs, &memory, now).cause, ROLE_REQUIREMENT_DOWN);
+    inputs.is_paused = true;
+    inputs.requirements[0].health = PROBE_UP;
+    assert_int_equal(role_evaluate(&inputs, &memory, now).cause, ROLE_REQUIREMENT_DOWN);
 }
 
 /*
@@ -799,16 +796,16 @@ static void yields_once_while_storage_is_unreachable(void **unused)
     (void)unused;
     row.read_probe = PROBE_DOWN;
     row.proved_ns = 60 * NS_PER_S;
-    struct role_inputs evidence = make_evidence(&row);
-    assert_int_equal(role_evaluate(&evidence, &memory, (struct monotime){NOW}).cause,
+    struct role_inputs inputs = make_inputs(&row);
+    assert_int_equal(role_evaluate(&inputs, &memory, (struct monotime){NOW}).cause,
                      ROLE_STORAGE_LOST);
-    assert_int_equal(role_evaluate(&evidence, &memory, (struct monotime){NOW + 1}).cause,
+    assert_int_equal(role_evaluate(&inputs, &memory, (struct monotime){NOW + 1}).cause,
                      ROLE_STORAGE_LOST);
-    evidence.state = VRRP_BACKUP;
-    assert_int_equal(role_evaluate(&evidence, &memory, (struct monotime){NOW + 2}).cause,
+    inputs.state = VRRP_BACKUP;
+    assert_int_equal(role_evaluate(&inputs, &memory, (struct monotime){NOW + 2}).cause,
                      ROLE_STORAGE_LOST);
-    evidence.state = VRRP_ACTIVE; /* The other nodes were worse. */
-    assert_int_equal(role_evaluate(&evidence, &memory, (struct monotime){NOW + 3}).cause,
+    inputs.state = VRRP_ACTIVE; /* The other nodes were worse. */
+    assert_int_equal(role_evaluate(&inputs, &memory, (struct monotime){NOW + 3}).cause,
                      ROLE_HEALTHY);
 }
 
@@ -821,13 +818,13 @@ static void schedules_reevaluation_when_wait_ends(void **unused)
     (void)unused;
     row.write_probe = PROBE_DOWN;
     row.store_ns = NS_PER_S;
-    struct role_inputs evidence = make_evidence(&row);
-    assert_int_equal(role_evaluate(&evidence, &memory, (struct monotime){NOW}).next_check.ns,
+    struct role_inputs inputs = make_inputs(&row);
+    assert_int_equal(role_evaluate(&inputs, &memory, (struct monotime){NOW}).next_check.ns,
                      NOW - NS_PER_S + READONLY_HOLD_NS);
     row.proved_ns = NS_PER_S;
     row.store_ns = READONLY_HOLD_NS;
-    evidence = make_evidence(&row);
-    assert_int_equal(role_evaluate(&evidence, &memory, (struct monotime){NOW}).next_check.ns,
+    inputs = make_inputs(&row);
+    assert_int_equal(role_evaluate(&inputs, &memory, (struct monotime){NOW}).next_check.ns,
                      NOW - row.proved_ns + INTERVAL_NS + TIMEOUT_NS);
 }
 
@@ -854,14 +851,14 @@ static void registry_failing_everywhere_is_retried(void **unused)
     (void)unused;
     row.registry_state = REGISTRY_FAILED;
     row.peers = "fff";
-    const struct role_inputs evidence = make_evidence(&row);
-    struct role_verdict verdict = role_evaluate(&evidence, &memory, (struct monotime){NOW});
+    const struct role_inputs inputs = make_inputs(&row);
+    struct role_verdict verdict = role_evaluate(&inputs, &memory, (struct monotime){NOW});
     assert_int_equal(verdict.failed_mask, 1);
-    verdict = role_evaluate(&evidence, &memory, (struct monotime){NOW + 1});
+    verdict = role_evaluate(&inputs, &memory, (struct monotime){NOW + 1});
     assert_int_equal(verdict.retry_mask, 1);
-    verdict = role_evaluate(&evidence, &memory, (struct monotime){NOW + 2});
+    verdict = role_evaluate(&inputs, &memory, (struct monotime){NOW + 2});
     assert_int_equal(verdict.retry_mask, 0);
-    verdict = role_evaluate(&evidence, &memory, (struct monotime){NOW + 31 * NS_PER_S});
+    verdict = role_evaluate(&inputs, &memory, (struct monotime){NOW + 31 * NS_PER_S});
     assert_int_equal(verdict.retry_mask, 1);
     assert_int_equal(verdict.priority, PRIORITY);
 }
@@ -877,11 +874,11 @@ static void recovery_clears_failure(void **unused)
     (void)unused;
     row.failed_ns = FORGET_NS;
     struct role_memory memory = make_memory(&row);
-    struct role_inputs evidence = make_evidence(&row);
-    struct role_verdict verdict = role_evaluate(&evidence, &memory, (struct monotime){NOW});
+    struct role_inputs inputs = make_inputs(&row);
+    struct role_verdict verdict = role_evaluate(&inputs, &memory, (struct monotime){NOW});
     assert_int_equal(verdict.cause, ROLE_REGISTRY_FAILED);
-    evidence.registries[0].is_healthy = true;
-    verdict = role_evaluate(&evidence, &memory, (struct monotime){NOW});
+    inputs.registries[0].is_healthy = true;
+    verdict = role_evaluate(&inputs, &memory, (struct monotime){NOW});
     assert_int_equal(verdict.cause, ROLE_HEALTHY);
     assert_int_equal(verdict.priority, PRIORITY);
 }
@@ -898,12 +895,10 @@ static void last_node_retries_failed_registry(void **unused)
 
         row.registry_state = REGISTRY_FAILED;
         row.peers = others[i];
-        const struct role_inputs evidence = make_evidence(&row);
-        assert_int_equal(role_evaluate(&evidence, &memory, (struct monotime){NOW}).failed_mask, 1);
-        assert_int_equal(role_evaluate(&evidence, &memory, (struct monotime){NOW + 1}).retry_mask,
-                         1);
-        assert_int_equal(role_evaluate(&evidence, &memory, (struct monotime){NOW + 2}).retry_mask,
-                         0);
+        const struct role_inputs inputs = make_inputs(&row);
+        assert_int_equal(role_evaluate(&inputs, &memory, (struct monotime){NOW}).failed_mask, 1);
+        assert_int_equal(role_evaluate(&inputs, &memory, (struct monotime){NOW + 1}).retry_mask, 1);
+        assert_int_equal(role_evaluate(&inputs, &memory, (struct monotime){NOW + 2}).retry_mask, 0);
     }
 }
 

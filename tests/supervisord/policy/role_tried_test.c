@@ -113,13 +113,13 @@ static void run_registry(struct model *model, size_t node_index)
         node->health = bad ? PROBE_DOWN : PROBE_UP;
 }
 
-static void add_peers(const struct model *model, size_t self, struct role_inputs *evidence)
+static void add_peers(const struct model *model, size_t self, struct role_inputs *inputs)
 {
     for (size_t i = 0; i < NODES; i++) {
         const struct node *node = &model->nodes[i];
 
         if (i != self)
-            evidence->peers[evidence->peer_count++] = (struct role_peer){
+            inputs->peers[inputs->peer_count++] = (struct role_peer){
                 .is_reachable = !node->is_dead,
                 .is_active = node->state == VRRP_ACTIVE,
                 .failed_mask =
@@ -133,7 +133,7 @@ static void evaluate_node(struct model *model, size_t node_index)
 {
     struct node *node = &model->nodes[node_index];
     const bool runs = node->state == VRRP_ACTIVE;
-    struct role_inputs evidence = {
+    struct role_inputs inputs = {
         .requirement_count = 1,
         .requirements = {{.health = node->health,
                           .reads_storage = model->row->has_store,
@@ -158,8 +158,8 @@ static void evaluate_node(struct model *model, size_t node_index)
         .policy = {.failure_lifetime_ns = FORGET_NS},
     };
 
-    add_peers(model, node_index, &evidence);
-    node->verdict = role_evaluate(&evidence, &node->memory, model->now);
+    add_peers(model, node_index, &inputs);
+    node->verdict = role_evaluate(&inputs, &node->memory, model->now);
     model->restarts += node->verdict.restart_mask != 0;
     if (node->verdict.recovered_mask != 0)
         node->failed = (struct monotime){0};

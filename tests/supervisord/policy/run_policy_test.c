@@ -14,7 +14,7 @@
 
 static const struct {
     const char *rule;
-    struct run_policy_inputs evidence;
+    struct run_policy_inputs inputs;
     enum run_reason reason;
     bool wanted;
 } rows[] = {
@@ -167,7 +167,7 @@ static void decides_whether_registry_runs(void **state)
     (void)state;
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
         print_message("%s\n", rows[i].rule);
-        const struct run_decision decision = run_policy_evaluate(&rows[i].evidence);
+        const struct run_decision decision = run_policy_evaluate(&rows[i].inputs);
         assert_int_equal(decision.reason, rows[i].reason);
         assert_int_equal(decision.should_run, rows[i].wanted);
     }

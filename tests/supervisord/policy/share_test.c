@@ -15,11 +15,11 @@
 #define REPORTS_SERVING       .has_address = true, .reports_serving = true
 #define REACHABLE_AND_SERVING REPORTS_SERVING, .is_reachable = true
 
-static void test_share_state_follows_evidence(void **state)
+static void test_share_state_follows_inputs(void **state)
 {
     static const struct {
         const char *rule;
-        struct share_inputs evidence;
+        struct share_inputs inputs;
         enum share_state wanted;
     } rows[] = {
         {"all is well", {REACHABLE_AND_SERVING, .ring_path = VRRP_RING_REACHABLE}, SHARE_SERVING},
@@ -61,8 +61,8 @@ static void test_share_state_follows_evidence(void **state)
 
     (void)state;
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++)
-        if (share_evaluate(&rows[i].evidence) != rows[i].wanted)
-            fail_msg("%s: %s", rows[i].rule, share_state_name(share_evaluate(&rows[i].evidence)));
+        if (share_evaluate(&rows[i].inputs) != rows[i].wanted)
+            fail_msg("%s: %s", rows[i].rule, share_state_name(share_evaluate(&rows[i].inputs)));
 }
 
 static void test_leave_ends_when_idle_or_at_limit(void **state)
@@ -99,7 +99,7 @@ static void test_unanswered_syns_cause_backoff(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_share_state_follows_evidence),
+    const struct CMUnitTest tests[] = {cmocka_unit_test(test_share_state_follows_inputs),
                                        cmocka_unit_test(test_leave_ends_when_idle_or_at_limit),
                                        cmocka_unit_test(test_unanswered_syns_cause_backoff)};
 
