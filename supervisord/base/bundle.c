@@ -30,7 +30,9 @@ bool bundle_add(struct bundle *bundle, const struct bundle_item *item)
     return true;
 }
 
-/* Items of the same class are sorted together. */
+/*
+ * Returns the primary sort key of an item. Files, absent files and directories have the same key.
+ */
 static int sort_class(enum bundle_kind kind)
 {
     return bundle_is_file(kind) ? BUNDLE_FILE : (int)kind;

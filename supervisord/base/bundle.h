@@ -15,22 +15,33 @@
 #include <stdint.h>
 
 /*
- * Limited because reghad hashes it in its event loop: 1 MiB takes 3 ms on a slow CPU, and 4 MiB
- * would take 27 ms.
+ * Maximum size of an encoded configuration bundle. It is small because reghad hashes the bundle in
+ * its event loop: on a slow CPU, 1 MiB takes 3 ms and 4 MiB would take 27 ms.
  */
 #define BUNDLE_BYTES_MAX  (1024 * 1024)
 #define BUNDLE_ITEMS_MAX  400
 #define BUNDLE_NAME_BYTES 1024 /* Including the NUL. */
 
-/* In encoding order. */
+/* The kinds of item in a configuration bundle, in the order in which they are encoded. */
 enum bundle_kind {
     BUNDLE_CONFIG = 1, /* The configuration file; exactly one, unnamed. */
-    /* A referenced file. This and the next two kinds are sorted together by unique name. */
+    /*
+     * A file that the configuration refers to. BUNDLE_FILE, BUNDLE_ABSENT and BUNDLE_DIR items are
+     * sorted together by path, and each path occurs once.
+     */
     BUNDLE_FILE,
-    BUNDLE_ABSENT,      /* A referenced file that does not exist, which also affects behaviour. */
-    BUNDLE_DIR,         /* A referenced directory; its contents are not stored. */
-    BUNDLE_ARGUMENT,    /* An unnamed string; at least one, in their original order. */
-    BUNDLE_ENVIRONMENT, /* A variable and its value, sorted by unique name. */
+    /* A referenced file that does not exist. Its absence also affects the registry's behaviour. */
+    BUNDLE_ABSENT,
+    BUNDLE_DIR, /* A referenced directory; its contents are not stored. */
+    /*
+     * A command-line argument, without a name. There is at least one, and their order is preserved.
+     */
+    BUNDLE_ARGUMENT,
+    /*
+     * An environment variable and its value. Variables are sorted by name, and each name occurs
+     * once.
+     */
+    BUNDLE_ENVIRONMENT,
 };
 
 struct bundle_item {
@@ -45,7 +56,7 @@ struct bundle {
     struct bundle_item items[BUNDLE_ITEMS_MAX];
 };
 
-/* Appends an item; returns false if the bundle is full. The caller must sort; see bundle_sort(). */
+/* Appends an item; returns false if the bundle is full. Call bundle_sort() after the last item. */
 bool bundle_add(struct bundle *bundle, const struct bundle_item *item);
 
 /* Sorts files and environment into canonical order; arguments keep their order. */

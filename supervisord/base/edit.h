@@ -18,8 +18,8 @@
 size_t edit_distance(const char *from, const char *to);
 
 /*
- * Returns whichever of `best` (the best match so far, or NULL) and `name` is closer to `wanted`, or
- * NULL if neither is within three edits.
+ * Compares the candidates `best` (the best match so far, or NULL) and `name`, and returns the one
+ * that is closer to `input`. Returns NULL if neither is within three edits of `input`.
  */
 const char *edit_pick_closer(const char *input, const char *best, const char *name);
 

@@ -15,7 +15,10 @@ struct err {
     char text[ERR_TEXT_BYTES];
 };
 
-/* Sets the message and returns -`code` (an errno value), for the caller to return. */
+/*
+ * Formats the error message into `err`. `code` is a positive errno value; the function returns it
+ * negated, so that a caller can write `return err_set(...)`.
+ */
 __attribute__((format(printf, 3, 4))) int err_set(struct err *err, int code, const char *format,
                                                   ...);
 

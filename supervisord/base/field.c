@@ -28,7 +28,10 @@ static size_t name_length(const char *name)
     return length;
 }
 
-/* Returns the length up to the first unescaped `end`. */
+/*
+ * Returns the length of `value` up to the first `terminator` character that is not escaped with a
+ * backslash.
+ */
 static size_t value_length(const char *value, char terminator)
 {
     size_t length = 0;

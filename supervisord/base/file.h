@@ -2,7 +2,8 @@
 /*
  * file - reads a whole small file into memory, and replaces a file atomically.
  *
- * Reading never waits: a FIFO, a device or a folder is refused, and so is a file above the limit.
+ * Reading never waits for a writer: a FIFO, a device or a directory is rejected, and so is a file
+ * above the size limit.
  */
 #ifndef BASE_FILE_H
 #define BASE_FILE_H
@@ -27,26 +28,34 @@ int file_read(const char *path, size_t max_bytes, struct file *ret_file, struct 
 void file_free(struct file *file);
 
 enum file_flag {
-    FILE_SYNC = 1 << 0,           /* fsync the content before the rename */
-    FILE_SYNC_DIRECTORY = 1 << 1, /* fsync the directory after it, so that the rename is durable */
+    FILE_SYNC = 1 << 0, /* Call fsync() on the new file before renaming it. */
+    /* Call fsync() on the directory after the rename, so that the rename is durable. */
+    FILE_SYNC_DIRECTORY = 1 << 1,
     FILE_IGNORE_UMASK = 1 << 2,
-    FILE_SET_OWNER = 1 << 3, /* without FILE_IGNORE_UMASK only the owner's bits of `mode` apply */
+    /*
+     * Set the file's owner and group. Unless FILE_IGNORE_UMASK is also set, the file gets only the
+     * owner's permission bits of `mode`.
+     */
+    FILE_SET_OWNER = 1 << 3,
 };
 
 struct file_target {
     const char *path;
-    const char *temporary_path; /* NULL: `path` with ".new" appended */
+    /* Path of the temporary file; NULL means `path` with ".new" appended. */
+    const char *temporary_path;
     mode_t mode;
-    unsigned flags; /* enum file_flag */
-    uid_t owner;    /* with FILE_SET_OWNER */
+    unsigned flags; /* Bit mask of enum file_flag. */
+    uid_t owner;    /* `owner` and `group` are used only if FILE_SET_OWNER is set. */
     gid_t group;
 };
 
 /*
- * Writes a temporary file and renames it to the target. Both paths are relative to `directory`,
- * which may be AT_FDCWD. A leftover temporary file is removed first, so a link there is never
- * followed. Returns 0 or a negative errno. If the rename is not reached, the old file stays and the
- * temporary one is removed.
+ * Replaces a file atomically by writing a temporary file and renaming it. Both paths are relative
+ * to `directory`, which may be AT_FDCWD. A leftover temporary file is removed first, so a symbolic
+ * link at that path is never followed.
+ *
+ * Returns 0 or a negative errno. After a failure before the rename, the old file is unchanged and
+ * the temporary file is removed.
  */
 int file_replace(int directory, const struct file_target *target, const void *bytes, size_t length);
 

@@ -13,7 +13,7 @@
 #define FNV32_INIT UINT32_C(2166136261)
 #define FNV64_INIT UINT64_C(14695981039346656037)
 
-/* Continues `hash`, which is FNV32_INIT at first. */
+/* Adds `bytes` to a running hash and returns the new hash. Start with `hash` = FNV32_INIT. */
 static inline uint32_t fnv32_add(uint32_t hash, const void *bytes, size_t length)
 {
     for (size_t i = 0; i < length; i++)
@@ -21,7 +21,7 @@ static inline uint32_t fnv32_add(uint32_t hash, const void *bytes, size_t length
     return hash;
 }
 
-/* One round, with a byte or a wider value. */
+/* Mixes `value` into `hash` with one FNV-1a step. `value` may be wider than a byte. */
 static inline uint64_t fnv64_round(uint64_t hash, uint64_t value)
 {
     return (hash ^ value) * UINT64_C(1099511628211);

@@ -13,13 +13,16 @@
 
 #include "base/monotime.h"
 
-/* A one-shot timer. Setting it again moves it; it is disarmed before its handler runs. */
+/*
+ * A one-shot timer. Setting an armed timer replaces its deadline. The timer is disarmed before its
+ * handler runs.
+ */
 struct loop_timer {
     const char *name;
     void (*handle)(struct loop_timer *timer, struct monotime now);
     void *owner;
     struct monotime deadline; /* MONOTIME_NEVER while disarmed. */
-    size_t slot;              /* Private to the loop. */
+    size_t slot;              /* Index in the timer heap; private to the event loop. */
 };
 
 #define HEAP_NO_SLOT ((size_t)-1)

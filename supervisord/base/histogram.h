@@ -24,8 +24,8 @@ extern const int64_t histogram_bounds_ns[HISTOGRAM_BUCKETS];
 void histogram_add(struct histogram *histogram, int64_t duration_ns);
 
 /*
- * Returns the bound below which `percent` of the values lie; 0 if the histogram is empty, INT64_MAX
- * if it is above the last bound.
+ * Returns the upper bound of the bucket that contains the given percentile. Returns 0 if the
+ * histogram is empty, and INT64_MAX if the percentile is above the last bound.
  */
 int64_t histogram_quantile_ns(const struct histogram *histogram, int percent);
 

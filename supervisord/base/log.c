@@ -54,7 +54,8 @@ struct line {
 };
 
 /*
- * $JOURNAL_STREAM identifies the stream that we were given; stderr may have been redirected since.
+ * Whether stderr is connected to the journal. $JOURNAL_STREAM holds the device and inode of the
+ * stream that systemd set up; they are compared because stderr may have been redirected since.
  */
 static bool is_journal(const struct stat *stderr_stat)
 {
@@ -72,7 +73,8 @@ static int open_journal(void)
 }
 
 /*
- * O_NONBLOCK belongs to the open file description, which other processes share, so we open our own.
+ * Opens stderr again in non-blocking mode. Setting O_NONBLOCK on the inherited descriptor would
+ * affect the other processes that use the same open file description.
  */
 static int reopen_stderr(void)
 {
@@ -105,7 +107,10 @@ void log_open(const char *program, enum log_level max_level)
 {
     const struct sigaction ignore = {.sa_handler = SIG_IGN};
 
-    /* Otherwise a write to a log without a reader would kill this process. */
+    /*
+     * Ignore SIGPIPE, which would kill this process when it writes to a log pipe that has no
+     * reader.
+     */
     sigaction(SIGPIPE, &ignore, NULL);
     if (log_state.fd != STDERR_FILENO)
         close(log_state.fd);
@@ -145,7 +150,7 @@ __attribute__((format(printf, 2, 3))) static void append(struct line *line, cons
     va_start(args, format);
     int formatted_bytes = vsnprintf(line->text + line->length_bytes, left_bytes, format, args);
     va_end(args);
-    /* Do not count the NUL. */
+    /* If the text was truncated, do not count the terminating NUL. */
     if (formatted_bytes > 0)
         line->length_bytes +=
             (size_t)formatted_bytes < left_bytes ? (size_t)formatted_bytes : left_bytes - 1;
@@ -225,7 +230,10 @@ static bool emit(enum log_level level, const char *message, const char *pairs)
 {
     if (log_state.sink == SINK_JOURNAL && send_journal(level, message, pairs))
         return true;
-    /* If the queue is full, do not fall back to the stream, which leads to the same daemon. */
+    /*
+     * If the journal socket's queue is full, do not fall back to stderr, because journald reads
+     * that too.
+     */
     if (log_state.sink == SINK_JOURNAL && errno == EAGAIN)
         return false;
     return write_line(level, message, pairs);

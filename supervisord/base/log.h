@@ -24,13 +24,17 @@ enum log_level {
 };
 
 /*
- * Call this first, while still root. `program` appears in each line and must stay valid for the
- * life of the process. Ignores SIGPIPE; loop_signals_reset() restores it for children.
+ * Initializes logging. Call it first, while still root. `program` appears in each line and must
+ * stay valid until the process exits. The function also ignores SIGPIPE; a child restores the
+ * default with loop_signals_reset().
  */
 void log_open(const char *program, enum log_level max_level);
 void log_set_level(enum log_level max_level);
 
-/* Adds REGHA_NODE, truncated to LOG_NODE_BYTES, to each journal entry; "" omits it. */
+/*
+ * log_set_node() adds the field REGHA_NODE to each journal entry. The name is truncated to
+ * LOG_NODE_BYTES, and an empty name omits the field.
+ */
 #define LOG_NODE_BYTES 32
 void log_set_node(const char *name);
 
@@ -38,10 +42,11 @@ void log_set_node(const char *name);
 int log_level_parse(const char *text, enum log_level *ret_level);
 
 /*
- * `fields` is a format for "name=value name=\"two words\"" pairs, or "". In the journal each pair
- * becomes a field REGHA_NAME. `message` identifies the kind of event and determines its MESSAGE_ID,
- * so it must be constant; a reworded message keeps its ID with LOG_ID() (event_id.h). Use
- * log_quote() for untrusted text.
+ * Logs one event.
+ * - `message` identifies the kind of event and determines its MESSAGE_ID, so it must be constant. A
+ *   reworded message keeps its ID with LOG_ID() (event_id.h).
+ * - `fields` is a printf format for "name=value name=\"two words\"" pairs, or "". In the journal
+ *   each pair becomes a field REGHA_NAME. Pass untrusted text through log_quote().
  */
 __attribute__((format(printf, 3, 4))) void log_write(enum log_level level, const char *message,
                                                      const char *fields, ...);
@@ -67,8 +72,8 @@ struct log_limit {
 };
 
 /*
- * Whether to log now. If so, `*ret_suppressed` is the number of lines suppressed since the last
- * one.
+ * Returns true if the rate limit allows a line now. In that case `*ret_suppressed` is the number of
+ * lines suppressed since the previous allowed line.
  */
 bool log_limit_allows(struct log_limit *limit, int64_t interval_ns, struct monotime now,
                       uint64_t *ret_suppressed);

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * libev is used only to watch descriptors. Its timers run before the descriptors and read their own
- * clock, and its signal handling needs a pipe, unlike signalfd(2).
+ * The libev watcher of one descriptor. libev is used only for descriptors: its timers run before
+ * the descriptor handlers and read their own clock, and its signal handling needs a pipe, unlike
+ * signalfd(2).
  */
 #include "base/loop.h"
 
@@ -24,7 +25,7 @@ struct loop_watch {
     struct loop_io *io;
 };
 
-/* Earlier than every deadline. */
+/* A time earlier than every deadline, so that no timer counts as expired. */
 #define NO_CUTOFF ((struct monotime){INT64_MIN})
 
 struct loop {
@@ -34,9 +35,12 @@ struct loop {
     int timer_fd;
     struct loop_io timer_io;
     struct monotime armed_deadline;
-    /* Deadlines up to this time had expired when the descriptors were polled. */
+    /* Timers with a deadline up to this time had expired when the descriptors were last polled. */
     struct monotime expired_up_to;
-    /* While timers run: those with deadlines up to this time are run. */
+    /*
+     * Set while timer handlers are running: only timers with a deadline up to this time run in this
+     * iteration.
+     */
     struct monotime pass_cutoff;
     int status;
     struct histogram lag;
@@ -76,7 +80,10 @@ static void count_stall(struct loop *loop, const char *name, struct monotime sta
     }
 }
 
-/* A deadline that has already passed is armed for now, so it fires after the next poll. */
+/*
+ * Arms the timerfd for the earliest deadline. If that deadline has passed, the timerfd is armed for
+ * the current time and fires at the next poll.
+ */
 static void arm_timerfd(struct loop *loop)
 {
     const struct loop_timer *first = heap_first(&loop->deadlines);
@@ -87,8 +94,8 @@ static void arm_timerfd(struct loop *loop)
     if (monotime_reached(deadline, now))
         deadline = now;
     /*
-     * Deadlines are postponed far more often than they expire, so one early wake-up is cheaper than
-     * rearming.
+     * Leave the timerfd alone if it already fires early enough. Deadlines are postponed far more
+     * often than they expire, so one early wake-up is cheaper than rearming each time.
      */
     if (loop->armed_deadline.ns <= deadline.ns)
         return;
@@ -105,10 +112,12 @@ static void arm_timerfd(struct loop *loop)
 }
 
 /*
- * A timer runs only if the timerfd fired in the same poll as the other descriptors, which
- * guarantees that earlier input has been read. The clock alone cannot guarantee that: the process
- * may be stopped between the poll and this point, and a wait interrupted by SIGCONT has polled
- * nothing. Handlers that set deadlines in the past cannot prolong the pass.
+ * Runs the expired timers. A timer runs only after a poll has reported the timerfd, which
+ * guarantees that earlier input on the other descriptors has been read.
+ *
+ * Reading the clock would not guarantee this: the process may have been stopped since the poll, and
+ * a wait interrupted by SIGCONT polls nothing. A timer that a handler sets in the past runs in the
+ * next iteration.
  */
 static void run_expired_timers(struct loop *loop)
 {
@@ -130,7 +139,10 @@ static void run_expired_timers(struct loop *loop)
     loop->pass_cutoff = NO_CUTOFF;
 }
 
-/* Runs before the loop blocks again, after all of the pass's descriptors were handled. */
+/*
+ * libev calls this at the end of each iteration, after all ready descriptors were handled and
+ * before it blocks again.
+ */
 static void handle_prepare(struct ev_loop *ev, ev_prepare *prepare, int events)
 {
     struct loop *loop = prepare->data;
@@ -147,7 +159,9 @@ static void handle_prepare(struct ev_loop *ev, ev_prepare *prepare, int events)
         ev_break(ev, EVBREAK_ALL);
 }
 
-/* Only ends the wait; the timers run at the end of the pass. */
+/*
+ * Records that the timerfd has fired. The timers themselves run at the end of the loop iteration.
+ */
 static void handle_timer_fd(struct loop_io *io, unsigned events, struct monotime now)
 {
     struct loop *loop = io->owner;
@@ -243,7 +257,7 @@ int loop_run(struct loop *loop)
 
 void loop_stop(struct loop *loop, int status)
 {
-    loop->status = status; /* Checked at the end of the pass. */
+    loop->status = status; /* The loop checks this at the end of the current iteration. */
 }
 
 int loop_io_start(struct loop *loop, struct loop_io *io, unsigned events)
@@ -364,7 +378,7 @@ void loop_signals_reset(void)
     const struct sigaction default_action = {.sa_handler = SIG_DFL};
     sigset_t empty_set;
 
-    /* Signals that cannot be set fail, which is harmless. */
+    /* sigaction() fails for signals such as SIGKILL, which is harmless. */
     for (int signo = 1; signo < SIGRTMAX; signo++)
         (void)sigaction(signo, &default_action, NULL);
     sigemptyset(&empty_set);

@@ -50,7 +50,10 @@ struct loop_stalls {
     struct loop_stall {
         const char *name;
         uint64_t count;
-        /* The first handlers that stalled; later ones appear only in `count`. */
+        /*
+         * Stall counts for the first LOOP_STALL_NAMES handlers that stalled. Further handlers are
+         * counted only in the total.
+         */
     } by_name[LOOP_STALL_NAMES];
 };
 
@@ -58,7 +61,10 @@ struct loop_stalls {
 int loop_new(int64_t stall_ns, struct loop **ret_loop, struct err *err);
 void loop_free(struct loop *loop);
 
-/* Runs until loop_stop() and returns its status. May be called again. */
+/*
+ * Runs the loop until loop_stop() is called, and returns the status given to loop_stop(). The loop
+ * may be run again afterwards.
+ */
 int loop_run(struct loop *loop);
 void loop_stop(struct loop *loop, int status);
 
@@ -72,13 +78,16 @@ void loop_io_stop(struct loop *loop, struct loop_io *io);
 void loop_timer_init(struct loop_timer *timer, const char *name,
                      void (*handle)(struct loop_timer *timer, struct monotime now), void *owner);
 /*
- * Returns 0 or -ENOMEM. A deadline in the past fires after the next poll of the descriptors, which
- * then does not block.
+ * Arms the timer. Returns 0 or -ENOMEM. If the deadline has already passed, the loop first polls
+ * the descriptors without blocking and then runs the timer.
  */
 int loop_timer_set(struct loop *loop, struct loop_timer *timer, struct monotime deadline);
 void loop_timer_cancel(struct loop *loop, struct loop_timer *timer);
 
-/* Sets the hook that runs at the end of each pass, after descriptors and timers. */
+/*
+ * Sets the hook that runs at the end of each loop iteration, after the descriptor and timer
+ * handlers.
+ */
 void loop_set_pass_end(struct loop *loop, void (*handle)(void *owner, struct monotime now),
                        void *owner);
 

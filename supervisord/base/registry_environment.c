@@ -63,7 +63,7 @@ enum registry_environment_result registry_environment_add(struct registry_enviro
     return REGISTRY_ENVIRONMENT_OK;
 }
 
-/* The registry also accepts the key in lower case. */
+/* Whether the variable sets storage.cache. The registry also accepts "cache" in lower case. */
 static bool is_cache_variable(const char *text)
 {
     static const char upper_case_prefix[] = "REGISTRY_STORAGE_CACHE",

@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Builds a registry's environment from its goal, an environment file and the start mode.
+ * registry_environment - builds the environment variables of a registry process.
  *
- * Pure. Dynamic loader variables such as LD_PRELOAD are rejected, because a goal could use them to
- * inject code into an allowlisted program. The launcher's own environment is not inherited: an
- * inherited AWS_CA_BUNDLE makes docker-registry 2.8.2 panic.
+ * Pure. The variables come from the desired state that reghad sends (struct registry_goal), an
+ * environment file and the start mode. Dynamic loader variables such as LD_PRELOAD are rejected,
+ * because they could inject code into an allowlisted program. The launcher's own environment is not
+ * inherited: an inherited AWS_CA_BUNDLE makes docker-registry 2.8.2 panic.
  */
 #ifndef BASE_REGISTRY_ENVIRONMENT_H
 #define BASE_REGISTRY_ENVIRONMENT_H
@@ -12,7 +13,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-/* Maximum number of strings in one list of a goal. */
+/* Maximum number of strings in one list of a struct registry_goal, such as the environment. */
 #define REGISTRY_GOAL_STRINGS_MAX 128
 
 #define REGISTRY_ENVIRONMENT_FILE_BYTES 8192
@@ -34,13 +35,20 @@ enum registry_environment_result {
     REGISTRY_ENVIRONMENT_BAD_LINE, /* Not NAME=value, or contains control characters. */
     REGISTRY_ENVIRONMENT_DUPLICATE,
     REGISTRY_ENVIRONMENT_TOO_MANY,
-    REGISTRY_ENVIRONMENT_RESERVED, /* The name is reserved for the launcher's start modes. */
+    /*
+     * The name is reserved: the launcher sets it to make the registry read-only or to disable
+     * upload purging.
+     */
+    REGISTRY_ENVIRONMENT_RESERVED,
 };
 
 enum registry_environment_result registry_environment_add(struct registry_environment *environment,
                                                           const char *text);
 
-/* Replaces all variables for storage.cache with one that empties the section, in 2.8 and 3. */
+/*
+ * Disables the registry's cache: removes all REGISTRY_STORAGE_CACHE* variables and adds one that
+ * empties the storage.cache section. This works in Distribution 2.8 and 3.
+ */
 enum registry_environment_result
 registry_environment_disable_cache(struct registry_environment *environment);
 
@@ -49,20 +57,25 @@ bool registry_environment_has_prefix(const struct registry_environment *environm
                                      const char *prefix);
 
 /*
- * Adds the NAME=value lines of a file, without unquoting. Blank lines, '#' comments, a UTF-8 byte
- * order mark and the CR of CRLF are ignored. A variable from before the file is replaced. `bytes` is
- * split in place and must stay valid; `bytes[length_bytes]` is written, too. `ret_line` is the line
- * of an error, counted from 1.
+ * Adds the NAME=value lines of an environment file, without unquoting. Blank lines, '#' comments, a
+ * UTF-8 byte order mark and the CR of CRLF are ignored. A line overrides a variable that was added
+ * before this call.
+ *
+ * `bytes` is split in place and must stay valid; `bytes[length_bytes]` is written, too. On error,
+ * `ret_line` is the line number, counted from 1.
  */
 enum registry_environment_result
 registry_environment_add_file(struct registry_environment *environment, char *bytes,
                               size_t length_bytes, size_t *ret_line);
 
 /*
- * Added at start if the goal requests them; they do not affect the bundle digest. This is the only
- * form that both docker-registry 2.8 and Distribution 3 accept with or without a maintenance
- * section in the configuration: 2.8.2 panics on REGISTRY_STORAGE_MAINTENANCE_UPLOADPURGING_ENABLED
- * without the section, and ignores it with the section.
+ * Variables that start the registry read-only or without upload purging. They are not part of the
+ * configuration digest.
+ *
+ * Only this JSON form works in both docker-registry 2.8 and Distribution 3, whether or not
+ * config.yml has a maintenance section. Version 2.8.2 panics on
+ * REGISTRY_STORAGE_MAINTENANCE_UPLOADPURGING_ENABLED if the section is missing, and ignores that
+ * variable if the section exists.
  */
 #define REGISTRY_ENVIRONMENT_READONLY "REGISTRY_STORAGE_MAINTENANCE_READONLY={\"enabled\":true}"
 #define REGISTRY_ENVIRONMENT_NO_PURGING                                                            \
@@ -73,7 +86,10 @@ registry_environment_add_file(struct registry_environment *environment, char *by
  */
 #define REGISTRY_ENVIRONMENT_OTEL_PREFIX "OTEL_"
 #define REGISTRY_ENVIRONMENT_NO_TRACES   REGISTRY_ENVIRONMENT_OTEL_PREFIX "TRACES_EXPORTER=none"
-/* Tells regha-gc the path of the registry's program, from which it learns the version. */
+/*
+ * Variable that passes the path of the registry's executable to regha-gc, which uses it to find out
+ * the registry's version.
+ */
 #define REGISTRY_ENVIRONMENT_PROGRAM "REGHA_REGISTRY_PROGRAM"
 /* Names with this prefix are reserved for the read-only and no-purging modes. */
 #define REGISTRY_ENVIRONMENT_RESERVED_PREFIX "REGISTRY_STORAGE_MAINTENANCE"

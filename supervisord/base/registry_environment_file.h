@@ -12,14 +12,17 @@
 #include "base/registry_environment.h"
 
 struct registry_environment_source {
-    const char *variables; /* consecutive NUL-terminated NAME=value strings */
+    const char *variables; /* Consecutive NUL-terminated NAME=value strings. */
     size_t variables_bytes;
-    const char *path; /* of the file; empty: none */
+    const char *path; /* Path of the environment file; empty if there is none. */
 };
 
 /*
- * The result points into `source` and `lines`. Returns 0, -EINVAL or -EFBIG for invalid content, or
- * another negative errno if the file cannot be read; the result then lacks only the file.
+ * Combines the variables of `source` with those of its environment file, which is read into
+ * `lines`. The result points into `source` and `lines`.
+ *
+ * Returns 0, or -EINVAL or -EFBIG for invalid content. Any other negative errno means that the file
+ * cannot be read; the result then holds only the variables of `source`.
  */
 int registry_environment_file_compose(struct registry_environment_source source,
                                       char lines[REGISTRY_ENVIRONMENT_FILE_BYTES + 1],

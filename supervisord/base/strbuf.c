@@ -11,7 +11,7 @@ struct strbuf strbuf_from(char *data, size_t size)
     return (struct strbuf){.data = data, .size = size};
 }
 
-/* Accounts for `length` more bytes and returns how many of them fit. */
+/* Extends the string by `length` bytes, or by as many as fit, and returns the number added. */
 static size_t advance(struct strbuf *buf, size_t length)
 {
     const size_t free_bytes = buf->size - 1 - buf->length;

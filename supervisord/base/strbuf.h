@@ -15,12 +15,13 @@
 
 struct strbuf {
     char *data;
-    size_t size; /* of the buffer, at least 1 */
+    size_t size; /* Size of the buffer; at least 1. */
     size_t length;
     bool truncated;
 };
 
-struct strbuf strbuf_from(char *data, size_t size); /* an empty string in `data` */
+/* Returns an empty string buffer that writes to `data`. */
+struct strbuf strbuf_from(char *data, size_t size);
 void strbuf_add(struct strbuf *buf, const char *string);
 void strbuf_add_bytes(struct strbuf *buf, const char *bytes, size_t length);
 __attribute__((format(printf, 2, 3))) void strbuf_format(struct strbuf *buf, const char *format,
@@ -32,7 +33,10 @@ __attribute__((format(printf, 2, 0))) void strbuf_vformat(struct strbuf *buf, co
 #define strbuf_add_all(buf, ...) strbuf_add_array(buf, (const char *const[]){__VA_ARGS__})
 void strbuf_add_array(struct strbuf *buf, const char *const *strings);
 
-/* Percent-encodes all but the unreserved characters (RFC 3986 section 2.3) and those in `keep`. */
+/*
+ * Appends `bytes` percent-encoded. Unreserved characters (RFC 3986 section 2.3) and the characters
+ * in `safe_chars` are not encoded.
+ */
 void strbuf_add_encoded(struct strbuf *buf, const char *bytes, size_t length,
                         const char *safe_chars);
 

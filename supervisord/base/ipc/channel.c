@@ -43,15 +43,19 @@ struct connection {
     bool *closed_in_callback;
     void *owner;
     /*
-     * `*fd` is a descriptor passed with the message, or -1. It is closed afterwards unless the
-     * callback takes it.
+     * Called for each received message. `*fd` is a descriptor passed with the message, or -1. It is
+     * closed afterwards unless the callback sets `*fd` to -1.
      */
     void (*received)(void *owner, const uint8_t *bytes, size_t length_bytes, int *fd,
                      struct monotime now);
-    void (*broken)(void *owner, struct monotime now); /* The callback must close the connection. */
+    /* Called when the connection has failed; the callback must close it. */
+    void (*broken)(void *owner, struct monotime now);
 };
 
-/* Messages read from one peer before the others are served. */
+/*
+ * Maximum number of messages read from one connection per loop iteration, so that other connections
+ * are not starved.
+ */
 #define MESSAGES_PER_WAKEUP 64
 
 struct queued_message {
@@ -66,7 +70,7 @@ union fd_control {
     char bytes[CMSG_SPACE(sizeof(int))];
 };
 
-/* Returns 0, or -ENAMETOOLONG. */
+/* Builds the Unix socket address for `path`. Returns 0 or -ENAMETOOLONG. */
 static int make_socket_address(struct sockaddr_un *ret_address, const char *path)
 {
     const size_t length = strlen(path);
@@ -78,7 +82,7 @@ static int make_socket_address(struct sockaddr_un *ret_address, const char *path
     return 0;
 }
 
-/* Creates a suitable socket. Returns it, or -1 with errno set. */
+/* Creates a non-blocking SOCK_SEQPACKET socket. Returns the descriptor, or -1 with errno set. */
 static int create_socket(void)
 {
     return socket(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
@@ -148,15 +152,15 @@ static void connection_close(struct connection *connection)
         *connection->closed_in_callback = true;
 }
 
-/* Marks the connection as broken; `broken` is called later from the event loop. */
+/* Marks the connection as broken. The `broken` callback runs later, from the event loop. */
 static void connection_break(struct connection *connection)
 {
     if (connection->is_broken || connection->io.fd < 0)
         return;
     connection->is_broken = true;
     /*
-     * Stop watching: the loop is level-triggered, so unread data would keep waking it until the
-     * timer runs.
+     * Stop watching the socket. The loop is level-triggered, so unread data would keep waking it
+     * until `break_timer` runs.
      */
     (void)loop_io_start(connection->loop, &connection->io, 0);
     (void)loop_timer_set(connection->loop, &connection->break_timer, monotime_now());
@@ -188,8 +192,8 @@ static int enqueue(struct connection *connection, const uint8_t *bytes, size_t l
 }
 
 /*
- * The caller keeps ownership of `fd` (or passes -1). Returns 0, or a negative errno, after which
- * `broken` is called.
+ * Sends a message, or queues it if the socket is full. The caller keeps ownership of `fd` (or
+ * passes -1). Returns 0 or a negative errno; a send error also triggers the `broken` callback.
  */
 static int connection_send(struct connection *connection, const uint8_t *bytes, size_t length_bytes,
                            int fd)
@@ -239,7 +243,10 @@ static int extract_fd(struct msghdr *message)
     return fd;
 }
 
-/* Returns whether more messages may be queued. */
+/*
+ * Receives one message and passes it to the callback. Returns true if the caller should try to
+ * receive another.
+ */
 static bool receive_one(struct connection *connection, struct monotime now)
 {
     uint8_t bytes[WIRE_MESSAGE_BYTES];
@@ -312,10 +319,11 @@ static int connection_open(struct connection *connection, struct loop *loop, int
     return r;
 }
 
-/* Clients and servers of a channel. */
-
 #define BACKLOG 16
-/* Enough for 255 virtual routers of both families; a client that sends more is disconnected. */
+/*
+ * Maximum number of desired-state messages per commit; enough for 255 virtual routers of both
+ * families. A client that sends more is disconnected.
+ */
 #define GOALS_MAX          1024
 #define RECONNECT_FIRST_NS (20 * NS_PER_MS)
 #define RECONNECT_MAX_NS   (1 * NS_PER_S) /* The backoff may overshoot this slightly. */
@@ -336,7 +344,7 @@ static const struct wire_field end_fields[] = {
     WIRE_END,
 };
 
-/* Types below 16 are reserved for the channel. */
+/* The channel's own control messages. Message types below 16 are reserved for them. */
 static const struct wire_layout goal_end_layout = {1, 1, sizeof(struct end_marker), end_fields,
                                                    "goal end"};
 static const struct wire_layout snapshot_end_layout = {2, 1, sizeof(struct end_marker), end_fields,
@@ -346,7 +354,7 @@ struct channel_peer {
     struct channel_server *server;
     struct connection connection;
     uid_t user;
-    uint32_t generation; /* Generation of the last goal set. */
+    uint32_t generation; /* Sequence number of the client's last commit. */
     struct channel_message goals[GOALS_MAX];
     size_t goal_count;
     struct channel_peer *next;
@@ -371,7 +379,7 @@ struct channel_client {
     bool ready;
     struct monotime ready_since;
     uint32_t generation;
-    uint16_t goal_count; /* Goals sent since the last commit. */
+    uint16_t goal_count; /* Desired-state messages sent since the last commit. */
     struct sockaddr_un address;
 };
 
@@ -399,13 +407,15 @@ static int send_message(struct connection *connection, const struct wire_layout 
     return connection_send(connection, bytes, (size_t)length, fd);
 }
 
-/* The server. */
+/* Server side of a channel. */
 
 static void free_pending_goals(struct channel_peer *peer)
 {
     for (size_t i = 0; i < peer->goal_count; i++) {
         void *value;
-        /* Casts away const: we own the value, and it is const only for callbacks. */
+        /*
+         * Cast away const: the channel allocated the value, which is const only for the callbacks.
+         */
         memcpy(&value, &peer->goals[i].value, sizeof(value));
         free(value);
         if (peer->goals[i].fd >= 0)
@@ -493,7 +503,10 @@ static bool may_connect(const struct channel_server *server, uid_t user)
     return false;
 }
 
-/* A user that connects again has a new process, so the old one has exited or soon will. */
+/*
+ * Closes the older connections of `user`. A second connection means that the client was restarted,
+ * so its old process has exited or soon will.
+ */
 static void close_previous_connections(struct channel_server *server, uid_t user,
                                        struct monotime now)
 {
@@ -543,7 +556,10 @@ static void handle_listen(struct loop_io *io, unsigned events, struct monotime n
         accept_peer(server, fd, now);
     if (errno != EMFILE && errno != ENFILE && errno != ENOMEM && errno != ENOBUFS)
         return;
-    /* A pending connection would wake the loop again immediately, in a busy loop. */
+    /*
+     * Out of descriptors or memory: stop accepting for a while, because the pending connection
+     * would otherwise cause a busy loop.
+     */
     (void)loop_io_start(server->loop, io, 0);
     (void)loop_timer_set(server->loop, &server->accept_timer, monotime_add(now, ACCEPT_PAUSE_NS));
 }
@@ -661,7 +677,7 @@ void channel_broadcast(struct channel_server *server, const struct wire_layout *
         (void)channel_send(peer, layout, value, -1);
 }
 
-/* The client. */
+/* Client side of a channel. */
 
 static void schedule_reconnect(struct channel_client *client, struct monotime now)
 {
@@ -679,7 +695,10 @@ static void handle_client_broken(void *owner, struct monotime now)
 
     connection_close(&client->connection);
     client->ready = false;
-    /* A server of another version drops every connection, so the backoff must keep growing. */
+    /*
+     * Reset the backoff only after a stable connection. A server of another version accepts and
+     * then drops every connection, and the backoff must keep growing in that case.
+     */
     if (was_ready && monotime_since(client->ready_since, now) >= RECONNECT_MAX_NS)
         client->reconnect_delay_ns = RECONNECT_FIRST_NS;
     schedule_reconnect(client, now);

@@ -12,7 +12,7 @@
  *
  * A channel_client connects and reconnects automatically. Once the snapshot has arrived, ready() is
  * called and goals may be sent: one message per object with channel_client_send_goal(), then
- * channel_client_commit(). The server collects them and passes them to goals_received() as one set,
+ * channel_client_commit(). The server collects them and passes them to on_goals_received() as one set,
  * which replaces the previous set or, if `partial`, only the objects that it names.
  *
  * Neither side blocks. A peer that reads too slowly is disconnected and gets a new snapshot when it
@@ -36,13 +36,19 @@
 struct channel_message {
     const struct wire_layout *layout;
     const void *value; /* A struct of layout->struct_bytes. */
-    /* Descriptor passed with the message, or -1. It is closed unless channel_take_fd() takes it. */
+    /*
+     * Descriptor passed with the message, or -1. The channel closes it after the callback, unless
+     * the callback calls channel_take_fd().
+     */
     int fd;
 };
 
 int channel_take_fd(struct channel_message *message);
 
-/* The goals of one set; valid only during the callback. */
+/*
+ * The desired-state messages (goals) that a client sent in one commit; valid only during the
+ * callback.
+ */
 struct channel_goals {
     struct channel_message *messages;
     size_t count;
@@ -50,22 +56,26 @@ struct channel_goals {
 };
 
 struct channel_server;
-struct channel_peer; /* One connection of a server. */
+struct channel_peer; /* A server's connection to one client. */
 
 struct channel_server_params {
     const char *path;
-    /* Users who may connect, in addition to root and our own user. */
+    /* Users who may connect, in addition to root and the server's own user. */
     uid_t users[CHANNEL_USERS_MAX];
     size_t user_count;
-    gid_t group; /* Group of the socket, whose mode is 0660; (gid_t)-1 means our own. */
-    /* NULL-terminated list of the messages that a peer may send. */
+    /* Group of the socket, whose mode is 0660; (gid_t)-1 means the server's own group. */
+    gid_t group;
+    /* NULL-terminated list of the message layouts that a client may send. */
     const struct wire_layout *const *goal_layouts;
     void *owner;
-    /* Must send the snapshot with channel_send(); the channel sends the end marker. */
+    /*
+     * Called for each new client. It must send the server's complete state with channel_send(); the
+     * channel then sends the "snapshot end" message.
+     */
     void (*on_connected)(void *owner, struct channel_peer *peer);
     /*
-     * Receives a complete set of goals. An invalid set is never delivered; its peer is
-     * disconnected.
+     * Called with all desired-state messages of one commit. If any message is invalid, the client
+     * is disconnected instead.
      */
     void (*on_goals_received)(void *owner, struct channel_peer *peer,
                               const struct channel_goals *goals, struct monotime now);
@@ -80,9 +90,9 @@ uid_t channel_peer_user(const struct channel_peer *peer);
 size_t channel_server_peer_count(const struct channel_server *server);
 
 /*
- * Send a state to one peer, or to all. `fd` (or -1) is passed along; the caller keeps ownership. A
- * peer that reads too slowly is disconnected and gets a new snapshot when it reconnects. Returns 0
- * or a negative errno.
+ * channel_send() sends a state message to one client, and channel_broadcast() to all clients. `fd`
+ * (or -1) is passed with the message; the caller keeps ownership. A client that reads too slowly is
+ * disconnected and receives the complete state when it reconnects. Returns 0 or a negative errno.
  */
 int channel_send(struct channel_peer *peer, const struct wire_layout *layout, const void *value,
                  int fd);
@@ -94,18 +104,21 @@ struct channel_client;
 struct channel_client_params {
     const char *path;
     uid_t server_user; /* The server must run as this user or as root. */
-    /* NULL-terminated list of the messages that the server may send. */
+    /* NULL-terminated list of the message layouts that the server may send. */
     const struct wire_layout *const *state_layouts;
     void *owner;
     void (*received)(void *owner, struct channel_message *state, struct monotime now);
-    /* Called when the snapshot is complete; goals may be sent from then on. */
+    /*
+     * Called when the server's initial state has arrived completely. The client may now send its
+     * desired state.
+     */
     void (*ready)(void *owner, struct monotime now);
     void (*lost)(void *owner, struct monotime now);
 };
 
 /*
- * Connects immediately, and retries with a backoff from 20 ms to 1 s that resets once a connection
- * has lasted 1 s. Returns 0 or a negative errno.
+ * Creates a client that connects immediately and reconnects automatically. The retry delay grows
+ * from 20 ms to 1 s, and is reset once a connection has lasted 1 s. Returns 0 or a negative errno.
  */
 int channel_client_open(struct loop *loop, const struct channel_client_params *params,
                         struct channel_client **ret_client, struct err *err);
@@ -114,8 +127,9 @@ void channel_client_close(struct channel_client *client);
 bool channel_client_is_ready(const struct channel_client *client);
 
 /*
- * Sends one goal of a set, with `fd` (or -1; the caller keeps ownership). Finish the set with
- * channel_client_commit(). Returns -ENOTCONN if not ready; send the goals again after ready().
+ * Sends the desired state of one object, with `fd` (or -1; the caller keeps ownership). Call
+ * channel_client_commit() after the last object. Returns -ENOTCONN if the client is not ready; in
+ * that case send all objects again after the ready() callback.
  */
 int channel_client_send_goal_fd(struct channel_client *client, const struct wire_layout *layout,
                                 const void *goal, int fd);

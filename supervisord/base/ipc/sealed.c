@@ -9,7 +9,10 @@
 
 #include "base/cleanup.h"
 
-/* The kernel may add others (F_SEAL_EXEC, depending on the sysctl vm.memfd_noexec). */
+/*
+ * The seals that make a memfd immutable. The kernel may add F_SEAL_EXEC, depending on the sysctl
+ * vm.memfd_noexec.
+ */
 #define SEALS (F_SEAL_SEAL | F_SEAL_SHRINK | F_SEAL_GROW | F_SEAL_WRITE)
 
 int sealed_new(const void *bytes, size_t length_bytes)

@@ -15,10 +15,13 @@ const struct wire_field wire_address_fields[] = {
     WIRE_END,
 };
 
-/* Position in a message being encoded or decoded; `error` is sticky. */
+/*
+ * Position in a message being encoded or decoded. Once `error` is set, further reads and writes do
+ * nothing.
+ */
 struct cursor {
-    uint8_t *write_pos;      /* Used for encoding. */
-    const uint8_t *read_pos; /* Used for decoding. */
+    uint8_t *write_pos;      /* Next byte to write when encoding. */
+    const uint8_t *read_pos; /* Next byte to read when decoding. */
     size_t remaining_bytes;
     int error; /* 0 or a negative errno */
 };
@@ -162,7 +165,7 @@ static void decode_array(struct cursor *cursor, const struct wire_field *field, 
 
     uint8_t *const stored_count = (uint8_t *)value + field->count_offset;
 
-    /* Arrays may share a count, but must then agree on it. */
+    /* Several arrays may use the same count member, but their encoded counts must be equal. */
     if (cursor->error == 0 &&
         (count > field->max || (*stored_count != 0 && *stored_count != count)))
         cursor->error = -EPROTO;
@@ -231,8 +234,8 @@ static bool is_extensible(const struct wire_field *fields)
 }
 
 /*
- * An extensible message may end after any field if its writer is older, or have extra data if it is
- * newer.
+ * Decodes all fields of a message. An extensible message may end after any field if the sender's
+ * version is older, and may have extra data if the sender's version is newer.
  */
 static void decode_body(struct cursor *cursor, const struct wire_field *fields, void *value)
 {

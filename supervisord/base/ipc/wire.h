@@ -28,10 +28,13 @@ enum wire_kind {
     WIRE_KIND_BOOL,  /* One byte, 0 or 1. */
     WIRE_KIND_INT,   /* `size` is 1, 2, 4 or 8 bytes; the unsigned value is at most `max`. */
     WIRE_KIND_TEXT,  /* A NUL-terminated char[size]; only the used part is encoded. */
-    WIRE_KIND_BYTES, /* uint8_t[size] */
+    WIRE_KIND_BYTES, /* A fixed-size uint8_t[size], encoded in full. */
     /* Up to `max` structs of `size` bytes; the uint8_t at `count_offset` is the number in use. */
     WIRE_KIND_ARRAY,
-    /* Like WIRE_KIND_BYTES, but the uint16_t at `count_offset` is the number of bytes encoded. */
+    /*
+     * Like WIRE_KIND_BYTES, but of variable length: the uint16_t at `count_offset` is the number of
+     * bytes in use.
+     */
     WIRE_KIND_BLOCK,
 };
 
@@ -46,7 +49,10 @@ struct wire_field {
 };
 
 struct wire_layout {
-    /* Unique on its channel and at least 16; lower values are reserved for the channel. */
+    /*
+     * Message type. It is unique on its channel and at least 16; lower values are reserved for the
+     * channel's control messages.
+     */
     uint8_t type;
     uint8_t version; /* Messages of any other version are rejected. */
     size_t struct_bytes;
@@ -89,7 +95,10 @@ struct wire_layout {
         WIRE_KIND_BOOL, 0, 0, 0, 0, NULL                                                           \
     }
 
-/* Terminates an extensible layout. Not allowed for an array's element fields. */
+/*
+ * Terminates a field list to which later versions may append fields. Not allowed for the fields of
+ * an array element.
+ */
 #define WIRE_GROWS                                                                                 \
     {                                                                                              \
         WIRE_KIND_BOOL, 0, 0, 1, 0, NULL                                                           \

@@ -47,7 +47,7 @@ socklen_t address_to_socket(const struct address *address, uint16_t port, unsign
 /* Returns the address of an IPv4 or IPv6 socket address, without the port. */
 struct address address_from_socket(const struct sockaddr_storage *storage);
 
-/* Returns the host address stored at `bytes` in network order, as in a packet. */
+/* Builds a host address from `bytes`, which are in network order, as in a packet. */
 static inline struct address address_from_bytes(uint8_t family, const void *bytes)
 {
     const size_t length = family == AF_INET6 ? ADDRESS_IPV6_BYTES : ADDRESS_IPV4_BYTES;

@@ -8,7 +8,8 @@
 
 #define PEM_BEGIN "-----BEGIN CERTIFICATE-----"
 
-#define DER_BYTES 16384 /* Enough for several hundred names. */
+/* Maximum size of a decoded certificate; enough for several hundred host names. */
+#define DER_BYTES 16384
 
 enum tag {
     TAG_INTEGER = 0x02,
@@ -49,7 +50,10 @@ static unsigned base64_value(char byte)
     return byte == '+' ? 62 : byte == '/' ? 63 : 64;
 }
 
-/* Decodes the Base64 up to the next '-', as far as it fits. Returns the number of bytes. */
+/*
+ * Decodes Base64 up to the next '-' (the PEM end line), or until `der` is full. Returns the number
+ * of decoded bytes.
+ */
 static size_t decode_base64(const char *text, const char *end, uint8_t der[DER_BYTES])
 {
     uint32_t bits = 0;
@@ -96,7 +100,7 @@ static bool der_read(struct der *from, uint8_t tag, struct der *ret_value)
     return true;
 }
 
-/* Parses YYMMDDhhmmssZ, or the same with a four-digit year. */
+/* Parses an ASN.1 UTCTime (YYMMDDhhmmssZ) or GeneralizedTime (YYYYMMDDhhmmssZ) to Unix time. */
 static int64_t read_time(const struct der *time, bool is_generalized_time)
 {
     int64_t fields[7];
@@ -121,7 +125,7 @@ static int64_t read_time(const struct der *time, bool is_generalized_time)
                      .tm_sec = (int)rest[4]};
     const time_t seconds = timegm(&utc);
 
-    /* A 32-bit time_t cannot hold the far future, which certificates use for "never". */
+    /* A 32-bit time_t cannot represent the far-future dates of certificates that never expire. */
     return seconds == -1 && year >= 2038 ? INT32_MAX : seconds;
 }
 

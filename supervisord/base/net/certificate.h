@@ -13,7 +13,8 @@
 #include <stdint.h>
 
 #define CERTIFICATE_EXPIRES_SOON_S                                                                 \
-    (21 * 24 * 3600) /* Automatic renewal should have happened by then. */
+    (21 * 24 *                                                                                     \
+     3600) /* Expiry within this time deserves a warning, because automatic renewal should have happened already. */
 #define CERTIFICATE_EXPIRES_VERY_SOON_S (7 * 24 * 3600)
 
 /*
@@ -22,14 +23,14 @@
 int64_t certificate_expiry(const char *bytes, size_t length_bytes);
 
 struct certificate_host {
-    const char *name; /* NULL matches any name except "localhost". */
+    const char *name; /* DNS name to look for; NULL matches any name except "localhost". */
     const uint8_t *address;
     size_t address_bytes; /* 4 or 16; 0 if there is no address. */
 };
 
 /*
- * Whether the certificate can be parsed and lists neither the name nor the address. The common name
- * is ignored, because container clients ignore it.
+ * Returns true if the certificate can be parsed and its subjectAltName lists neither the name nor
+ * the address of `host`. The common name is ignored, because container clients ignore it.
  */
 bool certificate_lacks_host(const char *bytes, size_t length_bytes,
                             const struct certificate_host *host);

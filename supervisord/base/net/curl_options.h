@@ -1,10 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * net/curl_options - options and results that an older libcurl's header does not name yet.
+ * net/curl_options - defines libcurl options and result codes that older headers lack.
  *
- * The numbers are those of curl/curl.h. A libcurl without an option answers CURLE_UNKNOWN_OPTION, and does
- * without it: a renewed ca_file then counts a day later, the end of reghad may wait for a lookup, and
- * before 7.80 a probe keeps its connection for as long as the server does.
+ * The numbers are those of curl/curl.h. An older libcurl rejects an unknown option with
+ * CURLE_UNKNOWN_OPTION and works without it. The consequences are:
+ * - A renewed ca_file takes effect up to a day later.
+ * - reghad may wait for a DNS lookup when it exits.
+ * - Before libcurl 7.80, a probe reuses its connection until the server closes it.
  */
 #ifndef SUPERVISORD_BASE_NET_CURL_OPTIONS_H
 #define SUPERVISORD_BASE_NET_CURL_OPTIONS_H

@@ -7,7 +7,8 @@
 #include <string.h>
 #include <strings.h>
 
-#define ENTRY_BYTES      320 /* a DNS name with a wildcard and a port */
+/* Size of one NO_PROXY entry: a DNS name with a wildcard and a port. */
+#define ENTRY_BYTES      320
 #define IPV4_MAPPED_BITS 96
 
 /* An IPv4 address is returned in its IPv4-mapped form. */
@@ -40,7 +41,10 @@ static bool range_matches(char *entry, const char *host)
     return true;
 }
 
-/* "example.org" matches itself and its subdomains; ".example.org" and "*.example.org" only those. */
+/*
+ * "example.org" matches that domain and its subdomains; ".example.org" and "*.example.org" match
+ * only the subdomains.
+ */
 static bool domain_matches(const char *entry, const char *host)
 {
     const char *const domain = entry + (strncmp(entry, "*.", 2) == 0);

@@ -9,7 +9,7 @@
 
 #include <stdbool.h>
 
-/* True if `host` is reached directly. An IPv6 address may have brackets. */
+/* Returns true if requests to `host` bypass the proxy. An IPv6 address may have brackets. */
 bool proxy_is_bypassed(const char *no_proxy, const char *host, const char *port);
 
 #endif

@@ -13,13 +13,13 @@ struct raw {
     int ipv4_fd, ipv6_fd;
 };
 
-/* Needs CAP_NET_RAW; sending later does not. */
+/* Opens the raw sockets, which needs CAP_NET_RAW. Sending on them later needs no capability. */
 void raw_open(struct raw *raw);
 void raw_close(struct raw *raw);
 
 /*
- * Sends the segment, routed as if addressed to `via`, which may be its destination. Returns 0 or a
- * negative errno.
+ * Sends the TCP segment with `next_hop` as the routing destination, which may differ from the
+ * destination in the IP header. Returns 0 or a negative errno.
  */
 int raw_send(const struct raw *raw, const struct segment *segment, const struct address *next_hop);
 

@@ -18,18 +18,19 @@
 #include "base/net/url.h"
 #include "base/strbuf.h"
 
-#define ALGORITHM   "AWS4-HMAC-SHA256"
-#define FIELDS_MAX  (S3_QUERY_MAX + 8)
-#define HOST_BYTES  (S3_NAME_BYTES + S3_URL_BYTES)
-#define TEXT_BYTES  (3 * S3_TOKEN_BYTES + 8192) /* a presigned URL contains the encoded token */
-#define DATE_LENGTH 8                           /* YYYYMMDD */
+#define ALGORITHM  "AWS4-HMAC-SHA256"
+#define FIELDS_MAX (S3_QUERY_MAX + 8)
+#define HOST_BYTES (S3_NAME_BYTES + S3_URL_BYTES)
+/* Large enough for a presigned URL, which contains the percent-encoded session token. */
+#define TEXT_BYTES  (3 * S3_TOKEN_BYTES + 8192)
+#define DATE_LENGTH 8 /* YYYYMMDD */
 
-/* Where the requests for a bucket go. */
+/* The server address to which the requests for a bucket are sent. */
 struct target {
     bool is_tls;
-    char host[HOST_BYTES]; /* an IPv6 address in brackets */
+    char host[HOST_BYTES]; /* An IPv6 address includes its brackets. */
     char port[8];
-    char path[S3_URL_BYTES]; /* of the endpoint, decoded, without a trailing slash */
+    char path[S3_URL_BYTES]; /* Path of the endpoint URL, decoded, without a trailing slash. */
     bool has_bucket_in_host;
 };
 
@@ -39,7 +40,10 @@ struct fields {
     size_t count;
 };
 
-/* A request while it is built. The fields point into this struct and its two inputs. */
+/*
+ * Working state while an S3 request is built. `headers` and `query` point into this struct,
+ * `config` and `request`.
+ */
 struct message {
     const struct s3_config *config;
     const struct s3_request *request;
@@ -55,10 +59,11 @@ struct message {
     char extra_header_name[64];
     char signed_headers[512];
     char signature[DIGEST_TEXT_BYTES];
-    char text[TEXT_BYTES]; /* in turn the canonical request, the URL and each header line */
+    /* Scratch buffer for the canonical request, then the URL, then each header line. */
+    char text[TEXT_BYTES];
 };
 
-/* The endpoint. */
+/* Resolving the S3 endpoint. */
 
 static const char *aws_domain(const char *region)
 {
@@ -97,7 +102,10 @@ static bool is_ipv4_form(const char *name)
     return length > 0 && name[length] == '\0';
 }
 
-/* The SDK falls back to path style for other names. A dot would not match a wildcard certificate. */
+/*
+ * Whether the bucket name can be part of a host name; otherwise the AWS SDK uses path-style URLs.
+ * With TLS the name must have no dot, which a wildcard certificate would not match.
+ */
 static bool is_dns_compatible_bucket(const char *bucket, bool is_tls)
 {
     const size_t length = strlen(bucket);
@@ -155,7 +163,10 @@ static int find_target(const struct s3_config *config, struct target *target, st
                                  is_dns_compatible_bucket(config->bucket, target->is_tls);
     if (!target->has_bucket_in_host)
         return 0;
-    /* The SDK has no fallback here: the registry looks up BUCKET.ADDRESS and fails, too. */
+    /*
+     * BUCKET.IP-ADDRESS is not a valid host. The AWS SDK does not fall back to path style in this
+     * case, so the registry fails, too.
+     */
     if (target->host[0] == '[' || is_ipv4_form(target->host))
         return err_set(err, EINVAL,
                        "an S3 endpoint with an IP address needs forcepathstyle: true in the "
@@ -185,7 +196,7 @@ bool s3_uses_proxy(const struct s3_config *config)
 
 /* Headers and query parameters. */
 
-/* A NULL value is omitted. */
+/* Inserts a header or query parameter in sorted order. Does nothing if `value` is NULL. */
 static void add_field(struct fields *fields, const char *name, const char *value)
 {
     size_t i = fields->count;
@@ -204,7 +215,10 @@ static const char *null_if_empty(const char *setting)
     return setting[0] ? setting : NULL;
 }
 
-/* Bucket policies can require each of these, and default retention requires Content-MD5. */
+/*
+ * Adds the headers of a write request. A bucket policy can require each of them, and a bucket with
+ * default retention requires Content-MD5.
+ */
 static void add_write_headers(struct message *message)
 {
     const struct s3_config *const config = message->config;
@@ -306,7 +320,7 @@ static void collect_query(struct message *message)
     add_field(query, "X-Amz-SignedHeaders", message->signed_headers);
 }
 
-/* A line break in a setting would add a header of its own. */
+/* Rejects line breaks in header values, because they would inject additional headers. */
 static int validate_headers(const struct message *message, struct err *err)
 {
     if (strpbrk(message->credential, "\r\n"))
@@ -318,7 +332,10 @@ static int validate_headers(const struct message *message, struct err *err)
     return 0;
 }
 
-/* The canonical forms. The request is sent in the same forms. */
+/*
+ * Canonical SigV4 encoding of the path, query and headers. The request is sent in the same
+ * encoding.
+ */
 
 static void add_encoded(struct strbuf *buf, const char *string, const char *safe_chars)
 {
@@ -350,7 +367,7 @@ static void add_query(struct strbuf *buf, const struct fields *query)
     }
 }
 
-/* Trims the value and reduces each run of spaces to one. */
+/* Appends a header value, trimmed and with consecutive spaces collapsed to one. */
 static void add_header_value(struct strbuf *buf, const char *value)
 {
     for (value += strspn(value, " \t"); *value;) {
@@ -362,7 +379,7 @@ static void add_header_value(struct strbuf *buf, const char *value)
     }
 }
 
-/* The signature. */
+/* Computing the SigV4 signature. */
 
 /* Replaces `key` with HMAC-SHA256(key, data) and returns its new length. */
 static size_t chain_hmac(unsigned char *key, size_t key_length, const char *data, size_t length)
@@ -407,7 +424,10 @@ static int sign(struct message *message, struct err *err)
     }
     strbuf_format(&buf, "\n\n%s\n%s", message->signed_headers,
                   message->request->expires_s ? "UNSIGNED-PAYLOAD" : message->payload_hash);
-    /* The URL and each header line are parts of this string plus at most the signature. */
+    /*
+     * Check the size once, here: the URL and each header line are at most as long as the canonical
+     * request plus the signature.
+     */
     if (buf.length + sizeof(message->signature) + sizeof("https://?&X-Amz-Signature=") > buf.size)
         return err_set(err, E2BIG, "the S3 request is too long");
     digest_compute(buf.data, buf.length, hash);
@@ -415,7 +435,10 @@ static int sign(struct message *message, struct err *err)
     return 0;
 }
 
-/* The libcurl handle. Every option that depends on the request is set, because handles are reused. */
+/*
+ * Configuring the libcurl handle. Handles are reused, so every option that depends on the request
+ * is always set.
+ */
 
 static bool set_url(CURL *easy, struct message *message)
 {
@@ -427,7 +450,8 @@ static bool set_url(CURL *easy, struct message *message)
     add_query(&buf, &message->query);
     if (message->request->expires_s)
         strbuf_format(&buf, "&X-Amz-Signature=%s", message->signature);
-    curl_easy_setopt(easy, CURLOPT_PATH_AS_IS, 1L); /* "a/../b" is a key of its own */
+    /* Do not normalize the path: "a/../b" is a valid object key. */
+    curl_easy_setopt(easy, CURLOPT_PATH_AS_IS, 1L);
     return curl_easy_setopt(easy, CURLOPT_URL, buf.data) == CURLE_OK;
 }
 
@@ -510,7 +534,7 @@ static bool set_proxy(CURL *easy, const char *proxy)
     snprintf(server, sizeof(server), "%s%.*s", is_tls ? "https://" : "",
              (int)(url.rest - url.host.start), url.host.start);
     snprintf(credentials, sizeof(credentials), "%.*s", user_length, url.authority.start);
-    /* Go's default ports; Go also leaves name resolution to a SOCKS proxy. */
+    /* Use the same default proxy ports as Go. Like Go, let a SOCKS proxy resolve host names. */
     curl_easy_setopt(easy, CURLOPT_PROXYPORT, is_socks ? 1080L : is_tls ? 443L : 80L);
     curl_easy_setopt(easy, CURLOPT_PROXYTYPE,
                      (long)(is_socks ? CURLPROXY_SOCKS5_HOSTNAME : CURLPROXY_HTTP));

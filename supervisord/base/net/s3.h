@@ -27,12 +27,16 @@
  * The struct contains no pointers: copy it by assignment and wipe it with explicit_bzero().
  */
 struct s3_config {
-    char endpoint[S3_URL_BYTES]; /* [SCHEME://]HOST[:PORT][/PATH]; empty: AWS in `region` */
+    /* [SCHEME://]HOST[:PORT][/PATH]; if empty, the AWS endpoint of `region` is used. */
+    char endpoint[S3_URL_BYTES];
     char region[S3_NAME_BYTES];
     char bucket[S3_NAME_BYTES];
-    char root_directory[S3_PATH_BYTES]; /* as configured; callers put it into their keys */
-    bool plain_http;                    /* `secure: false`; a scheme in `endpoint` overrides it */
-    bool virtual_host; /* BUCKET.HOST where the bucket name allows it; false: path style */
+    /* As configured. Callers must prepend it to their object keys. */
+    char root_directory[S3_PATH_BYTES];
+    /* Set by `secure: false` in config.yml; a scheme in `endpoint` overrides it. */
+    bool plain_http;
+    /* Use BUCKET.HOST URLs if the bucket name allows it; false means path-style URLs. */
+    bool virtual_host;
     bool accelerate, dual_stack, fips; /* variants of the AWS endpoint (Distribution 3) */
 
     bool skip_verify;
@@ -48,7 +52,7 @@ struct s3_config {
     char secret_key[S3_KEY_BYTES];
     char session_token[S3_TOKEN_BYTES];
 
-    /* Sent when an object is written. */
+    /* The following settings are sent as headers when an object is written. */
     bool encrypt;
     char kms_key_id[S3_KEY_BYTES];
     char object_acl[S3_NAME_BYTES];    /* the driver's default is "private" */
@@ -58,21 +62,28 @@ struct s3_config {
 /* A query parameter, not percent-encoded. */
 struct s3_parameter {
     const char *name;
-    const char *value; /* "": no value, as in ?versions; NULL: the parameter is omitted */
+    const char *value; /* "" means no value, as in ?versions; NULL omits the parameter. */
 };
 
 #define S3_QUERY_MAX 12
 
 struct s3_request {
     const char *method;
-    const char *key; /* the full object key, not percent-encoded; NULL: the bucket itself */
+    const char *key; /* Full object key, not percent-encoded; NULL addresses the bucket itself. */
     struct s3_parameter query[S3_QUERY_MAX]; /* in any order; unused entries are zero */
-    const char *body;   /* a string that stays valid until the response; NULL: none */
-    const char *header; /* one more header, "If-Match: VALUE"; NULL: none */
-    /* Sends a wrong Content-MD5: a store that would accept the write answers BadDigest instead. */
+    /* Request body, or NULL. The string must stay valid until the response arrives. */
+    const char *body;
+    const char *header; /* An additional header such as "If-Match: VALUE", or NULL. */
+    /*
+     * Tests write access without writing: the request has a wrong Content-MD5, so a server that
+     * would accept the write responds with BadDigest.
+     */
     bool is_dry_run;
-    int64_t time_s; /* Unix time of the signature; 0: now */
-    /* Not 0: a presigned request, which the store rejects this many seconds after `time_s`. */
+    int64_t time_s; /* Unix time of the signature; 0 means the current time. */
+    /*
+     * If not 0, the request is presigned, and the S3 server rejects it this many seconds after
+     * `time_s`.
+     */
     unsigned expires_s;
 };
 
@@ -80,9 +91,11 @@ struct curl_slist;
 
 /*
  * Sets the URL, method, body, signed headers, proxy and TLS trust of the libcurl handle `easy`.
- * Timeouts and callbacks are left to the caller. The list in `*headers` (NULL at first) is freed
- * and replaced; the caller frees the last one with curl_slist_free_all() after the transfer.
- * Returns 0 or a negative errno. The message contains no secret.
+ * Timeouts and callbacks are left to the caller.
+ *
+ * The header list in `*headers` (NULL at first) is freed and replaced. After the last transfer the
+ * caller frees it with curl_slist_free_all(). Returns 0 or a negative errno; the message in `err`
+ * contains no secret.
  */
 int s3_prepare(void *easy, const struct s3_config *config, const struct s3_request *request,
                struct curl_slist **headers, struct err *err);

@@ -24,7 +24,10 @@ static uint32_t get_be(const uint8_t *in, size_t count)
     return value;
 }
 
-/* Both headers end with the addresses. The IPv4 header has 5 words and sets Don't Fragment. */
+/*
+ * Writes the IP header and returns its length. In both families the header ends with the two
+ * addresses. The IPv4 header has no options and sets Don't Fragment.
+ */
 static size_t write_ip_header(const struct segment *segment, uint8_t *bytes)
 {
     static const uint8_t ipv4[IPV4_HEADER_BYTES] = {
@@ -58,7 +61,7 @@ size_t segment_write(const struct segment *segment, uint8_t bytes[SEGMENT_BYTES]
     tcp[12] = TCP_HEADER_BYTES / 4 << 4;
     tcp[13] = segment->flags;
     put_be(tcp + 14, 2, segment->window);
-    /* The pseudo-header: both addresses, protocol and length. */
+    /* The checksum includes the pseudo-header: both addresses, the protocol and the length. */
     put_be(tcp + 16, 2,
            checksum_fold(checksum_add(IPPROTO_TCP + TCP_HEADER_BYTES, tcp - addresses_bytes,
                                       addresses_bytes + TCP_HEADER_BYTES)));
@@ -66,7 +69,8 @@ size_t segment_write(const struct segment *segment, uint8_t bytes[SEGMENT_BYTES]
 }
 
 /*
- * `bytes` has at least IPV6_BYTES. Returns the IP header's length, or 0 if TCP does not follow it.
+ * Parses the IP header; `bytes` must hold at least 40 bytes. Returns the header's length, or 0 if
+ * TCP does not follow it.
  */
 static size_t read_ip_header(const uint8_t *bytes, struct segment *segment, size_t *ret_total_bytes)
 {

@@ -35,8 +35,9 @@ struct segment {
 size_t segment_write(const struct segment *segment, uint8_t bytes[SEGMENT_BYTES]);
 
 /*
- * `bytes` may end after the fixed TCP header, so no checksum is verified. Returns false for other
- * protocols, fragments, extension headers and inconsistent lengths.
+ * Parses the IP and TCP headers. `bytes` may end after the fixed TCP header, so no checksum is
+ * verified. Returns false for other protocols, fragments, extension headers and inconsistent
+ * lengths.
  */
 bool segment_read(const uint8_t *bytes, size_t length_bytes, struct segment *ret_segment);
 

@@ -20,22 +20,26 @@ struct url_span {
     size_t length;
 };
 
-/* [SCHEME://][USER@]HOST[:PORT][REST] */
+/* The parts of a URL of the form [SCHEME://][USER@]HOST[:PORT][REST]. */
 struct url_parts {
     struct url_span scheme;    /* `start` is NULL if there is no "://" */
     struct url_span authority; /* [USER@]HOST[:PORT] */
     bool has_user;
-    struct url_span host; /* as written, with brackets */
+    struct url_span host; /* The host as written, including any brackets. */
     struct url_span name; /* the host without brackets */
-    bool has_brackets;    /* the host has an opening and a closing one */
-    struct url_span port; /* all that follows the host's colon; `start` is NULL without a colon */
-    const char *rest;     /* path, query and fragment */
+    bool has_brackets;    /* The host is enclosed in square brackets. */
+    /* The text after the host's colon; `start` is NULL if there is no colon. */
+    struct url_span port;
+    const char *rest; /* path, query and fragment */
 };
 
-/* Validates nothing. The result points into `text`. */
+/* Splits a URL without validating it. The result points into `text`. */
 struct url_parts url_split(const char *text);
 
-/* True if the port contains more colons, as in an IPv6 address without brackets. */
+/*
+ * Whether the URL has an IPv6 address without brackets, recognized by further colons in the port
+ * part.
+ */
 bool url_has_bare_ipv6(const struct url_parts *parts);
 
 struct url {
@@ -59,8 +63,8 @@ enum url_fault {
 };
 
 /*
- * Accepts scheme://host[:port][/path]. A user and password are rejected because URLs are shown.
- * `ret_url` is written only on success.
+ * Parses scheme://host[:port][/path]. A user and password are rejected because URLs are displayed
+ * to operators. `ret_url` is written only on success.
  */
 enum url_fault url_parse(const char *text, struct url *ret_url);
 

@@ -13,8 +13,8 @@
 
 #define IS_EMPTY(text) ((text) == NULL || *(text) == '\0')
 /*
- * CAPNG_SELECT_ALL, which libcap-ng lacks before 0.8; those versions have no ambient set and ignore
- * its bit.
+ * Equivalent of CAPNG_SELECT_ALL, which libcap-ng lacks before 0.8. Older versions ignore the bit
+ * for the ambient set (64).
  */
 #define SELECT_ALL ((capng_select_t)(CAPNG_SELECT_BOTH | 64))
 
@@ -84,7 +84,10 @@ static int choose_capabilities(const struct confine_params *params, struct err *
     return 0;
 }
 
-/* Clears the entire bounding set, so that programs executed later inherit no capabilities. */
+/*
+ * Changes user and groups. Also clears the bounding set, so that programs executed later inherit no
+ * capabilities.
+ */
 static int switch_user(const struct confine_params *params, struct err *err)
 {
     uid_t uid;
@@ -116,7 +119,10 @@ struct capability_state {
 /* Drops capabilities without changing user: the process is not root, or stays root. */
 static int drop_capabilities(const struct capability_state *capability_state, struct err *err)
 {
-    /* The system call filter of a unit without capabilities may reject capset(2). */
+    /*
+     * Skip capset(2) if there is nothing to drop, because the unit's system call filter may forbid
+     * it.
+     */
     if (!capability_state->has_any)
         return 0;
     if (prctl(PR_CAP_AMBIENT, PR_CAP_AMBIENT_CLEAR_ALL, 0, 0, 0) < 0)

@@ -29,11 +29,14 @@ struct confine_params {
 };
 
 /*
- * Switches to `user` and keeps only the given capabilities, in the permitted and effective sets.
- * Clears the inheritable and ambient sets, and the bounding set if CAP_SETPCAP allows. Sets
- * no_new_privs and umask 0077, and disables core dumps to protect secrets, which makes
- * /proc/self/fd owned by root. Also works in a process that systemd has already confined. Returns
- * 0, or -EPERM if a required capability is missing.
+ * Drops this process's privileges:
+ * - Switches to `user` and keeps only the given capabilities, in the permitted and effective sets.
+ * - Clears the inheritable and ambient sets, and the bounding set if CAP_SETPCAP allows.
+ * - Sets no_new_privs and umask 0077.
+ * - Disables core dumps to protect secrets. As a side effect, root owns /proc/self/fd.
+ *
+ * It also works if systemd has already confined the process. Returns 0, or -EPERM if a required
+ * capability is missing.
  */
 int confine_self(const struct confine_params *params, struct err *err);
 

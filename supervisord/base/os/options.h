@@ -2,7 +2,8 @@
 /*
  * os/options - the command line shared by the daemons that have no configuration file.
  *
- * It has only --help, --version and --log-level; all other settings arrive as goals.
+ * It has only --help, --version and --log-level. These daemons receive all other settings from
+ * reghad over their Unix socket.
  */
 #ifndef SUPERVISORD_BASE_OS_OPTIONS_H
 #define SUPERVISORD_BASE_OS_OPTIONS_H

@@ -71,7 +71,10 @@ static int64_t clock_ns(clockid_t clock)
     return now.tv_sec * NS_PER_S + now.tv_nsec;
 }
 
-/* Returns field 22 of /proc/PID/stat, or -1, and field 3 in `ret_state`. See proc(5). */
+/*
+ * Returns the process's start time in ticks (field 22 of /proc/PID/stat), or -1. `ret_state`
+ * receives the state letter (field 3). See proc(5).
+ */
 static int64_t read_stat(pid_t pid, char *ret_state)
 {
     char path[64] = "/proc/self/stat";
@@ -100,8 +103,8 @@ int64_t process_start_ticks(pid_t pid)
 }
 
 /*
- * The ticks include suspended time. It is subtracted in whole ticks, so that the result is stable
- * between calls.
+ * Returns this process's start time on CLOCK_MONOTONIC. The start time in /proc includes time spent
+ * in suspend, which is subtracted in whole ticks so that every call gives the same result.
  */
 static int64_t started_ns(void)
 {
@@ -165,7 +168,10 @@ void process_state_read(const struct loop *loop, struct process_state *ret_state
                  stalls->worst_name);
 }
 
-/* An upgrade may have replaced the executable, but its directory is unchanged. */
+/*
+ * Finds the directory of the running executable. This works even if an upgrade has replaced the
+ * file.
+ */
 static int find_own_dir(char dir[PATH_MAX], struct err *err)
 {
     const ssize_t length = readlink("/proc/self/exe", dir, PATH_MAX - 1);
@@ -223,7 +229,7 @@ void process_raise_file_limit(void)
     if (getrlimit(RLIMIT_NOFILE, &file_limit) < 0)
         return;
     file_limit.rlim_cur = MIN(file_limit.rlim_max, FILES_MAX);
-    /* With a lower limit, callers report their own failures to open files. */
+    /* Ignore failure: callers report the error if they later run out of descriptors. */
     (void)setrlimit(RLIMIT_NOFILE, &file_limit);
 }
 
@@ -243,7 +249,10 @@ static bool has_exited(pid_t pid, int64_t start_ticks)
     return read_stat(pid, &state) != start_ticks || state == 'Z' || state == 'X';
 }
 
-/* Closes all inherited descriptors, which would make the parent appear alive to its peers. */
+/*
+ * Moves `fd` to stdin and closes all other inherited descriptors. Open sockets would make a dead
+ * parent appear alive to other processes.
+ */
 static void close_other_fds(int fd)
 {
     if (dup2(fd, STDIN_FILENO) < 0)
@@ -253,14 +262,17 @@ static void close_other_fds(int fd)
             (void)close(other_fd);
 }
 
-/* Writes the PID to `fd` when that process has exited. Exits as soon as the reader is gone. */
+/*
+ * Main function of the helper process that replaces a pidfd. It writes `pid` to the pipe `fd` when
+ * that process has exited, and exits early if the pipe's reader is closed.
+ */
 static void run_watcher(int fd, pid_t pid, int64_t start_ticks)
 {
     static const int ignored_signals[] = {SIGHUP, SIGINT, SIGQUIT, SIGTERM, SIGUSR1, SIGUSR2};
     const struct sigaction ignore = {.sa_handler = SIG_IGN};
     struct pollfd reader = {.fd = STDIN_FILENO};
 
-    /* Systemd sends these signals to a whole unit. */
+    /* Ignore the signals that systemd sends to all processes of a unit. */
     for (size_t i = 0; i < ARRAY_SIZE(ignored_signals); i++)
         (void)sigaction(ignored_signals[i], &ignore, NULL);
     close_other_fds(fd);
@@ -334,8 +346,9 @@ int process_child_start(int (*run)(void *argument), void *argument)
     if (pid < 0)
         return -errno;
     const int fd = process_watch_open(pid);
+    /* Wait for the child now, because without a descriptor its exit could not be detected later. */
     if (fd < 0)
-        (void)waitpid(pid, NULL, 0); /* Its exit could not be detected later. */
+        (void)waitpid(pid, NULL, 0);
     return fd;
 }
 
@@ -345,7 +358,8 @@ int process_child_reap(int fd)
     pid_t pid;
     int r = waitid(P_PIDFD, (id_t)fd, &info, WEXITED) < 0 ? -errno : 0;
 
-    if (r < 0 && read(fd, &pid, sizeof(pid)) == sizeof(pid)) /* `fd` is a watcher's pipe. */
+    /* `fd` is not a pidfd but the pipe from the helper process. */
+    if (r < 0 && read(fd, &pid, sizeof(pid)) == sizeof(pid))
         r = waitid(P_PID, (id_t)pid, &info, WEXITED) < 0 ? -errno : 0;
     close(fd);
     if (r < 0)

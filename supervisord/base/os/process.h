@@ -14,14 +14,14 @@
 #include "base/loop.h"
 
 #define PROCESS_RUNTIME_DIR "/run/regha"
-/* The bundle files as the registries read them. */
+/* Directory from which the registries read their replicated configuration files. */
 #define PROCESS_BUNDLE_DIR      "/run/regha/bundle"
 #define PROCESS_STATE_DIR       "/var/lib/regha" /* reghad's persistent state. */
 #define PROCESS_VRRP_SOCKET     "/run/regha/vrrp/goals.sock"
 #define PROCESS_NET_SOCKET      "/run/regha/net/goals.sock"
 #define PROCESS_LAUNCHER_SOCKET "/run/regha/launcher/goals.sock"
 
-/* This group may connect to the sockets; the four users are members. */
+/* Members of this group may connect to the sockets above. The four users below are members. */
 #define PROCESS_GROUP         "regha"
 #define PROCESS_REGHAD_USER   "regha"
 #define PROCESS_VRRP_USER     "regha-vrrp"
@@ -29,8 +29,8 @@
 #define PROCESS_LAUNCHER_USER "regha-launcher"
 
 /*
- * Statistics of a server's process and event loop. It is the first state on every channel and is
- * resent every second.
+ * Statistics of a daemon's process and event loop. The daemon sends them to each IPC client as its
+ * first message, and then every second.
  */
 struct process_state {
     int64_t pid;
@@ -62,15 +62,15 @@ extern const struct wire_layout process_state_layout;
 int64_t process_start_ticks(pid_t pid);
 
 /*
- * Raises the scheduling priority to `nice` (-20 to -1), unless it is already that high. Call it
- * while still root. Failure is ignored: a container may forbid it, and a systemd unit has already
- * set it.
+ * Sets the nice value to `nice` (-20 to -1), unless the priority is already that high. Call it
+ * while still root. Failure is ignored, because a container may forbid the change and a systemd
+ * unit has already made it.
  */
 void process_raise_priority(int nice);
 
 /*
  * Makes `signal` exit the process immediately with status 0. As after kill -9, nothing is cleaned
- * up, so the restarted process can take over.
+ * up, so the restarted process can adopt the existing state.
  */
 void process_exit_on_signal(int signal);
 
@@ -94,8 +94,9 @@ bool process_has_pidfd(void);
 int process_watch_signal(int fd, pid_t pid, int64_t start_ticks, int signal);
 
 /*
- * Call `run` in a child, for what may have to wait (a disk); its exit status is what that returns.
- * Returns what process_watch_open() does, for process_child_reap().
+ * Runs `run` in a child process, for work that may block, such as disk I/O. The return value of
+ * `run` is the child's exit status. Returns a descriptor for process_child_reap() that becomes
+ * readable when the child exits, or a negative errno.
  */
 int process_child_start(int (*run)(void *argument), void *argument);
 
@@ -106,8 +107,8 @@ int process_child_start(int (*run)(void *argument), void *argument);
 int process_child_reap(int fd);
 
 /*
- * Finds regha's program `name` in `dir` ("" for that of the running program), or in the
- * neighbouring lib/regha, sbin or bin of an installation. Returns 0, or -ENOENT and `err`.
+ * Finds the executable `name` in `dir` ("" means the running program's directory), or in the
+ * lib/regha, sbin or bin directory of the same installation. Returns 0, or -ENOENT and `err`.
  */
 int process_find_program(const char *dir, const char *name, char ret_path[PATH_MAX],
                          struct err *err);

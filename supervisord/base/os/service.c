@@ -37,8 +37,8 @@ static socklen_t manager_address(struct sockaddr_un *address)
 }
 
 /*
- * Sends the same datagram as sd_notify(3), but without blocking, because a hung manager with a full
- * queue would stop the adverts. Returns 0, or -EAGAIN if a retry is worthwhile.
+ * Sends the same datagram as sd_notify(3), but without blocking, because a hung service manager
+ * would otherwise stop the VRRP adverts. Returns 0, or -EAGAIN if the manager's queue is full.
  */
 static int notify(const char *state)
 {
@@ -55,7 +55,10 @@ static int notify(const char *state)
     return errno == EAGAIN ? -EAGAIN : 0; /* Any other error means that the manager is gone. */
 }
 
-/* A new state change replaces one that is still unsent. */
+/*
+ * Sends a notification, and retries later if systemd's queue is full. It replaces any earlier
+ * notification that is still unsent.
+ */
 static void notify_state_change(struct service *service, const char *state)
 {
     service->pending_notification[0] = '\0';

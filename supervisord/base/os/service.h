@@ -15,7 +15,7 @@ struct service {
     struct loop_timer watchdog;
     int64_t watchdog_ns; /* 0 if no watchdog was requested. */
     char status[160];
-    /* A state change that is not sent yet because the manager's queue was full. */
+    /* A notification such as READY=1 that is not sent yet because systemd's queue was full. */
     char pending_notification[96];
 };
 

@@ -42,8 +42,8 @@ static inline int pidfd_send_signal(int pidfd, int signal, siginfo_t *info, unsi
 #endif
 
 /*
- * An enum constant since Linux 5.18, so #ifndef cannot detect its absence. This is the kernel's
- * value.
+ * IFA_PROTO is an enum constant in the headers of Linux 5.18 and later, so #ifndef cannot detect
+ * it. This is the kernel's value.
  */
 #define IFA_PROTO 11
 
@@ -59,7 +59,7 @@ static inline int close_range(unsigned first, unsigned last, int flags)
 #endif
 
 #if !__GLIBC_PREREQ(2, 32)
-/* NULL means that the signal has no name; callers print its number anyway. */
+/* Fallback that always returns NULL, meaning "no name". Callers print the signal number anyway. */
 static inline const char *sigabbrev_np(int signal)
 {
     (void)signal;

@@ -32,7 +32,7 @@ static void handle_time_limit(struct loop_timer *timer, struct monotime now)
     const struct work *work = timer->owner;
 
     (void)now;
-    /* handle_child() then sees the exit as usual. */
+    /* Kill the child; handle_child_exit() reaps it and reports the result. */
     (void)pidfd_send_signal(work->child.fd, SIGKILL, NULL, 0);
 }
 
@@ -55,7 +55,7 @@ void work_fini(struct work *work)
     (void)pidfd_send_signal(work->child.fd, SIGKILL, NULL, 0);
     loop_io_stop(work->loop, &work->child);
     loop_timer_cancel(work->loop, &work->limit_timer);
-    close(work->child.fd); /* Not waited for; init reaps it. */
+    close(work->child.fd); /* Do not wait for the killed child; init reaps it. */
     work->child.fd = -1;
 }
 
@@ -78,7 +78,8 @@ int work_begin(struct work *work, struct monotime now)
     if (r < 0) {
         if (work->limit_ns != WORK_NO_LIMIT)
             (void)pidfd_send_signal(fd, SIGKILL, NULL, 0);
-        (void)reap_child(work); /* Block until it exits, because no event would report that. */
+        /* Block until the child exits, because the event loop is not watching it. */
+        (void)reap_child(work);
     }
     return r;
 }

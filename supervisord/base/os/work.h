@@ -29,18 +29,21 @@ struct work {
     void (*done)(void *argument, int status, struct monotime now);
 };
 
-/* The caller then sets `run`, `done` and `argument`. `name` is not copied. */
+/*
+ * Initializes `work`; the caller must then set `run`, `done` and `argument`. `name` is not copied.
+ */
 void work_init(struct work *work, struct loop *loop, const char *name);
 void work_fini(struct work *work); /* Also accepts a zeroed struct. */
 
 /*
- * A child that was killed at its time limit may stay busy for a while if it is stuck in the kernel.
+ * Whether the child process still exists. A child that was killed at its time limit can remain for
+ * a while if it is stuck in the kernel.
  */
 bool work_is_busy(const struct work *work);
 
 /*
- * Starts the job; it must not be busy. Returns 0, or a negative errno, in which case `done` is not
- * called.
+ * Starts the job; no other job may be running. Returns 0, or a negative errno, in which case `done`
+ * is not called.
  */
 int work_begin(struct work *work, struct monotime now);
 
