@@ -22,7 +22,10 @@ static size_t length_without_slashes(const char *string)
     return length;
 }
 
-/* True for a derived probe. A probe in the file can use the registry's keys at another server. */
+/*
+ * Returns true if the probe addresses the same endpoint and bucket as the registry. Automatically
+ * created probes do; a probe in regha.conf may use the registry's credentials at another server.
+ */
 static bool has_registry_endpoint(const struct probe_params *params, const struct s3_config *config)
 {
     const char *const scheme = config->plain_http ? "http://" : "https://";
@@ -45,7 +48,7 @@ static void clear_write_options(struct s3_config *config)
     config->kms_key_id[0] = config->object_acl[0] = config->storage_class[0] = '\0';
 }
 
-/* Path style without a proxy, at the probe's own URL. */
+/* Points the S3 configuration at the probe's own URL, with path-style requests and no proxy. */
 static void set_own_endpoint(struct s3_config *config, const struct probe_params *params)
 {
     char url[PROBE_REQUEST_URL_BYTES];

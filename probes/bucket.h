@@ -2,10 +2,10 @@
 /*
  * bucket - the S3 settings and the requests of an s3 probe.
  *
- * The probe deletes each version that it writes. If the bucket refuses that (default retention, or
- * a missing permission), further writes would pile up versions until the store rejects them. While
- * one version is left, the probe therefore sends dry writes, which the store checks but does not
- * keep, and retries the deletion.
+ * The probe deletes each object version that it writes. A bucket may refuse that because of default
+ * retention or a missing permission. Further writes would then pile up versions until the storage
+ * rejects them. While an undeleted version remains, the probe therefore retries the deletion and
+ * sends only "dry writes", which the storage checks but does not keep.
  */
 #ifndef PROBES_BUCKET_H
 #define PROBES_BUCKET_H
@@ -15,14 +15,21 @@
 
 struct probe_bucket_state {
     struct s3_config config;
-    char undeleted_version[PROBE_REPLY_VERSION_BYTES]; /* written and not deleted yet; "": none */
+    /* ID of the object version that the probe wrote and has not deleted yet; "" if none. */
+    char undeleted_version[PROBE_REPLY_VERSION_BYTES];
 };
 
-/* Reads the keys and settings. On failure the previous ones stay. Returns 0 or a negative errno. */
+/*
+ * Loads the S3 credentials and settings. On failure the previous ones stay. Returns 0 or a negative
+ * errno.
+ */
 int probe_bucket_load(struct probe_bucket_state *state, const struct probe_params *params,
                       const struct probe_key_source *key_source, struct err *err);
 
-/* The request for a step of enum probe_request_step. It points into both arguments. */
+/*
+ * Builds the S3 request for `step`, an enum probe_request_step. The result points into `state` and
+ * `params`.
+ */
 struct s3_request probe_bucket_build_request(const struct probe_bucket_state *state,
                                              const struct probe_params *params, unsigned step);
 

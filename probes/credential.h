@@ -3,9 +3,8 @@
  * credential - reads a user and password, or an access key and secret key, from a secret file.
  *
  * The file contains one line, "user:password", and may be readable only by its owner and group. It
- * is looked up in systemd's $CREDENTIALS_DIRECTORY as NAME or, if it was loaded together with all
- * the others, as probe_NAME; otherwise in /etc/regha/credentials. A credential is never logged or
- * displayed, and the caller must wipe it.
+ * is looked up in systemd's $CREDENTIALS_DIRECTORY as NAME or probe_NAME, and then in
+ * /etc/regha/credentials. A credential is never logged or displayed, and the caller must wipe it.
  */
 #ifndef PROBES_CREDENTIAL_H
 #define PROBES_CREDENTIAL_H

@@ -104,8 +104,9 @@ static void record_failure(struct probe_state *state, struct monotime started,
 }
 
 /*
- * Moves a probe from down to unknown if the server responds again but rejects our credentials or
- * lacks the page. Whether the server still fails its clients cannot be determined then.
+ * Changes a probe's health from down to unknown if the server responds again, but rejects our
+ * credentials or lacks the health endpoint. The probe can then no longer determine whether the
+ * server works for its clients.
  */
 static void record_inconclusive(struct probe_state *state, struct monotime ended)
 {

@@ -3,8 +3,8 @@
  * health - debounces the results of a probe into its health: up, down, unknown or not applicable.
  *
  * Pure. `rise` consecutive successes bring a probe from down to up, and `fall` consecutive failures
- * take it down. While the health is unknown, one success is enough, because there is no evidence
- * against it. An inconclusive (unknown) result neither extends nor breaks a streak.
+ * take it down. While the health is unknown, one success is enough. An inconclusive (unknown)
+ * result neither extends nor breaks a streak.
  */
 #ifndef PROBES_HEALTH_H
 #define PROBES_HEALTH_H
@@ -19,8 +19,8 @@ bool probe_health_record(struct probe_state *state, const struct probe_verdict *
                          struct monotime started, struct monotime ended);
 
 /*
- * Returns true if the current streak contradicts the health, so that the next results may change
- * it.
+ * Returns true if the latest results contradict the probe's health, but `rise` or `fall` has not
+ * been reached yet.
  */
 bool probe_health_change_is_pending(const struct probe_state *state);
 

@@ -109,7 +109,10 @@ static bool has_component(json_object *list, const char *name)
     return false;
 }
 
-/* Returns the first selected component that is not in the list, or NULL. */
+/*
+ * Returns the first Harbor component that the probe requires but the response does not list, or
+ * NULL.
+ */
 static const char *find_missing_component(json_object *list, const struct probe_params *params)
 {
     for (size_t i = 0; i < params->components_bytes; i += strlen(params->components + i) + 1)
@@ -192,8 +195,8 @@ static int token_lifetime_s(json_object *json)
 }
 
 /*
- * json-c's copy of the token cannot be wiped, unlike our own copies. This is acceptable because a
- * token is short-lived.
+ * json-c's copy of the bearer token cannot be wiped from memory. This is acceptable because tokens
+ * are short-lived.
  */
 bool probe_json_parse_token(const char *body, size_t bytes, char ret_token[PROBE_JSON_TOKEN_BYTES],
                             int *ret_lifetime_s)
@@ -214,7 +217,10 @@ bool probe_json_parse_token(const char *body, size_t bytes, char ret_token[PROBE
     return true;
 }
 
-/* Accepts the digest formats of the OCI image specification, "Registered algorithms". */
+/*
+ * Copies the digest of the descriptor at the JSON pointer. Accepts sha256 and sha512 (OCI image
+ * specification, "Registered algorithms").
+ */
 static bool read_digest(json_object *json, const char *pointer,
                         char digest[PROBE_JSON_DIGEST_BYTES])
 {

@@ -47,7 +47,10 @@ static bool is_address(const char *text, size_t bytes, bool is_ipv6)
 
     for (; i < bytes && is_address_byte(text[i]) && (is_ipv6 || text[i] != ':'); i++)
         dots += text[i] == '.';
-    /* Resolvers would expand a form with fewer dots to another address. */
+    /*
+     * Require all four parts of an IPv4 address, because getaddrinfo() would expand "10.1" to
+     * another address.
+     */
     if (!is_ipv6)
         return i == bytes && dots == IPV4_DOTS;
     if (i == 0 || i == bytes)

@@ -12,8 +12,8 @@
 #define PROBE_LOCATOR_HOST_BYTES 64 /* Fits an IPv6 address with an interface name. */
 
 /*
- * Returns the error as a sentence fragment, or NULL. The address itself is fully parsed only when
- * it is used.
+ * Validates the URL of a ping, file or exec probe. Returns the error as a sentence fragment, or
+ * NULL. Of a ping address only the characters are checked here.
  */
 const char *probe_locator_validate(const struct probe_params *params);
 

@@ -6,13 +6,13 @@
  * attempt is one run of a probe, with a timeout. It passes through these modules:
  *
  * - schedule decides when the attempt starts.
- * - A prober (prober/) sends one request, or several in sequence, and reports the facts. prober/web
- *   handles the HTTP-based types and holds their secrets; http/ wraps libcurl.
- * - verdict/ turns the facts into an outcome and a message, or selects the next request. It has an
- *   evaluator for each probe type; json inspects response bodies.
+ * - A prober (prober/) sends one request, or several in sequence, and reports what it observed.
+ *   prober/web handles the HTTP-based types and holds their secrets; http/ wraps libcurl.
+ * - verdict/ turns the observations into an outcome and a message, or selects the next request. It
+ *   has an evaluator for each probe type; json inspects response bodies.
  * - health counts the outcomes until the probe is up or down.
  *
- * After each attempt the set calls `changed`, and reghad re-evaluates its state.
+ * After each attempt the set calls its `changed` callback, and reghad re-evaluates its state.
  *
  * schedule, verdict and health are pure, so whether a response makes a node give up its addresses
  * can be tested without a server.
@@ -27,13 +27,13 @@
 #include "base/net/s3.h"
 #include "probes/params.h"
 
-/* Enums for the result of one attempt and for the resulting health of a probe. */
+/* The health of a probe, debounced over several attempts. */
 
 enum probe_health {
     PROBE_UNKNOWN,
     PROBE_UP,
     PROBE_DOWN,
-    /* The target is currently not meant to run on this node; the probe is ignored. */
+    /* The probed service is currently not meant to run on this node, so the probe is ignored. */
     PROBE_NOT_APPLICABLE,
     PROBE_HEALTH_COUNT,
 };
@@ -70,7 +70,7 @@ enum probe_fault {
     PROBE_FAULT_READ_HANGS, /* The registry responds, but a read hangs. */
 };
 
-/* What blocks a pull from a registry that does respond. These values are sent between nodes. */
+/* Why an image pull fails although the registry responds. These values are sent between nodes. */
 enum probe_blocker {
     PROBE_BLOCKER_NONE,
     PROBE_BLOCKER_BLOB,     /* The registry does not serve the blob. */
@@ -81,14 +81,14 @@ enum probe_blocker {
     PROBE_BLOCKER_COUNT,
 };
 
-/* Whether storage is readable, or whether it is writable. */
+/* A probe's finding on one capability of the storage: reading or writing. */
 enum probe_ability {
     PROBE_ABILITY_UNKNOWN,
     PROBE_ABILITY_YES,
     PROBE_ABILITY_NO,
 };
 
-/* The set of probes and its reports. */
+/* Size of the message that describes a probe result. */
 
 #define PROBE_TEXT_BYTES 128
 
@@ -105,17 +105,21 @@ struct probe_state {
     enum probe_fault fault; /* Registry probes: where the last failure originated. */
     /*
      * What blocks image pulls. Set after `fall` consecutive blocked attempts, or at once while the
-     * probe is down. If the probe is up, clients may be unaffected.
+     * probe is down. While the probe is up, the problem may affect only this node and not the
+     * clients.
      */
     enum probe_blocker blocker;
-    unsigned blocked_streak; /* Consecutive attempts that hit a blocker. */
+    unsigned blocked_streak; /* Consecutive attempts in which an image pull was blocked. */
     bool storage_untested;   /* The registry required credentials, so its storage was not tested. */
     bool applicable;
     /* Consecutive equal outcomes. Unknown outcomes neither extend nor break the streak. */
     unsigned streak;
     /* Outcome of the current streak; UNKNOWN if there is none yet. */
     enum probe_outcome streak_outcome;
-    /* Consecutive attempts with a problem that only an operator can fix. */
+    /*
+     * Consecutive attempts that were inconclusive because the probe is misconfigured, for example
+     * with wrong credentials.
+     */
     unsigned misconfigured_streak;
     struct monotime health_changed_at; /* When the health last changed; 0 if never. */
     struct monotime started_at;        /* Start of the last completed attempt. */
@@ -134,16 +138,16 @@ struct probe_state {
     int healing_drives;
     char server_status[32]; /* Value of X-Minio-Server-Status, or "". */
     /*
-     * For s3 probes and MinIO's cluster checks: the result of the last attempt that tested reading
-     * or writing. Storage that is readable but not writable still serves pulls. Unlike `health`,
-     * these are not debounced.
+     * Whether the storage could be read and written when last tested by an s3 probe or a MinIO
+     * cluster check. Storage that is only readable still serves pulls. Unlike `health`, these are
+     * not debounced.
      */
     enum probe_ability readable, writable;
     /* When `readable` last changed; meaningless while it is UNKNOWN. */
     struct monotime readable_changed_at;
-    /* The last failure was due to lack of space in a registry's own bucket or directory. */
+    /* The last failure was caused by a lack of space in the registry's bucket or directory. */
     bool is_storage_full;
-    /* Ring buffer of recent outcomes. The latest is at history_next - 1 (modulo PROBE_HISTORY). */
+    /* Ring buffer of recent outcomes. The latest is at history_next - 1 (modulo PROBE_HISTORY_LENGTH). */
     uint8_t history[PROBE_HISTORY_LENGTH];
     unsigned history_next, history_count;
 };
@@ -174,8 +178,8 @@ struct probe_exec_runner {
 };
 
 /*
- * Supplies the S3 settings of the registry that an s3 probe names in `keys_of`. find() returns 0,
- * or -ENOENT if that configuration has no keys or is not known yet.
+ * Callback that supplies a registry's S3 settings to the s3 probes that use its credentials. find()
+ * returns 0, or -ENOENT if the registry's configuration has no S3 credentials or is not loaded yet.
  */
 struct probe_key_source {
     void *owner;
@@ -185,8 +189,8 @@ struct probe_key_source {
 struct probe_set;
 
 /*
- * Called after each attempt. The callback may call any function here except probe_set_free().
- * Probes that probe_set_apply() removes are freed immediately.
+ * Called after each probe attempt. The callback may call any probe_set function except
+ * probe_set_free(). If it calls probe_set_apply(), removed probes are freed immediately.
  */
 typedef void probe_set_changed_fn(void *owner, const struct probe_state *state, bool health_changed,
                                   struct monotime now);
@@ -205,10 +209,10 @@ int probe_set_apply(struct probe_set *set, const struct probe_params *params, si
                     struct err *err);
 
 /*
- * Sets whether the probe's target is meant to run on this node. If false, the probe stops and
- * becomes NOT_APPLICABLE. If true again, it becomes UNKNOWN and runs at once. Does not call
- * `changed`. Takes an index like probe_set_state(), because reghad calls this for every probe in
- * each evaluation.
+ * Sets whether the probed service is meant to run on this node. If false, the probe stops and
+ * becomes NOT_APPLICABLE. If true again, it becomes UNKNOWN and runs at once. The `changed`
+ * callback is not called. The probe is identified by index for speed, because reghad calls this
+ * often.
  */
 void probe_set_applicable(struct probe_set *set, size_t probe_index, bool applicable,
                           struct monotime now);
@@ -226,11 +230,14 @@ void probe_set_grace_period(struct probe_set *set, const char *name, struct mono
 void probe_set_run_now(struct probe_set *set, const char *name, struct monotime now);
 
 /*
- * Sets the source of S3 keys, which is queried at each attempt. Call this before probe_set_apply().
+ * Sets the callback that supplies S3 credentials at each attempt. Call this before
+ * probe_set_apply().
  */
 void probe_set_key_source(struct probe_set *set, struct probe_key_source keys);
 
-/* Without a runner, the results of exec probes are unknown. */
+/*
+ * Sets the callback that runs the commands of exec probes. Without it, their results are unknown.
+ */
 void probe_set_exec_runner(struct probe_set *set, struct probe_exec_runner runner);
 
 /*

@@ -37,8 +37,8 @@ enum probe_type {
 };
 
 /*
- * Whether a failure is local to this node or affects something that all nodes share. A shared
- * failure causes no failover, because the other nodes would not serve clients any better.
+ * Whether a probe's failure affects only this node (local) or all nodes (shared). A shared failure
+ * causes no failover, because the other nodes would not serve clients any better.
  */
 enum probe_scope {
     PROBE_SCOPE_LOCAL,
@@ -98,7 +98,7 @@ struct probe_params {
     char name[PROBE_NAME_BYTES];
     uint8_t type;
     uint8_t scope;
-    uint8_t check; /* minio probes: an enum probe_check. */
+    uint8_t check; /* minio probes: an enum probe_minio_check. */
     /* For example "http://127.0.0.1:9000", "tcp://host:port" or "file:///path". */
     char url[PROBE_URL_BYTES];
     uint8_t method; /* http and s3 probes: an enum probe_method. */
@@ -118,16 +118,21 @@ struct probe_params {
     size_t components_bytes;
     char components[PROBE_PATH_BYTES];  /* Consecutive NUL-terminated names. */
     char credentials[PROBE_NAME_BYTES]; /* Name of a secret file, or "". */
-    /* s3 probes: configuration file of the registry whose keys to use; "" to use `credentials`. */
+    /*
+     * s3 probes: path of the registry configuration whose S3 credentials to use; "" to use
+     * `credentials`.
+     */
     char registry_config_path[PROBE_PATH_BYTES];
-    char ca_file[PROBE_PATH_BYTES];   /* "" selects the system's CAs. */
+    /* File of trusted CA certificates; "" selects the system's CAs. */
+    char ca_file[PROBE_PATH_BYTES];
     char cert_file[PROBE_PATH_BYTES]; /* TLS client certificate, or "". */
-    char key_file[PROBE_PATH_BYTES];  /* "" if the key is in cert_file. */
+    /* Private key of the client certificate; "" if it is in cert_file. */
+    char key_file[PROBE_PATH_BYTES];
     /* TLS server name that overrides the URL's host, unless "". */
     char server_name[PROBE_HOST_BYTES];
     bool tls_verify;
     bool adds_ca; /* `ca_file` is trusted in addition to the system's CAs, as SSL_CERT_FILE is */
-    /* Name of the probe for the storage behind this target, or "". */
+    /* Name of the probe that checks the storage behind the probed service, or "". */
     char depends[PROBE_NAME_BYTES];
     int64_t interval_ns;
     int64_t timeout_ns;

@@ -8,7 +8,10 @@
 #include "probes/locator.h"
 #include "probes/message.h"
 
-/* tcp and redis URLs need an explicit port and have no path. */
+/*
+ * Returns true for tcp and redis probes, for which libcurl only opens the connection. Their URLs
+ * need a port and have no path.
+ */
 static bool is_connect_only(const struct probe_params *params)
 {
     return params->type == PROBE_TYPE_TCP || params->type == PROBE_TYPE_REDIS;
@@ -106,8 +109,8 @@ static const char *validate_reference(const char *reference)
 }
 
 /*
- * Bucket names and keys must not need percent-encoding, because S3 implementations sign it
- * differently.
+ * Accepts bucket names and object keys that need no percent-encoding, because S3 implementations
+ * sign encoded characters differently.
  */
 static bool is_safe_object_name(const char *text)
 {
@@ -128,7 +131,10 @@ static const char *validate_bucket(const struct probe_params *params)
                "'_' and '/'";
     if (bucket->write_key[0] != '\0' && !is_safe_object_name(bucket->write_key))
         return "its write_key has other characters than letters, digits, '.', '-', '_' and '/'";
-    /* A hanging write locks its object, and the read would wait for that lock. */
+    /*
+     * The probe must read and write different objects, because a hanging write locks its object and
+     * would block the read.
+     */
     if (strcmp(bucket->read_key, bucket->write_key) == 0)
         return "its write_key is its read_key";
     if (params->credentials[0] == '\0' && params->registry_config_path[0] == '\0')
@@ -180,7 +186,7 @@ bool probe_request_is_blob(const struct probe_params *params)
     return params->type == PROBE_TYPE_REGISTRY && strchr(params->read, '@') != NULL;
 }
 
-/* Adds `name`, or `host` if that is "". */
+/* Appends `name`, or `host` if `name` is "". */
 static void add_host(struct strbuf *out, struct url_span host, const char *name)
 {
     if (name[0] != '\0')

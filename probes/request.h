@@ -26,7 +26,7 @@ enum probe_request_step {
     PROBE_REQUEST_TOKEN, /* Registry: get a token from the server named in the challenge. */
     PROBE_REQUEST_HEALTH,   /* Registry: query the health endpoint of its debug server. */
     PROBE_REQUEST_WRITE,    /* s3: write the canary object. */
-    PROBE_REQUEST_DELETE,   /* s3: delete the written object, if nothing may be left behind. */
+    PROBE_REQUEST_DELETE,   /* s3: delete the canary object again. */
     PROBE_REQUEST_IMAGE,    /* Pull: fetch a manifest that an index refers to. */
     PROBE_REQUEST_BLOB,     /* Pull: fetch a blob. */
     PROBE_REQUEST_REDIRECT, /* Pull: follow the redirect to the blob. */
@@ -41,12 +41,16 @@ const char *probe_request_reference(const struct probe_params *params);
 /* Gets server_name if it is set, otherwise the host of the URL without brackets. */
 void probe_request_host(const struct probe_params *params, char host[PROBE_HOST_BYTES]);
 
-/* Builds the URL for the IMAGE or BLOB step with this digest, in the probed repository. */
+/*
+ * Builds the URL of the manifest (step IMAGE) or blob (step BLOB) with this digest in the probed
+ * repository.
+ */
 void probe_request_part_url(const struct probe_params *params, unsigned step, const char *digest,
                             char url[PROBE_REQUEST_URL_BYTES]);
 
 /*
- * Returns true if `read` names a digest. The probe then checks a blob without fetching its content.
+ * Returns true if the probe's `read` setting names a digest. The probe then checks that blob
+ * without fetching its content.
  */
 bool probe_request_is_blob(const struct probe_params *params);
 
@@ -66,8 +70,9 @@ bool probe_request_token_url(const struct probe_params *params,
 bool probe_request_is_same_server(const struct probe_params *params, const char *url);
 
 /*
- * The URL of another step, for parameters without mistake. A tcp probe's is only connected to. The
- * host is server_name, if there is one. For an s3 probe it is the endpoint.
+ * Builds the URL for any step that has no function of its own above. The parameters must be valid.
+ * If server_name is set, it replaces the host. A tcp probe only connects to the URL, and for an s3
+ * probe it is the S3 endpoint.
  */
 void probe_request_url(const struct probe_params *params, unsigned step,
                        char url[PROBE_REQUEST_URL_BYTES]);

@@ -76,7 +76,10 @@ struct monotime probe_schedule_next(const struct probe_params *params, uint64_t 
     return monotime_later(align_to_grid(monotime_add(last->started_at, duration_ns)), earliest);
 }
 
-/* All attempts but the first run at the faster rate of a pending health change. */
+/*
+ * Assumes that every attempt times out. All attempts but the first run at the faster rate that
+ * applies while a health change is pending.
+ */
 int64_t probe_schedule_worst_case_ns(const struct probe_params *params, unsigned attempts)
 {
     const int64_t period_after_timeout_ns =

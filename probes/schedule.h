@@ -3,12 +3,12 @@
  * schedule - computes when a probe's next attempt starts.
  *
  * Pure. An attempt starts one interval after the start of the previous one, with 10 % jitter so
- * that the nodes of a cluster do not probe in lockstep. The first two attempts are a random half to
- * full interval apart, which spreads out probes that started together.
+ * that the nodes of a cluster do not probe in lockstep. The gap between the first two attempts is
+ * random, from half an interval to a full one, which spreads out probes that started together.
  *
- * While a health change is pending the probe runs twice as often, but the period is not shortened
- * below the timeout, so a slow server is not probed faster than it may respond. Start times are
- * aligned to a 4 ms grid to coalesce wakeups. The same seed gives the same times.
+ * While a health change is pending, the probe runs twice as often. The period is not shortened
+ * below the timeout, so that a slow server is not overloaded. Start times are aligned to a 4 ms
+ * grid to coalesce wakeups. The same seed gives the same times.
  */
 #ifndef PROBES_SCHEDULE_H
 #define PROBES_SCHEDULE_H
@@ -24,12 +24,13 @@ struct probe_schedule_last {
     uint64_t attempt_number; /* Attempt number, starting at 1. */
     struct monotime started_at;
     struct monotime ended_at;
-    bool is_change_pending; /* A health change is pending. */
+    /* The latest results contradict the probe's health, but `rise` or `fall` is not reached yet. */
+    bool is_change_pending;
 };
 
 /*
- * Returns the next start time. It is at least a short pause after `ended`, so attempts never
- * overlap.
+ * Returns the start time of the next attempt. It is always somewhat after the end of the last one,
+ * so attempts never overlap.
  */
 struct monotime probe_schedule_next(const struct probe_params *params, uint64_t seed,
                                     const struct probe_schedule_last *last);
@@ -41,7 +42,7 @@ struct monotime probe_schedule_next(const struct probe_params *params, uint64_t 
 struct monotime probe_schedule_earliest(const struct probe_params *params,
                                         struct monotime last_ended, struct monotime now);
 
-/* Derives a probe's seed from the seed of this run and the probe's NUL-terminated name. */
+/* Derives a probe's jitter seed from the process-wide random seed and the probe's name. */
 uint64_t probe_schedule_seed(uint64_t run_seed, const char *name);
 
 #endif

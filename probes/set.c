@@ -202,8 +202,8 @@ int probe_set_new(struct loop *loop, probe_set_changed_fn *changed, void *owner,
     set->changed = changed;
     set->owner = owner;
     /*
-     * The seed only affects timing. If getrandom() fails, the schedule is the same as in the last
-     * run.
+     * If getrandom() fails, the seed stays 0. That is harmless, because it only affects the jitter
+     * of the probe schedule.
      */
     (void)!getrandom(&set->run_seed, sizeof(set->run_seed), GRND_NONBLOCK);
     const int r = probe_curl_loop_new(loop, &set->curl, err);
@@ -264,7 +264,10 @@ static int validate_params(const struct probe_params *params, size_t count, stru
     return 0;
 }
 
-/* Moves the unchanged probes from the set to `probes`. Those left in the set are obsolete. */
+/*
+ * Moves the unchanged probes from the set to `probes`. The probes that remain in the set are
+ * obsolete.
+ */
 static void move_unchanged_probes(struct probe_set *set, struct probe **probes,
                                   const struct probe_params *params, size_t count)
 {
@@ -286,8 +289,8 @@ static int create_probes(struct probe_set *set, const struct probe_params *param
                          struct probe **probes)
 {
     /*
-     * Read the clock here, because a reload can come from any context and the first attempts are
-     * due now.
+     * Read the clock here, because the caller passes no current time and the first attempts are due
+     * now.
      */
     struct monotime first_due = monotime_now();
 

@@ -85,7 +85,7 @@ static const char *read_item(const char *text, struct item *item)
     while (is_token_char(*text))
         text++;
     item->value_bytes = (size_t)(text - item->value);
-    while (*text == '=') /* Skip token68 padding. */
+    while (*text == '=') /* Skip the '=' padding of a token68 value (RFC 9110 section 11.2). */
         text++;
     return text;
 }

@@ -89,7 +89,10 @@ static void run_socket_action(struct shard *shard, curl_socket_t fd, int events,
     curl->now = now;
     /* Errors are reported per transfer, so the return value is not needed. */
     (void)curl_multi_socket_action(shard->multi, fd, events, &running_count);
-    /* A fast server can respond within the call above, so `now` is too old to time the response. */
+    /*
+     * Read the clock again: a fast server can respond during the call above, so `now` would
+     * understate the response time.
+     */
     curl->now = monotime_now();
     report_completed(shard);
 }

@@ -16,7 +16,10 @@
 
 struct probe_curl_loop;
 
-/* The CURLOPT_PRIVATE of each easy handle must point to one of these. */
+/*
+ * Completion callback of a transfer. The CURLOPT_PRIVATE of each libcurl easy handle must point to
+ * this struct.
+ */
 struct probe_curl_transfer {
     /*
      * Called with the CURLcode when the transfer completes. Runs outside of libcurl, so it may call

@@ -12,7 +12,10 @@
 #include "probes/http/tls.h"
 #include "probes/request.h"
 
-/* The lifetime varies per handle, so that connections opened together do not expire together. */
+/*
+ * The connection lifetime varies between clients, so that connections opened together do not expire
+ * together.
+ */
 #define CONNECTION_LIFETIME_MIN_S 6L
 #define CONNECTION_LIFETIME_MAX_S 10L
 #define BUFFER_BYTES              4096L
@@ -25,22 +28,23 @@ struct probe_http {
     probe_http_done_fn *on_done;
     CURL *easy;
     struct curl_slist *headers;    /* Headers of unsigned requests. */
-    struct curl_slist *s3_headers; /* of the last S3 request */
+    struct curl_slist *s3_headers; /* Headers of the last S3 request. */
     struct curl_slist *connect_to;
     struct probe_http_request request;
     bool connect_only;
-    bool has_s3_ca; /* the last S3 request replaced the trusted CAs */
+    bool has_s3_ca; /* The last S3 request replaced the trusted CAs with those of the registry. */
     /* The last request was an anonymous GET, and libcurl's options are still set for that. */
     bool last_was_plain_get;
     bool is_in_curl_loop;      /* The handle is added to the curl loop. */
     bool has_abandoned_lookup; /* The request was stopped, but its name lookup is still running. */
-    bool request_queued;       /* A new request is waiting for the lingering lookup to finish. */
-    bool is_resolving;         /* A name lookup is in progress. */
-    bool is_new_connection;    /* This request opened a new connection instead of reusing one. */
-    int fd;                    /* Most recently opened socket; owned by libcurl. */
-    bool body_truncated;       /* We stopped reading the body on purpose. */
-    bool headers_too_long;     /* The headers exceeded the size limit. */
-    bool out_of_sockets;       /* This process could not open a socket. */
+    /* A new request is waiting for the name lookup of a stopped request to finish. */
+    bool request_queued;
+    bool is_resolving;      /* A name lookup is in progress. */
+    bool is_new_connection; /* This request opened a new connection instead of reusing one. */
+    int fd;                 /* Most recently opened socket; owned by libcurl. */
+    bool body_truncated;    /* We stopped reading the body on purpose. */
+    bool headers_too_long;  /* The headers exceeded the size limit. */
+    bool out_of_sockets;    /* This process could not open a socket. */
     struct probe_reply reply;
     char error_detail[CURL_ERROR_SIZE];
 };
@@ -81,7 +85,10 @@ static curl_socket_t open_socket(void *owner, curlsocktype purpose, struct curl_
     (void)purpose;
     http->is_resolving = false;
     http->is_new_connection = true;
-    /* Do not connect. Only the lookup was needed, and libcurl caches its result. */
+    /*
+     * The request was stopped during its name lookup, so do not connect. libcurl caches the
+     * lookup's result.
+     */
     if (http->has_abandoned_lookup)
         return CURL_SOCKET_BAD;
     http->fd = socket(address->family, address->socktype | SOCK_CLOEXEC, address->protocol);
@@ -118,7 +125,7 @@ static int add_header(struct curl_slist **headers, const char *line)
 
 static void set_method(struct probe_http *http)
 {
-    /* GET takes back what HEAD has set. */
+    /* CURLOPT_HTTPGET resets the options of a previous HEAD request. */
     curl_easy_setopt(http->easy, CURLOPT_HTTPGET, 1L);
     if (http->request.method == PROBE_HTTP_HEAD)
         curl_easy_setopt(http->easy, CURLOPT_NOBODY, 1L);
@@ -184,7 +191,10 @@ static int set_s3_request(struct probe_http *http)
     const struct s3_config *const config = http->request.s3;
     struct err err;
 
-    /* The registry's CA settings can change between two attempts. */
+    /*
+     * Restore the default CAs first, because the registry's CA settings can change between two
+     * attempts.
+     */
     if (http->has_s3_ca && probe_http_tls_reset(http->easy, http->prober->params) < 0)
         return -ENOMEM;
     http->has_s3_ca = config->ca_file[0] != '\0' || config->ca_directory[0] != '\0';
@@ -227,8 +237,8 @@ static void handle_transfer_done(struct probe_curl_transfer *transfer, int code,
     enum probe_transfer result = classify_result(http, code);
 
     /*
-     * A successful connect-only transfer stays added until it is stopped, so that its connection
-     * can be used.
+     * Keep a successful connect-only transfer in the curl loop until it is stopped, so that its
+     * connection stays usable.
      */
     if (!http->connect_only || was_abandoned || result != PROBE_TRANSFER_DONE) {
         probe_curl_loop_remove(http->prober->curl, http->easy, now);
@@ -283,9 +293,9 @@ static void set_options(struct probe_http *http)
 
     curl_easy_setopt(easy, CURLOPT_PRIVATE, &http->transfer);
     curl_easy_setopt(easy, CURLOPT_ERRORBUFFER, http->error_detail);
-    /* A renewed ca_file takes effect immediately. */
+    /* Do not cache CAs, so that a renewed ca_file takes effect immediately. */
     curl_easy_setopt(easy, CURLOPT_CA_CACHE_TIMEOUT, 0L);
-    /* Otherwise stopping a request blocks on the resolver (9.5 s observed). */
+    /* Without this, stopping a request blocks until its name lookup ends (9.5 s observed). */
     curl_easy_setopt(easy, CURLOPT_QUICK_EXIT, 1L);
     curl_easy_setopt(easy, CURLOPT_NOSIGNAL, 1L);
     curl_easy_setopt(easy, CURLOPT_NOPROXY, "*");
@@ -322,7 +332,10 @@ static int set_connect_to(struct probe_http *http, const struct probe_params *pa
                                                                                           : -ENOMEM;
 }
 
-/* Other probes need only the first bytes of the body. */
+/*
+ * Returns true if the probe parses or searches the response body. Other probes need only its first
+ * bytes.
+ */
 static bool needs_full_body(const struct probe_params *params)
 {
     return params->type == PROBE_TYPE_HARBOR || params->pull ||

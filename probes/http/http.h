@@ -1,13 +1,16 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * http/http - one request at a time to one server, over and over: HTTP, HTTPS, or only a connection.
+ * http/http - the HTTP client of one probe. It makes one HTTP or HTTPS request at a time, or only
+ * opens a connection.
  *
- * It never blocks and never follows a redirect, uses a proxy only for S3, reads headers and bodies only up to
- * a limit, and has no deadline: its caller stops a request that lasts too long. Connections are
- * used again for 6 to 10 s, then made anew, so that a server that takes no new ones is noticed.
+ * It never blocks, never follows a redirect, and uses a proxy only for S3. It reads headers and
+ * bodies only up to a size limit. It has no timeout; the caller stops a request that takes too
+ * long. A connection is reused for 6 to 10 s and then replaced, so that the probe notices a server
+ * that accepts no new connections.
  *
- * Names are resolved in a thread of libcurl, which cannot be stopped. A request stopped meanwhile
- * leaves it to its end, and the next one waits for that end instead of starting another thread.
+ * libcurl resolves names in a thread that cannot be cancelled. If a request is stopped during the
+ * lookup, the thread keeps running, and the next request waits for it instead of starting another
+ * thread.
  */
 #ifndef PROBES_HTTP_HTTP_H
 #define PROBES_HTTP_HTTP_H
@@ -35,9 +38,12 @@ struct probe_http_request {
     bool force_tls_verify; /* Verify the server certificate regardless of tls_verify. */
     /* Third-party server: send no client certificate, and always check the host name. */
     bool is_third_party;
-    const char *user, *password; /* of BASIC */
+    const char *user, *password; /* For PROBE_HTTP_BASIC. */
     const char *token;           /* For PROBE_HTTP_BEARER. */
-    /* Not NULL: send `s3_request`. Of the members above only the scheme of `url` is used then. */
+    /*
+     * If not NULL, `s3_request` is signed with these settings and sent. The members above are then
+     * ignored, except for the scheme of `url`.
+     */
     const struct s3_config *s3;
     struct s3_request s3_request;
 };
@@ -56,7 +62,9 @@ void probe_http_free(struct probe_http *http, struct monotime now); /* Accepts N
 int probe_http_start(struct probe_http *http, const struct probe_http_request *request,
                      struct monotime now);
 
-/* Cancels the request if it is still running. Call probe_http_stage() first. */
+/*
+ * Cancels the request if it is still running. If you need probe_http_stage(), call it before this.
+ */
 void probe_http_stop(struct probe_http *http, struct monotime now);
 
 enum probe_stage probe_http_stage(const struct probe_http *http);

@@ -16,9 +16,11 @@
 struct probe_redirect {
     enum probe_redirect_kind {
         PROBE_REDIRECT_INVALID, /* Not an http(s) URL, contains a user name, or is too long. */
-        /* This node would reach its own storage there, but a remote client would not. */
+        /*
+         * A loopback address. It works on this node, but a remote client would connect to itself.
+         */
         PROBE_REDIRECT_LOOPBACK,
-        /* Redirects of the following two kinds are followed. */
+        /* The probe follows only the next two kinds of redirect. */
         /* Same scheme, host and port as the registry, so credentials may be sent. */
         PROBE_REDIRECT_SAME_ORIGIN,
         PROBE_REDIRECT_THIRD_PARTY,
@@ -27,7 +29,8 @@ struct probe_redirect {
 };
 
 /*
- * `url` may be any string. A registry that is itself probed over loopback may redirect to loopback.
+ * Classifies the redirect target `url`, which may be any string. A loopback target is acceptable if
+ * the probe itself reaches the registry over loopback.
  */
 struct probe_redirect probe_redirect_classify(const struct probe_params *params, const char *url);
 

@@ -27,7 +27,7 @@ static bool is_digit(char c)
     return c >= '0' && c <= '9';
 }
 
-/* Ignores case. */
+/* The comparison is case-insensitive. */
 static bool starts_with(struct slice slice, const char *text)
 {
     return slice.bytes >= strlen(text) && strncasecmp(slice.data, text, strlen(text)) == 0;
@@ -111,7 +111,10 @@ static void add_challenge(struct probe_reply *reply, struct slice value)
     reply->challenge[used + separator_bytes + value.bytes] = '\0';
 }
 
-/* Ignores the version "null", which the next write overwrites. */
+/*
+ * Stores the S3 version ID. The ID "null" is ignored, because the next write replaces that version
+ * anyway.
+ */
 static void store_version(struct probe_reply *reply, struct slice value)
 {
     if (value.bytes >= sizeof(reply->version_id) ||
@@ -135,7 +138,10 @@ static struct slice get_header_name(struct slice line)
     return (struct slice){line.data, colon};
 }
 
-/* If the header is repeated, one matching line is enough. */
+/*
+ * Compares a header line with the probe's expected header. If the header is repeated, one matching
+ * line is enough.
+ */
 static void match_expected_header(struct probe_reply *reply, struct slice line)
 {
     const struct slice expected = {reply->expected_header, strlen(reply->expected_header)};

@@ -14,7 +14,9 @@
 
 /* Limit on the total header size. Exceeding it is a server error. */
 #define PROBE_REPLY_HEADERS_BYTES 32768
-/* This much of a body is read, so that the connection can be reused. */
+/*
+ * Up to this much of a body is read even if it is not needed, so that the connection can be reused.
+ */
 #define PROBE_REPLY_BODY_BYTES    65536
 #define PROBE_REPLY_PREFIX_BYTES  1024
 #define PROBE_REPLY_VALUE_BYTES   32

@@ -52,7 +52,7 @@ enum probe_transfer probe_http_result_classify(const struct probe_http_result *r
     case CURLE_BAD_CONTENT_ENCODING:
         return PROBE_TRANSFER_BAD_PROTOCOL;
     case CURLE_OUT_OF_MEMORY: /* libcurl 7 returns this for a header line of 100 KB. */
-    case CURL_CODE_TOO_LARGE: /* libcurl 8 returns this for such a header line. */
+    case CURL_CODE_TOO_LARGE: /* libcurl 8 returns this for a header line of 100 KB. */
         return result->has_headers ? PROBE_TRANSFER_HEADERS_TOO_LONG : PROBE_TRANSFER_LOCAL_ERROR;
     case CURLE_FAILED_INIT:
     case CURLE_SSL_CERTPROBLEM: /* Our own certificate files are unreadable or invalid. */

@@ -33,7 +33,10 @@ int probe_http_tls_setup(CURL *easy, const struct probe_params *params)
 {
     if (params->pull) {
         curl_easy_setopt(easy, CURLOPT_CERTINFO, 1L);
-        /* A resumed TLS session does not present the certificate. */
+        /*
+         * Disable TLS session resumption, because the server does not send its certificate in a
+         * resumed session.
+         */
         curl_easy_setopt(easy, CURLOPT_SSL_SESSIONID_CACHE, 0L);
     }
     return set_trusted_cas(easy, params) ? probe_http_tls_use_client_cert(easy, params, true)

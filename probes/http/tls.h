@@ -25,8 +25,8 @@ int probe_http_tls_reset(CURL *easy, const struct probe_params *params);
 int probe_http_tls_use_client_cert(CURL *easy, const struct probe_params *params, bool enable);
 
 /*
- * Returns the server certificate as PEM, for a probe with `pull`. NULL if the last request made no
- * handshake.
+ * Returns the server's certificate as PEM. Available only for probes with `pull` set; NULL if the
+ * last request made no TLS handshake.
  */
 const char *probe_http_tls_certificate(CURL *easy);
 

@@ -10,7 +10,10 @@
 struct exec {
     struct probe_prober prober;
     bool is_waiting;
-    /* Starts at an arbitrary value, so that results for a previous reghad process do not match. */
+    /*
+     * Serial number of the attempt. It starts at an arbitrary value, so that results meant for a
+     * previous reghad process do not match.
+     */
     uint32_t serial;
     struct probe_exec_result result;
 };

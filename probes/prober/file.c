@@ -91,8 +91,9 @@ static bool is_superblock_readonly(uint64_t mount_id)
 }
 
 /*
- * In reghad's unit (ProtectSystem=strict) all mounts, including the root, are read-only even where
- * the registry can write. In that case only the state of the superblock counts.
+ * Returns true if the file system is read-only for the registry. In reghad's systemd unit
+ * (ProtectSystem=strict) every mount looks read-only, including the root. In that case only the
+ * superblock's read-only flag counts.
  */
 static bool is_readonly(const struct statx *status, const struct statvfs *fs)
 {
@@ -106,7 +107,8 @@ static bool is_readonly(const struct statx *status, const struct statvfs *fs)
 }
 
 /*
- * Queries the file server, bypassing the attribute cache. Detecting a mount point needs Linux 5.8.
+ * Examines the path, bypassing the attribute cache of network file systems. Detecting a mount point
+ * needs Linux 5.8.
  */
 static void check_path(const char *path, struct probe_file_facts *ret_facts)
 {
@@ -153,7 +155,10 @@ static int helper_main(void *unused)
     return 0;
 }
 
-/* Closes all descriptors except the socket, so that the helper keeps none of the parent's open. */
+/*
+ * Runs in the intermediate child: closes all inherited descriptors except the socket, and forks the
+ * helper.
+ */
 static int fork_detached_helper(void *socket)
 {
     if (dup2(*(const int *)socket, STDIN_FILENO) < 0 ||

@@ -33,8 +33,8 @@
 #define DATAGRAMS_MAX  16  /* Maximum number read in one callback. */
 
 /*
- * For this long after an echo reply, a missing reply is a failure. Afterwards an ARP entry
- * suffices.
+ * If the host answered a ping within this time, a missing reply is a failure. Otherwise the host
+ * may be dropping pings, and an ARP entry counts as success.
  */
 #define ECHO_EXPECTED_NS (60 * NS_PER_S)
 
@@ -228,7 +228,8 @@ static void ping_report(const struct probe_prober *prober, struct probe_facts *f
 
     facts->stage = PROBE_STAGE_ECHO;
     /*
-     * If no echo request was sent, the kernel sent no ARP request either, and its table is stale.
+     * Trust the ARP table only if an echo request was sent, because only that makes the kernel
+     * refresh the entry.
      */
     facts->answers_arp = facts->transfer != PROBE_TRANSFER_DONE &&
                          facts->transfer != PROBE_TRANSFER_LOCAL_ERROR && !ping->echo.is_ipv6 &&
@@ -250,7 +251,7 @@ static int ping_open(struct probe_prober *prober)
 
     ping->io =
         (struct loop_io){.name = "probe echo", .fd = -1, .handle = handle_socket, .owner = ping};
-    /* If this fails, the token stays 0 and only the sequence number identifies replies. */
+    /* If getrandom() fails, the token stays 0 and only the sequence number identifies replies. */
     (void)!getrandom(&ping->echo.token, sizeof(ping->echo.token), GRND_NONBLOCK);
     return 0;
 }

@@ -41,7 +41,8 @@ struct probe_prober_ops {
      */
     int (*start)(struct probe_prober *prober, unsigned step, struct monotime now);
     /*
-     * Fills in the stage, the error detail and the response received so far. Call it before stop().
+     * Fills in how far the step got, its error message and the response received so far. Call it
+     * before stop().
      */
     void (*report)(const struct probe_prober *prober, struct probe_facts *facts);
     /* Cancels the step if it is still running. */

@@ -23,7 +23,7 @@
 struct redis {
     struct probe_prober prober;
     struct probe_http *http;
-    struct loop_io io; /* Watched while waiting for the reply. */
+    struct loop_io io; /* The Redis socket, watched while waiting for the reply. */
     bool request_sent;
     bool has_credential;
     struct probe_credential credential;
@@ -156,8 +156,8 @@ static void redis_close(struct probe_prober *prober, struct monotime now)
 }
 
 /*
- * If the secret is unreadable the probe does not run, because it would only get the reply for an
- * anonymous client.
+ * Rereads the credentials. If they are unreadable the probe does not run, because Redis would treat
+ * it as an anonymous client.
  */
 static void redis_reload(struct probe_prober *prober)
 {

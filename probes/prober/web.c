@@ -42,7 +42,7 @@ struct web {
     struct probe_credential credential;
     struct token *token;           /* NULL if this probe never needs a token. */
     char *location;                /* URL of the last redirect; NULL if the probe does not pull. */
-    struct probe_bucket_state *s3; /* NULL: not an s3 probe */
+    struct probe_bucket_state *s3; /* NULL unless this is an s3 probe. */
     bool has_pattern;
     regex_t pattern;
     char setup_error[PROBE_TEXT_BYTES]; /* Why the probe cannot run, or "". */
@@ -71,7 +71,10 @@ static void parse_token(struct web *web, const struct probe_reply *reply)
     if (reply->status != 200 || probe_reply_is_truncated(reply) ||
         !probe_json_parse_token(reply->full_body, reply->full_body_bytes, token->text, &lifetime_s))
         return;
-    /* Count from the time of the request to be safe; the server counts from its response. */
+    /*
+     * Count the token's lifetime from our request. The server counts from its response, so this
+     * errs on the safe side.
+     */
     token->expires_at = monotime_add(token->requested_at, lifetime_s * NS_PER_S);
     token->renew_at = monotime_add(token->requested_at,
                                    lifetime_s * NS_PER_S / RENEWAL_DIVISOR * (RENEWAL_DIVISOR - 1));
@@ -131,8 +134,9 @@ static enum probe_web_body check_harbor_body(struct web *web, const struct probe
 }
 
 /*
- * Checks the host name after the handshake, because a registry logs every aborted handshake. A
- * probe that has only an IP address cannot know the name that clients use, so any name is accepted.
+ * Checks that the registry's certificate matches its host name. This is done after the TLS
+ * handshake, because a registry logs every aborted handshake. If the probe has only an IP address,
+ * any name is accepted, because the name that clients use is unknown.
  */
 static void check_certificate_name(struct web *web)
 {
@@ -181,8 +185,8 @@ static void inspect_pull_response(struct web *web, const struct probe_reply *rep
 }
 
 /*
- * Extracts facts from the response. Tokens, patterns and JSON need libraries that the pure verdict
- * code may not call.
+ * Parses tokens, patterns and JSON in the response for the verdict. This is done here because the
+ * verdict code is pure and may not call the libraries involved.
  */
 static void inspect_response(struct web *web, struct monotime now)
 {
@@ -236,8 +240,8 @@ static void prepare_token_request(struct web *web, bool was_rejected, struct mon
 }
 
 /*
- * /v2/ is requested anonymously, because with htpasswd each authentication costs the registry a
- * bcrypt computation.
+ * Returns the authentication method for the current step. /v2/ is requested anonymously, because
+ * with htpasswd each authentication costs the registry a bcrypt computation.
  */
 static enum probe_http_auth select_auth(const struct web *web)
 {
@@ -311,8 +315,8 @@ static int web_start(struct probe_prober *prober, unsigned step, struct monotime
     web->http = step == PROBE_REQUEST_TOKEN || step == PROBE_REQUEST_REDIRECT ? web->aux_http
                                                                               : web->main_http;
     /*
-     * Look up the keys at each attempt: a new bundle can change them even while no settings can be
-     * applied.
+     * Fetch the registry's S3 credentials at each attempt, because a new registry configuration can
+     * change them without the probe being reconfigured.
      */
     if (step == PROBE_REQUEST_PING && prober->params->registry_config_path[0] != '\0')
         web_reload(prober);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * verdict/facts - input and output of a verdict: how a step ended, what the server responded, and
- * the resulting outcome.
+ * verdict/facts - input and output of the probe evaluators. The input, struct probe_facts, is what
+ * the prober observed in one step. The output, struct probe_verdict, is the resulting outcome.
  */
 #ifndef PROBES_VERDICT_FACTS_H
 #define PROBES_VERDICT_FACTS_H
@@ -64,12 +64,13 @@ enum probe_web_body {
 };
 
 /*
- * Facts of an HTTP-based probe beyond the response itself: credentials, earlier steps and the body
- * check.
+ * What an HTTP-based probe observed besides the response itself: the state of its credentials,
+ * results of earlier steps, and the body check.
  */
 struct probe_web_facts {
     enum probe_web_credentials credentials;
-    struct probe_challenge challenge; /* From the first step of this attempt. */
+    /* WWW-Authenticate challenge from the first step of this attempt. */
+    struct probe_challenge challenge;
     enum probe_web_token token;
     bool token_requested; /* A token was requested in this attempt. */
     bool token_missing;   /* The token server's response contained no token. */
@@ -81,8 +82,12 @@ struct probe_web_facts {
     int64_t write_ns;
     /* Version ID of the written object; "" if the bucket keeps no versions. */
     char version[PROBE_REPLY_VERSION_BYTES];
-    bool is_dry_write; /* `version` is from an earlier attempt: see probes/bucket.h */
-    /* State of a pull. */
+    /*
+     * The write was only checked and not stored, because an earlier object version is still
+     * undeleted; see probes/bucket.h.
+     */
+    bool is_dry_write;
+    /* State of the image pull of a registry probe. */
     enum probe_json_part next_part;       /* What to fetch next. */
     char digest[PROBE_JSON_DIGEST_BYTES]; /* Digest of `part`. */
     struct probe_redirect redirect;       /* Target of the last redirect. */
@@ -114,7 +119,7 @@ struct probe_facts {
     enum probe_transfer transfer;
     enum probe_stage stage;
     int64_t elapsed_ns;
-    int64_t stall_ns;   /* How late reghad noticed the deadline. */
+    int64_t stall_ns;   /* How long after the timeout reghad handled it. */
     bool answers_arp;   /* Ping probes: no echo reply, but the target has an ARP entry. */
     const char *detail; /* Error message for a failed transfer, or "". */
     const struct probe_reply *reply; /* HTTP response received so far; NULL for non-HTTP probes. */
@@ -137,17 +142,17 @@ struct probe_verdict {
     unsigned next_step; /* Step to run next, if the verdict is not final yet. */
     int write_quorum, read_quorum, healing_drives;
     char server_status[PROBE_REPLY_VALUE_BYTES];
-    enum probe_ability readable, writable; /* UNKNOWN if this attempt did not test it. */
-    bool is_storage_full;                  /* See `is_full` in struct probe_state. */
+    /* Whether the storage could be read and written; UNKNOWN if this attempt did not test that. */
+    enum probe_ability readable, writable;
+    /* The failure was caused by a lack of space in the registry's bucket or directory. */
+    bool is_storage_full;
 };
 
 /*
- * One function per probe type that evaluates its responses; verdict/verdict.c has the dispatch
- * table.
+ * Evaluates a response; there is one such function per probe type. Returns true if the verdict is
+ * final, or false if step `next_step` has to run first.
  *
- * Each returns true if the verdict is final, or false if step `next_step` has to run first.
- * Evaluators handle complete responses. Failed transfers are evaluated in verdict/verdict.c, in the
- * same way for all types apart from the exceptions listed there.
+ * verdict/verdict.c has the dispatch table, and evaluates most failed transfers itself.
  */
 
 typedef bool probe_verdict_evaluator(const struct probe_facts *facts,

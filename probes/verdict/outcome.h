@@ -1,24 +1,31 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * verdict/outcome - gives a verdict its outcome and its sentence.
+ * verdict/outcome - sets the outcome of a probe attempt and builds its message.
  *
- * Pure. Formats are those of printf(); what they give is added to the sentence. The
- * first three end a judgement, and return true for judges to return.
+ * Pure. The printf-style functions append to the verdict's message. probe_outcome_success(),
+ * probe_outcome_failure() and probe_outcome_unknown() also set the outcome. They always return true
+ * ("the verdict is final"), so that an evaluator can return their result.
  */
 #ifndef PROBES_VERDICT_OUTCOME_H
 #define PROBES_VERDICT_OUTCOME_H
 
 #include "probes/verdict/facts.h"
 
-/* Returned by value, so that `.text` can be an argument for "%s". */
+/* A short string that is returned by value, so that `.text` can be passed directly to "%s". */
 struct probe_outcome_string {
     char text[101];
 };
 
-/* With one decimal below ten units, unless it is a whole number: "0.4 ms", "19 ms", "1.5 s". */
+/*
+ * Formats a duration such as "0.4 ms", "19 ms" or "1.5 s". Values below 10 get one decimal, unless
+ * they are whole.
+ */
 struct probe_outcome_string probe_outcome_format_duration(int64_t duration_ns);
 
-/* At most 100 bytes of another host's string, with '?' for quotes and unprintable characters. */
+/*
+ * Makes an untrusted string safe to display: keeps at most 100 bytes, and replaces quotes and
+ * unprintable characters with '?'.
+ */
 struct probe_outcome_string probe_outcome_sanitize(const char *untrusted);
 
 __attribute__((format(printf, 2, 3))) bool probe_outcome_success(struct probe_verdict *verdict,
@@ -33,11 +40,14 @@ __attribute__((format(printf, 3, 4))) bool probe_outcome_unknown(struct probe_ve
 __attribute__((format(printf, 2, 3))) void probe_outcome_append(struct probe_verdict *verdict,
                                                                 const char *format, ...);
 
-/* Appends a description of a response that comes from another kind of server than `expected`. */
+/*
+ * Appends a message that the response comes from the wrong kind of server. `expected` describes the
+ * right kind.
+ */
 void probe_outcome_append_wrong_server(struct probe_verdict *verdict,
                                        const struct probe_reply *reply, const char *expected);
 
-/* Like probe_outcome_add_wrong_server(), but also finishes the verdict as a failure. */
+/* Like probe_outcome_append_wrong_server(), but also finishes the verdict as a failure. */
 bool probe_outcome_fail_wrong_server(struct probe_verdict *verdict, const struct probe_reply *reply,
                                      const char *expected);
 

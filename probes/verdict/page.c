@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Evaluates the probes that request a single HTTP page: http and harbor. */
+/* Evaluates the probes that make a single HTTP request: http and harbor. */
 #include "probes/verdict/facts.h"
 #include "probes/verdict/outcome.h"
 

@@ -21,8 +21,8 @@ bool probe_verdict_plain_ping(const struct probe_facts *facts, struct probe_verd
 }
 
 /*
- * Some servers echo the command in an error, including the password. For a reply to AUTH, only the
- * error's name is therefore shown.
+ * Appends the Redis reply to the message. Of a reply to AUTH only the first word is shown, because
+ * some servers echo the command, including the password.
  */
 static void add_redis_reply(const struct probe_redis_reply *reply, struct probe_verdict *verdict)
 {
@@ -37,8 +37,8 @@ static void add_redis_reply(const struct probe_redis_reply *reply, struct probe_
 }
 
 /*
- * A server that is loading, or has lost its master, replies to PING with an error that names the
- * cause.
+ * A Redis server that is loading data or has lost its master replies to PING with an error that
+ * names the cause.
  */
 bool probe_verdict_plain_redis(const struct probe_facts *facts, struct probe_verdict *verdict)
 {
@@ -158,8 +158,8 @@ static void add_output(const struct probe_exec_result *result, struct probe_verd
 }
 
 /*
- * Status 0 is a success and any other a failure. The exceptions are 126 and 127, by which a shell
- * or env(1) reports that it could not run the program; they prove nothing about the target.
+ * Exit status 0 is a success, and any other a failure. Statuses 126 and 127 are inconclusive,
+ * because a shell or env(1) returns them if it cannot run the program.
  */
 static bool evaluate_exit_status(const struct probe_facts *facts, struct probe_verdict *verdict)
 {

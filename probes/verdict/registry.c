@@ -28,7 +28,10 @@ static bool is_redirect(int status)
     return (status >= 301 && status <= 303) || status == 307 || status == 308;
 }
 
-/* Shows only the server of a redirect, because its query string contains a signature. */
+/*
+ * Records what blocks the pull and starts the message. Of a redirect URL only the server is shown,
+ * because the query string contains a signature.
+ */
 static void add_blocker(const struct probe_facts *facts, struct probe_verdict *verdict)
 {
     if (facts->web->redirect.server[0] != '\0') {
@@ -94,8 +97,8 @@ static bool evaluate_no_response(const struct probe_facts *facts, struct probe_v
 }
 
 /*
- * For a registry probe with `pull`: called after the read, after each further step, and on the
- * final verdict.
+ * Selects the next pull step after a manifest was read: fetch the first image of an index, or fetch
+ * a blob. Finishes with a success if there is nothing to fetch.
  */
 static bool select_pull_step(const struct probe_facts *facts, struct probe_verdict *verdict)
 {
@@ -144,7 +147,7 @@ static void check_certificate_name(const struct probe_facts *facts, struct probe
                          probe_outcome_sanitize(host).text);
 }
 
-/* The API check, the token and the first read. */
+/* Returns the HTTP-specific probe results, or defaults for an anonymous probe if there are none. */
 
 static const struct probe_web_facts *get_web_facts(const struct probe_facts *facts)
 {
@@ -153,7 +156,7 @@ static const struct probe_web_facts *get_web_facts(const struct probe_facts *fac
     return facts->web != NULL ? facts->web : &no_facts;
 }
 
-/* Finishes with a shallow success: the registry responds, but its storage was not tested. */
+/* Finishes with a success that covers only the registry's API; its storage was not tested. */
 static bool succeed_without_storage_test(struct probe_verdict *verdict, const char *reason)
 {
     verdict->storage_untested = true;
@@ -178,9 +181,9 @@ static void add_response(const struct probe_facts *facts, struct probe_verdict *
 }
 
 /*
- * A 5xx with a registry error code shows that the registry runs but a dependency fails: its storage
- * or, for /v2/, something that its health checks cover. An error from a proxy in front of it does
- * not show that.
+ * Fails the probe because of the HTTP status. A 5xx with a registry error code shows that the
+ * registry runs, but its storage or another dependency fails. A 5xx without such a code may come
+ * from a proxy in front of the registry.
  */
 static bool fail_with_status(const struct probe_facts *facts, struct probe_verdict *verdict)
 {
@@ -266,8 +269,8 @@ static bool evaluate_failed_token_request(const struct probe_facts *facts,
 }
 
 /*
- * If the renewal fails, a token that is still valid is used. After a timeout, however, no time is
- * left for the read.
+ * Evaluates the response of the token server. If renewing the token failed, the old token is used
+ * while it is valid. After a timeout the attempt ends, because no time is left for the read.
  */
 static bool evaluate_token(const struct probe_facts *facts, struct probe_verdict *verdict)
 {
@@ -278,8 +281,8 @@ static bool evaluate_token(const struct probe_facts *facts, struct probe_verdict
     if (facts->transfer != PROBE_TRANSFER_TIMEOUT && web->token != PROBE_WEB_TOKEN_NONE)
         return continue_with_step(verdict, PROBE_REQUEST_READ);
     /*
-     * TLS errors and rejected credentials are not blockers, because clients have their own CAs and
-     * passwords.
+     * TLS errors and rejected credentials do not count as blocking pulls, because clients have
+     * their own CAs and passwords.
      */
     if (facts->params->pull && facts->transfer != PROBE_TRANSFER_TLS &&
         facts->transfer != PROBE_TRANSFER_LOCAL_ERROR &&
@@ -312,10 +315,10 @@ static bool evaluate_auth_failure(const struct probe_facts *facts, struct probe_
 }
 
 /*
- * Returns true if the response proves that the registry queried its storage: it found the object,
- * or reports with its own error code that there is none. A 307 for a blob also counts, because the
- * registry looks the blob up before it redirects. A response to HEAD has no body, so a header must
- * identify the registry.
+ * Returns true if the response proves that the registry queried its storage:
+ * - 200: the object was found.
+ * - 307 for a blob: the registry looks a blob up before it redirects.
+ * - 404 with a registry error code. A response to HEAD has no body, so a registry header suffices.
  */
 static bool storage_was_queried(const struct probe_facts *facts)
 {

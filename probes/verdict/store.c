@@ -42,7 +42,10 @@ static const struct {
     {"PermanentRedirect", "the bucket is in another region"},
 };
 
-/* A code that fills its buffer may be truncated, so it is also matched as a prefix. */
+/*
+ * Returns the explanation of an S3 error code, or "". A code that fills its buffer may be
+ * truncated, so it is also matched as a prefix.
+ */
 static const char *describe_error_code(const char *code)
 {
     for (size_t i = 0; i < ARRAY_SIZE(error_descriptions); i++)
@@ -87,9 +90,9 @@ static bool read_succeeded(const struct probe_params *params, const struct probe
 }
 
 /*
- * Evaluates an error response, and returns what it implies for reading or writing. If the registry
- * uses other keys than the probe, rejected keys prove nothing. Clock skew does count, because both
- * use the same clock.
+ * Evaluates an S3 error response, and returns whether the tested operation (read or write) is
+ * possible. Rejected credentials prove nothing if the registry uses other credentials than the
+ * probe. A clock skew error does count, because the registry and the probe share the host's clock.
  */
 static enum probe_ability evaluate_error_response(const struct probe_facts *facts, const char *code,
                                                   struct probe_verdict *verdict)
@@ -108,7 +111,7 @@ static enum probe_ability evaluate_error_response(const struct probe_facts *fact
     return PROBE_ABILITY_NO;
 }
 
-/* Any HTTP server may be on the port. S3 storage identifies itself by an error code. */
+/* Returns true if the response is not from S3 storage, which would send an S3 error code. */
 static bool is_wrong_server(const struct probe_reply *reply, const char *code)
 {
     return reply->is_html || (reply->status >= 300 && reply->status < 500 && code[0] == '\0');
@@ -160,14 +163,17 @@ static bool evaluate_write(const struct probe_facts *facts, struct probe_verdict
     char code_buffer[PROBE_REPLY_VALUE_BYTES];
     const char *const code = get_error_code(reply, code_buffer);
 
-    /* Stores differ in the error code for a wrong digest: BadDigest or InvalidDigest. */
+    /*
+     * A dry write sends a wrong checksum on purpose, so 400 is the expected status. The error code
+     * varies by product: BadDigest or InvalidDigest.
+     */
     if (facts->web->is_dry_write && reply->status == 400 && !is_storage_full(reply, code)) {
         verdict->next_step = PROBE_REQUEST_DELETE;
         return false;
     }
     /*
-     * Delete the object, unless the operator configured this probe and the bucket keeps no old
-     * versions. In that case it stays for others to see.
+     * Delete the test object if the bucket keeps old versions, or if the probe uses a registry's
+     * credentials. In other cases the object stays in the bucket.
      */
     if (reply->status == 200 &&
         (facts->web->version[0] != '\0' || facts->params->registry_config_path[0] != '\0')) {
@@ -252,7 +258,7 @@ static bool is_minio(const struct probe_reply *reply)
 static bool is_minio_health_response(const struct probe_reply *reply, enum probe_minio_check check)
 {
     if (reply->status >= 500)
-        return true; /* Whatever the server is, it serves no clients. */
+        return true; /* A server that returns 5xx serves no clients, whether or not it is MinIO. */
     if (reply->is_html || reply->status == 401 || reply->status == 403)
         return false;
     if (reply->status == 200 && (check == PROBE_CHECK_LIVE || check == PROBE_CHECK_READY))
@@ -281,8 +287,8 @@ static void add_reason(const struct probe_reply *reply, enum probe_minio_check c
 }
 
 /*
- * The live and ready endpoints return 200 even if the server is not ready. Only then does it send
- * X-Minio-Server-Status.
+ * MinIO's live and ready endpoints return 200 even if the server is not ready. An unready server is
+ * recognized by the X-Minio-Server-Status header.
  */
 bool probe_verdict_store_minio(const struct probe_facts *facts, struct probe_verdict *verdict)
 {

@@ -8,8 +8,8 @@
 #include "probes/verdict/outcome.h"
 
 /*
- * If a deadline is noticed more than timeout / STALL_DIVISOR late, reghad stalled and the server is
- * not to blame.
+ * If reghad handles a timeout more than timeout / STALL_DIVISOR late, reghad itself stalled, so the
+ * timeout does not count as a server failure.
  */
 #define STALL_DIVISOR 4
 
@@ -101,9 +101,11 @@ static bool evaluate_failed_transfer(const struct probe_facts *facts, struct pro
 }
 
 /*
- * Returns true if the evaluator of the probe type handles this result. Besides completed transfers,
- * it handles failed ones that need interpretation: the token server or blob server is not the
- * registry, an interrupted write may have succeeded, and a host that drops pings may answer ARP.
+ * Returns true if the evaluator of the probe's type handles this transfer result. It handles all
+ * completed transfers, and these failed ones:
+ * - a request to a token server or blob server, which is not the registry itself;
+ * - an interrupted S3 write or delete, which may have succeeded;
+ * - an unanswered ping to a host that answers ARP.
  */
 static bool is_evaluated_by_type(const struct probe_facts *facts)
 {

@@ -1,16 +1,17 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * verdict/verdict - computes the outcome of one attempt from the transfer result and the response.
+ * verdict/verdict - computes the outcome of one probe attempt from the transfer result and the
+ * response.
  *
- * Pure. The probe set passes in the facts that a prober has gathered, and evaluators.h has an
- * evaluator for each probe type. An evaluator returns either an outcome with a readable message, or
- * the next step, because some types need several requests. A registry probe requests /v2/, a token
- * if required, and a manifest; an s3 probe reads and then writes.
+ * Pure. The probe set passes in what a prober has observed (struct probe_facts). verdict/facts.h
+ * declares an evaluator for each probe type. An evaluator returns either an outcome with a readable
+ * message, or the next step, because some types need several requests. A registry probe requests
+ * /v2/, a token if required, and a manifest; an s3 probe reads and then writes.
  *
- * Responses are not taken at face value, for these reasons:
+ * The status code alone is not enough, for these reasons:
  *
  * - A registry's /v2/ responds even while every pull hangs, because it does not touch the storage.
- *   Only a real read proves that the registry works; a "manifest unknown" error is such proof, too.
+ *   Only a real read proves that the registry works; a "manifest unknown" error is proof, too.
  * - MinIO's live and ready endpoints return 200 even with all drives gone, so X-Minio-Server-Status
  *   is checked as well. Its cluster checks take 10 s while a peer is unreachable, so their timeout
  *   is UNKNOWN rather than a failure.
