@@ -62,7 +62,10 @@ static int start_collector(struct registry_collector *collector, struct registry
                                             .execute = exec_collector,
                                             .argument = &start};
 
-    /* reghad requests a collector only after it has abandoned the previous one. */
+    /*
+     * Kill any earlier regha-gc process: reghad requests a new one only after abandoning the
+     * previous one.
+     */
     registry_runner_kill(&collector->runners[0]);
     registry_runner_kill(&collector->runners[1]);
     struct registry_runner *runner =

@@ -13,7 +13,9 @@
 #include "registry-launcher/spawn/runner.h"
 
 struct registry_collector {
-    /* Two, because the previous collector may not be reaped yet. */
+    /*
+     * Two slots, because the previous regha-gc process may not be reaped yet when the next starts.
+     */
     struct registry_runner runners[2];
     char name[REGISTRY_NAME_BYTES]; /* Name of the registry. */
 };
@@ -21,7 +23,10 @@ struct registry_collector {
 void registry_collector_init(struct registry_collector *collector, struct loop *loop);
 void registry_collector_fini(struct registry_collector *collector);
 
-/* The caller keeps ownership of `socket`. */
+/*
+ * Starts regha-gc for the registry `instance`, with `socket` as its connection to reghad. The
+ * caller keeps ownership of `socket`.
+ */
 void registry_collector_start(struct registry_collector *collector,
                               struct registry_instance *instance, int socket, struct monotime now);
 

@@ -9,13 +9,15 @@
 #include "registry-launcher/message.h"
 #include "registry-launcher/spawn/cgroup.h"
 
-/* Outlives all subsystems that point to it. */
+/* Shared state of the launcher. It must outlive all subsystems that point to it. */
 struct registry_context {
     struct loop *loop;
-    const char *state_dir;      /* Directory for state files and hook marker files. */
-    const char *bundle_dir;     /* Base directory from which registries read their bundles. */
-    const char *allowlist_path; /* Path of the root-owned allowlist. */
-    struct registry_bus *bus;   /* NULL if systemd is not running. */
+    const char *state_dir; /* Directory for state files and hook marker files. */
+    /* Base directory of the configuration bundles that registries are started with. */
+    const char *bundle_dir;
+    /* Path of the root-owned allowlist of users and programs that the launcher may run. */
+    const char *allowlist_path;
+    struct registry_bus *bus; /* D-Bus connection to systemd; NULL if systemd is not running. */
     /* Backend that REGISTRY_BACKEND_AUTO selects on this host. */
     enum registry_backend default_backend;
     struct registry_cgroups cgroups;

@@ -86,8 +86,8 @@ static void enter_failed(struct registry_fsm *fsm, struct monotime deadline)
 }
 
 /*
- * Fails and schedules a retry. The failure is not a crash, so it does not count against the restart
- * budget.
+ * Enters FAILED and schedules a retry. A failed start is not a crash, so it does not count against
+ * the restart limit.
  */
 static void fail_and_retry(struct registry_fsm *fsm, struct monotime now)
 {
@@ -98,7 +98,7 @@ static void fail_and_retry(struct registry_fsm *fsm, struct monotime now)
                                                        : REGISTRY_FSM_RETRY_NS));
 }
 
-/* Handles a goal in BACKOFF or FAILED, where no registry is running. */
+/* Applies a new desired state in BACKOFF or FAILED, where no registry is running. */
 static unsigned handle_goal_while_down(struct registry_fsm *fsm, bool retry_now,
                                        struct monotime now)
 {
@@ -111,12 +111,16 @@ static unsigned handle_goal_while_down(struct registry_fsm *fsm, bool retry_now,
     return 0;
 }
 
-/* Handles a goal in STARTING or RUNNING. */
+/* Applies a new desired state while the registry is STARTING or RUNNING. */
 static unsigned handle_goal_while_up(struct registry_fsm *fsm, const struct registry_fsm_goal *goal,
                                      bool restart, struct monotime now)
 {
+    /*
+     * Changed parameters alone do not restart the registry; they are only reported as configuration
+     * drift.
+     */
     if (fsm->should_run && !restart)
-        return 0; /* Changed parameters are shown as drift and do not cause a restart. */
+        return 0;
     if (fsm->waits_for_port) {
         if (!fsm->should_run)
             enter_stopped(fsm); /* There is no process yet. */
@@ -127,7 +131,7 @@ static unsigned handle_goal_while_up(struct registry_fsm *fsm, const struct regi
     return enter_stopping(fsm, now);
 }
 
-/* Handles a goal to run the registry while it is still stopping. */
+/* Handles a request to run the registry while its previous process is still stopping. */
 static unsigned handle_goal_while_stopping(struct registry_fsm *fsm,
                                            const struct registry_fsm_goal *goal,
                                            struct monotime now)
@@ -257,7 +261,7 @@ static unsigned handle_cannot_start(struct registry_fsm *fsm, enum registry_caus
     return 0;
 }
 
-/* Retries the attempt until the draining process releases the port or exits. */
+/* Schedules another start attempt, because the draining process still listens on the port. */
 static void handle_port_held(struct registry_fsm *fsm, struct monotime now)
 {
     const bool poll_fast =

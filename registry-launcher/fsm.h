@@ -30,13 +30,13 @@
 /* Timeout from the start attempt to exec, for example if the user database hangs. */
 #define REGISTRY_FSM_SPAWN_TIMEOUT_NS (10 * NS_PER_S)
 /*
- * Shortened drain timeout if the registry is wanted again while it is stopping, because no client
- * is served until the old process exits.
+ * Shortened drain timeout, used if a stopping registry is requested to run again. No client is
+ * served until the old process exits.
  */
 #define REGISTRY_FSM_SHORT_DRAIN_NS (2 * NS_PER_S)
 /*
- * Polling intervals for the port. A draining process normally releases it within a millisecond, so
- * polling slows down after a while.
+ * Intervals for polling whether the old, draining process has released the listen port. That
+ * normally takes under a millisecond, so polling slows down after a while.
  */
 #define REGISTRY_FSM_PORT_POLL_NS       (2 * NS_PER_MS)
 #define REGISTRY_FSM_PORT_SLOW_POLL_NS  (50 * NS_PER_MS)
@@ -46,7 +46,8 @@
 /* Retry interval for a start that failed for a reason outside the registry. */
 #define REGISTRY_FSM_RETRY_NS (1 * NS_PER_S)
 #define REGISTRY_FSM_REFUSED_RETRY_NS                                                              \
-    (5 * NS_PER_S) /* Used if an operator must fix the allowlist or a package. */
+    (5 *                                                                                           \
+     NS_PER_S) /* Retry interval for a start that fails until an operator fixes the allowlist or installs the binary. */
 
 enum registry_fsm_event_kind {
     REGISTRY_FSM_GOAL,
@@ -54,17 +55,25 @@ enum registry_fsm_event_kind {
     REGISTRY_FSM_SPAWNED,      /* The registry binary was executed. */
     REGISTRY_FSM_CANNOT_START, /* The attempt failed before exec; see `cause`. */
     REGISTRY_FSM_EXITED,       /* The process exited; see `cause`. */
-    /* The attempt was skipped because the draining process still has the port. */
+    /* The start attempt was skipped because the old, draining process still listens on the port. */
     REGISTRY_FSM_PORT_HELD,
-    REGISTRY_FSM_DRAINING_FOUND, /* Like ADOPTED, for a draining process; see `deadline`. */
-    REGISTRY_FSM_DRAINED,        /* The draining process has exited. */
+    /*
+     * A draining process of the previous launcher was found; the event carries its drain deadline.
+     */
+    REGISTRY_FSM_DRAINING_FOUND,
+    REGISTRY_FSM_DRAINED, /* The draining process has exited. */
     REGISTRY_FSM_TIMER,
 };
 
 struct registry_fsm_goal {
     bool should_run;
-    bool config_changed; /* The parameters or the bundle differ from the previous goal. */
-    bool is_first; /* First goal from this sender: its serial is recorded but causes no restart. */
+    /* The parameters or the configuration bundle differ from the previously requested ones. */
+    bool config_changed;
+    /*
+     * True for the first goal message on a connection. Its restart_serial is only recorded and does
+     * not trigger a restart.
+     */
+    bool is_first;
     bool can_hand_over; /* The serving process may drain while its successor starts. */
     uint32_t restart_serial;
     int64_t drain_ns;
@@ -73,26 +82,33 @@ struct registry_fsm_goal {
 
 struct registry_fsm_event {
     enum registry_fsm_event_kind kind;
-    struct registry_fsm_goal goal; /* Only for GOAL. */
-    enum registry_cause cause;     /* Only for CANNOT_START and EXITED. */
-    struct monotime deadline;      /* Only for DRAINING_FOUND. */
+    struct registry_fsm_goal goal; /* Desired state; valid only for REGISTRY_FSM_GOAL. */
+    /* Valid only for REGISTRY_FSM_CANNOT_START and REGISTRY_FSM_EXITED. */
+    enum registry_cause cause;
+    struct monotime deadline; /* End of the drain; valid only for REGISTRY_FSM_DRAINING_FOUND. */
 };
 
 /* Actions that the caller performs, lowest bit first. */
 enum registry_fsm_action {
-    REGISTRY_FSM_CAPTURE_FILES = 1 << 0, /* Capture the registry's files again. */
+    REGISTRY_FSM_CAPTURE_FILES = 1 << 0, /* Read the registry's configuration files again. */
     REGISTRY_FSM_KILL_DRAINING = 1 << 1,
-    /* The caller reports EXITED afterward, even if there was no process yet. */
+    /*
+     * Send SIGTERM. The caller must report REGISTRY_FSM_EXITED afterward, even if there was no
+     * process yet.
+     */
     REGISTRY_FSM_TERM = 1 << 2,
     REGISTRY_FSM_HAND_OVER = 1 << 3, /* The serving process becomes the draining process. */
     REGISTRY_FSM_KILL = 1 << 4,
-    /* The caller reports SPAWNED, CANNOT_START, EXITED or PORT_HELD afterward. */
+    /*
+     * Start the process. The caller must then report one of the events SPAWNED, CANNOT_START,
+     * EXITED or PORT_HELD.
+     */
     REGISTRY_FSM_SPAWN = 1 << 5,
 };
 
 struct registry_fsm {
     enum registry_state state;
-    bool should_run;     /* The goal is to run the registry. */
+    bool should_run;     /* The desired state is that the registry runs. */
     bool spawning;       /* A start attempt is in progress. */
     bool killed;         /* The launcher has sent SIGKILL. */
     bool waits_for_port; /* The next attempt waits for the draining process to release the port. */

@@ -135,7 +135,10 @@ const char *registry_goal_check_registry(const struct registry_goal *goal)
     return NULL;
 }
 
-/* The text must be printable ASCII because it becomes an environment variable. */
+/*
+ * Returns true if `text` is printable ASCII, as required for the values of a hook's environment
+ * variables.
+ */
 static bool is_printable(const char *text)
 {
     while (*text >= ' ' && *text <= '~')

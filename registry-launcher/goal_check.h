@@ -15,7 +15,10 @@
 #include "base/registry_environment.h"
 #include "registry-launcher/message.h"
 
-/* These return NULL if the goal is valid, otherwise an error message. */
+/*
+ * Each function validates one kind of goal message. It returns NULL if the message is valid,
+ * otherwise an error text.
+ */
 const char *registry_goal_check_registry(const struct registry_goal *goal);
 const char *registry_goal_check_hook(const struct registry_hook_goal *goal);
 const char *registry_goal_check_exec(const struct registry_exec_goal *goal);
@@ -34,9 +37,9 @@ size_t registry_goal_check_split(const char *list, size_t list_bytes,
                                  const char *strings[REGISTRY_GOAL_STRINGS_MAX + 1]);
 
 /*
- * Returns true for a container engine. If that program is killed, its container keeps running and
- * holds the port until the next start (run --replace) removes it, so a busy port must not block the
- * start.
+ * Returns true if `program` is a container engine (podman, docker, nerdctl). If the engine is
+ * killed, its container keeps listening on the port until the next "run --replace" removes it. A
+ * busy port must therefore not block the start.
  */
 bool registry_goal_check_is_container(const char *program);
 

@@ -12,7 +12,7 @@
 
 struct peer {
     struct channel_peer *peer; /* NULL if the slot is free. */
-    bool has_sent_goals;       /* The peer has sent its first set of goals. */
+    bool has_sent_goals;       /* This client has sent its desired state at least once. */
 };
 
 struct registry_goals {
@@ -35,8 +35,8 @@ static struct peer *find_peer(struct registry_goals *goals, const struct channel
 }
 
 /*
- * Sends the complete state to a new peer. If a send fails, the peer is disconnected, reconnects and
- * gets everything again.
+ * Sends the complete state to a newly connected client. Send errors are ignored, because a failed
+ * send disconnects the client, which gets the state again when it reconnects.
  */
 static void handle_connected(void *owner, struct channel_peer *peer)
 {

@@ -16,7 +16,7 @@ struct registry_goals_params {
     const char *path; /* Path of the socket. */
     uid_t user;       /* User that may connect, in addition to root and the launcher's user. */
     gid_t group;      /* Group that owns the socket. */
-    /* Subsystems that receive the goals. */
+    /* Subsystems to which the received goal messages (desired state) are dispatched. */
     struct registry_supervise *supervise;
     struct registry_hooks *hooks;
     struct registry_exec_probes *exec_probes;

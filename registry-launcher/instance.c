@@ -74,8 +74,8 @@ static void fail_start(struct registry_instance *instance, enum registry_cause c
 }
 
 /*
- * Selects the bundle and records it for the status and the state file. Returns false if it is not
- * ready yet or has failed.
+ * Selects the configuration bundle to start with, and records its digest. Returns false if the
+ * bundle is not on disk yet or could not be written.
  */
 static bool choose_bundle(struct registry_instance *instance, struct monotime now)
 {
@@ -96,8 +96,8 @@ static bool choose_bundle(struct registry_instance *instance, struct monotime no
 }
 
 /*
- * Returns false, and ends the start attempt, if the draining process or another program has the
- * port.
+ * Returns true if the registry's listen port is free. Otherwise ends the start attempt and returns
+ * false.
  */
 static bool is_port_free(struct registry_instance *instance, struct monotime now)
 {
@@ -127,7 +127,8 @@ static int start_backend(struct registry_instance *instance,
     instance->saved.no_cache = instance->goal.no_cache;
     if (instance->saved.backend != REGISTRY_BACKEND_SYSTEMD)
         return registry_process_pair_start(&instance->pair, &context->cgroups, start, err);
-    const int r = save_state(instance, err); /* The unit reads its goal from the state file. */
+    /* Save first, because the systemd unit reads its start parameters from the state file. */
+    const int r = save_state(instance, err);
     return r < 0 ? r
                  : registry_unit_start(&instance->unit, context->bus, instance->status.name, err);
 }
@@ -145,7 +146,8 @@ static void spawn(struct registry_instance *instance, struct monotime now)
     struct registry_program_failure failure;
     struct err err;
 
-    instance->waits_for_bundle = false; /* This attempt replaces any that was waiting. */
+    /* This start attempt replaces an earlier one that was waiting for its configuration bundle. */
+    instance->waits_for_bundle = false;
     if (registry_allowlist_lookup(instance->context->allowlist_path, instance->status.name, NULL,
                                   &allowlist_entry, &err) < 0)
         fail_start(instance, REGISTRY_CAUSE_REFUSED, err.text, now);
@@ -157,8 +159,8 @@ static void spawn(struct registry_instance *instance, struct monotime now)
 }
 
 /*
- * Resumes a unit start that the previous launcher requested. The unit may already be running and
- * own the port, so skip the checks and repeat the request, which is idempotent.
+ * Resumes the start of a systemd unit that the previous launcher requested. The unit may already
+ * listen on the port, so this skips the usual checks and repeats the idempotent start request.
  */
 static void resume_unit_start(struct registry_instance *instance, struct monotime now)
 {
@@ -308,7 +310,8 @@ static const struct registry_backend_events events = {
     .forked = handle_forked, .spawned = handle_spawned, .exited = handle_exited};
 
 /*
- * Resumes a start that was waiting for its bundle, or else prepares the bundle for the next start.
+ * Resumes a start that was waiting for its configuration bundle. If no start is waiting, prepares
+ * the bundle for the next start.
  */
 static void continue_start(void *owner, struct monotime now)
 {
@@ -369,8 +372,8 @@ void registry_instance_init(struct registry_instance *instance,
 }
 
 /*
- * Encodes the goal's parameters and bundle for comparison, without the run flag and modes. Encoding
- * ignores the unused bytes of lists and strings.
+ * Serializes only the parameters and the bundle digest of `goal`, so that two goals can be compared
+ * with memcmp(). Serializing drops the unused bytes of lists and strings.
  */
 static int encode_for_compare(const struct registry_goal *goal, uint8_t bytes[WIRE_MESSAGE_BYTES])
 {
@@ -429,7 +432,8 @@ void registry_instance_drop(struct registry_instance *instance, struct monotime 
     instance->is_configured = false;
     apply_goal(instance, &goal, false, now);
     registry_capture_stop(&instance->capture);
-    instance->has_goal = false; /* If the registry is added again, its files are captured again. */
+    /* If the registry is added again later, this makes the launcher read its files again. */
+    instance->has_goal = false;
 }
 
 static int adopt_process(struct registry_instance *instance)
@@ -483,7 +487,8 @@ void registry_instance_adopt(struct registry_instance *instance,
         dispatch_event(instance, &adopted_event, NULL, now);
     } else if (saved->pid != 0) {
         clear_process(instance);
-        if (goal.run) { /* It exited while no launcher was running; the saved goal restarts it. */
+        /* The registry exited while no launcher was running. It is restarted below. */
+        if (goal.run) {
             instance->fsm.cause = unknown_exit.cause;
             registry_report_exit(instance, &unknown_exit);
         }

@@ -19,35 +19,41 @@
 
 #include "registry-launcher/instance_state.h"
 
-/* Initializes caller-owned memory without starting anything. `goal` must be valid. */
+/* Initializes `instance` without starting the registry. The caller must have validated `goal`. */
 void registry_instance_init(struct registry_instance *instance,
                             const struct registry_context *context,
                             const struct registry_goal *goal);
 
-/* `is_first` marks the first goal from a new sender, whose restart serial causes no restart. */
+/*
+ * Applies a new desired state. `is_first` marks the first goal message on a connection, whose
+ * restart_serial does not trigger a restart.
+ */
 void registry_instance_set_goal(struct registry_instance *instance,
                                 const struct registry_goal *goal, bool is_first,
                                 struct monotime now);
 
-/* Passes in a bundle that the current or a future goal names. Takes ownership of `fd`. */
+/*
+ * Passes in a configuration bundle from reghad, for the current or a future start. Takes ownership
+ * of `fd`.
+ */
 void registry_instance_receive_bundle(struct registry_instance *instance,
                                       const struct registry_bundle *bundle, int fd,
                                       struct monotime now);
 
-/* Stops a registry that was removed from the set of goals. */
+/* Stops a registry that reghad no longer lists in its desired state. */
 void registry_instance_drop(struct registry_instance *instance, struct monotime now);
 
 /*
- * Resumes from the state that the previous launcher saved, using the goal passed to
- * registry_instance_init().
+ * Takes over a registry from the state that the previous launcher saved. The goal passed to
+ * registry_instance_init() applies.
  */
 void registry_instance_adopt(struct registry_instance *instance,
                              const struct registry_state_file *saved, struct monotime now);
 
-/* Call this once per second. */
+/* Does periodic housekeeping; call it once per second. */
 void registry_instance_tick(struct registry_instance *instance, struct monotime now);
 
-/* Returns true if the registry is stopped and no helper remains to be reaped. */
+/* Returns true if the registry is stopped and none of its helper processes remains to be reaped. */
 bool registry_instance_is_idle(const struct registry_instance *instance);
 
 /* Releases the instance. A running registry keeps running. */

@@ -15,10 +15,12 @@
 struct registry_instance {
     const struct registry_context *context;
     struct registry_goal goal;
-    bool is_configured;    /* The registry is in the current set of goals. */
-    bool has_goal;         /* A goal has been received. */
-    bool was_starting;     /* The previous launcher exited while it was starting the unit. */
-    bool waits_for_bundle; /* A start is waiting for its bundle to be written. */
+    bool is_configured; /* reghad currently lists this registry in its desired state. */
+    bool has_goal;      /* The member `goal` holds a desired state received from reghad. */
+    /* The previous launcher exited while it was starting the registry's systemd unit. */
+    bool was_starting;
+    /* A start is waiting for its configuration bundle to be written to disk. */
+    bool waits_for_bundle;
     struct registry_fsm fsm;
     struct registry_process_pair pair;
     struct registry_unit unit;

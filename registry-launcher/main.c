@@ -32,7 +32,7 @@
 #define PROGRAM                 "regha-launcher"
 #define STATE_DIR               PROCESS_RUNTIME_DIR "/launcher"
 #define LOOP_STALL_THRESHOLD_NS (20 * NS_PER_MS)
-/* Timeout for the query whether systemd is restarting this unit. */
+/* Time to wait at shutdown for systemd to report whether it is restarting the launcher's unit. */
 #define RESTART_QUERY_TIMEOUT_NS (1 * NS_PER_S)
 
 struct launcher {
@@ -42,11 +42,14 @@ struct launcher {
     struct registry_hooks *hooks;
     struct registry_exec_probes *exec_probes;
     struct registry_goals *goals; /* NULL during startup. */
-    /* Times out the query whether systemd is restarting this unit. */
+    /* Limits the wait for systemd to report whether it is restarting the launcher's unit. */
     struct loop_timer restart_query_timer;
     bool stopping;
     bool registries_stopped; /* All registries have stopped. */
-    bool shutdown_decided;   /* It is settled whether the registries are stopped or left running. */
+    /*
+     * At shutdown: the launcher has decided whether to stop the registries or leave them running.
+     */
+    bool shutdown_decided;
 };
 
 static void show_status(struct launcher *launcher)
@@ -169,7 +172,7 @@ static int open_goals(struct launcher *launcher, struct err *err)
     return r;
 }
 
-/* Adopts running registries before reghad can connect. */
+/* Sets up all subsystems. Running registries are adopted before the socket for reghad is opened. */
 static int start_launcher(struct launcher *launcher, struct err *err)
 {
     static const int signals[] = {SIGTERM, SIGINT, SIGUSR2, 0};
@@ -224,7 +227,7 @@ static int run(void)
         log_err("cannot start", "reason=\"libsodium does not work here\"");
         return status;
     }
-    /* Each running program needs two descriptors, and a failover runs many. */
+    /* Each running hook needs two file descriptors, and a failover runs many hooks at once. */
     process_raise_file_limit();
     if (drop_privileges(&err) < 0 || start_launcher(&launcher, &err) < 0) {
         log_err("cannot start", "reason=\"%s\"", err.text);
@@ -237,7 +240,10 @@ static int run(void)
     return status;
 }
 
-/* Implements --exec: executes the registry inside its unit. Returns only on failure. */
+/*
+ * Implements --exec: replaces this process with the registry, inside the registry's systemd unit.
+ * Returns only on failure.
+ */
 static int exec_registry(const char *instance)
 {
     char name[REGISTRY_NAME_BYTES];
@@ -271,8 +277,8 @@ static int exec_registry(const char *instance)
                                                      .no_cache = goal.no_cache};
 
         /*
-         * The journal stream of the second unit carries the unit's name instead of the registry's,
-         * so it is replaced.
+         * A registry alternates between two systemd units. The second unit's journal stream is
+         * tagged with the unit's name, so it is replaced by a stream with the registry's name.
          */
         registry_program_exec(&start, !is_second, &failure);
     }

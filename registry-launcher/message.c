@@ -10,7 +10,7 @@
         type, version, sizeof(struct owner), fields, name                                          \
     }
 
-/* Wire fields for members of goal.params, with offsets relative to the goal. */
+/* Shorthands for the wire fields of members of registry_goal.params. */
 #define PARAMS_INT_FIELD(name)  WIRE_INT(registry_goal, params.name)
 #define PARAMS_LIST_FIELD(name) WIRE_BLOCK(registry_goal, params.name, params.name##_bytes)
 
@@ -34,7 +34,9 @@ static const struct wire_field goal_fields[] = {
     WIRE_BOOL(registry_goal, readonly),
     WIRE_BOOL(registry_goal, no_purging),
     WIRE_TEXT(registry_goal, bundle),
-    /* Fields added later. State files written by older launchers contain a goal without them. */
+    /*
+     * The remaining fields were added later, so state files written by older launchers lack them.
+     */
     WIRE_TEXT(registry_goal, params.debug),
     WIRE_TEXT(registry_goal, params.certificate),
     WIRE_BOOL(registry_goal, no_cache),

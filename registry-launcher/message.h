@@ -27,7 +27,11 @@ enum registry_state {
     REGISTRY_RUNNING,
     REGISTRY_STOPPING, /* SIGTERM was sent and the process is draining. */
     REGISTRY_BACKOFF,  /* Crashed and waiting for its restart. */
-    REGISTRY_FAILED,   /* Restart budget spent, or cannot start; `detail` has the reason. */
+    /*
+     * The restart limit is reached or the registry cannot start; registry_status.detail has the
+     * reason.
+     */
+    REGISTRY_FAILED,
     REGISTRY_STATES,
 };
 
@@ -53,11 +57,14 @@ struct registry_goal {
     struct registry_params params;
     bool run;
     uint32_t restart_serial; /* A new value restarts the registry and resets its crash history. */
-    /* Modes for the next start; they do not affect the bundle digest. */
+    /*
+     * Options for the next start of the registry; they do not affect the digest of the
+     * configuration bundle.
+     */
     bool readonly;
     bool no_purging; /* Disables upload purging because another node does it. */
-    bool no_cache;   /* start without the blob descriptor cache */
-    /* Digest of the bundle to start; "" uses the local files. */
+    bool no_cache;   /* Starts the registry without its blob descriptor cache. */
+    /* Digest of the configuration bundle to start with; "" selects the local files. */
     char bundle[REGISTRY_DIGEST_BYTES];
 };
 
@@ -65,32 +72,36 @@ struct registry_status {
     char name[REGISTRY_NAME_BYTES];
     uint8_t state;
     uint8_t backend;      /* Backend in use; never AUTO. */
-    bool run;             /* The goal is to run the registry. */
+    bool run;             /* The desired state is that the registry runs. */
     bool readonly;        /* The process was started read-only; false if there is none. */
     bool no_purging;      /* The process was started with upload purging disabled. */
-    bool no_cache;        /* the process was started without the blob descriptor cache */
+    bool no_cache;        /* The process was started without the blob descriptor cache. */
     int64_t pid;          /* 0 if there is no process. */
     int64_t draining_pid; /* PID of the previous process while it drains, or 0. */
-    int64_t started_ns;   /* CLOCK_MONOTONIC; 0 if never started. */
+    int64_t started_ns;   /* Time of the last start on CLOCK_MONOTONIC; 0 if never started. */
     uint32_t starts;
     uint32_t exits[REGISTRY_CAUSES];
-    uint8_t cause;                      /* Cause of the last exit. */
-    int32_t code;                       /* Exit status or signal of the last exit. */
-    char detail[192];                   /* Describes the last exit or failed start; "" if none. */
-    char digest[REGISTRY_DIGEST_BYTES]; /* Digest of the bundle that the running process uses. */
-    /* Digest of the local files as last captured; "" if unknown. */
+    uint8_t cause;    /* Cause of the last exit. */
+    int32_t code;     /* Exit status or signal of the last exit. */
+    char detail[192]; /* Describes the last exit or failed start; "" if none. */
+    /* Digest of the configuration bundle that the running process uses. */
+    char digest[REGISTRY_DIGEST_BYTES];
+    /*
+     * Digest of the registry's local configuration files when they were last read; "" if unknown.
+     */
     char captured_digest[REGISTRY_DIGEST_BYTES];
     char binary_digest
-        [REGISTRY_DIGEST_BYTES];  /* Digest of the registry binary on disk; "" if not read yet. */
-    char capture_error[192];      /* Why the local files cannot be read; "" if they can. */
-    char bundle_error[192];       /* Why the bundle could not be written to disk; "" if it was. */
+        [REGISTRY_DIGEST_BYTES]; /* Digest of the registry binary on disk; "" if not read yet. */
+    char capture_error[192]; /* Why the local configuration files cannot be read; "" if they can. */
+    /* Why the configuration bundle could not be written to disk; "" on success. */
+    char bundle_error[192];
     uint32_t read_serial;         /* Serial of the last completed registry_read_goal. */
     int64_t certificate_expiry_s; /* Certificate expiry as Unix time; 0 if missing or unreadable. */
 };
 
 /*
- * One-shot request to capture this registry's files now. A changed bundle is sent before the status
- * with the new read_serial.
+ * One-shot request to read this registry's configuration files now. If they have changed, the
+ * launcher first sends the new bundle. It then sends a status whose read_serial is `serial`.
  */
 struct registry_read_goal {
     char name[REGISTRY_NAME_BYTES];
@@ -103,10 +114,11 @@ struct registry_collect_goal {
 };
 
 /*
- * Describes a bundle (base/bundle.h), which holds everything that determines a registry's behavior.
- * The content is in the sealed memfd attached to the message. The launcher sends its capture of the
- * local files on connect and after every change. reghad sends the bundle that a goal names if it
- * differs from that capture.
+ * Describes a configuration bundle: a registry's configuration file, environment and other files.
+ * The content is in the sealed memfd attached to the message.
+ *
+ * The launcher sends the bundle of the local files on connect and after every change. reghad sends
+ * a bundle if the registry is to start with one that differs from the local files.
  */
 struct registry_bundle {
     char name[REGISTRY_NAME_BYTES];
@@ -118,7 +130,10 @@ struct registry_bundle {
 
 #define REGISTRY_CONFIG_BYTES_MAX (1024 * 1024) /* Maximum size of the configuration file. */
 
-/* Hooks and probe commands. The allowlist determines which may run and as which user. */
+/*
+ * Messages for hooks and probe commands. The allowlist determines which programs may run and as
+ * which user.
+ */
 
 /*
  * States passed to hooks: first those of a virtual router, with keepalived's names, then those of a
@@ -136,17 +151,21 @@ enum registry_hook_state {
 
 struct registry_hook_goal {
     char name[REGISTRY_HOOK_NAME_BYTES]; /* Name of the virtual router or registry. */
-    uint8_t vrid; /* For a registry, the VRID of the router that it follows. */
+    /* VRID of the virtual router; for a registry, of the virtual router whose state it tracks. */
+    uint8_t vrid;
     bool is_registry;
     uint8_t state;
     uint8_t previous_state;
     uint8_t priority;
-    int64_t since_ns; /* CLOCK_MONOTONIC; identifies the change together with `state`. */
+    /*
+     * Time of the state change on CLOCK_MONOTONIC. Together with `state` it identifies the change.
+     */
+    int64_t since_ns;
     int64_t timeout_ns;
     char node[REGISTRY_HOOK_NAME_BYTES];
     char interface[16];
     char reason[REGISTRY_HOOK_NAME_BYTES];
-    char addresses[REGISTRY_HOOK_TEXT_BYTES]; /* Separated by spaces. */
+    char addresses[REGISTRY_HOOK_TEXT_BYTES]; /* Virtual IP addresses, separated by spaces. */
     uint16_t programs_bytes;
     char programs[REGISTRY_LIST_BYTES]; /* NUL-separated list of absolute paths. */
 };
@@ -154,18 +173,19 @@ struct registry_hook_goal {
 struct registry_hook_status {
     char name[REGISTRY_HOOK_NAME_BYTES];
     bool is_registry;
-    uint8_t state;    /* State being delivered, or the last one delivered. */
+    uint8_t state;    /* State for which the hook programs are running or last ran. */
     int64_t since_ns; /* Time of the change to `state`. */
     bool running;
     uint32_t runs;
-    uint32_t failures;  /* Runs that exited nonzero, timed out or could not start. */
-    uint32_t coalesced; /* Changes dropped because a newer one arrived. */
+    uint32_t failures; /* Number of hook runs that exited nonzero, timed out or could not start. */
+    /* Number of state changes that were skipped because a newer change arrived. */
+    uint32_t coalesced;
     char last_error[REGISTRY_HOOK_ERROR_BYTES]; /* Describes the last failure; "" if none. */
 };
 
 struct registry_exec_goal {
     char name[REGISTRY_HOOK_NAME_BYTES]; /* Name of the probe. */
-    uint32_t serial;                     /* A new serial requests a new attempt. */
+    uint32_t serial; /* A changed value makes the launcher run the probe command again. */
     int64_t timeout_ns;
     uint16_t argv_bytes;
     char argv[REGISTRY_LIST_BYTES];

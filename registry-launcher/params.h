@@ -8,16 +8,18 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#define REGISTRY_NAME_BYTES        32
-#define REGISTRY_PATH_BYTES        256
-#define REGISTRY_LIST_BYTES        1024 /* A list is a sequence of NUL-terminated strings. */
-#define REGISTRY_DIGEST_BYTES      65   /* 64 hexadecimal digits and a NUL. */
-#define REGISTRY_LISTEN_BYTES      64
-#define REGISTRY_CERTIFICATE_BYTES 200 /* Limited by the space left in a goal message. */
+#define REGISTRY_NAME_BYTES 32
+#define REGISTRY_PATH_BYTES 256
+/* Size of a string list, which is a sequence of NUL-terminated strings. */
+#define REGISTRY_LIST_BYTES   1024
+#define REGISTRY_DIGEST_BYTES 65 /* 64 hexadecimal digits and a NUL. */
+#define REGISTRY_LISTEN_BYTES 64
+/* Maximum size of the certificate path, limited by the space left in a registry_goal message. */
+#define REGISTRY_CERTIFICATE_BYTES 200
 
 /*
- * Placeholders in the command line and environment for the bundle directory and the configuration
- * file in it.
+ * In the registry's command line and environment, "{bundle}" expands to the directory of the
+ * configuration bundle. REGISTRY_BUNDLE_FILE is the configuration file in that directory.
  */
 #define REGISTRY_BUNDLE_PLACEHOLDER "{bundle}"
 #define REGISTRY_BUNDLE_FILE        "registry.yml"
@@ -29,7 +31,7 @@
 #define REGISTRY_HOOK_PROGRAMS_MAX 8
 #define REGISTRY_HOOK_ERROR_BYTES  192
 #define REGISTRY_HOOK_OUTPUT_BYTES 128
-/* One per virtual router and address family, and one per registry. */
+/* Maximum number of hooks: one per virtual router and address family, and one per registry. */
 #define REGISTRY_HOOKS_MAX 528
 #define REGISTRY_EXECS_MAX 256 /* Maximum number of exec probes. */
 
@@ -41,7 +43,10 @@ enum registry_backend {
 
 struct registry_restart {
     uint32_t budget; /* Maximum number of restarts after crashes within `window_ns`. */
-    /* If the budget is exceeded, the registry stays failed until its goal changes. */
+    /*
+     * Time window for counting restarts. If there are more than `budget`, the registry stays failed
+     * until reghad changes its desired state.
+     */
     int64_t window_ns;
     int64_t first_delay_ns; /* Delay before the second restart; the first is immediate. */
     int64_t max_delay_ns;   /* The delay doubles up to this maximum. */
@@ -53,9 +58,13 @@ struct registry_params {
     uint16_t files_bytes;
     char files[REGISTRY_LIST_BYTES]; /* Paths of the files that the configuration refers to. */
     uint16_t argv_bytes;
-    char argv[REGISTRY_LIST_BYTES]; /* argv[0] is checked against the allowlist. */
+    /* The registry's command line as a string list; argv[0] is checked against the allowlist. */
+    char argv[REGISTRY_LIST_BYTES];
     uint16_t environment_bytes;
-    /* NAME=value list; with `environment_file`, the entire environment. */
+    /*
+     * List of NAME=value strings. The registry gets only these variables and those of
+     * `environment_file`.
+     */
     char environment[REGISTRY_LIST_BYTES];
     /* File of NAME=value lines, for secrets; "" if none. */
     char environment_file[REGISTRY_PATH_BYTES];
@@ -69,11 +78,14 @@ struct registry_params {
     /* host:port that the registry binds; used to check that it is free. */
     char listen[REGISTRY_LISTEN_BYTES];
     char debug[REGISTRY_LISTEN_BYTES]; /* host:port of the debug server; "" if none. */
-    /* Certificate whose expiry is reported; "" if none or if the path is too long. */
+    /*
+     * Path of the TLS certificate whose expiry is reported; "" if there is none or the path is too
+     * long.
+     */
     char certificate[REGISTRY_CERTIFICATE_BYTES];
 };
 
-/* The argument of registry_environment_file_compose(). */
+/* Builds the struct registry_environment_source that registry_environment_file_compose() takes. */
 #define REGISTRY_PARAMS_ENVIRONMENT(params)                                                        \
     ((struct registry_environment_source){(params)->environment, (params)->environment_bytes,      \
                                           (params)->environment_file})

@@ -10,8 +10,8 @@
 #define REGISTRY_REPORT_BYTES 192
 
 /*
- * Describes an exit, including whether the restart budget is spent: "exited with status 1; 5
- * restarts within 60s are spent". `fsm` is the state after the event. `capture_error` is why the
+ * Formats an exit for the operator, for example "exited with status 1; 5 restarts within 60s are
+ * spent". `fsm` is the state machine after the exit. `capture_error` is the reason why the
  * registry's files are unreadable, or "".
  */
 void registry_report_format_exit(const struct registry_backend_exit *exit_info,
@@ -29,12 +29,15 @@ void registry_report_exit(struct registry_instance *instance,
 void registry_report_status(struct registry_instance *instance);
 
 /*
- * Checks whether a stopped registry could start; call this periodically. A port in use and missing
- * permission to start units are reported like a failed start for as long as they last.
+ * Checks whether a stopped registry could start; call this periodically. Two problems are reported
+ * like a failed start: a port that is in use, and missing permission to start systemd units.
  */
 void registry_report_startable(struct registry_instance *instance, struct monotime now);
 
-/* Callback for when the owner of the instance's port has been found. */
+/*
+ * Callback that reports which process occupies the registry's port, once the search for it has
+ * finished.
+ */
 void registry_report_port_owner(void *instance, struct monotime now);
 
 #endif

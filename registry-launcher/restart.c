@@ -18,7 +18,10 @@ static void drop_expired(struct registry_restart_history *history, int64_t windo
             history->count * sizeof(history->times[0]));
 }
 
-/* Returns the delay after `previous_count` restarts: 0, first, 2 * first, 4 * first, up to max. */
+/*
+ * Returns the delay after `previous_count` earlier restarts: 0 at first, then first_delay_ns,
+ * doubling up to max_delay_ns.
+ */
 static int64_t back_off_ns(const struct registry_restart *params, size_t previous_count)
 {
     int64_t wait_ns = params->first_delay_ns;

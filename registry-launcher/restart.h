@@ -14,7 +14,7 @@
 #include "base/monotime.h"
 #include "registry-launcher/params.h"
 
-/* Larger budgets are capped to this value. */
+/* Upper limit for the configured number of restarts per window (registry_restart.budget). */
 #define REGISTRY_RESTART_BUDGET_MAX 32
 
 /* Scheduled times of the recent restarts, oldest first. */
@@ -24,8 +24,8 @@ struct registry_restart_history {
 };
 
 /*
- * Records a crash at `now` and returns the delay before the restart: 0 for none, or -1 if the
- * budget is spent.
+ * Records a crash at `now` and returns the delay before the restart, which may be 0. Returns -1 if
+ * the restart limit is reached.
  */
 int64_t registry_restart_wait_ns(struct registry_restart_history *history,
                                  const struct registry_restart *params, struct monotime now);

@@ -46,7 +46,7 @@ static struct registry_instance *add_instance(struct registry_supervise *supervi
     return instance;
 }
 
-/* Frees instances that are no longer wanted and have stopped. */
+/* Frees the instances of registries that were removed from the configuration and have stopped. */
 static void free_removed_instances(struct registry_supervise *supervise)
 {
     size_t kept_count = 0;

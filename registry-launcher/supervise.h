@@ -18,8 +18,9 @@ int registry_supervise_new(const struct registry_context *context,
 void registry_supervise_free(struct registry_supervise *supervise);
 
 /*
- * A set of goals. With `partial`, registries that are not listed stay unchanged. `is_first` marks
- * the first set from a new sender. An invalid goal is logged and ignored.
+ * The desired state of several registries. If `partial` is set, registries that are not listed stay
+ * unchanged. `is_first` marks the first such set on a connection. An invalid entry is logged and
+ * ignored.
  */
 struct registry_supervise_set {
     const struct registry_goal *const *goals;
@@ -36,7 +37,8 @@ struct registry_instance *registry_supervise_find(const struct registry_supervis
                                                   const char *name);
 
 /*
- * Stops all registries and ignores further goals. stopped() is called once, when all have exited.
+ * Stops all registries and ignores later changes of the desired state. Calls stopped() once, when
+ * all registries have exited.
  */
 void registry_supervise_stop(struct registry_supervise *supervise, void *owner,
                              void (*stopped)(void *owner), struct monotime now);

@@ -17,8 +17,8 @@
 #define REGISTRY_BACKEND_DETAIL_BYTES 192
 
 /*
- * How the registry exited, as far as the backend can determine. The causes ASKED and KILLED are
- * assigned by the state machine instead.
+ * How the registry exited, as far as the backend can determine. Only the state machine assigns
+ * REGISTRY_CAUSE_STOP_REQUESTED and REGISTRY_CAUSE_KILLED.
  */
 struct registry_backend_exit {
     enum registry_cause cause;
@@ -29,8 +29,8 @@ struct registry_backend_exit {
 
 struct registry_backend_events {
     /*
-     * A process exists, and is paused before exec if the backend can do that. The callee saves its
-     * PID so that a restarted launcher can adopt it.
+     * Called when the process exists; if possible, the backend pauses it before exec. The callee
+     * saves the PID so that a restarted launcher can adopt the process.
      */
     void (*forked)(void *owner, const struct registry_process *process);
     /* The process has executed the registry binary. */
@@ -42,8 +42,9 @@ struct registry_backend_events {
 struct registry_backend_start {
     const struct registry_params *params;
     const struct registry_allowlist_entry *allowlist_entry;
-    const char *bundle_dir; /* Base directory of all bundles. */
-    const char *digest;     /* Bundle to run; "" runs the goal's own command and files. */
+    const char *bundle_dir; /* Base directory of all configuration bundles. */
+    /* Digest of the configuration bundle to run; "" uses the command and files in `params`. */
+    const char *digest;
     bool readonly, no_purging, no_cache;
 };
 

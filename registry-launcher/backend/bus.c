@@ -26,8 +26,8 @@
     "(systemctl reload dbus)"
 
 /*
- * Unit instance for the permission check. It is longer than any valid registry name, so calls on it
- * affect no registry.
+ * Name of a dummy unit instance, used to test whether the launcher may manage units. It is longer
+ * than any valid registry name, so calls on it affect no registry.
  */
 #define DUMMY_INSTANCE "nobody-whom-regha-launcher-asks-about-to-learn-what-it-may"
 _Static_assert(sizeof(DUMMY_INSTANCE) > REGISTRY_NAME_BYTES, "a registry may have this name");
@@ -92,7 +92,10 @@ static void schedule_dispatch(struct registry_bus *bus)
     set_timer(bus, (struct monotime){0});
 }
 
-/* Stores the slot of a queued call. This cancels the callback of the call that it replaces. */
+/*
+ * Stores the sd-bus slot of a new asynchronous call. Releasing the previous slot cancels the
+ * previous call's callback.
+ */
 static void store_slot(struct registry_bus_watch *watch, enum slot slot_index, sd_bus_slot *slot)
 {
     (void)sd_bus_slot_unref(watch->slots[slot_index]);
@@ -235,8 +238,8 @@ static void handle_io(struct loop_io *io, unsigned events, struct monotime now)
 }
 
 /*
- * Every error except a timeout counts as denied, because a masked or broken polkitd produces errors
- * with other names.
+ * Handles the reply to the permission check. Every error except a timeout counts as a denial,
+ * because a masked or broken polkitd does not return AccessDenied.
  */
 static int handle_permission_reply(sd_bus_message *message, void *owner, sd_bus_error *error)
 {
@@ -251,8 +254,8 @@ static int handle_permission_reply(sd_bus_message *message, void *owner, sd_bus_
 }
 
 /*
- * Checks the permission with ResetFailed, which needs the same permission as a start and has no
- * effect on a unit that never ran.
+ * Tests whether the launcher may start units by calling ResetFailed on a dummy unit. That method
+ * needs the same permission as a start and has no effect on a unit that never ran.
  */
 static void check_permission(struct registry_bus *bus)
 {
@@ -270,7 +273,8 @@ const char *registry_bus_permission_error(struct registry_bus *bus)
     if (bus == NULL || !bus->is_denied)
         return NULL;
     if (bus->bus != NULL) {
-        check_permission(bus); /* The operator may have fixed the problem. */
+        /* Check again, because the operator may have granted the permission meanwhile. */
+        check_permission(bus);
         schedule_dispatch(bus);
     }
     return DENIED_MESSAGE;

@@ -30,7 +30,7 @@ struct registry_bus_unit {
     char result[24];
 };
 
-/* Watch on one unit. The caller owns the memory. */
+/* Subscription to the state of one systemd unit. The caller owns the memory. */
 struct registry_bus_watch {
     struct registry_bus *bus;
     char unit[sizeof("regha-registry@:2.service") + REGISTRY_NAME_BYTES];
@@ -56,7 +56,7 @@ bool registry_bus_in_launcher_unit(void);
 int registry_bus_open(struct loop *loop, struct registry_bus **ret_bus, struct err *err);
 void registry_bus_close(struct registry_bus *bus); /* Accepts NULL. */
 
-/* Watch regha-registry@INSTANCE.service. */
+/* Start and stop watching the unit regha-registry@INSTANCE.service. */
 int registry_bus_watch(struct registry_bus *bus, struct registry_bus_watch *watch,
                        const char *instance);
 void registry_bus_unwatch(struct registry_bus_watch *watch);
@@ -65,8 +65,8 @@ void registry_bus_unwatch(struct registry_bus_watch *watch);
 void registry_bus_query_unit(struct registry_bus_watch *watch);
 
 /*
- * Request a start or stop; queued() reports the result. Return 0, or a negative errno if there is
- * no connection.
+ * These ask systemd to start or stop the unit; the queued() callback reports the result. They
+ * return 0, or a negative errno if D-Bus is not connected.
  */
 int registry_bus_start_unit(struct registry_bus_watch *watch);
 int registry_bus_stop_unit(struct registry_bus_watch *watch);

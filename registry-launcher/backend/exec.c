@@ -9,7 +9,10 @@
 
 #include "base/cleanup.h"
 
-/* The parent of an adopted process normally reaps it at once. Give up after this many retries. */
+/*
+ * Retries for reading the exit status of an adopted process. The status is available once its
+ * parent has reaped it, which normally happens at once.
+ */
 #define REAP_ATTEMPTS_MAX 20
 #define REAP_RETRY_NS     (5 * NS_PER_MS)
 
@@ -31,7 +34,9 @@ static int child_main(void *argument)
 
     if (recv(child->socket, &go_byte, sizeof(go_byte), 0) != sizeof(go_byte))
         return 1; /* The launcher died before it saved this PID. */
-    /* If this fails, the process group serves as the fallback. */
+    /*
+     * If joining the cgroup fails, leftover processes are killed through the process group instead.
+     */
     (void)registry_cgroup_join(child->cgroup);
     registry_program_exec(child->start, false, &failure);
     (void)send(child->socket, &failure, sizeof(failure), MSG_NOSIGNAL);
@@ -118,7 +123,7 @@ static void handle_start(struct loop_io *io, unsigned events, struct monotime no
     close_start_socket(exec);
     if (length == (ssize_t)sizeof(failure) && failure.cause < REGISTRY_CAUSES) {
         failure.detail[sizeof(failure.detail) - 1] = '\0';
-        exec->failure = failure; /* Reported when the process has exited. */
+        exec->failure = failure; /* The failure is reported once the process has exited. */
         return;
     }
     exec->events->spawned(exec->owner, now);
@@ -160,7 +165,9 @@ static int watch_process(struct registry_exec *exec)
     return loop_io_start(exec->loop, &exec->exit_io, LOOP_READ);
 }
 
-/* Starts watching the paused child, has its PID saved and then lets it continue. */
+/*
+ * Starts watching the paused child, lets the owner save its PID, and then lets the child continue.
+ */
 static int release_child(struct registry_exec *exec, struct err *err)
 {
     int r = watch_process(exec);

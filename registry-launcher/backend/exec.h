@@ -25,9 +25,16 @@ struct registry_exec {
     char cgroup[REGISTRY_CGROUP_BYTES];
     bool sigkill_sent;
     struct registry_program_failure
-        failure;                 /* Why the exec failed; the process is about to exit. */
-    uint64_t oom_kills_baseline; /* The host's OOM kill count at the second-to-last sample. */
-    /* The count at the last sample, which may already include this process. */
+        failure; /* Why the exec failed; the process is about to exit. */
+    /*
+     * The host's OOM kill count at the second-to-last sample. A higher count at exit indicates an
+     * OOM kill.
+     */
+    uint64_t oom_kills_baseline;
+    /*
+     * The host's OOM kill count at the last sample; it may already include the kill of this
+     * process.
+     */
     uint64_t oom_kills_latest;
     int reap_attempts;      /* Number of attempts to get the exit status. */
     struct loop_io exit_io; /* Watches the pidfd. */
@@ -41,8 +48,8 @@ void registry_exec_init(struct registry_exec *exec, struct loop *loop,
                         const struct registry_backend_events *events, void *owner);
 
 /*
- * Calls forked() now and spawned() or exited() later. Returns 0, or a negative errno if no process
- * was started.
+ * Forks the registry process. Calls the forked() event now, and spawned() or exited() later.
+ * Returns 0, or a negative errno if no process was started.
  */
 int registry_exec_start(struct registry_exec *exec, const struct registry_cgroups *cgroups,
                         const struct registry_backend_start *start, struct err *err);
@@ -54,7 +61,7 @@ int registry_exec_start(struct registry_exec *exec, const struct registry_cgroup
 int registry_exec_adopt(struct registry_exec *exec, const struct registry_process *process,
                         const char *cgroup);
 
-/* These return false if there is no process to signal. */
+/* Send SIGTERM and SIGKILL respectively. They return false if there is no process. */
 bool registry_exec_term(struct registry_exec *exec);
 bool registry_exec_kill(struct registry_exec *exec);
 

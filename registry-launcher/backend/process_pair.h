@@ -14,7 +14,8 @@
 struct registry_process_pair {
     struct registry_exec execs[2];
     struct registry_exec *serving;
-    struct registry_exec *draining; /* NULL if none; the owner's exit handler resets it. */
+    /* The old process while it drains, or NULL. The owner resets this in its exit handler. */
+    struct registry_exec *draining;
     const struct registry_backend_events *draining_events;
 };
 
@@ -24,9 +25,8 @@ void registry_process_pair_init(struct registry_process_pair *pair, struct loop 
                                 const struct registry_backend_events *draining_events, void *owner);
 
 /*
- * Returns the cgroup suffix for the next serving process. It differs from that of the draining
- * process, which may have been adopted with either suffix. It is "" or a string that no registry
- * name can end with.
+ * Returns the cgroup name suffix for the next serving process: "" or "+2", whichever the draining
+ * process does not use. No valid registry name ends with "+2".
  */
 const char *registry_process_pair_suffix(const struct registry_process_pair *pair);
 
@@ -39,8 +39,8 @@ int registry_process_pair_start(struct registry_process_pair *pair,
 void registry_process_pair_hand_over(struct registry_process_pair *pair);
 
 /*
- * Takes ownership of a unit's `process` as the draining process. On error the process is killed,
- * because its exit could not be detected.
+ * Takes ownership of `process`, the main process of a systemd unit, and watches it as the draining
+ * process. On error the process is killed, because its exit could not be detected.
  */
 int registry_process_pair_drain_unit(struct registry_process_pair *pair,
                                      struct registry_process *process);

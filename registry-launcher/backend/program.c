@@ -69,10 +69,12 @@ static int open_journal_stream(const char *name)
 }
 
 /*
- * Connects stdin to /dev/null. If the launcher logs to the journal, stdout and stderr get their own
- * stream named "regha-registry-NAME"; otherwise they use the launcher's stderr. Both outlive the
- * launcher, unlike a pipe, which would kill the registry with SIGPIPE at its next request. Runs as
- * the registry's user, because the journal records that user.
+ * Sets up the registry's standard streams; stdin is /dev/null. If the launcher logs to the journal,
+ * stdout and stderr get a journal stream named "regha-registry-NAME". Otherwise they use the
+ * launcher's stderr.
+ *
+ * A pipe to the launcher is not used, because the registry would get SIGPIPE after the launcher
+ * exits. Call this as the registry's user, because the journal records the caller's user.
  */
 static int open_output(const char *name, struct err *err)
 {
@@ -91,8 +93,8 @@ static int open_output(const char *name, struct err *err)
 }
 
 /*
- * Builds argv without a bundle directory. The only supported use of {bundle} is then the
- * configuration file, which maps to its original path.
+ * Builds argv for a start without a configuration bundle. "{bundle}/registry.yml" becomes the path
+ * of the original configuration file; any other use of "{bundle}" is an error.
  */
 static bool build_argv_without_bundle(const struct registry_params *params,
                                       struct registry_bundle_dir_program *program, struct err *err)
@@ -110,7 +112,8 @@ static bool build_argv_without_bundle(const struct registry_params *params,
 }
 
 /*
- * Builds the command line and environment from the bundle if there is one, otherwise from the goal.
+ * Builds the registry's command line and environment from the configuration bundle, or from
+ * `start->params` if there is no bundle.
  */
 static bool build_program(const struct registry_backend_start *start,
                           struct registry_bundle_dir_program *program, struct err *err)
@@ -128,7 +131,10 @@ static bool build_program(const struct registry_backend_start *start,
            registry_bundle_dir_program(path, start->digest, program, err) == 0;
 }
 
-/* Adds the variables for the start modes, which are independent of the bundle. */
+/*
+ * Adds the environment variables for the start options readonly, no_purging and no_cache. They are
+ * not part of the configuration bundle.
+ */
 static bool add_start_option_variables(const struct registry_backend_start *start,
                                        struct registry_environment *environment, struct err *err)
 {
@@ -143,7 +149,10 @@ static bool add_start_option_variables(const struct registry_backend_start *star
     if (result != REGISTRY_ENVIRONMENT_OK)
         (void)err_set(err, EINVAL, "its environment %s",
                       registry_environment_file_strerror(result));
-    /* Best effort; the list may be full. */
+    /*
+     * Disable OpenTelemetry tracing unless it is configured. Failure is ignored; the environment
+     * may be full.
+     */
     else if (!registry_environment_has_prefix(environment, REGISTRY_ENVIRONMENT_OTEL_PREFIX))
         (void)registry_environment_add(environment, REGISTRY_ENVIRONMENT_NO_TRACES);
     return result == REGISTRY_ENVIRONMENT_OK;
@@ -158,7 +167,8 @@ void registry_program_exec_tool(const struct registry_backend_start *start, cons
     if (!build_program(start, &program, err))
         return;
     snprintf(variable, sizeof(variable), REGISTRY_ENVIRONMENT_PROGRAM "=%s", program.argv[0]);
-    (void)registry_environment_add(&program.environment, variable); /* else: version unknown */
+    /* If this fails, the executed tool cannot determine the registry's version. */
+    (void)registry_environment_add(&program.environment, variable);
     program.argv[0] = path;
     const int r = registry_child_execute(program.argv, program.environment.variables);
     (void)err_set(err, -r, "cannot execute %.100s: %s", path, strerror(-r));

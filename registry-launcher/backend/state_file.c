@@ -17,7 +17,7 @@
 #include "registry-launcher/spawn/process.h"
 
 #define STATE_FILE_SUFFIX ".state"
-/* Drain timeout for a registry that must stop before its goal is known again. */
+/* Drain timeout for an adopted registry that must stop before reghad has sent its parameters. */
 #define DEFAULT_DRAIN_NS (30 * NS_PER_S)
 
 /* All launcher versions read this layout: only append fields, never change them. */

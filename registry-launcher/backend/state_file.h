@@ -26,10 +26,11 @@ struct registry_state_file {
     uint64_t start_ticks;
     int64_t started_ns;
     uint8_t backend;
-    bool readonly, no_purging, no_cache; /* Modes that the process was started with. */
+    bool readonly, no_purging, no_cache; /* Options that the process was started with. */
     /* Digest of the configuration that the process was started with. */
     char digest[REGISTRY_DIGEST_BYTES];
-    char bundle[REGISTRY_DIGEST_BYTES]; /* Digest of the bundle directory in use; "" if none. */
+    /* Digest that names the directory of the configuration bundle in use; "" if none. */
+    char bundle[REGISTRY_DIGEST_BYTES];
     char cgroup[REGISTRY_CGROUP_BYTES];
     struct registry_draining {
         int64_t pid; /* 0 if no process is draining. */
@@ -48,8 +49,9 @@ int registry_state_file_write(const char *dir, struct registry_state_file *state
                               const struct registry_goal *goal, struct err *err);
 
 /*
- * Returns -ENOENT if there is no file. The returned goal is validated. If `has_goal` is false, it
- * is a placeholder with the registry's name and `run` set.
+ * Reads the state file of registry `name`; returns -ENOENT if there is none. If the file has no
+ * valid goal (desired state), `has_goal` is false and `ret_goal` is a default that keeps the
+ * registry running.
  */
 int registry_state_file_read(const char *dir, const char *name,
                              struct registry_state_file *ret_state, struct registry_goal *ret_goal,

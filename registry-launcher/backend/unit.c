@@ -14,11 +14,11 @@
 #include "registry-launcher/goal_check.h"
 
 #define POLL_INTERVAL_NS (500 * NS_PER_MS)
-/* Used while the bus is not connected, as during launcher startup. */
+/* Retry interval for the start request while D-Bus is not connected, as during launcher startup. */
 #define START_RETRY_NS (50 * NS_PER_MS)
 /*
- * Polls after the main process has exited; systemd may still be waiting for other processes of the
- * unit.
+ * Numbers of polls after the main process has exited: before the unit's remaining processes are
+ * killed, and before the launcher stops waiting for systemd.
  */
 #define POLLS_BEFORE_KILL 2
 #define EXIT_POLLS_MAX    10
@@ -138,7 +138,7 @@ static bool is_down(const struct registry_bus_unit *state)
            strcmp(state->active_state, "failed") == 0;
 }
 
-/* Watches the pidfd, which reports the exit without delay. */
+/* Watches the pidfd of the unit's main process, which detects its exit without delay. */
 static int watch_process(struct registry_unit *unit, const struct registry_process *process,
                          struct monotime now)
 {
@@ -155,7 +155,7 @@ static void handle_running(struct registry_unit *unit, struct monotime now)
     if (registry_process_find_any((pid_t)unit->watch.state.main_pid, &process) < 0)
         return; /* The process has already exited; systemd reports that next. */
     if (watch_process(unit, &process, now) < 0) {
-        registry_unit_kill(unit); /* Its exit could not be detected. */
+        registry_unit_kill(unit); /* Kill the process, because its exit could not be detected. */
         return;
     }
     unit->events->forked(unit->owner, &unit->process);

@@ -22,7 +22,10 @@
 /* Exit status of "regha-launcher --exec NAME" if it could not execute the registry. */
 #define REGISTRY_UNIT_EXEC_FAILED 203 /* Same as systemd's EXIT_EXEC. */
 
-/* Instance suffix of the second unit. Registry names cannot contain a colon. */
+/*
+ * Suffix of the instance name of a registry's second systemd unit, which runs while the first
+ * drains. Registry names cannot contain a colon.
+ */
 #define REGISTRY_UNIT_SECOND_SUFFIX ":2"
 
 enum registry_unit_phase {
@@ -36,7 +39,7 @@ struct registry_unit {
     struct loop *loop;
     const char *state_dir; /* Directory of the state files. */
     char name[REGISTRY_NAME_BYTES];
-    bool is_second; /* The current or next start uses the second unit. */
+    bool is_second; /* The current or next start uses the alternate systemd unit, NAME:2. */
     const struct registry_backend_events *events;
     void *owner;
     enum registry_unit_phase phase;
@@ -46,26 +49,35 @@ struct registry_unit {
     struct loop_timer poll_timer; /* Polls the unit in case a bus signal was lost. */
     int poll_count;               /* Number of polls in the current phase. */
     bool start_sent;              /* The start request has been sent to systemd. */
-    /* Systemd has queued the start; earlier properties describe the previous run. */
+    /*
+     * systemd has queued the start job. Unit properties received before that describe the unit's
+     * previous run.
+     */
     bool start_queued;
 };
 
 void registry_unit_init(struct registry_unit *unit, struct loop *loop, const char *dir,
                         const struct registry_backend_events *events, void *owner);
 
-/* Reports through the same events as registry_exec_start(). Fails if `bus` is NULL. */
+/*
+ * Starts the registry's systemd unit and reports the outcome through `unit->events`. Fails if `bus`
+ * is NULL.
+ */
 int registry_unit_start(struct registry_unit *unit, struct registry_bus *bus, const char *name,
                         struct err *err);
 int registry_unit_adopt(struct registry_unit *unit, struct registry_bus *bus, const char *name,
                         const struct registry_process *process);
 
-/* These return false if there is no process to signal. */
+/* Send SIGTERM and SIGKILL respectively. They return false if there is no process. */
 bool registry_unit_term(struct registry_unit *unit);
 bool registry_unit_kill(struct registry_unit *unit);
 
 void registry_unit_detach(struct registry_unit *unit);
 
-/* Transfers the draining process to the caller. The next start uses the other unit. */
+/*
+ * Transfers the draining process to the caller. The next start uses the other of the registry's two
+ * systemd units.
+ */
 struct registry_process registry_unit_release_process(struct registry_unit *unit);
 
 /* Parses a unit instance of the form "NAME" or "NAME:2". Returns false if it is invalid. */

@@ -58,8 +58,9 @@ static int capture_config(const struct registry_capture *capture, struct bundle 
 }
 
 /*
- * A missing file is recorded too, because the registry may create it (htpasswd). So is a directory,
- * which Debian's sample configuration names in that place.
+ * Adds the file `path` to the configuration bundle. A missing file is recorded as absent, because
+ * the registry may create it (htpasswd). A directory is accepted too, because Debian's sample
+ * configuration names one instead of a file.
  */
 static int capture_file(const struct registry_capture *capture, struct bundle *bundle,
                         const char *path, struct err *err)
@@ -108,7 +109,8 @@ static int capture_arguments(const struct registry_capture *capture, struct bund
 }
 
 /*
- * Splits `text` at '='. The validation of goals and environment lines guarantees that there is one.
+ * Adds the variable `text`, of the form NAME=value, to the bundle. Earlier validation guarantees
+ * the '='.
  */
 static int capture_variable(struct bundle *bundle, const char *text, struct err *err)
 {
@@ -134,7 +136,10 @@ static int capture_environment(const struct registry_capture *capture, struct bu
     return r;
 }
 
-/* Returns a sealed memfd with the bundle, or a negative errno. */
+/*
+ * Reads the registry's files, arguments and environment into a configuration bundle. Returns a
+ * sealed memfd with the bundle, or a negative errno.
+ */
 static int capture_bundle(const struct registry_capture *capture,
                           struct registry_capture_result *result, struct err *err)
 {
@@ -312,7 +317,10 @@ static void fail_capture(struct registry_capture *capture, const char *error, st
     finish_capture(capture, &result, true, now);
 }
 
-/* Rereads the user from the allowlist each time, because root may have changed it. */
+/*
+ * Starts a helper process that reads the registry's files. The user is looked up in the allowlist
+ * each time, because root may have changed it.
+ */
 static void start_capture(struct registry_capture *capture, bool hash_binary, struct monotime now)
 {
     struct registry_allowlist_entry allowlist_entry;
@@ -340,7 +348,10 @@ static void handle_reply(void *owner, struct registry_helper_reply *reply, struc
 
 static void schedule_refresh(struct registry_capture *capture, int64_t wait_ns, struct monotime now)
 {
-    /* If the timer cannot be allocated, the next start captures the files. */
+    /*
+     * Failure to set the timer is tolerable, because the files are also read at the registry's next
+     * start.
+     */
     (void)loop_timer_set(capture->context->loop, &capture->timer, monotime_add(now, wait_ns));
 }
 

@@ -36,7 +36,7 @@ struct registry_binary {
 };
 
 struct registry_capture_result {
-    /* "" on success; only then are the other members valid. */
+    /* Error message, or "" on success. The other members are valid only on success. */
     char error[REGISTRY_CAPTURE_ERROR_BYTES];
     char digest[REGISTRY_DIGEST_BYTES];
     uint32_t bundle_bytes;
@@ -50,36 +50,45 @@ struct registry_capture {
     const struct registry_context *context;
     const struct registry_params *params; /* Points to the owner's current parameters. */
     void *owner;
-    /* `is_fresh` is true if this capture began after the last registry_capture_refresh(). */
+    /*
+     * Called after the files have been read. `is_fresh` is true if the read began after the last
+     * registry_capture_refresh().
+     */
     void (*changed)(void *owner, bool is_fresh, struct monotime now);
     char user[REGISTRY_ALLOWLIST_USER_BYTES]; /* User that reads the files. */
     struct registry_helper helper;
     struct loop_timer timer;
-    bool hash_binary;          /* No start waits for this capture, so it also hashes the binary. */
-    bool refresh_pending;      /* Another capture was requested while one was running. */
+    /*
+     * Also hash the registry binary. Set only for periodic reads, so that hashing never delays a
+     * start.
+     */
+    bool hash_binary;
+    bool refresh_pending;      /* Another read of the files was requested while one was running. */
     uint32_t requested_serial; /* Serial of the last registry_capture_request(). */
     uint32_t read_serial;      /* Serial of the last completed request. */
-    /* Latest result, successful or not, without its file descriptor. */
+    /* Result of the latest read of the files, successful or not, without its file descriptor. */
     struct registry_capture_result last_result;
-    struct registry_bundle captured_bundle; /* Last successfully captured bundle. */
-    int bundle_fd;                          /* Content of `captured`; -1 if there is none yet. */
-    bool bundle_changed;                    /* Valid during changed(): `bundle_fd` was replaced. */
+    /* Describes the configuration bundle from the last successful read. */
+    struct registry_bundle captured_bundle;
+    /* Sealed memfd with the content of `captured_bundle`; -1 if there is none yet. */
+    int bundle_fd;
+    bool bundle_changed; /* True during the changed() callback if `bundle_fd` was replaced. */
 };
 
 void registry_capture_init(struct registry_capture *capture, const struct registry_context *context,
                            const struct registry_params *params, void *owner);
 
-/* Captures the files now and then periodically. */
+/* Reads the registry's configuration files now and then periodically. */
 void registry_capture_refresh(struct registry_capture *capture, struct monotime now);
 
 /*
- * Like registry_capture_refresh(), on behalf of reghad, which waits until `read_serial` equals
- * `serial`.
+ * Reads the configuration files at reghad's request. `read_serial` becomes `serial` when that read
+ * has finished.
  */
 void registry_capture_request(struct registry_capture *capture, uint32_t serial,
                               struct monotime now);
 
-/* Cancels the running capture and the periodic ones. */
+/* Cancels a running read of the files and stops the periodic reads. */
 void registry_capture_stop(struct registry_capture *capture);
 
 void registry_capture_fini(struct registry_capture *capture);

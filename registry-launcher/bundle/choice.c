@@ -24,7 +24,8 @@ static void record_failure(struct registry_bundle_choice *choice, const char *di
 }
 
 /*
- * Returns the memfd with the bundle's content, or -1. Even then the bundle may already be on disk.
+ * Returns the memfd with the content of the bundle `digest`, or -1 if the launcher has none. The
+ * bundle may be on disk in either case.
  */
 static int find_content_fd(const struct registry_bundle_choice *choice, const char *digest)
 {
@@ -43,8 +44,8 @@ static void handle_write_done(void *owner, struct registry_helper_reply *reply, 
     if (error[0] != '\0' && !choice->had_content &&
         find_content_fd(choice, choice->writing_digest) >= 0) {
         /*
-         * The content arrived while the helper only checked for the directory. The next attempt
-         * writes it.
+         * The bundle's content arrived while the helper was only checking for an existing
+         * directory. The next attempt writes the bundle.
          */
     } else if (error[0] != '\0') {
         record_failure(choice, choice->writing_digest, error);
@@ -155,8 +156,9 @@ static void write_bundle(struct registry_bundle_choice *choice, const char *dige
 }
 
 /*
- * Returns the digest of the bundle to start. While the local files are unreadable, that is the
- * bundle written last.
+ * Returns the digest of the configuration bundle to start with. This is the one that reghad
+ * requested, or else that of the local files. If those are unreadable, it is the bundle written
+ * last.
  */
 static const char *find_digest(const struct registry_bundle_choice *choice)
 {
@@ -175,7 +177,7 @@ state_after_failure(const struct registry_bundle_choice *choice, const char *dig
 {
     if (strcmp(choice->capture->last_result.digest, digest) == 0)
         return REGISTRY_BUNDLE_USE_ORIGINALS;
-    /* If the content is missing, reghad will send it. */
+    /* If the launcher lacks the bundle's content, wait for reghad to send it. */
     return find_content_fd(choice, digest) < 0 ? REGISTRY_BUNDLE_WAIT : REGISTRY_BUNDLE_FAILED;
 }
 
@@ -193,7 +195,7 @@ registry_bundle_choice_select(struct registry_bundle_choice *choice, struct mono
         return REGISTRY_BUNDLE_USE_ORIGINALS;
     if (strcmp(choice->written_digest, digest) == 0)
         return REGISTRY_BUNDLE_READY;
-    /* The last attempt failed only because the content was missing. */
+    /* Allow a retry if the last write failed only because the bundle's content had not arrived. */
     if (!choice->had_content && find_content_fd(choice, digest) >= 0)
         choice->failed_digest[0] = '\0';
     if (strcmp(choice->failed_digest, digest) != 0)

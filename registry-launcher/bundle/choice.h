@@ -17,8 +17,10 @@
 
 struct registry_bundle_choice {
     const struct registry_context *context;
-    const struct registry_goal *goal;       /* Points to the owner's current goal. */
-    const struct registry_capture *capture; /* Points to the owner's capture of the local files. */
+    /* Points to the registry's current desired state, which the owner keeps. */
+    const struct registry_goal *goal;
+    /* Points to the owner's snapshot of the local configuration files. */
+    const struct registry_capture *capture;
     void *owner;
     void (*done)(void *owner, struct monotime now);
     struct registry_helper helper;
@@ -34,7 +36,10 @@ struct registry_bundle_choice {
     /* Digest of the last bundle written successfully. */
     char written_digest[REGISTRY_DIGEST_BYTES];
     char failed_digest[REGISTRY_DIGEST_BYTES]; /* Digest of the bundle that could not be written. */
-    /* Digests of the last two starts; the older process may still be draining. */
+    /*
+     * Bundle digests of the registry's last two starts. Both directories are kept, because the
+     * older process may still be draining.
+     */
     char started_digests[2][REGISTRY_DIGEST_BYTES];
     char error[REGISTRY_BUNDLE_DIR_ERROR_BYTES];
 };
@@ -52,10 +57,13 @@ void registry_bundle_choice_receive(struct registry_bundle_choice *choice,
                                     const struct registry_bundle *bundle, int fd);
 
 enum registry_bundle_choice_state {
-    REGISTRY_BUNDLE_READY, /* The bundle is in its directory. */
-    /* Try again after done() is called, the local files change or a bundle arrives. */
+    REGISTRY_BUNDLE_READY, /* The configuration bundle has been written to its directory. */
+    /*
+     * The bundle is not on disk yet. Try again after the done() callback, a change of the local
+     * files or the arrival of a bundle.
+     */
     REGISTRY_BUNDLE_WAIT,
-    /* There is no bundle directory, but the original files are equivalent. */
+    /* There is no bundle directory; start the registry with its original configuration files. */
     REGISTRY_BUNDLE_USE_ORIGINALS,
     REGISTRY_BUNDLE_FAILED, /* The bundle differs from the local files and cannot be written. */
 };
@@ -69,12 +77,12 @@ registry_bundle_choice_select(struct registry_bundle_choice *choice, struct mono
                               char ret_digest[REGISTRY_DIGEST_BYTES]);
 
 /*
- * Records that a registry was started or adopted with this bundle, so that its directory is kept
- * while it may be in use.
+ * Records that the registry was started or adopted with the bundle `digest`, so that the bundle's
+ * directory is not removed.
  */
 void registry_bundle_choice_mark_in_use(struct registry_bundle_choice *choice, const char *digest);
 
-/* Allows another attempt to write a bundle that failed. */
+/* Clears a recorded write failure, so that writing the configuration bundle is tried again. */
 void registry_bundle_choice_retry(struct registry_bundle_choice *choice);
 
 void registry_bundle_choice_fini(struct registry_bundle_choice *choice);

@@ -47,7 +47,7 @@ static void create_parent_dir(const void *argument)
 
     if (snprintf(path, sizeof(path), "%s/%s", job->base_dir, job->name) >= (int)sizeof(path) ||
         registry_child_group(job->user, &gid, &err) < 0 || setresgid((gid_t)-1, gid, (gid_t)-1) < 0)
-        return; /* The write then fails and reports the reason. */
+        return; /* Writing the bundle will fail later and report the error. */
     if (mkdir(path, 0700) < 0 && errno != EEXIST)
         return;
     CLEANUP(cleanup_close)
@@ -90,7 +90,10 @@ static int write_config(int dir_fd, const char *path, const struct bundle *bundl
     return r;
 }
 
-/* `path` is the final name of the directory, after the rename. */
+/*
+ * Writes the bundle's files into the temporary directory `dir_fd`. `path` is the name that the
+ * directory gets afterward.
+ */
 static int write_files(int dir_fd, const char *path, const struct registry_bundle_dir_job *job,
                        const struct bundle *bundle)
 {

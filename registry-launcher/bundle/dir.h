@@ -17,14 +17,18 @@
 #define REGISTRY_BUNDLE_DIR_ERROR_BYTES 192
 #define REGISTRY_BUNDLE_DIR_PATH_BYTES  192
 
-/* The pointers need to be valid only during registry_bundle_dir_start(). */
+/*
+ * Describes a configuration bundle to write to disk. The pointers need to be valid only during
+ * registry_bundle_dir_start().
+ */
 struct registry_bundle_dir_job {
     const char *base_dir; /* Base directory, shared by all registries. */
     const char *name;
     const char *user;
     const char *digest;
     const char *keep_digests[2]; /* Digests whose directories must not be removed; "" if unused. */
-    const void *bytes; /* Content of the bundle; NULL only checks for an existing directory. */
+    /* Content of the bundle. If NULL, the job only checks whether the bundle is already on disk. */
+    const void *bytes;
     size_t length_bytes;
 };
 
@@ -36,7 +40,10 @@ int registry_bundle_dir_start(struct registry_helper *helper,
                               const struct registry_bundle_dir_job *job, struct monotime now,
                               struct err *err);
 
-/* Sets `ret_error` to "" if the bundle is in place, otherwise to the reason why not. */
+/*
+ * Sets `ret_error` to "" if the helper reports that the bundle is on disk, otherwise to an error
+ * message.
+ */
 void registry_bundle_dir_parse_reply(const struct registry_helper_reply *reply,
                                      char ret_error[REGISTRY_BUNDLE_DIR_ERROR_BYTES]);
 

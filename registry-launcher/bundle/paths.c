@@ -57,8 +57,8 @@ static size_t find_path(const struct bundle *bundle, const char *text, size_t le
 }
 
 /*
- * Replaces a path or placeholder at the start of `text`. Returns the number of bytes consumed, or 0
- * if there is none.
+ * If `text` starts with "{bundle}" or the path of a bundled file, appends the replacement to
+ * `output`. Returns the number of bytes consumed, or 0 if nothing matches.
  */
 static size_t replace_path(const struct registry_bundle_paths *paths, const char *text,
                            size_t left_bytes, struct strbuf *output)

@@ -17,12 +17,15 @@
 
 struct registry_bundle_paths {
     const struct bundle *bundle;
-    const char *dir; /* Absolute path without special characters. */
+    const char *dir; /* The bundle's directory: an absolute path without special characters. */
     /* Expand "{bundle}": true for arguments and environment, false for the configuration. */
     bool expand_placeholder;
 };
 
-/* Returns the file name in the bundle directory for a FILE or ABSENT item, such as "3-htpasswd". */
+/*
+ * Writes the name that a BUNDLE_FILE or BUNDLE_ABSENT item has in the bundle directory, such as
+ * "3-htpasswd".
+ */
 void registry_bundle_paths_name(const struct bundle *bundle, size_t item_index,
                                 char ret_name[REGISTRY_BUNDLE_PATHS_NAME_BYTES]);
 

@@ -14,7 +14,7 @@
 struct command {
     struct registry_exec_probes *probes;
     bool is_configured;
-    bool is_pending; /* `goal` is waiting to be run. */
+    bool is_pending; /* The probe attempt described by `goal` has not been started yet. */
     struct registry_exec_goal goal;
     uint32_t serial; /* Serial of the running attempt. */
     struct registry_runner runner;
@@ -39,7 +39,7 @@ static void report_status(const struct registry_exec_probes *probes, const char 
     probes->context->report(probes->context->owner, &registry_message_exec_status, status, -1);
 }
 
-/* Reports that the attempt was not made, so its result is unknown. */
+/* Reports to reghad that the probe command could not be run; `output` is the reason. */
 static void report_refused(const struct registry_exec_probes *probes,
                            const struct registry_exec_goal *goal, const char *output)
 {
@@ -138,8 +138,9 @@ static void free_command(struct command *command)
 }
 
 /*
- * Removes probes that are no longer wanted. A command in uninterruptible sleep survives SIGKILL and
- * is not waited for; the first goal update after its exit removes it.
+ * Removes the probes that are no longer configured and kills their commands. A command in
+ * uninterruptible sleep survives SIGKILL; its probe is removed by a later call, after it has
+ * exited.
  */
 static void remove_unconfigured_probes(struct registry_exec_probes *probes)
 {

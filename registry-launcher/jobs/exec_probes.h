@@ -19,8 +19,8 @@ int registry_exec_probes_new(const struct registry_context *context,
 void registry_exec_probes_free(struct registry_exec_probes *probes);
 
 /*
- * Applies the requested attempts. Unless `partial` is set, probes that are not in `goals` are
- * removed.
+ * Runs the probe attempts that reghad requests in `goals`. Unless `partial` is set, probes that are
+ * not listed are removed.
  */
 void registry_exec_probes_set_goals(struct registry_exec_probes *probes,
                                     const struct registry_exec_goal *const *goals, size_t count,

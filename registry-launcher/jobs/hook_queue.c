@@ -18,7 +18,8 @@ void registry_hook_queue_push(struct registry_hook_queue *queue, struct registry
     if (is_same_change(&queue->latest, &change))
         return;
     /*
-     * A waiting change is dropped. A change that is being delivered skips its remaining programs.
+     * The new state change replaces one that is still waiting. If hook programs are running for an
+     * older change, the remaining ones are skipped.
      */
     if (!is_same_change(&queue->latest, &queue->current))
         queue->coalesced_count++;

@@ -21,17 +21,20 @@ struct registry_hook_change {
 };
 
 struct registry_hook_queue {
-    struct registry_hook_change latest; /* The newest change. */
-    /* The change being delivered, or the last one delivered. */
+    struct registry_hook_change latest; /* The newest state change. */
+    /* The state change for which the hook programs are running or last ran. */
     struct registry_hook_change current;
     size_t program_count; /* Number of programs to run for `current`. */
     size_t program_index; /* Index of the running or next program. */
     bool is_running;
-    bool is_done; /* `current` has been delivered to all programs. */
+    bool is_done; /* All hook programs have run for the state change `current`. */
     uint32_t coalesced_count;
 };
 
-/* `current` is the last change that the previous launcher delivered, or zero. */
+/*
+ * Initializes the queue. `current` is the last state change for which the previous launcher ran the
+ * hooks, or zero.
+ */
 void registry_hook_queue_init(struct registry_hook_queue *queue,
                               struct registry_hook_change current);
 
@@ -39,8 +42,9 @@ void registry_hook_queue_push(struct registry_hook_queue *queue,
                               struct registry_hook_change change);
 
 /*
- * Returns true if the program at `ret_index` should run for queue->current, and marks it as
- * running. Call this after a push and after a program has exited.
+ * Returns true if another hook program is due for the state change queue->current. If so, stores
+ * its index in `ret_index` and marks it as running. Call this after a push and after a program has
+ * exited.
  */
 bool registry_hook_queue_next(struct registry_hook_queue *queue, size_t program_count,
                               size_t *ret_index);

@@ -24,9 +24,11 @@
 
 struct hook {
     struct registry_hooks *hooks;
-    bool is_configured;             /* If false, the hook is removed after STOP is delivered. */
-    struct registry_hook_goal goal; /* The newest goal. */
-    struct registry_hook_goal current_goal; /* The goal that belongs to queue.current. */
+    /* If false, the hook is removed after its programs have run for the state STOP. */
+    bool is_configured;
+    struct registry_hook_goal goal; /* The newest state and program list received from reghad. */
+    /* The state and program list for which the programs are running (queue.current). */
+    struct registry_hook_goal current_goal;
     struct registry_hook_queue queue;
     struct registry_runner runner;
     const char *program; /* The running program; points into `current`. */
@@ -50,8 +52,8 @@ static int build_marker_path(const struct hook *hook, char path[PATH_MAX])
 }
 
 /*
- * Reads the last delivered change. If the marker file is unreadable, the worst case is that a
- * change is delivered twice.
+ * Reads from the marker file the last state change for which the hook ran. If the file is
+ * unreadable, the hook may run twice for one change.
  */
 static struct registry_hook_change read_marker(const struct hook *hook)
 {
@@ -146,7 +148,9 @@ static void free_hook(struct hook *hook)
     free(hook);
 }
 
-/* Removes hooks that are no longer wanted, once STOP has been delivered. */
+/*
+ * Frees the hooks that are no longer configured, once their programs have run for the state STOP.
+ */
 static void remove_unconfigured_hooks(struct registry_hooks *hooks)
 {
     size_t kept_count = 0;
@@ -312,9 +316,9 @@ static struct hook *add_hook(struct registry_hooks *hooks, const struct registry
 }
 
 /*
- * Returns true if the goal only repeats the current state. That happens when a restarted reghad
- * sends the current state, and when a restarted regha-vrrp gives its state a new timestamp. A new
- * registry process does count as a change.
+ * Returns true if `goal` only repeats the current state, so that the hook must not run again. This
+ * happens after a restart of reghad or regha-vrrp. A new registry process does count as a state
+ * change.
  */
 static bool is_repeated_state(const struct hook *hook, const struct registry_hook_goal *goal)
 {
@@ -330,7 +334,8 @@ static void apply_goal(struct hook *hook, const struct registry_hook_goal *goal,
     hook->is_configured = true;
     if (goal->state == REGISTRY_HOOK_NONE)
         return;
-    if (is_repeated_state(hook, goal)) { /* A reload may have changed the list of programs. */
+    /* Store the goal anyway, because a reload may have changed the list of programs. */
+    if (is_repeated_state(hook, goal)) {
         hook->goal = *goal;
         hook->goal.previous_state = previous_state;
         return;
@@ -341,7 +346,7 @@ static void apply_goal(struct hook *hook, const struct registry_hook_goal *goal,
     run_next_program(hook, now);
 }
 
-/* Delivers STOP, unless the programs never received a state. */
+/* Runs the hook with the state STOP, unless it never ran or STOP is already its latest state. */
 static void stop_hook(struct hook *hook, struct monotime now)
 {
     hook->is_configured = false;

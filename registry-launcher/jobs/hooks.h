@@ -21,8 +21,8 @@ int registry_hooks_new(const struct registry_context *context, struct registry_h
 void registry_hooks_free(struct registry_hooks *hooks);
 
 /*
- * Applies the current states. Unless `partial` is set, hooks that are missing from `goals` run with
- * STOP and are removed.
+ * Runs the hooks for the states that reghad reports in `goals`. Unless `partial` is set, hooks that
+ * are not listed run once more with the state STOP and are then removed.
  */
 void registry_hooks_set_goals(struct registry_hooks *hooks,
                               const struct registry_hook_goal *const *goals, size_t count,

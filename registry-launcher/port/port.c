@@ -91,7 +91,7 @@ static void record_socket(struct port_owner *owner, struct nlmsghdr *header)
     }
 }
 
-/* Parses one datagram of the dump. Returns false after the last one. */
+/* Parses one datagram of the sock_diag socket dump. Returns false after the last datagram. */
 static bool read_reply(struct port_owner *owner, const struct registry_listen *listen,
                        struct nlmsghdr *header, ssize_t length)
 {
@@ -287,9 +287,12 @@ static void find_port_owner(const struct registry_listen *listen, char *ret_desc
     describe_owner(&owner, listen->port, ret_description, size_bytes);
 }
 
-/* The port check. */
+/* Checking whether the registry's ports are free. */
 
-/* The search is rate-limited because it scans all of /proc and a port's owner rarely changes. */
+/*
+ * Minimum interval between searches for the process that occupies a port. A search scans all of
+ * /proc, and its result rarely changes.
+ */
 #define SEARCH_INTERVAL_NS (10 * NS_PER_S)
 #define SEARCH_TIMEOUT_NS  (2 * NS_PER_S)
 
@@ -354,8 +357,8 @@ bool registry_port_is_bound(const struct registry_listen *listen)
 }
 
 /*
- * Checks both ports, because a draining registry closes its client port at once but its debug port
- * last.
+ * Checks both the client and the debug port, because a draining registry closes its client port at
+ * once but its debug port last.
  */
 bool registry_port_is_taken(struct registry_port *port)
 {

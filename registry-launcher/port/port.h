@@ -21,11 +21,16 @@ struct registry_port {
     void *owner;
     /* Called when `description` has been updated. */
     void (*owner_found)(void *owner, struct monotime now);
-    /* Client and debug address. Port 0 is unknown and counts as free. */
+    /*
+     * Listen addresses for clients and for the debug server. An entry with port 0 is not checked.
+     */
     struct registry_listen listen_addresses[2];
-    /* First address found in use; the search looks for its owner. */
+    /*
+     * First listen address that was found in use; the helper searches for the process that occupies
+     * it.
+     */
     struct registry_listen busy_address;
-    /* Last known owner of the port, as a message; "" if the port is free. */
+    /* Message that names the process occupying the port; "" if the port is free. */
     char description[REGISTRY_PORT_DESCRIPTION_BYTES];
     struct monotime next_search_time;
     struct registry_helper helper;
@@ -43,18 +48,22 @@ void registry_port_set(struct registry_port *port, const struct registry_params 
 bool registry_port_is_taken(struct registry_port *port);
 
 /*
- * Returns true if the address is in use. A host name or non-local address counts as free and is
- * left for the registry to fail on.
+ * Returns true if the listen address is in use. A host name or non-local address cannot be checked
+ * and counts as free.
  */
 bool registry_port_is_bound(const struct registry_listen *listen);
 
 /*
- * Returns what is known so far, such as "port 5000 is taken by docker-registry (pid 123,
- * docker-registry.service)". Also starts a search for details, which calls found().
+ * Returns what is known about the process that occupies the port, such as "port 5000 is taken by
+ * docker-registry (pid 123, docker-registry.service)". Also starts a background search for details,
+ * which calls owner_found().
  */
 const char *registry_port_describe_owner(struct registry_port *port, struct monotime now);
 
-/* Clears the recorded owner, because the port is free or belongs to the registry. */
+/*
+ * Clears the description of the process that occupied the port, because the port is now free or
+ * used by the registry.
+ */
 void registry_port_clear_owner(struct registry_port *port, struct monotime now);
 
 #endif

@@ -11,9 +11,9 @@
 #include "registry-launcher/spawn/allowlist_parse.h"
 
 /*
- * Looks up the user and binary for the registry `name`. If `name` is REGISTRY_ALLOWLIST_HOOK or
- * REGISTRY_ALLOWLIST_EXEC, looks up `program`, which is otherwise NULL. Returns 0, or a negative
- * errno with a message in `err`.
+ * Looks up the allowlist entry of the registry `name`; `program` is then NULL. For a hook or probe
+ * command, pass REGISTRY_ALLOWLIST_HOOK or REGISTRY_ALLOWLIST_EXEC as `name` and its path as
+ * `program`. Returns 0, or a negative errno with a message in `err`.
  */
 int registry_allowlist_lookup(const char *path, const char *name, const char *program,
                               struct registry_allowlist_entry *ret_entry, struct err *err);

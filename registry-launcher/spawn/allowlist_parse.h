@@ -26,7 +26,7 @@ enum registry_allowlist_result {
     REGISTRY_ALLOWLIST_FOUND,
     REGISTRY_ALLOWLIST_NO_SUCH_NAME,
     REGISTRY_ALLOWLIST_TOO_LONG, /* The file exceeds the size limit. */
-    /* Not three fields, a field is too long, or it has control characters. */
+    /* A line does not have three fields, has an overlong field, or contains control characters. */
     REGISTRY_ALLOWLIST_BAD_LINE,
     REGISTRY_ALLOWLIST_BAD_PATH,  /* BINARY is not an absolute path. */
     REGISTRY_ALLOWLIST_DUPLICATE, /* Two lines have the same NAME. */
@@ -38,8 +38,8 @@ struct registry_allowlist_query {
 };
 
 /*
- * Finds the line in `text` that matches `query`. Unless the result is FOUND, `ret_entry` is
- * unchanged and `ret_line` is the 1-based line of the error, or 0.
+ * Finds the line in `text` that matches `query` and stores it in `ret_entry`. On a syntax error,
+ * `ret_line` is the 1-based line number; otherwise it is 0.
  */
 enum registry_allowlist_result
 registry_allowlist_parse_find(const char *text, size_t length_bytes,

@@ -28,7 +28,9 @@
  */
 static void reset_oom_score(void)
 {
-    /* A process that is not dumpable does not own its files in /proc. */
+    /*
+     * Become dumpable temporarily, because otherwise the process does not own its files in /proc.
+     */
     (void)prctl(PR_SET_DUMPABLE, 1, 0, 0, 0);
     CLEANUP(cleanup_close)
     int fd = open("/proc/self/oom_score_adj", O_WRONLY | O_CLOEXEC);
@@ -94,8 +96,9 @@ static int find_user(const char *user, uid_t *ret_uid, gid_t *ret_gid, struct er
 }
 
 /*
- * no_new_privs is set first and already keeps file capabilities from taking effect. Emptying the
- * bounding set is a second safeguard, so the unit does not have to grant CAP_SETPCAP.
+ * Sets no_new_privs and empties the capability bounding set. EPERM is tolerated, because
+ * no_new_privs alone already disables file capabilities. The unit therefore need not grant
+ * CAP_SETPCAP.
  */
 static int empty_bounding_set(struct err *err)
 {
@@ -160,7 +163,9 @@ void registry_child_close_from(unsigned first)
     (void)close_range(first, ~0U, 0);
 }
 
-/* execve(2) declares its lists without const but does not modify them. */
+/*
+ * Casts away const for execve(2), which declares its lists without const but does not modify them.
+ */
 static char *const *as_writable(const char *const *texts)
 {
     const union {

@@ -10,7 +10,7 @@
 #include "base/cleanup.h"
 #include "registry-launcher/spawn/child.h"
 
-/* First byte of each message. */
+/* Message types, sent as the first byte of the helper's message. */
 #define MESSAGE_KIND_REPLY   'A'
 #define MESSAGE_KIND_FAILURE 'F' /* An error message follows. */
 

@@ -17,12 +17,18 @@
 
 #define REGISTRY_HELPER_REPLY_BYTES 1024
 
-/* The child runs as another user, so validate `bytes` before use. */
+/*
+ * The reply of a helper process. The helper runs as another user, so validate `bytes` before use.
+ */
 struct registry_helper_reply {
     const char *failure; /* NULL if the child replied, otherwise the reason why not. */
     const void *bytes;
     size_t length_bytes;
-    int fd; /* Received descriptor or -1. Closed after done() unless done() sets it to -1. */
+    /*
+     * Received file descriptor, or -1. It is closed after the done() callback; to keep it, the
+     * callback sets this to -1.
+     */
+    int fd;
 };
 
 struct registry_helper {

@@ -79,8 +79,8 @@ int registry_process_find_any(pid_t pid, struct registry_process *ret_process)
     if (pidfd < 0)
         return pidfd;
     /*
-     * The order matters: if the process is still alive after the read, the start time belongs to
-     * it.
+     * Read the start time before the liveness check. If the process is still alive afterward, its
+     * PID was not reused and the start time is its own.
      */
     process.start_ticks = read_start_ticks(pid);
     if (process.start_ticks == 0 || has_exited(pidfd))

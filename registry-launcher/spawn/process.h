@@ -16,10 +16,18 @@
 #include "base/err.h"
 
 struct registry_process {
-    pid_t pid;     /* 0 if there is no process. */
-    int pidfd;     /* Readable after the exit. May be a substitute; see process_watch_open(). */
+    pid_t pid; /* 0 if there is no process. */
+    /*
+     * Becomes readable when the process exits. Without pidfd support it is a substitute; see
+     * process_watch_open().
+     */
+    int pidfd;
     bool is_child; /* The launcher is the parent and must reap the process. */
-    uint64_t start_ticks; /* Field 22 of /proc/PID/stat; with the PID, unique until reboot. */
+    /*
+     * Process start time (field 22 of /proc/PID/stat). Together with the PID it identifies the
+     * process until reboot.
+     */
+    uint64_t start_ticks;
 };
 
 struct registry_process_exit {

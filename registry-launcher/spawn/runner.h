@@ -29,7 +29,9 @@ struct registry_runner_exit {
     bool timed_out;
     bool signalled;
     int code; /* Exit status or signal number. */
-    /* Start of the output; control characters other than newline become spaces. */
+    /*
+     * The first part of the program's output; control characters other than newline become spaces.
+     */
     const char *output;
     size_t dropped_bytes;
 };
