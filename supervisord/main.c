@@ -24,9 +24,10 @@
 #include "supervisord/import/import.h"
 #include "supervisord/settings/host.h"
 
-#define DEFAULT_PATH            "/etc/regha/regha.conf"
-#define EXIT_USAGE              2
-#define EXIT_CONFIG             78 /* EX_CONFIG from sysexits.h: a restart would not help. */
+#define DEFAULT_PATH "/etc/regha/regha.conf"
+#define EXIT_USAGE   2
+/* EX_CONFIG from sysexits.h: the configuration is invalid, so a restart would not help. */
+#define EXIT_CONFIG             78
 #define LOOP_STALL_THRESHOLD_NS (20 * NS_PER_MS)
 #define MALLOC_THRESHOLD_BYTES  (128 * 1024)
 #define VERSION_STRING          "reghad " REGHA_VERSION
@@ -155,7 +156,10 @@ static int parse_options(int argc, char **argv, struct options *options)
     return 0;
 }
 
-/* The core and the servers that expose it. */
+/*
+ * All of reghad's state: the decision-making core, and the control, HTTP and remote command
+ * servers.
+ */
 struct daemon {
     struct loop *loop;
     struct core core;
@@ -185,8 +189,8 @@ static void handle_signal(void *owner, int signal_number, struct monotime now)
 }
 
 /*
- * Opens or updates the HTTP listener. A port in use must not prevent holding the addresses, so the
- * error is only logged, and a reload retries.
+ * Opens or updates the HTTP listener for metrics. A failure is only logged, because a busy port
+ * must not keep this node from serving the virtual addresses. The next reload retries.
  */
 static void open_http(struct daemon *daemon)
 {
@@ -260,7 +264,10 @@ static int run_daemon(const struct options *options)
     const int open_result = core_open(&daemon->core, daemon->loop, options->path, stderr);
     if (open_result < 0) {
         log_err("cannot start with this configuration", "file=%s", options->path);
-        /* Other errors may be transient. */
+        /*
+         * -EINVAL means an invalid configuration. Other errors may be transient, so they allow a
+         * restart.
+         */
         status = open_result == -EINVAL ? EXIT_CONFIG : EXIT_FAILURE;
     } else if (open_listeners(daemon, &err) < 0) {
         log_err("cannot start", "reason=\"%s\"", err.text);
