@@ -67,7 +67,7 @@ struct blob *agreement_find_blob(const struct agreement *agreement, const char *
     return NULL;
 }
 
-/* Persistence. */
+/* Saving and loading the consensus state. */
 
 static void apply_saved_state(struct agreement *agreement, const struct bundle_store_state *saved)
 {
@@ -187,7 +187,10 @@ void agreement_open(struct agreement *agreement, struct bundles *bundles, struct
     if (r < 0 && r != -ENOENT)
         agreement_log(agreement, LOG_LEVEL_ERR, now, "%s", err.text);
     if (r < 0) {
-        /* An older state file may show what was current, but not which votes were cast since. */
+        /*
+         * Without a valid state file, this node's past votes are unknown. A fallback copy shows at
+         * most which bundle was current.
+         */
         saved_report->acknowledged = (struct bundle_order_version){.generation = 0};
         saved_report->lacks_vote_record = true;
         randombytes_buf(&saved_report->store_id, sizeof(saved_report->store_id));
@@ -202,11 +205,11 @@ void agreement_open(struct agreement *agreement, struct bundles *bundles, struct
     agreement->state.own_report = *saved_report;
 }
 
-/* Local files, votes and commits. */
+/* Changes of the consensus state. */
 
 /*
- * Records the local files when another bundle becomes current; they do not count as new until they
- * change.
+ * Remembers the digest of local files that another bundle has superseded. These files are not
+ * published automatically until they change.
  */
 static void record_replaced_files(struct agreement *agreement)
 {

@@ -16,13 +16,13 @@
 #include "supervisord/settings/facts.h"
 #include "supervisord/world/journal.h"
 
-/* The state of bundle polling for another node. */
+/* The state of polling one peer for its reports on the configuration bundles. */
 struct agreement_peer {
     bool request_pending;
-    bool last_poll_failed; /* The last request got no reply. */
+    bool last_poll_failed; /* The last poll request got no valid reply. */
     /* The node has a different node list, so its votes do not count here. */
     bool node_list_differs;
-    struct monotime last_seen; /* Time of the last reply; 0 means never. */
+    struct monotime last_seen; /* When the peer last replied to a poll; 0 means never. */
 };
 
 /* State shared by the agreements of all registries. */
@@ -32,8 +32,9 @@ struct bundles {
     struct requests *requests;
     struct facts *facts;
     const char *dir;
-    int64_t auto_publish_delay_ns; /* See struct bundle_step_evidence. */
-    const char *blocked_reason;    /* Why the nodes cannot agree on bundles; NULL if they can. */
+    /* How long all nodes must have the same new files before they are published automatically. */
+    int64_t auto_publish_delay_ns;
+    const char *blocked_reason; /* Why the nodes cannot agree on bundles; NULL if they can. */
     /* Digest of the node names and addresses, in the order of the settings. */
     char ordered_nodes_digest[DIGEST_TEXT_BYTES];
     /* Digest of the node list sorted by name, which is the same on every node. */
@@ -48,31 +49,37 @@ struct agreement {
     struct world_registry *registry;
     bool is_dirty; /* The state has changed since the last bundles_evaluate(). */
     struct bundle_step_state state;
-    const char *delay_reason; /* The last result of bundle_step_delay_reason(). */
-    uint32_t
-        registry_start_count; /* The registry's start count and, below, its state at the last evaluation. */
+    /* Why the next step is delayed, from bundle_step_delay_reason(); NULL if it is not. */
+    const char *delay_reason;
+    /* The registry's start count and process state at the last evaluation. */
+    uint32_t registry_start_count;
     uint8_t registry_state;
     struct bundle_store store;
     int disk_error;         /* Result of the last save: 0 or a negative errno. */
     char disk_message[128]; /* Error message of the last save; empty if it succeeded. */
-    struct blob *files_blob, *acknowledged_blob,
-        *current_blob; /* NULL if the content is not available locally. */
-    bool
-        must_record_replaced_files; /* A bundle became current while the local files were unknown. */
-    uint64_t offer_request_id;      /* The pending request that carried state.offer. */
-    /* The last offer logged, so that each is logged only once. */
+    /*
+     * Contents of the local files, the bundle voted for and the current bundle; NULL if not
+     * available.
+     */
+    struct blob *files_blob, *acknowledged_blob, *current_blob;
+    /* A bundle became current before the digest of the local files was known. */
+    bool must_record_replaced_files;
+    /* ID of the peer request that carried state.offer and still awaits our vote. */
+    uint64_t offer_request_id;
+    /* The last version offered by a peer that was logged. Prevents duplicate log lines. */
     struct bundle_order_version logged_offer;
-    int logged_result;      /* Our reply to that offer. */
-    uid_t proposer_uid;     /* User who requested our proposal. */
-    char refusal[160];      /* The last refusal of our proposal, with the node's name. */
-    size_t last_fetch_node; /* The node that the last fetch request went to. */
+    int logged_result;  /* Our reply to logged_offer. */
+    uid_t proposer_uid; /* User who requested our proposal. */
+    char refusal[160];  /* Why a peer last refused our proposal, prefixed with the peer's name. */
+    size_t last_fetch_node; /* Index of the node that was last queried for a bundle's content. */
 };
 
 #define AGREEMENT_NO_USER ((uid_t)-1) /* The proposal is automatic, not requested by a user. */
 
 /* Returns NULL if out of memory. */
 struct agreement *agreement_new(struct world_registry *registry);
-void agreement_free(struct agreement *agreement); /* Waits for a pending save. */
+/* Blocks until a pending save to disk has finished. */
+void agreement_free(struct agreement *agreement);
 
 /* Loads the saved state from disk. */
 void agreement_open(struct agreement *agreement, struct bundles *bundles, struct monotime now);
@@ -86,21 +93,22 @@ struct agreement *agreement_find(const struct bundles *bundles, const char *name
 /* Returns the bundle with this digest, or NULL if it is not in memory. */
 struct blob *agreement_find_blob(const struct agreement *agreement, const char *digest);
 
-/*
- * Sets the local files: the bundle that the registry would start with if there were no other nodes.
- */
+/* Records the bundle that was captured from this node's local configuration files. */
 void agreement_set_files(struct agreement *agreement, struct blob *files);
 
 /*
- * Votes for a version that bundle_step_check_offer() allows, or commits one that a majority voted
- * for.
+ * agreement_vote() votes for a version that bundle_step_check_offer() allows. agreement_commit()
+ * makes a version current after a majority has voted for it.
  */
 void agreement_vote(struct agreement *agreement, const struct bundle_order_version *version,
                     struct blob *blob);
 void agreement_commit(struct agreement *agreement, const struct bundle_order_version *version,
                       struct blob *blob, struct monotime now);
 
-/* Resumes voting after this node lost its state, but only for generations above `floor`. */
+/*
+ * Resumes voting after this node lost its saved votes. The node votes only for generations above
+ * `floor`.
+ */
 void agreement_resume_voting(struct agreement *agreement, uint64_t floor, struct monotime now);
 
 /* Begin and end a proposal to make a version current. */

@@ -22,10 +22,10 @@ struct blob {
 /* Returns a copy of the bytes with one reference, or NULL if out of memory. */
 struct blob *blob_new(const void *bytes, size_t length_bytes);
 
-/* Drops a reference, and frees the blob with the last one. */
+/* Drops a reference. Frees the blob if that was the last reference. */
 void blob_unref(struct blob *blob);
 
-/* Stores a new reference to `blob` in `slot`, and drops the previous one. */
+/* Stores a new reference to `blob` in `slot`, and drops the reference that `slot` held before. */
 void blob_set(struct blob **slot, struct blob *blob);
 
 #endif

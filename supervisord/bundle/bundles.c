@@ -27,9 +27,10 @@
 #define REPLY_TIMEOUT_NS (2 * NS_PER_S)
 #define FETCH_TIMEOUT_NS (10 * NS_PER_S)
 #define PEER_UNREACHABLE_AFTER_NS                                                                  \
-    (6 * NS_PER_S) /* Longer than two polls take, even if the first is at the idle interval. */
+    (6 *                                                                                           \
+     NS_PER_S) /* A peer is unreachable after this time without a reply. It exceeds two polls at the idle interval. */
 
-/* State reports. */
+/* Polling the peers for their bundle reports. */
 
 static void set_reachable(struct bundles *bundles, size_t node, bool is_reachable)
 {
@@ -64,8 +65,8 @@ static void apply_peer_reports(struct bundles *bundles, size_t node,
 }
 
 /*
- * Checks a node's node list. A node with a different list does not count, because majorities of
- * different lists need not overlap.
+ * Compares a peer's node list with ours. A peer with a different list is ignored, because
+ * majorities of different lists need not overlap.
  */
 static void check_node_list(struct bundles *bundles, size_t node, const char *list_digest,
                             struct monotime now)
@@ -106,7 +107,7 @@ static void handle_state_reply(void *owner, const struct requests_reply *reply, 
         apply_peer_reports(bundles, reply->node, &state);
 }
 
-/* Requests the reports on all registries from each node that has no such request pending. */
+/* Polls every peer for its bundle reports, except peers whose previous poll is still pending. */
 static void poll_peer_states(struct bundles *bundles, struct monotime now)
 {
     static const uint8_t include_trials_flag[] = {1};
@@ -131,7 +132,7 @@ static void poll_peer_states(struct bundles *bundles, struct monotime now)
     }
 }
 
-/* Offers, commits and fetches. */
+/* Requests to peers about one bundle version: offer, commit and fetch. */
 
 /*
  * Callback data of a request. It holds the registry's name, because the registry may be gone when
@@ -218,7 +219,10 @@ static void handle_vote_reply(void *owner, const struct requests_reply *reply, s
     agreement->is_dirty = true;
 }
 
-/* Offers our proposed version, for which we have voted, to all other nodes. */
+/*
+ * Sends the bundle that this node proposes to all other nodes for their votes. This node has
+ * already voted for it.
+ */
 static void send_offer(struct agreement *agreement, struct monotime now)
 {
     struct bundle_step_state *state = &agreement->state;
@@ -249,8 +253,8 @@ static void handle_commit_reply(void *owner, const struct requests_reply *reply,
 }
 
 /*
- * Notifies all nodes that `version` is current. A node that misses this learns it from the next
- * reports.
+ * Notifies all nodes that `version` is current. A node that misses the notification catches up at
+ * its next poll.
  */
 static void send_commit(struct agreement *agreement, const struct bundle_order_version *version,
                         struct monotime now)
@@ -277,7 +281,7 @@ static void handle_fetch_reply(void *owner, const struct requests_reply *reply, 
         return;
     agreement->state.is_fetching = false;
     if (reply->result < 0)
-        return; /* The next node is tried after the next reports arrive. */
+        return; /* The fetch is retried with another node after the next poll. */
     struct blob *blob = blob_new(reply->body, reply->body_bytes);
     if (blob && strcmp(blob->digest, version.digest) == 0 &&
         bundle_decode(blob->bytes, blob->length_bytes, &bundle) == 0)
@@ -295,8 +299,8 @@ static bool has_bundle(const struct bundle_order_report *report, const char *dig
 }
 
 /*
- * Fetches the bundle of `version` from a node that has it. Nodes are tried in rotation, because one
- * may have lost it.
+ * Fetches the content of `version` from a node that reports having it. Nodes are tried in rotation,
+ * because a node may have lost its copy.
  */
 static void fetch_bundle(struct agreement *agreement, const struct bundle_order_version *version,
                          struct monotime now)
@@ -318,16 +322,17 @@ static void fetch_bundle(struct agreement *agreement, const struct bundle_order_
     }
 }
 
-/* Life cycle of the agreements, and their steps. */
-
-/* The launcher rereads the files every 10 s, so this means two unchanged readings on every node. */
+/*
+ * Time for which all nodes must have the same new files before they are published. regha-launcher
+ * rereads the files every 10 s, so this covers two readings.
+ */
 #define AUTO_PUBLISH_DELAY_NS (20 * NS_PER_S)
 
 #define POLL_IDLE_NS   (3 * NS_PER_S)
 #define POLL_NORMAL_NS (1 * NS_PER_S)
 #define POLL_FAST_NS   (200 * NS_PER_MS)
 
-/* Evaluation of one agreement. */
+/* Evaluating the consensus state of one registry. */
 
 static bool has_file(const struct bundle *bundle, const char *path)
 {
@@ -338,8 +343,9 @@ static bool has_file(const struct bundle *bundle, const char *path)
 }
 
 /*
- * Whether the capture lacks a file that the configuration references. The launcher learns of those
- * files only after it has captured the configuration alone.
+ * Whether the local bundle lacks a file that the registry's configuration references. This happens
+ * at first, because regha-launcher captures the configuration before it receives the list of
+ * referenced files.
  */
 static bool lacks_referenced_file(const struct agreement *agreement)
 {
@@ -469,8 +475,8 @@ static void (*const step_handlers[BUNDLE_STEP_NONE])(struct agreement *agreement
 };
 
 /*
- * Derives the registry's facts, such as its listen address, from the bundle it runs with rather
- * than from the local files.
+ * Makes reghad read settings such as the listen address from the registry's active bundle instead
+ * of from the local files. Returns whether they have changed.
  */
 static bool update_running_config(const struct agreement *agreement, const char *running_digest)
 {
@@ -489,8 +495,8 @@ static bool update_running_config(const struct agreement *agreement, const char 
 }
 
 /*
- * Whether the active bundle or its confirmation by a majority differs from the last published view.
- * Logs changes of the confirmation.
+ * Whether the active bundle, its readiness or its confirmation by a majority has changed since
+ * registry->bundle was last updated. Also logs a change of the confirmation.
  */
 static bool has_active_bundle_changed(const struct agreement *agreement, struct monotime now)
 {
@@ -509,8 +515,8 @@ static bool has_active_bundle_changed(const struct agreement *agreement, struct 
 }
 
 /*
- * Whether the registry's state or start count has changed, so that a crash loop is noticed before
- * the next poll.
+ * Whether the registry's state or start count has changed since the last call. This detects a crash
+ * loop without waiting for the poll timer.
  */
 static bool has_registry_changed(struct agreement *agreement)
 {
@@ -705,7 +711,7 @@ void bundles_free(struct bundles *bundles)
     free(bundles);
 }
 
-/* Exchange with the launcher. */
+/* Passing bundles to and from regha-launcher. */
 
 void bundles_handle_capture(struct world_registry *registry, const struct registry_bundle *capture,
                             int fd)

@@ -4,37 +4,36 @@
  *
  * A bundle is everything that determines a registry's behavior: its configuration, the files
  * referenced there, its arguments and its environment (base/bundle.h). The bundles of a registry
- * are numbered by generation. A bundle is published by a command, which rereads the files, or
- * automatically once all nodes have had the same new files for 20 s (publish when-all-agree). Files
- * overruled by a rollback do not count as new.
+ * are numbered by generation. An operator publishes a bundle with a command, which rereads the
+ * files. With "publish when-all-agree", a bundle is also published once all nodes have had the same
+ * new files for 20 s. Files overruled by a rollback do not count as new.
  *
- * The publishing node offers the bundle to all nodes. Each saves its vote to disk before it
- * replies, and a majority of votes makes the generation current. The bundle is then active
- * everywhere: registries start with it and are restarted for it once, regardless of their node's
- * local files. A failover therefore never changes what clients see, and a file edited on one node
- * only does no harm. If the files are wrong on all nodes and the registry does not serve, the
- * previous bundle is published again (policy/bundle_trial). Without a key, a disk or other nodes,
- * registries still run, with the last known bundle or their local files.
+ * The publishing node offers the bundle to all nodes. Each node saves its vote to disk before it
+ * replies, and a majority of votes makes the generation current. All registries then start with
+ * that bundle, or are restarted once, regardless of their node's local files. A failover therefore
+ * never changes what clients see, and a file edited on only one node does no harm. If the registry
+ * does not serve with a new bundle, the previous bundle is published again (policy/bundle_trial).
+ * Without a cluster key, a disk or other nodes, registries still run, with the last known bundle or
+ * their local files.
  *
- * `struct agreement` holds this node's state for one registry; the registry's object in the world
- * owns it. `struct bundles` holds the shared state; the core owns it.
+ * `struct agreement` holds this node's state for one registry and is owned by struct
+ * world_registry. `struct bundles` holds the state common to all registries and is owned by core/.
  *
- *     bundles          opens agreements and runs their steps      called by core
- *     bundle/publish   operator commands                          called by commands
- *     bundle/show      fills struct world_bundle                  read by console
- *     bundle_rollback  trial evidence and rollback
- *     bundle_client    requests to other nodes, and their replies
- *     bundle_server    requests from other nodes
- *     agreement        the state, and saving and loading it
- *     bundle_store (files), bundle/message (wire format), blob (content)
+ *     bundles    runs the consensus steps, sends requests      called by core
+ *     publish    operator commands                             called by commands
+ *     show       fills struct world_bundle                     read by console
+ *     rollback   detects a failing bundle and rolls it back
+ *     server     handles requests from other nodes
+ *     agreement  the state, and saving and loading it
+ *     store (files), message (wire format), blob (content)
  *
  * Each module calls only those below it. File changes, saves, replies, offers and commands update
- * an agreement and set is_dirty. At the end of the loop pass, the core calls bundles_evaluate(),
- * which executes the steps from policy/bundle_step for each dirty agreement until none is left. No
- * code therefore acts on state that a nested call has changed.
+ * an agreement and set is_dirty. At the end of the event loop iteration, bundles_evaluate()
+ * executes the steps from policy/bundle_step for each dirty agreement. No code therefore acts on
+ * state that a nested call has changed.
  *
- * A timer polls the other nodes for their reports and marks all agreements dirty: every 3 s while
- * all nodes agree, every second while a change is in progress, and more often while no majority is
+ * A timer polls the other nodes for their reports and marks all agreements dirty. It runs every 3 s
+ * while all nodes agree, every second during a change, and more often while no majority is
  * reachable.
  */
 #ifndef SUPERVISORD_BUNDLES_H
@@ -59,7 +58,10 @@ void bundles_free(struct bundles *bundles);
 /* Call after the settings have changed, or the cluster key was added or removed. */
 void bundles_apply_settings(struct bundles *bundles, bool has_key, struct monotime now);
 
-/* Handles the launcher's capture of a registry's files. The caller keeps ownership of `fd`. */
+/*
+ * Receives the snapshot of a registry's local configuration files from regha-launcher. The caller
+ * keeps ownership of `fd`.
+ */
 void bundles_handle_capture(struct world_registry *registry, const struct registry_bundle *capture,
                             int fd);
 
@@ -69,7 +71,10 @@ struct bundles_changes {
     bool must_derive_settings;
 };
 
-/* Executes all steps that result from changes since the last call. */
+/*
+ * Runs the pending consensus steps (save, vote, commit and so on) of every registry whose state has
+ * changed.
+ */
 struct bundles_changes bundles_evaluate(struct bundles *bundles, struct monotime now);
 
 /*

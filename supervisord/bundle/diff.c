@@ -79,9 +79,9 @@ static size_t count_line_occurrences(const char *text, const char *line)
 }
 
 /*
- * Returns the length of a line's key, including indentation and colon; 0 if it has none. Only a key
- * reveals what a value is. A capitalized key is an HTTP header, which may hold anything, and does
- * not count.
+ * Returns the length of a line's YAML key, including indentation and colon, or 0 if there is no
+ * key. The key decides whether the value may be shown. A capitalized key yields 0, because it is an
+ * HTTP header, whose value may be a secret.
  */
 static size_t key_bytes(const char *line)
 {
@@ -172,8 +172,8 @@ size_t bundle_diff_write(const struct bundle *local, const struct bundle *curren
 }
 
 /*
- * Returns the first item of `from` that is missing from `to` or, unless `only_missing`, differs
- * there.
+ * Returns the first item of `from` that is missing or different in `to`, and adds the number of
+ * these items to `count`. With `only_missing`, different items are ignored.
  */
 static const struct bundle_item *find_differing_item(const struct bundle *from,
                                                      const struct bundle *to, bool only_missing,

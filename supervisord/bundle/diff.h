@@ -18,8 +18,8 @@
 size_t bundle_diff_write(const struct bundle *local, const struct bundle *current, FILE *out);
 
 /*
- * Writes a short summary: the name of the first differing item and the number of others. The
- * configuration is named by its path, `config`.
+ * Writes a short summary: the name of the first differing item and the number of other differing
+ * items. `config` is the path that is shown for the configuration file.
  */
 void bundle_diff_summarize(const struct bundle *local, const struct bundle *current,
                            const char *config, char *summary, size_t size_bytes);

@@ -3,10 +3,12 @@
  * message - encodes and decodes the bodies of bundle requests and replies.
  *
  * A state message holds a node's report on each of its registries. A version message names the
- * bundle to fetch, commit or offer; in an offer, the bundle itself follows. Between versions, both
- * grow as described in base/ipc/wire. A state is followed by a separate message with the trials of
- * the same registries, but only if the request had a body, because other nodes do not support
- * trials.
+ * bundle to fetch, commit or offer; in an offer, the bundle itself follows. Later releases may
+ * append fields to both, as described in base/ipc/wire.
+ *
+ * A trials message, with the verification state of each registry's newest bundle, may follow a
+ * state message. It is sent only if the request had a body, because a node that sends no body
+ * cannot decode it.
  */
 #ifndef SUPERVISORD_BUNDLE_MESSAGE_H
 #define SUPERVISORD_BUNDLE_MESSAGE_H
@@ -34,29 +36,32 @@ struct bundle_message_state {
 };
 
 /*
- * These return the length or a negative errno. -EPROTONOSUPPORT means an unsupported layout
- * version.
+ * The encoders return the encoded length or a negative errno. -EPROTONOSUPPORT means an unsupported
+ * layout version.
  */
 int bundle_message_encode_state(const struct bundle_message_state *state,
                                 uint8_t bytes[BUNDLE_MESSAGE_STATE_BYTES]);
 int bundle_message_encode_trials(const struct bundle_message_state *state,
                                  uint8_t bytes[BUNDLE_MESSAGE_TRIALS_BYTES]);
 
-/* Also decodes the trials, if they follow the state. */
+/* Decodes a state message, and the trials message if one follows. */
 int bundle_message_decode_state(const uint8_t *bytes, size_t length_bytes,
                                 struct bundle_message_state *ret_state);
 
 struct bundle_message_version {
     char name[BUNDLE_MESSAGE_NAME_BYTES];
     struct bundle_order_version version;
-    uint64_t store_id;                        /* The sender's store_id. */
+    uint64_t store_id;                        /* Random ID of the sender's on-disk vote record. */
     char node_list_digest[DIGEST_TEXT_BYTES]; /* Digest of the sender's node list. */
 };
 
 int bundle_message_encode_version(const struct bundle_message_version *version,
                                   uint8_t bytes[BUNDLE_MESSAGE_VERSION_BYTES]);
 
-/* Returns the number of bytes consumed, after which the bundle follows, or a negative errno. */
+/*
+ * Returns the number of bytes consumed or a negative errno. In an offer, the bundle follows these
+ * bytes.
+ */
 int bundle_message_decode_version(const uint8_t *bytes, size_t length_bytes,
                                   struct bundle_message_version *ret_version);
 

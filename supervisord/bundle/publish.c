@@ -9,7 +9,10 @@
 #include "supervisord/bundle/diff.h"
 #include "supervisord/bundle/show.h"
 
-/* More generations than the unreachable nodes can have started on their own. */
+/*
+ * Generations that "bundle forget" skips. The unreachable nodes cannot have started this many on
+ * their own.
+ */
 #define SKIPPED_GENERATIONS 1000
 
 static int check_majority(const struct bundle_order *order, struct err *err)
@@ -89,7 +92,10 @@ int bundle_publish_begin(struct world_registry *registry, uint64_t generation, u
     if (!blob)
         return -ENOENT;
     memcpy(version.digest, blob->digest, sizeof(version.digest));
-    /* Publishing a bundle again while it is on trial accepts it. */
+    /*
+     * A bundle that is still being verified (on trial) may be published again; this accepts it and
+     * prevents a rollback.
+     */
     const bool is_current = strcmp(version.digest, current.digest) == 0 &&
                             !bundle_order_is_disputed(&state->order, &current) &&
                             !bundle_trial_is_in_progress(&state->own_report);

@@ -10,16 +10,17 @@
 #include "supervisord/world/world.h"
 
 /*
- * Starts publishing the bundle of an earlier `generation`, or this node's files if it is 0. The
- * outcome appears in registry->bundle.attempt. Returns -EALREADY if that bundle is already current.
+ * Starts publishing the bundle of an earlier `generation`, or this node's local files if
+ * `generation` is 0. The outcome appears in registry->bundle.attempt. Returns -EALREADY if the
+ * bundle is already current.
  */
 int bundle_publish_begin(struct world_registry *registry, uint64_t generation, uid_t uid,
                          struct err *err);
 
 /*
- * Lets a node that lost its state vote again although not all other nodes are reachable. It skips
- * the generations that the missing nodes may have seen. Returns -EALREADY if the node still has its
- * state.
+ * Implements "bundle forget": a node that lost its saved votes resumes voting although some nodes
+ * are unreachable. It skips the generations that those nodes may have seen. Returns -EALREADY if no
+ * votes were lost.
  */
 int bundle_publish_forget(struct world_registry *registry, uid_t uid, struct err *err);
 

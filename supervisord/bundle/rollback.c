@@ -27,8 +27,8 @@ static bool is_crashing(const struct registry_status *status)
 }
 
 /*
- * Whether the current process, not its predecessor, is down: it has served before, or its start
- * timeout has expired.
+ * Whether the readiness probe reports the current registry process as down. This counts only if the
+ * process has served before or its start timeout has expired.
  */
 static bool is_down(const struct world *world, const struct world_registry *registry,
                     const struct probe_state *probe, struct monotime now)
@@ -41,9 +41,9 @@ static bool is_down(const struct world *world, const struct world_registry *regi
 }
 
 /*
- * Adds the bucket probe's result, because a reply from the registry proves nothing about its
- * storage. That probe uses a bundle's credentials before the registry starts with them, so only
- * attempts after the start count.
+ * Adds the result of the S3 bucket probe, because a reply from the registry does not prove that its
+ * storage works. Only attempts after the registry's start count, because the probe switches to a
+ * new bundle's credentials earlier.
  */
 static void add_bucket_inputs(const struct probe_state *bucket,
                               const struct registry_status *status,

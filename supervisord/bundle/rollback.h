@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * rollback - collects the local evidence for policy/bundle_trial, and rolls back to the previous
- * bundle.
+ * rollback - checks whether the local registry works with a new configuration bundle, and rolls
+ * back to the previous bundle if not. policy/bundle_trial makes the decision.
  */
 #ifndef SUPERVISORD_BUNDLE_ROLLBACK_H
 #define SUPERVISORD_BUNDLE_ROLLBACK_H
@@ -16,8 +16,8 @@ void bundle_rollback_begin(struct agreement *agreement, const struct bundle_orde
                            struct monotime now);
 
 /*
- * Logs that the local registry serves with the current generation, if its trial was still open in
- * `before`.
+ * Logs a success if the verification (trial) of the current generation has just ended with a
+ * serving registry. `previous_trial` is the trial's state before this evaluation.
  */
 void bundle_rollback_log_success(const struct agreement *agreement,
                                  const struct bundle_order_trial *previous_trial,

@@ -36,7 +36,10 @@ static void send_state(const struct bundles *bundles, const struct requests_call
                         length < 0 ? 0 : (size_t)length);
 }
 
-/* Counts an offer and logs it only once, because a refused offer is repeated. */
+/*
+ * Counts a peer's bundle offer and logs our vote. Repeats are not logged, because the peer retries
+ * a refused offer.
+ */
 static void log_offer(struct agreement *agreement, const struct requests_call *call,
                       const struct bundle_order_version *offer, int result, struct monotime now)
 {
@@ -59,7 +62,10 @@ static void log_offer(struct agreement *agreement, const struct requests_call *c
                              : bundle_order_vote_text((enum bundle_order_vote)result));
 }
 
-/* Returns an enum bundle_order_vote or a negative errno. `blob` is NULL if allocation failed. */
+/*
+ * Checks an offered bundle. Returns our vote as an enum bundle_order_vote, or a negative errno.
+ * `blob` is NULL if allocation failed.
+ */
 static int validate_offer(struct agreement *agreement, size_t node,
                           const struct bundle_message_version *offer, const struct blob *blob)
 {
@@ -125,7 +131,8 @@ void bundle_server_reply_to_offer(struct agreement *agreement, struct monotime n
 }
 
 /*
- * Handles a commit: the sender has seen a majority of the same node list acknowledge the version.
+ * Handles a peer's notification that a majority has voted for a version. It is ignored if the peer
+ * has a different node list.
  */
 static int handle_commit(struct agreement *agreement, size_t node,
                          const struct bundle_message_version *message)

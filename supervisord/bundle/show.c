@@ -50,7 +50,10 @@ bool bundle_show_describe_lost_votes(const struct agreement *agreement, char *me
     return false;
 }
 
-/* Describes the first problem with the agreement, if there is any. */
+/*
+ * Describes the most important problem that affects bundle replication. `message` is empty if there
+ * is no problem.
+ */
 static void describe_issue(const struct agreement *agreement, char *message, size_t size_bytes)
 {
     const struct bundles *bundles = agreement->bundles;

@@ -10,8 +10,8 @@
 void bundle_show_update(struct agreement *agreement);
 
 /*
- * If enough nodes are reachable but too few of them have a vote record, writes which node lacks one
- * and how to fix it. Otherwise returns false.
+ * Returns true if a majority is reachable but cannot vote, because a node has lost its saved votes.
+ * `message` then names that node and the remedy.
  */
 bool bundle_show_describe_lost_votes(const struct agreement *agreement, char *message,
                                      size_t size_bytes);

@@ -46,7 +46,10 @@ static const struct wire_field state_fields[] = {
     WIRE_GROWS,
 };
 
-/* The file may come from an older regha, or from a newer one after a downgrade. */
+/*
+ * Layout of the state file. It must stay compatible, because an older or newer regha may have
+ * written the file.
+ */
 static const struct wire_layout state_layout = {49, 2, sizeof(struct bundle_store_state),
                                                 state_fields, "state of a bundle"};
 
@@ -131,7 +134,7 @@ struct blob *bundle_store_read_bundle(const char *dir, const char *digest, struc
     return NULL;
 }
 
-/* Writing. */
+/* Writing the state and bundle files. */
 
 static int write_file(int dir, const char *name, const void *bytes, size_t length_bytes)
 {
@@ -187,8 +190,8 @@ static void remove_unreferenced_bundles(int dir, const struct bundle_store_state
 }
 
 /*
- * Opens the directory, creating it and its parent if needed. Syncs the parent of each to make them
- * durable.
+ * Opens the directory, creating it and its parent if needed. Syncs the two directories above it, so
+ * that the new entries survive a crash.
  */
 static int open_dir(const char *path)
 {
@@ -229,7 +232,7 @@ int bundle_store_write(const struct bundle_store_job *job)
         format_bundle_name(name, blob->digest);
         r = write_file(dir, name, blob->bytes, blob->length_bytes);
     }
-    /* Sync the bundles first, so that a state never references a missing one. */
+    /* Sync the bundle files first, so that the state file never references a missing bundle. */
     if (r == 0 && fsync(dir) < 0)
         r = -errno;
     if (r == 0)

@@ -19,18 +19,18 @@
 
 struct bundle_store_state {
     /*
-     * Without the fields that reghad determines at run time: files_digest, binary_digest,
-     * is_reachable.
+     * This node's votes and current bundle. The fields files_digest, binary_digest and is_reachable
+     * are not saved.
      */
     struct bundle_order_report own_report;
-    uint8_t history_count; /* The history is ordered newest first. */
+    uint8_t history_count; /* Number of entries in `history`, which is ordered newest first. */
     struct world_bundle_history_entry history[WORLD_BUNDLE_HISTORY_MAX];
 };
 
 /*
- * Returns 0, or -ENOENT if no state was ever written. Any other negative errno, with `err` set,
- * means that the file is unusable. `ret_state` is then the previous state or empty, and the last
- * vote is unknown.
+ * Reads the saved state. Returns 0, or -ENOENT if no state was ever written. Any other negative
+ * errno means that the state file is unusable and the last vote is unknown. In that case `err` is
+ * set, and `ret_state` is the fallback copy or empty.
  */
 int bundle_store_read(const char *dir, struct bundle_store_state *ret_state, struct err *err);
 
@@ -45,12 +45,12 @@ struct bundle_store_job {
 };
 
 /*
- * Writes synchronously, and removes bundles that the state does not reference. Returns 0 or a
- * negative errno.
+ * Writes the job's bundles and state to disk synchronously, and removes bundle files that the state
+ * does not reference. Returns 0 or a negative errno.
  */
 int bundle_store_write(const struct bundle_store_job *job);
 
-/* Runs bundle_store_write() in a child process. `done` receives its return value. */
+/* Runs bundle_store_write() in a child process. `on_done` receives its return value. */
 struct bundle_store {
     struct work work;
     struct bundle_store_job job;
@@ -60,10 +60,10 @@ struct bundle_store {
 
 void bundle_store_init(struct bundle_store *store, struct loop *loop, void *owner);
 /*
- * Starts writing `store->job`; its bundles may be freed after the call. No other job may be
- * running.
+ * Starts writing `store->job` in a child process. The job's bundles may be freed after the call.
+ * Only one job may run at a time.
  */
 int bundle_store_start_write(struct bundle_store *store, struct monotime now);
-void bundle_store_fini(struct bundle_store *store); /* Waits for a running child. */
+void bundle_store_fini(struct bundle_store *store); /* Blocks until a running write has finished. */
 
 #endif
