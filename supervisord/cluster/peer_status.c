@@ -52,15 +52,15 @@ static void item_put_age(struct item *item, int64_t age_ns)
 }
 
 /*
- * A string takes up the rest of the item and is truncated to fit. `text` must be zeroed before
- * reading.
+ * Strings take up the rest of an item. item_get_text() truncates them to fit, and needs a zeroed
+ * `text` buffer.
  */
 static void item_put_text(struct item *item, const char *text)
 {
     item_put(item, text, strlen(text));
 }
 
-/* Reads up to 4 bytes. */
+/* Reads a little-endian number of up to 4 bytes. */
 static uint32_t item_get_number(struct item *item, size_t length_bytes)
 {
     uint32_t number = 0;
@@ -88,7 +88,6 @@ static void item_get_text(struct item *item, char *text, size_t size_bytes)
     item->used_bytes = item->size_bytes;
 }
 
-/* Reads 8 bytes. */
 static uint64_t item_get_u64(struct item *item)
 {
     const uint64_t low = item_get_number(item, 4);
@@ -97,8 +96,9 @@ static uint64_t item_get_u64(struct item *item)
 }
 
 /*
- * An address is encoded as a family byte, which the caller reads first, and the address bytes. The
- * result has family 0 if the family is unknown or the item is truncated.
+ * An address is encoded as a family byte and the address bytes. The caller of item_get_address()
+ * reads the family byte first. The result has family 0 if the family is unknown or the item is
+ * truncated.
  */
 static void item_put_address(struct item *item, const struct address *address)
 {
@@ -120,8 +120,8 @@ static struct address item_get_address(struct item *item, uint8_t family)
 /* Encoding and decoding of the items. */
 
 /*
- * Magic bytes at the start of a status. A format that older readers cannot skip needs different
- * ones.
+ * Magic bytes at the start of a peer status. Change them if older readers would misinterpret a new
+ * format.
  */
 #define MAGIC_0 0x52
 #define MAGIC_1 0x4e
@@ -139,14 +139,14 @@ enum tag {
     TAG_REGISTRY = 4,  /* State (1), flags (1), failure age (4), digest (6), name hash (4). */
     TAG_PROBE = 5,     /* Name hash (4), health (1), success age (4), failure age (4). */
     TAG_FORCED = 6,    /* One bit per VRID. */
-    TAG_SUCCESSOR = 7, /* Node hash (4), number of VRIDs handed to that node (1), each VRID (1). */
+    TAG_SUCCESSOR = 7, /* Hash of the handover's target node (4), VRID count (1), each VRID (1). */
     TAG_SETTINGS = 8,  /* Settings hash (4). */
     TAG_SOURCES = 9,   /* A sequence of family (1) and address. */
     TAG_CLOCK = 10,    /* Seconds (4). */
     /* ID (4), serves (1), reserve (1), family (1), address, hash (4), counters (4 + 3 * 8). */
     TAG_SHARE = 11,
-    TAG_BLOCKER = 12,        /* Name hash of an earlier probe item (4), blocker (1). */
-    TAG_SHARES_PENDING = 13, /* No value: the node cannot report its shared ports yet. */
+    TAG_BLOCKER = 12,        /* Name hash of an earlier probe item (4), enum probe_blocker (1). */
+    TAG_SHARES_PENDING = 13, /* No value. The node cannot report its load-balanced ports yet. */
 };
 
 #define DIGEST_RAW_BYTES (PEER_STATUS_DIGEST_BYTES / 2)
@@ -205,7 +205,10 @@ static void add_item(struct writer *writer, enum tag tag, const struct item *ite
     writer->used_bytes += ITEM_HEADER_BYTES + item->used_bytes;
 }
 
-/* Appends a bitmap of the routers that have `flag`, unless none has it. */
+/*
+ * Appends a bitmap of the virtual routers that have `flag` set. Appends nothing if the bitmap is
+ * empty.
+ */
 static void add_flag_bitmap(struct writer *writer, enum tag tag, const struct peer_status *status,
                             uint8_t flag)
 {
@@ -220,8 +223,8 @@ static void add_flag_bitmap(struct writer *writer, enum tag tag, const struct pe
 }
 
 /*
- * Appends one item for all routers that have the same successor as router `first`, the lowest of
- * them.
+ * Appends one item that lists all virtual routers with the same handover target as `first_vrid`,
+ * which is the lowest VRID among them.
  */
 static void add_successor(struct writer *writer, const struct peer_status *status,
                           size_t first_vrid)
@@ -279,7 +282,9 @@ static void add_probe(struct writer *writer, const struct peer_status_probe *pro
     add_item(writer, TAG_PROBE, &item);
 }
 
-/* Written among the last items, which are omitted from a full frame because they matter less. */
+/*
+ * Appends the settings hash. It is among the last items, so it is omitted if the heartbeat is full.
+ */
 static void add_settings_hash(struct writer *writer, const struct peer_status *status)
 {
     uint8_t bytes[4];
@@ -438,7 +443,10 @@ static void parse_blocker(struct item *item, struct peer_status *status)
         status->probes[i].blocker = (uint8_t)item_get_number(item, 1);
 }
 
-/* Parses the source addresses, keeping either all or none. */
+/*
+ * Parses the source addresses of the node's adverts. If they do not all fit or one is truncated,
+ * all are discarded.
+ */
 static void parse_source_addresses(struct item *item, struct peer_status *status)
 {
     uint8_t family;

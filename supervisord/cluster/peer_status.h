@@ -2,13 +2,15 @@
 /*
  * peer_status - encodes and decodes the status that reghad sends to the other nodes in heartbeats.
  *
- * Pure. The format is a list of tag-length-value items, designed for mixed versions. A reader skips
- * unknown tags and trailing bytes of a value, and treats missing fields as zero. Fields are
- * therefore only ever added, at the end of a value or under a new tag, and tags are never reused.
- * Names are sent as hashes. The writer emits the most important items first and omits what does not
- * fit; a frame has space for all virtual routers and registries that the settings allow. Times are
- * sent as ages, because the nodes' clocks are unrelated; the clocks themselves are sent only to be
- * compared.
+ * Pure. The format is a list of tag-length-value items, designed for clusters with mixed versions.
+ * A reader skips unknown tags and trailing bytes of a value, and treats missing fields as zero.
+ * Fields are therefore only ever added, at the end of a value or under a new tag, and tags are
+ * never reused.
+ *
+ * The writer emits the most important items first and omits what does not fit. A heartbeat has
+ * space for all virtual routers and registries that the settings allow. Names are sent as hashes.
+ * Times are sent as ages, because the nodes' clocks are unrelated. The wall clock is sent only to
+ * detect clock skew.
  */
 #ifndef SUPERVISORD_CLUSTER_PEER_STATUS_H
 #define SUPERVISORD_CLUSTER_PEER_STATUS_H
@@ -19,8 +21,9 @@
 
 #include "base/net/address.h"
 
-#define PEER_STATUS_VERSION_BYTES  32
-#define PEER_STATUS_DIGEST_BYTES   13 /* A digest prefix, long enough to distinguish digests. */
+#define PEER_STATUS_VERSION_BYTES 32
+/* Size of a hex digest prefix (12 digits and NUL), which suffices to compare digests. */
+#define PEER_STATUS_DIGEST_BYTES   13
 #define PEER_STATUS_REGISTRIES_MAX 16
 #define PEER_STATUS_PROBES_MAX     24
 #define PEER_STATUS_VRIDS          256
@@ -33,57 +36,73 @@ enum peer_status_flag {
     PEER_STATUS_READY = 1 << 1,    /* Registry flag: its probe has succeeded since it started. */
     PEER_STATUS_STOPPED = 1 << 2,  /* Registry flag: an operator has stopped it. */
     PEER_STATUS_ELIGIBLE = 1 << 0, /* Router flag: the node may become Active. */
-    /* Router flag: the successor takes over even if it is unhealthy. */
+    /*
+     * Router flag: the handover is forced, so the target node takes over even if it is unhealthy.
+     */
     PEER_STATUS_FORCED = 1 << 1,
 };
 
 struct peer_status_registry {
     uint32_t name_hash;
-    /* Digest of the configuration that a start would use; empty if unknown. */
+    /* Digest of the configuration with which the registry would start; empty if unknown. */
     char digest[PEER_STATUS_DIGEST_BYTES];
     uint8_t state; /* An enum registry_state. */
     uint8_t flags;
-    /* Time since the registry last failed on that node, or PEER_STATUS_NEVER. */
+    /* Time since the registry last failed on the reporting node, or PEER_STATUS_NEVER. */
     int64_t failed_age_ns;
 };
 
-/* Status of a probe of a shared resource. */
+/* A node's result for a probe of a resource that all nodes use, such as the storage. */
 struct peer_status_probe {
     uint32_t name_hash;
     uint8_t health; /* An enum probe_health. */
     /* Time since the last successful attempt started, or PEER_STATUS_NEVER. */
     int64_t success_age_ns;
-    int64_t failure_age_ns; /* Time since the first failed attempt after that started. */
-    uint8_t blocker;        /* An enum probe_blocker, or a value from a later version. */
+    /* Time since the first failed attempt after the last success started, or PEER_STATUS_NEVER. */
+    int64_t failure_age_ns;
+    uint8_t blocker; /* An enum probe_blocker, or a value from a later version. */
 };
 
 struct peer_status_router {
-    uint32_t successor_hash; /* Name hash of the handover's successor; 0 if none. */
+    /* Name hash of the node that a handover moves the VIPs to; 0 if none. */
+    uint32_t successor_hash;
     uint8_t flags;
 };
 
-/* Status of a shared port on the node. Has no padding, because statuses are compared bytewise. */
+/*
+ * Status of a load-balanced port on the reporting node. The struct has no padding, because statuses
+ * are compared bytewise.
+ */
 struct peer_status_share {
     uint64_t connections, sent_bytes, received_bytes;
     uint32_t id;
-    uint32_t orphans_reset; /* Orphaned connections that the node has reset. */
+    /* Number of connections that the node has reset because no node owned them. */
+    uint32_t orphans_reset;
     struct address address; /* The node's own address on the virtual router's link. */
     bool is_serving;
-    /* Serves only if no other node does, because it is degraded or runs the previous bundle. */
+    /*
+     * The node accepts connections only if no other node does, because it is degraded or runs the
+     * previous configuration bundle.
+     */
     bool is_reserve;
     uint32_t addresses_hash; /* Hash of the virtual addresses. */
 };
 
 struct peer_status {
-    /* Changes with each update. The receiver dates the ages from its first sight of a serial. */
+    /*
+     * Changes with each update. The ages in the status are relative to the time at which the
+     * receiver first saw this serial.
+     */
     uint32_t serial;
     char version[PEER_STATUS_VERSION_BYTES];
     uint8_t mode; /* An enum operator_mode. */
     bool is_paused;
-    bool shares_pending;    /* The node has just started and cannot report its shared ports yet. */
+    /* The node has just started and cannot report its load-balanced ports yet. */
+    bool shares_pending;
     uint32_t settings_hash; /* Hash of the node's configuration text; 0 if unknown. */
     uint32_t wall_clock_s;  /* The node's clock in seconds since 1970; 0 if not reported. */
-    size_t source_count;    /* 0 if not reported or if there are too many. */
+    /* Number of entries in `sources`; 0 if they were not reported or do not all fit. */
+    size_t source_count;
     struct address
         sources[PEER_STATUS_SOURCES_MAX]; /* All source addresses of the node's adverts. */
     size_t registry_count;
@@ -93,7 +112,7 @@ struct peer_status {
     size_t probe_count;
     struct peer_status_probe probes[PEER_STATUS_PROBES_MAX];
     struct peer_status_router
-        routers[PEER_STATUS_VRIDS]; /* Indexed by VRID; see world_leader_number(). */
+        routers[PEER_STATUS_VRIDS]; /* Indexed by VRID; see world_leader_router_id(). */
 };
 
 /* Whether the probe is UP and its last attempt succeeded. */
@@ -103,17 +122,18 @@ bool peer_status_probe_succeeds(const struct peer_status_probe *probe);
 size_t peer_status_encode(const struct peer_status *status, uint8_t *bytes, size_t size_bytes);
 
 /*
- * Returns whether the bytes are a peer status; if so, `ret_status` holds what could be decoded.
- * Decoding stops at a truncated item.
+ * Returns whether the bytes are a peer status. On success `ret_status` holds all items up to the
+ * first truncated item.
  */
 bool peer_status_decode(const uint8_t *bytes, size_t length_bytes, struct peer_status *ret_status);
 
-uint32_t peer_status_hash_name(const char *name); /* Never returns 0. */
+/* Hashes a name for use in a peer status. Never returns 0. */
+uint32_t peer_status_hash_name(const char *name);
 
 /* Whether the node reported a digest that is not a prefix of the full `digest`. */
 bool peer_status_digest_differs(const struct peer_status_registry *registry, const char *digest);
 
-/* These return the matching entry, or NULL. */
+/* These functions look up an entry by name or ID, and return NULL if the status has none. */
 const struct peer_status_probe *peer_status_probe(const struct peer_status *status,
                                                   const char *name);
 const struct peer_status_registry *peer_status_registry(const struct peer_status *status,

@@ -99,7 +99,10 @@ static int open_socket(const struct request_pending *pending)
         return -errno;
     (void)setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &(int){1}, sizeof(int));
     (void)setsockopt(fd, IPPROTO_IP, IP_BIND_ADDRESS_NO_PORT, &(int){1}, sizeof(int));
-    /* Bind to our node address, because the other node identifies us by it. */
+    /*
+     * Bind to this node's configured address, because the server identifies the sender by its
+     * source address.
+     */
     if (bind(fd, (const struct sockaddr *)&local_address, local_address_bytes) == 0 &&
         (connect(fd, (const struct sockaddr *)&remote_address, remote_address_bytes) == 0 ||
          errno == EINPROGRESS))
@@ -173,8 +176,8 @@ static int link_failure_to_errno(const struct request_link *link)
 }
 
 /*
- * Retries if the connection just closed, because the other node may have restarted before or after
- * executing the request.
+ * Handles a failed connection. A connection that was merely closed is retried, because the other
+ * node may have restarted before or after executing the request.
  */
 static void handle_failure(struct request_pending *pending, struct monotime now)
 {

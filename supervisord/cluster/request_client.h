@@ -31,8 +31,8 @@ void request_client_fini(struct request_client *client);
 int request_client_send(struct request_client *client, const struct requests_outgoing *request);
 
 /*
- * Call before the context is replaced by `next`. Cancels the requests to nodes that are not in
- * `next`.
+ * Call before the client's context is replaced by `next_context`. Cancels the requests to nodes
+ * that the new context does not list.
  */
 void request_client_reconfigure(struct request_client *client,
                                 const struct request_context *next_context);

@@ -13,7 +13,8 @@
 
 struct request_context {
     struct loop *loop;
-    struct request_link_keys keys; /* With no keys, requests are disabled. */
+    /* Derived from the cluster keys. Without a key, requests are disabled. */
+    struct request_link_keys keys;
     struct requests_counters counters;
     uint16_t port;
     size_t self_index;

@@ -7,7 +7,10 @@
 
 #include "base/integer.h"
 
-/* Subkey ID for crypto_kdf. ID 1 is the registries' secret, and ID 2 the key of the heartbeats. */
+/*
+ * ID of the subkey for requests, derived from the cluster key with crypto_kdf. ID 1 is the
+ * registries' secret, and ID 2 is the heartbeat key.
+ */
 #define SUBKEY_ID         3
 #define KDF_CONTEXT       "requests"
 #define SESSION_KEY_LABEL "regha request"

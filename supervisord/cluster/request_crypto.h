@@ -29,7 +29,10 @@ struct request_crypto_keypair {
     uint8_t public_key[REQUEST_FRAME_PUBLIC_KEY_BYTES];
 };
 
-/* The addresses and hellos of a connection, which both ends know. */
+/*
+ * The addresses and hello messages of both ends of a connection. They are inputs to the session
+ * keys.
+ */
 struct request_crypto_endpoints {
     struct address client, server;
     uint8_t client_hello[REQUEST_FRAME_HELLO_BYTES];
@@ -62,19 +65,21 @@ request_crypto_session(const struct request_crypto_key *subkey,
                        const struct request_crypto_endpoints *endpoints);
 
 /*
- * Encrypts record `sequence` of its direction into `ciphertext`, which needs
- * REQUEST_CRYPTO_TAG_BYTES of extra space. A sequence number must never be reused.
+ * Encrypts one record into `ciphertext`, which needs REQUEST_CRYPTO_TAG_BYTES of extra space.
+ * `sequence` is the nonce and must never be reused with the same key.
  */
 void request_crypto_encrypt(const struct request_crypto_key *key, uint64_t sequence,
                             const uint8_t *plaintext, size_t plaintext_bytes, uint8_t *ciphertext);
 
-/* Decrypts a record into `plain`. Returns false if authentication fails. */
+/* Decrypts a record into `plaintext`. Returns false if authentication fails. */
 bool request_crypto_decrypt(const struct request_crypto_key *key, uint64_t sequence,
                             const uint8_t *ciphertext, size_t plaintext_bytes, uint8_t *plaintext);
 
 void request_crypto_wipe(void *secret, size_t length_bytes);
 
-/* Zeroes and frees a buffer, because bundles contain keys and passwords. Accepts NULL. */
+/*
+ * Zeroes and frees a buffer, because a request body may contain keys and passwords. Accepts NULL.
+ */
 void request_crypto_free(void *secret, size_t length_bytes);
 
 #endif

@@ -4,11 +4,12 @@
  * header.
  *
  * Pure. Each end first sends an unencrypted hello. Then the client sends one message and the server
- * replies with one. A message is one record for the header, followed by as many records as the body
- * needs.
+ * replies with one message. A message is one record for the header, followed by as many records as
+ * the body needs.
  *
- * Between versions, the header grows as described in base/ipc/wire. A change that older nodes would
- * misinterpret needs a new REQUEST_FRAME_MAJOR, which they reject with the reason `version`.
+ * Later releases may append fields to the header, as described in base/ipc/wire. A change that
+ * older nodes would misinterpret needs a new REQUEST_FRAME_MAJOR, which they reject with the reason
+ * `version`.
  */
 #ifndef SUPERVISORD_REQUEST_FRAME_H
 #define SUPERVISORD_REQUEST_FRAME_H
@@ -31,9 +32,9 @@
 enum request_frame_drop {
     REQUEST_FRAME_ACCEPTED,
     REQUEST_FRAME_UNKNOWN_SENDER, /* The source address belongs to no node. */
-    REQUEST_FRAME_BUSY,           /* Too many connections, or too much data in them. */
-    REQUEST_FRAME_BAD_HELLO,      /* The connection does not start with a valid hello. */
-    REQUEST_FRAME_BAD_VERSION,    /* The peer uses another major version. */
+    REQUEST_FRAME_BUSY, /* The limit on connections or on buffered request bodies is reached. */
+    REQUEST_FRAME_BAD_HELLO,   /* The connection does not start with a valid hello. */
+    REQUEST_FRAME_BAD_VERSION, /* The peer uses another major version. */
     /* Authentication failed: wrong key, forged, or replayed from another connection. */
     REQUEST_FRAME_AUTH_FAILED,
     REQUEST_FRAME_BAD_LENGTH, /* A length is zero or exceeds the limit. */
@@ -45,7 +46,10 @@ enum request_frame_drop {
 
 struct request_frame_hello {
     uint8_t minor_version;
-    /* New for each connection, so it also serves as the challenge. */
+    /*
+     * Ephemeral key, new for each connection. It therefore also serves as the authentication
+     * challenge.
+     */
     uint8_t public_key[REQUEST_FRAME_PUBLIC_KEY_BYTES];
 };
 
@@ -71,7 +75,7 @@ enum request_frame_drop request_frame_parse_hello(const uint8_t bytes[REQUEST_FR
 
 void request_frame_encode_header(const struct request_frame_header *header,
                                  uint8_t bytes[REQUEST_FRAME_HEADER_BYTES]);
-/* Returns REQUEST_FRAME_LENGTH if the body is longer than `body_max`. */
+/* Returns REQUEST_FRAME_BAD_LENGTH if the body is longer than `body_max`. */
 enum request_frame_drop request_frame_parse_header(const uint8_t *bytes, size_t length_bytes,
                                                    size_t body_max,
                                                    struct request_frame_header *ret_header);

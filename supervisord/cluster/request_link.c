@@ -8,7 +8,10 @@
 #include "base/loop.h"
 #include "base/macro.h"
 
-/* Limit per call, so that a long body does not starve other events. */
+/*
+ * Maximum number of records per request_link_run(), so that a long body does not starve other
+ * events.
+ */
 #define RECORDS_PER_CALL 64
 
 static enum request_link_event fail_link(struct request_link *link,
@@ -94,8 +97,8 @@ static void queue_record(struct request_link *link, const uint8_t *plaintext,
 }
 
 /*
- * Whether a message is queued and the session keys are known. The server knows them once it has
- * decrypted a record.
+ * Whether a message is queued and the session keys are known. The server knows the keys once it has
+ * decrypted the client's header.
  */
 static bool may_send(const struct request_link *link)
 {
@@ -191,8 +194,8 @@ static bool decrypt_record(struct request_link *link, size_t plaintext_bytes, ui
 }
 
 /*
- * Decrypts the first record. The server tries each key and replies with the one that the client
- * used.
+ * Decrypts the first record. The server tries each cluster key, and keeps the matching key for its
+ * reply.
  */
 static bool decrypt_first_record(struct request_link *link, size_t plaintext_bytes,
                                  uint8_t *plaintext)
@@ -245,7 +248,7 @@ static size_t max_record_length(const struct request_link_input *input)
                              : REQUEST_FRAME_HEADER_MAX;
 }
 
-/* Processes the bytes that were awaited: a hello, a record length or a whole record. */
+/* Processes the input buffer once it holds a complete hello, record length or record. */
 static enum request_link_event handle_input(struct request_link *link)
 {
     struct request_link_input *input = &link->input;
@@ -311,8 +314,9 @@ enum request_link_event request_link_run(struct request_link *link)
         return event;
     const bool had_hello = link->input.has_hello;
     event = receive_available(link);
+    /* The peer's hello provides the session keys, so we can send now. */
     if (event == REQUEST_LINK_WOULD_BLOCK && !had_hello && link->input.has_hello)
-        return send_available(link); /* The hello has made sending possible. */
+        return send_available(link);
     return event;
 }
 

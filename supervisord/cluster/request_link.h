@@ -15,16 +15,17 @@
 
 struct request_link_keys {
     size_t count;
-    /* Any of these keys is accepted; the client sends with the first. */
+    /* A message encrypted with any of these keys is accepted. A client sends with the first key. */
     struct request_crypto_key keys[REQUEST_LINK_KEYS_MAX];
 };
 
 enum request_link_event {
-    REQUEST_LINK_WOULD_BLOCK,     /* Waiting for the events from request_link_poll_events(). */
-    REQUEST_LINK_HEADER_RECEIVED, /* An authentic header has arrived: continue or close. */
-    REQUEST_LINK_RECEIVED,        /* The peer's message is complete. */
-    REQUEST_LINK_SENT,            /* Our message has been sent. */
-    REQUEST_LINK_FAILED,          /* The link failed; see `drop`. */
+    REQUEST_LINK_WOULD_BLOCK, /* Waiting for the events from request_link_poll_events(). */
+    /* An authenticated header has arrived. The caller may continue or close the link. */
+    REQUEST_LINK_HEADER_RECEIVED,
+    REQUEST_LINK_RECEIVED, /* The peer's message is complete. */
+    REQUEST_LINK_SENT,     /* Our message has been sent. */
+    REQUEST_LINK_FAILED,   /* The link failed; see `drop_reason`. */
 };
 
 struct request_link_output {
@@ -33,7 +34,7 @@ struct request_link_output {
     size_t length_bytes, sent_bytes;
     uint64_t sequence; /* Sequence number of the next record. */
     struct request_frame_header header;
-    const uint8_t *body; /* Belongs to the owner and must stay valid until it is sent. */
+    const uint8_t *body; /* Not copied. The caller must keep it valid until it has been sent. */
     size_t body_sent_bytes;
     bool has_message, header_queued;
 };
@@ -45,7 +46,8 @@ struct request_link_input {
     uint64_t sequence;
     bool has_hello, has_header, is_complete;
     struct request_frame_header header;
-    uint8_t *body; /* Belongs to the link. The owner may take it over and set this to NULL. */
+    /* Freed with the link. The caller may take ownership by setting this pointer to NULL. */
+    uint8_t *body;
     size_t body_received_bytes;
 };
 
@@ -70,13 +72,13 @@ void request_link_init(struct request_link *link, int fd, bool is_client,
                        const struct request_crypto_endpoints *endpoints);
 void request_link_fini(struct request_link *link);
 
-/* Queues our message; call only once. `body` must stay valid until it is sent. */
+/* Queues the single message that this end sends. `body` must stay valid until it has been sent. */
 void request_link_send(struct request_link *link, const struct request_frame_header *header,
                        const uint8_t *body);
 
 /*
- * Makes as much progress as possible. Unless it fails, call it again after each event until it
- * returns REQUEST_LINK_WOULD_BLOCK.
+ * Sends and receives without blocking, and returns the next event. Call it repeatedly until it
+ * returns REQUEST_LINK_WOULD_BLOCK or REQUEST_LINK_FAILED.
  */
 enum request_link_event request_link_run(struct request_link *link);
 

@@ -12,11 +12,11 @@
 #include "supervisord/cluster/request_crypto.h"
 
 /*
- * the requests that came in lately, and what was answered.
+ * The cache of recent requests and their replies.
  *
- * A node that asks with the same id again, because the connection broke, gets the same answer, and
- * nothing is done twice. Answers longer than REQUEST_CACHE_BODY_BYTES are not kept: only reading has such
- * answers, and may be done again.
+ * A client that repeats a request ID after a broken connection gets the cached reply, so no request
+ * is executed twice. Replies longer than REQUEST_CACHE_BODY_BYTES are not cached. Only read-only
+ * requests have such long replies, and they are safe to repeat.
  */
 
 static void clear_entry(struct request_cache_entry *entry)
@@ -38,7 +38,7 @@ static bool is_expired(const struct request_cache_entry *entry, struct monotime 
     return monotime_reached(entry->deadline, now);
 }
 
-/* NULL: none that still counts. */
+/* Returns the unexpired cache entry for this node and request ID, or NULL. */
 static struct request_cache_entry *request_cache_find(struct request_cache *cache,
                                                       const struct address *node, const uint8_t *id,
                                                       struct monotime now)
@@ -79,8 +79,8 @@ static size_t count_in_progress(const struct request_cache *cache, const struct 
 }
 
 /*
- * Adds an entry, evicting the oldest answered one. Returns NULL if too many requests are in
- * progress.
+ * Adds a cache entry for a new request, replacing the oldest entry that is not in progress. Returns
+ * NULL if too many requests are in progress.
  */
 static struct request_cache_entry *request_cache_add(struct request_cache *cache,
                                                      const struct address *node,
@@ -107,7 +107,10 @@ static struct request_cache_entry *request_cache_add(struct request_cache *cache
     return oldest;
 }
 
-/* Stores the reply. If it cannot be stored, the entry is dropped. */
+/*
+ * Stores the reply in the cache entry. The entry is dropped if the reply is too long or memory runs
+ * out.
+ */
 static void request_cache_store_reply(struct request_cache_entry *entry, int32_t result,
                                       const uint8_t *body, size_t body_bytes, struct monotime now)
 {
@@ -122,19 +125,20 @@ static void request_cache_store_reply(struct request_cache_entry *entry, int32_t
     if (copy)
         memcpy(copy, body, body_bytes);
     entry->is_answered = true;
-    entry->updated_at = now; /* So that a slow request is not evicted as the oldest. */
+    entry->updated_at = now; /* Prevents a slow request from being evicted as the oldest entry. */
     entry->result = result;
     entry->body = copy;
     entry->body_bytes = body_bytes;
 }
 
-/* The server. */
-
 #define LISTEN_BACKLOG            64
 #define ACCEPTS_PER_CALL          16
 #define REOPEN_DELAY_NS           (1 * NS_PER_S)
 #define REJECTION_LOG_INTERVAL_NS (60 * NS_PER_S)
-/* Extra time, so that the client times out first and gets the right error. */
+/*
+ * The server waits this much longer than the request's deadline, so that the client times out first
+ * and reports the right error.
+ */
 #define DEADLINE_GRACE_NS (1 * NS_PER_S)
 
 /* One incoming connection. */
@@ -144,8 +148,9 @@ struct request_connection {
     struct loop_io io;
     struct loop_timer timer;
     struct monotime accepted_at;
-    uint64_t call_id; /* Call number; 0 until the request is complete. */
-    uint8_t *reply;   /* The reply body being sent. */
+    /* Number that identifies the request on this server; 0 until the request is fully received. */
+    uint64_t call_id;
+    uint8_t *reply; /* The reply body being sent. */
 };
 
 static struct loop *get_loop(const struct request_server *server)
@@ -203,7 +208,7 @@ static void drop_connection(struct request_connection *connection,
 
 /* Sending replies. */
 
-/* Returns whether the connection is still open. */
+/* Starts sending the reply. Returns whether the connection is still open. */
 static bool send_reply(struct request_connection *connection, int32_t result, const uint8_t *body,
                        size_t body_bytes)
 {
@@ -257,7 +262,7 @@ void request_server_reply(struct request_server *server, uint64_t call, int32_t 
 
 /* Handling requests. */
 
-/* Closes any previous connection for the same request. */
+/* Attaches the connection to a request, and closes any previous connection for that request. */
 static void replace_previous_connection(struct request_connection *connection, uint64_t call)
 {
     struct request_connection *previous = find_connection(connection->server, call);
@@ -404,8 +409,8 @@ static void handle_timeout(struct loop_timer *timer, struct monotime now)
 /* Accepting connections. */
 
 /*
- * Frees a slot for a new connection from `source` if needed, by evicting that node's oldest
- * unauthenticated connection.
+ * Returns whether there is a slot for a new connection from `source`. If the limit is reached, the
+ * oldest unauthenticated connection from `source` is evicted.
  */
 static bool reserve_slot(struct request_server *server, const struct address *source)
 {

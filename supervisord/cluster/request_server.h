@@ -2,9 +2,9 @@
 /*
  * request_server - the server side of requests between nodes, with one request per connection.
  *
- * A connection has two seconds to prove that it holds the cluster key. Until then it is evicted if
- * its node has too many connections, so that a program without the key cannot block that node's
- * real requests.
+ * A connection has two seconds to prove that it holds the cluster key. An unauthenticated
+ * connection is evicted if its source node has too many connections. A program without the key
+ * therefore cannot block the real requests of that node.
  */
 #ifndef SUPERVISORD_REQUEST_SERVER_H
 #define SUPERVISORD_REQUEST_SERVER_H
@@ -21,7 +21,7 @@
 #define REQUEST_CACHE_LIFETIME_NS (600 * NS_PER_S)
 
 struct request_cache_entry {
-    uint64_t call_id; /* Call number; 0 marks a free entry. */
+    uint64_t call_id; /* Number that identifies the request on this server; 0 marks a free entry. */
     struct address node;
     uint8_t id[REQUEST_FRAME_ID_BYTES];
     uint8_t type;
@@ -29,22 +29,25 @@ struct request_cache_entry {
     int32_t result;
     uint8_t *body; /* Body of the reply. */
     size_t body_bytes;
-    struct monotime updated_at; /* When the request arrived, or when it was answered. */
-    struct monotime deadline;   /* After this time the client no longer waits for the reply. */
+    /* When the reply was stored or, before that, when the request arrived. */
+    struct monotime updated_at;
+    struct monotime deadline; /* After this time the client no longer waits for the reply. */
 };
 
 struct request_cache {
-    uint64_t call_count; /* Total number of calls so far. */
+    /* Total number of requests added so far; the source of the call numbers. */
+    uint64_t call_count;
     struct request_cache_entry entries[REQUEST_CACHE_ENTRIES];
 };
 
 #define REQUEST_SERVER_CONNECTIONS_MAX      32
 #define REQUEST_SERVER_CONNECTIONS_PER_NODE 8
-/* Maximum total size of the bodies being received. */
+/* Maximum total size of all request bodies that are being received. */
 #define REQUEST_SERVER_BODIES_BYTES (4 * REQUESTS_BODY_BYTES_MAX)
 #define REQUEST_SERVER_HANDSHAKE_TIMEOUT_NS                                                        \
-    (2 * NS_PER_S)                                     /* Timeout for the hello and the header. */
-#define REQUEST_SERVER_BODY_TIMEOUT_NS (30 * NS_PER_S) /* Timeout for a body, in each direction. */
+    (2 * NS_PER_S) /* Timeout for the hello and the header. */
+/* Timeout for receiving a request body or sending a reply. */
+#define REQUEST_SERVER_BODY_TIMEOUT_NS (30 * NS_PER_S)
 #define REQUEST_SERVER_TIMEOUT_MAX_MS  300000
 
 struct request_connection;
@@ -67,7 +70,8 @@ void request_server_init(struct request_server *server, struct request_context *
 void request_server_fini(struct request_server *server);
 
 /*
- * Reopens the listening socket according to the current context. Established connections continue.
+ * Reopens the listening socket with the address, port and keys in server->context. Established
+ * connections continue.
  */
 void request_server_reopen(struct request_server *server, struct monotime now);
 

@@ -25,25 +25,28 @@ enum requests_type {
     REQUESTS_TYPE_COUNT,
 };
 
-/* An incoming request as passed to the handler. `call` stays valid until it is answered. */
+/* An incoming request as passed to the handler. `call_id` identifies it until it is answered. */
 struct requests_call {
     uint64_t call_id;
     uint8_t id[REQUESTS_ID_BYTES];
     size_t node; /* The sender, as an index in settings->nodes. */
-    uid_t uid;   /* User who issued the request on that node. */
+    uid_t uid;   /* User who issued the request on the sending node. */
     enum requests_type type;
     const uint8_t *body; /* Valid only until the handler returns. */
     size_t body_bytes;
 };
 
-/* Must cause exactly one requests_send_reply() for call->call, immediately or later. */
+/*
+ * Handles an incoming request. The handler must call requests_send_reply() exactly once for it,
+ * immediately or later.
+ */
 typedef void requests_handler(void *owner, const struct requests_call *call, struct monotime now);
 
 /*
  * Outcome of an outgoing request. A `result` of 0 or more comes from the other node (an enum
- * world_result for a command). A negative one explains why there is no reply:
+ * world_result for a command). A negative `result` explains why there is no reply:
  * - -ETIMEDOUT, -ECONNREFUSED, -EHOSTUNREACH, -EOPNOTSUPP
- * - -EPROTO: closed without a reply; the peer does not list us as a node, or has another key
+ * - -EPROTO: closed without a reply; the peer does not list this node, or has another cluster key
  * - -EPROTONOSUPPORT: the peer uses another major version
  * - -ECANCELED: the node was removed from the settings, or the module is being freed
  */
@@ -69,7 +72,7 @@ struct requests_outgoing {
     void *owner; /* Passed to on_reply(). */
 };
 
-/* Outcomes of requests. They are counted per type; index REQUESTS_TYPES counts unknown types. */
+/* Outcomes of requests. They are counted per type; index REQUESTS_TYPE_COUNT counts unknown types. */
 enum requests_outcome {
     REQUESTS_DONE,     /* Answered with a result of 0 or more. */
     REQUESTS_REFUSED,  /* Answered with a negative result. */

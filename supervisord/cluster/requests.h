@@ -1,13 +1,15 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * requests - request/reply messaging between nodes, for bundles and remote commands.
+ * requests - request/reply messaging between nodes, for configuration bundles and remote commands.
  *
  * Requests use TCP on the cluster port. request_client opens one connection per request. After a
- * hello from each end (request_link), it sends one encrypted record for the header and further ones
- * for the body (request_frame, request_crypto). On the other node, request_server checks that the
- * source address belongs to a node, that the records authenticate with the cluster key, and whether
- * it has already answered this ID (request_cache). A new request goes to the handler, and the reply
- * returns on the same connection. No ID is executed twice.
+ * hello from each end (request_link), it sends one encrypted record for the header and further
+ * records for the body (request_frame, request_crypto).
+ *
+ * On the other node, request_server checks that the source address belongs to a node and that the
+ * records authenticate with the cluster key. A new request goes to the handler, and the reply
+ * returns on the same connection. A repeated request ID is answered from a cache instead of being
+ * executed twice.
  *
  * Nothing here blocks, and a hung peer costs a bounded number of descriptors and bytes. For
  * compatibility between versions, an unknown type is answered with -EOPNOTSUPP.
@@ -27,8 +29,8 @@ int requests_new(struct loop *loop, requests_handler *handle, void *owner,
 void requests_free(struct requests *requests); /* Accepts NULL. */
 
 /*
- * Applies new nodes, port and keys. `keys` are the cluster keys, from which subkeys are derived
- * here; the first is used for sending. Without a key, nothing is accepted or sent.
+ * Applies a new node list, port and cluster keys. The first of `keys` is used for sending. Without
+ * a key, no request is accepted or sent.
  */
 void requests_apply_settings(struct requests *requests, const struct settings *settings,
                              const uint8_t (*keys)[32], size_t key_count);
@@ -39,7 +41,7 @@ void requests_apply_settings(struct requests *requests, const struct settings *s
  */
 int requests_send(struct requests *requests, const struct requests_outgoing *request);
 
-/* Replies to a call. The reply is dropped if the client no longer waits for it. */
+/* Replies to an incoming request. The reply is dropped if the client no longer waits for it. */
 void requests_send_reply(struct requests *requests, uint64_t call, int32_t result,
                          const uint8_t *body, size_t body_bytes);
 
