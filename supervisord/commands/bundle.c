@@ -7,7 +7,10 @@
 #include "supervisord/core/state/launcher.h"
 
 #define PUBLISH_TIMEOUT_NS (20 * NS_PER_S)
-/* The launcher allows 2 s per read of the files, and first waits for a read in progress. */
+/*
+ * Timeout for rereading a registry's configuration files. regha-launcher allows 2 s per read, and
+ * first waits for a read in progress.
+ */
 #define FILE_READ_TIMEOUT_NS (10 * NS_PER_S)
 
 static struct world_registry *find_registry(struct command_call *call)
@@ -35,8 +38,8 @@ static int request_file_read(struct command_call *call, command_handler *on_read
 }
 
 /*
- * Returns the registry once its files have been reread since the command started. Otherwise returns
- * NULL and sets `ret_result`.
+ * Returns the registry once regha-launcher has reread its configuration files for this command.
+ * Otherwise returns NULL and stores the handler's result in `ret_result`.
  */
 static struct world_registry *find_reread_registry(struct command_call *call, int *ret_result)
 {
@@ -105,7 +108,10 @@ static int publish_files(struct command_call *call)
     return registry ? start_publish(call, registry, 0) : result;
 }
 
-/* Reads the files a second time, because the new configuration may reference different files. */
+/*
+ * Has regha-launcher read the configuration files a second time, because the new configuration may
+ * reference different files.
+ */
 static int request_second_file_read(struct command_call *call, command_handler *on_read)
 {
     const struct world_registry *registry = find_registry(call);

@@ -4,13 +4,13 @@
  *
  * main owns the single command_context, which gives commands access to the core. A command_call
  * belongs to its connection, either a session on the control socket or a request from another node
- * (remote), and is reused for successive commands.
+ * (remote). It is reused for successive commands.
  *
  * command.c finds the table row for the command and calls its handler. The handler calls the core
- * and writes its output to `out`. If the effect takes time, it returns command_call_wait(). The
- * connection's owner then polls, and the wait's is_done() callback checks the world until it has a
- * result or the deadline passes. The arguments and the output so far stay valid until then. Nothing
- * here blocks.
+ * and writes its output to `out`. If the effect takes time, the handler returns
+ * command_call_wait(). The connection's owner then calls the poll callback until that returns a
+ * result or the deadline passes. The arguments and the output stay valid meanwhile. Nothing here
+ * blocks.
  */
 #ifndef SUPERVISORD_COMMANDS_CALL_H
 #define SUPERVISORD_COMMANDS_CALL_H
@@ -51,7 +51,7 @@ typedef int command_handler(struct command_call *call);
 /* Which node executes the command. */
 enum command_location {
     COMMAND_RUNS_LOCALLY,
-    COMMAND_RUNS_ON_NAMED_NODE,  /* The node named in an argument, or else this one. */
+    COMMAND_RUNS_ON_NAMED_NODE,  /* The node named in an argument, by default the local node. */
     COMMAND_RUNS_ON_ACTIVE_NODE, /* The Active node, which the handler determines. */
 };
 
@@ -67,13 +67,15 @@ struct command_row {
     /* The command changes something, so it cannot be abbreviated and is logged. */
     bool is_mutating;
     enum command_location location;
-    command_handler *run; /* If NULL, the command shows the table `what` and accepts -j. */
+    /* The handler. If NULL, the command shows the table `topic` and accepts -j. */
+    command_handler *run;
     enum show_topic topic;
     const char *help;
 };
 
 struct command_wait {
-    command_handler *poll_result; /* NULL unless the command is pending. */
+    /* Called repeatedly until it returns a result; NULL unless the command is pending. */
+    command_handler *poll_result;
     struct monotime deadline;
     char description[128]; /* What the command waits for; shown as progress and on timeout. */
 };
@@ -89,19 +91,20 @@ struct command_call {
     bool prints_exit_status; /* End each reply with "# rc=N". */
     bool should_quit;
 
-    /* The running command. Its words point into the connection's line buffer. */
+    /* The running command. Its arguments point into the connection's line buffer. */
     const struct command_row *row;
     char line_text[COMMAND_LINE_TEXT_BYTES]; /* The whole command as one string, for the journal. */
     struct line_command command;
-    size_t argument_count; /* Number of arguments. */
+    size_t argument_count; /* Number of arguments after the command's name. */
     char **arguments;
     bool is_json;
     struct monotime started_at, now;
     struct command_wait wait;
 
     /* State that some handlers keep while they are pending. */
-    uint32_t read_serial; /* Bundle commands: serial of the launcher's read of the files. */
-    /* Drain and maint: the mode and, below, the flags to restore on failure. */
+    /* For bundle commands: serial number of the file read requested from regha-launcher. */
+    uint32_t read_serial;
+    /* For "drain" and "maint": the node's mode and flags to restore if the command fails. */
     enum operator_mode previous_mode;
     unsigned previous_flags;
     struct command_forward *forward; /* The command forwarded to another node, if any. */
@@ -113,8 +116,8 @@ struct command_call {
 };
 
 /*
- * Makes the command pending; the handler returns this value. The result comes from `is_done`, or is
- * WORLD_TIMEOUT after `timeout_ns`.
+ * Marks the command as pending and returns COMMAND_PENDING, for the handler to return. The final
+ * result comes from `poll_result`, or is WORLD_RESULT_TIMEOUT after `timeout_ns`.
  */
 __attribute__((format(printf, 4, 5))) int command_call_wait(struct command_call *call,
                                                             command_handler *poll_result,

@@ -14,8 +14,8 @@
 /* Looking up the command in the table. */
 
 /*
- * Returns the number of words in `row` if the command starts with them; otherwise 0. With `exact`,
- * abbreviations do not match.
+ * Returns the number of words in the command name `row` if the input starts with these words;
+ * otherwise 0. With `exact`, abbreviations do not match.
  */
 static size_t match_row(const char *row, const struct line_command *command, bool exact)
 {
@@ -25,7 +25,7 @@ static size_t match_row(const char *row, const struct line_command *command, boo
         const size_t length = strcspn(row, " ");
         const size_t input_length = count < command->count ? strlen(command->args[count]) : 0;
 
-        /* A two-letter word cannot be abbreviated, so "show g" means "show guard". */
+        /* A two-letter word such as "gc" cannot be abbreviated, so "show g" means "show guard". */
         if (input_length == 0 || input_length > length ||
             ((exact || length <= 2) && input_length < length) ||
             strncmp(row, command->args[count], input_length) != 0)
@@ -37,7 +37,9 @@ static size_t match_row(const char *row, const struct line_command *command, boo
     return count;
 }
 
-/* Returns the longest row that matches the start of the command exactly, or NULL. */
+/*
+ * Returns the table row with the longest name that matches the start of the input exactly, or NULL.
+ */
 static const struct command_row *find_exact_row(const struct line_command *command)
 {
     const struct command_row *matching_row = NULL;
@@ -97,7 +99,10 @@ static int report_unknown_command(struct command_call *call)
                             best_match ? best_match : "");
 }
 
-/* Lists the continuations of a single word such as "show". Returns whether there are any. */
+/*
+ * If the input is only the first word of commands, such as "show", lists the possible next words.
+ * Returns whether there are any.
+ */
 static bool list_continuations(struct command_call *call)
 {
     const size_t input_length = strlen(call->line_text);
@@ -117,9 +122,9 @@ static bool list_continuations(struct command_call *call)
 }
 
 /*
- * Resolves an abbreviated command. A read-only command may be abbreviated as long as it is unique.
- * A command that changes something must be spelled out, because in a later version the abbreviation
- * may mean another one.
+ * Resolves an abbreviated command. A read-only command may be abbreviated if the abbreviation is
+ * unique. A command that changes something must be spelled out, because in a later version the
+ * abbreviation may match another command.
  */
 static const struct command_row *find_abbreviated_row(struct command_call *call)
 {

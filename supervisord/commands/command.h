@@ -2,9 +2,9 @@
 /*
  * command - looks up the command that a line names, and runs it.
  *
- * session and remote read the command lines, and each keeps a command_call (see commands/call.h).
- * They call command_run() once per command. If it returns COMMAND_PENDING, they call command_poll()
- * until that returns something else; the output is then in call->text. Every result is counted for
+ * The modules session and remote read the command lines, and each keeps a command_call (see
+ * commands/call.h). They call command_run() once per command. While the result is COMMAND_PENDING,
+ * they call command_poll(). The output is then in call->output_text. Every result is counted for
  * the metrics, and commands that change something are recorded in the journal with the user ID.
  */
 #ifndef SUPERVISORD_COMMAND_H

@@ -11,11 +11,17 @@
 
 #include "supervisord/commands/call.h"
 
-/* Longer than any command waits, including a drain, so that the other node times out first. */
+/*
+ * Timeout of a forwarded command. It exceeds the longest command, a drain, so that the other node
+ * times out first.
+ */
 #define COMMAND_REMOTE_TIMEOUT_NS  (280 * NS_PER_S)
 #define COMMAND_REMOTE_PENDING_MAX 16 /* Maximum number of forwarded commands at a time. */
 
-/* Forwards the command to the node with index `node`. The handler returns this value. */
+/*
+ * Forwards the command to the node with index `node`. Returns the result for the command handler to
+ * return.
+ */
 int command_remote_forward(struct command_call *call, int node);
 
 /* Call if the client's connection closes before the reply arrives. */

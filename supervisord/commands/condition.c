@@ -5,17 +5,23 @@
 #include "supervisord/commands/table.h"
 #include "supervisord/world/ready.h"
 
-/* Maximum wait, which also bounds how long a vanished client keeps its connection. */
+/*
+ * Longest timeout that the "wait" command accepts. It also limits how long the connection of a
+ * vanished client stays open.
+ */
 #define WAIT_MAX_NS (600 * NS_PER_S)
 
 /*
- * Tests a condition on the named object. Returns the object's current state, or NULL if it does not
- * exist.
+ * Tests a condition on the named virtual router, registry, probe or node. Returns the name of its
+ * current state, or NULL if it does not exist.
  */
 typedef const char *condition_check_fn(const struct world *world, const char *name,
                                        bool *ret_is_met);
 
-/* A dual-stack router is in a state only if both of its families are. */
+/*
+ * A dual-stack virtual router meets the condition only if both its IPv4 and IPv6 instances are in
+ * `state`.
+ */
 static const char *check_router(const struct world *world, const char *name, enum vrrp_state state,
                                 bool *ret_is_met)
 {

@@ -13,10 +13,15 @@
 #include "base/log.h"
 #include "supervisord/commands/session.h"
 
-/* the listening socket of control: its place, its group, and the level of a peer. */
+/*
+ * The listening control socket: its path, its file permissions, and the permission level of a
+ * client.
+ */
 
 #define NO_GROUP ((gid_t)-1)
-/* Maximum groups of a peer. NGROUPS_MAX is 65536, but no real user has that many. */
+/*
+ * Maximum number of groups read for a client. NGROUPS_MAX is 65536, but no real user has that many.
+ */
 #define GROUPS_MAX     512
 #define LISTEN_BACKLOG 64
 
@@ -98,8 +103,8 @@ static int remove_stale_socket(const char *resolved_path, const struct sockaddr_
 static int set_permissions(const char *resolved_path, gid_t group, struct err *err)
 {
     /*
-     * Owner and group may read and write. Without the group, only root and our own user can
-     * connect.
+     * Owner and group may read and write. If the group does not exist, only root and reghad's user
+     * can connect.
      */
     if (group != NO_GROUP && chown(resolved_path, (uid_t)-1, group) < 0)
         log_warning("the control socket cannot be given to its group", "group=%s error=\"%s\"",
@@ -134,7 +139,9 @@ static int control_socket_open(const char *path, gid_t group, struct control_soc
         return err_errno(err, "cannot open a control socket");
     if (bind(fd, (const struct sockaddr *)&address, sizeof(address)) < 0)
         return err_errno(err, "cannot bind the control socket to %s", new_socket.path);
-    /* Nobody can connect before listen(), so the mode is in place for the first client. */
+    /*
+     * No client can connect before listen(), so the permissions already apply to the first client.
+     */
     result = set_permissions(new_socket.path, group, err);
     if (result == 0 && listen(fd, LISTEN_BACKLOG) < 0)
         result = err_errno(err, "cannot listen on %s", new_socket.path);
@@ -184,7 +191,7 @@ control_socket_level_for_user(uid_t uid, const gid_t *groups, size_t count,
 }
 
 /*
- * Returns the permission level of the peer of `fd`, using SO_PEERCRED and SO_PEERGROUPS; see
+ * Returns the permission level of the client on `fd`, using SO_PEERCRED and SO_PEERGROUPS; see
  * unix(7).
  */
 static enum command_level get_client_level(int fd, const struct control_socket_groups *groups,
@@ -204,7 +211,7 @@ static enum command_level get_client_level(int fd, const struct control_socket_g
     if (getsockopt(fd, SOL_SOCKET, SO_PEERGROUPS, group_ids, &bytes) == 0)
         count = bytes / sizeof(group_ids[0]);
     group_ids[count++] =
-        peer.gid; /* The supplementary groups do not always include the primary one. */
+        peer.gid; /* The supplementary groups do not always include the primary group. */
     return control_socket_level_for_user(peer.uid, group_ids, count, groups);
 }
 
@@ -240,8 +247,8 @@ static void remove_session(void *owner, struct session *session)
 }
 
 /*
- * Rejects a client. The short message fits into a new socket's buffer, and a client that misses it
- * still sees the close.
+ * Rejects a client because all slots are in use. The send does not block and may fail; the client
+ * still sees the connection close.
  */
 static void refuse_client(struct control *control, int fd, struct monotime now)
 {
@@ -301,7 +308,10 @@ static void handle_listener(struct loop_io *io, unsigned events, struct monotime
     struct control *control = io->owner;
 
     (void)events;
-    /* Accept only a few at a time, so that in a burst finished clients can free their slots. */
+    /*
+     * Accept only a few connections at a time, so that finished clients can free their slots during
+     * a burst.
+     */
     for (int i = 0; i < ACCEPTS_PER_CALL; i++) {
         const int fd = accept4(io->fd, NULL, NULL, SOCK_CLOEXEC | SOCK_NONBLOCK);
 

@@ -42,8 +42,9 @@ enum command_level
 control_socket_level_for_user(uid_t uid, const gid_t *groups, size_t count,
                               const struct control_socket_groups *privileged_groups);
 
-#define CONTROL_CLIENTS_MAX    32
-#define CONTROL_RESERVED_SLOTS 4 /* Slots reserved for root, and as many again for operators. */
+#define CONTROL_CLIENTS_MAX 32
+/* Number of client slots reserved for root. The same number is reserved for operators. */
+#define CONTROL_RESERVED_SLOTS 4
 
 struct control;
 struct session_limits;
@@ -55,18 +56,22 @@ struct control_params {
 };
 
 /*
- * Starts listening. A stale socket is replaced; a live one belongs to another reghad and is an
- * error. Group names are resolved once, here. Returns 0 or a negative errno.
+ * Starts listening. A stale socket file is replaced. A socket that accepts connections belongs to
+ * another reghad and is an error. Group names are resolved only once, by this call. Returns 0 or a
+ * negative errno.
  */
 int control_open(struct loop *loop, const struct control_params *params,
                  struct control **ret_control, struct err *err);
 
-/* Closes all connections at once, and removes the socket if it is still ours. Accepts NULL. */
+/*
+ * Closes all connections immediately, and removes the socket file unless another process has
+ * replaced it. Accepts NULL.
+ */
 void control_close(struct control *control);
 
 /*
- * Moves the socket to `path` after a reload, if that has changed. Connections stay open, so this
- * may be called from a running command. On failure the old socket is kept.
+ * Moves the socket if a reload has changed `path`. Connections stay open, so this may be called
+ * from a running command. On failure the old socket is kept.
  */
 int control_apply_path(struct control *control, const char *path, struct err *err);
 

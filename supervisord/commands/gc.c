@@ -10,9 +10,11 @@
 #define GC_TIMEOUT_NS (7 * 24 * NS_PER_HOUR)
 
 struct gc_options {
-    const char *registry_name; /* NULL selects the only registry. */
+    /* Name of the registry; NULL if omitted, which is allowed if there is only one. */
+    const char *registry_name;
     bool dry_run, readonly, remove_dangling_tags, stop;
-    int64_t untagged_age_ns; /* 0 selects the configured value. */
+    /* Minimum age of untagged manifests to delete (--untagged); 0 selects the configured value. */
+    int64_t untagged_age_ns;
 };
 
 static bool parse_options(const struct command_call *call, struct gc_options *options)
@@ -80,7 +82,10 @@ static void write_json_offenders(const struct gc_coordinator_offenders *offender
     fputc(']', out);
 }
 
-/* Writes the answer as text or JSON, and returns `result`. `offenders` may be NULL. */
+/*
+ * Writes the result of the gc command as text or JSON, and returns `result`. `offenders` lists the
+ * problems found in the storage and may be NULL.
+ */
 static int write_result(struct command_call *call, int result, const char *text,
                         const struct gc_coordinator_offenders *offenders)
 {

@@ -7,8 +7,8 @@
 struct parser {
     char *line;
     size_t length_bytes;
-    size_t read_offset;  /* Read position. */
-    size_t write_offset; /* Write position, which lags because quotes are removed. */
+    size_t read_offset;
+    size_t write_offset; /* Lags behind read_offset, because quotes and backslashes are removed. */
 };
 
 static bool is_blank(char character)
@@ -77,7 +77,7 @@ enum line_error line_parse_next_command(char *line, size_t length_bytes, size_t 
 
     ret_command->count = 0;
     for (size_t i = parser.read_offset; i < length_bytes; i++) {
-        /* Replace tabs even inside quotes, so that none can be echoed in a reply. */
+        /* Replace tabs even inside quotes, so that no tab can be echoed in a reply. */
         if (line[i] == '\t')
             line[i] = ' ';
         if (is_control(line[i])) {

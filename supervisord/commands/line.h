@@ -10,7 +10,7 @@
 
 #include <stddef.h>
 
-#define LINE_BYTES    4096 /* Including the newline. */
+#define LINE_BYTES    4096 /* Maximum length of a line, including the newline. */
 #define LINE_ARGS_MAX 16
 
 enum line_error {

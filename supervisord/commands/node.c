@@ -12,7 +12,10 @@
 #define MINIO_QUERY_TIMEOUT_NS (15 * NS_PER_S)
 #define DRAIN_MARGIN_NS        (30 * NS_PER_S)
 
-/* Waits until the override is on disk and so survives a restart. It takes effect before that. */
+/*
+ * Waits until the operator's change is saved on disk, so that it survives a restart. The change is
+ * already in effect.
+ */
 static int poll_saved(struct command_call *call)
 {
     if (!call->context->core->world.operator_unsaved)
@@ -106,7 +109,10 @@ static bool parse_flags(struct command_call *call, unsigned *ret_flags)
     return true;
 }
 
-/* Whether another node could take over each router that is Active here. */
+/*
+ * Whether every virtual router that is Active on this node has another node that could take it
+ * over.
+ */
 static bool can_drain(struct command_call *call)
 {
     const struct core *core = call->context->core;
@@ -126,7 +132,7 @@ static bool can_drain(struct command_call *call)
     return true;
 }
 
-/* Returns a router that is still Active here or being handed over, or NULL. */
+/* Returns a virtual router that is still Active on this node or is being handed over, or NULL. */
 static const struct world_router *find_active_router(const struct world *world)
 {
     for (size_t i = 0; i < world->router_count; i++)
@@ -246,7 +252,10 @@ int command_node_drain(struct command_call *call)
         return WORLD_RESULT_USAGE_ERROR;
     if (!(flags & CORE_OPERATOR_UNTIL_RESTART) || mode == OPERATOR_READY)
         return start_drain(call, OPERATOR_DRAINED, flags);
-    /* A drain before shutdown keeps the current mode, because maintenance is the stronger one. */
+    /*
+     * "drain --once" (used before shutdown) keeps an existing drain or maintenance mode, which must
+     * not be weakened.
+     */
     if (find_active_router(world) || find_running_registry(world))
         return wait_until_drained(call);
     return command_call_end(call, WORLD_RESULT_DONE, "this node is %s already",

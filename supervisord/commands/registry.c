@@ -64,7 +64,7 @@ static int restart_registry(struct command_call *call, const struct world_regist
     return wait_for_registry(call, registry, poll_restarted, RESTART_MARGIN_NS);
 }
 
-/* Waits until the registry is in its desired state and the override is on disk. */
+/* Waits until the registry is in its desired state and the operator's change is saved on disk. */
 static int poll_state_change(struct command_call *call)
 {
     const struct world *world = &call->context->core->world;

@@ -10,7 +10,7 @@
 
 /* One running command from another node. */
 struct slot {
-    uint64_t call_id; /* Call number of the request; 0 marks a free slot. */
+    uint64_t call_id; /* Identifies the incoming request; 0 marks a free slot. */
     struct command_call call;
     char line[LINE_BYTES + 1];
 };

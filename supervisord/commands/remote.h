@@ -3,9 +3,9 @@
  * remote - runs the commands that other nodes forward with command_remote.
  *
  * Each command arrives as a REQUESTS_COMMAND request and occupies a slot until it is answered. It
- * runs at operator level, because an operator of one node is an operator of the cluster; the log
- * records the node and the user ID. The command table defines which commands other nodes may run
- * here.
+ * runs at operator level, because an operator of one node may operate the whole cluster. The log
+ * records the sending node and the user ID. The command table defines which commands other nodes
+ * may run.
  */
 #ifndef SUPERVISORD_REMOTE_H
 #define SUPERVISORD_REMOTE_H

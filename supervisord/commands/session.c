@@ -21,22 +21,28 @@ struct session {
     struct command_call call;
     struct loop_io io;
     struct loop_timer timer;
-    char input[LINE_BYTES + 1]; /* One extra byte for the NUL that line_next() may write. */
+    char input[LINE_BYTES +
+               1]; /* One extra byte for the NUL that line_parse_next_command() may write. */
     size_t input_bytes;
     size_t line_bytes;  /* Length of the line being executed; 0 if there is none. */
-    size_t line_offset; /* How much of that line has been executed. */
+    size_t line_offset; /* Number of bytes of the current line that have been executed. */
     char *output;
     size_t output_bytes, output_sent;
     bool should_close;                /* Close the connection once the output is written. */
     bool input_closed;                /* The client has closed its sending side. */
     struct monotime next_progress_at; /* When to send the next progress message. */
-    struct monotime throttled_until;  /* Until this time, other sessions have their turn. */
+    /* Rate limit: this session runs no command before this time. */
+    struct monotime throttled_until;
     enum phase phase;
-    struct monotime deadline; /* Deadline of the phase; a trickle of bytes does not extend it. */
+    /* Deadline of the current phase. Partial reads and writes do not extend it. */
+    struct monotime deadline;
 };
 
 #define SESSION_PROGRESS_INTERVAL_NS NS_PER_S
-/* After a command, a session waits this multiple of its run time per connected client. */
+/*
+ * After a command, a session is delayed by the command's run time, times the number of clients,
+ * times this factor.
+ */
 #define SESSION_THROTTLE_FACTOR 2
 
 const struct session_limits session_limits_default = {
@@ -69,7 +75,9 @@ static void end_session(struct session *session)
     session_free(session);
 }
 
-/* Removes empty lines from a reply, because an empty line terminates it. */
+/*
+ * Removes empty lines from a reply, because the protocol uses an empty line to terminate a reply.
+ */
 static size_t remove_empty_lines(char *text, size_t bytes)
 {
     size_t kept_bytes = 0;
@@ -123,7 +131,7 @@ static void queue_error(struct session *session, const char *message)
     queue_reply(session, text, (size_t)bytes, WORLD_RESULT_USAGE_ERROR);
 }
 
-/* Queues the reply, unless the command is pending or sends none. */
+/* Queues the command's reply. Does nothing for COMMAND_PENDING and COMMAND_NO_REPLY. */
 static void reply_if_done(struct session *session, int result)
 {
     if (result >= 0)
@@ -158,8 +166,8 @@ static void finish_command(struct session *session)
 }
 
 /*
- * Throttles the session after a command, so that all other clients can use as much time before its
- * next turn.
+ * Delays the session's next command in proportion to the run time of its last command, so that all
+ * clients get a fair amount of time.
  */
 static void throttle_session(struct session *session, struct monotime started_at)
 {
@@ -218,7 +226,9 @@ static bool has_output(const struct session *session)
     return session->output_sent < session->output_bytes;
 }
 
-/* Returns whether the connection is still open. */
+/*
+ * Writes as much output as possible without blocking. Returns whether the connection is still open.
+ */
 static bool write_available(struct session *session)
 {
     while (has_output(session)) {
@@ -287,8 +297,8 @@ static void enter_next_phase(struct session *session, struct monotime now)
 }
 
 /*
- * Runs at most one command, once earlier replies are written and it is this session's turn. A line
- * may hold hundreds of commands, and 30 clients may send one at the same time.
+ * Runs the next command if all earlier replies are written and the rate limit allows it. Only one
+ * command runs per call, because each client may send hundreds of commands in one line.
  */
 static void advance_session(struct session *session, struct monotime now)
 {
@@ -318,7 +328,7 @@ static void refuse_long_line(struct session *session)
     session->should_close = true;
 }
 
-/* Returns whether the connection is still open. */
+/* Reads the available input without blocking. Returns whether the connection is still open. */
 static bool read_available(struct session *session)
 {
     const ssize_t received_bytes = recv(session->io.fd, session->input + session->input_bytes,

@@ -3,10 +3,11 @@
  * session - one connection to the control socket.
  *
  * A session is in one of four phases, each with a deadline: reading a line, writing a reply,
- * polling a pending command, or waiting for its turn to run the next command. The commands of a
- * line (command.h) run in sequence, and no further input is read until the last one is answered.
- * The control object owns the session. A session that ends by itself notifies its owner and then
- * frees itself.
+ * polling a pending command, or being rate limited before its next command. The commands of a line
+ * (command.h) run in sequence, and no further input is read until the last command is answered.
+ *
+ * The control object owns the session. When the connection ends, the session notifies its owner and
+ * then frees itself.
  */
 #ifndef SUPERVISORD_SESSION_H
 #define SUPERVISORD_SESSION_H
@@ -14,7 +15,7 @@
 #include "base/loop.h"
 #include "supervisord/commands/command.h"
 
-/* Timeouts of the phases. */
+/* Timeouts and intervals of a control socket session. */
 struct session_limits {
     int64_t line_timeout_ns;   /* Timeout for receiving a line. */
     int64_t prompt_timeout_ns; /* Timeout for receiving a line in `prompt` mode. */
@@ -39,7 +40,7 @@ struct session_params {
     enum command_level level;
     const struct session_limits *limits;
     struct session_pool *pool;
-    /* The session frees itself after this call. */
+    /* Called when the connection ends. The session frees itself afterwards. */
     void (*on_end)(void *owner, struct session *session);
     void *owner;
 };

@@ -44,12 +44,13 @@ static void write_support_dump(const struct command_call *call, const struct com
 
     fprintf(out, "regha " REGHA_VERSION ", %s\n", display_time(world->wall_ns, time));
     for (size_t i = 0; i < count; i++) {
+        /* Skip commands that are not `show` tables, and aliases of a table already written. */
         if (rows[i].run || is_written[rows[i].topic])
-            continue; /* Not a table, or an alias of one already written. */
+            continue;
         is_written[rows[i].topic] = true;
         write_table_with_details(call, &rows[i], out);
     }
-    fputs("== status\n", out); /* Adds what the tables omit. */
+    fputs("== status\n", out); /* The status document adds the details that the tables omit. */
     (void)show_write_status(world, call->now, out);
     fputs("== metrics\n", out);
     metrics_read_fd_usage(&input);

@@ -9,7 +9,7 @@
 #include "supervisord/world/candidate.h"
 #include "supervisord/world/leader.h"
 
-/* How long after the handover the target may take to report that it serves. */
+/* Time after a handover within which the target node must report that its registries serve. */
 #define CONFIRM_TIMEOUT_NS (5 * NS_PER_S)
 
 #define GROUP_SUFFIX_BYTES (VRRP_PARAMS_NAME_BYTES + sizeof(", with its group ,"))
@@ -56,7 +56,10 @@ static int parse_request(struct command_call *call, struct switch_request *reque
     return WORLD_RESULT_DONE;
 }
 
-/* Returns the leader of the named router's group, or NULL. */
+/*
+ * Finds a virtual router by name and returns the leader of its sync group, or NULL if there is no
+ * such router.
+ */
 static struct world_router *find_group_leader(const struct world *world, const char *name)
 {
     const struct world_router *router = world_find_router(world, name, AF_UNSPEC);
@@ -65,8 +68,8 @@ static struct world_router *find_group_leader(const struct world *world, const c
 }
 
 /*
- * Returns a phrase that names the router's group, to follow its name; empty if it has no other
- * members.
+ * Formats the text ", with its group NAME," that messages append to a virtual router's name. Empty
+ * if the group has no other members.
  */
 static const char *format_group_suffix(const struct world *world, const struct world_router *router,
                                        char text[GROUP_SUFFIX_BYTES])
@@ -95,7 +98,10 @@ static int report_no_router(struct command_call *call, const char *name)
                             nearest_name ? nearest_name : "");
 }
 
-/* Returns the index of the Active node as known here, or -1. */
+/*
+ * Returns the index of the node that this node currently sees as Active for the virtual router, or
+ * -1.
+ */
 static int find_active_node(const struct world *world, const struct world_router *router)
 {
     for (size_t i = 0; i < world->node_count; i++) {
@@ -109,7 +115,7 @@ static int find_active_node(const struct world *world, const struct world_router
     return -1;
 }
 
-/* Returns why the router should not move to this node, or NULL if it may. */
+/* Returns why the virtual router should not move to `node`, or NULL if it may. */
 static const char *blocked_reason(const struct command_call *call,
                                   const struct world_router *router, const struct world_node *node,
                                   bool is_forced)
@@ -118,7 +124,8 @@ static const char *blocked_reason(const struct command_call *call,
     const char *reason = world_candidate_blocked_reason(world, router, node, is_forced, call->now);
 
     /*
-     * Only switchover checks this. On a drain the router would move there anyway, and unprepared.
+     * Only switchover rejects a node with a different registry configuration. During a drain the
+     * virtual router would move to that node anyway, without preparation.
      */
     return !reason && !is_forced && world_candidate_config_differs(world, router, node)
                ? "its registry would run with another configuration"
@@ -131,7 +138,8 @@ static int node_priority(const struct world_router *router, const struct world_n
 }
 
 /*
- * Returns the named node, or else the eligible node with the highest priority; -1 if there is none.
+ * Returns the handover target: the requested node, or by default the eligible node with the highest
+ * priority. Returns -1 if no node is eligible.
  */
 static int choose_target(struct command_call *call, const struct world_router *router,
                          const struct switch_request *request)
@@ -166,8 +174,8 @@ static bool would_preempt_back(const struct world *world, const struct world_rou
 }
 
 /*
- * Logs the reason for a forced failover now, because the arguments are gone by the time of the
- * reply.
+ * Logs the operator's reason for a forced failover. This must happen now, because the arguments are
+ * no longer available when the reply is sent.
  */
 static void log_forced_reason(const struct command_call *call, const struct switch_request *request,
                               int target)
@@ -275,7 +283,10 @@ int command_switch_force(struct command_call *call)
     return result == WORLD_RESULT_DONE ? run_switch(call, &request) : result;
 }
 
-/* Whether the node is seen as Active and reports that all registries of the group serve. */
+/*
+ * Whether `node` is seen as Active and, unless the handover was forced, reports that all registries
+ * of the sync group serve.
+ */
 static bool is_confirmed_by(const struct world *world, const struct world_router *router,
                             const struct world_node *node)
 {

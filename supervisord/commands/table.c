@@ -90,7 +90,10 @@ static int run_set_exit_status(struct command_call *call)
     return COMMAND_NO_REPLY;
 }
 
-/* Keeps the first issue that is more severe than a note, which is the worst one. */
+/*
+ * Callback that stores the first health issue above HEALTH_NOTE. Issues are listed by severity, so
+ * this is the worst issue.
+ */
 static void store_worst_issue(void *owner, const struct health_issue *issue)
 {
     struct health_issue *worst_issue = owner;

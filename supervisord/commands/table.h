@@ -8,15 +8,15 @@
 /*
  * The handlers in the command table, grouped by source file.
  *
- * - commands/node: this node's mode. drain and maint hand over its routers and wait until nothing
- *   serves here; on failure, the previous mode is restored.
- * - commands/registry: overrides for a single registry.
- * - commands/switch: hands a virtual router over to another node. The Active node executes it,
- *   wherever the command was issued, and first checks the target and explains any objection.
- * - commands/bundle: the configuration that the registries run. The files are reread first, because
- *   they may just have been edited.
+ * - commands/node: this node's mode. drain and maint hand over the node's virtual routers and wait
+ *   until it no longer serves. On failure, the previous mode is restored.
+ * - commands/registry: operator overrides for a single registry.
+ * - commands/switch: hands a virtual router over to another node. The command always runs on the
+ *   Active node, which first checks that the target is eligible.
+ * - commands/bundle: the replicated configuration of the registries. The local files are reread
+ *   first, because they may just have been edited.
  * - commands/gc: starts or stops a garbage collection, and waits for it to end.
- * - commands/condition: `wait`, for scripts. It only polls the world.
+ * - commands/condition: `wait`, for scripts. It polls reghad's state and changes nothing.
  * - commands/support: dumps reghad's complete state for a bug report.
  */
 
@@ -30,7 +30,7 @@ command_handler command_gc_run;
 command_handler command_condition_wait;
 int command_support_dump(struct command_call *call, const struct command_row *rows, size_t count);
 
-/* The table. */
+/* All commands of the control socket. */
 
 extern const struct command_row command_table_rows[];
 extern const size_t command_table_count;
