@@ -11,7 +11,8 @@
 #include "supervisord/settings/host.h"
 #include "supervisord/setup/reach.h"
 
-#define PROBED_ADDRESSES_MAX 4 /* Each address probe may take half a second. */
+/* Limits the run time, because checking whether an address is in use may take half a second. */
+#define PROBED_ADDRESSES_MAX 4
 
 /* Prints each line of `text` as a warning. */
 static void write_warnings(char *text, FILE *err)
@@ -23,13 +24,20 @@ static void write_warnings(char *text, FILE *err)
             fprintf(err, "warning: %s\n", line);
 }
 
-/* Shows which key is used for sending and which are accepted, which matters during key rotation. */
+/*
+ * Prints which cluster key file is used for sending and which old key file is also accepted. This
+ * helps during key rotation.
+ */
 static void write_cluster_key_usage(const struct settings *settings, FILE *out)
 {
     const struct settings_cluster *cluster = &settings->cluster;
 
+    /*
+     * Nothing to print: a single node needs no key, and a missing key file has already caused a
+     * warning.
+     */
     if (settings->node_count < 2 || access(cluster->key_file, F_OK) < 0)
-        return; /* A missing key is already reported as a warning. */
+        return;
     fprintf(out, "cluster key: %s seals what this node says", cluster->key_file);
     if (cluster->old_key_file[0] != '\0')
         fprintf(out, "; what others seal with %s is understood, too", cluster->old_key_file);
@@ -49,8 +57,8 @@ static void write_success_summary(const char *path, const struct settings *setti
 }
 
 /*
- * Warns about another VRRP daemon on this host. Both would become Active, because they do not
- * receive each other's adverts.
+ * Warns about another VRRP daemon on this host. That daemon and regha would both become Active,
+ * because they do not receive each other's adverts.
  */
 static void warn_of_other_daemon(const struct settings *settings, FILE *err)
 {
@@ -92,8 +100,8 @@ static bool is_address_in_use(const struct settings *settings, const struct sett
 }
 
 /*
- * Warns if a virtual address is already in use, unless another node runs regha and may rightly have
- * it.
+ * Warns if another host already uses a virtual address. There is no warning if another node runs
+ * regha, because that node may be Active.
  */
 static void warn_if_vip_in_use(const struct settings *settings, const struct settings_host *host,
                                FILE *err)
@@ -113,7 +121,8 @@ static void warn_if_vip_in_use(const struct settings *settings, const struct set
 }
 
 /*
- * Warns about problems in the environment that reghad needs. Only applies if this host is a node.
+ * Warns about problems with the local storage, the virtual addresses and the shutdown order. Does
+ * nothing if this host is not one of the configured nodes.
  */
 static void warn_of_environment(const struct settings *settings, const struct settings_host *host,
                                 FILE *err)

@@ -14,9 +14,10 @@
     78 /* EX_CONFIG from sysexits.h; systemd does not restart reghad after this status. */
 
 /*
- * Validates the file at `path` and returns the exit status. Errors and warnings go to `err`. The
- * summary with the ports to open goes to `out`; with `dump` it goes to `err`, and `out` receives
- * only the effective configuration.
+ * Validates the configuration file at `path` and returns the exit status. Errors and warnings go to
+ * `err`.
+ * - Without `dump`, `out` receives a summary with the ports to open.
+ * - With `dump`, `out` receives the effective configuration and the summary goes to `err`.
  */
 int configtest_run(const char *path, bool dump, FILE *out, FILE *err);
 

@@ -70,7 +70,8 @@ static bool is_drain_ordered_after(const char *unit)
     CLEANUP(cleanup_dir)
     DIR *dir = opendir(DROP_IN_DIR);
     const struct dirent *entry;
-    bool found = strcmp(unit, "minio.service") == 0; /* Named in the unit file itself. */
+    /* regha-drain.service already has After=minio.service. */
+    bool found = strcmp(unit, "minio.service") == 0;
 
     while (!found && dir && (entry = readdir(dir))) {
         CLEANUP(file_free)

@@ -15,15 +15,19 @@
 #define DRAIN_ORDER_UNIT_BYTES 256
 
 /*
- * Extracts from a line of /proc/PID/cgroup the unit that stops the process at shutdown; for a
- * Docker container that is docker.service. Returns false if the line names no unit.
+ * Parses a line of /proc/PID/cgroup and returns in `ret_unit` the systemd unit that stops the
+ * process at shutdown. For a Docker container the unit is docker.service. Returns false if the line
+ * names no unit.
  */
 bool drain_order_parse_unit(const char *line, char ret_unit[DRAIN_ORDER_UNIT_BYTES]);
 
-/* Whether the drop-in `text` lists `unit` in After=. */
+/* Whether the systemd drop-in file with the content `text` lists `unit` in After=. */
 bool drain_order_lists_unit(const char *text, const char *unit);
 
-/* Warns about each local MinIO whose unit is not named by any drop-in in /etc. */
+/*
+ * Warns about each local MinIO process whose systemd unit is missing from After= in the drop-ins of
+ * regha-drain.service in /etc.
+ */
 void drain_order_warn(FILE *err);
 
 #endif

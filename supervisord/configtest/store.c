@@ -25,7 +25,7 @@ static void handle_result(void *owner, const struct probe_state *state, bool hea
     loop_stop(owner, 0);
 }
 
-/* Runs one attempt of the probe, bounded by the probe's timeout. */
+/* Runs the S3 bucket probe once, within the probe's timeout, and prints a warning if it fails. */
 static void probe_bucket_once(const struct probe_params *probe, struct s3_config *s3, FILE *err)
 {
     struct loop *loop = NULL;
@@ -46,7 +46,10 @@ static void probe_bucket_once(const struct probe_params *probe, struct s3_config
     loop_free(loop);
 }
 
-/* An environment file that cannot be read may have other keys, so nothing is tried then. */
+/*
+ * Warns if the registry's S3 bucket cannot be read. Skips the check if the registry's environment
+ * file is unreadable, because that file may set other S3 credentials.
+ */
 static void warn_of_bucket(const struct settings *settings,
                            const struct settings_registry *registry, FILE *err)
 {
@@ -66,7 +69,10 @@ static void warn_of_bucket(const struct settings *settings,
     explicit_bzero(&storage, sizeof(storage));
 }
 
-/* Checks only a storage on this host; remote ones are left to the probes. */
+/*
+ * Checks the registry's S3 storage if it runs on this host. Remote storage is checked only by the
+ * running daemon's probes.
+ */
 static void warn_of_store(const struct settings *settings, const struct settings_registry *registry,
                           const struct settings_host *host, FILE *err)
 {

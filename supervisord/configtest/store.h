@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * store - checks a registry's S3 storage for reghad -t, if it is on this host: whether it listens,
- * has the bucket and accepts the credentials in config.yml. Blocks, and writes nothing to the
- * storage.
+ * store - checks for reghad -t each registry's S3 storage that runs on this host.
+ *
+ * The storage must listen, have the bucket, and accept the credentials in config.yml. The check
+ * blocks and writes nothing to the storage.
  */
 #ifndef SUPERVISORD_CONFIGTEST_STORE_H
 #define SUPERVISORD_CONFIGTEST_STORE_H
