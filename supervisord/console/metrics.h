@@ -13,7 +13,8 @@
 struct metrics_input {
     const struct world *world;
     struct monotime now;
-    uint64_t open_files, max_files; /* File descriptors of reghad; see metrics_read_files(). */
+    /* reghad's number of open file descriptors and its limit; see metrics_read_fd_usage(). */
+    uint64_t open_files, max_files;
 };
 
 /* Fills in the number of open file descriptors of this process and its limit. */

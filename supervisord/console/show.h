@@ -44,14 +44,18 @@ struct show_baseline;
 struct show {
     const struct world *world;
     struct monotime now;
-    const char *argument;                 /* Argument of the command, or NULL. */
-    const struct show_baseline *baseline; /* Baseline for SHOW_ERRORS; NULL counts from startup. */
+    const char *argument; /* Argument of the command, or NULL. */
+    /*
+     * Error counts saved by `clear counters`, which SHOW_ERRORS subtracts; NULL counts from
+     * startup.
+     */
+    const struct show_baseline *baseline;
 };
 
 /*
- * Returns 0, -ENOENT if `argument` names no object, -EINVAL if it is not a valid number, or
- * -ENOMEM. On error, `err` has the message and nothing is written. JSON output has no trailing
- * newline.
+ * Writes the output of `show TOPIC`; JSON has no trailing newline. Returns 0, -ENOENT if `argument`
+ * names no object, -EINVAL if `argument` is not a valid number, or -ENOMEM. On error, `err` has the
+ * message and nothing is written.
  */
 int show_write(const struct show *show, enum show_topic topic, bool json, FILE *out,
                struct err *err);

@@ -50,13 +50,16 @@ static void label_address_without_prefix(const struct field_context *ctx,
 }
 
 /*
- * Values that are common to all addresses of a virtual router are exported only for the first one.
+ * Condition for metrics that apply to a whole virtual router: they are exported only with its first
+ * address.
  */
 FIELD_DEFINE_NUMBER(is_first_address, world_router,
                     ctx->index == 0 && object->is_kernel_status_known)
 FIELD_DEFINE_NUMBER(is_present, world_router, object->kernel_status.present[ctx->index])
 
-/* The record of another host that also uses this address, or NULL if none was seen. */
+/*
+ * Returns the record of another host that also uses this virtual address, or NULL if none was seen.
+ */
 FIELD_DEFINE_CONTAINER(conflict_of, world_router,
                        object->is_kernel_status_known
                            ? world_find_conflicting_host(object, address_of(ctx))

@@ -6,8 +6,8 @@
 #include "supervisord/console/fields/router.h"
 
 /*
- * keepalived's state numbers. FAULT is reported only for a candidate that takes no part in the
- * election.
+ * keepalived's state numbers. FAULT is reported for a virtual router that is a candidate for Active
+ * but is stuck in the Initialize state.
  */
 enum keepalived_state {
     KEEPALIVED_INIT,

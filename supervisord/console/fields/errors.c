@@ -39,7 +39,7 @@ static void visit_interfaces(struct field_walk *walk)
 
 static void write_nothing(const struct field_context *ctx, FILE *out)
 {
-    (void)ctx, (void)out; /* The object is this node and needs no name. */
+    (void)ctx, (void)out; /* Counters of this node itself are shown without an object name. */
 }
 
 static const struct field interface_fields[] = {{FIELD_VALUE(NAME, vrrp_strays, interface)}};
@@ -70,8 +70,8 @@ static const struct source {
      .counters = {{"ended", FIELD_COUNTS(COUNTS, world_registry, status.exits, cause_name,
                                          REGISTRY_CAUSE_KILLED, REGISTRY_CAUSES)}}},
     /*
-     * RECEIVER and INCARNATION are not errors: they occur until two nodes have learned each other's
-     * incarnation.
+     * The drop reasons RECEIVER and INCARNATION are skipped because they are not errors. They occur
+     * normally after a restart, until two nodes have exchanged their incarnation numbers.
      */
     {"node", &fields_node,
      .counters = {{"frames rejected",
@@ -167,8 +167,8 @@ void fields_errors_free(struct show_baseline *baseline)
 }
 
 /*
- * Returns the baseline value to subtract. A counter below its baseline was reset by a process
- * restart, so it has none.
+ * Returns the value saved by `clear counters`, which is subtracted from `current`. Returns 0 if the
+ * counter has since been reset by a process restart.
  */
 static uint64_t baseline_count(const struct show_baseline *baseline, const struct count *current)
 {

@@ -18,7 +18,7 @@ extern const struct field_table fields_history, fields_events, fields_errors;
 extern const struct field_table fields_compat,
     fields_compat_routers; /* Metrics only, compatible with the keepalived exporter. */
 
-/* Returns the tables in the order of the manual, and NULL past the last one. */
+/* Returns field table number `i`, in the order of the manual, or NULL past the last table. */
 const struct field_table *fields_at(size_t i);
 
 #endif

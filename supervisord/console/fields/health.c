@@ -27,7 +27,8 @@ static const struct field fields[] = {
 };
 
 /*
- * Used for JSON and the status page. The command line prints the output of health_write() instead.
+ * Table of health issues for JSON and the status page. Plain `show health` uses health_write()
+ * instead.
  */
 const struct field_table fields_health = {
     .title = "Troubles",

@@ -75,8 +75,8 @@ static void write_processes(const struct field_context *ctx, FILE *out)
 }
 
 /*
- * Every command has a series for "done" from the start. Other results get one when they first
- * occur.
+ * Writes the counters of control commands. The series for the result "done" always exists; series
+ * for other results appear when they first occur.
  */
 static void emit_commands(const struct metric *metric, struct metric_labels *labels,
                           const struct field_context *ctx)
@@ -98,7 +98,10 @@ static void emit_commands(const struct metric *metric, struct metric_labels *lab
     }
 }
 
-/* Every request type has a series for "done", and one for each other outcome that has occurred. */
+/*
+ * Writes the counters of requests between nodes for one `side` (sent or served). The series for the
+ * outcome "done" always exists; others appear when they first occur.
+ */
 static void
 emit_request_counts(const struct metric *metric, const char *side,
                     const uint64_t counts[REQUESTS_TYPE_COUNT + 1][REQUESTS_OUTCOME_COUNT])
@@ -119,7 +122,7 @@ emit_request_counts(const struct metric *metric, const char *side,
 static void emit_requests(const struct metric *metric, struct metric_labels *labels,
                           const struct field_context *ctx)
 {
-    (void)labels; /* This table has no common labels. */
+    (void)labels; /* Unused, because emit_request_counts() builds its own labels. */
     emit_request_counts(metric, "asked", ctx->world->request_counters->sent);
     emit_request_counts(metric, "served", ctx->world->request_counters->served);
 }
@@ -219,7 +222,7 @@ static void write_kernel(const struct field_context *ctx, FILE *out)
 {
     struct utsname host;
 
-    (void)ctx; /* The kernel is the same for all processes on this host. */
+    (void)ctx; /* Unused: the kernel version comes from uname(). */
     if (uname(&host) == 0)
         fprintf(out, "%s %s", host.sysname, host.release);
 }

@@ -3,7 +3,10 @@
 
 #include "supervisord/console/fields/fields.h"
 
-/* Finds the earlier event that put the same object into the state that `event` leaves. */
+/*
+ * `event` is a change from an old state to a new one. Returns the earlier event with which the same
+ * object entered that old state, or NULL.
+ */
 static const struct world_event *find_previous_change(const struct world *world,
                                                       const struct world_event *event)
 {

@@ -16,12 +16,15 @@ static void label_node(const struct field_context *ctx, struct metric_labels *la
 
 FIELD_DEFINE_NUMBER(is_reachable, world_node, object->is_local || object->reachable)
 
-/* This node receives no heartbeats from itself. */
+/* The local node has no last-seen time, because it receives no heartbeats from itself. */
 FIELD_DEFINE_NUMBER(last_seen_ns, world_node, object->is_local ? 0 : object->last_seen.ns)
 FIELD_DEFINE_NAMES(role_name, vrrp_message_state_name, vrrp_state)
 FIELD_DEFINE_NAMES(registry_state_label, registry_message_state_name, registry_state)
 
-/* A node's first heartbeat carries its complete status. */
+/*
+ * A peer's status is known once any heartbeat has arrived, because the first one carries the
+ * complete status.
+ */
 FIELD_DEFINE_NUMBER(is_status_known, world_node, object->is_local || object->last_seen.ns != 0)
 
 static void write_mode(const struct field_context *ctx, FILE *out)
@@ -32,7 +35,10 @@ static void write_mode(const struct field_context *ctx, FILE *out)
             node->status.is_paused ? ", paused" : "");
 }
 
-/* Frames from unknown senders are counted under this node. */
+/*
+ * Writes the counts of rejected heartbeat frames. Frames from unknown senders are counted under the
+ * local node.
+ */
 static void emit_rejected_frames(const struct metric *metric, struct metric_labels *labels,
                                  const struct field_context *ctx)
 {

@@ -123,7 +123,11 @@ static int64_t ability_flag(enum probe_ability value)
 FIELD_DEFINE_NUMBER(is_readable, probe_state, ability_flag(object->readable))
 FIELD_DEFINE_NUMBER(is_writable, probe_state, ability_flag(object->writable))
 
-/* An s3 or file probe has tested reads and writes itself; a MinIO probe reports the quorum. */
+/*
+ * Returns whether the storage is readable or writable, or FIELD_NONE if the probe does not test
+ * that. S3 and file probes test it directly (`observed`). A MinIO probe shows it only if it queries
+ * the quorum endpoint `check`.
+ */
 static int64_t storage_flag(const struct field_context *ctx, enum probe_minio_check check,
                             int64_t observed_flag)
 {

@@ -50,7 +50,10 @@ static const char *hook_state_name(int state)
 
 FIELD_DEFINE_NUMBER(is_purging_enabled, world_registry, !object->status.no_purging)
 
-/* Uses the digest of the running process, or else the digest that a start would use. */
+/*
+ * Writes the bundle info metric. Its digest label is that of the running registry's configuration,
+ * or of the local files if no registry runs.
+ */
 static void emit_bundle(const struct metric *metric, struct metric_labels *labels,
                         const struct field_context *ctx)
 {
@@ -78,8 +81,8 @@ static void write_clients(const struct field_context *ctx, FILE *out)
 }
 
 /*
- * Omit the series if no node probes the registry; otherwise the alert would always fire on a single
- * node.
+ * Writes whether clients are served at the virtual address. The series is omitted if no other node
+ * probes the registry, so that a single node does not trigger an alert.
  */
 static void emit_clients(const struct metric *metric, struct metric_labels *labels,
                          const struct field_context *ctx)

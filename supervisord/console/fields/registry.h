@@ -8,10 +8,13 @@
 void fields_registry_visit_all(struct field_walk *walk);
 void fields_registry_label(const struct field_context *ctx, struct metric_labels *labels);
 
-/* regha-launcher has reported the status. */
+/* Field condition: regha-launcher has reported the registry's status. */
 #define FIELDS_REGISTRY_IF_REPORTED FIELD_IF_SET(world_registry, is_reported)
 
-/* Writes the bundle state: "confirmed", "unconfirmed", "own files" or "awaited". */
+/*
+ * Writes the state of the registry's configuration bundle: "confirmed", "unconfirmed", "own files"
+ * or "awaited".
+ */
 void fields_registry_write_bundle(const struct field_context *ctx, FILE *out);
 
 #endif

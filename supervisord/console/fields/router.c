@@ -67,7 +67,10 @@ static void emit_strays(const struct metric *metric, const struct field_context 
     }
 }
 
-/* Most combinations never occur, so a series appears only with its first transition. */
+/*
+ * Writes the transition counters. Most combinations of old state, new state and reason never occur,
+ * so a series appears only once its count is nonzero.
+ */
 static void emit_transitions(const struct metric *metric, struct metric_labels *labels,
                              const struct field_context *ctx)
 {
@@ -87,7 +90,10 @@ static void emit_transitions(const struct metric *metric, struct metric_labels *
     }
 }
 
-/* The last handover from this node. In a group, the leader holds that state. */
+/*
+ * Returns the last planned handover from this node, or NULL. For a group of virtual routers, it is
+ * stored in the group's leading router.
+ */
 FIELD_DEFINE_CONTAINER(handover_of, world_router,
                        object->leader->handover.phase == HANDOVER_NONE ? NULL
                                                                        : &object->leader->handover)
@@ -116,7 +122,7 @@ void fields_router_write_mac(const struct field_context *ctx, FILE *out)
     fields_router_write_mac_bytes(mac, out);
 }
 
-/* The virtual MAC device exists. */
+/* True if the virtual router uses a virtual MAC address and its device exists. */
 FIELD_DEFINE_NUMBER(has_virtual_mac_device, world_router,
                     object->settings.params.virtual_mac && object->is_kernel_status_known &&
                         object->kernel_status.device_index != 0)
@@ -137,7 +143,7 @@ static void write_ineligible_reason(const struct field_context *ctx, FILE *out)
 }
 
 #define VALUE(kind, member) FIELD_VALUE(kind, world_router, member)
-/* regha-vrrp has reported the status. */
+/* Field condition: regha-vrrp has reported the virtual router's status. */
 #define IF_STATUS_REPORTED FIELD_IF_SET(world_router, is_reported)
 #define IF_HAS_HOOK        FIELD_IF_SET(world_router, hook_status.name)
 

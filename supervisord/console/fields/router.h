@@ -6,7 +6,7 @@
 #include "supervisord/console/fields/fields.h"
 
 #define FIELDS_ROUTER_LABELS "vrouter, vrid, family"
-/* regha-net has reported the status. */
+/* Field condition: regha-net has reported the kernel state of the virtual router's addresses. */
 #define FIELDS_ROUTER_IF_KERNEL_REPORTED FIELD_IF_SET(world_router, is_kernel_status_known)
 #define FIELDS_ROUTER_IF_VIRTUAL_MAC     FIELD_IF_SET(world_router, settings.params.virtual_mac)
 

@@ -1,7 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "supervisord/console/fields/router.h"
 
-/* The object is the shared port, and the index selects the node. */
+/*
+ * Visits one row per load-balanced port and node, except witnesses. The row's object is the port,
+ * and its index selects the node.
+ */
 static void visit_share_nodes(struct field_walk *walk)
 {
     const struct world *world = walk->ctx.world;
@@ -44,8 +47,8 @@ static int64_t sent_percent(const struct field_context *ctx)
 }
 
 /*
- * Each node displays the counters of all nodes but exports only its own, so that a sum over nodes
- * counts each once.
+ * A per-node counter of a load-balanced port. `show shares` displays it for all nodes. As a metric,
+ * each node exports only its own, so that a sum over all nodes counts nothing twice.
  */
 #define PEER_COUNTER(kind, member, name)                                                           \
     FIELD_VALUE(kind, world_share_node, report.member),                                            \

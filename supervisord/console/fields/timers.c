@@ -6,7 +6,7 @@
 #include "supervisord/settings/model/router_family.h"
 #include "vrrp/params.h"
 
-/* The upper bound of a delay on this node; computed, not measured. */
+/* One row of `show timers`: the worst-case length of a delay, computed from the configuration. */
 struct timer {
     const char *name, *object;
     int64_t duration_ns;
@@ -38,8 +38,8 @@ static int64_t skew_ns(const struct world_router *router, int priority)
 }
 
 /*
- * Returns the worst-case takeover time, which applies if only the node with the longest skew is
- * left.
+ * Returns the worst-case takeover time. It applies if the only remaining node is the one with the
+ * longest VRRP Skew_Time.
  */
 static int64_t takeover_ns(const struct settings *settings, const struct world_router *router)
 {
@@ -74,7 +74,10 @@ static void add_router_timers(struct field_walk *walk, const struct settings *se
             "from the last advert until the last node that is left takes over");
 }
 
-/* An active-active registry needs no start time during a failover. */
+/*
+ * Adds the timer rows of one registry. Its failover time includes the start timeout only in
+ * active-standby mode, because an active-active registry is already running.
+ */
 static void add_registry_timers(struct field_walk *walk, const struct world_registry *entry)
 {
     const struct settings_registry *registry = &entry->settings;

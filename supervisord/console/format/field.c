@@ -61,7 +61,8 @@ static int64_t read_integer(const char *bytes, const struct field_location *loca
 }
 
 /*
- * A condition member larger than any integer is a string, which counts as set if it is not empty.
+ * If the condition's member is larger than any integer, it is a string and counts as set if it is
+ * not empty.
  */
 bool field_is_known(const struct field_context *ctx, const struct field *field,
                     const struct field_condition *condition)

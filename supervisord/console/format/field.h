@@ -30,21 +30,22 @@ struct field_context {
     const char *name_filter;              /* Name of the single object to show; NULL shows all. */
     uint64_t max_events;                  /* Maximum number of events to show. */
     const struct show_baseline *baseline; /* Error counts to subtract; NULL counts from startup. */
-    uint64_t open_files, max_files; /* File descriptors of reghad; see metrics_read_files(). */
-    const void *object;             /* The current object; its type depends on the table. */
-    size_t index; /* Selects an element of the object, such as one of its addresses. */
+    /* reghad's number of open file descriptors and its limit; see metrics_read_fd_usage(). */
+    uint64_t open_files, max_files;
+    const void *object; /* The current object; its type depends on the table. */
+    size_t index;       /* Selects an element of the object, such as one of its addresses. */
 };
 
 enum field_kind {
     FIELD_KIND_NAME,    /* String, shown even if empty. */
     FIELD_KIND_TEXT,    /* String; empty means no value. */
-    FIELD_KIND_DIGEST,  /* Like TEXT, but abbreviated for human readers. */
+    FIELD_KIND_DIGEST,  /* Like FIELD_KIND_TEXT, but abbreviated for human readers. */
     FIELD_KIND_ADDRESS, /* IP address without its prefix length. */
-    FIELD_KIND_ENUM,    /* Enum value, shown as the result of name(). */
-    FIELD_KIND_LIST,    /* Space-separated list. */
-    FIELD_KIND_COUNTS,  /* One counter per enum value; only nonzero counters are shown. */
+    FIELD_KIND_ENUM, /* Enum value, shown as the string that the field's name() callback returns. */
+    FIELD_KIND_LIST, /* Space-separated list. */
+    FIELD_KIND_COUNTS, /* One counter per enum value; only nonzero counters are shown. */
 
-    FIELD_KIND_SUM, /* Like COUNTS, but shown as the total. */
+    FIELD_KIND_SUM, /* Like FIELD_KIND_COUNTS, but shown as the total. */
     FIELD_KIND_NUMBER,
     FIELD_KIND_ID,        /* Number; 0 means no value. */
     FIELD_KIND_KIBIBYTES, /* Shown in KiB, but stored and exported as a metric in bytes. */
@@ -54,7 +55,7 @@ enum field_kind {
 
     FIELD_KIND_DURATION, /* Duration. This and all following kinds are in nanoseconds. */
     FIELD_KIND_SINCE,    /* CLOCK_MONOTONIC timestamp, shown as the elapsed time. */
-    FIELD_KIND_AGO,      /* Like SINCE, but 0 means never. */
+    FIELD_KIND_AGO,      /* Like FIELD_KIND_SINCE, but 0 means never. */
     FIELD_KIND_QUANTILE, /* Histogram, shown as its percentile `percent`. */
     FIELD_KIND_TIME,     /* CLOCK_REALTIME timestamp; 0 means never. */
 };
@@ -62,12 +63,13 @@ enum field_kind {
 /* Location and type of a value within its object. */
 struct field_location {
     size_t offset, size_bytes;
-    bool is_signed, is_pointer; /* The member is an int; the member is a pointer to a string. */
+    /* is_signed: the member is an int. is_pointer: the member is a pointer to a string. */
+    bool is_signed, is_pointer;
 };
 
 /*
- * A value is known if holds() returns nonzero or if the member at `location` is nonzero. If neither
- * is set, it is always known.
+ * Condition under which a field has a value. It is met if evaluate() returns nonzero or, without
+ * evaluate(), if the member at `location` is nonzero. An empty condition is always met.
  */
 struct field_condition {
     int64_t (*evaluate)(const struct field_context *ctx);
@@ -81,13 +83,14 @@ struct field_metric {
     enum metric_type type;
     const char *name; /* NULL if the field is not exported as a metric. */
     /*
-     * Labels in addition to the table's, such as "device, mac". The last one carries the state,
-     * counter name or text.
+     * Names of the labels beyond those of the table, such as "device, mac". The last label gets the
+     * field's state, counter name or text as its value.
      */
     const char *labels;
-    struct field_condition known; /* If set, overrides the field's condition. */
-    void (*label)(const struct field_context *ctx,
-                  struct metric_labels *labels); /* If set, overrides the table's label(). */
+    /* Condition for exporting the metric; if set, it overrides the field's own condition. */
+    struct field_condition known;
+    /* Adds the metric's labels; if set, it replaces the table's label() callback. */
+    void (*label)(const struct field_context *ctx, struct metric_labels *labels);
     /*
      * Optional custom output: emit() writes the series of one object, and emit_extra() writes
      * series that belong to no object.
@@ -105,8 +108,8 @@ struct field {
     enum field_kind kind;
     struct field_location location;
     /*
-     * Optional: returns the struct that `location` refers to if that is not the object itself, or
-     * NULL if the struct does not exist.
+     * Optional: returns the struct that contains the value, or NULL if that struct does not exist.
+     * Without this callback, `location` refers to the current object.
      */
     const void *(*container)(const struct field_context *ctx);
     /* Getter for a number, used instead of `location`. */
@@ -134,35 +137,40 @@ struct field_walk {
 };
 
 struct field_table {
-    const char *title;          /* For example "Virtual routers". */
-    const char *command;        /* Command that shows the table; NULL if it has only metrics. */
+    const char *title; /* For example "Virtual routers". */
+    /* Reghactl command that shows the table; NULL if the table has only metrics. */
+    const char *command;
     const char *empty_message;  /* Message shown if there are no objects. */
     const struct field *fields; /* Terminated by a field whose `help` is NULL. */
     void (*each)(struct field_walk *walk);
     /* Adds the labels common to all metrics of the table; may be NULL. */
     void (*label)(const struct field_context *ctx, struct metric_labels *labels);
-    const char *labels; /* Names of those labels, for the manual. */
+    const char *labels; /* Names of the labels that label() adds, for the manual. */
     bool is_compat;     /* Export the metrics only if metrics.compat is "keepalived". */
 };
 
 /* Result of field_read(). */
 struct field_value {
     bool is_known;
-    int64_t number;   /* For SINCE, AGO and QUANTILE this is a duration. */
+    /* Numeric value; a duration in nanoseconds for the kinds SINCE, AGO and QUANTILE. */
+    int64_t number;
     const char *text; /* For strings and lists; valid until the next field_read(). */
 };
 
-/* Starts a walk. Returns 0 or -ENOMEM. The object in `ctx` is ignored, because each() sets it. */
+/*
+ * Starts an iteration over a table's objects. Returns 0 or -ENOMEM. `ctx->object` is ignored,
+ * because the table's each() callback sets it.
+ */
 int field_walk_start(struct field_walk *walk, const struct field_context *ctx);
-/* Ends a walk. Returns -ENOMEM if building any string failed during the walk, otherwise 0. */
+/* Ends the iteration. Returns -ENOMEM if any string could not be built during it, otherwise 0. */
 int field_walk_end(struct field_walk *walk);
 
 /* Passes the next object to the renderer; called by a table's each(). */
 void field_visit(struct field_walk *walk, const void *object, size_t item_index);
 
 /*
- * Returns true if the struct that contains the field exists and `condition`, of the field or of its
- * metric, holds.
+ * Returns true if the field has a value for the current object: its containing struct exists and
+ * `condition` is met.
  */
 bool field_is_known(const struct field_context *ctx, const struct field *field,
                     const struct field_condition *condition);
@@ -170,7 +178,10 @@ bool field_is_known(const struct field_context *ctx, const struct field *field,
 /* Reads the value. Call this only if field_is_known() returned true. */
 struct field_value field_read(struct field_walk *walk, const struct field *field);
 
-/* Return one counter of a COUNTS or SUM field, and the histogram of a QUANTILE field. */
+/*
+ * field_count() returns one counter of a COUNTS or SUM field; field_histogram() returns the
+ * histogram of a QUANTILE field.
+ */
 uint64_t field_count(const struct field_context *ctx, const struct field *field, int counter_index);
 const struct histogram *field_histogram(const struct field_context *ctx, const struct field *field);
 
@@ -211,7 +222,10 @@ int64_t field_quantile_ns(const struct histogram *histogram, int percent);
 #define FIELD_GET(kind_suffix, getter)   .kind = FIELD_KIND_##kind_suffix, .get_number = (getter)
 #define FIELD_WRITE(kind_suffix, writer) .kind = FIELD_KIND_##kind_suffix, .write = (writer)
 
-/* Conditions for `.known`. */
+/*
+ * Initializers for struct field_condition: the field has a value if `member` is nonzero, or if
+ * `function` returns nonzero.
+ */
 #define FIELD_IF_SET(struct_tag, member)                                                           \
     {                                                                                              \
         .location = FIELD_LOCATION(struct_tag, member)                                             \
@@ -222,8 +236,8 @@ int64_t field_quantile_ns(const struct histogram *histogram, int percent);
     }
 
 /*
- * Metrics. The arguments are the name, the labels and then any other members of struct
- * field_metric.
+ * These export a field as a metric. The arguments are the metric's name, its extra labels, and then
+ * any other members of struct field_metric.
  */
 #define FIELD_GAUGE(...)     .metric = {.type = METRIC_GAUGE, .name = __VA_ARGS__}
 #define FIELD_COUNTER(...)   .metric = {.type = METRIC_COUNTER, .name = __VA_ARGS__}
@@ -253,7 +267,10 @@ int64_t field_quantile_ns(const struct histogram *histogram, int percent);
         fputs(expression, out);                                                                    \
     }
 
-/* Defines the name() function of a row from a function that takes an enum. */
+/*
+ * Defines `names`, a wrapper that lets an enum-to-string `function` serve as a field's name()
+ * callback, which takes an int.
+ */
 #define FIELD_DEFINE_NAMES(names, function, type)                                                  \
     static const char *names(int value)                                                            \
     {                                                                                              \

@@ -12,8 +12,8 @@
 #define COLUMNS_MAX        48
 #define DIGEST_CHARS_SHOWN 12
 /*
- * On the status page, a table with more columns than this is shown as tiles, and longer text spans
- * two tiles.
+ * Layout of the status page. A table with more than HTML_COLUMNS_MAX columns is shown as a grid of
+ * tiles. A text longer than TILE_BYTES spans two tiles.
  */
 #define HTML_COLUMNS_MAX 7
 #define TILE_BYTES       16
@@ -47,7 +47,7 @@ static void choose_columns(struct writer *writer, const struct field *fields)
 
     for (const struct field *field = fields; field->help; field++) {
         const char *title = is_detail && field->detail_title ? field->detail_title : field->title;
-        /* Shown only in the single-object view. */
+        /* A field with only a detail_title is hidden except in the single-object view. */
         const bool is_hidden = field->detail_title && !title;
 
         if (is_json(writer) ? !field->key || is_hidden : !title)
@@ -93,7 +93,10 @@ static const char *format_value(const struct field *field, const struct field_va
     return text;
 }
 
-/* First walk: computes the column widths, and right-aligns columns that contain numbers. */
+/*
+ * First pass over the objects: computes the column widths and detects the numeric columns, which
+ * are right-aligned.
+ */
 static void measure_object(struct field_walk *walk)
 {
     struct writer *writer = walk->owner;
@@ -151,7 +154,10 @@ static void write_html_cell(const struct column *column, const struct field_cont
     fputs(url[0] ? "</a></td>" : "</td>", out);
 }
 
-/* The last column is never padded, because it often holds long messages. */
+/*
+ * Writes one cell of a text table. The last column is not padded, because it often holds long
+ * messages.
+ */
 static void write_cell(const struct writer *writer, size_t i, const char *text)
 {
     const struct column *column = &writer->columns[i];
@@ -177,7 +183,7 @@ static void write_titles(const struct writer *writer)
     fputs(is_html ? "</tr>\n" : "", writer->out);
 }
 
-/* Second walk: writes one row. */
+/* Second pass over the objects: writes one table row. */
 static void write_object(struct field_walk *walk)
 {
     const struct writer *writer = walk->owner;

@@ -12,7 +12,10 @@ const char *metric_type_name(enum metric_type type)
     return names[type];
 }
 
-/* In OpenMetrics, the family name omits the suffix of the sample name. */
+/*
+ * Returns the length of the metric family's name. In OpenMetrics, that name omits the suffix
+ * "_total" or "_info".
+ */
 static int family_length(const struct metric *metric, enum metric_type type)
 {
     const size_t length = strlen(metric->name);

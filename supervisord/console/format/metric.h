@@ -15,9 +15,10 @@
 #include "base/histogram.h"
 
 enum metric_type {
-    METRIC_COUNTER,   /* The name ends in _total. */
-    METRIC_GAUGE,     /* A state set has one series per state, with the value 0 or 1. */
-    METRIC_HISTOGRAM, /* In seconds. */
+    METRIC_COUNTER, /* The name ends in _total. */
+    /* A gauge. An enum state is exported as one series per state, with the value 0 or 1. */
+    METRIC_GAUGE,
+    METRIC_HISTOGRAM, /* A histogram of durations in seconds. */
     METRIC_INFO,      /* The value is always 1 and the name ends in _info. */
 };
 
@@ -45,7 +46,7 @@ void metric_add_label(struct metric_labels *labels, const char *name, const char
 /* Writes an integer sample. `labels` may be NULL. */
 void metric_write_count(const struct metric *metric, const struct metric_labels *labels,
                         uint64_t value);
-/* Like metric_count(), with one additional label. */
+/* Like metric_write_count(), with one additional label. */
 void metric_write_count_with_label(const struct metric *metric, struct metric_labels *labels,
                                    const char *name, const char *value, uint64_t count);
 void metric_write_seconds(const struct metric *metric, const struct metric_labels *labels,

@@ -8,13 +8,14 @@
 #include "supervisord/console/health/router.h"
 #include "supervisord/world/ready.h"
 
-/* Time after startup for all peers to become reachable. */
+/* Time after startup during which unreachable peers are not reported. */
 #define PEER_GRACE_NS      (10 * NS_PER_S)
 #define CLOCK_SKEW_NOTE_NS (30 * NS_PER_S) /* A smaller clock skew is harmless. */
 /* S3 rejects requests at a skew of 15 minutes. */
 #define CLOCK_SKEW_DEGRADED_NS (10 * 60 * NS_PER_S)
 #define REJECTED_FRAME_REPORT_NS                                                                   \
-    (30 * NS_PER_S) /* How long a rejected frame stays reported; heartbeats may be 10 s apart. */
+    (30 *                                                                                          \
+     NS_PER_S) /* How long a rejected heartbeat frame stays reported as a health issue; heartbeats may be 10 s apart. */
 
 /* Reports operator overrides, because they persist until revoked and are easily forgotten. */
 static void check_operator_overrides(struct health_report *report)
@@ -55,8 +56,8 @@ static void check_operator_overrides(struct health_report *report)
 }
 
 /*
- * The suggested command removes regha's tables from the saved ruleset. regha installs them itself
- * while it runs.
+ * Reports that the host's saved nftables ruleset contains regha's tables. The suggested command
+ * removes them, because regha installs them itself at runtime.
  */
 static void check_saved_rules(struct health_report *report)
 {
@@ -72,7 +73,10 @@ static void check_saved_rules(struct health_report *report)
                       path);
 }
 
-/* A missing key is more severe with registries, because their shared secret is derived from it. */
+/*
+ * Reports a missing cluster key. This is more severe if there are registries, because their shared
+ * secret is derived from the key.
+ */
 static void check_cluster_key(struct health_report *report)
 {
     const struct world *world = report->world;
@@ -157,14 +161,17 @@ static void check_processes(struct health_report *report)
     }
 }
 
-/* Returns true if the node's frames arrive but fail authentication. */
+/*
+ * Returns true if the peer's heartbeat frames arrive but fail authentication, so it has a different
+ * cluster key.
+ */
 static bool has_different_key(struct health_report *report, const struct world_node *node)
 {
     return !node->is_local && !node->reachable && node->wrong_key_at.ns != 0 &&
            monotime_since(node->wrong_key_at, report->now) < REJECTED_FRAME_REPORT_NS;
 }
 
-/* regha.conf must be identical on every node. */
+/* Reports a peer whose regha.conf differs, because the file must be identical on every node. */
 static void compare_settings(struct health_report *report, const struct world_node *node)
 {
     const uint32_t peer_hash = node->status.settings_hash;
@@ -176,8 +183,8 @@ static void compare_settings(struct health_report *report, const struct world_no
 }
 
 /*
- * The measured offset can be wrong by the age of the peer status: one second plus one heartbeat at
- * most.
+ * Reports clock skew between this node and a peer. The measurement can be off by up to one second
+ * plus one heartbeat interval.
  */
 static void compare_clocks(struct health_report *report, const struct world_node *node)
 {
@@ -207,10 +214,7 @@ static void check_unlisted_sender(struct health_report *report, const struct wor
                           address_format_host(&self->unlisted_sender, address));
 }
 
-/*
- * Returns true if `node` is the Active router for a local Backup. Its adverts arrive then, and only
- * its heartbeats are blocked.
- */
+/* Returns true if a virtual router here is Backup and receives its VRRP adverts from `node`. */
 static bool receives_adverts_from(const struct world *world, const struct world_node *node)
 {
     for (size_t i = 0; i < world->router_count; i++) {

@@ -7,7 +7,7 @@
 #include "supervisord/world/clients.h"
 #include "supervisord/world/ready.h"
 
-/* Time after startup for connections to storage peers to appear. */
+/* Time after startup during which missing connections to a storage peer are not reported. */
 #define CONNECTION_GRACE_NS   (60 * NS_PER_S)
 #define PROBE_UNKNOWN_GRACE_S 30
 
@@ -36,8 +36,8 @@ static bool fails_everywhere(struct health_report *report, const char *probe_nam
 }
 
 /*
- * A MinIO health endpoint is meaningless on other S3 storage. Returns true if its content is
- * unexpected while an s3 probe succeeds.
+ * Returns true if the storage is evidently not MinIO: the MinIO health endpoint returns unexpected
+ * content while an S3 probe succeeds.
  */
 static bool is_non_minio_storage(struct health_report *report,
                                  const struct probe_state *minio_probe)
@@ -71,8 +71,11 @@ static void check_probe(struct health_report *report, const struct probe_state *
 {
     char duration_text[DISPLAY_DURATION_BYTES + 8], hint[64];
 
+    /*
+     * A probe of a registry's virtual address is reported by check_client_reachability() instead.
+     */
     if (world_clients_registry_of_probe(report->world, probe->params.name))
-        return; /* Reported with its registry, using the results of all nodes. */
+        return;
     health_report_set_object(report, "probe", probe->params.name);
     snprintf(hint, sizeof(hint), "reghactl show probes %s", probe->params.name);
     if (probe->health == PROBE_DOWN && is_unreadable(report, probe))
@@ -140,8 +143,9 @@ static bool is_still_starting(const struct world_registry *registry, struct mono
 }
 
 /*
- * Returns true if the registry responds but its storage fails. Pulls are failing already, so two
- * failed checks suffice, or one after a start.
+ * Returns true if the registry responds but cannot read its storage. Pulls are already failing, so
+ * this does not wait for the probe's fall count: two failed attempts suffice, or one if the probe
+ * is not up yet.
  */
 static bool are_reads_failing(const struct probe_state *ready_probe)
 {
@@ -151,7 +155,10 @@ static bool are_reads_failing(const struct probe_state *ready_probe)
            (ready_probe->health != PROBE_UP || ready_probe->streak > 1);
 }
 
-/* Prefers the storage probe's error, because the registry rarely reports more than "UNKNOWN". */
+/*
+ * Returns the error text for failing reads. It prefers the storage probe's error, because the
+ * registry rarely reports more than "UNKNOWN".
+ */
 static const char *read_failure_cause(const struct health_report *report,
                                       const struct probe_state *ready_probe)
 {
@@ -182,8 +189,8 @@ static void check_gc(struct health_report *report, const struct world_registry *
 }
 
 /*
- * A pull-through cache exits at startup if its remote is unreachable, and the launcher sees only
- * the exit status.
+ * Returns a hint to append if the registry is a pull-through cache that has exited. A cache exits
+ * at startup if its upstream is unreachable, which its exit status does not show.
  */
 static const char *cache_hint(const struct world_registry *registry)
 {
@@ -252,7 +259,10 @@ static void check_registry_override(struct health_report *report, const char *na
                       (unsigned) override->uid);
 }
 
-/* Reports a new configuration that failed its trial, until the files change or it serves. */
+/*
+ * Reports a new registry configuration that failed verification after it was rolled out. The issue
+ * remains until the files change or the registry serves with that configuration.
+ */
 static void check_config_trial(struct health_report *report, const struct world_registry *registry)
 {
     const struct bundle_order_trial *trial = &registry->bundle.trial;
@@ -274,7 +284,9 @@ static void check_config_trial(struct health_report *report, const struct world_
             name, (unsigned long long)trial->generation, trial->reason);
 }
 
-/* Reports a registry that is not wanted here now but could not start if it were. */
+/*
+ * Reports a standby registry that has failed or could not be started if this node had to take over.
+ */
 static void check_standby_registry(struct health_report *report,
                                    const struct world_registry *registry, const char *hint)
 {
@@ -292,8 +304,8 @@ static void check_standby_registry(struct health_report *report,
 }
 
 /*
- * Reports that the registry responds at its virtual address but pulls are blocked. Returns false if
- * no node sees that.
+ * Reports that the registry responds at its virtual address but image pulls are blocked. Returns
+ * false if no node has detected this.
  */
 static bool check_pull_blocker(struct health_report *report, const struct world_registry *registry,
                                const struct probe_state *own_probe,
@@ -317,8 +329,8 @@ static bool check_pull_blocker(struct health_report *report, const struct world_
 }
 
 /*
- * Uses the probe results of other nodes, because the Active node cannot detect that its address is
- * unreachable.
+ * Reports whether clients reach the registry at its virtual address. This uses the probe results of
+ * other nodes, because the Active node cannot test its own reachability.
  */
 static void check_client_reachability(struct health_report *report,
                                       const struct world_registry *registry)
@@ -346,7 +358,10 @@ static void check_client_reachability(struct health_report *report,
         fails_here ? ": " : "", fails_here ? own_probe->text : "");
 }
 
-/* Warns weeks ahead because renewal is manual. After the expiry, clients reject the registry. */
+/*
+ * Reports an expired or soon expiring TLS certificate. The warning comes weeks ahead because
+ * renewal is manual.
+ */
 static void check_certificate(struct health_report *report, const struct world_registry *registry)
 {
     const int64_t expiry_s = registry->status.certificate_expiry_s;
@@ -401,8 +416,8 @@ static void check_registry(struct health_report *report, const struct world_regi
                           "the configuration of registry %s cannot be understood: %s", name,
                           registry->config_error);
     /*
-     * Without the cluster key the derived secret always differs, and the missing key is reported
-     * instead.
+     * Report configuration drift, unless the cluster key is missing. Without the key, the
+     * registry's derived secret always differs, and the missing key is already reported.
      */
     if (registry->has_config_drift && !report->world->lacks_cluster_key)
         health_report_add(
@@ -419,8 +434,8 @@ void health_registry_report(struct health_report *report)
 }
 
 /*
- * Connections to a storage peer appear only some time after startup, so their absence is not
- * reported at once.
+ * Reports the health issues of one storage peer and its circuit breaker. Missing connections to the
+ * peer are ignored shortly after startup.
  */
 static void check_breaker(struct health_report *report, const struct breaker_view_peer *peer)
 {

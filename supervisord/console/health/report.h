@@ -12,7 +12,7 @@
 #include "supervisord/console/format/display.h"
 #include "supervisord/world/world.h"
 
-/* The values are also the return values of health_write(). */
+/* Severity of a health issue. The values are also the return values of health_write(). */
 enum health_level {
     HEALTH_NOTE, /* Informational; the node is still healthy. */
     /* The node serves, but the next fault may cause an outage, or it cannot take over. */
@@ -30,7 +30,7 @@ struct health_issue {
     char hint[HEALTH_TEXT_BYTES];    /* Where to look next; may be "". */
 };
 
-/* A mismatch that resolves within this time is not reported. */
+/* A difference between desired and actual state is reported only if it lasts longer than this. */
 #define HEALTH_REPORT_SETTLE_NS (2 * NS_PER_S)
 
 struct health_report {
@@ -54,7 +54,10 @@ __attribute__((format(printf, 4, 5))) void health_report_add(const struct health
                                                              const char *hint, const char *format,
                                                              ...);
 
-/* Returns "for 3 m 12 s", or "since reghad started" if `at_ns` is not set. */
+/*
+ * Formats the time since `at_ns` as "for 3 m 12 s", or returns "since reghad started" if `at_ns` is
+ * not set.
+ */
 const char *health_report_format_since(int64_t at_ns, struct monotime now,
                                        char text[DISPLAY_DURATION_BYTES + 8]);
 

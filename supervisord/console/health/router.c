@@ -7,7 +7,7 @@
 
 /* An address conflict is reported for this long after it was last seen. */
 #define CONFLICT_REPORT_NS (90 * NS_PER_S)
-/* A stall is reported for this long. */
+/* A stall of regha-vrrp is reported as a health issue for this long afterward. */
 #define STALL_REPORT_NS (600 * NS_PER_S)
 
 static void format_unsettled_addresses(const struct kernel_status *status, char *text,
@@ -59,8 +59,8 @@ static int64_t split_brain_grace_ns(const struct world *world)
 }
 
 /*
- * Detects split brain: heartbeats pass between the nodes but adverts do not, or one node would step
- * down.
+ * Reports split brain: the virtual router is Active both here and on `node`. The peer's heartbeats
+ * arrive, so it must be the VRRP adverts that are blocked.
  */
 static void check_split_brain(struct health_report *report, const struct world_router *router,
                               const struct world_node *node)
@@ -92,8 +92,8 @@ static void check_split_brain(struct health_report *report, const struct world_r
 }
 
 /*
- * Reports another host that answers for an address held here. If it has stopped, as a previous
- * Active does, this is only a note.
+ * Reports another host that answers for a virtual address of this node. If that host has stopped
+ * answering, as a previous Active node does, the issue is only a note.
  */
 static void check_address_conflicts(struct health_report *report, const struct world_router *router)
 {
@@ -144,7 +144,8 @@ static void check_stall(struct health_report *report, const struct vrrp_status *
 }
 
 /*
- * The guard is reinstalled shortly after a change of goal, interface or ruleset, so wait for that.
+ * Reports virtual addresses that lack the self-fencing guard. The guard is briefly absent after a
+ * change of state, interface or ruleset, so recent changes are ignored.
  */
 static void check_guard(struct health_report *report, const struct world_router *router)
 {
@@ -181,8 +182,9 @@ static const struct {
 };
 
 /*
- * Mismatched adverts prove that another router is Active. keepalived sends no heartbeats, so this
- * is the only sign of such a split brain.
+ * Reports adverts that were rejected for mismatched settings, because they prove that another
+ * router is Active too. If that router is keepalived, which sends no heartbeats, this is the only
+ * sign of the split brain.
  */
 static void check_mismatched_adverts(struct health_report *report,
                                      const struct world_router *router)
@@ -212,7 +214,7 @@ static void check_discards(struct health_report *report, const struct world_rout
     }
 }
 
-/* For each cause, where to look for the reason why this node may not be Active. */
+/* Hints for the operator, indexed by the reason why this node may not become Active. */
 static const char *const cause_hints[ROLE_CAUSE_COUNT] = {
     [ROLE_HEALTHY] = "reghactl show history",
     [ROLE_WITNESS] = "witness in regha.conf(5)",
@@ -235,7 +237,10 @@ static const char *const cause_hints[ROLE_CAUSE_COUNT] = {
     [ROLE_READS_FAIL] = "reghactl show probes",
 };
 
-/* Also returns true if no peer is reachable, because this node cannot determine the answer then. */
+/*
+ * Returns true if the virtual router is Active on a reachable peer. Also returns true if no peer is
+ * reachable, because the answer is unknown then.
+ */
 static bool is_active_on_peer(const struct health_report *report, const struct world_router *router)
 {
     size_t reachable_count = 0;
@@ -313,14 +318,18 @@ void health_router_report(struct health_report *report, const struct world_route
     check_discards(report, router);
 }
 
-/*
- * why a node gets no connections of a shared port.
- */
+/* Health checks for load-balanced (shared) ports. */
 
-/* Time for a node that has booted to report its ports and respond. */
+/*
+ * Grace period after a peer becomes reachable, in which it can report its load-balanced ports and
+ * answer path tests.
+ */
 #define SHARE_SETTLE_NS (10 * NS_PER_S)
 
-/* Skips unreachable nodes, which are reported separately. */
+/*
+ * Reports why a peer gets no connections of a load-balanced port. Unreachable peers are skipped,
+ * because they are reported separately.
+ */
 static void check_share_node(const struct health_report *report,
                              const struct world_share_node *node, const char *port)
 {

@@ -161,7 +161,7 @@ static int write_status_page(const struct world *world, struct monotime now, int
     return 0;
 }
 
-/* Routing of requests. */
+/* Routing of HTTP requests. */
 
 #define BUFFER_BYTES             16384
 #define CONTENT_TYPE_TEXT        "text/plain; charset=utf-8"
@@ -209,8 +209,9 @@ static unsigned write_check_result(struct reply *reply, bool is_ok, const char *
 }
 
 /*
- * Succeeds if the requested router, or any router if none is named, is in the state `wanted`. For
- * Backup, none of them may be Active.
+ * Implements /active and /backup. Responds 200 if the virtual router named in the query, or else
+ * any virtual router, is in `desired_state`. /backup also requires that none of these routers is
+ * Active.
  */
 static unsigned write_role(struct reply *reply, enum vrrp_state desired_state)
 {
@@ -376,7 +377,8 @@ struct http_page_answer http_page_answer(const struct world *world,
         free(text.bytes);
         return response;
     }
-    (void)setvbuf(reply.out, NULL, _IOFBF, BUFFER_BYTES); /* A failure only costs speed. */
+    /* A failure is ignored, because it only makes the output slower. */
+    (void)setvbuf(reply.out, NULL, _IOFBF, BUFFER_BYTES);
     response.status = write_response(&reply, &response.allow);
     response.type = reply.type;
     const bool is_truncated = ferror(reply.out);

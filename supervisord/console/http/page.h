@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * http/page - routes an HTTP request and builds the response from the world; does no socket I/O.
+ * http/page - routes an HTTP request and builds the response from reghad's state; does no socket
+ * I/O.
  */
 #ifndef SUPERVISORD_CONSOLE_HTTP_PAGE_H
 #define SUPERVISORD_CONSOLE_HTTP_PAGE_H
@@ -17,13 +18,16 @@ struct http_page_request {
 
 struct http_page_answer {
     unsigned status;
-    const char *type;  /* Content-Type */
+    const char *type;  /* Value of the Content-Type header. */
     const char *allow; /* Allow header for 405 and OPTIONS, or NULL. */
     char *body;        /* The caller frees it; NULL if out of memory. */
     size_t body_bytes;
 };
 
-/* `wall_ns` is the CLOCK_REALTIME time to show on the status page. */
+/*
+ * Builds the response to `request`. `wall_ns` is the CLOCK_REALTIME time to show on the status
+ * page.
+ */
 struct http_page_answer http_page_answer(const struct world *world,
                                          const struct http_page_request *request,
                                          struct monotime now, int64_t wall_ns);

@@ -15,7 +15,7 @@
 #include "base/log.h"
 #include "supervisord/console/http/page.h"
 
-/* the listening TCP socket of the HTTP server. */
+/* Length of the accept queue of the HTTP server's listening socket. */
 
 #define BACKLOG 128
 
@@ -46,9 +46,9 @@ int http_server_listen(const struct address *address, uint16_t port, struct err 
     return cleanup_take_fd(&fd);
 }
 
-/* Connections and requests, through libmicrohttpd. */
+/* Handling of connections and requests with libmicrohttpd. */
 
-#define LISTENER_COUNT 2 /* The node's address and loopback. */
+#define LISTENER_COUNT 2 /* One listener for the node's address and one for loopback. */
 
 /*
  * One connection. libmicrohttpd's timeout covers only idle time; `deadline` covers the whole
@@ -112,7 +112,7 @@ static bool has_body(struct MHD_Connection *connection)
            MHD_lookup_connection_value(connection, MHD_HEADER_KIND, "Transfer-Encoding");
 }
 
-/* The signature is MHD_AccessHandlerCallback. */
+/* Handles one HTTP request; libmicrohttpd calls this as its MHD_AccessHandlerCallback. */
 static enum MHD_Result handle_request(void *owner, struct MHD_Connection *connection,
                                       const char *url, const char *method, const char *version,
                                       const char *upload, size_t *upload_bytes, void **state)
@@ -134,8 +134,9 @@ static enum MHD_Result handle_request(void *owner, struct MHD_Connection *connec
     (void)upload;
     (void)upload_bytes;
     /*
-     * libmicrohttpd keeps a connection alive only if the response is queued in the second call. A
-     * request with a body is rejected in the first call, before the body is read.
+     * libmicrohttpd calls this function twice per request, and keeps the connection alive only if
+     * the response is queued in the second call. A request with a body is rejected in the first
+     * call, before the body is read.
      */
     if (!*state && !request.has_body) {
         *state = listener;
@@ -242,7 +243,9 @@ static void run_daemon(struct listener *listener, struct monotime now)
     listener->server->now = now;
     next_deadline = shut_down_expired(listener, now);
     (void)MHD_run(listener->daemon); /* Fails only for a daemon with threads. */
-    /* Include the connections just accepted. */
+    /*
+     * Check again, so that the next deadline includes the connections that MHD_run() just accepted.
+     */
     next_deadline = monotime_earlier(next_deadline, shut_down_expired(listener, now));
     if (MHD_get_timeout(listener->daemon, &timeout_ms) == MHD_YES)
         next_deadline =

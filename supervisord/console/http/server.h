@@ -17,10 +17,13 @@
 #include "base/net/address.h"
 #include "supervisord/world/world.h"
 
-#define HTTP_SERVER_CONNECTIONS 64 /* Limit per listening address. */
+#define HTTP_SERVER_CONNECTIONS 64 /* Maximum number of connections per listening address. */
 /* Limit per client, so that one host cannot use all connections. */
 #define HTTP_SERVER_CONNECTIONS_PER_CLIENT 16
-/* Request line, headers and the library's overhead. */
+/*
+ * Memory limit per connection, which holds the request line, the headers and libmicrohttpd's
+ * overhead.
+ */
 #define HTTP_SERVER_REQUEST_BYTES 16384
 #define HTTP_SERVER_REQUEST_TIMEOUT_NS                                                             \
     (10 * NS_PER_S) /* Timeout of each request, from its first byte. */
@@ -28,8 +31,9 @@
 struct http_server;
 
 /*
- * Listens on `settings->metrics.port`, or nowhere if that is 0. `world` must outlive the server. An
- * address that is not configured yet is bound anyway. Returns 0 or a negative errno.
+ * Starts the HTTP server on `settings->metrics.port`; port 0 disables it. The node's address is
+ * bound even if no interface has it yet. `world` must outlive the server. Returns 0 or a negative
+ * errno.
  */
 int http_server_open(struct loop *loop, const struct world *world, const struct settings *settings,
                      struct http_server **ret_server, struct err *err);
