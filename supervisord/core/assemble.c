@@ -13,8 +13,8 @@
 #include "supervisord/world/leader.h"
 
 /*
- * Frees the objects of `world` that are not in `kept`. Registries are wiped, because their
- * environment may hold secrets.
+ * Frees the routers, registries and nodes of `world` that are not also in `kept_world`. Registries
+ * are zeroed first, because their environment variables may contain secrets.
  */
 static void free_unused_objects(const struct world *world, const struct world *kept_world)
 {
@@ -85,15 +85,18 @@ static bool add_node(const struct world *world, const struct settings_node *obje
     return node;
 }
 
-/* Allocates one extra element, because calloc(0) may return NULL without having failed. */
+/*
+ * Allocates an array of `count` pointers. It has one extra element, because calloc(0) may return
+ * NULL without having failed.
+ */
 static void *alloc_pointer_array(size_t count)
 {
     return calloc(count + 1, sizeof(void *));
 }
 
 /*
- * Collects the objects named in `settings` into `next`, reusing existing ones unchanged and
- * allocating new ones.
+ * Fills `next_world` with the routers, registries and nodes named in `settings`. Existing objects
+ * are reused unchanged, and missing ones are allocated.
  */
 static bool collect_objects(const struct world *world, const struct settings *settings,
                             struct world *next_world)
@@ -118,8 +121,8 @@ static bool collect_objects(const struct world *world, const struct settings *se
 }
 
 /*
- * Whether the node list is unchanged. A handover refers to nodes by index, so it cannot survive a
- * change.
+ * Whether the node list is unchanged. A running handover refers to nodes by index, so a change of
+ * the list aborts the handover.
  */
 static bool has_same_nodes(const struct world *world, const struct world *next_world)
 {
@@ -148,8 +151,9 @@ static void abort_handover(struct world_router *router, const char *reason)
 }
 
 /*
- * Assigns aliases. Nodes identify virtual routers to each other by VRID, so a second router with
- * the same VRID gets the highest free number. All nodes with these settings choose the same one.
+ * Assigns an alias number to each virtual router whose VRID is already used by another router.
+ * Messages between nodes identify a router by VRID, so the duplicate gets the highest unused number
+ * instead. All nodes with the same settings compute the same aliases.
  */
 static void assign_aliases(const struct world *world)
 {
@@ -178,8 +182,8 @@ static void assign_aliases(const struct world *world)
 }
 
 /*
- * Copies each leader's policy state to its members, so that the state survives if another router
- * becomes the leader.
+ * Copies the policy state of each router group's leader to the group's other routers. The state
+ * then survives if the new settings make another router the leader.
  */
 static void copy_leader_state(const struct world *next_world)
 {
@@ -189,7 +193,8 @@ static void copy_leader_state(const struct world *next_world)
         if (router->leader && router->leader != router)
             router->role_memory = router->leader->role_memory;
         router->role_memory.failure_expired = false;
-        router->role_memory.last_verdict.cause_index = -1; /* The index may no longer be valid. */
+        /* The index of the responsible probe or registry may be invalid under the new settings. */
+        router->role_memory.last_verdict.cause_index = -1;
     }
 }
 
@@ -243,8 +248,9 @@ static void apply_node_settings(const struct settings *settings, struct world *n
 }
 
 /*
- * Whether the new settings have no node with this node's previous name or address. A node whose
- * address is not configured yet is still listed.
+ * Whether this node was removed from the configuration: no node in the new settings has its
+ * previous name or address. A node that merely waits for its address to appear on the host is not
+ * removed.
  */
 static bool is_self_removed(const struct settings *previous_settings,
                             const struct settings *settings)
@@ -259,7 +265,10 @@ static bool is_self_removed(const struct settings *previous_settings,
     return true;
 }
 
-/* Resets the router states, because regha-vrrp drops these routers and stops reporting them. */
+/*
+ * Resets all virtual routers to Initialize after this node was removed from the configuration.
+ * regha-vrrp deletes the routers and sends no further status for them.
+ */
 static void reset_router_states(const struct world *world)
 {
     for (size_t i = 0; i < world->router_count; i++) {

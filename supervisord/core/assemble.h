@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * assemble - rebuilds the world from new settings, carrying over all state that still applies.
+ * assemble - rebuilds reghad's runtime state (struct world) from new settings.
  *
  * Virtual routers, registries, probes and nodes are matched by name. A matched object keeps its
- * state and counters, whatever else about it has changed.
+ * state and counters, even if its other settings have changed.
  */
 #ifndef SUPERVISORD_CORE_ASSEMBLE_H
 #define SUPERVISORD_CORE_ASSEMBLE_H

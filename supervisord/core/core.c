@@ -30,7 +30,7 @@
 
 /* Loading, reloading and rederiving the settings. */
 
-/* Output collected with open_memstream(); `text` is NULL if out of memory. */
+/* A memory stream from open_memstream() and its buffer; `text` is NULL if out of memory. */
 struct memory_stream {
     char *text;
     size_t length;
@@ -55,8 +55,8 @@ static void log_warnings(char *text)
 }
 
 /*
- * Reads the settings. Returns -ESTALE if `text_hash` is nonzero and the file's text no longer
- * matches it.
+ * Reads and parses regha.conf. Returns -ESTALE if `text_hash` is nonzero and differs from the hash
+ * of the file's current text.
  */
 static int read_settings(struct core *core, uint32_t text_hash, FILE *errors,
                          struct settings **ret_settings)
@@ -159,15 +159,18 @@ int core_check(struct core *core, FILE *out)
 
     if (r < 0)
         return r;
-    /* Not an error in the file: only root can allow it, and reloads are refused until then. */
+    /*
+     * A violation of the launcher's allowlist is printed but does not make the file invalid.
+     * Reloads are refused until root extends the allowlist.
+     */
     (void)allowlist_check(settings, core->allowlist_path, out);
     settings_free(settings);
     return 0;
 }
 
 /*
- * Logs why the settings cannot be derived again. Logs each reason once, because this is retried
- * every second while the node waits for its address.
+ * Logs why recomputing the derived settings is postponed. A repeated reason is not logged again,
+ * because the attempt recurs every second while the node waits for its address.
  */
 static void log_postponed(struct core *core, const char *reason, struct monotime now)
 {
@@ -204,7 +207,7 @@ void core_rederive_settings(struct core *core, struct monotime now)
     free(errors.text);
 }
 
-/* Timers. */
+/* Timer and event loop callbacks. */
 
 static void handle_recheck(struct loop_timer *timer, struct monotime now)
 {
@@ -264,7 +267,8 @@ static void handle_tick(struct loop_timer *timer, struct monotime now)
     other_daemon_poll(core, now);
     saved_rules_poll(&core->world.saved_rules, now);
     reports_expire_router_states(core, now);
-    core->is_dirty = true; /* The status sent to the other nodes must be refreshed. */
+    /* Forces an evaluation, which refreshes the status sent to the other nodes. */
+    core->is_dirty = true;
     notify_systemd_status(core);
     (void)loop_timer_set(core->loop, timer, monotime_add(now, TICK_INTERVAL_NS));
 }
@@ -280,7 +284,7 @@ static void handle_loop_iteration_end(void *owner, struct monotime now)
         reconcile_run(core, now);
 }
 
-/* Channels to the other processes. */
+/* IPC channels to regha-vrrp, regha-net and regha-launcher. */
 
 static void handle_channel_ready(struct core *core, enum world_process_kind kind,
                                  struct monotime now)

@@ -2,10 +2,11 @@
 /*
  * core - starts and stops reghad's core, loads the configuration and runs the periodic timers.
  *
- * The other modules in this directory each perform one step on struct core: assemble creates the
- * objects named in the settings, reports applies what processes and probes report, gather collects
- * the evidence for a virtual router, reconcile evaluates it, and reconcile_goals sends the
- * resulting goals to regha-vrrp and regha-launcher.
+ * The other modules in this directory each perform one step on struct core:
+ * - assemble creates the routers, registries and nodes named in the settings;
+ * - reports records what the other processes and the probes report;
+ * - inputs/gather collects the policy inputs for a virtual router;
+ * - reconcile evaluates the inputs and sends the desired state to regha-vrrp and regha-launcher.
  */
 #ifndef SUPERVISORD_CORE_CORE_H
 #define SUPERVISORD_CORE_CORE_H
@@ -21,21 +22,24 @@ int core_open(struct core *core, struct loop *loop, const char *path, FILE *erro
 void core_close(struct core *core);
 
 /*
- * Rereads the configuration and applies the changes, or rejects it entirely and keeps the old one.
+ * Rereads the configuration and applies the changes. An invalid configuration is rejected as a
+ * whole, and the previous settings stay in effect.
  */
 int core_reload(struct core *core, struct monotime now, struct err *err);
 
 /*
- * Derives dependent settings such as port, probes and secret again, after a registry's own
- * configuration became known or changed, or this node's address appeared. The launcher reads that
- * configuration as the registry's user; reghad never opens it. If regha.conf or an included file
- * was edited since it was loaded, nothing changes until the next reload.
+ * Recomputes the derived settings, such as ports, probes and secrets. Call when a registry's
+ * config.yml has become known or changed, or when this node's address has appeared.
+ *
+ * regha-launcher reads config.yml as the registry's user; reghad never opens that file. If
+ * regha.conf or an included file was edited since it was loaded, nothing changes until the next
+ * reload.
  */
 void core_rederive_settings(struct core *core, struct monotime now);
 
 /*
- * Validates the configuration file without applying it. Writes errors, warnings, and what needs
- * root's permission. Returns 0 or -EINVAL.
+ * Validates the configuration file without applying it. Writes to `out` the errors, the warnings,
+ * and the settings that root must allow first. Returns 0 or -EINVAL.
  */
 int core_check(struct core *core, FILE *out);
 

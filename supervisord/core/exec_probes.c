@@ -10,8 +10,9 @@
 #include "supervisord/core/state/state.h"
 
 /*
- * Builds the goal's argv from the program, which is the URL without its scheme, and the probe's
- * arguments.
+ * Builds the launcher request for one run of an exec probe. Its argv consists of the program path
+ * (the probe's URL without the scheme) and the probe's arguments. Returns false if argv does not
+ * fit.
  */
 static bool build_exec_goal(const struct probe_params *params, uint32_t serial,
                             struct registry_exec_goal *ret_goal)

@@ -11,12 +11,12 @@
 
 struct core;
 
-/* Registers the exec runner with the probe set. Call before any probe is added. */
+/* Makes the probe set run exec probes through regha-launcher. Call before any probe is added. */
 void exec_probes_open(struct core *core);
 
 /*
- * Sends the pending attempts as part of a complete set of goals. Returns their number, or -1 if the
- * channel is lost.
+ * Sends the commands of all pending exec probes to regha-launcher, as part of a full update of its
+ * desired state. Returns the number sent, or -1 if the channel is lost.
  */
 int exec_probes_send(struct core *core);
 

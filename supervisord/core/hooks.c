@@ -19,14 +19,18 @@ static void append_programs(struct registry_hook_goal *goal, const char *paths, 
 }
 
 /*
- * Whether this is the second family of a dual-stack router. Hooks see both families as one router.
+ * Whether `router` is the second address family of a dual-stack virtual router. Hooks treat both
+ * families as one router.
  */
 static bool is_second_family(const struct world_router *router, const struct world *world)
 {
     return world_find_router(world, router->settings.params.name, AF_UNSPEC) != router;
 }
 
-/* Appends as many complete addresses as fit. */
+/*
+ * Appends the router's virtual addresses to `text`, separated by spaces. Stops at the first address
+ * that does not fit.
+ */
 static void add_addresses(const struct vrrp_params *params, char *text, size_t size_bytes)
 {
     char address[ADDRESS_TEXT_BYTES];
@@ -47,15 +51,18 @@ static const char *local_node_name(const struct settings *settings)
 }
 
 /*
- * Fills in the goal's router fields, from the router that has the hooks or that the registry
- * follows.
+ * Fills in the virtual router's data for a hook. For a registry's hook, `router` is the virtual
+ * router whose state the registry tracks.
  */
 static void fill_router_fields(const struct world *world, const struct world_router *router,
                                struct registry_hook_goal *goal)
 {
     const struct vrrp_params *params = &router->settings.params;
 
-    /* The launcher may report a registry before regha-vrrp has reported its router. */
+    /*
+     * Fall back to the configured interface, because a registry's hook may run before regha-vrrp
+     * has reported the router's status.
+     */
     snprintf(goal->interface, sizeof(goal->interface), "%s",
              router->status.interface[0] != '\0' ? router->status.interface : params->interface);
     for (size_t i = 0; i < world->router_count; i++)
@@ -75,13 +82,17 @@ static void set_hook_state(struct registry_hook_goal *goal, const struct hook_st
     goal->since_ns = state->since_ns;
 }
 
-/* Returns false if the router has no hooks. */
+/*
+ * Builds the launcher message for a virtual router's hooks. Returns false if the router has no
+ * hooks.
+ */
 static bool build_router_hook_goal(const struct core *core, const struct world_router *router,
                                    struct registry_hook_goal *ret_goal)
 {
     const struct settings *settings = core->world.settings;
 
-    memset(ret_goal, 0, sizeof(*ret_goal)); /* The goal is compared with memcmp(). */
+    /* Zero the padding too, because the struct is compared with memcmp(). */
+    memset(ret_goal, 0, sizeof(*ret_goal));
     fill_router_fields(&core->world, router, ret_goal);
     set_hook_state(ret_goal, &router->hooks.state);
     append_programs(ret_goal, router->settings.on_transition, router->settings.on_transition_bytes);
@@ -111,7 +122,10 @@ static bool build_registry_hook_goal(const struct world *world,
     return ret_goal->programs_bytes > 0;
 }
 
-/* Returns the number of goals sent (0 or 1), or -1 if the channel is lost. */
+/*
+ * Sends a hook message if it has changed or `send_all` is set. Returns the number of messages sent
+ * (0 or 1), or -1 if the channel is lost.
+ */
 static int send_goal(struct core *core, const struct registry_hook_goal *goal,
                      struct world_hooks *hooks, bool send_all)
 {
@@ -157,7 +171,7 @@ int hooks_send(struct core *core, bool send_all)
         struct registry_hook_goal goal;
 
         if (is_second_family(router, &core->world))
-            continue; /* Covered by the goal for the first family. */
+            continue; /* The hooks of a dual-stack router run only for its first address family. */
         hook_state_update_router(&hooks->state, router->status.state, router->status.since_ns,
                                  router->is_decided);
         const int added_count = build_router_hook_goal(core, router, &goal)
@@ -169,7 +183,8 @@ int hooks_send(struct core *core, bool send_all)
 }
 
 /*
- * Returns where the hook status of this router or registry is stored; NULL if it no longer exists.
+ * Returns the stored hook status of the virtual router or registry named in `status`; NULL if that
+ * object no longer exists.
  */
 static struct registry_hook_status *find_hook_status(struct world *world,
                                                      const struct registry_hook_status *status)

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * hooks - sends the launcher the state of each virtual router and registry that has hooks.
+ * hooks - sends regha-launcher the state of each virtual router and registry that has hook programs
+ * (on_transition).
  *
  * The launcher runs the hooks asynchronously; a failover never waits for them.
  */
@@ -13,8 +14,9 @@
 struct core;
 
 /*
- * Adds the changed hook goals, or `all` of them, to the launcher's goal set. Returns their number,
- * or -1 if the channel is lost.
+ * Sends regha-launcher the state of each virtual router and registry that has hooks. Unchanged
+ * states are sent only if `send_all` is set. Returns the number of messages sent, or -1 if the
+ * channel is lost.
  */
 int hooks_send(struct core *core, bool send_all);
 

@@ -3,10 +3,10 @@
  * host_watch - tracks changes of this host's networks, which determine the interface of each
  * virtual address.
  *
- * regha-net reports each change that the kernel announces (kernel_macs). Changes come in bursts, so
- * the addresses are listed after a short delay. If the networks differ from when the settings were
- * read, the settings are derived again, as after a reload. Containers that come and go change
- * nothing.
+ * regha-net reports each network change that the kernel announces (message kernel_macs). Changes
+ * come in bursts, so the host's addresses are scanned after a short delay. If the networks have
+ * changed since the settings were read, the derived settings are recomputed, as after a reload.
+ * Starting or stopping a container does not count as a change.
  */
 #ifndef SUPERVISORD_CORE_HOST_WATCH_H
 #define SUPERVISORD_CORE_HOST_WATCH_H
@@ -16,12 +16,12 @@
 void host_watch_open(struct core *core);
 void host_watch_close(struct core *core);
 
-/* Schedules a rescan after a network change. */
+/* Schedules a rescan of the host's addresses after a network change. */
 void host_watch_schedule_scan(struct core *core, struct monotime now);
 
 /*
- * Call every second. Rescans while the node waits for its address, because regha-net may not be
- * running to report it.
+ * Call every second. Rescans the host's addresses while this node's own address is missing, because
+ * regha-net may not be running to report its arrival.
  */
 void host_watch_tick(struct core *core);
 

@@ -44,7 +44,7 @@ void core_operator_open(struct core *core, const char *path)
     world->operator_state_lost = operator_save_read(path, &world->operator, & err) < 0;
     if (world->operator_state_lost)
         journal_add(world, monotime_now(), &entry, "this node is taken as ready: %s", err.text);
-    /* The mode was only meant to last until this restart. */
+    /* A transient operator mode ends when reghad restarts. */
     if (world->operator.mode_is_transient)
         world->operator.mode = OPERATOR_READY;
     world->operator.mode_is_transient = false;
@@ -83,7 +83,7 @@ void core_operator_set_mode(struct core *core, enum operator_mode mode, uid_t ui
     state->mode = mode;
     state->mode_wall_ns = wall_clock_ns();
     state->mode_uid = uid;
-    /* The new mode supersedes a forced handover. */
+    /* A new operator mode unpins the virtual routers that a forced handover pinned to this node. */
     for (size_t i = 0; i < core->world.router_count; i++)
         core->world.routers[i]->pinned_until = (struct monotime){0};
     journal_add(&core->world, now, &entry, "said by uid %u%s", (unsigned)uid,
@@ -195,7 +195,7 @@ void core_operator_clear_failures(struct core *core, const char *name, uid_t uid
         role_clear_failure(&registry->tracked_router->leader->role_memory, &registry->recovery,
                            now);
         registry->failed_at = (struct monotime){0};
-        /* Restart a registry that the launcher has given up on. */
+        /* Restart the registry if the launcher has stopped retrying it. */
         registry->restart_serial += registry->status.state == REGISTRY_FAILED;
     }
     journal_add(&core->world, now, &entry, "said by uid %u", (unsigned)uid);

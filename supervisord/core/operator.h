@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * operator - applies, logs and persists operator overrides.
+ * operator - applies, logs and persists the overrides that an operator sets with reghactl.
  *
  * Each setter changes world->operator immediately and schedules a write to /var/lib/regha/operator.
  * world->operator_unsaved is set until that write succeeds. policy/role evaluates the consequences.
@@ -12,29 +12,40 @@
 
 enum core_operator_flags {
     CORE_OPERATOR_UNTIL_RESTART = 1 << 0, /* The mode lasts only until reghad restarts. */
-    CORE_OPERATOR_FORCED = 1 << 1,        /* Apply the mode even if no node takes over. */
+    /* Apply the mode even if no other node can take over the virtual addresses. */
+    CORE_OPERATOR_FORCED = 1 << 1,
 };
 
 /*
- * Loads the saved overrides, and logs an error if they are invalid. If `path` is NULL, nothing is
- * persisted.
+ * Loads the saved operator overrides from `path`, and logs an error if they are invalid. If `path`
+ * is NULL, overrides are not persisted.
  */
 void core_operator_open(struct core *core, const char *path);
 void core_operator_close(struct core *core);
 
 /*
- * Call every second. Compensates for clock jumps, so that a pause lasts as long as was requested.
+ * Call every second. If the wall clock has jumped, moves the end of an operator's pause by the same
+ * amount, so that the pause keeps its requested duration.
  */
 void core_operator_tick(struct core *core, int64_t wall_ns, struct monotime now);
 
-/* Sets the mode: ready, drained or maintenance. `flags` is a mask of enum core_operator_flags. */
+/*
+ * Sets the node's operator mode: ready, drained or maintenance. `flags` is a mask of enum
+ * core_operator_flags.
+ */
 void core_operator_set_mode(struct core *core, enum operator_mode mode, uid_t uid, unsigned flags,
                             struct monotime now);
 
-/* Pauses until `until_wall_ns`. 0 resumes, and OPERATOR_FOREVER pauses indefinitely. */
+/*
+ * Sets the operator's pause (reghactl pause) to end at the wall clock time `until_wall_ns`. 0 ends
+ * the pause now, and OPERATOR_FOREVER pauses indefinitely.
+ */
 void core_operator_pause(struct core *core, int64_t until_wall_ns, uid_t uid, struct monotime now);
 
-/* These return -ENOENT if there is no such registry or too many registries have overrides. */
+/*
+ * Set the start/stop override and the read-only/read-write override of registry `name`. Both
+ * functions return -ENOENT if the registry does not exist or too many registries have overrides.
+ */
 int core_operator_set_run_override(struct core *core, const char *name, enum operator_run run,
                                    uid_t uid, struct err *err);
 int core_operator_set_write_override(struct core *core, const char *name, enum operator_write write,
@@ -56,7 +67,7 @@ int core_operator_restart_registry(struct core *core, const char *name, struct e
  */
 void core_operator_clear_failures(struct core *core, const char *name, uid_t uid);
 
-/* Removes a registry's write override once it has served its purpose. */
+/* Removes the read-only/read-write override of registry `name` when it is no longer needed. */
 void core_operator_clear_write_override(struct core *core, const char *name, struct monotime now);
 
 #endif

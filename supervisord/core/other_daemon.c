@@ -7,7 +7,7 @@
 
 #define VRID_LIST_BYTES 160
 
-/* Lists our VRIDs that the other daemon uses, for example "51 52". */
+/* Formats the configured VRIDs that the other VRRP daemon also uses, for example "51 52". */
 static const char *list_used_vrids(const struct world *world, char text[VRID_LIST_BYTES])
 {
     size_t used_bytes = 0;
@@ -19,7 +19,8 @@ static const char *list_used_vrids(const struct world *world, char text[VRID_LIS
         if (params->vrid == previous_vrid ||
             !import_other_daemon_uses_vrid(&world->other_daemon, params))
             continue;
-        previous_vrid = params->vrid; /* Both families have the same VRID; list it once. */
+        /* The IPv4 and IPv6 routers of a dual-stack pair have the same VRID; list it once. */
+        previous_vrid = params->vrid;
         used_bytes += (size_t)snprintf(text + used_bytes, VRID_LIST_BYTES - used_bytes, "%s%u",
                                        used_bytes > 0 ? " " : "", params->vrid);
     }

@@ -10,7 +10,7 @@
 
 #include "supervisord/core/state/state.h"
 
-/* Call every second. */
+/* Checks for another VRRP daemon on this host and logs any change. Call every second. */
 void other_daemon_poll(struct core *core, struct monotime now);
 
 #endif

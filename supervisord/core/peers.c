@@ -14,14 +14,14 @@
 #include "supervisord/world/journal.h"
 #include "supervisord/world/leader.h"
 
-/* Subkey ID for crypto_kdf. ID 1 is the registries' secret. */
+/* crypto_kdf subkey ID of the heartbeat key. ID 1 is used for the registries' secret. */
 #define HEARTBEAT_SUBKEY_ID       2
 #define HEARTBEAT_KDF_CONTEXT     "frames.."
 #define SHORT_DIGEST_LENGTH       12
 #define STATUS_RESEND_INTERVAL_NS NS_PER_S
 #define DRIFT_GRACE_NS                                                                             \
     (3 *                                                                                           \
-     NS_PER_S) /* Grace period for drift: a starting node learns its own digest and ours with some delay. */
+     NS_PER_S) /* Configuration drift is reported only after this time, because a starting node needs a moment to obtain the configuration digests. */
 
 _Static_assert(PEER_STATUS_REGISTRIES_MAX == SETTINGS_REGISTRIES_MAX, "each is told of");
 _Static_assert(PEER_STATUS_PROBES_MAX == SETTINGS_SHARED_PROBES_MAX, "who has more is warned");
@@ -51,7 +51,7 @@ static void add_key(struct core *core, const char *path, bool already_logged,
 
 static void derive_keys(struct core *core, const struct cluster_keys *keys)
 {
-    /* Also wipes an old key that is no longer in use. */
+    /* Wipe all heartbeat keys first, so that no retired key stays in memory. */
     explicit_bzero(core->heartbeat_keys, sizeof(core->heartbeat_keys));
     core->heartbeat_key_count = keys->count;
     for (size_t i = 0; i < keys->count; i++)
@@ -138,8 +138,8 @@ static uint32_t hash_node_name(const struct world *world, int node)
 }
 
 /*
- * Whether the router can take addresses. Without a link or regha-net it cannot, however healthy the
- * node is.
+ * Whether the virtual router could add its addresses on this node. That needs a link and a running
+ * regha-net, regardless of the node's health.
  */
 static bool can_add_addresses(const struct world_router *router)
 {
@@ -147,7 +147,10 @@ static bool can_add_addresses(const struct world_router *router)
            router->status.state != VRRP_INITIALIZE;
 }
 
-/* Both families of a virtual router share one entry; the first one holds the handover. */
+/*
+ * Adds each virtual router's eligibility and handover successor to the status. The IPv4 and IPv6
+ * routers of a dual-stack pair use one entry, and the first of them has the handover state.
+ */
 static void collect_routers(const struct world *world, struct peer_status *status)
 {
     for (size_t i = 0; i < world->router_count; i++) {
@@ -182,10 +185,11 @@ static void collect_shares(const struct core *core, struct peer_status *status)
     }
 }
 
-/* Builds this node's status, except for the serial. */
+/* Builds this node's status for the heartbeats. The caller sets the serial number. */
 static void collect_status(const struct core *core, struct peer_status *status, struct monotime now)
 {
-    memset(status, 0, sizeof(*status)); /* The status is compared with memcmp(). */
+    /* Zero the padding too, because the struct is compared with memcmp(). */
+    memset(status, 0, sizeof(*status));
     snprintf(status->version, sizeof(status->version), "%s", REGHA_VERSION);
     status->mode = (uint8_t)core->world.operator.mode;
     status->settings_hash = core->world.settings->text_hash;
@@ -199,8 +203,8 @@ static void collect_status(const struct core *core, struct peer_status *status, 
 }
 
 /*
- * Returns since when the named probe has failed locally. If it is disabled, a probe that depends on
- * it is used instead.
+ * Returns when the local probe with `name_hash` began to fail. If that probe is disabled, uses the
+ * latest failure of a probe that depends on it.
  */
 static struct monotime local_failure_start(const struct probe_set *probes, uint32_t name_hash)
 {
@@ -229,8 +233,8 @@ static struct monotime previous_contradiction_start(const struct world_node *nod
 }
 
 /*
- * Tracks since when each of the node's probes has succeeded without interruption while our probe of
- * the same name fails.
+ * Updates `contradicts_since` for each probe of a peer node. It is the time since which the probe
+ * has continuously succeeded on the peer while failing on this node.
  */
 static void update_contradictions(const struct probe_set *local_probes, struct world_node *node,
                                   const struct peer_status *status, bool had_status_gap,
@@ -258,7 +262,7 @@ static void update_contradictions(const struct probe_set *local_probes, struct w
 static void store_status(struct world_node *node, const struct peer_status *status)
 {
     node->status = *status;
-    /* Treat an unknown mode from a later version as unavailable. */
+    /* A newer regha version may send an unknown operator mode; treat the node as in maintenance. */
     if (node->status.mode >= OPERATOR_MODE_COUNT)
         node->status.mode = OPERATOR_MAINTENANCE;
     memcpy(node->version, status->version, sizeof(node->version));
@@ -269,9 +273,9 @@ static void store_status(struct world_node *node, const struct peer_status *stat
 }
 
 /*
- * Whether the status must be sent again. Changes are sent at once. Ages grow constantly and
- * receivers date them by the serial, so they are resent only once per second, or when a failure
- * begins or ends.
+ * Whether this node's status must be sent again. A real change is sent at once, including the start
+ * or end of a probe failure. The age fields grow constantly, so they alone cause a resend only once
+ * per second. Receivers interpret ages relative to the arrival of a new serial number.
  */
 static bool needs_resend(const struct peer_status *status, const struct peer_status *sent_status,
                          struct monotime sent_at, struct monotime now)
@@ -311,7 +315,8 @@ bool peers_build_goal(struct core *core, struct vrrp_cluster_goal *ret_goal, str
 
     if (core->heartbeat_key_count == 0 || settings->self == SETTINGS_NO_NODE)
         return false;
-    memset(ret_goal, 0, sizeof(*ret_goal)); /* The goal is compared with memcmp(). */
+    /* Zero the padding too, because the struct is compared with memcmp(). */
+    memset(ret_goal, 0, sizeof(*ret_goal));
     ret_goal->self = (uint8_t)settings->self;
     ret_goal->port = (uint16_t)settings->cluster.port;
     ret_goal->heartbeat_ns = settings->cluster.heartbeat_ns;
@@ -329,7 +334,7 @@ bool peers_build_goal(struct core *core, struct vrrp_cluster_goal *ret_goal, str
     return true;
 }
 
-/* A node's role is the state of its first virtual router. */
+/* Returns a peer node's role, which is its VRRP state for the first configured virtual router. */
 static uint8_t get_peer_role(const struct core *core, const struct vrrp_peer_state *state)
 {
     const struct vrrp_params *first_router =
@@ -355,7 +360,7 @@ static void log_reachability(struct core *core, const struct world_node *node, b
                                 : "three of its frames are missing");
 }
 
-/* Whether the difference between two statuses can affect a local verdict. */
+/* Whether two statuses of a peer differ in a field that can affect this node's policy decisions. */
 static bool affects_verdict(const struct peer_status *a, const struct peer_status *b)
 {
     return memcmp(a->registries, b->registries, sizeof(a->registries)) != 0 ||
@@ -387,7 +392,9 @@ void peers_handle_state(struct core *core, const struct vrrp_peer_state *state, 
         log_reachability(core, node, state->leaving, now);
     core->is_dirty |= reachability_changed || node->is_overdue != (state->missed_ns != 0);
     node->is_overdue = state->missed_ns != 0;
-    /* While the node's reghad is down, its heartbeats carry no status. */
+    /*
+     * Decoding fails while the peer's reghad is down, because its heartbeats then carry no status.
+     */
     if (!peer_status_decode(state->blob, state->blob_bytes, &status))
         return;
     if (node->status_at.ns == 0 || status.serial != node->status.serial) {
@@ -416,8 +423,9 @@ static void update_local_node(struct core *core, struct world_node *node, struct
 }
 
 /*
- * Describes how the registry's local files differ from the running configuration or from another
- * node's; empty if they do not.
+ * Describes the configuration drift of registry `i`: how its local files differ from the cluster's
+ * committed configuration, the running process or another node. The text is empty if there is no
+ * drift.
  */
 static void describe_drift(const struct world *world, size_t i, char *description,
                            size_t size_bytes)
@@ -453,7 +461,10 @@ static void describe_drift(const struct world *world, size_t i, char *descriptio
     }
 }
 
-/* Updates a registry's drift state. Returns when to check again. */
+/*
+ * Updates whether the configuration of registry `i` has drifted, and logs new drift. Returns when
+ * to check again.
+ */
 static struct monotime update_drift(struct world *world, size_t i, struct monotime now)
 {
     struct world_registry *registry = world->registries[i];

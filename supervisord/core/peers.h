@@ -1,12 +1,16 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * peers - builds this node's status for the other nodes, and processes theirs.
+ * peers - builds this node's status for the other nodes, and processes the status that they send.
  *
- * regha-vrrp sends the heartbeats; their payload of up to VRRP_PEER_BLOB_BYTES comes from here, in
- * the format of peer_status.h. It contains the version, the operator mode, each registry's state
- * and configuration digest, the results of shared probes, and the routers for which this node is
- * eligible. Each node can thus detect whether another would run a different configuration, and
- * whether a failure is local or global.
+ * regha-vrrp sends the heartbeats. This module supplies their payload: up to VRRP_PEER_BLOB_BYTES
+ * in the format of peer_status.h. The payload contains:
+ * - the regha version and the operator mode;
+ * - each registry's state and configuration digest;
+ * - the results of the probes that all nodes run (scope shared);
+ * - the virtual routers for which this node is eligible.
+ *
+ * Each node can thus detect whether another node would run a different configuration, and whether a
+ * failure is local or cluster-wide.
  */
 #ifndef SUPERVISORD_PEERS_H
 #define SUPERVISORD_PEERS_H
@@ -14,14 +18,14 @@
 #include "supervisord/core/state/state.h"
 
 /*
- * Reads the cluster key and derives the subkey for heartbeats. Without a readable key there are no
- * heartbeats, which is logged once.
+ * Reads the cluster key and derives the subkey for heartbeats. If no key is readable, this is
+ * logged once and no heartbeats are sent.
  */
 void peers_read_key(struct core *core);
 
 /*
- * Builds regha-vrrp's goal for the heartbeats. Returns false if there is no key, and so no
- * heartbeats.
+ * Builds the heartbeat configuration and payload for regha-vrrp. Returns false if there is no
+ * cluster key or this host is not a configured node.
  */
 bool peers_build_goal(struct core *core, struct vrrp_cluster_goal *ret_goal, struct monotime now);
 
@@ -30,8 +34,8 @@ void peers_handle_state(struct core *core, const struct vrrp_peer_state *state,
                         struct monotime now);
 
 /*
- * Updates the local node's entry, and flags configuration drift that has lasted a few seconds.
- * Returns when to check again.
+ * Refreshes this node's own entry in the node list, and flags registry configuration drift that has
+ * lasted a few seconds. Returns when to check again.
  */
 struct monotime peers_check_drift(struct core *core, struct monotime now);
 

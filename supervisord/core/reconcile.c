@@ -22,13 +22,11 @@
 #include "supervisord/world/leader.h"
 #include "supervisord/world/ready.h"
 
-/*
- * sends the verdicts as goals to regha-vrrp and regha-launcher.
- */
+/* Sending the desired state to regha-vrrp and regha-launcher. */
 
 /*
- * With `yield`, the addresses are removed before the resignation, so that the successor finds them
- * free.
+ * Builds the desired state of a virtual router for regha-vrrp. With `yield`, regha-vrrp removes the
+ * addresses before it resigns, so that they are free when the successor takes over.
  */
 static struct vrrp_goal build_router_goal(const struct core *core,
                                           const struct world_router *router)
@@ -48,7 +46,10 @@ static struct vrrp_goal build_router_goal(const struct core *core,
     return goal;
 }
 
-/* Returns whether a goal was sent. */
+/*
+ * Sends regha-vrrp the heartbeat configuration and payload if they have changed or `send_all` is
+ * set. Returns whether a message was sent.
+ */
 static bool send_cluster_goal(struct core *core, bool send_all, struct monotime now)
 {
     struct vrrp_cluster_goal goal;
@@ -64,7 +65,10 @@ static bool send_cluster_goal(struct core *core, bool send_all, struct monotime 
     return true;
 }
 
-/* memcmp() also compares padding, but sending a goal needlessly is harmless. */
+/*
+ * Sends the desired state of the virtual routers to regha-vrrp. Changes are detected with memcmp(),
+ * so a difference in padding may cause a redundant message, which is harmless.
+ */
 static void send_router_goals(struct core *core, bool send_all, struct monotime now)
 {
     struct channel_client *client = core->clients[WORLD_PROCESS_VRRP];
@@ -92,9 +96,11 @@ static void send_router_goals(struct core *core, bool send_all, struct monotime 
 }
 
 /*
- * The first goal set on a connection restarts nothing, so a due restart is deferred to the next
- * set. The bundle's content is sent too, unless the launcher has captured an identical one from the
- * local files.
+ * Sends the desired state of the registries to regha-launcher. The first update on a connection
+ * restarts nothing, so a pending restart is deferred to the next update.
+ *
+ * A registry's configuration bundle is sent too, unless the launcher has read identical content
+ * from the local files.
  */
 static void send_registry_goals(struct core *core, bool send_all, struct monotime now)
 {
@@ -143,7 +149,10 @@ static void send_registry_goals(struct core *core, bool send_all, struct monotim
         (void)loop_timer_set(core->loop, &core->recheck_timer, now);
 }
 
-/* An empty complete goal set withdraws all previous goals. */
+/*
+ * Makes regha-vrrp and regha-launcher drop all routers and registries, by committing an empty
+ * desired state.
+ */
 static void withdraw_all_goals(struct core *core)
 {
     static const enum world_process_kind process_kinds[] = {WORLD_PROCESS_VRRP,
@@ -158,8 +167,9 @@ static void withdraw_all_goals(struct core *core)
 }
 
 /*
- * Sends the changed goals, or all goals to a process that has just connected, and clears
- * `needs_all_goals`. Sends nothing until the processes have reported what they found running.
+ * Sends the changes of the desired state, and clears `needs_all_goals`. A process that has just
+ * connected gets its complete desired state. At startup nothing is sent until the processes have
+ * reported their current state.
  */
 static void reconcile_goals_send(struct core *core, struct monotime now)
 {
@@ -182,12 +192,12 @@ void reconcile_goals_send_all(struct core *core)
 /* Evaluation of virtual routers and registries. */
 
 /*
- * A registry keeps running this long after the Active role is lost, so that a brief flap restarts
- * nothing.
+ * A registry keeps running this long after the node stops being Active, so that a brief VRRP flap
+ * does not restart it.
  */
 #define REGISTRY_LINGER_NS (250 * NS_PER_MS)
 
-/* Logs a new decision with its evidence. */
+/* Logs a changed role decision for a virtual router, with the inputs that led to it. */
 static void log_decision(struct core *core, struct world_router *router,
                          const struct gathered_inputs *gathered_inputs,
                          const struct role_verdict *verdict, struct monotime now)
@@ -213,8 +223,8 @@ static void log_decision(struct core *core, struct world_router *router,
 }
 
 /*
- * A node that steps aside for a handover between other nodes remains eligible, and may be chosen as
- * a successor.
+ * Whether this node may be chosen as the router's successor. A node that only stands back during a
+ * handover between two other nodes remains eligible.
  */
 static bool is_eligible(const struct role_verdict *verdict)
 {
@@ -240,7 +250,10 @@ static void record_verdict(struct core *core, struct world_router *router,
     router->verdict = *verdict;
 }
 
-/* An operator's write override takes precedence over the state of the storage. */
+/*
+ * Whether registry `name` should be read-only. An operator's override takes precedence over the
+ * state of the storage.
+ */
 static bool should_be_readonly(struct core *core, const char *name,
                                const struct role_verdict *verdict, struct monotime now)
 {
@@ -250,7 +263,7 @@ static bool should_be_readonly(struct core *core, const char *name,
         return verdict->readonly;
     if (override->write_override == OPERATOR_WRITE_READONLY)
         return true;
-    /* The storage is healthy again, so the override has expired. */
+    /* If the storage is writable again, the read-write override is no longer needed. */
     if (!verdict->readonly)
         core_operator_clear_write_override(core, name, now);
     return false;
@@ -284,7 +297,8 @@ static void apply_readonly(struct core *core, struct world_registry *registry,
 }
 
 /*
- * A registry found read-only when reghad starts stays read-only until the storage has been probed.
+ * Adopts the mode of registries that were running before reghad started. A read-only registry stays
+ * read-only until the storage has been probed.
  */
 static void adopt_readonly(struct world_router *router,
                            const struct gathered_inputs *gathered_inputs)
@@ -301,8 +315,8 @@ static void adopt_readonly(struct world_router *router,
 }
 
 /*
- * Applies the verdict to each registry of the group: restarts, retries, recorded failures and
- * read-only mode.
+ * Applies the role decision to each registry of the router group: restarts, retries, recorded
+ * failures and read-only mode.
  */
 static void apply_verdict_to_registries(struct core *core,
                                         const struct gathered_inputs *gathered_inputs,
@@ -360,8 +374,8 @@ static struct run_policy_inputs collect_run_inputs(const struct core *core,
 }
 
 /*
- * Schedules an evaluation for the end of the linger time. During a handover the registry lingers
- * longer, until the handover's deadlines.
+ * Schedules an evaluation for the time when a registry must stop after this node left the Active
+ * state. During a handover, the handover's own deadlines keep the registry running longer.
  */
 static void schedule_linger_end(struct core *core, const struct world_router *router,
                                 struct monotime now)
@@ -373,7 +387,9 @@ static void schedule_linger_end(struct core *core, const struct world_router *ro
                              monotime_earlier(core->recheck_timer.deadline, linger_end));
 }
 
-/* Sets the registry's human-readable `reason`. */
+/*
+ * Writes to `registry->reason` a human-readable explanation of why the registry runs or is stopped.
+ */
 static void describe_run_reason(const struct core *core, struct world_registry *registry,
                                 enum run_reason reason)
 {
@@ -410,7 +426,7 @@ static void describe_run_reason(const struct core *core, struct world_registry *
         snprintf(text, size_bytes, "this node leaves, and finishes the connections that it has");
         return;
     case RUN_LINGERING:
-        return; /* Keep the previous text for the moment. */
+        return; /* Keep the previous explanation while the registry briefly continues to run. */
     case RUN_BY_ROLE:
         snprintf(text, size_bytes, "%s%s is %s here%s",
                  registry->settings.mode == RUN_MODE_ACTIVE_ACTIVE ? "on every node; " : "",
@@ -435,7 +451,8 @@ static void update_should_run(struct core *core, struct world_registry *registry
 }
 
 /*
- * Only the Active node's registry purges uploads. After a failover, later restarts move that duty.
+ * Ensures that only the Active node's registry purges stale uploads. Changing this setting needs a
+ * registry restart, which happens some time after a failover.
  */
 static void update_upload_purging(struct core *core, struct world_registry *registry,
                                   struct monotime now)
@@ -470,7 +487,10 @@ static void update_upload_purging(struct core *core, struct world_registry *regi
                          monotime_earlier(core->recheck_timer.deadline, next_check));
 }
 
-/* After an upgrade, a reload or a new bundle, the process may run with the wrong cache setting. */
+/*
+ * Restarts the registry if it runs with the wrong blob descriptor cache setting. This can happen
+ * after an upgrade, a reload or a new configuration bundle.
+ */
 static void apply_cache_setting(struct core *core, struct world_registry *registry,
                                 struct monotime now)
 {
@@ -497,7 +517,10 @@ static void apply_cache_setting(struct core *core, struct world_registry *regist
                 registry->settings.is_cache_disabled ? "without" : "with");
 }
 
-/* Copies the leader's verdict, because routers that fail over together share it. */
+/*
+ * Copies the role decision from the leader of the router's group, because the group's routers fail
+ * over together.
+ */
 static void copy_leader_verdict(struct world_router *router)
 {
     const struct world_router *leader = router->leader;
@@ -551,7 +574,10 @@ static void update_probe_schedules(struct core *core, struct monotime now)
     for (size_t i = 0; i < core->world.registry_count; i++) {
         const struct world_registry *registry = core->world.registries[i];
 
-        /* A cluster that is starting does not serve clients yet. */
+        /*
+         * Tolerate failures of the virtual address probe at first, because a starting cluster does
+         * not serve clients yet.
+         */
         probe_set_grace_period(
             probes, registry->settings.vip_probe,
             monotime_add(core->world.started_at, registry->settings.start_timeout_ns));
@@ -560,7 +586,7 @@ static void update_probe_schedules(struct core *core, struct monotime now)
         probe_set_grace_period(core->world.probes, registry->settings.ready,
                                monotime_add((struct monotime){registry->status.started_ns},
                                             registry->settings.start_timeout_ns));
-        /* Without a ready probe, a registry that has survived its start counts as ready. */
+        /* Without a readiness probe, a registry counts as ready once it is in the running state. */
         if (registry->status.state == REGISTRY_RUNNING &&
             !world_ready_probe(&core->world, registry))
             core->world.registries[i]->ready_pid = registry->status.pid;
@@ -571,8 +597,8 @@ static void update_probe_schedules(struct core *core, struct monotime now)
 }
 
 /*
- * Whether regha-vrrp and regha-launcher have reported what they found running, or startup_hold has
- * expired.
+ * Whether reghad may start sending desired state: regha-vrrp and regha-launcher have reported their
+ * current state, or startup_hold has expired.
  */
 static bool may_send_goals(const struct core *core, struct monotime now)
 {

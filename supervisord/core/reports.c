@@ -20,8 +20,8 @@
 /* Minimum interval between log messages about the same conflicting host. */
 #define CONFLICT_LOG_INTERVAL_NS (60 * 10 * NS_PER_S)
 /*
- * 3 s for regha-net to notice that regha-vrrp is gone, 9 s lifetime of a guarded address, and a
- * margin.
+ * How long router states stay valid after regha-vrrp exits. regha-net needs 3 s to notice the exit,
+ * a virtual address then expires within 9 s, and the rest is a margin.
  */
 #define ROUTER_STATUS_EXPIRY_NS (15 * NS_PER_S)
 
@@ -59,8 +59,8 @@ static void handle_process_state(struct core *core, enum world_process_kind kind
 /* Reports from regha-vrrp. */
 
 /*
- * Runs the client probes now, because results for the previous Active node do not apply to the new
- * one.
+ * Runs the probes through the router's virtual address now, because results for the previous Active
+ * node do not apply to the new Active node.
  */
 static void run_vip_probes(struct core *core, const struct world_router *router,
                            struct monotime now)
@@ -82,7 +82,10 @@ static void handle_router_status(struct core *core, const struct vrrp_status *st
         router->left_active_at = (struct monotime){0};
     else if (router->is_reported && router->status.state == VRRP_ACTIVE)
         router->left_active_at = now;
-    /* A restarted regha-vrrp reports only later whether it resumes. */
+    /*
+     * Initialize is not a final result: a restarted regha-vrrp reports only later whether it
+     * resumes as Active.
+     */
     router->is_decided |= status->state != VRRP_INITIALIZE;
     if (!address_is_same(&router->status.active, &status->active))
         run_vip_probes(core, router, now);
@@ -100,7 +103,7 @@ static void handle_transition(struct core *core, const struct vrrp_transition *t
         transition->reason >= VRRP_REASONS)
         return;
     if (transition->at_ns <= router->last_transition_ns)
-        return; /* A duplicate, sent again after reconnecting. */
+        return; /* regha-vrrp has sent this transition again after reconnecting. */
     router->last_transition_ns = transition->at_ns;
     router->last_reason = transition->reason;
     router->previous_active_seen_ns =
@@ -165,8 +168,8 @@ static void log_conflict(struct world *world, const struct vrrp_address_conflict
 }
 
 /*
- * Records an address conflict. A new host is logged at once, the same host again only after a
- * while.
+ * Records that another host uses a virtual address. A new host is logged at once, and the same host
+ * at most every CONFLICT_LOG_INTERVAL_NS.
  */
 static void handle_conflict(struct world *world, const struct vrrp_address_conflict *report,
                             struct monotime now)
@@ -178,7 +181,7 @@ static void handle_conflict(struct world *world, const struct vrrp_address_confl
         return;
     conflict = find_conflict(router, report);
     const bool is_same_host = memcmp(conflict->host.mac, report->mac, sizeof(report->mac)) == 0;
-    /* A duplicate, sent again after reconnecting. */
+    /* regha-vrrp sends its last conflict report again after reconnecting. */
     const bool is_duplicate = conflict->host.at_ns == report->at_ns;
     if (!is_duplicate)
         conflict->previously_seen_ns = conflict->host.at_ns;
@@ -288,7 +291,7 @@ static enum log_level log_level_for_state(enum registry_state state)
                                                                  : LOG_LEVEL_INFO;
 }
 
-/* Whether the registry exited without being requested to. */
+/* Whether the registry process has exited unexpectedly between the two statuses. */
 static bool has_died(const struct registry_status *previous_status,
                      const struct registry_status *status)
 {
@@ -297,8 +300,8 @@ static bool has_died(const struct registry_status *previous_status,
 }
 
 /*
- * Describes the reason for a state change. For a requested start or stop, the last exit is
- * irrelevant.
+ * Describes why the registry changed its state. The last exit status is not mentioned for a
+ * requested start or stop.
  */
 static void describe_change(const struct world_registry *registry,
                             const struct registry_status *status, char *text, size_t size_bytes)
@@ -341,7 +344,10 @@ static void handle_registry_status(struct core *core, const struct registry_stat
 
     if (!registry)
         return;
-    /* The state may have changed while the launcher was disconnected. */
+    /*
+     * Log the change even after a reconnect, because the registry's state may have changed while
+     * the launcher was disconnected.
+     */
     if (registry->status.name[0] != '\0')
         log_registry_change(&core->world, registry, status, now);
     registry->status = *status;
@@ -360,7 +366,11 @@ static void handle_registry_files(struct core *core, const struct registry_bundl
         return;
     const int update_result =
         facts_update(&core->facts, captured_files->path, fd, captured_files->bundle_bytes, &err);
-    core->is_dirty = true; /* An invalid configuration also affects the verdict. */
+    /*
+     * Reevaluate in any case, because an invalid registry configuration also affects the role
+     * decision.
+     */
+    core->is_dirty = true;
     if (update_result < 0) {
         const struct journal_entry entry = {WORLD_EVENT_REGISTRY, LOG_LEVEL_ERR,
                                             captured_files->name, "", ""};
@@ -390,9 +400,12 @@ void reports_handle_launcher(void *owner, struct channel_message *message, struc
         handle_registry_files(core, message->value, message->fd, now);
 }
 
-/* Probe results. */
+/* Handling of probe results. */
 
-/* Ends the failover measurements of router `name`, and records them if `is_measurable`. */
+/*
+ * Ends the measurement of the failover time for virtual router `name`. The time is added to the
+ * histogram only if `is_measurable` is set.
+ */
 static void finish_failover_timing(struct core *core, const char *name, struct monotime ready_at,
                                    bool is_measurable)
 {
@@ -407,7 +420,10 @@ static void finish_failover_timing(struct core *core, const char *name, struct m
     }
 }
 
-/* On the first probe success after a start, records the startup and failover times. */
+/*
+ * Records the startup and failover times when a registry's readiness probe first succeeds after a
+ * start.
+ */
 static void record_first_readiness(struct core *core, struct world_registry *registry,
                                    const struct probe_state *state)
 {
@@ -416,8 +432,8 @@ static void record_first_readiness(struct core *core, struct world_registry *reg
         state->started_at.ns < registry->status.started_ns)
         return;
     /*
-     * The time to readiness is unknown for a registry that ran before the failover or before this
-     * reghad.
+     * The time until readiness is unknown if the registry was already running before the failover
+     * or before reghad started.
      */
     const bool is_measurable = registry->ready_pid != registry->status.pid &&
                                registry->status.started_ns >= core->world.started_at.ns;
@@ -430,8 +446,8 @@ static void record_first_readiness(struct core *core, struct world_registry *reg
 }
 
 /*
- * Looks up the probe's previous health in the journal; empty if it was not logged or has been
- * evicted.
+ * Copies the name of the probe's previous health state from the event history. The name is empty if
+ * the history has no such event.
  */
 static void find_previous_health(const struct world *world, const char *probe, char *ret_health,
                                  size_t size_bytes)
@@ -458,8 +474,9 @@ void reports_handle_probe(void *owner, const struct probe_state *state, bool hea
         record_first_readiness(core, core->world.registries[i], state);
     store_watch_handle_result(core, state, now);
     /*
-     * Log a persistently inconclusive probe, because its health never changes. Unexpected content
-     * is exempt, because the storage need not be MinIO.
+     * A probe that is repeatedly inconclusive needs its own log message, because its health never
+     * changes. Unexpected response content is not logged, because the storage may be a product
+     * other than MinIO.
      */
     const bool is_inconclusive = state->misconfigured_streak > 0 &&
                                  state->misconfigured_streak == state->params.fall &&
@@ -493,7 +510,10 @@ void reports_handle_channel(struct core *core, enum world_process_kind kind, boo
     core->is_dirty = true;
     journal_add(&core->world, now, &entry, "%s",
                 connected ? "" : "its work goes on as it was until it is back");
-    /* A restarted regha-vrrp may resume as Active; the state is undecided until it reports. */
+    /*
+     * A restarted regha-vrrp may resume as Active, so a router's role is undecided until the next
+     * status report.
+     */
     for (size_t i = 0; i < core->world.router_count && kind == WORLD_PROCESS_VRRP; i++)
         if (connected || core->world.routers[i]->status.state == VRRP_ACTIVE)
             core->world.routers[i]->is_decided = false;
@@ -506,8 +526,9 @@ void reports_handle_channel(struct core *core, enum world_process_kind kind, boo
 }
 
 /*
- * Once regha-vrrp has been gone long enough for its addresses to expire, another node may have
- * them, so the registries that follow must stop here.
+ * After regha-vrrp has been down for ROUTER_STATUS_EXPIRY_NS, the virtual addresses have expired
+ * and may be on another node. The routers are reset to Initialize, so that their registries stop on
+ * this node.
  */
 void reports_expire_router_states(struct core *core, struct monotime now)
 {

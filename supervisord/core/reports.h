@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * reports - applies the reports of the other processes and the probes to the world, the journal and
- * the counters.
+ * reports - records the reports of the other processes and the probe results in reghad's state
+ * (struct world), the journal and the counters.
  *
- * Nothing is evaluated here: the core is marked dirty, and reconcile evaluates it at the end of the
- * loop pass.
+ * Nothing is evaluated here. The core is marked dirty, and reconcile evaluates it at the end of the
+ * event loop iteration.
  */
 #ifndef SUPERVISORD_CORE_REPORTS_H
 #define SUPERVISORD_CORE_REPORTS_H
@@ -16,22 +16,24 @@ extern const struct wire_layout *const reports_vrrp_message_layouts[];
 extern const struct wire_layout *const reports_net_message_layouts[];
 extern const struct wire_layout *const reports_launcher_message_layouts[];
 
-/* Channel callbacks; `owner` is the core. */
+/*
+ * Callbacks for messages from regha-vrrp, regha-net and regha-launcher; `owner` is the struct core.
+ */
 void reports_handle_vrrp(void *owner, struct channel_message *message, struct monotime now);
 void reports_handle_net(void *owner, struct channel_message *message, struct monotime now);
 void reports_handle_launcher(void *owner, struct channel_message *message, struct monotime now);
 
-/* Probe set callback for a finished attempt. */
+/* Callback for the result of one probe attempt; `owner` is the struct core. */
 void reports_handle_probe(void *owner, const struct probe_state *state, bool health_changed,
                           struct monotime now);
 
-/* Handles a channel to another process becoming ready or being lost. */
+/* Records that the IPC channel to another regha process has connected or disconnected. */
 void reports_handle_channel(struct core *core, enum world_process_kind kind, bool connected,
                             struct monotime now);
 
 /*
- * Call periodically. Expires the last reported state of an absent regha-vrrp once its addresses are
- * gone.
+ * Call periodically. Resets the virtual routers' states once regha-vrrp has been down for so long
+ * that their addresses have expired.
  */
 void reports_expire_router_states(struct core *core, struct monotime now);
 

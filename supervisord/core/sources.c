@@ -35,7 +35,10 @@ static bool has_peer(const struct vrrp_params *params, const struct address *add
     return false;
 }
 
-/* Returns whether the node has reported sources of this family and all of them fit. */
+/*
+ * Adds a node's advert source addresses of the router's family to the accepted peers. Returns true
+ * if the node reported at least one address and all of them fit.
+ */
 static bool add_sources(struct vrrp_params *params, const struct peer_status *status)
 {
     bool is_reported = false, all_fit = true;
@@ -54,8 +57,8 @@ static bool add_sources(struct vrrp_params *params, const struct peer_status *st
 void sources_update_peers(const struct world *world, struct vrrp_params *params)
 {
     /*
-     * With IPv6, changing the transport changes the source, and a node that has not switched yet
-     * must still be accepted.
+     * With IPv6 the advert source address depends on the transport. The reported addresses are
+     * always added, so that a node that still uses the previous transport is accepted.
      */
     const bool should_add_sources = params->accept_any_source || params->family == AF_INET6;
     bool are_all_known = true;

@@ -11,15 +11,16 @@
 #include "supervisord/world/world.h"
 
 /*
- * Adds either all of this node's sources or none, because a node that has all sources of all others
- * accepts adverts only from those.
+ * Adds the source addresses of this node's adverts to its status. The list is either complete or
+ * empty, because other nodes may reject adverts from addresses that are not listed.
  */
 void sources_collect(const struct world *world, struct peer_status *status);
 
 /*
- * Restricts a router that accepts adverts from any sender to the sources that the other nodes
- * report, provided that all of them are reachable and have reported some. For IPv6, the reported
- * sources are accepted in addition to the configured ones.
+ * Adds the advert source addresses that the other nodes report to the router's accepted peers.
+ * - A router that accepts any sender is restricted to these addresses once all other nodes are
+ *   reachable and have reported theirs.
+ * - An IPv6 router accepts these addresses in addition to the configured peers.
  */
 void sources_update_peers(const struct world *world, struct vrrp_params *params);
 

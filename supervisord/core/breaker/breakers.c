@@ -14,7 +14,7 @@
 #include "supervisord/world/journal.h"
 #include "supervisord/world/world.h"
 
-/* Writes journal entries about a storage peer's breaker, with the evidence. */
+/* Context for logging a change of one storage peer's circuit breaker. */
 
 struct breaker_log_context {
     size_t peer_index;
@@ -101,8 +101,8 @@ static void log_not_opened(struct world *world, const struct breaker_inputs *inp
 }
 
 /*
- * Logs any change of one peer. Call after the world's view has been updated from the evaluation of
- * `evidence`.
+ * Logs any change of one storage peer's breaker. Call after `inputs` has been evaluated and
+ * world->breakers has been updated with the result.
  */
 static void log_peer_change(struct world *world, const struct breaker_inputs *inputs,
                             const struct breaker_log_context *context, struct monotime now)
@@ -118,22 +118,25 @@ static void log_peer_change(struct world *world, const struct breaker_inputs *in
         log_state_change(world, context, now);
 }
 
-/* Evidence on the storage peers, and goals for regha-net. */
+/* Probe intervals and state of the monitored storage peers. */
 
 #define NORMAL_PROBE_INTERVAL_NS  (500 * NS_PER_MS)
 #define SUSPECT_PROBE_INTERVAL_NS (100 * NS_PER_MS)
 #define SECOND_ATTEMPT_DELAY_NS   (75 * NS_PER_MS)
 #define SLOW_PROBE_INTERVAL_NS    (500 * NS_PER_MS)
-/* A peer that has not answered for longer than this is probed only every SLOW_INTERVAL_NS. */
+/* A peer that has not answered for longer than this is probed only every SLOW_PROBE_INTERVAL_NS. */
 #define FAST_PROBING_DURATION_NS (5 * NS_PER_S)
-/* Repeat the goal four times per lifetime of the kernel rules. */
+/* The kernel rules that cut off a peer expire, so they are renewed four times per lifetime. */
 #define RULE_RENEWAL_INTERVAL_NS (KERNEL_BREAKER_LIFETIME_NS / 4)
 /*
- * Delay of the first goal. A peer cut off by the previous reghad stays cut off this long, unless
- * another breaker opens.
+ * Delay before a starting reghad first sends the breaker states to regha-net. Until then, a peer
+ * that the previous reghad cut off stays cut off. A newly opened breaker ends the delay.
  */
 #define FIRST_GOAL_DELAY_NS KERNEL_BREAKER_LIFETIME_NS
-/* Storage reads may wait 38 s for a silent peer; this adds a margin. */
+/*
+ * How long the storage counts as possibly stalled after a peer became suspect. Storage reads may
+ * wait 38 s for a silent peer; the rest is a margin.
+ */
 #define STORAGE_STALL_WINDOW_NS (60 * NS_PER_S)
 
 struct breakers_peer {
@@ -143,7 +146,10 @@ struct breakers_peer {
     /* Time of the last reply whose response time was recorded. */
     struct monotime last_recorded_reply;
     struct breaker_timeout response_times;
-    /* When the peer became suspect or last changed state while suspect; 0 if it is not suspect. */
+    /*
+     * When the peer became suspected of having failed, or last changed state since then; 0 if it is
+     * not suspected.
+     */
     struct monotime suspect_since;
     enum breaker_reason logged_reason;
 };
@@ -154,9 +160,10 @@ struct breakers {
     size_t peer_count;
     struct breakers_peer *peers[BREAKER_PEERS_MAX];
     struct loop_timer timer;
-    struct monotime goal_sent_at; /* When the last goal was sent; 0 if none was sent yet. */
+    /* When the breaker states were last sent to regha-net; 0 if never. */
+    struct monotime goal_sent_at;
     bool goal_pending;
-    unsigned read_quorum; /* As last reported by MinIO. */
+    unsigned read_quorum; /* The read quorum that MinIO last reported. */
 };
 
 _Static_assert((int)BREAKER_PEERS_MAX == SETTINGS_BREAKER_PEERS &&
@@ -164,7 +171,7 @@ _Static_assert((int)BREAKER_PEERS_MAX == SETTINGS_BREAKER_PEERS &&
                "all peers of the settings are watched and can be cut off");
 _Static_assert(BREAKER_RULE_LIFETIME_NS == KERNEL_BREAKER_LIFETIME_NS, "one life");
 
-/* Schedules an evaluation after all events that have already arrived. */
+/* Schedules an evaluation of the breakers, to run after the events that are already pending. */
 static void schedule_evaluation(struct breakers *breakers, struct monotime now)
 {
     (void)loop_timer_set(breakers->core->loop, &breakers->timer, now);
@@ -175,7 +182,7 @@ static void handle_response(void *owner, struct monotime now)
     schedule_evaluation(owner, now);
 }
 
-/* Collecting evidence. */
+/* Collecting the inputs for policy/breaker. */
 
 /* Returns the highest read quorum that MinIO has reported to a cluster health probe. */
 static unsigned read_quorum(struct breakers *breakers)
@@ -194,8 +201,8 @@ static unsigned read_quorum(struct breakers *breakers)
 }
 
 /*
- * Records a new response time. A reply that was late because the peer was cut off does not indicate
- * a busy storage, and is ignored.
+ * Records the response time of the peer's latest reply. Replies are ignored while the breaker is
+ * open, because their delay does not indicate a busy storage.
  */
 static void record_response_time(struct breakers_peer *peer,
                                  const struct breaker_peer_state *peer_state, struct monotime now)
@@ -253,7 +260,7 @@ static void collect_breaker_inputs(struct breakers *breakers, struct breaker_inp
     }
 }
 
-/* Probing. */
+/* Scheduling the probes of the storage peers. */
 
 static int64_t choose_probe_interval_ns(const struct breakers_peer *peer,
                                         const struct breaker_verdict *verdict, size_t i,
@@ -283,7 +290,10 @@ static bool is_probe_due(const struct breakers_peer *peer, const struct breaker_
                monotime_add(last_attempt, choose_probe_interval_ns(peer, verdict, i, now)), now);
 }
 
-/* Whether to restart probing after a state change, because earlier failures no longer count. */
+/*
+ * Whether to discard the peer's unanswered attempts and probe again. Failures from before a change
+ * of the breaker's state no longer count.
+ */
 static bool should_restart_probe(const struct breakers_peer *peer,
                                  const struct breaker_verdict *verdict, size_t i)
 {
@@ -303,9 +313,12 @@ static void probe_peers(struct breakers *breakers, const struct breaker_verdict 
     }
 }
 
-/* The view for `show` commands and metrics. */
+/* Updating the breaker status that `reghactl show` and the metrics display. */
 
-/* Returns whether the peer's state changed: silent, refusing, healthy, cut off or released. */
+/*
+ * Updates the displayed status of storage peer `i`. Returns whether its state changed: silent,
+ * refusing, healthy, cut off or reconnected.
+ */
 static bool update_view(struct breakers *breakers, const struct breaker_verdict *verdict, size_t i,
                         struct monotime now)
 {
@@ -357,7 +370,7 @@ static void update_views(struct breakers *breakers, const struct breaker_inputs 
             &(struct breaker_log_context){i, previous_state, &breakers->peers[i]->logged_reason},
             now);
     }
-    /* Probe the storage now, because its set of peers has changed. */
+    /* Run the storage health probes now, because the set of working storage peers has changed. */
     if (has_changed)
         store_watch_probe_now(breakers->core, now);
     if (has_changed || view->is_storage_unsettled != may_storage_be_stalled(breakers, now)) {
@@ -366,7 +379,7 @@ static void update_views(struct breakers *breakers, const struct breaker_inputs 
     }
 }
 
-/* Goals for regha-net. */
+/* Sending the desired breaker states to regha-net. */
 
 static bool is_goal_due(const struct breakers *breakers, size_t open_count, struct monotime now)
 {
@@ -410,7 +423,10 @@ static void evaluate_breakers(struct breakers *breakers, struct monotime now)
     const struct breaker_verdict verdict = breaker_evaluate(&breakers->breaker, &inputs, now);
     for (size_t i = 0; i < breakers->peer_count; i++)
         breakers->goal_pending |= verdict.peers[i].has_changed;
-    /* Send first, because stalled reads are waiting for it. */
+    /*
+     * Notify regha-net before anything else, because stalled storage reads continue only once the
+     * peer is cut off.
+     */
     send_goal(breakers, verdict.open_count, now);
     update_views(breakers, &inputs, &verdict, now);
     probe_peers(breakers, &verdict, now);
@@ -458,7 +474,10 @@ static size_t find_peer(struct breakers_peer *const *peers, size_t count,
     return BREAKER_PEERS_MAX;
 }
 
-/* Builds the new peer list. Peers that remain are removed from `old`. */
+/*
+ * Builds the list of storage peers from the settings. A peer that is still configured is moved out
+ * of `old_peers` and keeps its state.
+ */
 static void rebuild_peers(struct breakers *breakers, struct breakers_peer **old_peers,
                           size_t old_count)
 {
@@ -513,7 +532,7 @@ static void rebuild_view(struct breakers *breakers)
         snprintf(peer->label, sizeof(peer->label), "%s%s%s:%u", is_ipv6 ? "[" : "",
                  address_format_host(&peer->address, text), is_ipv6 ? "]" : "", peer->port);
         set_node_name(core->world.settings, peer);
-        /* No heartbeats will be reported for this host any more. */
+        /* The peer is not on a cluster node, so no heartbeats will update its host state. */
         if (peer->node[0] == '\0')
             reset_host_state(breakers->peers[i]);
     }

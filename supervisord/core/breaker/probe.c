@@ -27,7 +27,7 @@ static void close_all_attempts(struct breaker_probe *probe)
         close_attempt(&probe->attempts[i]);
 }
 
-/* Closes all pending attempts, which no longer need a reply. */
+/* Closes all pending connection attempts and resets the count of unanswered attempts. */
 static void reset_pending_attempts(struct breaker_probe *probe)
 {
     probe->results.unanswered_since = probe->results.second_attempt_at =
@@ -70,8 +70,8 @@ static bool is_reset_by_peer(int error)
 }
 
 /*
- * Whether the error is local, such as no free port or no memory. Nothing was sent then, so it does
- * not count against the peer.
+ * Whether the error is local, such as no free port or no memory. No packet was sent, so the error
+ * does not count against the peer.
  */
 static bool is_local_error(int error)
 {
@@ -166,7 +166,10 @@ static struct breaker_probe_attempt *acquire_attempt_slot(struct breaker_probe *
     return oldest;
 }
 
-/* Counts an attempt as unanswered, even if there is no route to the host. */
+/*
+ * Counts a new attempt as unanswered until a response arrives. An attempt without a route to the
+ * host counts too.
+ */
 static void count_attempt(struct breaker_probe *probe, struct monotime now)
 {
     probe->last_attempt_at = now;

@@ -1,10 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * breaker/probe - probes one storage peer with new connections to see whether it responds at all.
+ * breaker/probe - probes one storage node (peer) with new connections to see whether it responds at
+ * all.
  *
  * Each attempt uses its own connection, so that connecting and replying can be distinguished. Any
- * byte, EOF or reset counts as a response; the content does not matter. The attempts bypass the
- * rules that cut the peer off, because those rules exempt reghad's user. Never blocks.
+ * byte, EOF or reset counts as a response; the content does not matter. The circuit breaker's
+ * kernel rules exempt reghad's user, so the attempts also reach a peer that is cut off. Never
+ * blocks.
  */
 #ifndef SUPERVISORD_CORE_BREAKER_PROBE_H
 #define SUPERVISORD_CORE_BREAKER_PROBE_H
@@ -12,7 +14,9 @@
 #include "base/loop.h"
 #include "base/net/address.h"
 
-/* Maximum concurrent connections; a further one replaces the second oldest. */
+/*
+ * Maximum number of concurrent connection attempts. A further attempt replaces the second oldest.
+ */
 #define BREAKER_PROBE_ATTEMPTS_MAX 8
 
 struct breaker_probe;
@@ -24,7 +28,10 @@ struct breaker_probe_attempt {
     bool is_connected;
 };
 
-/* Probe results; see struct breaker_peer for the fields. A timestamp of 0 means never. */
+/*
+ * Results of the connection attempts. The fields are documented in struct breaker_peer
+ * (policy/breaker.h). A timestamp of 0 means never.
+ */
 struct breaker_probe_results {
     struct monotime unanswered_since, second_attempt_at, connected_at;
     unsigned attempt_count;
@@ -37,7 +44,7 @@ struct breaker_probe {
     struct loop *loop;
     struct address address;
     uint16_t port;
-    /* Called when the peer replies or refuses. */
+    /* Called when the storage peer replies or refuses the connection. */
     void (*on_response)(void *owner, struct monotime now);
     void *owner;
     struct breaker_probe_results results;
@@ -45,7 +52,10 @@ struct breaker_probe {
     struct breaker_probe_attempt attempts[BREAKER_PROBE_ATTEMPTS_MAX];
 };
 
-/* The caller sets all fields except `attempts` first. The struct must not move afterwards. */
+/*
+ * Initializes `attempts`; the caller must set the other fields first. The struct must not move
+ * afterwards.
+ */
 void breaker_probe_init(struct breaker_probe *probe);
 void breaker_probe_fini(struct breaker_probe *probe);
 

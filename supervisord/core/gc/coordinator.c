@@ -13,14 +13,20 @@
 #include "supervisord/core/state/launcher.h"
 #include "supervisord/world/journal.h"
 
-/* A collector reports several times per second, unless it is stuck in a mount. */
+/*
+ * The garbage collector counts as hung after this long without a message. It reports several times
+ * per second, unless it is blocked on a mounted file system.
+ */
 #define COLLECTOR_TIMEOUT_NS (5 * NS_PER_MINUTE)
 
 struct gc_coordinator {
     struct core *core;
     struct gc_gate *gate;
     struct loop_io io; /* Socket to the collector; its fd is -1 if none is running. */
-    /* Template for all orders, filled in at the start of the collection. */
+    /*
+     * Template for the pause and resume requests to the nodes, filled in when the collection
+     * starts.
+     */
     struct gc_request order_template;
     struct gc_round_client round_client;
     struct monotime last_message_at;
@@ -48,7 +54,10 @@ static void disconnect_collector(struct gc_coordinator *coordinator)
     coordinator->io.fd = -1;
 }
 
-/* Ends the collection. `reason` is used if the collector has not reported a result. */
+/*
+ * Ends the garbage collection. If the collector has not reported a result, the collection fails
+ * with `reason`.
+ */
 static void finish_collection(struct gc_coordinator *coordinator, const char *reason,
                               struct monotime now)
 {
@@ -79,8 +88,12 @@ static void handle_report(struct gc_coordinator *coordinator, const struct gc_re
     struct world_registry *registry =
         world_find_registry(world, coordinator->order_template.registry);
 
+    /*
+     * The registry was removed from the configuration, so the collector's next request will be
+     * refused.
+     */
     if (!registry)
-        return; /* The collector's next order will be refused. */
+        return;
     const bool has_finished_marking =
         report->phase == GC_PHASE_SWEEPING && registry->gc.report.phase != GC_PHASE_SWEEPING;
     registry->gc.report = *report;
@@ -113,8 +126,8 @@ static void reply_to_collector(void *owner, const char *refusal)
 
     snprintf(reply.refusal, sizeof(reply.refusal), "%s", refusal);
     coordinator->last_message_at = monotime_now();
-    (void)gc_message_send(coordinator->io.fd, &gc_message_reply,
-                          &reply); /* If the reply is lost, the collector gives up. */
+    /* A send error is ignored, because the collector aborts if it gets no reply. */
+    (void)gc_message_send(coordinator->io.fd, &gc_message_reply, &reply);
 }
 
 static void handle_order(struct gc_coordinator *coordinator,
@@ -190,7 +203,7 @@ int gc_coordinator_start(struct core *core, struct world_registry *registry, str
 {
     struct gc_coordinator *coordinator = core->gc_coordinator;
     const struct settings *settings = core->world.settings;
-    /* Neither mode needs to drain the registry. */
+    /* Neither a read-only collection nor a dry run needs to stop the registry. */
     struct gc_request order = {.readonly = job.readonly || job.dry_run};
 
     gc_precondition_fill_order(&core->world, registry, &order);
@@ -234,8 +247,8 @@ void gc_coordinator_stop(struct core *core)
 }
 
 /*
- * Returns the next scheduled time. It depends only on the clock, so all nodes compute the same
- * times, even after a restart.
+ * Returns the wall clock time of the next scheduled garbage collection. It depends only on the
+ * clock and the settings, so all nodes compute the same time, even after a restart.
  */
 static int64_t next_collection_time_ns(const struct settings_gc *settings, int64_t wall_ns)
 {
@@ -244,7 +257,10 @@ static int64_t next_collection_time_ns(const struct settings_gc *settings, int64
     return wall_ns - (wall_ns - settings->offset_ns) % settings->every_ns + settings->every_ns;
 }
 
-/* Starts a due collection on the Active node, or postpones it until the preconditions are met. */
+/*
+ * Starts a scheduled garbage collection when it is due and this node is Active. The collection is
+ * postponed until its preconditions are met.
+ */
 static void start_collection_if_due(struct core *core, struct world_registry *registry,
                                     struct monotime now)
 {

@@ -1,9 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * gc/coordinator - has a collector started on this node, by command or schedule, and serves it.
+ * gc/coordinator - starts the garbage collector (regha-gc) on this node, by command or schedule,
+ * and relays its messages.
  *
- * The collector decides everything (gc/run.h). Its reports go into the world, and its orders to
- * all nodes, with the bundle and the list of nodes of its start, so that a change of those ends it.
+ * The collector makes all decisions. Its progress reports are stored in reghad's state. Its
+ * requests to pause and resume the registry (struct gc_request) are forwarded to all nodes.
+ *
+ * Each request carries digests of the registry configuration and the node list from the start of
+ * the collection. A change of either one therefore ends the collection.
  */
 #ifndef SUPERVISORD_CORE_GC_COORDINATOR_H
 #define SUPERVISORD_CORE_GC_COORDINATOR_H
@@ -12,31 +16,43 @@
 
 #define GC_COORDINATOR_OFFENDERS_MAX 50
 
-/* The offenders that the latest collector on this node reported. The log has all of them. */
+/*
+ * The first storage problems that the latest garbage collection on this node reported. The log has
+ * all of them.
+ */
 struct gc_coordinator_offenders {
     uint64_t count;
     struct gc_offender entries[GC_COORDINATOR_OFFENDERS_MAX];
 };
 
-/* Also creates this node's gc_gate, so call it before the first goal is sent. */
+/*
+ * Creates the coordinator and this node's gc pause state machine (gc_gate). Call before any desired
+ * state is sent to the other processes.
+ */
 int gc_coordinator_new(struct core *core, struct err *err);
-void gc_coordinator_free(struct core *core); /* Call before the requests module is freed. */
+void gc_coordinator_free(struct core *core); /* Call before core->requests is freed. */
 
-/* `job` has `settings` and the options. Returns 0, or a negative errno and the reason. */
+/*
+ * Starts a garbage collection for `registry`. The caller fills in the `settings` and the options of
+ * `job`. Returns 0, or a negative errno with the reason in `err`.
+ */
 int gc_coordinator_start(struct core *core, struct world_registry *registry, struct gc_job job,
                          struct monotime now, struct err *err);
 
-/* NULL if the latest collector worked on another registry. */
+/*
+ * Returns the storage problems that the latest garbage collection found; NULL if that collection
+ * was for another registry.
+ */
 const struct gc_coordinator_offenders *gc_coordinator_offenders(const struct core *core,
                                                                 const char *registry);
 
 /*
- * Aborts the collection by refusing the collector's next order, unless that order resumes the
- * nodes.
+ * Aborts the running garbage collection. The collector's further requests are refused, except the
+ * request to resume the registries.
  */
 void gc_coordinator_stop(struct core *core);
 
-/* Call every second to run the schedule. */
+/* Starts scheduled garbage collections and detects a hung collector. Call every second. */
 void gc_coordinator_tick(struct core *core, struct monotime now);
 
 #endif

@@ -13,11 +13,14 @@
 
 #define POLL_INTERVAL_NS (10 * NS_PER_MS)
 /*
- * Delay before stopping, because a registry that exits drops connections whose first request it has
- * not read yet.
+ * Delay between blocking new connections and stopping the registry. An exiting registry drops
+ * connections whose first request it has not read yet.
  */
 #define FIRST_REQUEST_GRACE_NS (100 * NS_PER_MS)
-/* Upper limit, because the ready probe's connections may be held too. */
+/*
+ * Maximum wait for the registry to become ready after a pause. The limit is needed because the SYN
+ * hold may also block the readiness probe.
+ */
 #define RESUME_TIMEOUT_NS (2 * NS_PER_S)
 
 enum state {
@@ -32,15 +35,17 @@ struct gc_gate {
     struct core *core;
     enum state state;
     struct monotime state_since;
-    struct gc_request order; /* The order that started the pause. */
+    struct gc_request order; /* The collector's request that started the pause. */
     /* The pause was restored from the marker file; this reghad has not seen the registry stop. */
     bool is_restored;
-    /* Token of the last resume order, which may arrive before its pause order. */
+    /* Token of the last resume request, which may arrive before the matching pause request. */
     uint64_t resumed_token;
-    struct monotime hold_confirmed_at; /* When regha-net confirmed the hold; 0 until then. */
-    uint32_t query_serial; /* Serial of the query to the launcher; 0 if none was sent yet. */
+    /* When regha-net confirmed that it drops new SYNs; 0 until then. */
+    struct monotime hold_confirmed_at;
+    /* Serial number of the status query to regha-launcher; 0 if no query was sent yet. */
+    uint32_t query_serial;
     uint32_t exit_count_before_pause; /* The registry's exit count before the pause. */
-    /* The client that waits for a reply; its `reply` is NULL if there is none. */
+    /* The requester that waits for a reply; its `on_reply` is NULL if nobody waits. */
     struct gc_gate_client client;
     struct gc_marker marker;
     struct loop_timer timer;
@@ -129,8 +134,9 @@ static void step_holding(struct gc_gate *gate, struct monotime now)
 }
 
 /*
- * Waits until the registry cannot write. A status may predate a start that is in flight. The
- * launcher handles goals in order, so a status that answers a query sent after our goal is current.
+ * Enters the paused state once the registry can no longer write. An old launcher status could miss
+ * a registry start that is in progress. A query is therefore sent after the stop request: the
+ * launcher handles messages in order, so its answer is current.
  */
 static void step_stopping(struct gc_gate *gate, struct world_registry *registry,
                           struct monotime now)
@@ -159,7 +165,10 @@ static void step_stopping(struct gc_gate *gate, struct world_registry *registry,
     reply_to_client(gate, "");
 }
 
-/* Replies to a GC_ORDER_KEEP once the marker file is on disk. */
+/*
+ * Replies to a request to extend the pause (GC_REQUEST_EXTEND) once the marker file is on disk or
+ * writing it has failed.
+ */
 static void step_paused(struct gc_gate *gate)
 {
     struct err err = {""};
@@ -177,7 +186,7 @@ static bool has_resumed(const struct gc_gate *gate, const struct world_registry 
     if (!registry || monotime_since(gate->state_since, now) >= RESUME_TIMEOUT_NS)
         return true;
     if (gate->core->is_dirty)
-        return false; /* `should_run` has not been evaluated yet. */
+        return false; /* An evaluation is pending, so `should_run` is out of date. */
     return !registry->should_run ||
            (world_ready_is_alive(registry) && world_ready_serves(&gate->core->world, registry));
 }
@@ -209,7 +218,7 @@ static void handle_timer(struct loop_timer *timer, struct monotime now)
     gc_gate_step(timer->owner, now);
 }
 
-/* Handling orders. */
+/* Handling the garbage collector's pause, extend and resume requests. */
 
 static int handle_pause_order(struct gc_gate *gate, const struct gc_request *order,
                               struct monotime now, struct err *err)

@@ -1,23 +1,30 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * gc/gate - pauses this node's registry for a garbage collector on any node, and resumes it.
+ * gc/gate - the state machine that pauses and resumes this node's registry for a garbage collector
+ * on any node.
  *
  *     RUNNING -> HOLDING -> STOPPING -> PAUSED -> RESUMING -> RUNNING
  *
- * In HOLDING, new connections start to be held. In STOPPING, the registry finishes its requests. In
- * RESUMING, connections are held until the registry serves again. A read-only pause holds no
- * connections. There is one pause at a time, and it ends by itself at its deadline.
+ * - HOLDING: regha-net starts to delay new connections by dropping their SYNs (SYN hold).
+ * - STOPPING: the registry finishes its requests.
+ * - RESUMING: the SYN hold continues until the registry serves again.
  *
- * The gate only sets world.gc_pause; reconcile and holds turn that into goals. The launcher never
- * starts a stopped registry without a goal, so the node stays paused while reghad is down, and the
- * next reghad finds the marker file (gc_marker).
+ * A read-only pause needs no SYN hold. There is one pause at a time, and it ends automatically at
+ * its deadline.
+ *
+ * This module only sets world.gc_pause; reconcile and handover/holds send the resulting desired
+ * state. The launcher never starts a stopped registry by itself, so the node stays paused while
+ * reghad is down. The next reghad restores the pause from a marker file (gc/marker).
  */
 #ifndef SUPERVISORD_CORE_GC_GATE_H
 #define SUPERVISORD_CORE_GC_GATE_H
 
 #include "supervisord/core/state/state.h"
 
-/* Reports the result of an order. `refusal` is empty on success. */
+/*
+ * Callback with the result of a pause or resume request. `refusal` is the error message, or empty
+ * on success.
+ */
 typedef void gc_gate_reply_handler(void *owner, uint64_t call, const char *refusal);
 
 struct gc_gate_client {
@@ -27,8 +34,9 @@ struct gc_gate_client {
 };
 
 /*
- * Call before the first goal is sent. `dir` holds the marker file and remains owned by the caller.
- * Returns NULL if out of memory.
+ * Creates the gc pause state machine. Call before any desired state is sent to the other processes.
+ * `dir` is the directory of the pause marker file and remains owned by the caller. Returns NULL if
+ * out of memory.
  */
 struct gc_gate *gc_gate_new(struct core *core, const char *dir, struct monotime now);
 void gc_gate_free(struct gc_gate *gate); /* Accepts NULL. */
@@ -36,7 +44,7 @@ void gc_gate_free(struct gc_gate *gate); /* Accepts NULL. */
 void gc_gate_handle_order(struct gc_gate *gate, const struct gc_request *order,
                           struct gc_gate_client client, struct monotime now);
 
-/* Advances the state machine as far as possible. The gate's own timer calls this. */
+/* Advances the gc pause state machine. Called by the module's own timer. */
 void gc_gate_step(struct gc_gate *gate, struct monotime now);
 
 #endif

@@ -12,7 +12,7 @@
 
 #define MARKER_FILE "gc-closed"
 
-/* Runs in the child process. Returns 0 or a positive errno. */
+/* Writes or removes the marker file. Runs in a child process. Returns 0 or a positive errno. */
 static int write_file(void *argument)
 {
     static const struct file_target target = {

@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * gc/marker - persists a GC_ORDER_KEEP in a marker file, so that the node stays paused across a
- * restart or reboot.
+ * gc/marker - persists a garbage collection pause in a marker file, so that the node stays paused
+ * across a restart or reboot.
  *
- * A child process writes and removes the file, which contains the order in its wire format.
+ * The file contains the collector's request to extend the pause (GC_REQUEST_EXTEND) in its wire
+ * format. A child process writes and removes the file.
  */
 #ifndef SUPERVISORD_CORE_GC_MARKER_H
 #define SUPERVISORD_CORE_GC_MARKER_H
@@ -14,18 +15,24 @@
 struct gc_marker {
     const char *dir;
     struct work work;
-    struct gc_request desired_order, pending_order, written_order; /* A token of 0 means no file. */
-    int error; /* errno of the last attempt; 0 on success. */
+    /* File contents: desired, being written, and on disk. A token of 0 means no file. */
+    struct gc_request desired_order, pending_order, written_order;
+    int error; /* errno of the last attempt to write or remove the file; 0 on success. */
 };
 
-/* Reads the file into `written`. `dir` remains owned by the caller. */
+/*
+ * Reads an existing marker file in `dir` into `written_order`. `dir` remains owned by the caller.
+ */
 void gc_marker_init(struct gc_marker *marker, struct loop *loop, const char *dir);
 void gc_marker_fini(struct gc_marker *marker);
 
-/* Starts writing `order` to the file, or removing the file if `order` is NULL. */
+/*
+ * Starts writing the pause request `order` to the marker file, or removing the file if `order` is
+ * NULL.
+ */
 void gc_marker_set(struct gc_marker *marker, const struct gc_request *order, struct monotime now);
 
-/* Whether the file holds the wanted pause, with at least its duration. */
+/* Whether the marker file on disk records the desired pause, with at least the desired duration. */
 bool gc_marker_is_written(const struct gc_marker *marker);
 
 #endif

@@ -64,8 +64,8 @@ static int check_storage(const struct world *world, struct err *err)
     for (size_t i = 0; i < probe_set_count(world->probes); i++) {
         const struct probe_state *probe = probe_set_state(world->probes, i);
         /*
-         * A storage that only refuses writes may be full, which is exactly when a collection is
-         * needed.
+         * A storage that only refuses writes may be full. That must not block garbage collection,
+         * which frees space.
          */
         const bool may_be_full =
             probe->params.type == PROBE_TYPE_FILE ||
@@ -88,7 +88,10 @@ static int check_storage(const struct world *world, struct err *err)
     return 0;
 }
 
-/* Returns the registry's facts, or NULL if they are unknown. */
+/*
+ * Returns the values read from the registry's configuration, such as its bucket and root directory;
+ * NULL if they are unknown.
+ */
 static const struct registry_facts *find_registry_facts(const struct core *core,
                                                         const struct world_registry *registry)
 {
@@ -119,7 +122,10 @@ static int check_other_registries(const struct core *core, const struct world_re
         const struct world_registry *other_registry = core->world.registries[i];
         const struct registry_facts *other_facts = find_registry_facts(core, other_registry);
 
-        /* Endpoints are not compared, because one storage may have several. */
+        /*
+         * S3 endpoints are not compared, because one storage may be reachable through several
+         * endpoints.
+         */
         if (other_registry != registry && (!own_facts || !other_facts ||
                                            (strcmp(own_facts->bucket, other_facts->bucket) == 0 &&
                                             is_same_path(own_facts->root, other_facts->root))))

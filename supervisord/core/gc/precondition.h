@@ -1,13 +1,17 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * gc/precondition - checks this node's preconditions for an order from a garbage collector.
+ * gc/precondition - checks whether this node can safely execute a garbage collector's request to
+ * pause the registry.
  */
 #ifndef SUPERVISORD_CORE_GC_PRECONDITION_H
 #define SUPERVISORD_CORE_GC_PRECONDITION_H
 
 #include "supervisord/core/state/state.h"
 
-/* Fills in the order's `registry`, `bundle` and `cluster` with this node's values. */
+/*
+ * Fills in a gc request with this node's values: the registry name, the digest of its configuration
+ * bundle, and the digest of the node list.
+ */
 void gc_precondition_fill_order(const struct world *world, const struct world_registry *registry,
                                 struct gc_request *order);
 

@@ -5,12 +5,18 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Extra time for a node that fails at the pause's deadline to report the reason. */
+/*
+ * Extra wait after the deadline of a pause request, so that a node that misses the deadline can
+ * still report the reason.
+ */
 #define REFUSAL_GRACE_NS (200 * NS_PER_MS)
 
-/* Lives until its last reply, so that a late reply is never attributed to the next order. */
+/*
+ * One gc request sent to all nodes. The struct is freed only after the last reply, so that a late
+ * reply is never attributed to the next request.
+ */
 struct gc_round {
-    /* NULL once the result has been delivered or the round was abandoned. */
+    /* NULL once the result has been delivered or the caller has stopped waiting. */
     struct gc_round_client *client;
     size_t pending_replies;
     char node_names[SETTINGS_NODES_MAX][SETTINGS_NAME_BYTES];
@@ -91,7 +97,7 @@ void gc_round_start(struct gc_round_client *client, struct core *core, struct gc
     }
     client->round = round;
     round->client = client;
-    round->pending_replies = 1; /* Counts this node, which gets the order last. */
+    round->pending_replies = 1; /* Counts this node, which executes the request last. */
     for (size_t i = 0; i < world->node_count; i++) {
         const struct world_node *node = world->nodes[i];
 

@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * gc/round - sends one order to every node that may run a registry, including this one.
+ * gc/round - sends one garbage collector request (struct gc_request) to every node that may run a
+ * registry, including this node, and collects the replies.
  *
- * The round fails at the first refusal, and succeeds once all nodes have accepted. A missing reply
- * counts as a refusal.
+ * One such exchange is a round. It fails at the first refusal, and succeeds once all nodes have
+ * accepted. A missing reply counts as a refusal.
  */
 #ifndef SUPERVISORD_CORE_GC_ROUND_H
 #define SUPERVISORD_CORE_GC_ROUND_H
@@ -12,20 +13,24 @@
 
 struct gc_round;
 
-/* `refusal` includes the node's name; it is empty if all nodes have executed the order. */
+/*
+ * Callback with the combined result of all nodes. `refusal` is an error message with the refusing
+ * node's name, or empty if all nodes have executed the request.
+ */
 typedef void gc_round_result_handler(void *owner, const char *refusal);
 
-/* The caller's handle for a round; owned by the caller. */
+/* Handle for a gc request that was sent to all nodes; owned by the caller. */
 struct gc_round_client {
-    struct gc_round *round;           /* NULL if no round is in progress. */
-    gc_round_result_handler *on_done; /* May be called from within gc_round_start(). */
+    struct gc_round *round; /* NULL if no request is in progress. */
+    /* Result callback. It may be called before gc_round_start() returns. */
+    gc_round_result_handler *on_done;
     void *owner;
 };
 
 void gc_round_start(struct gc_round_client *client, struct core *core, struct gc_gate *gate,
                     const struct gc_request *order, struct monotime now);
 
-/* Abandons the round; done() will not be called. */
+/* Stops waiting for the nodes' replies; on_done() will not be called. */
 void gc_round_abandon(struct gc_round_client *client);
 
 #endif

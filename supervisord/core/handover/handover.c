@@ -36,8 +36,8 @@ static bool are_local_registries_stopped(const struct world *world,
 }
 
 /*
- * Whether all registries of the group pass their ready probe here, or run if they have none.
- * Registries stopped by an operator are ignored.
+ * Whether all registries of the router group are ready on this node. A registry without a readiness
+ * probe only has to be running. Registries stopped by an operator are ignored.
  */
 static bool are_local_registries_ready(const struct world *world, const struct world_router *router)
 {
@@ -181,7 +181,10 @@ static void log_phase_change(struct core *core, struct world_router *router,
                 retry_delay);
 }
 
-/* Logs a change of successor because the previous one was not ready in time or became unhealthy. */
+/*
+ * Logs that the handover has switched to another successor, because the previous successor was not
+ * ready in time or became unhealthy.
+ */
 static void log_new_successor(struct core *core, struct world_router *router,
                               int previous_successor, struct monotime now)
 {
@@ -195,8 +198,8 @@ static void log_new_successor(struct core *core, struct world_router *router,
 }
 
 /*
- * Starts or stops the test reads for the new phase. They use new connections after the addresses
- * have moved, because the old ones lead to the previous Active node.
+ * Starts or stops the probes through the virtual address for the new handover phase. Restarting
+ * them opens new connections, because existing connections lead to the previous Active node.
  */
 static void update_vip_probes(struct core *core, struct world_router *router)
 {
@@ -214,7 +217,10 @@ static void advance_handover(struct core *core, struct world_router *router, str
     const struct handover_inputs inputs = collect_handover_inputs(core, router, now);
     const struct handover previous_handover = *handover;
 
-    /* Whether connections are held depends on the successor. A forced handover holds none. */
+    /*
+     * The need to delay new connections (SYN hold) depends on the chosen successor. A forced
+     * handover never delays them.
+     */
     if (handover->phase == HANDOVER_PREPARING)
         handover->syn_hold_ns = !handover->is_forced && holds_is_needed(core, router)
                                     ? core->world.settings->policy.handover_hold_ns
@@ -235,8 +241,8 @@ static void advance_handover(struct core *core, struct world_router *router, str
 }
 
 /*
- * On a node that is drained or in maintenance, hands over its routers and retries after failures
- * until an operator sets it to ready.
+ * Hands the router over if this node is drained or in maintenance. A failed handover is retried
+ * until an operator sets the node to ready.
  */
 static void apply_operator_mode(struct core *core, struct world_router *router, struct monotime now)
 {
@@ -273,8 +279,8 @@ static enum role_handover find_role_in_remote_handover(const struct world *world
             continue;
         *ret_forced = peer_router->flags & PEER_STATUS_FORCED;
         /*
-         * That node handed the router to us, but its test reads fail, so it requests the router
-         * back.
+         * The peer has handed the router to this node, but its probes through the virtual address
+         * fail. It therefore requests the router back.
          */
         if (router->status.state == VRRP_ACTIVE &&
             peer_router->successor_hash == peer_status_hash_name(node->settings.name))
@@ -289,8 +295,8 @@ static enum role_handover find_role_in_remote_handover(const struct world *world
 }
 
 /*
- * Pins a router that was forced onto this node. It stays for `forget` regardless of health, or
- * until the next operator command.
+ * Pins a virtual router to this node after a forced handover. The router stays here regardless of
+ * health until the policy's `forget` time expires or the next operator command.
  */
 static void update_pinning(struct core *core, struct world_router *router, bool is_forced,
                            struct gathered_inputs *gathered_inputs, struct monotime now)

@@ -1,23 +1,23 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * handover/handover - carries out handovers of virtual routers, with this node as the source, the
- * successor or a bystander.
+ * handover/handover - carries out planned moves (handovers) of virtual routers. This node may be
+ * the source, the successor or uninvolved.
  *
  * policy/handover decides the phases. This module applies them to the other processes and nodes:
  *
  *     PREPARING  Our heartbeats name the successor. It starts the registry and reports
- *                when that is ready. The other nodes step aside.
- *     QUIESCING  regha-net holds new connections, and the local registry finishes its
- *                requests until clients have received all data.
+ *                when the registry is ready. The other nodes stand back.
+ *     QUIESCING  regha-net delays new connections (SYN hold), and the local registry
+ *                finishes its requests until clients have received all data.
  *     RELEASING  regha-vrrp keeps advertising while regha-net removes the addresses, then
  *                resigns (vrrp_goal.yield). The successor becomes Active at once; the
  *                other nodes wait for Skew_Time.
- *     VERIFYING  vip_probe runs the ready probes through the virtual address.
- *     REVERTING  No read succeeded: our heartbeats name this node as the successor.
+ *     VERIFYING  vip_probe runs the readiness probes through the virtual address.
+ *     REVERTING  Verification failed: our heartbeats name this node as the successor.
  *     DRAINING   Another node serves: the local registry stops.
  *
- * Handovers are started automatically on a node that is drained or in maintenance, by `switchover`,
- * and by handover/preempt. Commands track the progress in world->routers[].handover.
+ * A handover is started by `reghactl switchover`, by handover/preempt, or automatically on a node
+ * that is drained or in maintenance. Commands track the progress in world->routers[].handover.
  */
 #ifndef SUPERVISORD_CORE_HANDOVER_HANDOVER_H
 #define SUPERVISORD_CORE_HANDOVER_HANDOVER_H
@@ -41,12 +41,13 @@ int core_handover_begin(struct core *core, struct world_router *router,
                         struct err *err);
 
 /*
- * Returns the node that could take over `router`: `target` or the best candidate; -1 if none can.
+ * Returns the index of the node that could take over `router`, or -1 if there is none. `target` is
+ * a node index, or HANDOVER_ANY_NODE to select the best candidate.
  */
 int core_handover_choose_successor(const struct core *core, const struct world_router *router,
                                    int target, struct monotime now);
 
-/* Advances the handover, and records its effect on the role in the evidence. */
+/* Advances the router's handover, and records this node's part in it in the policy inputs. */
 void core_handover_advance(struct core *core, struct world_router *router,
                            struct gathered_inputs *gathered_inputs, struct monotime now);
 

@@ -9,8 +9,8 @@
 #include "supervisord/world/leader.h"
 
 /*
- * The goal is repeated this often, so that the replies show promptly when clients have received all
- * data.
+ * The SYN hold request is repeated this often, so that regha-net's replies show promptly when
+ * clients have received all data.
  */
 #define REPEAT_INTERVAL_NS (25 * NS_PER_MS)
 
@@ -28,8 +28,8 @@ static bool registry_tracks_router(const struct world_registry *registry,
 }
 
 /*
- * Returns the registry's port to hold during this router's handover; 0 if its connections need no
- * hold.
+ * Returns the registry port on which new connections are delayed during the router's handover; 0 if
+ * no delay is needed.
  */
 static uint16_t find_port_to_hold(const struct world *world, const struct world_registry *registry,
                                   const struct world_router *router)
@@ -50,7 +50,10 @@ bool holds_is_needed(const struct core *core, const struct world_router *router)
     return false;
 }
 
-/* The leader's handover applies to the whole group. */
+/*
+ * Whether the router's handover delays new connections now. The handover of a group's leader
+ * applies to all routers of the group.
+ */
 static bool is_syn_hold_desired(const struct world_router *router)
 {
     const struct handover *handover = &router->leader->handover;
@@ -70,8 +73,8 @@ static void add_endpoints(struct kernel_hold_goal *goal, const struct vrrp_param
 }
 
 /*
- * Adds the endpoints of a registry paused for garbage collection. Clients use both the virtual
- * addresses and the node's own.
+ * Adds the endpoints of a registry that is paused for garbage collection. Clients may use both the
+ * virtual addresses and the node's own address.
  */
 static void add_gc_endpoints(const struct world *world, struct kernel_hold_goal *goal)
 {
@@ -113,8 +116,10 @@ bool holds_have_same_endpoints(const struct kernel_hold_goal *a, const struct ke
 }
 
 /*
- * Returns when the next goal is due: REPEAT_NS after an answered one, immediately once the registry
- * has exited, and later while a reply is outstanding.
+ * Returns when to send the next SYN hold request:
+ * - immediately once the registry has exited;
+ * - REPEAT_INTERVAL_NS after a request that regha-net has answered;
+ * - after a quarter of the hold's lifetime while a reply is outstanding.
  */
 static struct monotime next_goal_time(const struct core *core)
 {
@@ -171,8 +176,8 @@ void holds_handle_status(struct core *core, const struct kernel_hold_status *sta
 }
 
 /*
- * Whether all registries of the group run only on the Active node and finish their requests when
- * stopped.
+ * Whether all registries of the router group run only on the Active node and finish their requests
+ * when stopped.
  */
 static bool all_stop_gracefully(const struct core *core, const struct world_router *router)
 {

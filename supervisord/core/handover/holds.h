@@ -1,33 +1,44 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * handover/holds - makes regha-net delay new connections while virtual routers are handed over.
+ * handover/holds - makes regha-net delay new connections by dropping their SYNs (a SYN hold) while
+ * virtual routers are handed over.
  *
- * A hold covers the addresses of a router whose handover is quiescing or releasing, on the ports of
- * the registries that follow it. The goal is repeated, because the kernel lifts the hold one second
- * after the last one. Each reply reports whether any client still has unsent data. Connections to a
- * registry that is paused for garbage collection are held in the same way.
+ * A SYN hold covers the addresses of a router in the QUIESCING or RELEASING phase, on the ports of
+ * the router's registries. A registry that is paused for garbage collection gets a SYN hold too.
+ *
+ * The request to regha-net is repeated, because the kernel ends the hold one second after the last
+ * request. Each reply reports whether any client connection still has unsent data.
  */
 #ifndef SUPERVISORD_CORE_HANDOVER_HOLDS_H
 #define SUPERVISORD_CORE_HANDOVER_HOLDS_H
 
 #include "supervisord/core/state/state.h"
 
-/* Sends the hold goal if it has changed or is due for repetition. */
+/*
+ * Sends regha-net the endpoints whose new connections must be delayed (SYN hold), if the list has
+ * changed or must be renewed.
+ */
 void holds_send(struct core *core, struct monotime now);
 
 void holds_handle_status(struct core *core, const struct kernel_hold_status *status);
 
-/* Returns the state of this router's hold, according to the last reply. */
+/* Returns the state of the router's SYN hold, according to regha-net's last reply. */
 struct handover_syn_hold holds_get_state(const struct core *core,
                                          const struct world_router *router);
 
-/* Collects the addresses and ports, of all families, whose connections must be held now. */
+/*
+ * Collects the IPv4 and IPv6 addresses and ports whose new connections must be delayed now (SYN
+ * hold).
+ */
 void holds_collect_endpoints(const struct world *world, struct kernel_hold_goal *ret_goal);
 
-/* Whether both goals list the same addresses and ports. */
+/* Whether both SYN hold requests list the same addresses and ports. */
 bool holds_have_same_endpoints(const struct kernel_hold_goal *a, const struct kernel_hold_goal *b);
 
-/* Whether there is anything to hold, that is, a registry with a port follows the router. */
+/*
+ * Whether a handover of the router needs a SYN hold: at least one of its registries has a port
+ * whose connections would not survive the move.
+ */
 bool holds_is_needed(const struct core *core, const struct world_router *router);
 
 #endif

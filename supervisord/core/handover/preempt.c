@@ -23,8 +23,8 @@ static bool is_cluster_node_address(const struct world *world, const struct addr
 }
 
 /*
- * Whether the Active router of any group member is not a node of this cluster, and so will not hand
- * over.
+ * Whether any virtual router of the group has an Active router outside this cluster. A foreign
+ * router never hands over.
  */
 static bool is_foreign_router_active(const struct world *world, const struct world_router *router)
 {
@@ -43,15 +43,18 @@ bool core_preempt_uses_vrrp_election(const struct core *core, const struct world
     const struct world *world = &core->world;
     const struct world_router *leader = router->leader;
 
-    /* No node hands over to an ineligible one, even if that has the higher priority. */
+    /*
+     * An ineligible node must preempt by VRRP election, because it never receives a handover, even
+     * with the higher priority.
+     */
     return core->heartbeat_key_count == 0 || !has_registry(world, leader) || !router->eligible ||
            is_foreign_router_active(world, leader);
 }
 
 /*
- * Whether a preemptive handover may start. The router must not be pinned nor the node paused, and
- * no handover may have failed recently while this node was Active, because the other node's
- * registry may be unable to start.
+ * Whether a handover to a higher-priority node may start. It may not if:
+ * - the router is pinned to this node, or an operator has paused this node;
+ * - a handover has failed recently, because the other node's registry may be unable to start.
  */
 static bool may_start_handover(const struct core *core, const struct world_router *router,
                                struct monotime now)
@@ -71,9 +74,9 @@ static bool may_start_handover(const struct core *core, const struct world_route
 }
 
 /*
- * Returns the best candidate if its priority is higher than ours; otherwise -1. It must have the
- * same regha.conf, because nodes with different priorities configured could hand the router back
- * and forth.
+ * Returns the index of the best successor if its priority is higher than this node's; otherwise -1.
+ * The successor must have the same regha.conf, because nodes that disagree on the priorities could
+ * hand the router back and forth.
  */
 static int find_preferred_node(const struct core *core, const struct world_router *router,
                                struct monotime now)

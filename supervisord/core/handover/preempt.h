@@ -2,17 +2,21 @@
 /*
  * handover/preempt - returns a virtual router to a higher-priority node once that node can serve.
  *
- * If registries follow the router and the nodes exchange heartbeats, the Active node performs a
- * handover. Plain VRRP preemption would stop it from serving before the other node is ready.
- * regha-vrrp therefore preempts only where no handover is possible: if the Active router is not a
- * node of the cluster, or no registry follows the router.
+ * Plain VRRP preemption would stop the Active node from serving before the other node's registry is
+ * ready. The Active node therefore performs a handover instead.
+ *
+ * regha-vrrp itself preempts only if a handover is impossible: the nodes exchange no heartbeats,
+ * the Active router is not a node of the cluster, or the virtual router has no registry.
  */
 #ifndef SUPERVISORD_CORE_HANDOVER_PREEMPT_H
 #define SUPERVISORD_CORE_HANDOVER_PREEMPT_H
 
 #include "supervisord/core/state/state.h"
 
-/* Whether regha-vrrp itself should preempt the Active node of `router`. */
+/*
+ * Whether regha-vrrp should use plain VRRP preemption for `router`, instead of waiting for a
+ * handover.
+ */
 bool core_preempt_uses_vrrp_election(const struct core *core, const struct world_router *router);
 
 /* On the Active node, starts a handover to a higher-priority node after `preempt_delay`. */

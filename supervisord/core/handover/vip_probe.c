@@ -22,8 +22,8 @@ static void handle_result(void *owner, const struct probe_state *state, bool hea
 }
 
 /*
- * Returns the router that the registry follows, in the first family that has an address; NULL if
- * there is none.
+ * Returns the virtual router whose state the registry tracks; NULL if there is none. For a
+ * dual-stack router, returns the first address family that has an address.
  */
 static const struct vrrp_params *find_tracked_router(const struct world *world,
                                                      const struct settings_registry *registry)
@@ -37,8 +37,8 @@ static const struct vrrp_params *find_tracked_router(const struct world *world,
 }
 
 /*
- * Copies the ready probes of the group's registries, directed at the virtual address. Returns their
- * number.
+ * Copies the readiness probes of the router group's registries into `params`, and directs them at
+ * the virtual address. Returns the number of probes.
  */
 static size_t collect_probes(const struct world *world, const struct world_router *router,
                              struct probe_params *params)

@@ -3,8 +3,8 @@
  * handover/vip_probe - tests the registries of a virtual router the way clients reach them, through
  * the virtual address.
  *
- * Each tested router gets its own probe set with its own connections. The probes are the
- * registries' ready probes, directed at the virtual address instead of the loopback.
+ * Each tested router gets its own probe set with its own connections. The probes are copies of the
+ * registries' readiness probes, directed at the virtual address instead of the loopback address.
  * handover/handover evaluates the results.
  */
 #ifndef SUPERVISORD_CORE_HANDOVER_VIP_PROBE_H
@@ -13,8 +13,8 @@
 #include "supervisord/core/state/state.h"
 
 /*
- * Starts the probes, or restarts them if they are running. Must not be called from a probe
- * callback.
+ * Starts or restarts the probes through the router's virtual address. Must not be called from a
+ * probe callback.
  */
 void vip_probe_start(struct core *core, struct world_router *router);
 
@@ -22,8 +22,8 @@ void vip_probe_start(struct core *core, struct world_router *router);
 void vip_probe_stop(struct world_router *router);
 
 /*
- * Returns the result so far. `ret_text` describes the last reply and is valid until
- * vip_probe_stop().
+ * Returns the combined result of the probes so far. `ret_text` describes the last reply and is
+ * valid until vip_probe_stop().
  */
 enum handover_read_result vip_probe_result(const struct world_router *router,
                                            const char **ret_text);

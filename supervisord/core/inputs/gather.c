@@ -11,13 +11,13 @@
 #include "supervisord/world/leader.h"
 #include "supervisord/world/ready.h"
 
-/* A storage node that falls silent may stall reads for 18 to 38 s; this adds a margin. */
+/* A storage node that stops responding may stall reads for 18 to 38 s; the rest is a margin. */
 #define STORAGE_STALL_WINDOW_NS (60 * NS_PER_S)
 
 /* A registry counts as recovered after serving for this long. */
 #define MIN_HEALTHY_DURATION_NS (5 * NS_PER_S)
 
-/* Time that the nodes need to agree on a rollback. */
+/* Time that the nodes need to agree on rolling back a registry configuration. */
 #define ROLLBACK_AGREEMENT_NS (3 * NS_PER_S)
 
 #define GATEWAY_PROBE_NAME "gateway"
@@ -29,7 +29,10 @@ _Static_assert((int)ROLE_MODE_DRAINED == OPERATOR_DRAINED &&
                    (int)ROLE_MODE_MAINTENANCE == OPERATOR_MAINTENANCE,
                "what people say means the same in both");
 
-/* Finds the nodes whose success contradicts our failure, and records since when they do. */
+/*
+ * Checks whether `probe` succeeds on other nodes. Records the earliest time since which a success
+ * on another node has contradicted the local failure.
+ */
 static void add_peer_successes(struct role_shared_probe *shared_probe, const struct world *world,
                                const char *probe, struct monotime now)
 {
@@ -78,8 +81,8 @@ static struct role_shared_probe collect_shared_probe_inputs(const struct core *c
 }
 
 /*
- * Whether the registry has passed its ready probe without failure for some time, rather than merely
- * restarted.
+ * Whether the registry has been running and passing its readiness probe for at least
+ * MIN_HEALTHY_DURATION_NS. A restart alone does not make it healthy.
  */
 static bool is_registry_healthy(const struct world *world, const struct world_registry *registry,
                                 struct monotime now)
@@ -96,8 +99,8 @@ static bool is_registry_healthy(const struct world *world, const struct world_re
 }
 
 /*
- * Returns the start timeout, extended during a bundle trial so that a rollback happens before a
- * failover.
+ * Returns the registry's start timeout. The timeout is longer while a new configuration is being
+ * tested, so that a bad configuration is rolled back before it causes a failover.
  */
 static int64_t effective_start_timeout_ns(const struct world_registry *registry)
 {
@@ -149,7 +152,8 @@ static int find_registry_by_probe(const struct gathered_inputs *gathered_inputs,
 }
 
 /*
- * Uses the other nodes' results for the underlying storage probe, which is disabled on this node.
+ * Derives the storage's health from the other nodes' results, because the storage probe that
+ * `state` depends on is disabled on this node.
  */
 static void use_peer_results(const struct core *core, const struct probe_state *state,
                              struct monotime now, struct role_store_backend *backend)
@@ -161,7 +165,7 @@ static void use_peer_results(const struct core *core, const struct probe_state *
     backend->changed_at = backend->success_started = shared_probe.contradicted_since;
 }
 
-/* Whether the storage behind the probe's target may have caused the failure. */
+/* Whether a probe's failure may be caused by the storage that the probed service depends on. */
 static bool is_storage_in_doubt(const struct core *core, const struct probe_state *state,
                                 struct monotime now)
 {
@@ -241,9 +245,11 @@ static void add_storage_probe(struct gathered_inputs *gathered_inputs, const cha
 }
 
 /*
- * Adds a storage probe to the evidence. A bucket probe is DOWN as soon as writes fail, so if its
- * read state is known, reads get a separate entry. A full storage does not make registries
- * read-only, because that would also block deletions.
+ * Adds a storage probe to the policy inputs. An S3 bucket probe is DOWN as soon as writes fail, so
+ * reads get a separate entry if their state is known.
+ *
+ * A full storage does not make registries read-only, because read-only mode would also block
+ * deletions.
  */
 static void gather_storage_probe(const struct core *core, struct gathered_inputs *gathered_inputs,
                                  const struct probe_state *state, struct monotime now)
@@ -281,7 +287,10 @@ static void gather_storage_probes(const struct core *core, struct gathered_input
     }
 }
 
-/* Extracts the states of the group's registries from a node's status. */
+/*
+ * Extracts from a peer node's status which registries of the router group are failed, stopped or
+ * ready there.
+ */
 static void gather_peer_status(const struct core *core,
                                const struct gathered_inputs *gathered_inputs,
                                const struct world_node *node, struct monotime now,
@@ -305,8 +314,8 @@ static void gather_peer_status(const struct core *core,
 }
 
 /*
- * Whether the breaker sees a storage peer as silent or cut off. A node that has just fallen silent
- * counts too, because nearly every node hosts a storage peer.
+ * Whether a storage node is unresponsive or cut off by the circuit breaker. A cluster node that has
+ * just become unreachable counts too, because nearly every cluster node also runs a storage node.
  */
 static bool is_storage_node_silent(const struct world *world, struct monotime now)
 {
@@ -322,7 +331,7 @@ static bool is_storage_node_silent(const struct world *world, struct monotime no
     return is_any_silent;
 }
 
-/* Whether the node is Active, according to its heartbeats or, failing those, its adverts. */
+/* Whether `node` is Active for the router, according to its heartbeats or its adverts. */
 static bool is_node_active(const struct world_router *router, const struct world_node *node)
 {
     const struct vrrp_status *status = &router->status;
@@ -392,8 +401,8 @@ static struct role_policy convert_policy_settings(const struct settings_policy *
 }
 
 /*
- * Routers that fail over together are evaluated as one: a probe required by any of them counts for
- * all, and so does a keepalived that uses any of their VRIDs.
+ * Collects the inputs of all virtual routers in a group, which fail over together. A probe that one
+ * router requires counts for the whole group. So does a VRID conflict with a local keepalived.
  */
 static void gather_group_members(const struct core *core, const struct world_router *router,
                                  struct gathered_inputs *gathered_inputs, struct monotime now)
@@ -439,7 +448,7 @@ void gather_inputs(const struct core *core, const struct world_router *router, s
     gather_group_members(core, router, ret_gathered, now);
     gather_storage_probes(core, ret_gathered, now);
     gather_peers(core, router, now, ret_gathered);
-    /* This node is not alone if it receives adverts from another Active node. */
+    /* This node is not isolated if it receives adverts from another Active node. */
     ret_gathered->inputs.is_alone &=
         router->status.state == VRRP_ACTIVE || router->status.active.family == 0;
 }
@@ -461,7 +470,7 @@ const char *gather_cause_name(const struct gathered_inputs *gathered_inputs,
     return gathered_inputs->registries[cause_index]->settings.params.name;
 }
 
-/* A bounded text buffer for describing the evidence. */
+/* A fixed-size buffer for the text that describes the policy inputs. */
 
 struct text_buffer {
     char *text;

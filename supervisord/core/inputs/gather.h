@@ -1,37 +1,44 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * evidence/gather - collects the evidence for one virtual router for policy/role, and describes it
- * as text.
+ * inputs/gather - collects the inputs of policy/role for one virtual router, and describes them as
+ * text.
  *
- * It only reads the core. Because the nodes' clocks are unrelated, a success reported by another
- * node is dated from when the serial of that status was first received here.
+ * It does not modify struct core. The nodes' clocks are unrelated, so another node reports the age
+ * of a probe success. The age is counted from the time when that status first arrived here.
  */
 #ifndef SUPERVISORD_CORE_INPUTS_GATHER_H
 #define SUPERVISORD_CORE_INPUTS_GATHER_H
 
 #include "supervisord/core/state/state.h"
 
-/* The evidence for one router, with the names of its parts. */
+/*
+ * The policy inputs for one virtual router, with the registries and probe names that they refer to.
+ */
 struct gathered_inputs {
     struct role_inputs inputs;
-    struct world_registry *registries[ROLE_REGISTRIES_MAX]; /* Parallel to evidence.registries. */
+    struct world_registry *registries[ROLE_REGISTRIES_MAX]; /* Same order as inputs.registries. */
     const char *requirement_names[ROLE_REQUIREMENTS_MAX];
     const char *storage_probe_names[ROLE_STORAGE_PROBES_MAX];
     /* Number of other nodes, and how many of them are reachable. */
     size_t node_count, reachable_count;
 };
 
-/* Collects the evidence for all routers in the group of `router`, which must be a leader. */
+/*
+ * Collects the policy inputs for a group of virtual routers that fail over together. `router` must
+ * be the group's leader.
+ */
 void gather_inputs(const struct core *core, const struct world_router *router, struct monotime now,
                    struct gathered_inputs *ret_gathered);
 
-/* Returns the name of the probe or registry that caused the verdict; empty if there is none. */
+/*
+ * Returns the name of the probe or registry that caused the role decision; empty if there is none.
+ */
 const char *gather_cause_name(const struct gathered_inputs *gathered_inputs,
                               const struct role_verdict *verdict);
 
 /*
- * Describes the evidence: probes that are not UP and for how long, registry states and reachable
- * nodes.
+ * Describes the policy inputs for the log: probes that are not UP and for how long, registry states
+ * and reachable nodes.
  */
 void gather_describe(const struct gathered_inputs *gathered_inputs, struct monotime now, char *text,
                      size_t size_bytes);

@@ -25,8 +25,8 @@ void store_watch_open(struct core *core)
 }
 
 /*
- * Includes the client probes of the virtual address, so that the other nodes confirm a finding at
- * once.
+ * Whether the nodes compare this probe's results. Besides the storage probes, this includes the
+ * probes through the virtual address, so that other nodes confirm a failure promptly.
  */
 static bool has_shared_scope(const struct probe_state *state)
 {
@@ -70,8 +70,8 @@ void store_watch_handle_peer_status(struct core *core, const struct peer_status 
 }
 
 /*
- * Reacts to the first failure or success of a probe that tests a part of the storage or depends on
- * it.
+ * Runs the storage probes immediately when a related probe first fails or succeeds. A related probe
+ * tests a part of the storage or depends on the storage.
  */
 void store_watch_handle_result(struct core *core, const struct probe_state *state,
                                struct monotime now)
@@ -85,7 +85,10 @@ void store_watch_handle_result(struct core *core, const struct probe_state *stat
         store_watch_probe_now(core, now);
 }
 
-/* A failing bucket is probed more often, so that the affected registries recover promptly. */
+/*
+ * Whether a failed S3 bucket probe should run again. It runs more often than usual, so that the
+ * affected registries recover promptly.
+ */
 static bool is_bucket_retry_due(const struct probe_state *state, struct monotime now)
 {
     return state->health == PROBE_DOWN && state->params.type == PROBE_TYPE_S3 &&

@@ -1,15 +1,15 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * evidence/store_watch - runs the storage probes ahead of their normal interval when something
+ * inputs/store_watch - runs the storage probes ahead of their normal interval when something
  * changes.
  *
  * The probes run:
- * - immediately when a probe that depends on the storage first fails or succeeds, another node
- *   reports a change, or a storage peer falls silent or comes back;
- * - every two seconds for a bucket that is DOWN;
- * - every second while their results contradict their health;
- * - every second while the storage works here but fails on another node, which needs a recent
- *   success from us as proof that it alone is cut off.
+ * - immediately when a probe that depends on the storage first fails or succeeds;
+ * - immediately when another node reports a change, or a storage node stops or resumes responding;
+ * - every two seconds for an S3 bucket that is DOWN;
+ * - every second while their latest results contradict their health state;
+ * - every second while the storage works here but fails on another node. That node needs a recent
+ *   success from this node to conclude that its failure is local.
  */
 #ifndef SUPERVISORD_CORE_INPUTS_STORE_WATCH_H
 #define SUPERVISORD_CORE_INPUTS_STORE_WATCH_H
@@ -22,17 +22,19 @@
  */
 void store_watch_open(struct core *core);
 
-/* Runs all shared probes now. */
+/* Immediately runs all probes with the scope "shared", whose results the nodes compare. */
 void store_watch_probe_now(struct core *core, struct monotime now);
 
 /*
- * Runs the bucket probe when a new registry process first answers, because its bundle's trial may
- * wait for that.
+ * Runs the S3 bucket probe when a new registry process first becomes ready, because the test of a
+ * new registry configuration may be waiting for the result.
  */
 void store_watch_handle_ready(struct core *core, const struct world_registry *registry,
                               struct monotime now);
 
-/* Handles another node's status, and probes now if its probe results have changed. */
+/*
+ * Runs the storage probes immediately if the probe results in another node's status have changed.
+ */
 void store_watch_handle_peer_status(struct core *core, const struct peer_status *previous_status,
                                     const struct peer_status *status, struct monotime now);
 
@@ -41,8 +43,9 @@ void store_watch_handle_result(struct core *core, const struct probe_state *stat
                                struct monotime now);
 
 /*
- * Whether another node fails a probe that works here, and our last success is too old to serve it
- * as proof; see role_store_is_lost_here().
+ * Whether a probe that is UP here must run again for a peer on which it fails. The peer can
+ * conclude that its failure is local only from a success that is newer than the failure; see
+ * role_store_fails_only_locally().
  */
 bool store_watch_peer_needs_newer_success(const struct world *world,
                                           const struct probe_state *state, struct monotime now);

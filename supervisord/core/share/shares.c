@@ -9,29 +9,36 @@
 #include "supervisord/world/ready.h"
 #include "supervisord/world/world.h"
 
-/* Collects the evidence for each node of a shared port, and stores the verdicts of policy/share. */
+/* Evaluating the nodes of a load-balanced port with policy/share. */
 
 /*
- * A node that has not reported a port within this time runs an older version or another
- * configuration.
+ * How long to wait at startup for another node to report a load-balanced port. A node that does not
+ * report the port runs an older version or another configuration.
  */
 #define STARTUP_WAIT_NS (3 * NS_PER_S)
-/* Longer wait for a node that reports that it is starting too. */
+/* Replaces STARTUP_WAIT_NS for a node that reports that it is still starting. */
 #define PEER_STARTING_WAIT_NS (30 * NS_PER_S)
-/* A node that was isolated has tested all others within this time. */
+/* Time that a previously isolated node needs to test its packet paths to all other nodes. */
 #define REJOIN_TEST_DURATION_NS (1500 * NS_PER_MS)
 /*
- * A node's last report is kept this long, because the status of a starting reghad lacks its ports.
+ * How long a node's last report on a load-balanced port stays valid. The status of a restarting
+ * reghad omits its ports for a while.
  */
 #define REPORT_EXPIRY_NS (30 * NS_PER_S)
-/* A restart of regha-net takes less than this. */
+/* Upper bound for the duration of a regha-net restart. */
 #define NET_RESTART_MAX_NS (3 * NS_PER_S)
-/* Every client has sent a keepalive within this time. */
+/*
+ * Connection resets within this time after a node failure are attributed to that failure. Every
+ * client sends a keepalive within this time.
+ */
 #define RESET_ATTRIBUTION_WINDOW_NS (60 * NS_PER_S)
 
-/* The local node. */
+/* Building this node's report on a load-balanced port. */
 
-/* Whether this node can serve the port. A probe that an operator has disabled is ignored. */
+/*
+ * Whether this node can serve the load-balanced port. A probe that an operator has disabled is
+ * ignored.
+ */
 static bool can_serve_port(const struct world *world, const struct world_share *share)
 {
     const struct world_registry *registry = share->registry;
@@ -46,8 +53,8 @@ static bool can_serve_port(const struct world *world, const struct world_share *
 }
 
 /*
- * Whether our read-only mode matches the Active node's. The address must accept pushes exactly if
- * the Active node does, as without load balancing.
+ * Whether the local registry's read-only mode matches that of the Active node. As without load
+ * balancing, the virtual address must accept pushes if and only if the Active node does.
  */
 static bool readonly_matches_active(const struct world_share *share, struct monotime now)
 {
@@ -65,8 +72,11 @@ static bool readonly_matches_active(const struct world_share *share, struct mono
 }
 
 /*
- * Whether this node is only a reserve. Whatever would cause a failover also stops new connections.
- * So does a new bundle that other nodes already run, so that clients see only one configuration.
+ * Whether this node should get new connections only if no other node can serve. This applies if:
+ * - it has a problem that would cause a failover;
+ * - its read-only mode differs from the Active node's;
+ * - its registry does not run the current configuration yet, because clients must see only one
+ *   configuration.
  */
 static bool is_reserve_node(const struct world_share *share, struct monotime now)
 {
@@ -111,9 +121,12 @@ build_own_report(const struct world *world, const struct world_share *share, str
     };
 }
 
-/* All nodes. */
+/* Updating the state of each node of a load-balanced port. */
 
-/* Attributes reset connections to the node that was lost last. */
+/*
+ * Adds `count` reset connections to the statistics of the node that most recently left the
+ * forwarding ring.
+ */
 static void count_reset_connections(struct world_share *share, uint32_t count, struct monotime now)
 {
     struct world_share_node *last_lost_node = &share->nodes[0];
@@ -144,8 +157,8 @@ static void apply_report(struct world_share *share, struct world_share_node *nod
 }
 
 /*
- * Whether the node's reghad has been down for long. The node then forwards packets by a ring that
- * is no longer updated.
+ * Whether the node's reghad has been down for a long time. Such a node forwards packets along an
+ * outdated forwarding ring.
  */
 static bool is_reghad_long_down(const struct world *world, const struct world_node *node,
                                 struct monotime now)
@@ -188,8 +201,8 @@ static enum share_state evaluate_node(const struct world *world, const struct wo
 }
 
 /*
- * Sets a node's state. Only joining and leaving the ring are logged, because other changes occur
- * with every late heartbeat.
+ * Sets a node's load-balancing state. Only joining and leaving the forwarding ring are logged,
+ * because other changes occur with every late heartbeat.
  */
 static void set_node_state(struct world *world, const struct world_share *share,
                            struct world_share_node *node, enum share_state state,
@@ -217,7 +230,10 @@ static void set_node_state(struct world *world, const struct world_share *share,
     node->lost_connections = 0;
 }
 
-/* Whether the wait for the other nodes is over. Running nodes are seen within three heartbeats. */
+/*
+ * Whether the startup wait for the other nodes' reports is over. A running node is detected within
+ * three heartbeat intervals.
+ */
 static bool is_startup_complete(const struct world *world, const struct world_share *share,
                                 struct monotime now)
 {
@@ -252,7 +268,9 @@ static void count_failovers(struct world_share *share)
     share->active_address = *active_address;
 }
 
-/* Updates this node's own report, the state of each node, and `started_at`. */
+/*
+ * Updates a load-balanced port: this node's own report, the state of each node, and `started_at`.
+ */
 static void evaluate_port_nodes(struct world *world, struct world_share *share, struct monotime now)
 {
     const struct peer_status_share own_report = build_own_report(world, share, now);
@@ -267,7 +285,7 @@ static void evaluate_port_nodes(struct world *world, struct world_share *share, 
         if (!node->report.is_reserve)
             set_node_state(world, share, node, evaluate_node(world, share, node, now), now);
     }
-    /* Reserves depend on the states of the other nodes. */
+    /* Evaluate the reserve nodes last, because they serve only if no regular node does. */
     for (size_t i = 0; i < share->node_count; i++)
         if (share->nodes[i].report.is_reserve)
             set_node_state(world, share, &share->nodes[i],
@@ -277,9 +295,12 @@ static void evaluate_port_nodes(struct world *world, struct world_share *share, 
         share->started_at = now;
 }
 
-/* Goals and states of shared ports. */
+/* Managing the list of load-balanced ports. */
 
-/* Time from activating a bundle until the settings include its port. */
+/*
+ * Time from activating a registry's configuration bundle until the settings include the registry's
+ * port.
+ */
 #define BUNDLE_APPLY_DELAY_NS (2 * NS_PER_S)
 
 _Static_assert(SETTINGS_SHARES_MAX == KERNEL_SHARES_MAX &&
@@ -288,11 +309,11 @@ _Static_assert(SETTINGS_SHARES_MAX == KERNEL_SHARES_MAX &&
 _Static_assert(SETTINGS_NODES_MAX == KERNEL_SHARE_NODES_MAX, "so is each node");
 _Static_assert(VRRP_PARAMS_ADDRESSES == KERNEL_SHARE_ADDRESSES_MAX, "and each address");
 
-/* Creating and finding ports. */
+/* Creating and finding load-balanced ports. */
 
 /*
- * Computes a port's ID. It omits the router's name, which a reload may change on one node after
- * another.
+ * Computes the cluster-wide ID of a load-balanced port. The ID does not depend on the router's
+ * name, because a rename reaches the nodes at different times.
  */
 static uint32_t compute_port_id(const struct world_router *router,
                                 const struct settings_share *settings)
@@ -318,8 +339,8 @@ static struct world_share_node *find_node(struct world_share *share, uint32_t id
 }
 
 /*
- * Builds a port's state. A port added by a reload starts at once, because it has no rules to
- * preserve.
+ * Builds the state of a load-balanced port, keeping any previous state. A port added by a reload
+ * skips the startup wait, because it has no kernel rules to preserve.
  */
 static void build_balanced_port(struct core *core, const struct settings_share *settings,
                                 struct world_share *share, struct monotime now)
@@ -350,8 +371,8 @@ static void build_balanced_port(struct core *core, const struct settings_share *
 }
 
 /*
- * A node takes no part without a cluster key, because there are no heartbeats, or if it is a
- * witness.
+ * A witness does not take part in load balancing. Neither does a node without a cluster key,
+ * because it has no heartbeats.
  */
 void shares_apply(struct core *core, struct monotime now)
 {
@@ -373,7 +394,7 @@ void shares_apply(struct core *core, struct monotime now)
     world->share_count = count;
 }
 
-/* Reports from the other processes. */
+/* Reports from regha-net and regha-vrrp. */
 
 void shares_handle_status(struct core *core, const struct kernel_share_status *status,
                           struct monotime now)
@@ -400,8 +421,8 @@ void shares_handle_status(struct core *core, const struct kernel_share_status *s
 }
 
 /*
- * Ignores untested paths, because a restarted regha-vrrp has not yet repeated its predecessor's
- * tests.
+ * Records the results of regha-vrrp's test packets to each node. An untested path keeps its
+ * previous result, because a restarted regha-vrrp needs time to repeat the tests.
  */
 void shares_handle_ring_state(struct core *core, const struct vrrp_ring_state *state)
 {
@@ -420,7 +441,7 @@ void shares_handle_ring_state(struct core *core, const struct vrrp_ring_state *s
     }
 }
 
-/* The local node. */
+/* Draining this node's connections. */
 
 static void schedule_recheck(struct core *core, struct monotime recheck_at)
 {
@@ -450,13 +471,14 @@ void shares_evaluate_drain(struct core *core, struct monotime now)
     }
 }
 
-/* Sending goals. */
+/* Sending the desired state of the load-balanced ports. */
 
 static void build_port_goal(const struct world_share *share, struct kernel_share_goal *goal)
 {
     const struct vrrp_params *params = &share->router->settings.params;
 
-    memset(goal, 0, sizeof(*goal)); /* The goal is compared with memcmp(). */
+    /* Zero the padding too, because the struct is compared with memcmp(). */
+    memset(goal, 0, sizeof(*goal));
     goal->id = share->id;
     memcpy(goal->interface, params->interface, sizeof(goal->interface));
     goal->port = share->settings.port;
@@ -481,7 +503,10 @@ static void build_port_goal(const struct world_share *share, struct kernel_share
     }
 }
 
-/* A disconnected process gets all goals when it reconnects. */
+/*
+ * Sends the desired state of all load-balanced ports to one process. A disconnected process is
+ * skipped and gets the state when it reconnects.
+ */
 static void send_goals(struct core *core, enum world_process_kind kind)
 {
     static const struct kernel_share_goal empty_goal;
@@ -499,8 +524,9 @@ static void send_goals(struct core *core, enum world_process_kind kind)
 }
 
 /*
- * Whether all registries' ports are known. A port comes from the registry's configuration, which
- * regha-launcher reads, or from its bundle.
+ * Whether the listen ports of all load-balanced registries are known. A port comes from the
+ * registry's local configuration, which regha-launcher reads, or from its replicated configuration
+ * bundle.
  */
 static bool are_all_ports_known(const struct core *core, struct monotime now)
 {

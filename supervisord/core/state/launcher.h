@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * state/launcher - one-off requests to regha-launcher, as opposed to its standing goals.
+ * state/launcher - sends one-off requests to regha-launcher, outside the regular updates of its
+ * desired state.
  */
 #ifndef SUPERVISORD_CORE_STATE_LAUNCHER_H
 #define SUPERVISORD_CORE_STATE_LAUNCHER_H
@@ -8,19 +9,20 @@
 #include "supervisord/core/state/state.h"
 
 /*
- * Sends a one-off goal that is not part of a goal set. Returns -ENOTCONN until the launcher has
- * received its first set, because it would stop everything missing from that.
+ * Sends a one-off request to regha-launcher. Returns -ENOTCONN until the launcher has received its
+ * complete desired state, because the launcher would stop every registry that its first update
+ * omits.
  */
 int launcher_send(struct core *core, const struct wire_layout *layout, const void *goal);
 
-/* Like launcher_send(), with a file descriptor that the caller keeps. */
+/* Like launcher_send(), but also passes `fd`. The caller keeps ownership of `fd`. */
 int launcher_send_with_fd(struct core *core, const struct wire_layout *layout, const void *goal,
                           int fd);
 
 /*
- * Makes the launcher reread a registry's files now. This is complete, with all its consequences,
- * once the registry's status has `ret_serial` or a higher serial. Returns -ENOTCONN if the launcher
- * is unavailable.
+ * Makes regha-launcher reread a registry's configuration files now. The request and its effects are
+ * complete once `read_serial` in the registry's status reaches `*ret_serial`. Returns -ENOTCONN if
+ * the launcher is unavailable.
  */
 int launcher_request_file_reread(struct core *core, struct world_registry *registry,
                                  uint32_t *ret_serial, struct err *err);

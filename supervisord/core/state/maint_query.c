@@ -8,7 +8,10 @@
 #include "probes/message.h"
 #include "supervisord/settings/model/probe_retarget.h"
 
-/* MinIO waits 10 s for a silent peer; a reply that takes much longer is meaningless. */
+/*
+ * MinIO itself waits up to 10 s for an unresponsive storage node, so a much later reply is
+ * meaningless.
+ */
 #define QUERY_TIMEOUT_NS  (12 * NS_PER_S)
 #define PROBE_INTERVAL_NS (3600 * NS_PER_S)
 
@@ -65,8 +68,8 @@ void maint_query_fini(struct maint_query *query)
 }
 
 /*
- * Whether the probe targets this host. A cluster probe has shared scope by default, even if its URL
- * is local.
+ * Whether the MinIO probe targets this host. The URL is checked too, because a cluster health probe
+ * has the scope "shared" by default even if its URL is local.
  */
 static bool targets_local_host(const struct probe_params *minio_probe)
 {
@@ -99,8 +102,9 @@ static const struct probe_params *find_minio_probe(const struct settings *settin
 }
 
 /*
- * Chooses the MinIO to query. It subtracts its own drives, so it must be this node's. If the
- * settings name a remote one, this node's address is used with the same port.
+ * Builds the probe parameters for the maintenance query. MinIO evaluates the cluster without its
+ * own drives, so the query must go to this node's MinIO. If `minio_probe` targets a remote server,
+ * this node's address is used with the same port.
  */
 static bool choose_target(struct maint_query *query, const struct settings *settings,
                           const struct probe_params *minio_probe, struct probe_params *ret_params)
@@ -114,8 +118,8 @@ static bool choose_target(struct maint_query *query, const struct settings *sett
         !probe_retarget_to(minio_probe, &settings->nodes[settings->self].address, ret_params))
         return false;
     /*
-     * The certificate may cover only the other name. This is safe, because the node queries itself
-     * and sends no secret.
+     * The TLS certificate may not cover this node's address. Skipping verification is safe, because
+     * the node queries itself and sends no secret.
      */
     ret_params->tls_verify = false;
     return true;

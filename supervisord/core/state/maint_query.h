@@ -2,8 +2,8 @@
 /*
  * state/maint_query - queries the local MinIO once whether this node may go down for maintenance.
  *
- * It uses a temporary probe set of its own. MinIO's health check with maintenance=true assumes that
- * the answering node is already gone, so only the local server can be queried.
+ * The query uses a temporary probe set. MinIO's health check with maintenance=true evaluates the
+ * cluster without the server that answers, so only the local server can be queried.
  */
 #ifndef SUPERVISORD_CORE_STATE_MAINT_QUERY_H
 #define SUPERVISORD_CORE_STATE_MAINT_QUERY_H
@@ -15,16 +15,20 @@
 struct maint_query {
     struct loop *loop;
     struct probe_set *probes; /* NULL unless a query is in progress. */
-    /* The settings name no local MinIO, so this node's address is queried instead. */
+    /* No probe targets a local MinIO, so the query goes to this node's own address. */
     bool uses_node_address;
-    struct loop_timer cleanup_timer; /* Frees the probe set outside of its own callback. */
+    /* Frees `probes` later, because a probe set cannot be freed in its own callback. */
+    struct loop_timer cleanup_timer;
     struct maint_result *result;
 };
 
 void maint_query_init(struct maint_query *query, struct loop *loop, struct maint_result *result);
 void maint_query_fini(struct maint_query *query);
 
-/* Starts a query unless one is in progress. `result` stays pending until the reply arrives. */
+/*
+ * Starts the MinIO maintenance query unless one is in progress. `query->result` stays pending until
+ * the reply arrives.
+ */
 void maint_query_start(struct maint_query *query, const struct settings *settings,
                        struct monotime now);
 

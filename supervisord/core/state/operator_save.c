@@ -20,7 +20,7 @@
 #define FILE_BYTES_MAX 4096
 #define TOKENS_MAX     8
 
-/* Reading. */
+/* One line of the overrides file, split at spaces. */
 
 struct line {
     size_t token_count;
@@ -60,7 +60,7 @@ static bool parse_uid(const char *token, uid_t *ret_uid)
     return true;
 }
 
-/* mode NAME WHEN UID [once] */
+/* Parses the line "mode NAME TIMESTAMP UID [once]". */
 static bool parse_mode(const struct line *line, struct operator_state *state)
 {
     if (line->token_count < 4 || line->token_count > 5)
@@ -76,7 +76,7 @@ static bool parse_mode(const struct line *line, struct operator_state *state)
     return false;
 }
 
-/* paused UNTIL WHEN UID */
+/* Parses the line "paused UNTIL TIMESTAMP UID". */
 static bool parse_paused(const struct line *line, struct operator_state *state)
 {
     return line->token_count == 4 &&
@@ -85,7 +85,7 @@ static bool parse_paused(const struct line *line, struct operator_state *state)
            parse_uid(line->tokens[3], &state->paused_uid);
 }
 
-/* Parses "registry NAME RUN WRITE WHEN UID". */
+/* Parses the line "registry NAME RUN_OVERRIDE WRITE_OVERRIDE TIMESTAMP UID". */
 static bool parse_registry(const struct line *line, struct operator_state *state)
 {
     int64_t run_override, write_override;
@@ -103,7 +103,7 @@ static bool parse_registry(const struct line *line, struct operator_state *state
            parse_uid(line->tokens[5], &registry->uid);
 }
 
-/* probe NAME WHEN UID */
+/* Parses the line "probe NAME TIMESTAMP UID", which records a disabled probe. */
 static bool parse_probe(const struct line *line, struct operator_state *state)
 {
     struct operator_probe probe = {.name = ""};
@@ -130,7 +130,7 @@ static bool parse_line(char *text, struct operator_state *state)
         return parse_registry(&line, state);
     if (strcmp(line.tokens[0], "probe") == 0)
         return parse_probe(&line, state);
-    return true; /* a later version said more */
+    return true; /* Ignore unknown keywords, which a newer regha version may have written. */
 }
 
 static bool parse_file(char *text, struct operator_state *ret_state)
@@ -144,7 +144,7 @@ static bool parse_file(char *text, struct operator_state *ret_state)
         if (!parse_line(line, &state))
             return false;
     if (!line)
-        return false; /* cut short */
+        return false; /* The trailer line is missing, so the file is truncated. */
     *ret_state = state;
     return true;
 }
@@ -168,7 +168,7 @@ int operator_save_read(const char *path, struct operator_state *ret_state, struc
     return 0;
 }
 
-/* Writing. */
+/* Formats the operator overrides as the file's text. Returns its length. */
 
 static size_t format_state(const struct operator_state *state, char *text, size_t size_bytes)
 {
@@ -205,7 +205,7 @@ int operator_save_write(const char *path, const struct operator_state *state, st
     return r < 0 ? err_set(err, -r, "cannot write %s: %s", path, strerror(-r)) : 0;
 }
 
-/* Saving in the background. */
+/* Writing the overrides file in a child process. */
 
 /* Runs in the child process; the return value becomes its exit status. */
 static int write_state(void *argument)

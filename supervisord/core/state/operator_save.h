@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * state/operator_save - reads the file of operator overrides, and writes it in a child because a disk may
- * be slow.
+ * state/operator_save - reads and writes the file of operator overrides.
  *
- * One child at a time; a state that changes meanwhile is written by the next one. A write that
- * fails, for example because the disk is full, is repeated until it succeeds.
+ * Writes run in a child process, because a disk may be slow. Only one child runs at a time; changes
+ * made meanwhile are written by the next child. A failed write, for example on a full disk, is
+ * repeated until it succeeds.
  */
 #ifndef SUPERVISORD_CORE_STATE_OPERATOR_SAVE_H
 #define SUPERVISORD_CORE_STATE_OPERATOR_SAVE_H
@@ -18,21 +18,21 @@ struct operator_save {
     struct loop *loop;
     char path[OPERATOR_SAVE_PATH_BYTES];
     struct work work;
-    bool is_dirty;   /* The state has changed since the child started. */
-    bool has_failed; /* The last write failed, and that has been reported. */
+    bool is_dirty;   /* `state` has changed since the writing child process started. */
+    bool has_failed; /* The last write failed, and on_done() has been called with the error. */
     struct loop_timer retry_timer;
     struct operator_state state;
     /*
-     * Called with 0 once the latest state is on disk, or once with a negative errno if it cannot be
-     * written yet.
+     * Called with 0 when the latest state is on disk. If writing fails, it is called once with a
+     * negative errno, and retries continue.
      */
     void (*on_done)(void *owner, int result, struct monotime now);
     void *owner;
 };
 
 /*
- * Reads the overrides from `path` in the state directory. A missing file means the node is ready.
- * An invalid file is reported in `err` and also treated as ready.
+ * Reads the operator overrides from `path`. A missing file yields no overrides, so the node is in
+ * ready mode. An invalid file has the same result but is also reported in `err`.
  */
 int operator_save_read(const char *path, struct operator_state *ret_state, struct err *err);
 
@@ -40,10 +40,11 @@ int operator_save_read(const char *path, struct operator_state *ret_state, struc
 int operator_save_write(const char *path, const struct operator_state *state, struct err *err);
 
 void operator_save_init(struct operator_save *save, struct loop *loop, const char *path);
-void operator_save_fini(struct operator_save *save); /* Waits for a running child. */
+void operator_save_fini(struct operator_save *save); /* Waits for a running write to finish. */
 
 /*
- * Schedules a write of `state`. `done` is called later, once for all states submitted until then.
+ * Schedules a write of `state`. on_done() is called later, and one call covers all states submitted
+ * until then.
  */
 void operator_save_submit(struct operator_save *save, const struct operator_state *state,
                           struct monotime now);
