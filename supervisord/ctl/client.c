@@ -102,7 +102,10 @@ static int send_line(int fd, const struct ctl_client_params *params, const char 
             sent_bytes += (size_t)bytes;
             continue;
         }
-        /* On EPIPE reghad has already refused the request, and its response gives the reason. */
+        /*
+         * EPIPE is not an error here: reghad has already refused the request, and its response
+         * gives the reason.
+         */
         if (errno != EAGAIN)
             return errno == EPIPE ? 0 : -errno;
         poll_result = wait_for_events(fd, POLLOUT, params->idle_timeout_ns);
@@ -164,8 +167,8 @@ static int receive_response(int fd, const struct ctl_client_params *params,
         if (received_bytes < 0 && (errno == EAGAIN || errno == EINTR))
             continue;
         /*
-         * If reghad responds without reading the request, a reset follows the response (see
-         * unix(7)).
+         * ECONNRESET after data counts as end of file. It occurs if reghad responds and closes
+         * without reading the request; see unix(7).
          */
         if (received_bytes < 0 && errno == ECONNRESET && response->used_bytes > 0)
             return 0;

@@ -16,7 +16,10 @@
 #include "base/os/process.h"
 
 #define KEY_BYTES 32
-/* The digits, plus a newline in the file or a NUL in memory. */
+/*
+ * Size of the key as hexadecimal text, plus one byte for the newline in the file or the NUL in
+ * memory.
+ */
 #define KEY_TEXT_BYTES    (2 * KEY_BYTES + 1)
 #define FINGERPRINT_BYTES 16 /* The shortest output of crypto_generichash(). */
 #define FILE_BYTES        4096
@@ -36,7 +39,7 @@ static int generate_key(uint8_t key[KEY_BYTES], struct err *err)
 {
     if (sodium_init() < 0)
         return err_set(err, EIO, "libsodium cannot be used");
-    /* A request this small is never cut short; see getrandom(2). */
+    /* getrandom() never returns fewer bytes for a request this small; see getrandom(2). */
     if (getrandom(key, KEY_BYTES, 0) != KEY_BYTES)
         return err_errno(err, "the kernel gives no random bytes");
     return 0;
@@ -50,7 +53,10 @@ static int chown_to_daemon(int fd, struct err *err)
 
     if (geteuid() != 0)
         return 0;
-    /* If regha is not installed the user does not exist, and root may keep the file. */
+    /*
+     * If the user regha does not exist, because regha is not installed, root keeps owning the key
+     * file.
+     */
     if (confine_lookup_user(PROCESS_REGHAD_USER, &uid, &gid, &ignored_err) < 0)
         return 0;
     if (fchown(fd, uid, gid) < 0)

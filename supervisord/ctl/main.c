@@ -149,7 +149,10 @@ static bool is_systemctl_command(int count, char **args)
     return false;
 }
 
-/* Replaces this process with systemctl, so its exit status becomes ours. */
+/*
+ * Replaces this process with "systemctl VERB reghad.service", so reghactl exits with systemctl's
+ * status.
+ */
 static int exec_systemctl(const char *verb)
 {
     char program[] = "systemctl", verb_arg[16], unit[] = "reghad.service";

@@ -58,8 +58,8 @@ static FILE *stream_of(int code, bool is_nagios)
 }
 
 /*
- * On a terminal, fits the text to its width and adds colours. Otherwise passes reghad's output on
- * unchanged.
+ * Prints one part of reghad's response. On a terminal, tables are fitted to the terminal's width
+ * and coloured; otherwise the text is printed unchanged.
  */
 static void print_part(const struct ctl_response_part *part, FILE *out)
 {
@@ -101,7 +101,10 @@ static int print_response(const char *response, bool is_nagios)
     return CTL_RESPONSE_NO_DAEMON;
 }
 
-/* Nagios reads standard output, and takes exit status 3 as UNKNOWN. */
+/*
+ * Prints an error and returns the exit status. For Nagios, the message goes to standard output and
+ * the status is 3 (UNKNOWN).
+ */
 static int report_failure(const struct err *err, int code, bool is_nagios)
 {
     if (is_nagios)

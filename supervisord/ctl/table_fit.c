@@ -77,8 +77,8 @@ static bool is_header_line(const struct line *line)
 /* Detecting the column boundaries. */
 
 /*
- * Returns the start of the last column from the header, because that column is not padded and may
- * contain anything.
+ * Returns the offset of the last column. It is taken from the header line, because that column's
+ * cells are not padded and may contain spaces.
  */
 static size_t last_column_start(const struct line *header)
 {
@@ -202,8 +202,8 @@ static void write_line(const struct table *table, const struct band *band, const
 }
 
 /*
- * Returns the end of the band that starts at `from`: as many columns as fit beside the first one,
- * but at least one.
+ * Returns the exclusive end of the block of columns that starts at column `from`. The block has as
+ * many columns as fit beside the repeated first column, and at least one.
  */
 static size_t end_of_band(const struct table *table, size_t from, size_t width)
 {

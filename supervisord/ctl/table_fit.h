@@ -18,7 +18,10 @@
  */
 size_t ctl_table_fit_width(FILE *out);
 
-/* Text that is not a table, or that already fits, is written unchanged. */
+/*
+ * Writes the table `text` fitted to `width` terminal columns. Text that is not a table, or that
+ * already fits, is written unchanged.
+ */
 void ctl_table_fit_write(const char *text, size_t bytes, size_t width, FILE *out);
 
 #endif
