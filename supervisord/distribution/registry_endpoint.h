@@ -30,7 +30,7 @@ enum registry_endpoint_kind {
 struct registry_endpoint {
     uint8_t kind;
     uint16_t port; /* 0 if no port is given. */
-    uint32_t line; /* 0: the value is from the environment */
+    uint32_t line; /* Line in config.yml; 0 if the value comes from an environment variable. */
     /* A name, or an address without brackets; "" if none. */
     char host[REGISTRY_ENDPOINT_HOST_BYTES];
 };

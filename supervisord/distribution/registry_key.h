@@ -35,7 +35,7 @@ enum registry_kind {
     REGISTRY_SECTION,      /* Validated by distribution/registry_section. */
 };
 
-/* Identifies the values that are extracted while a configuration is validated. */
+/* Tags the config.yml settings whose values regha extracts during validation. */
 enum registry_meaning {
     REGISTRY_MEANS_NOTHING,
     REGISTRY_MEANS_STORAGE,

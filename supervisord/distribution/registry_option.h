@@ -26,7 +26,7 @@ struct registry_plugin {
     enum registry_plugin_kind kind;
     const char *name;
     const char *path;
-    const struct yaml_tree_node *node; /* The node that names the plugin. */
+    const struct yaml_tree_node *node; /* The YAML node that names the plugin. */
     const struct yaml_tree_node *options;
 };
 

@@ -14,15 +14,15 @@
 #define PREFIX       "REGISTRY_"
 #define SEGMENTS_MAX 16
 
-/* One variable while it is applied. */
+/* State for applying one REGISTRY_* environment variable to the YAML tree. */
 struct variable {
     struct arena *arena;
     unsigned versions;
     const char *assignment; /* NAME=value */
     const char *name;
-    char *segments[SEGMENTS_MAX]; /* the name after PREFIX, split at '_' */
+    char *segments[SEGMENTS_MAX]; /* The variable's name after PREFIX, split at '_'. */
     size_t segment_count;
-    int error; /* the first failure; later steps do nothing useful, but are safe */
+    int error; /* Negative errno after a failure. Later steps remain safe to call. */
 };
 
 static void *allocate(struct variable *variable, size_t size_bytes)
@@ -58,8 +58,9 @@ static bool is_null(const struct yaml_tree_node *node)
 }
 
 /*
- * Returns {<<: map, key: value}; `map` may be NULL. Aliases can share `map`, so it must not change.
- * The replaced value stays visible to validation, because the registry parses the file first, too.
+ * Returns a new YAML mapping {<<: map, key: value}; `map` may be NULL. `map` is not modified,
+ * because YAML aliases may refer to it. The overridden value is still validated, because the
+ * registry also parses the file before it applies variables.
  */
 static const struct yaml_tree_node *overlay_key(struct variable *variable,
                                                 const struct yaml_tree_node *map, const char *key,
@@ -86,7 +87,10 @@ static const struct yaml_tree_node *parse_value(struct variable *variable)
     const struct yaml_tree_node *value = NULL;
     char *text = arena_strdup(variable->arena, strchr(variable->assignment, '=') + 1);
 
-    /* The launcher replaces "{bundle}" with a directory, so the registry sees no flow mapping. */
+    /*
+     * The launcher will replace "{bundle}" with a directory path. Mask the braces so that they are
+     * not parsed as a YAML flow mapping.
+     */
     for (char *placeholder = text;
          placeholder && (placeholder = strstr(placeholder, REGISTRY_BUNDLE_PLACEHOLDER));)
         placeholder[0] = placeholder[strlen(REGISTRY_BUNDLE_PLACEHOLDER) - 1] = '/';
@@ -97,7 +101,9 @@ static const struct yaml_tree_node *parse_value(struct variable *variable)
     return value ? value : new_null(variable);
 }
 
-/* A segment selects an existing key only if the segment is in upper case. */
+/*
+ * Returns true if `segment`, a part of a variable's name, is the upper-case form of the YAML key.
+ */
 static bool segment_matches_key(const char *segment, const char *key)
 {
     while (*key && toupper((unsigned char)*key) == *segment) {
@@ -127,7 +133,10 @@ static const char *to_lower(char *segment)
     return segment;
 }
 
-/* Segment 1 is a key of `storage`, segment 2 a driver option, and later ones are inside an option. */
+/*
+ * Applies the variable to `map`, starting at name segment `i`. Segment 1 is a key of the storage
+ * section, segment 2 is a driver option, and later segments are keys inside that option.
+ */
 static const struct yaml_tree_node *apply_to_map(struct variable *variable,
                                                  const struct yaml_tree_node *map, size_t i)
 {
@@ -160,13 +169,14 @@ static const struct yaml_tree_node *apply_to_storage(struct variable *variable,
     else if (storage->kind == YAML_TREE_SCALAR)
         storage = overlay_key(variable, NULL, storage->text, new_null(variable));
     else if (storage->kind == YAML_TREE_LIST)
-        return root; /* fails validation */
+        return root; /* Validation reports this error later. */
     return overlay_key(variable, root, "storage", apply_to_map(variable, storage, 1));
 }
 
 /*
- * Sections with fixed keys. registry_validator merges a repeated group and resets it at a null, so the
- * variable is appended as a repetition. Unknown keys and list indexes have no effect.
+ * Applies the variable to a section with fixed keys by appending the key a second time. This works
+ * because registry_validator merges repeated groups and resets a group at a null value. Unknown
+ * keys and list indexes have no effect.
  */
 static const struct yaml_tree_node *apply_to_group(struct variable *variable,
                                                    const struct yaml_tree_node *map,
@@ -176,7 +186,10 @@ static const struct yaml_tree_node *apply_to_group(struct variable *variable,
         key++;
     if (!key->name || !(key->versions & variable->versions))
         return map;
-    /* Distribution 3 also accepts the keys of redis below the name of an embedded struct. */
+    /*
+     * Distribution 3 also accepts REGISTRY_REDIS_OPTIONS_*, because it embeds a Go struct named
+     * Options.
+     */
     if (i + 1 < variable->segment_count && (variable->versions & REGISTRY_3) &&
         strcmp(key->name, "redis") == 0 && strcmp(variable->segments[i + 1], "OPTIONS") == 0)
         i++;
@@ -197,7 +210,9 @@ static int split_name(struct variable *variable)
         return -ENOMEM;
     variable->name = memcpy(name, variable->assignment, length);
     memcpy(rest, name + strlen(PREFIX), length - strlen(PREFIX));
-    /* Dropping further segments only flattens a mapping that no driver reads. */
+    /*
+     * Segments beyond SEGMENTS_MAX are dropped; no storage driver reads options nested so deeply.
+     */
     while (rest && variable->segment_count < SEGMENTS_MAX)
         variable->segments[variable->segment_count++] = strsep(&rest, "_");
     return 0;
@@ -235,7 +250,10 @@ static bool is_storage_related_variable(const char *assignment)
     return false;
 }
 
-/* By name alone, so that a section is applied before the keys in it. */
+/*
+ * Orders NAME=value strings by NAME, so that a section's variable is applied before the variables
+ * of its keys.
+ */
 static int compare_names(const void *left, const void *right)
 {
     const char *a = *(const char *const *)left, *b = *(const char *const *)right;
@@ -255,7 +273,7 @@ int registry_overlay_apply(const struct yaml_tree_node **root, const char *const
     int r = 0;
 
     if (!*root || (*root)->kind != YAML_TREE_MAP)
-        return 0; /* fails validation */
+        return 0; /* Validation reports this error later. */
     for (size_t i = 0; environment && environment[i]; i++) {
         if (!is_storage_related_variable(environment[i]))
             continue;

@@ -13,9 +13,10 @@
 #define REGISTRY_OVERLAY_VARIABLES_MAX 512
 
 /*
- * Replaces `*root` with a tree that includes the variables; the original tree is not modified.
- * `environment` is a NULL-terminated list of NAME=value, `versions` a set from distribution/registry_key.h.
- * Returns 0, -ENOMEM or -EINVAL. The message names the variable and never contains its value.
+ * Applies the REGISTRY_* environment variables: replaces `*root` with a new YAML tree and leaves
+ * the original tree unchanged. `environment` is a NULL-terminated list of NAME=value. `versions` is
+ * a mask of REGISTRY_2 and REGISTRY_3.
+ * Returns 0, -ENOMEM or -EINVAL. The error message names the variable but never contains its value.
  */
 int registry_overlay_apply(const struct yaml_tree_node **root, const char *const *environment,
                            unsigned versions, struct arena *arena, struct err *err);

@@ -40,7 +40,7 @@ static bool parse_bool(const struct yaml_tree_node *node, bool *ret_value)
     return value.kind == YAML_VALUE_BOOL;
 }
 
-/* The candidates in a mapping that must select exactly one plugin. */
+/* The first two plugin names found in a YAML mapping that must name exactly one plugin. */
 struct choice {
     /* NULL-terminated list of the keys that are not plugin names. */
     const char *const *ignored_keys;
@@ -233,10 +233,7 @@ static void validate_cache(struct registry_validator *validator)
             "storage.cache.blobdescriptor: is redis, must come with redis.addrs");
 }
 
-/*
- * Checks the form of an AWS region, such as eu-west-1, which is required if there is no custom
- * endpoint.
- */
+/* Returns true if `text` has the form of an AWS region, such as eu-west-1. */
 static bool is_aws_region(const char *text)
 {
     size_t parts = 1;

@@ -17,7 +17,10 @@ void registry_section_validate(struct registry_validator *validator);
 const char *registry_section_driver(const struct registry_validator *validator,
                                     const struct yaml_tree_node **ret_options);
 
-/* The type of the blob descriptor cache, under its current or its former key; NULL: not set. */
+/*
+ * Returns the YAML node with the type of the blob descriptor cache (storage.cache.blobdescriptor or
+ * the older layerinfo), or NULL if neither is set.
+ */
 const struct yaml_tree_node *registry_section_cache(const struct registry_validator *validator);
 
 /* Returns the name of the authentication backend, or "", and its options. */

@@ -19,7 +19,7 @@
 struct extraction {
     const struct registry_validator *validator;
     const char *const *environment;
-    const struct yaml_tree_node *options; /* of the driver; may be NULL */
+    const struct yaml_tree_node *options; /* Options of the storage driver; may be NULL. */
     bool is_version_3;
     struct registry_storage *storage;
 };
@@ -39,14 +39,18 @@ set_inaccessible(const struct extraction *extraction, const char *format, ...)
 static void copy_value(const struct extraction *extraction, const char *name, const char *value,
                        char *field, size_t size_bytes)
 {
-    memset(field, 0, size_bytes); /* models are compared with memcmp() */
+    /* Zero the whole field, because the structs are compared with memcmp(). */
+    memset(field, 0, size_bytes);
     if (strlen(value) < size_bytes)
         memcpy(field, value, strlen(value));
     else
         set_inaccessible(extraction, "%s is longer than %zu characters", name, size_bytes - 1);
 }
 
-/* The shortest digits that read back as `number`, with an exponent below 1e-4 and from 1e6. */
+/*
+ * Formats `number` with the fewest digits that parse back to the same value. Uses an exponent below
+ * 1e-4 and from 1e6 upward.
+ */
 static void format_float(double number, char text[NUMBER_BYTES])
 {
     int decimals = 0;
@@ -61,7 +65,10 @@ static void format_float(double number, char text[NUMBER_BYTES])
         snprintf(text, NUMBER_BYTES, "%.*f", decimals > exponent ? decimals - exponent : 0, number);
 }
 
-/* For numbers that do not fit int64_t: uint64_t, then double, else the text stays a string. */
+/*
+ * Formats a number that does not fit int64_t: as uint64_t if possible, otherwise as double. Returns
+ * `text` if the number overflows a double too.
+ */
 static const char *format_large_number(const char *text, char buffer[NUMBER_BYTES])
 {
     char digits[NUMBER_BYTES] = "", *end;
@@ -84,7 +91,10 @@ static const char *format_large_number(const char *text, char buffer[NUMBER_BYTE
     return buffer;
 }
 
-/* The drivers format the parsed value, so 010 becomes 8, 1.50 becomes 1.5 and yes becomes true. */
+/*
+ * Formats a YAML scalar as the registry's storage drivers do: 010 becomes 8, 1.50 becomes 1.5 and
+ * yes becomes true.
+ */
 static const char *format_scalar(const struct yaml_tree_node *node, const char *null_text,
                                  char buffer[NUMBER_BYTES])
 {
@@ -106,7 +116,7 @@ static const char *format_scalar(const struct yaml_tree_node *node, const char *
     return node->text;
 }
 
-/* `fallback` is for an option that is missing or null. */
+/* Copies a storage driver option to `field`, or `fallback` if the option is missing or null. */
 static void copy_option(const struct extraction *extraction, const char *name, const char *fallback,
                         char *field, size_t size_bytes)
 {
@@ -131,7 +141,10 @@ static const char *find_variable(const struct extraction *extraction, const char
     return "";
 }
 
-/* `alias` applies if `name` is unset or empty; it may be NULL. */
+/*
+ * Copies the environment variable `name` to `field`. If it is unset or empty, copies the variable
+ * `alias`, which may be NULL.
+ */
 static void copy_variable(const struct extraction *extraction, const char *name, const char *alias,
                           char *field, size_t size_bytes)
 {
@@ -146,7 +159,10 @@ static void copy_variable(const struct extraction *extraction, const char *name,
 #define COPY_VARIABLE(extraction, name, alias, field)                                              \
     copy_variable(extraction, name, alias, field, sizeof(field))
 
-/* Keys count only as a pair. A session token comes only with the pair in the environment. */
+/*
+ * Reads the S3 access key and secret key from the driver options if both are set, otherwise from
+ * the environment. A session token applies only to keys from the environment.
+ */
 static void extract_credentials(const struct extraction *extraction, struct s3_config *s3)
 {
     COPY_OPTION(extraction, "accesskey", "", s3->access_key);
@@ -173,7 +189,7 @@ static void extract_transport(const struct extraction *extraction, struct s3_con
     if (extraction->is_version_3 && *find_variable(extraction, "AWS_SDK_GO_CLIENT_TLS_CERT"))
         set_inaccessible(extraction, "regha does not support AWS_SDK_GO_CLIENT_TLS_CERT");
     if (s3->skip_verify && !extraction->is_version_3)
-        return; /* 2.8 then creates an HTTP transport without proxy support */
+        return; /* With skipverify, registry 2.8 uses an HTTP transport without proxy support. */
     COPY_VARIABLE(extraction, "HTTP_PROXY", "http_proxy", s3->http_proxy);
     COPY_VARIABLE(extraction, "HTTPS_PROXY", "https_proxy", s3->https_proxy);
     COPY_VARIABLE(extraction, "NO_PROXY", "no_proxy", s3->no_proxy);
@@ -312,7 +328,10 @@ static const char *find_difference(const struct registry_storage *v2,
     return NULL;
 }
 
-/* 2.8 wraps its HTTP transport to set a user agent, and the SDK then cannot add a CA to it. */
+/*
+ * Registry 2.8 fails with AWS_CA_BUNDLE: it wraps its HTTP transport to set a user agent, and the
+ * AWS SDK cannot add a CA to the wrapper.
+ */
 void registry_storage_validate(struct registry_validator *validator, const char *const *environment)
 {
     static const struct yaml_tree_node origin = {.variable = "AWS_CA_BUNDLE"};

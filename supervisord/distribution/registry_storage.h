@@ -13,13 +13,15 @@
 #include "supervisord/distribution/registry_validator.h"
 
 #define REGISTRY_STORAGE_REASON_BYTES 200
-/* What the drivers use for a missing region, or for a directory that is null. */
+/*
+ * The string that the registry's storage drivers use for a missing region or a null rootdirectory.
+ */
 #define REGISTRY_STORAGE_NULL "<nil>"
 
 enum registry_storage_driver {
     REGISTRY_STORAGE_OTHER,
     REGISTRY_STORAGE_FILESYSTEM,
-    REGISTRY_STORAGE_S3, /* s3 or s3aws */
+    REGISTRY_STORAGE_S3, /* The driver "s3" or "s3aws". */
 };
 
 /* The blob descriptor cache. */
@@ -30,33 +32,40 @@ enum registry_storage_cache {
 };
 
 struct registry_storage_redis {
-    char address[S3_NAME_BYTES]; /* HOST:PORT; empty: the cache is not in Redis */
+    char address[S3_NAME_BYTES]; /* HOST:PORT; empty if the cache is not in Redis. */
     char user[S3_NAME_BYTES];
     char password[S3_URL_BYTES];
     char database[24];
-    bool is_single_plain_server; /* no TLS, Sentinel or cluster */
+    bool is_single_plain_server; /* Redis is used without TLS, Sentinel or cluster mode. */
 };
 
 struct registry_storage {
     enum registry_storage_driver driver;
-    char directory[S3_PATH_BYTES]; /* of the filesystem driver */
+    char directory[S3_PATH_BYTES]; /* Root directory of the filesystem driver. */
     struct s3_config s3;
     enum registry_storage_cache cache;
     struct registry_storage_redis redis;
     bool is_pull_through;
-    /* Why regha cannot access the storage although the registry may; empty if it can. */
+    /* Why regha cannot access the storage, even if the registry can; empty if regha has access. */
     char inaccessible_reason[REGISTRY_STORAGE_REASON_BYTES];
-    /* The setting that depends on the unknown version; the model then follows 2.8. NULL: none. */
+    /*
+     * Name of a setting that registry versions 2.8 and 3 interpret differently, or NULL. Set only
+     * if the version is unknown; this struct then reflects 2.8.
+     */
     const char *ambiguous_setting;
 };
 
-/* Records in `reading` which versions do not start because of the AWS SDK's variables. */
+/*
+ * Records in `validator` the registry versions that fail to start with these AWS_* environment
+ * variables.
+ */
 void registry_storage_validate(struct registry_validator *validator,
                                const char *const *environment);
 
 /*
- * Extracts the model from a validated configuration. `versions` is the set of versions that may run
- * it; `environment` is a NULL-terminated list of NAME=value, or NULL.
+ * Extracts the storage settings from a validated registry configuration. `versions` is the mask of
+ * registry versions that may be in use. `environment` is a NULL-terminated list of NAME=value, or
+ * NULL.
  */
 void registry_storage_extract(const struct registry_validator *validator,
                               const char *const *environment, unsigned versions,

@@ -9,11 +9,11 @@
 
 #define NS_PER_MS 1000000
 
-/* The mapping that is being validated. */
+/* Context for validating the entries of one YAML mapping. */
 struct scope {
     struct registry_validator *validator;
     const struct registry_key *members;
-    /* If the mapping has arbitrary names, the schema for all of its values. */
+    /* Schema for every value of a mapping with free-form keys; NULL if the keys are fixed. */
     const struct registry_key *key;
 };
 
@@ -105,7 +105,10 @@ static void reject_value(struct registry_validator *validator, const struct regi
                               expected);
 }
 
-/* Discards the values extracted in this scope for the key and its members. */
+/*
+ * Discards the values already extracted for `key` and its members. Values from earlier elements of
+ * a YAML list are kept.
+ */
 static void discard_extracted_values(struct registry_validator *validator,
                                      const struct registry_key *key)
 {
@@ -261,7 +264,7 @@ static void visit_pair(void *owner, const struct yaml_tree_item *item)
     validator->path[length] = '\0';
 }
 
-/* If the mapping has arbitrary names, all values are validated against the same schema. */
+/* Validates a YAML mapping. If its keys are free-form, one schema applies to all of its values. */
 static void visit_map(struct registry_validator *validator, const struct registry_key *key,
                       const struct yaml_tree_node *node)
 {

@@ -34,7 +34,7 @@ struct registry_validator {
     char unknown_plugin[REGISTRY_VALIDATOR_MESSAGE_BYTES];
     char path[REGISTRY_VALIDATOR_PATH_BYTES]; /* Key path of the value being validated. */
     size_t found_count;
-    /* Number of leading `found` entries that belong to earlier groups of a list. */
+    /* Index in `found` at which the values of the current YAML list element begin. */
     size_t found_scope_start;
     struct registry_found_value found[REGISTRY_VALIDATOR_FOUND_MAX];
     size_t warnings_bytes;
@@ -47,20 +47,20 @@ void registry_validator_run(struct registry_validator *validator,
                             const struct yaml_tree_node *root);
 
 /*
- * Iterates over the values with this meaning. Returns the one after `previous`, or the first if
- * `previous` is NULL.
+ * Iterates over the extracted YAML values tagged with `meaning`. Returns the value after
+ * `previous`, or the first value if `previous` is NULL.
  */
 const struct yaml_tree_node *registry_validator_next(const struct registry_validator *validator,
                                                      enum registry_meaning meaning,
                                                      const struct yaml_tree_node *previous);
 
-/* Returns the first value with this meaning as a string, or "". */
+/* Returns the first extracted value tagged with `meaning` as a string, or "". */
 const char *registry_validator_text(const struct registry_validator *validator,
                                     enum registry_meaning meaning);
 
 /*
- * Records that `versions` reject the value at `node`, whose line is reported. NULL refers to the
- * whole file.
+ * Records that the registry versions in `versions` reject the YAML value `node`. The message gives
+ * the node's line; a NULL `node` refers to the whole file.
  */
 __attribute__((format(printf, 4, 5))) void
 registry_validator_reject(struct registry_validator *validator, unsigned versions,

@@ -85,7 +85,10 @@ static void copy_value(struct extractor *extractor, const struct yaml_tree_node 
                capacity_bytes - 1);
 }
 
-/* Endpoints beyond the capacity are dropped and not checked. */
+/*
+ * Records the host and port in the YAML value `node`. Endpoints beyond REGISTRY_YAML_ENDPOINTS_MAX
+ * are dropped.
+ */
 static void add_endpoint(struct extractor *extractor, const struct yaml_tree_node *node,
                          enum registry_endpoint_kind kind)
 {
@@ -109,7 +112,7 @@ static void add_endpoints(struct extractor *extractor, enum registry_meaning mea
         add_endpoint(extractor, node, kind);
 }
 
-/* A port may be given as a service name. */
+/* Parses a port number or a service name such as "https". */
 static uint16_t read_port(const char *text)
 {
     static const struct {
@@ -185,7 +188,10 @@ static void extract_debug_addr(struct extractor *extractor)
                node->text);
 }
 
-/* The prefix becomes part of the probes' URLs, so its characters are restricted. */
+/*
+ * Extracts http.prefix. Its characters are restricted because it becomes part of the health probe
+ * URLs.
+ */
 static void extract_prefix(struct extractor *extractor)
 {
     const struct yaml_tree_node *node = find_value(extractor, REGISTRY_MEANS_PREFIX);
@@ -220,7 +226,10 @@ static void extract_drain_timeout(struct extractor *extractor)
     extractor->facts.drain_ns = timeout_ns >= NS_PER_MS ? timeout_ns : 0;
 }
 
-/* Let's Encrypt issues certificates for names, not for addresses. */
+/*
+ * Stores `name` as the TLS server name if none is set yet. IP addresses are skipped, because Let's
+ * Encrypt issues certificates for host names.
+ */
 static void extract_server_name(struct extractor *extractor, const char *name)
 {
     char *server_name = extractor->facts.server_name;
@@ -244,7 +253,10 @@ static void extract_tls(struct extractor *extractor)
     while ((name = registry_validator_next(&extractor->validator, REGISTRY_MEANS_LETSENCRYPT_HOST,
                                            name)))
         extract_server_name(extractor, name->text);
-    /* A different port implies a proxy, which may have its own certificate. */
+    /*
+     * If the port in http.host is not the listen port, that host is a proxy, which may have its own
+     * certificate.
+     */
     if (url_parse(registry_validator_text(&extractor->validator, REGISTRY_MEANS_HOST), &url) ==
             URL_OK &&
         (facts->letsencrypt || url.port == facts->port))
@@ -291,7 +303,10 @@ static void extract_http(struct extractor *extractor)
     extractor->facts.has_secret = find_value(extractor, REGISTRY_MEANS_SECRET);
 }
 
-/* take_text() for the value that the driver makes of `option`. */
+/*
+ * Copies `value`, the effective value of the storage driver's `option`, to `field`. Errors refer to
+ * the option's line in config.yml.
+ */
 static void extract_option(struct extractor *extractor, const char *option, const char *value,
                            char *field, size_t size_bytes)
 {
@@ -338,7 +353,7 @@ static void extract_s3(struct extractor *extractor, const struct s3_config *s3)
     memcpy(facts->ca_file, s3->ca_file, sizeof(facts->ca_file));
 }
 
-/* The option in which each driver takes a custom storage endpoint. */
+/* For each storage driver, the option that sets a custom endpoint. */
 static const struct {
     const char *driver, *option;
 } storage_endpoint_options[] = {{"s3", "regionendpoint"},
@@ -373,8 +388,8 @@ static void extract_storage(struct extractor *extractor)
 }
 
 /*
- * By default, clients are redirected to the storage. A middleware can name another target, and so
- * can the s3 option redirectendpoint in the releases that support it.
+ * Determines where the registry redirects image downloads. The default target is the storage
+ * endpoint. A middleware or the s3 option redirectendpoint can set another target.
  */
 static void extract_redirects(struct extractor *extractor)
 {
@@ -407,7 +422,7 @@ static void extract_redirects(struct extractor *extractor)
         facts->redirect.kind != REGISTRY_ENDPOINT_NONE && facts->endpoint_count > initial_count;
 }
 
-/* Collects the files of each middleware, whether or not redirects are enabled. */
+/* Collects the private key file of each storage middleware, even if redirects are disabled. */
 static void extract_middleware(struct extractor *extractor)
 {
     const struct yaml_tree_node *list = registry_section_middleware(&extractor->validator);
@@ -474,8 +489,9 @@ static void extract_all(struct extractor *extractor)
 }
 
 /*
- * Fails only if all versions reject the configuration. A rejection by one version is evaluated
- * later, when the binary is known.
+ * Stores the validation result in the registry facts. Fails only if all registry versions reject
+ * the configuration; a rejection by one version is evaluated later, when the registry binary is
+ * known.
  */
 static int finish_extraction(struct extractor *extractor, struct err *err)
 {
@@ -496,9 +512,10 @@ static int finish_extraction(struct extractor *extractor, struct err *err)
 }
 
 /*
- * The file list and the redirect decision determine the bundle's digest. They come from the file
- * alone, because all releases must compute the same digest, and because the captured environment
- * includes the variable that regha derives from the redirect.
+ * Recomputes the file list and the redirect target from config.yml alone, ignoring the environment,
+ * because they determine the digest of the configuration bundle.
+ * All regha releases must compute the same digest. Also, the bundle's environment includes a
+ * variable that regha derives from the redirect target.
  */
 static void extract_bundle_inputs(struct extractor *extractor, struct extractor *file_extractor,
                                   const struct yaml_tree_node *file_root)
@@ -523,7 +540,10 @@ static void extract_bundle_inputs(struct extractor *extractor, struct extractor 
     facts->has_redirect_endpoint = file_extractor->facts.has_redirect_endpoint;
 }
 
-/* `work` has two zeroed elements; the second is for the file without environment. */
+/*
+ * Parses, validates and extracts the registry's configuration. The array of extractors must be
+ * zeroed; its second element is used for config.yml without the environment.
+ */
 static int parse_and_extract(const struct registry_source *source, bool needs_facts,
                              struct arena *arena, struct extractor extractors[2], struct err *err)
 {

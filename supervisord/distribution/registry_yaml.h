@@ -1,12 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * registry_yaml - what a registry's own configuration says: where it listens, where it stores, and
- * which places and files it names.
+ * registry_yaml - extracts the listen address, the storage, and the referenced endpoints and files
+ * from a registry's config.yml.
  *
- * Reads the YAML of docker-registry 2.8 and Distribution 3 as they do, and refuses what both refuse.
- * Foreign bytes: distribution/yaml_tree has the bounds, registry_validator and distribution/registry_section the registry's own
- * rules. distribution/registry_overlay applies the environment first. The facts contain no secret; the storage
- * model does.
+ * Parses the YAML as docker-registry 2.8 and Distribution 3 do, and rejects what both versions
+ * reject. The input is untrusted; distribution/yaml_tree limits its size.
+ * distribution/registry_overlay applies the environment variables, and then registry_validator and
+ * registry_section check the registry's own rules.
+ *
+ * struct registry_facts contains no secrets, but struct registry_storage does.
  */
 #ifndef SUPERVISORD_DISTRIBUTION_REGISTRY_YAML_H
 #define SUPERVISORD_DISTRIBUTION_REGISTRY_YAML_H
@@ -47,21 +49,27 @@ struct registry_facts {
     char storage[16]; /* Storage driver, such as "s3" or "filesystem". */
     char s3_url[REGISTRY_PATH_BYTES]; /* s3.regionendpoint as a URL; "" for AWS itself. */
     bool s3_tls_verify;               /* The inverse of s3.skipverify. */
-    bool endpoint_has_proxy;          /* the registry reaches the endpoint through HTTP(S)_PROXY */
+    /* The registry reaches the S3 endpoint through HTTP_PROXY or HTTPS_PROXY. */
+    bool endpoint_has_proxy;
     char bucket[64];
     struct registry_endpoint
         redirect; /* The storage endpoint, if clients are redirected there to download images. */
     bool redirect_is_explicit; /* storage.redirect is set explicitly. */
-    /* Redirectendpoint is set. Distribution 3 redirects clients there instead; 2.8 ignores it. */
+    /*
+     * storage.s3.redirectendpoint is set. Distribution 3 redirects clients to that endpoint; 2.8
+     * ignores it.
+     */
     bool has_redirect_endpoint;
     bool redis_tls;
     uint8_t endpoint_count;
     struct registry_endpoint endpoints[REGISTRY_YAML_ENDPOINTS_MAX];
     char region[S3_NAME_BYTES];
-    char root[S3_PATH_BYTES];    /* the key prefix in the bucket, or the directory */
-    char ca_file[S3_PATH_BYTES]; /* that the registry trusts for S3; empty: the system's */
-    bool is_accessible;          /* regha has what it needs to access the storage */
-    bool has_inmemory_cache;     /* of blob descriptors */
+    /* Object key prefix in the S3 bucket, or root directory of the filesystem driver. */
+    char root[S3_PATH_BYTES];
+    /* CA file that the registry trusts for S3; empty for the system's CAs. */
+    char ca_file[S3_PATH_BYTES];
+    bool is_accessible; /* regha has the credentials and settings needed to access the storage. */
+    bool has_inmemory_cache; /* The registry caches blob descriptors in memory. */
     uint16_t files_bytes;
     /* Paths that the configuration refers to: htpasswd, certificates, token keys. */
     char files[REGISTRY_LIST_BYTES];
@@ -69,8 +77,9 @@ struct registry_facts {
     uint16_t warnings_bytes;
     char warnings[REGISTRY_LIST_BYTES]; /* Warnings about settings that are valid but unwise. */
     /*
-     * Bit mask of the versions (see distribution/registry_key.h) that do not start with this
-     * configuration. Both are set only for an unknown plugin, which a custom build may have.
+     * Mask of the registry versions (REGISTRY_2, REGISTRY_3) that fail to start with this
+     * configuration. Both bits are set only for an unknown plugin, which a custom build may
+     * include.
      */
     uint8_t rejected_by;
     char reject_reason[192]; /* The reason for `rejected_by`. */
@@ -78,21 +87,23 @@ struct registry_facts {
 
 /* Everything that determines a registry's settings. */
 struct registry_source {
-    const char *yaml; /* need not end with NUL */
+    const char *yaml; /* Content of config.yml; need not be NUL-terminated. */
     size_t yaml_bytes;
-    const char *const *environment; /* NAME=value, NULL-terminated; NULL: empty */
-    int release;                    /* from registry_release_of(); 0: unknown */
+    const char *const *environment; /* NULL-terminated list of NAME=value; may be NULL. */
+    int release; /* Major version of the registry binary, 2 or 3; 0 if unknown. */
 };
 
 /*
- * Either result may be NULL. Without `ret_facts` the keys that only regha requires are not checked,
- * and an error in `release` alone is an error, too. Returns 0, -ENOMEM, or -EINVAL and a message that
- * names the line or the variable.
+ * Parses a registry's config.yml and applies its environment variables. `ret_facts` and
+ * `ret_storage` may each be NULL.
+ * If `ret_facts` is NULL, settings that only regha requires are not checked, and the call also
+ * fails if only the version in `source->release` rejects the configuration.
+ * Returns 0, -ENOMEM, or -EINVAL with a message that names the line or variable.
  */
 int registry_yaml_resolve(const struct registry_source *source, struct registry_facts *ret_facts,
                           struct registry_storage *ret_storage, struct err *err);
 
-/* The facts of a file without environment. */
+/* Like registry_yaml_resolve(), but for config.yml alone, without environment variables. */
 int registry_yaml_read(const char *bytes, size_t length_bytes, struct registry_facts *ret_facts,
                        struct err *err);
 

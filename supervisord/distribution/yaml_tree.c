@@ -93,7 +93,7 @@ static int append_item(struct builder *builder, struct level *level,
     return 0;
 }
 
-/* Attaches a node to its parent. This happens as soon as the node starts. */
+/* Attaches a YAML node to its parent. A list or map is attached before its children are parsed. */
 static int attach_node(struct builder *builder, const struct yaml_tree_node *node)
 {
     if (builder->depth == 0) {
@@ -246,7 +246,10 @@ static int handle_event(struct builder *builder, const yaml_event_t *event)
     return 0;
 }
 
-/* For an invalid byte, libyaml reports the offset but not the line. */
+/*
+ * Returns the line of a parse error. For an invalid byte libyaml reports only the offset, so the
+ * lines are counted here.
+ */
 static unsigned find_error_line(const yaml_parser_t *parser, const char *bytes, size_t length_bytes)
 {
     unsigned line = 1;
@@ -311,7 +314,7 @@ int yaml_tree_read(const char *bytes, size_t length_bytes, struct arena *arena,
 int yaml_tree_read_variable(const char *name, const char *value, struct arena *arena,
                             const struct yaml_tree_node **ret_root)
 {
-    struct err unused; /* the message can quote a part of the value, which may be a secret */
+    struct err unused; /* The error message is discarded, because it may quote a secret value. */
     struct builder builder = {.arena = arena, .err = &unused, .variable = name, .line = 1};
 
     return build_tree(&builder, value, strlen(value), ret_root);

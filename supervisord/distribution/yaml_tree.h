@@ -28,9 +28,10 @@ struct yaml_tree_item;
 struct yaml_tree_node {
     enum yaml_tree_kind kind;
     unsigned line;
-    const char *variable; /* the environment variable that the node comes from; NULL: the file */
-    const char *text;     /* Value of a scalar; "" for other nodes. */
-    bool is_plain;        /* An unquoted scalar, which may denote a number or null. */
+    /* Environment variable that this YAML node comes from; NULL if it comes from the file. */
+    const char *variable;
+    const char *text; /* Value of a scalar; "" for other nodes. */
+    bool is_plain;    /* An unquoted scalar, which may denote a number or null. */
     const struct yaml_tree_item *first, *last; /* Items of a list or map. */
     unsigned depth; /* Height of this subtree; 0 while the node is still being parsed. */
     unsigned value_count;
@@ -52,7 +53,10 @@ struct yaml_tree_item {
 int yaml_tree_read(const char *bytes, size_t length_bytes, struct arena *arena,
                    const struct yaml_tree_node **ret_root, struct err *err);
 
-/* The same for the value of the environment variable `name`, which the nodes then point to. */
+/*
+ * Like yaml_tree_read(), but parses `value`, the content of the environment variable `name`. The
+ * nodes keep a pointer to `name`.
+ */
 int yaml_tree_read_variable(const char *name, const char *value, struct arena *arena,
                             const struct yaml_tree_node **ret_root);
 

@@ -114,7 +114,9 @@ static bool parse_float(const char *text, int64_t *ret_integer)
     return length > 0 && *text == '\0';
 }
 
-/* Underscores between the digits are ignored. */
+/*
+ * Parses an integer or float, ignoring underscores. Any other text yields a value of kind string.
+ */
 static struct yaml_value parse_number(const char *text)
 {
     struct yaml_value value = {.kind = YAML_VALUE_STRING};

@@ -26,7 +26,9 @@ struct yaml_value {
     int64_t integer; /* A float is truncated to its integer part. */
 };
 
-/* `is_plain` is true if the scalar is not quoted. */
+/*
+ * Determines the type and value of a YAML scalar. `is_plain` is true if the scalar is not quoted.
+ */
 struct yaml_value yaml_value_read(const char *text, bool is_plain);
 
 /*
