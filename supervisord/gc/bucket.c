@@ -12,7 +12,7 @@
 #include "base/macro.h"
 #include "supervisord/gc/lock.h"
 
-#define REQUEST_SLOTS     8 /* concurrent requests */
+#define REQUEST_SLOTS     8 /* Maximum number of concurrent S3 requests. */
 #define POLL_MS           100
 #define UNLOCK_TIMEOUT_NS (2 * NS_PER_S)
 #define OWN_KEY_PREFIX    "regha/gc-"
@@ -22,11 +22,11 @@
 _Static_assert(GC_STORE_PEEK_BYTES == 64, "PEEK_RANGE must match");
 
 struct s3_product {
-    const char *server; /* the Server header, up to a slash or a space */
+    const char *server; /* Value of the HTTP Server header, up to the first slash or space. */
     bool has_consistent_listings, may_hide_directories;
 };
 
-/* MinIO is first. The last row stands for all other stores. */
+/* Known S3 products. MinIO must be the first row. The last row applies to all unknown products. */
 static const struct s3_product s3_products[] = {
     {"MinIO", .has_consistent_listings = true, .may_hide_directories = true},
     {"Silo", .has_consistent_listings = true, .may_hide_directories = true},
@@ -37,26 +37,32 @@ static const struct s3_product s3_products[] = {
 struct slot {
     struct bucket *bucket;
     struct gc_http http;
-    struct gc_store_request *request; /* NULL: the lane is free */
+    struct gc_store_request *request; /* The running request; NULL if this slot is free. */
     struct gc_page_cursor cursor;
-    bool has_entries; /* the listing has shown something below its directory */
+    bool has_entries; /* The listing has returned at least one key below the requested directory. */
     int attempt_count;
 };
 
 struct bucket {
-    struct gc_store store; /* first, so that the two have the same address */
+    struct gc_store store; /* Must be first: the driver casts struct gc_store to this struct. */
     const struct s3_product *product;
     char prefix[GC_KEY_BYTES];
-    bool may_have_versions; /* versioning is enabled, suspended or unknown */
+    bool may_have_versions; /* Bucket versioning is enabled, suspended or unknown. */
     CURLM *multi;
     const struct gc_store_handlers *handlers;
     struct slot slots[REQUEST_SLOTS];
-    struct gc_http blocking_http,
-        cleanup_http; /* for blocking requests; the second deletes what the first lists */
+    /*
+     * Clients for blocking requests. The second one deletes objects while a listing from the first
+     * one is being parsed.
+     */
+    struct gc_http blocking_http, cleanup_http;
     struct gc_lock lock;
 };
 
-/* Makes the key relative to the store's prefix. Returns false if it is outside `requested`. */
+/*
+ * Removes the registry's root prefix from the entry's key. Returns false if the key does not start
+ * with the requested prefix.
+ */
 static bool strip_prefix(const struct bucket *bucket, struct gc_store_entry *entry,
                          const char *requested_prefix)
 {
@@ -71,7 +77,7 @@ static int fail_incomplete_listing(const struct bucket *bucket, const char *key)
     return err_set(bucket->store.err, EBADMSG, "the listing of %.160s is incomplete", key);
 }
 
-/* Queued requests. */
+/* Returns the kind of S3 listing that the slot's request needs, if any. */
 
 static enum gc_http_listing get_listing_kind(const struct slot *slot)
 {
@@ -185,7 +191,8 @@ static int handle_response(struct slot *slot)
         return handle_page(slot);
     if (request->verb == GC_STORE_FIND)
         return handle_found(slot);
-    if (is_peek && response->status == 416) /* an empty object has no first byte */
+    /* A range request for an empty object fails with 416. */
+    if (is_peek && response->status == 416)
         return handlers->on_read(handlers->owner, request, "", 0);
     if (response->status != 200 && !is_missing && !(is_peek && response->status == 206))
         return gc_http_set_error(&slot->http, request->key, "read");
@@ -193,7 +200,10 @@ static int handle_response(struct slot *slot)
                              response->body_bytes);
 }
 
-/* After an error from a gateway, the store behind it may still execute the request. */
+/*
+ * Returns true if the response comes from the storage itself. After a 5xx from a gateway, or
+ * without a response, the storage may still execute the request later.
+ */
 static bool is_final_response(const struct gc_http_response *response)
 {
     return response->status != 0 && (response->status < 500 || strstr(response->body, "<Code>"));
@@ -214,7 +224,9 @@ static int finish_slot_request(struct slot *slot)
     return r;
 }
 
-/* Returns the number of busy lanes, or a negative errno. */
+/*
+ * Starts queued requests in the free slots. Returns the number of busy slots, or a negative errno.
+ */
 static int fill_slots(struct bucket *bucket)
 {
     int busy_count = 0, r = 0;
@@ -228,7 +240,7 @@ static int fill_slots(struct bucket *bucket)
     return r < 0 ? r : busy_count;
 }
 
-/* Returns the next lane whose transfer has ended, or NULL. */
+/* Returns the next slot whose transfer has ended, or NULL. */
 static struct slot *next_finished_slot(struct bucket *bucket)
 {
     int count;
@@ -246,7 +258,10 @@ static struct slot *next_finished_slot(struct bucket *bucket)
     return slot;
 }
 
-/* Returns the number of transfers still in progress, or -1. */
+/*
+ * Waits briefly for network activity and lets libcurl process it. Returns the number of transfers
+ * still in progress, or -1.
+ */
 static int poll_transfers(struct bucket *bucket)
 {
     int count;
@@ -257,7 +272,10 @@ static int poll_transfers(struct bucket *bucket)
                : -1;
 }
 
-/* After an error. An unanswered DELETE would keep the nodes paused for gc.settle. */
+/*
+ * After an error, waits for the responses to running DELETE requests. An unanswered DELETE would
+ * keep the registries paused for the time set in gc.settle.
+ */
 static void await_deletes(struct bucket *bucket)
 {
     while (bucket->store.unanswered_deletes > 0 && poll_transfers(bucket) > 0)
@@ -292,15 +310,16 @@ static int run_requests(struct gc_store *store, const struct gc_store_handlers *
     return r;
 }
 
-/* Blocking listings of gc's own files. */
+/* A blocking listing of regha-gc's own objects, such as the lock and the marker objects. */
 
 struct own_listing {
     struct bucket *bucket;
     const char *prefix;
     enum gc_http_listing kind;
-    int (*visit)(struct own_listing *listing, const struct gc_store_entry *entry); /* or NULL */
+    /* Called for each entry; may be NULL. */
+    int (*visit)(struct own_listing *listing, const struct gc_store_entry *entry);
     const char *expected_key;
-    unsigned count; /* of the entries that visit() has found or deleted */
+    unsigned count; /* Number of entries that visit() has found or deleted. */
 };
 
 static int handle_own_entry(void *owner, struct gc_store_entry *entry)
@@ -312,7 +331,10 @@ static int handle_own_entry(void *owner, struct gc_store_entry *entry)
     return listing->visit ? listing->visit(listing, entry) : 0;
 }
 
-/* Lists the first page. Returns 1 if there are more, -EBADMSG if the store sends no valid page. */
+/*
+ * Lists the first page. Returns 1 if more pages follow, 0 if not, or a negative errno: -EBADMSG if
+ * the response is not a valid page.
+ */
 static int list_own_objects(struct own_listing *listing)
 {
     struct gc_http *http = &listing->bucket->blocking_http;
@@ -346,7 +368,10 @@ static int delete_entry(struct own_listing *listing, const struct gc_store_entry
     return bucket->store.on_progress(bucket->store.owner);
 }
 
-/* Needs no lock: only deleting the current version could make an older one current again. */
+/*
+ * Deletes an old object version. This is safe without the gc lock, because only deleting the
+ * current version could make an older one current again.
+ */
 static int delete_if_old_version(struct own_listing *listing, const struct gc_store_entry *entry)
 {
     return !entry->is_latest && gc_lock_is_unique_version(entry->version_id)
@@ -354,7 +379,10 @@ static int delete_if_old_version(struct own_listing *listing, const struct gc_st
                : 0;
 }
 
-/* Keys that may not list or delete versions leave them in the bucket, which is no error. */
+/*
+ * Repeats the listing until its callback has deleted all that it can. It is not an error if the
+ * credentials may not list or delete versions; those versions stay in the bucket.
+ */
 static int purge_listing(struct own_listing listing)
 {
     int r;
@@ -373,7 +401,7 @@ static int purge_old_versions(struct bucket *bucket, const char *prefix)
                : 0;
 }
 
-/* A collector that died may have left markers. */
+/* Deletes the marker objects (see check_listing()) that a crashed regha-gc may have left. */
 static int purge_markers(struct bucket *bucket)
 {
     struct own_listing listing = {bucket, MARKER_KEY_PREFIX, GC_HTTP_VERSIONS,
@@ -384,7 +412,7 @@ static int purge_markers(struct bucket *bucket)
     return r < 0 ? r : purge_listing(listing);
 }
 
-/* Properties of the store. */
+/* Requests a bucket subresource such as "versioning" or "replication". */
 
 static int get_bucket_setting(struct bucket *bucket, const char *name)
 {
@@ -392,7 +420,10 @@ static int get_bucket_setting(struct bucket *bucket, const char *name)
                            &(struct gc_http_request){.parameter = {name, ""}});
 }
 
-/* Keys with the registry's minimal policy get 403 here, which leaves the state unknown. */
+/*
+ * Reads the bucket's versioning state. Credentials with the registry's minimal policy get 403,
+ * which leaves the state unknown.
+ */
 static int read_versioning(struct bucket *bucket)
 {
     const struct gc_http_response *response = &bucket->blocking_http.response;
@@ -406,7 +437,10 @@ static int read_versioning(struct bucket *bucket)
     return 0;
 }
 
-/* A reverse proxy may replace the Server header, but passes on MinIO's header for HEAD errors. */
+/*
+ * Identifies the S3 product by the Server header. A reverse proxy may replace that header, so MinIO
+ * is also recognized by the x-minio-error-code header of a failed HEAD request.
+ */
 static int identify_product(struct bucket *bucket)
 {
     const struct gc_http_response *response = &bucket->blocking_http.response;
@@ -429,7 +463,10 @@ static int identify_product(struct bucket *bucket)
     return r;
 }
 
-/* MinIO lists versions for every key that may list objects, so a store that refuses is another one. */
+/*
+ * Enables version listings if delete markers could hide directories. MinIO allows them to every
+ * user who may list objects, so a refusal is tolerated only from an unknown product.
+ */
 static int enable_version_listings(struct bucket *bucket)
 {
     if (!bucket->store.may_hide_directories || !bucket->may_have_versions)
@@ -457,7 +494,7 @@ static int inspect_bucket(struct gc_store *store)
     return r < 0 ? r : enable_version_listings(bucket);
 }
 
-/* The check that listings are current. */
+/* Listing callback that counts the entries with the expected key. */
 
 static int count_expected_key(struct own_listing *listing, const struct gc_store_entry *entry)
 {
@@ -465,7 +502,10 @@ static int count_expected_key(struct own_listing *listing, const struct gc_store
     return 0;
 }
 
-/* There is no retry: a store that shows the marker later may show a manifest later still. */
+/*
+ * Fails unless the listing shows the marker object that was just written. There is no retry,
+ * because storage that lists the marker late may also list a new manifest late.
+ */
 static int expect_marker(struct own_listing listing)
 {
     const int r = list_own_objects(&listing);
@@ -486,7 +526,10 @@ static void delete_marker(struct bucket *bucket, const char *key, const char *ve
         (void)gc_http_try_delete(&bucket->cleanup_http, key, NULL);
 }
 
-/* The listing of objects always has the same URL, so that it also exposes a caching proxy. */
+/*
+ * Verifies that listings are up to date: writes a marker object, lists it and deletes it. The
+ * object listing always has the same URL, so this also detects a caching proxy.
+ */
 static int check_listing(struct gc_store *store)
 {
     struct bucket *bucket = (struct bucket *)store;
@@ -494,7 +537,7 @@ static int check_listing(struct gc_store *store)
     int r = 0;
 
     if (store->may_hide_directories &&
-        !bucket->may_have_versions) { /* versioning may have been enabled since */
+        !bucket->may_have_versions) { /* Versioning may have been enabled since the last check. */
         r = read_versioning(bucket);
         r = r < 0 ? r : enable_version_listings(bucket);
     }
@@ -514,7 +557,7 @@ static int check_listing(struct gc_store *store)
     return r;
 }
 
-/* The other operations of the driver. */
+/* Writes one of regha-gc's own objects and deletes its old versions. */
 
 static int write_object(struct gc_store *store, const char *key, const char *content)
 {
@@ -544,7 +587,10 @@ static int acquire_lock(struct gc_store *store, const char *holder, int64_t life
     if (r == 0 && response->status == 200 && strstr(response->body, "<Rule>"))
         return err_set(store->err, ENOTSUP,
                        "the bucket is replicated, and writers at the other end cannot be paused");
-    if (r == 0) /* first, because a lock at the store's limit of versions cannot be written */
+    /*
+     * Purge first: the lock object cannot be written if it has reached the storage's version limit.
+     */
+    if (r == 0)
         r = purge_old_versions(bucket, OWN_KEY_PREFIX);
     if (r == 0)
         r = gc_lock_acquire(&bucket->lock, holder, lifetime_ns);

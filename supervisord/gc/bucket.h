@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * bucket - the store driver for an S3 bucket.
+ * bucket - regha-gc's storage driver for an S3 bucket.
  *
- * It identifies the product behind the endpoint, because S3 stores differ in whether their listings
- * are complete and current.
+ * It identifies the S3 product behind the endpoint, because products differ in whether their
+ * listings are complete and up to date.
  */
 #ifndef SUPERVISORD_GC_BUCKET_H
 #define SUPERVISORD_GC_BUCKET_H
@@ -11,7 +11,7 @@
 #include "base/net/s3.h"
 #include "supervisord/gc/store.h"
 
-/* `config` and `err` must outlive the store. */
+/* Creates the driver. `config` and `err` must outlive `*ret_store`. */
 int gc_bucket_open(const struct s3_config *config, struct gc_store **ret_store, struct err *err);
 
 #endif

@@ -15,7 +15,7 @@
 #define TEMPORARY_PATH "regha/gc-new"
 
 struct directory {
-    struct gc_store store; /* first, so that the two have the same address */
+    struct gc_store store; /* Must be first: the driver casts struct gc_store to this struct. */
     int lock_fd;
 };
 
@@ -23,14 +23,16 @@ static int64_t get_mtime_ns(const struct stat *status)
 {
     const int64_t seconds = status->st_mtim.tv_sec;
 
+    /* A file with an invalid timestamp never counts as old enough to delete. */
     if (seconds < 0 || seconds >= INT64_MAX / NS_PER_S)
-        return INT64_MAX; /* never old */
+        return INT64_MAX;
     return seconds * NS_PER_S + status->st_mtim.tv_nsec;
 }
 
 /*
- * Opens each directory on the path, because only that makes NFS revalidate its entries (nfs(5),
- * close-to-open). Returns a descriptor or a negative errno.
+ * Opens each directory on the path in turn, because only open() makes an NFS client refresh its
+ * cached entries (nfs(5), close-to-open). Returns the last directory's descriptor, or a negative
+ * errno.
  */
 static int open_revalidated(const char *key)
 {
@@ -140,7 +142,8 @@ static int read_clock(struct gc_store *store, int64_t *ret_ns)
     const struct directory *directory = (struct directory *)store;
     struct stat status;
 
-    if (directory->lock_fd < 0) { /* a dry run writes nothing */
+    /* A dry run has no lock file to read the time from, so use the local clock. */
+    if (directory->lock_fd < 0) {
         *ret_ns = wall_clock_ns();
         return 0;
     }
@@ -151,7 +154,10 @@ static int read_clock(struct gc_store *store, int64_t *ret_ns)
     return 0;
 }
 
-/* Removes the file's own directory, and all of a tag's: the registry lists even an empty one as a tag. */
+/*
+ * Removes the directory of a deleted file if it is empty. For a tag, also removes the empty parents
+ * up to the tag's directory, because the registry lists even an empty directory as a tag.
+ */
 static void remove_empty_directories(char *key)
 {
     const size_t tag_offset = gc_key_parse(key).tag_offset;
@@ -167,15 +173,16 @@ static void remove_empty_directories(char *key)
 static int delete_file(struct gc_store *store, char *key)
 {
     int64_t unused_ns;
-    int r = read_clock(store, &unused_ns); /* unlink() returns no timestamp */
+    /* Update the storage time first, because unlink() returns no timestamp. */
+    int r = read_clock(store, &unused_ns);
 
     if (r == 0)
         r = gc_store_check_time(store);
     if (r < 0)
         return r;
     if (unlink(key) < 0 && errno != ENOENT) {
-        store->unanswered_deletes +=
-            errno == EIO || errno == ETIMEDOUT; /* a soft mount timed out */
+        /* A soft NFS mount timed out; the server may still delete the file. */
+        store->unanswered_deletes += errno == EIO || errno == ETIMEDOUT;
         return err_errno(store->err, "%.160s cannot be deleted", key);
     }
     remove_empty_directories(key);
@@ -220,7 +227,10 @@ static int try_lock(int fd)
     return errno == EAGAIN || errno == EACCES ? -EBUSY : -ENOLCK;
 }
 
-/* The file stays empty, so that it needs no space on a full disk. Its mtime is the store time. */
+/*
+ * Touches the lock file and verifies that this process still holds the lock. The file's mtime
+ * serves as the storage's clock. The file stays empty, so that it needs no space on a full disk.
+ */
 static int renew_lock(struct gc_store *store)
 {
     const struct directory *directory = (struct directory *)store;
@@ -260,7 +270,10 @@ static int acquire_lock(struct gc_store *store, const char *holder, int64_t life
     return renew_lock(store);
 }
 
-/* A file system has no properties to determine, and open_fresh() makes its listings current. */
+/*
+ * No-op for inspect() and check_listing(): a file system has no properties to detect, and
+ * open_revalidated() keeps its listings up to date.
+ */
 static int skip_check(struct gc_store *store)
 {
     (void)store;

@@ -10,12 +10,13 @@
 
 #include "base/macro.h"
 
-#define TIMEOUT_NS    (30 * NS_PER_S)
-#define EXPIRES_MAX_S 604800 /* the limit of SigV4 */
+#define TIMEOUT_NS (30 * NS_PER_S)
+/* Longest validity of a presigned request that AWS Signature Version 4 allows. */
+#define EXPIRES_MAX_S 604800
 
 /*
- * Closing a connection discards an unsent DELETE only up to the proxy, which may deliver it minutes
- * later. A presigned request expires, so the store itself rejects a late one.
+ * Makes the request a presigned one that expires at `store->time_limit_ns`. A proxy may deliver a
+ * DELETE minutes after we closed the connection, and the storage must then reject it.
  */
 static void limit_lifetime(struct s3_request *s3, const struct gc_store *store)
 {
@@ -119,8 +120,8 @@ static size_t receive_header(const char *bytes, size_t size, size_t count, void 
 }
 
 /*
- * The kernel retransmits for a closed socket for minutes. A DELETE must not arrive when a network
- * partition heals, so closing the socket discards unsent data.
+ * Makes close() discard unsent data. Otherwise the kernel retransmits for minutes, and a DELETE
+ * could arrive when a network partition heals.
  */
 static int discard_on_close(void *owner, curl_socket_t socket, curlsocktype purpose)
 {
@@ -142,7 +143,7 @@ static void set_transport_options(struct gc_http *http)
     curl_easy_setopt(easy, CURLOPT_TIMEOUT_MS, MAX(timeout_ms, 1L));
     curl_easy_setopt(easy, CURLOPT_NOSIGNAL, 1L);
     curl_easy_setopt(easy, CURLOPT_PROTOCOLS_STR, "http,https");
-    /* With HTTP/2, the connection of an abandoned request would stay open. */
+    /* Use HTTP/1.1, because with HTTP/2 the connection of an abandoned request would stay open. */
     curl_easy_setopt(easy, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1);
     curl_easy_setopt(easy, CURLOPT_SOCKOPTFUNCTION, discard_on_close);
     curl_easy_setopt(easy, CURLOPT_USERAGENT, "regha-gc/" REGHA_VERSION);
@@ -190,7 +191,7 @@ int gc_http_perform(struct gc_http *http, const struct gc_http_request *request)
                              request->body ? "written" : "read");
 }
 
-/* The drives are full, or a quota is reached. */
+/* Returns true if the storage's drives are full or a quota is reached. */
 static bool is_storage_full(const struct gc_http_response *response)
 {
     return response->status == 507 ||
@@ -251,7 +252,8 @@ int gc_http_set_error(const struct gc_http *http, const char *key, const char *a
     if (response->status == 0)
         return err_set(http->store->err, response->code == CURLE_OPERATION_TIMEDOUT ? ETIME : EIO,
                        "%.160s cannot be %s: %s", key, action, curl_easy_strerror(response->code));
-    if (element) /* only the code, because the message may contain the access key */
+    /* Report only the S3 error code, because the error message may contain the access key. */
+    if (element)
         (void)sscanf(element, "<Code>%39[A-Za-z]", code);
     return err_set(http->store->err, EIO, "%.160s cannot be %s: status %ld%s%s", key, action,
                    response->status, code[0] ? " " : "", code);

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * http - one request to the bucket and its response.
+ * http - sends one S3 request of regha-gc and stores the response.
  *
- * Functions return 0, or a negative errno with a message in the store's `err`.
+ * Functions return 0, or a negative errno with a message in `store->err`.
  */
 #ifndef SUPERVISORD_GC_HTTP_H
 #define SUPERVISORD_GC_HTTP_H
@@ -12,13 +12,14 @@
 #include "supervisord/gc/page.h"
 
 #define GC_HTTP_ATTEMPTS_MAX 4
-#define GC_HTTP_RETRY_NS     (20 * NS_PER_MS) /* multiplied by the number of tries so far */
+/* Delay before a retry, multiplied by the number of attempts so far. */
+#define GC_HTTP_RETRY_NS (20 * NS_PER_MS)
 
-/* Headers that were not sent are empty or 0. */
+/* An S3 response. Members for absent headers are "" or 0. */
 struct gc_http_response {
     CURLcode code;
-    long status; /* 0: no complete response */
-    char *body;  /* NUL-terminated */
+    long status; /* HTTP status code; 0 if no complete response was received. */
+    char *body;  /* NUL-terminated. */
     size_t body_bytes;
     char etag[GC_STORE_ID_BYTES];
     char version_id[GC_STORE_ID_BYTES];
@@ -28,7 +29,10 @@ struct gc_http_response {
     int64_t date_s, modified_s;
 };
 
-/* Reuses its connection. Initialise with zeros, `store` and `config`. */
+/*
+ * An HTTP client that reuses its connection. To initialize it, zero it and set `store` and
+ * `config`.
+ */
 struct gc_http {
     struct gc_store *store;
     const struct s3_config *config;
@@ -40,34 +44,54 @@ struct gc_http {
 enum gc_http_listing { GC_HTTP_NO_LISTING, GC_HTTP_OBJECTS, GC_HTTP_VERSIONS };
 
 struct gc_http_request {
-    const char *method; /* NULL: GET */
-    const char *key;    /* below the store's prefix: an object, or what to list; NULL: the bucket */
+    const char *method; /* HTTP method; NULL means GET. */
+    /*
+     * Object key or listing prefix, relative to `store->prefix`. NULL addresses the bucket itself.
+     */
+    const char *key;
     struct s3_parameter parameter;
     enum gc_http_listing listing;
     bool is_one_level;
-    const struct gc_page_cursor *cursor; /* NULL: the first page */
+    const struct gc_page_cursor *cursor; /* Where a listing continues; NULL for the first page. */
     const char *header;
-    const char *body; /* must stay valid until the response */
-    bool must_expire; /* unsafe once the store's `time_limit_ns` has passed */
+    const char *body; /* Must stay valid until the response has arrived. */
+    bool must_expire; /* The storage must not execute this request after `store->time_limit_ns`. */
 };
 
-/* Prepares `easy` for a transfer, after which the caller calls gc_http_finish(). */
+/*
+ * Prepares the libcurl handle for a request. The caller runs the transfer and then calls
+ * gc_http_finish().
+ */
 int gc_http_prepare(struct gc_http *http, const struct gc_http_request *request);
 void gc_http_finish(struct gc_http *http, CURLcode code);
 
-/* Sends a request, with retries. 0 means a response that another try would not change. */
+/*
+ * Sends a request and retries transient errors. Returns 0 if a final response arrived, even one
+ * with an error status.
+ */
 int gc_http_perform(struct gc_http *http, const struct gc_http_request *request);
 
-/* `condition` is a header or NULL. Returns -EBUSY if it does not hold, -ENOSPC if the store is full. */
+/*
+ * Writes an object. `condition` is a header such as If-Match, or NULL. Returns -EBUSY if the
+ * condition fails, or -ENOSPC if the storage is full.
+ */
 int gc_http_put(struct gc_http *http, const char *key, const char *content, const char *condition);
 
-/* Deletes an object or, with `version_id`, one version. For cleanup: leaves the store's `err` alone. */
+/*
+ * Deletes an object, or only one version if `version_id` is set. Meant for best-effort cleanup, so
+ * it does not change `store->err`.
+ */
 bool gc_http_try_delete(struct gc_http *http, const char *key, const char *version_id);
 
-bool gc_http_is_missing(const struct gc_http *http);   /* the store itself reports NoSuchKey */
-bool gc_http_is_transient(const struct gc_http *http); /* an error that is worth a retry */
+/* True if the response is the S3 error NoSuchKey. */
+bool gc_http_is_missing(const struct gc_http *http);
+/* True if the request failed in a way that is worth a retry. */
+bool gc_http_is_transient(const struct gc_http *http);
 
-/* Returns a negative errno, with the reason why `key` could not be `action`, such as "read". */
+/*
+ * Sets the error message "KEY cannot be ACTION: REASON" for a failed request, where `action` is a
+ * word such as "read". Returns a negative errno.
+ */
 int gc_http_set_error(const struct gc_http *http, const char *key, const char *action);
 
 void gc_http_fini(struct gc_http *http);

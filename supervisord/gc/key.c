@@ -23,7 +23,10 @@ static bool skip_prefix(const char **cursor, const char *prefix)
     return true;
 }
 
-/* The length of a digest whose algorithm starts the string; 0: Distribution has no such algorithm. */
+/*
+ * Returns the number of hex digits in a digest of the algorithm named at the start of the string,
+ * or 0 if Distribution does not support it.
+ */
 static size_t digest_hex_length(const char *algorithm)
 {
     if (strspn(algorithm, LOWER_ALPHANUMERIC) != strlen("sha256"))
@@ -35,7 +38,10 @@ static size_t digest_hex_length(const char *algorithm)
     return skip_prefix(&algorithm, "sha512") ? HEX_LENGTH_MAX : 0;
 }
 
-/* Unknown algorithms are accepted, so that links which a later registry writes keep their blobs. */
+/*
+ * Parses "ALGORITHM", `separator` and "HEX", and advances the cursor. Unknown algorithms are
+ * accepted, so that links written by a future registry version still protect their blobs.
+ */
 static bool parse_digest(const char **cursor, char separator, char ret_digest[GC_KEY_DIGEST_BYTES])
 {
     const size_t algorithm_length = strspn(*cursor, LOWER_ALPHANUMERIC),
@@ -56,7 +62,7 @@ static bool parse_digest(const char **cursor, char separator, char ret_digest[GC
     return true;
 }
 
-/* `rest` follows the name of a directory that contains ALGORITHM/HEX/link. */
+/* Parses "/ALGORITHM/HEX/link" at the end of a key. Returns `kind` if the whole pattern matches. */
 static enum gc_key_kind parse_link(const char *rest, enum gc_key_kind kind,
                                    struct gc_key *parsed_key)
 {
@@ -73,7 +79,7 @@ static enum gc_key_kind parse_link(const char *rest, enum gc_key_kind kind,
     return strcmp(rest, "/link") == 0 ? kind : GC_KEY_OTHER;
 }
 
-/* `rest` follows "blobs". */
+/* Parses the part of a key that follows "blobs". */
 static enum gc_key_kind parse_blob(const char *rest, struct gc_key *parsed_key)
 {
     if (*rest == '\0' || strcmp(rest, "/sha256") == 0)
@@ -105,7 +111,10 @@ static enum gc_key_kind parse_tag(const char *key, const char *tag, struct gc_ke
         return is_valid ? GC_KEY_DIRECTORY : GC_KEY_OTHER;
     if (strcmp(rest, "/current/link") == 0)
         return GC_KEY_TAG;
-    /* History links keep nothing alive, so it does no harm if they are hidden. */
+    /*
+     * A tag's history links protect no blob, so their directories need not be checked for objects
+     * that hide them.
+     */
     return skip_prefix(&rest, "/index") &&
                    parse_link(rest, GC_KEY_TAG_HISTORY, parsed_key) == GC_KEY_TAG_HISTORY
                ? GC_KEY_TAG_HISTORY
@@ -127,7 +136,10 @@ static enum gc_key_kind parse_in_repository(const char *key, struct gc_key *pars
                : GC_KEY_OTHER;
 }
 
-/* Runs of `letters`, joined by a dot, by hyphens, or by up to `underscores_max` underscores. */
+/*
+ * Returns true for a valid component of a repository name: groups of `letters`, separated by one
+ * dot, by hyphens, or by up to `underscores_max` underscores.
+ */
 static bool is_name_component(const char *name, const char *letters, size_t underscores_max)
 {
     for (size_t group_length = strspn(name, letters); group_length > 0;
@@ -143,7 +155,10 @@ static bool is_name_component(const char *name, const char *letters, size_t unde
     return false;
 }
 
-/* The registry reads the first component as a host name if it can, which allows upper case. */
+/*
+ * Validates a repository name. The first component may also be a host name, which allows upper
+ * case.
+ */
 static bool is_repository_name(const char *name)
 {
     if (!is_name_component(name, LOWER_ALPHANUMERIC, 2) &&
@@ -161,7 +176,10 @@ struct gc_key gc_key_parse(const char *key)
     struct gc_key parsed_key = {.kind = GC_KEY_OTHER};
     const char *rest = key, *name_end = strstr(key, "/_");
 
-    /* The registry never uses such a key, and as a URL it would lead to another one. */
+    /*
+     * The registry never uses keys with these path elements, and in a URL they would address a
+     * different object.
+     */
     if (strstr(key, "/../") || strstr(key, "/./") || strstr(key, "//"))
         return parsed_key;
     if (skip_prefix(&rest, "blobs")) {

@@ -15,7 +15,10 @@ bool gc_lock_is_unique_version(const char *version_id)
     return version_id[0] != '\0' && strcmp(version_id, "null") != 0;
 }
 
-/* Stores limit the number of versions of an object. Only a replaced version is ever deleted. */
+/*
+ * Deletes the version of the lock object that the last write replaced, because storage products
+ * limit the number of versions per object.
+ */
 static void delete_replaced_version(struct gc_lock *lock)
 {
     char replaced_version_id[sizeof(lock->version_id)];
@@ -44,7 +47,10 @@ static int write_lock(struct gc_lock *lock, const char *write_condition)
     return 0;
 }
 
-/* A node runs one collector at a time, so a lock with its own name belongs to a dead collector. */
+/*
+ * Takes over an existing lock if it was released, has expired or names this node. A node runs one
+ * regha-gc at a time, so a lock with its own name was left by a dead process.
+ */
 static int take_over_lock(struct gc_lock *lock)
 {
     const struct gc_http_response *response = &lock->http.response;

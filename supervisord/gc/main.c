@@ -26,7 +26,10 @@
 
 #define PROGRAM "regha-gc"
 
-/* A collector in the wrong storage would delete next to running writers, so any doubt is an error. */
+/*
+ * Rejects storage configurations that regha-gc cannot handle. Any doubt is an error, because in the
+ * wrong storage it would delete blobs while unpaused registries write.
+ */
 static int check_storage(const struct registry_storage *storage, struct err *err)
 {
     if (storage->is_pull_through)
@@ -45,7 +48,11 @@ static int check_storage(const struct registry_storage *storage, struct err *err
     return 0;
 }
 
-/* Any other command, such as a container's, may give the registry a storage that is not in its file. */
+/*
+ * Reads the storage settings from the registry's configuration file. The registry's command must be
+ * "PROGRAM serve FILE", because any other command, such as a container's, may use storage that the
+ * file does not name.
+ */
 static int read_config(int argc, char **argv, struct registry_storage *ret_storage, struct err *err)
 {
     const char *program = getenv(REGISTRY_ENVIRONMENT_PROGRAM);
@@ -109,6 +116,7 @@ int main(int argc, char **argv)
         fputs(PROGRAM ": is started by reghactl gc, see regha-gc(8)\n", stderr);
         return OPTIONS_USAGE;
     }
-    (void)prctl(PR_SET_DUMPABLE, 0, 0, 0, 0); /* the process holds the store's credentials */
+    /* Prevent core dumps, because the process holds the storage credentials. */
+    (void)prctl(PR_SET_DUMPABLE, 0, 0, 0, 0);
     return sodium_init() < 0 ? EXIT_FAILURE : run_job(argc, argv);
 }

@@ -8,24 +8,25 @@
 #include "base/macro.h"
 #include "supervisord/gc/key.h"
 
-#define DEPTH_MAX    10000 /* the limit of encoding/json */
+#define DEPTH_MAX    10000 /* The nesting limit of Go's encoding/json. */
 #define STRING_BYTES GC_KEY_DIGEST_BYTES
 #define NOT_ASCII    '?'
 
 enum role { ROLE_OTHER, ROLE_ROOT, ROLE_INDEX, ROLE_CHILD, ROLE_SUBJECT, ROLE_ANNOTATIONS };
 
-/* An open object or array. */
+/* A JSON object or array that the scanner is inside of. */
 struct container {
-    uint32_t digest_offset; /* of the string of the last valid digest member; 0: none */
+    /* Input offset of the value of the last valid digest member; 0 if none. */
+    uint32_t digest_offset;
     uint8_t role;
     bool is_object, has_manifest_type;
 };
 
 struct scanner {
     const char *start, *cursor, *end;
-    gc_manifest_callback *callback; /* NULL in the pass that only validates */
+    gc_manifest_callback *callback; /* NULL during the first pass, which only validates. */
     void *owner;
-    char key[STRING_BYTES]; /* of the current member, in lower case; empty in an array */
+    char key[STRING_BYTES]; /* Name of the current JSON member in lower case; "" in an array. */
     bool is_schema1, is_schema2, has_known_type, has_unknown_type;
     size_t depth;
     struct container containers[DEPTH_MAX];
@@ -48,7 +49,7 @@ static bool is_manifest_type(const char *media_type)
     return false;
 }
 
-/* Tokens. */
+/* Returns true if the next input character is one of those in `set`. */
 
 static bool next_char_is_in(const struct scanner *scanner, const char *set)
 {
@@ -80,7 +81,7 @@ static bool consume_token(struct scanner *scanner, const char *token)
     return true;
 }
 
-/* Returns the code unit of the escape sequence after a backslash, or -1. */
+/* Parses the escape sequence after a backslash. Returns its UTF-16 code unit, or -1. */
 static int read_escape(struct scanner *scanner)
 {
     static const char names[] = "\"\\/bfnrt", values[] = "\"\\/\b\f\n\r\t";
@@ -102,7 +103,7 @@ static int read_escape(struct scanner *scanner)
 /* Reads one character of a string. Returns it as ASCII, NOT_ASCII, or -1 for a syntax error. */
 static int read_character(struct scanner *scanner, bool fold_case)
 {
-    /* The letters outside ASCII that Unicode case mapping equates with ASCII letters. */
+    /* The non-ASCII letters that Unicode case mapping treats as equal to ASCII letters. */
     static const struct {
         int code;
         char utf8[4], ascii;
@@ -125,7 +126,10 @@ static int read_character(struct scanner *scanner, bool fold_case)
     return code == 0 || code >= 0x80 ? NOT_ASCII : code;
 }
 
-/* A string that is too long ends with NOT_ASCII, so that it matches nothing. */
+/*
+ * Reads a JSON string. An overlong string is truncated and ends with NOT_ASCII, so that it matches
+ * no known name or digest.
+ */
 static bool read_string(struct scanner *scanner, bool fold_case, char ret_string[STRING_BYTES])
 {
     size_t length = 0;
@@ -146,7 +150,7 @@ static bool read_string(struct scanner *scanner, bool fold_case, char ret_string
     return true;
 }
 
-/* Members. */
+/* Returns true if the current JSON member has this name. */
 
 static bool is_member_named(const struct scanner *scanner, const char *key)
 {
@@ -185,7 +189,10 @@ static int read_string_value(struct scanner *scanner)
     return scanner->callback(scanner->owner, digest, GC_REFERENCE_BLOB);
 }
 
-/* Numbers are not converted, so their size does not matter. */
+/*
+ * Skips true, false, null or a number, and records the schemaVersion. Numbers are not converted, so
+ * they may have any size.
+ */
 static int read_scalar(struct scanner *scanner)
 {
     const char *start = scanner->cursor;
@@ -203,7 +210,7 @@ static int read_scalar(struct scanner *scanner)
     return 0;
 }
 
-/* The role of an object or array that starts at the cursor. */
+/* Returns the role in the manifest of the JSON object or array that starts at the cursor. */
 static enum role get_value_role(struct scanner *scanner)
 {
     const enum role parent = current_container(scanner)->role;
@@ -226,7 +233,10 @@ static int open_container(struct scanner *scanner, enum role role)
     return 0;
 }
 
-/* The media type can follow the digest, so only the end of a descriptor shows what it is. */
+/*
+ * Leaves a JSON object or array. A descriptor with a manifest media type is reported as a child
+ * only now, because the media type can follow the digest.
+ */
 static int close_container(struct scanner *scanner)
 {
     const struct container *container = &scanner->containers[--scanner->depth];
@@ -241,7 +251,10 @@ static int close_container(struct scanner *scanner)
     return is_read ? scanner->callback(scanner->owner, digest, GC_REFERENCE_CHILD) : -EBADMSG;
 }
 
-/* Reads one member or element. If its value is an object or array, only the bracket is read. */
+/*
+ * Reads one object member or array element. If its value is an object or array, only the opening
+ * bracket is read.
+ */
 static int read_member(struct scanner *scanner)
 {
     scanner->key[0] = '\0';

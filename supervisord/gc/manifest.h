@@ -15,12 +15,20 @@
 
 enum gc_reference_kind {
     GC_REFERENCE_BLOB,
-    GC_REFERENCE_CHILD,   /* an index entry, or a descriptor with a manifest media type */
-    GC_REFERENCE_SUBJECT, /* the manifest is a signature or another referrer of this digest */
-    GC_REFERENCE_ALIAS,   /* not in manifests: a link whose content differs from its name */
+    GC_REFERENCE_CHILD, /* An index entry, or a descriptor with a manifest media type. */
+    /* The `subject` field: the manifest is a signature or another OCI referrer of this digest. */
+    GC_REFERENCE_SUBJECT,
+    /*
+     * Comes from a link file, not a manifest: the digest in the link's path differs from its
+     * content.
+     */
+    GC_REFERENCE_ALIAS,
 };
 
-/* `digest` is ALGORITHM:HEX and can be reported more than once. Returns 0 or a negative errno. */
+/*
+ * Called for each reference. `digest` is "ALGORITHM:HEX" and can be reported more than once.
+ * Returns 0 or a negative errno.
+ */
 typedef int gc_manifest_callback(void *owner, const char *digest, enum gc_reference_kind kind);
 
 /*

@@ -12,13 +12,19 @@
 #include "base/integer.h"
 #include "base/macro.h"
 
-/* Several gigabytes. An endless listing must not exhaust the node's memory. */
+/*
+ * Limit on the graph's size, reached at several gigabytes. An endless listing must not exhaust the
+ * node's memory.
+ */
 #define KEYS_MAX 20000000
 
-/* A larger blob that may be a layer is only read if it starts like JSON. */
+/*
+ * A blob that may be a layer is read whole only up to this size. A larger one is read only if its
+ * first bytes look like JSON.
+ */
 #define READ_WITHOUT_PEEK_BYTES (16 * 1024)
 
-/* One request costs about as much as this number of keys in a listing. */
+/* One extra request costs about as much as listing this many keys. */
 #define KEYS_PER_REQUEST        16
 #define REQUESTS_PER_REPOSITORY 3 /* in the directory walk */
 
@@ -26,14 +32,15 @@
 #define UNTAGGED_DIGITS     19
 #define UNTAGGED_LINE_BYTES (DIGEST_TEXT_BYTES + 2 * (UNTAGGED_DIGITS + 1))
 
-/* The graph. */
-
 static int compare_strings(const void *a, const void *b)
 {
     return strcmp(a, b);
 }
 
-/* Links and repositories have their key as the first member. */
+/*
+ * Compares two links or two repositories by their path string, which is the first member of both
+ * structs.
+ */
 static int compare_first_members(const void *a, const void *b)
 {
     return strcmp(*(const char *const *)a, *(const char *const *)b);
@@ -70,7 +77,10 @@ static void *find_by_key(void *const *tree, const char *key)
     return tree_node ? *tree_node : NULL;
 }
 
-/* The ensure_ functions find or create an object. They return NULL if there is no memory. */
+/*
+ * The ensure_ functions find an object in the graph or create it. They return NULL if memory runs
+ * out.
+ */
 static struct gc_blob *ensure_blob(struct gc_mark *mark, const char *digest)
 {
     struct gc_blob *blob = find_blob(mark, digest);
@@ -117,7 +127,7 @@ static struct gc_link *create_link(struct gc_mark *mark, const char *key,
     return tsearch(link, &mark->link_tree, compare_first_members) ? link : NULL;
 }
 
-/* `key` is any key inside the tag's directory. */
+/* Finds or creates a tag. `key` is the path of any file inside the tag's directory. */
 static struct gc_tag *ensure_tag(struct gc_mark *mark, const char *key, const struct gc_key *parsed)
 {
     char current_key[GC_KEY_BYTES], subject[GC_KEY_DIGEST_BYTES];
@@ -154,7 +164,10 @@ static void attach_link(struct gc_link *link, struct gc_blob *blob)
     blob->links = link;
 }
 
-/* A new link belongs to the digest in its name until its content is read. */
+/*
+ * Finds or creates a link. A new link is attached to the blob named in its path until its content
+ * has been read.
+ */
 static struct gc_link *ensure_link(struct gc_mark *mark, const char *key,
                                    const struct gc_key *parsed)
 {
@@ -204,9 +217,10 @@ static int add_bad_key(struct gc_mark *mark, enum gc_bad_key_reason reason, cons
     return 0;
 }
 
-/* Listed objects. */
-
-/* Returns true if the link was written during this gc run. */
+/*
+ * Updates the link's fingerprint (a hash of write time and ETag) from a listing entry. Returns true
+ * if the link was written during this gc run.
+ */
 static bool update_fingerprint(struct gc_mark *mark, struct gc_link *link,
                                const struct gc_store_entry *entry)
 {
@@ -260,8 +274,9 @@ static int record_blob_data(struct gc_mark *mark, const struct gc_store_entry *e
 }
 
 /*
- * The content of a link names the data. Reading all links would take ten times the requests, so a
- * link is trusted if its name is the sha256 digest of stored data: clients reject any other content.
+ * Adds a listed link to the graph. Only a link's content reliably names its blob, but reading all
+ * links would take ten times as many requests. A link whose path has the sha256 digest of a stored
+ * blob is therefore not read; clients would reject any other content.
  */
 static int record_link(struct gc_mark *mark, const struct gc_store_entry *entry,
                        const struct gc_key *parsed)
@@ -295,7 +310,10 @@ static int record_version(struct gc_mark *mark, const struct gc_store_entry *ent
                                                                           : fail_no_memory(mark);
 }
 
-/* The directory walk of an update. It skips the layer links, which are most of the keys. */
+/*
+ * The following functions walk the repositories during gc_mark_update(). They skip the layer links,
+ * which are most of the keys.
+ */
 
 static int queue_tree_listing(struct gc_store *store, const char *directory)
 {
@@ -307,8 +325,9 @@ static int queue_tree_listing(struct gc_store *store, const char *directory)
 }
 
 /*
- * Known revisions need no request. On a versioned bucket the directories of deleted manifests are
- * listed for ever, so beyond a few lookups one listing of the live links replaces them all.
+ * Queues a listing of a manifest's revision directory, unless its link is already known. A
+ * versioned bucket lists the directories of deleted manifests forever. After a few single lookups,
+ * one listing of all the repository's revision links is therefore used instead.
  */
 static int visit_revision(struct gc_mark *mark, const char *parent, const char *directory)
 {
@@ -342,7 +361,7 @@ static int visit_directory(struct gc_mark *mark, const char *parent, const char 
 
     if (repository_suffix && strcmp(repository_suffix, "/" GC_KEY_REVISIONS "sha256/") == 0)
         return visit_revision(mark, parent, directory);
-    if (repository_suffix) /* `name` is an algorithm in _layers or revisions */
+    if (repository_suffix) /* `name` is a digest algorithm's directory in _layers or revisions. */
         return strcmp(name, "sha256/") == 0 ? 0 : queue_tree_listing(store, directory);
     if (name[0] != '_')
         return gc_store_enqueue(store, GC_STORE_LIST_LEVEL, NULL, "%s", directory);
@@ -377,8 +396,9 @@ static int queue_parent(struct gc_mark *mark, const char *key)
 }
 
 /*
- * A listing has a context if it is a spot check: a LIST of a directory that may well be empty, or a
- * LIST_LEVEL that only looks for an object that hides a directory.
+ * Handles one entry of a listing. A request with a non-NULL context is only a spot check:
+ * - GC_STORE_LIST of a directory that may be empty;
+ * - GC_STORE_LIST_LEVEL that looks for an object that hides a directory.
  */
 static int handle_listing_entry(void *owner, const struct gc_store_request *request,
                                 const struct gc_store_entry *entry)
@@ -411,8 +431,9 @@ static int handle_listing_entry(void *owner, const struct gc_store_request *requ
 }
 
 /*
- * MinIO lists a directory as empty if an object has the same name. Only the listing of the parent
- * shows that object. Objects further up do not affect a listing that starts below them.
+ * Handles an empty listing by listing the parent directory. MinIO lists a directory as empty if an
+ * object has the same name, and only the parent's listing shows that object. Objects further up the
+ * path have no effect.
  */
 static int handle_empty_listing(void *owner, const struct gc_store_request *request)
 {
@@ -427,7 +448,10 @@ static int handle_empty_listing(void *owner, const struct gc_store_request *requ
     return 0;
 }
 
-/* The content of links. */
+/*
+ * Attaches a link to the blob that its content names. If the digest in the link's path is
+ * different, records that digest as an alias of the blob.
+ */
 
 static int record_alias(struct gc_mark *mark, struct gc_link *link, struct gc_blob *target)
 {
@@ -444,7 +468,10 @@ static int record_alias(struct gc_mark *mark, struct gc_link *link, struct gc_bl
     return add_reference(mark, alias, target, GC_REFERENCE_ALIAS);
 }
 
-/* A tag alone makes its target a manifest, so a listing must lack two keys to lose a tagged image. */
+/*
+ * Sets the manifest that a tag points to. The target counts as a manifest even without a revision
+ * link, so a tagged image survives if a listing omits one of the two links.
+ */
 static void record_tag_target(struct gc_tag *tag, struct gc_blob *target)
 {
     if (tag->target && tag->target != target)
@@ -461,9 +488,9 @@ static int handle_link_content(void *owner, const struct gc_store_request *reque
     char digest[GC_KEY_DIGEST_BYTES];
 
     if (!bytes && !mark->is_paused)
-        link->fingerprint = 0; /* a client has deleted the link */
+        link->fingerprint = 0; /* A client has deleted the link. */
     if ((!bytes || length == 0) && (!mark->is_paused || link->kind != GC_KEY_TAG))
-        return 0; /* being written, or useless to the registry */
+        return 0; /* The link is still being written, or the registry cannot use it either. */
     link->is_read = true;
     if (!bytes || !gc_key_parse_digest(bytes, length, digest))
         return add_bad_key(mark, GC_BAD_KEY_NO_DIGEST, link->key, "");
@@ -483,7 +510,10 @@ static int run_listings(struct gc_mark *mark)
                                                     handle_empty_listing});
 }
 
-/* Passes the roles of an alias on to the blobs behind it. */
+/*
+ * Copies the flags and links of an alias digest, such as a sha512 one, to the blobs that it stands
+ * for.
+ */
 static void propagate_alias(struct gc_blob *alias)
 {
     struct gc_blob *canonical = alias->canonical;
@@ -495,14 +525,20 @@ static void propagate_alias(struct gc_blob *alias)
     alias->is_manifest &= alias->content != GC_CONTENT_ABSENT;
     if (gc_key_is_sha256(alias->digest))
         return;
-    /* Mounting a blob by its alias writes a link that contains the alias. */
+    /*
+     * When a client mounts a blob by its alias digest, the registry writes a link that contains the
+     * alias.
+     */
     canonical->written_ns = MAX(canonical->written_ns, alias->written_ns);
     canonical->is_fresh |= alias->is_fresh;
     while (alias->links)
         attach_link(alias->links, canonical);
 }
 
-/* Reads the links of digests that are in use but have no data, because they may be aliases. */
+/*
+ * Reads the links of digests that are referenced but have no data, because they may be aliases of
+ * other blobs.
+ */
 static int resolve_aliases(struct gc_mark *mark)
 {
     int r = 0;
@@ -522,7 +558,7 @@ static int resolve_aliases(struct gc_mark *mark)
     return r;
 }
 
-/* Manifests. */
+/* Context for the callback that records the references of one manifest. */
 
 struct manifest_context {
     struct gc_mark *mark;
@@ -539,7 +575,10 @@ static int record_reference(void *owner, const char *digest, enum gc_reference_k
         return r;
     blob->is_referenced = true;
     blob->is_child |= kind == GC_REFERENCE_CHILD;
-    /* The child of a new index may have been uploaded since it was found absent. */
+    /*
+     * Read the child again: it may have been uploaded with this new index after an earlier read
+     * found it absent.
+     */
     if (kind == GC_REFERENCE_CHILD && blob->content == GC_CONTENT_ABSENT && !blob->is_manifest &&
         manifest_context->mark->update_number > 0)
         blob->content = GC_CONTENT_UNREAD;
@@ -598,7 +637,10 @@ static int handle_manifest(void *owner, const struct gc_store_request *request, 
     return 0;
 }
 
-/* Returns the number of queued reads, or a negative errno. */
+/*
+ * Queues a read for each unread blob that may be a manifest. Returns the number of reads, or a
+ * negative errno.
+ */
 static int queue_manifests(struct gc_mark *mark)
 {
     int count = 0;
@@ -622,10 +664,15 @@ static int queue_manifests(struct gc_mark *mark)
     return count;
 }
 
-/* Each round reads one more level of children and aliases. */
+/*
+ * Reads all unread manifests. Each iteration follows one more level of index children and aliases.
+ */
 static int read_manifests(struct gc_mark *mark)
 {
-    /* Pushing a manifest again restores its data without adding a revision directory. */
+    /*
+     * Retry absent manifests: pushing one again restores its data without adding a revision
+     * directory.
+     */
     for (struct gc_blob *blob = mark->graph.blobs; blob; blob = blob->next)
         if (blob->is_manifest && blob->content == GC_CONTENT_ABSENT)
             blob->content = GC_CONTENT_UNREAD;
@@ -642,7 +689,10 @@ static int read_manifests(struct gc_mark *mark)
     return r;
 }
 
-/* Whole passes. */
+/*
+ * Records an object that hides docker/registry/v2 if that directory was listed as empty although
+ * blobs exist.
+ */
 
 /*
  * An object hides only the keys in its own erasure set. With several sets or pools, the listing of a
@@ -713,7 +763,10 @@ static bool tag_may_be_removed(const struct gc_tag *tag)
     return tag->target && (tag->is_selected || (tag->subject && tag->subject->is_selected));
 }
 
-/* A new signature is a new manifest, so only repositories that have changed can have a new one. */
+/*
+ * Queues listings of the signature tags that the manifest could have. A new signature is itself a
+ * new manifest, so only repositories with a changed revision link are checked.
+ */
 static int queue_new_signatures(struct gc_mark *mark, const struct gc_blob *manifest)
 {
     int r = 0;
@@ -767,7 +820,10 @@ static int queue_if_unlisted(const struct gc_mark *mark, struct gc_link *link)
                : 0;
 }
 
-/* A listing that lacks a known link, which no client has deleted, may lack a new one too. */
+/*
+ * Reads the known links that the last listing omitted. If one still exists, the listing is
+ * incomplete and may have omitted a new link too.
+ */
 static int check_unlisted_links(struct gc_mark *mark)
 {
     int r = 0;
@@ -806,7 +862,8 @@ static int walk_repositories(struct gc_mark *mark)
         r = list_selected_tags(mark);
     if (r == 0)
         r = check_root(mark);
-    if (r == 0 && !mark->bad_keys) /* a bad key explains missing links better */
+    /* A bad key would be the real cause of missing links, so report that instead. */
+    if (r == 0 && !mark->bad_keys)
         r = check_unlisted_links(mark);
     return r < 0 ? r : read_manifests(mark);
 }
@@ -827,7 +884,10 @@ int gc_mark_update(struct gc_mark *mark, bool is_paused)
         r = walk_repositories(mark);
     if (r < 0 || mark->must_list_aliases || !has_unresolved_alias(mark))
         return r;
-    /* The alias may be a new name for an old blob that the plan considers garbage. */
+    /*
+     * Walk again and include alias links: the unknown digest may be a new alias of an old blob that
+     * is considered garbage.
+     */
     mark->must_list_aliases = true;
     return walk_repositories(mark);
 }
@@ -845,8 +905,6 @@ int gc_mark_relist_deleted(struct gc_mark *mark)
     }
     return r < 0 ? r : run_listings(mark);
 }
-
-/* The file of untagged manifests. */
 
 void gc_mark_parse_untagged(const struct gc_mark *mark, const char *bytes, size_t length)
 {
@@ -917,7 +975,10 @@ int gc_mark_save_untagged(const struct gc_mark *mark)
     else
         r = store->driver->write(store, UNTAGGED_KEY, content);
     free(content);
-    /* A full store needs gc most. The old lines must go, because a tag may have outdated some. */
+    /*
+     * If the storage is full, empty the file and continue, because garbage collection is needed
+     * most then. The old lines must not stay, because their manifests may have been tagged since.
+     */
     if (r == -ENOSPC || r == -EDQUOT)
         r = store->driver->write(store, UNTAGGED_KEY, "");
     return r;

@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * message - the messages between the collector, reghad and the other nodes.
+ * message - the messages between regha-gc, reghad and the other nodes.
  *
- * reghad sends one gc_job. The collector sends gc_report and gc_offender at any time, and gc_order,
- * which reghad forwards to every node and answers with one gc_answer. Orders travel between versions.
+ * reghad sends one gc_job to regha-gc. regha-gc may send gc_report and gc_offender at any time. To
+ * pause and resume the registries it sends a gc_request, which reghad forwards to every node and
+ * answers with one gc_reply. A pause is a period in which no registry can write to the storage.
+ * Requests are sent between nodes, so their layout must stay compatible across versions.
  */
 #ifndef SUPERVISORD_GC_MESSAGE_H
 #define SUPERVISORD_GC_MESSAGE_H
@@ -25,10 +27,10 @@
 struct gc_job {
     struct settings_gc settings;
     bool dry_run, readonly;
-    bool has_peers;             /* other nodes may run the registry */
+    bool has_peers;             /* Other nodes may run this registry too. */
     int64_t restart_timeout_ns; /* maximum duration of a registry restart */
     char node_name[GC_MESSAGE_NODE_BYTES];
-    char cluster_digest[DIGEST_TEXT_BYTES]; /* same as in gc_order */
+    char cluster_digest[DIGEST_TEXT_BYTES]; /* same as in gc_request */
     bool remove_dangling_tags;
 };
 
@@ -44,10 +46,10 @@ struct gc_request {
     bool readonly;       /* pause only pushes */
     uint64_t pause_id;   /* identifies one pause */
     int64_t duration_ns; /* a node resumes by itself this long after the order */
-    /* Filled in by reghad. */
+    /* reghad fills in the remaining members before it forwards the request. */
     char registry[REGISTRY_NAME_BYTES];
     char bundle_digest[DIGEST_TEXT_BYTES];
-    char cluster_digest[DIGEST_TEXT_BYTES]; /* digest of the list of nodes */
+    char cluster_digest[DIGEST_TEXT_BYTES]; /* Digest of the list of nodes. */
 };
 
 struct gc_reply {
@@ -81,7 +83,10 @@ struct gc_report {
     char reason[ERR_TEXT_BYTES]; /* for GC_PHASE_FAILED */
 };
 
-/* An object in the storage that blocks gc, or a dangling tag that gc removes. Strings may be empty. */
+/*
+ * Describes an object in the storage that blocks garbage collection, or a dangling tag (one without
+ * a manifest) that is removed. Any string may be empty.
+ */
 struct gc_offender {
     char repository[256];
     char tag[129];
@@ -95,6 +100,6 @@ extern const struct wire_layout gc_message_job, gc_message_request, gc_message_r
 /* Never blocks. Returns 0 or a negative errno. */
 int gc_message_send(int socket, const struct wire_layout *layout, const void *value);
 
-const char *gc_message_phase_name(enum gc_phase phase); /* "marking" */
+const char *gc_message_phase_name(enum gc_phase phase); /* For example "marking". */
 
 #endif

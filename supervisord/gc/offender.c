@@ -43,7 +43,7 @@ static int report_offender(struct check *check, struct gc_offender *offender)
     return check->callback(check->owner, offender);
 }
 
-/* Starts a description with the repository and tag that `key` contains. */
+/* Clears the description and fills in the repository and tag from the object key. */
 static void init_from_key(const char *key, struct gc_offender *ret_offender)
 {
     const struct gc_key parsed = gc_key_parse(key);
@@ -57,13 +57,18 @@ static void init_from_key(const char *key, struct gc_offender *ret_offender)
     FORMAT_FIELD(ret_offender->tag, "%.*s", (int)parsed.tag_length, key + parsed.tag_offset);
 }
 
-/* Keys. */
+/*
+ * Describes an object that has the name of a directory and can hide that directory from listings.
+ */
 
 static void describe_hiding_object(const struct gc_store *store, const struct gc_bad_key *bad_key,
                                    struct gc_offender *offender)
 {
     const int prefix_length = (int)strlen(store->prefix) - (bad_key->key[0] == '\0');
-    /* The command is meant for a shell, and the version ID comes from the store. */
+    /*
+     * Omit a version ID that contains a quote: it is untrusted, and the user will paste the command
+     * into a shell.
+     */
     const bool has_version = bad_key->version_id[0] != '\0' && !strchr(bad_key->version_id, '\'');
 
     FORMAT_FIELD(offender->problem, "%s %.*s%s can hide the directory of that name from listings",
@@ -95,7 +100,7 @@ static int report_key(struct check *check, const struct gc_bad_key *bad_key)
     return report_offender(check, &offender);
 }
 
-/* Within one key, entries without a version ID come last. */
+/* Sorts by object key. Among equal keys, entries without a version ID come last. */
 static int compare_bad_keys(const void *a, const void *b)
 {
     const struct gc_bad_key *left = a, *right = b;
@@ -104,7 +109,7 @@ static int compare_bad_keys(const void *a, const void *b)
     return order != 0 ? order : strcmp(right->version_id, left->version_id);
 }
 
-/* Several listings can show the same key, with or without its version ID. */
+/* Several listings can return the same object key, with or without its version ID. */
 static bool is_duplicate(const struct gc_bad_key *bad_key, const struct gc_bad_key *previous)
 {
     return strcmp(bad_key->key, previous->key) == 0 &&
@@ -130,7 +135,7 @@ static int check_bad_keys(struct check *check)
     return r;
 }
 
-/* Manifests. */
+/* Returns true for a manifest's revision link that has not been deleted. */
 
 static bool is_live_revision(const struct gc_link *link)
 {
@@ -145,7 +150,10 @@ static bool has_revision(const struct gc_blob *blob)
     return false;
 }
 
-/* Why the references of this blob are unknown; NULL: they are known, or it is no manifest. */
+/*
+ * Returns why the references of this manifest cannot be determined, or NULL if they are known or
+ * the blob is not a manifest.
+ */
 static const char *find_defect(const struct gc_blob *blob)
 {
     if (blob->content == GC_CONTENT_DAMAGED)
@@ -198,7 +206,10 @@ static int report_manifest(struct check *check, const char *key, const struct gc
     return report_offender(check, &offender);
 }
 
-/* A child that has neither data nor a revision link was never pushed, or was deleted on purpose. */
+/*
+ * Reports a dangling tag, and defective manifests that the tag leads to. An index child with
+ * neither data nor a revision link is not a defect: it was never pushed, or was deleted on purpose.
+ */
 static int check_tag(struct check *check, const struct gc_tag *tag, bool allow_dangling_tags)
 {
     struct gc_offender offender;
@@ -222,7 +233,10 @@ static int check_tag(struct check *check, const struct gc_tag *tag, bool allow_d
     return r;
 }
 
-/* An old revision link without data and without a tag is no image, and has no defect. */
+/*
+ * Reports a defective manifest that was not reported for a tag. An old revision link without data
+ * and without a tag is not a defect.
+ */
 static int check_untagged(struct check *check, const struct gc_blob *blob)
 {
     const char *defect = find_defect(blob);

@@ -1,20 +1,24 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * offender - finds and describes all objects in the graph that make deleting unsafe.
+ * offender - finds and describes "offenders": objects in the storage that make deleting unsafe,
+ * such as a damaged manifest.
  *
- * Descriptions contain only printable ASCII, because keys are written by others.
+ * Descriptions are reduced to printable ASCII, because object keys are untrusted.
  */
 #ifndef SUPERVISORD_GC_OFFENDER_H
 #define SUPERVISORD_GC_OFFENDER_H
 
 #include "supervisord/gc/mark.h"
 
-/* Returns 0, or a negative errno with a message in the store's `err`. */
+/*
+ * Called for each offending object. Returns 0, or a negative errno with a message in `store->err`.
+ */
 typedef int gc_offender_callback(void *owner, const struct gc_offender *offender);
 
 /*
- * Reports every offender to `callback`. Returns 0 if there is none. Otherwise returns a negative
- * errno, with the count and the first offender in the store's `err`. Call it after gc_plan_make().
+ * Reports every object that blocks garbage collection to `callback`. Call it after gc_plan_make().
+ * Returns 0 if there is none. Otherwise returns a negative errno, with their number and the first
+ * problem in `store->err`.
  */
 int gc_offender_check(const struct gc_mark *mark, bool allow_dangling_tags,
                       gc_offender_callback *callback, void *owner);

@@ -21,7 +21,7 @@ static const char *find_string(struct slice slice, const char *string)
     return memmem(slice.begin, (size_t)(slice.end - slice.begin), string, strlen(string));
 }
 
-/* Finds the next element with this name, and advances `rest` past it. */
+/* Finds the next XML element with this name, and advances `rest` past it. */
 static bool next_element(struct slice *rest, const char *name, struct slice *ret_content)
 {
     char tag[32];
@@ -40,7 +40,10 @@ static bool next_element(struct slice *rest, const char *name, struct slice *ret
     return true;
 }
 
-/* A reference such as "&#xA;" or "&#34;". Stores use them only for ASCII. */
+/*
+ * Decodes a numeric XML character reference such as "&#xA;" or "&#34;". Returns NUL unless it is
+ * ASCII; S3 servers use such references for nothing else.
+ */
 static char decode_character_reference(struct slice *rest)
 {
     char reference[8] = "", *end;
@@ -56,7 +59,7 @@ static char decode_character_reference(struct slice *rest)
     return (char)code;
 }
 
-/* Returns NUL for markup and for unknown entities. */
+/* Decodes the next character of XML text. Returns NUL for markup and for unknown entities. */
 static char decode_character(struct slice *rest)
 {
     static const struct {
@@ -79,7 +82,10 @@ static char decode_character(struct slice *rest)
     return decode_character_reference(rest);
 }
 
-/* Returns false if the element is missing, empty, too long or not plain text. */
+/*
+ * Copies the text of the named XML element. Returns false if the element is missing, empty, too
+ * long or not plain text.
+ */
 static bool read_string(struct slice slice, const char *name, char *ret_string, size_t size_bytes)
 {
     struct slice content;
@@ -104,7 +110,7 @@ static bool read_number(struct slice slice, const char *name, uint64_t *ret_numb
     return true;
 }
 
-/* "2026-11-22T14:20:01.123Z" */
+/* Parses the LastModified element, such as "2026-11-22T14:20:01.123Z". */
 static bool read_time(struct slice slice, int64_t *ret_ns)
 {
     char string[40];
@@ -125,7 +131,10 @@ static bool read_time(struct slice slice, int64_t *ret_ns)
 
 enum entry_kind { ENTRY_DIRECTORY, ENTRY_OBJECT, ENTRY_VERSION };
 
-/* A version only counts as noncurrent if the page states that, because it may then be deleted. */
+/*
+ * Reads the version fields. A version counts as the latest unless the page states otherwise,
+ * because old versions may be deleted.
+ */
 static void read_version(struct slice element, struct gc_store_entry *entry)
 {
     entry->is_latest = !find_string(element, "<IsLatest>false</IsLatest>");

@@ -64,7 +64,10 @@ static bool is_signature(const struct gc_tag *tag)
            !leads_to(tag->subject, tag->target, false);
 }
 
-/* Returns true if the blob was not needed before and can make other blobs needed. */
+/*
+ * Marks the blob as needed. Returns true if it was not needed before and may make other blobs
+ * needed.
+ */
 static bool mark_needed(struct gc_blob *blob)
 {
     const bool was_needed = blob->is_needed;
@@ -73,7 +76,10 @@ static bool mark_needed(struct gc_blob *blob)
     return !was_needed && (blob->references || blob->signature_tags || blob->is_manifest);
 }
 
-/* A referrer and its subject keep each other, but a subject that was deleted stays deleted. */
+/*
+ * If an OCI referrer or its subject is needed, marks the other one as needed too. A subject that a
+ * client has deleted is not marked.
+ */
 static bool propagate_subject(struct gc_blob *referrer, struct gc_blob *subject)
 {
     if (referrer->is_needed && subject->is_manifest)
@@ -112,7 +118,10 @@ static bool is_in_grace_period(const struct gc_blob *blob, const struct settings
     return blob->is_fresh || now_ns - blob->written_ns < settings->grace_ns;
 }
 
-/* Returns true if a blob without a tag must stay together with everything that it references. */
+/*
+ * Returns true if this manifest must be kept even without a tag, together with everything that it
+ * references.
+ */
 static bool is_gc_root(const struct gc_blob *blob, const struct settings_gc *settings,
                        int64_t now_ns)
 {
@@ -124,7 +133,10 @@ static bool is_gc_root(const struct gc_blob *blob, const struct settings_gc *set
                                  now_ns - blob->untagged_since_ns < settings->untagged_ns);
 }
 
-/* An alias is never deleted by itself, so its users count for the canonical blob. */
+/*
+ * Adds `delta` to the reference count of each blob that the manifest references. References to an
+ * alias also count for the blob with the data, because an alias is never deleted by itself.
+ */
 static void adjust_reference_counts(const struct gc_blob *manifest, int delta)
 {
     for (const struct gc_reference *ref = manifest->references; ref; ref = ref->next) {
@@ -183,7 +195,10 @@ void gc_plan_make(const struct gc_graph *graph, const struct settings_gc *settin
         if (blob->is_garbage)
             add_to_totals(&report->garbage, blob);
         report->young_blobs += is_unused && !blob->is_garbage;
-        /* The tag of a manifest that was pushed during the gc run may not have been listed. */
+        /*
+         * Do not count a manifest that was pushed during this gc run, because its tag may not have
+         * been listed.
+         */
         report->untagged_manifests += blob->is_untagged && blob->is_needed && !blob->is_fresh;
     }
 }
@@ -193,7 +208,10 @@ static bool is_garbage_manifest(const struct gc_blob *blob)
     return blob->is_garbage && is_parsed_manifest(blob);
 }
 
-/* Returns true if one of the two manifests was chosen and the other one is chosen now too. */
+/*
+ * If exactly one of two connected garbage manifests is selected for deletion, selects the other one
+ * too and returns true.
+ */
 static bool select_together(struct gc_blob *manifest, struct gc_blob *related_manifest)
 {
     if (!is_garbage_manifest(related_manifest) ||

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * plan - the graph of a registry's storage, and the decision which blobs are garbage.
+ * plan - the graph of a registry's blobs, links and tags, and the decision which blobs are garbage.
  *
  * Pure. No other file makes that decision. A manifest is a blob too. Blobs are evaluated by digest
- * for all repositories at once, so a tag in one repository keeps the manifest in all of them.
+ * for all repositories at once, so a tag in one repository protects the manifest in all of them.
  */
 #ifndef SUPERVISORD_GC_PLAN_H
 #define SUPERVISORD_GC_PLAN_H
@@ -15,22 +15,27 @@
 struct gc_repository {
     const char *prefix; /* "repositories/NAME/" */
     uint32_t revision_count;
-    uint32_t lookup_count;   /* revision directories that `lookup_update` had to look into */
-    uint32_t lookup_update;  /* the numbers of updates are those of struct gc_mark */
-    uint32_t listed_update;  /* the last update that listed its revision links all at once */
-    uint32_t changed_update; /* the last update that found a new or rewritten revision link */
+    /* Number of revision directories that were listed singly in update `lookup_update`. */
+    uint32_t lookup_count;
+    /* This and the following members hold values of `update_number` in struct gc_mark. */
+    uint32_t lookup_update;
+    /* Last update that listed all revision links of the repository at once. */
+    uint32_t listed_update;
+    /* Last update that found a new or rewritten revision link in the repository. */
+    uint32_t changed_update;
 };
 
-/* A file called `link`. */
+/* A file named "link" in the registry's storage. It contains the digest of a blob. */
 struct gc_link {
     const char *key;
     struct gc_repository *repository;
-    struct gc_blob *blob;   /* NULL in a tag */
-    struct gc_link *next;   /* of the same blob */
-    uint64_t fingerprint;   /* hash of its time and ETag in the last listing; 0: deleted */
-    uint32_t listed_update; /* the last update that listed it */
-    uint8_t kind;           /* enum gc_key_kind */
-    bool is_read;           /* its content was read since it got this stamp */
+    struct gc_blob *blob; /* The blob that the link belongs to; NULL for a tag's current link. */
+    struct gc_link *next; /* Next link of the same blob. */
+    /* Hash of the link's write time and ETag in the last listing; 0 if the link was deleted. */
+    uint64_t fingerprint;
+    uint32_t listed_update; /* Number of the last gc_mark_update() call that listed this link. */
+    uint8_t kind;           /* An enum gc_key_kind. */
+    bool is_read; /* The link's content has been read since its fingerprint last changed. */
 };
 
 struct gc_history_entry {
@@ -39,15 +44,23 @@ struct gc_history_entry {
 };
 
 struct gc_tag {
-    struct gc_link current_link; /* first, so that the link's address is the tag's */
+    /* The tag's current/link file. Must be first, because the link is cast to its tag. */
+    struct gc_link current_link;
     struct gc_history_entry *history;
-    struct gc_blob *target;  /* NULL: not read, or removed */
-    struct gc_blob *subject; /* the digest in a name like that of a signature tag; else NULL */
+    /* The tagged manifest; NULL if the link is unread or the tag was removed. */
+    struct gc_blob *target;
+    /* For a tag named like a signature ("sha256-HEX.sig"), the blob HEX; otherwise NULL. */
+    struct gc_blob *subject;
     struct gc_tag *next, *next_signature, *next_in_batch;
     int64_t written_ns;
-    bool is_fresh;     /* written during this gc run */
-    bool is_signature; /* by the plan: belongs to `subject` and keeps nothing by itself */
-    bool is_selected;  /* a dangling tag that the next pause may remove */
+    bool is_fresh; /* The tag was written during this gc run. */
+    /*
+     * Set by gc_plan_make(): the tag signs `subject`, and protects its target only while `subject`
+     * is needed.
+     */
+    bool is_signature;
+    /* The tag is dangling and was selected for removal in the next registry pause. */
+    bool is_selected;
 };
 
 struct gc_reference {
@@ -59,7 +72,7 @@ struct gc_reference {
 /* The result of reading a blob as a manifest. */
 enum gc_content {
     GC_CONTENT_UNREAD,
-    GC_CONTENT_MANIFEST, /* `references` is complete */
+    GC_CONTENT_MANIFEST, /* A valid manifest; the blob's `references` list is complete. */
     GC_CONTENT_ABSENT,
     GC_CONTENT_DAMAGED,
     GC_CONTENT_NOT_JSON,
@@ -67,36 +80,42 @@ enum gc_content {
     GC_CONTENT_TOO_LARGE,
 };
 
-/* A digest that a key, a link or a manifest mentions. It need not have data. */
+/*
+ * A digest that appears in an object key, a link or a manifest. Its data may be missing from the
+ * storage.
+ */
 struct gc_blob {
     struct gc_blob *next, *next_reached;
     struct gc_reference *references;
     struct gc_link *links;
-    struct gc_tag *signature_tags; /* the tags whose `subject` is this blob */
-    struct gc_blob *canonical; /* for an alias such as a sha512 digest: the blob with the data */
+    struct gc_tag *signature_tags; /* Signature tags whose `subject` is this blob. */
+    /* If this digest is an alias, such as a sha512 digest: the blob that has the data. */
+    struct gc_blob *canonical;
     uint64_t size_bytes;
-    int64_t written_ns;        /* the latest time of its data and links */
-    int64_t untagged_since_ns; /* when a gc run first found no tag leading to it; 0: none did */
-    uint32_t
-        reference_count; /* references and signature tags that must be deleted before this blob */
-    uint8_t content;     /* enum gc_content */
-    bool is_stored;      /* its data was listed */
-    bool is_manifest;    /* has a revision link or a tag */
-    bool is_child;       /* a manifest references it as a manifest, which it may not be */
+    int64_t written_ns; /* Latest write time of the blob's data and links. */
+    /* When a gc run first found that no tag leads to this manifest; 0 if never. */
+    int64_t untagged_since_ns;
+    /* Number of references and signature tags that must be deleted before this blob. */
+    uint32_t reference_count;
+    uint8_t content;  /* An enum gc_content. */
+    bool is_stored;   /* A listing has shown the blob's data file. */
+    bool is_manifest; /* The blob has a revision link or a tag. */
+    /* Another manifest references this blob as a manifest, although it may not be one. */
+    bool is_child;
     bool is_referenced;
-    bool was_tagged;  /* a tag was moved away from it during this gc run */
-    bool is_fresh;    /* a link to it was written during this gc run */
-    bool is_deleted;  /* by this gc run */
-    bool is_reported; /* as an offender */
-    bool is_reached;  /* only set inside gc_plan_reach() */
+    bool was_tagged;  /* A tag was moved away from this manifest during this gc run. */
+    bool is_fresh;    /* A link to this blob was written during this gc run. */
+    bool is_deleted;  /* This gc run has deleted the blob. */
+    bool is_reported; /* A defect of this blob has already been reported. */
+    bool is_reached;  /* Visited flag; used only inside gc_plan_list_reachable(). */
 
-    /* The plan. */
-    bool is_untagged; /* a manifest that no tag leads to */
+    /* The following flags are set by gc_plan_make() and gc_plan_select(). */
+    bool is_untagged; /* The blob is a manifest that no tag leads to. */
     bool is_needed;
     bool is_garbage;
-    bool is_selected; /* a manifest that the next pause may delete */
+    bool is_selected; /* The manifest was selected for deletion in the next registry pause. */
 
-    char digest[]; /* ALGORITHM:HEX */
+    char digest[]; /* "ALGORITHM:HEX". */
 };
 
 struct gc_graph {
@@ -104,29 +123,42 @@ struct gc_graph {
     struct gc_tag *tags;
 };
 
-/* Evaluates the graph at store time `now_ns`. Sets stored, garbage, spared and untagged. */
+/*
+ * Decides which blobs are garbage at time `now_ns` on the storage's clock, and updates the blob and
+ * manifest counts in `report`.
+ */
 void gc_plan_make(const struct gc_graph *graph, const struct settings_gc *settings, int64_t now_ns,
                   struct gc_report *report);
 
-/* The blob that the registry serves for this digest. */
+/*
+ * Returns the blob that the registry serves for this digest: the target of an alias, otherwise
+ * `blob` itself.
+ */
 struct gc_blob *gc_plan_resolve_alias(struct gc_blob *blob);
 
 /*
- * Chains `root` and every blob that it leads to by `next_reached`, and returns the first. Subjects
- * are not followed. The chain is valid until the next call.
+ * Returns a list, linked by `next_reached`, of `root` and all blobs that it references directly or
+ * indirectly. OCI `subject` references are not followed. The list is valid until the next call.
  */
 struct gc_blob *gc_plan_list_reachable(struct gc_blob *root, bool follow_signatures);
 
-/* Returns true if the data of the tag's manifest is gone, and was already gone before this gc run. */
+/*
+ * Returns true if the data of the tag's manifest is missing, and was already missing before this gc
+ * run.
+ */
 bool gc_plan_is_dangling(const struct gc_tag *tag);
 
 /*
- * A pause must check that each manifest was not tagged again, which costs a request. It therefore
- * takes only `count` garbage manifests, with all their relatives, and `count` dangling tags.
+ * Selects what the next registry pause may delete: `count` garbage manifests, the garbage manifests
+ * connected to them, and `count` dangling tags. The limit exists because the pause needs one
+ * request per manifest to check that it was not tagged again.
  */
 void gc_plan_select(const struct gc_graph *graph, uint64_t count);
 
-/* A blob is deleted after everything that references it, so a sweep can safely end anywhere. */
+/*
+ * Returns true if the blob can be deleted now. A blob is deleted only after everything that
+ * references it, so the sweep can safely stop at any point.
+ */
 bool gc_plan_may_delete(const struct gc_blob *blob);
 
 void gc_plan_record_deleted(struct gc_blob *blob, struct gc_totals *deleted);

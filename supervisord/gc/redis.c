@@ -14,7 +14,9 @@
 #define TIMEOUT_S  1
 #define LINE_BYTES 256
 
-/* The reply to each command used here is one line: a status, a number or an error. */
+/*
+ * Reads a Redis reply. For the commands used here it is one line: a status, a number or an error.
+ */
 static int read_reply(int fd, const char *command, struct err *err)
 {
     char line[LINE_BYTES] = "";
@@ -29,12 +31,12 @@ static int read_reply(int fd, const char *command, struct err *err)
     }
     if (line[0] == '+' || line[0] == ':')
         return 0;
-    /* Only the error code, because the message may contain the password. */
+    /* Report only the error code, because the error message may contain the password. */
     return err_set(err, EIO, "Redis refuses %s: %.*s", command,
                    (int)strspn(line + 1, "ABCDEFGHIJKLMNOPQRSTUVWXYZ"), line + 1);
 }
 
-/* `second` may be NULL. */
+/* Sends a Redis command with one or two arguments and reads the reply. `second_arg` may be NULL. */
 static int run_command(int fd, const char *command, const char *first_arg, const char *second_arg,
                        struct err *err)
 {
@@ -56,7 +58,7 @@ static int run_command(int fd, const char *command, const char *first_arg, const
                    : err_set(err, EIO, "Redis does not accept %s", command);
 }
 
-/* Returns a descriptor or a negative errno. */
+/* Returns the connected socket, or a negative errno. */
 static int connect_to(const struct addrinfo *address, const struct gc_job *job, struct err *err)
 {
     const struct timeval timeout = {.tv_sec = TIMEOUT_S};
@@ -115,7 +117,10 @@ static int evict_from_repository(int fd, const struct gc_repository *repository,
     return r < 0 ? r : run_command(fd, "DEL", key, NULL, err);
 }
 
-/* A blob is cached under its own digest and under the digest in the name of each link. */
+/*
+ * Removes a blob from the cache. It is cached under its own digest and under the digest in the path
+ * of each of its links.
+ */
 static int evict_blob(int fd, const struct gc_blob *blob, struct err *err)
 {
     int r = evict_digest(fd, blob->digest, err);

@@ -15,19 +15,29 @@
 #include "supervisord/gc/offender.h"
 #include "supervisord/gc/redis.h"
 
-#define REGHAD_TIMEOUT_NS  (10 * NS_PER_S) /* in addition to the time that reghad gives the nodes */
+/* How long to wait for reghad, in addition to the time that reghad waits for the nodes. */
+#define REGHAD_TIMEOUT_NS  (10 * NS_PER_S)
 #define REPORT_INTERVAL_NS (250 * NS_PER_MS)
-#define RENEW_INTERVAL_NS  (2 * NS_PER_S) /* the lock, and the nodes' precondition check */
+/* Interval for renewing the gc lock and rechecking the nodes' preconditions. */
+#define RENEW_INTERVAL_NS (2 * NS_PER_S)
 #define READONLY_EXTENSION_NS                                                                      \
-    (10 * NS_PER_S) /* each renewal extends a read-only pause by this much */
-#define RESPONSE_WAIT_NS       (2 * NS_PER_S)
-#define KILL_DELAY_NS          (1 * NS_PER_S)
-#define PAUSE_GAP_FACTOR       3 /* times gc.closed between pauses, so that waiting clients get through */
-#define CLOCK_RESOLUTION_NS    NS_PER_S /* the resolution of store time */
-#define IDLE_PAUSES_MAX        3        /* consecutive pauses that delete nothing */
-#define BATCH_BLOBS            16
-#define BATCH_LINKS            64 /* between two checks of the deadline */
-#define SELECTED_MANIFESTS_MIN 32 /* manifests per pause, plus twice what the last pause deleted */
+    (10 * NS_PER_S) /* Each renewal extends a read-only pause by this much. */
+#define RESPONSE_WAIT_NS (2 * NS_PER_S)
+#define KILL_DELAY_NS    (1 * NS_PER_S)
+/*
+ * The gap between two registry pauses is gc.closed times this, so that waiting clients are served.
+ */
+#define PAUSE_GAP_FACTOR    3
+#define CLOCK_RESOLUTION_NS NS_PER_S /* Resolution of the storage's clock. */
+/* Give up after this many consecutive registry pauses that delete nothing. */
+#define IDLE_PAUSES_MAX 3
+#define BATCH_BLOBS     16
+/* Maximum number of links deleted between two checks of the deadline. */
+#define BATCH_LINKS 64
+/*
+ * A registry pause selects this many manifests, plus twice the number that the last pause deleted.
+ */
+#define SELECTED_MANIFESTS_MIN 32
 
 struct run {
     int socket;
@@ -37,34 +47,42 @@ struct run {
     struct gc_report *report;
     struct err *err;
     struct gc_mark mark;
-    int64_t start_ns; /* in store time; all ages are relative to it */
+    int64_t start_ns; /* Start of the gc run on the storage's clock; all ages are relative to it. */
     struct monotime next_report, next_renewal;
     timer_t kill_timer;
     uint64_t removed_tag_count;
-    uint64_t last_deleted_count; /* manifests and tags that the last pause deleted */
-    uint64_t pause_id;           /* of the pause; 0: the registries are running */
-    struct monotime pause_end;   /* of the pause */
+    /* Number of manifests or tags, whichever is larger, that the last registry pause deleted. */
+    uint64_t last_deleted_count;
+    uint64_t pause_id; /* ID of the current registry pause; 0 while the registries are running. */
+    struct monotime pause_end; /* No deletion starts after this time. */
     bool is_locked;
-    bool is_pause_confirmed; /* the nodes have confirmed the pause, and nothing was deleted since */
-};
-
-/* Deleted in the order of `enum stage`, followed by the data of the blobs. */
-struct batch {
-    struct gc_blob *blobs[BATCH_BLOBS];
-    size_t blob_count;
-    struct gc_tag *tags; /* chained by `next_in_batch` */
+    /* The nodes have confirmed the pause, and nothing has been deleted since. */
+    bool is_pause_confirmed;
 };
 
 /*
- * A sweep can end between any two stages. Without its links no registry serves a blob, so an image is
- * gone before its signature tags are. Its data remains, so the next run still removes those tags.
- * The registry would list a tag that has only history links left.
+ * Blobs and tags that are deleted together: first their links, in the order of enum delete_stage,
+ * then the blobs' data.
+ */
+struct batch {
+    struct gc_blob *blobs[BATCH_BLOBS];
+    size_t blob_count;
+    struct gc_tag *tags; /* List linked by `next_in_batch`. */
+};
+
+/*
+ * The order in which a batch's links are deleted. The sweep can safely stop between any two stages:
+ * - Blob links go first, so an image is no longer served when its signature tags are removed. Its
+ *   data still exists, so the next gc run would remove those tags.
+ * - A tag's history goes before its current link, because the registry would list a tag that has
+ *   only history links.
  */
 enum delete_stage { STAGE_BLOB_LINKS, STAGE_TAG_HISTORY, STAGE_TAG_CURRENT };
 
-/* Messages to and from reghad. */
-
-/* The socket is useless from now on: a late answer would be mistaken for that of the next order. */
+/*
+ * Shuts down the socket to reghad after an error, because a late reply would be taken for the reply
+ * to the next request.
+ */
 static int disconnect(int socket, struct err *err)
 {
     (void)shutdown(socket, SHUT_RDWR);
@@ -129,7 +147,10 @@ static int send_offender(void *owner, const struct gc_offender *offender)
     return send_message(run->socket, &gc_message_offender, offender, run->err);
 }
 
-/* Returns 0 if every node has executed the order, -EAGAIN if one refused or did not answer. */
+/*
+ * Sends a request to all nodes through reghad. Returns 0 if every node executed it, or -EAGAIN if
+ * one refused or did not reply.
+ */
 static int send_request(const struct run *run, enum gc_request_kind kind, int64_t duration_ns,
                         struct err *err)
 {
@@ -145,11 +166,9 @@ static int send_request(const struct run *run, enum gc_request_kind kind, int64_
     return r == 0 && reply.refusal[0] ? err_set(err, EAGAIN, "%s", reply.refusal) : r;
 }
 
-/* Deadlines and renewals. */
-
 /*
- * A process can stall between checking the clock and sending a request, so the kernel kills it before
- * any node resumes. A zero time disarms the timer.
+ * Makes the kernel kill this process before any node resumes its registry, because the process
+ * could stall between checking the clock and sending a DELETE. A zero time disarms the timer.
  */
 static int arm_kill_timer(const struct run *run, struct monotime when)
 {
@@ -185,7 +204,7 @@ static int send_extend_request(struct run *run, struct monotime end)
     return r;
 }
 
-/* Obtains the right to delete until `end`, from the lock and from every node. */
+/* Renews the gc lock and has every node extend its pause, so that deleting is safe until `end`. */
 static int extend_pause(struct run *run, struct monotime end)
 {
     struct gc_store *store = run->store;
@@ -202,7 +221,10 @@ static int extend_pause(struct run *run, struct monotime end)
         return r;
     run->pause_end = end;
     store->deadline = monotime_add(end, RESPONSE_WAIT_NS);
-    /* The store time was read before KEEP was sent, so a suspension since then is counted. */
+    /*
+     * Convert the deadline to the storage's clock. That clock was read before the nodes were asked
+     * to extend the pause, so any later suspension of this machine counts against the limit.
+     */
     if (__builtin_add_overflow(store->time_ns,
                                monotime_since(start, store->deadline) + CLOCK_RESOLUTION_NS,
                                &store->time_limit_ns))
@@ -227,7 +249,10 @@ static int run_periodic_tasks(void *owner)
 
     if (monotime_reached(run->next_report, now))
         r = send_progress(run);
-    /* A refusal must not abort DELETE requests, or the nodes would stay paused for them. */
+    /*
+     * Do not renew while DELETE requests are running. A refused renewal would abort them, and the
+     * nodes would have to stay paused.
+     */
     if (r == 0 && monotime_reached(run->next_renewal, now) && run->store->unanswered_deletes == 0)
         r = renew_lock_and_pause(run, now);
     return r;
@@ -251,7 +276,10 @@ static int make_plan(struct run *run)
     return gc_offender_check(&run->mark, run->job->remove_dangling_tags, send_offender, run);
 }
 
-/* After plan(), a dangling tag only remains if it is to be removed. */
+/*
+ * Returns true if garbage blobs or dangling tags remain. Dangling tags get here only if they are to
+ * be removed; otherwise make_plan() has failed.
+ */
 static bool has_work(const struct run *run)
 {
     for (const struct gc_tag *tag = run->mark.graph.tags; tag; tag = tag->next)
@@ -268,11 +296,10 @@ static int report_dangling_tag(struct run *run, const struct gc_tag *tag, const 
     return send_offender(run, &offender);
 }
 
-/* Deleting. */
-
 /*
- * On a suspended machine the clock, the kill timer and a local store all stop. Only the other nodes
- * know if they are still paused. This KEEP is shorter than the previous one, so it waits for no disk.
+ * Confirms with the other nodes that their registries are still paused. If this machine was
+ * suspended, its clock, the kill timer and local storage all stopped, so only the other nodes can
+ * detect that. The request does not lengthen the pause, so the nodes need not write to disk.
  */
 static int confirm_pause(struct run *run)
 {
@@ -288,7 +315,10 @@ static int confirm_pause(struct run *run)
     return r < 0 ? r : gc_store_check_time(store);
 }
 
-/* `*count` is the number of queued links, or a negative errno. */
+/*
+ * Queues the deletion of a link, unless it is already deleted or the batch is full. `*count` is the
+ * number of queued links, or a negative errno.
+ */
 static void queue_link_deletion(struct gc_store *store, struct gc_link *link, int *count)
 {
     if (link->fingerprint == 0 || *count < 0 || *count == BATCH_LINKS)
@@ -298,7 +328,10 @@ static void queue_link_deletion(struct gc_store *store, struct gc_link *link, in
     *count = r < 0 ? r : *count + 1;
 }
 
-/* Queues some of the stage's remaining links. Returns their number, or a negative errno. */
+/*
+ * Queues the deletion of up to BATCH_LINKS links of this stage. Returns their number, or a negative
+ * errno.
+ */
 static int queue_link_deletions(struct gc_store *store, const struct batch *batch,
                                 enum delete_stage stage)
 {
@@ -317,7 +350,10 @@ static int queue_link_deletions(struct gc_store *store, const struct batch *batc
     return count;
 }
 
-/* Returns 1 if the pause ends first, as it can with a layer in a thousand repositories. */
+/*
+ * Deletes the links of one stage. Returns 1 if the registry pause ends first, which can happen if a
+ * layer is linked from a thousand repositories.
+ */
 static int delete_links(struct run *run, const struct batch *batch, enum delete_stage stage)
 {
     int count = BATCH_LINKS, r = 0;
@@ -374,7 +410,10 @@ static void add_tag(struct batch *batch, struct gc_tag *tag)
     batch->tags = tag;
 }
 
-/* Takes work from `rest` and advances it. Returns false if there was none. */
+/*
+ * Fills the batch with deletable blobs and tags from `remaining`, and advances its lists. Returns
+ * false if the batch is empty.
+ */
 static bool fill_batch(struct gc_graph *remaining, struct batch *batch)
 {
     *batch = (struct batch){.blob_count = 0};
@@ -397,7 +436,10 @@ static bool fill_batch(struct gc_graph *remaining, struct batch *batch)
     return batch->blob_count > 0 || batch->tags;
 }
 
-/* Starts another batch as long as twice the duration of the last one is left. */
+/*
+ * Deletes garbage in batches. A new batch starts only if the time left in the pause is at least
+ * twice the duration of the last batch.
+ */
 static int delete_garbage(struct run *run)
 {
     struct gc_graph remaining = run->mark.graph;
@@ -409,8 +451,8 @@ static int delete_garbage(struct run *run)
         const struct monotime now = monotime_now();
 
         if (!fill_batch(&remaining, &batch)) {
-            remaining.blobs =
-                run->mark.graph.blobs; /* deleted manifests have released earlier blobs */
+            /* Start over: deleting manifests has made earlier blobs deletable. */
+            remaining.blobs = run->mark.graph.blobs;
             if (!fill_batch(&remaining, &batch))
                 break;
         }
@@ -422,7 +464,7 @@ static int delete_garbage(struct run *run)
     return r;
 }
 
-/* One pause. */
+/* Pauses the registry on all nodes. */
 
 static int pause_nodes(struct run *run)
 {
@@ -436,12 +478,19 @@ static int pause_nodes(struct run *run)
     int r = send_request(run, GC_REQUEST_PAUSE, duration_ns, run->err);
     if (r < 0 || !job->readonly)
         return r;
-    /* The restart may have interrupted a request of the registry that the store still executes. */
+    /*
+     * Wait for gc.settle: the read-only restart may have interrupted a registry's write that the
+     * storage is still executing.
+     */
     r = renew_lock_and_pause(run, monotime_now());
     return r < 0 ? r : sleep_with_renewals(run, job->settings.settle_ns);
 }
 
-/* Another writer shows in the time of a link, or in a second update if there is time for one. */
+/*
+ * Updates the graph while the registries are paused, and fails if something else writes to the
+ * storage. Such a writer is detected by a link that is newer than the pause or, if time permits, by
+ * a second update.
+ */
 static int update_while_paused(struct run *run)
 {
     struct gc_mark *mark = &run->mark;
@@ -473,15 +522,19 @@ static void resume_nodes(struct run *run)
     struct err unused;
 
     (void)arm_kill_timer(run, (struct monotime){0});
+    /* Errors are ignored, because each node also resumes at its own deadline. */
     if (run->store->unanswered_deletes == 0)
-        (void)send_request(run, GC_REQUEST_RESUME, 0, &unused); /* each node has its own deadline */
+        (void)send_request(run, GC_REQUEST_RESUME, 0, &unused);
     run->pause_id = 0;
     run->store->deadline = MONOTIME_NEVER;
     run->store->time_limit_ns = 0;
     run->store->rate_limit = run->job->settings.rate;
 }
 
-/* Returns -EAGAIN if nothing was deleted and another pause may do better. */
+/*
+ * Pauses the registries once and deletes as much as time allows. Returns -EAGAIN if nothing was
+ * deleted but another pause may succeed.
+ */
 static int sweep_once(struct run *run)
 {
     struct gc_report *report = run->report;
@@ -500,7 +553,7 @@ static int sweep_once(struct run *run)
     if (r == 0)
         r = extend_pause(run, run->pause_end);
     if (r == 0 && delete_garbage(run) < 0)
-        r = -EIO; /* no further pause, because the graph no longer matches the store */
+        r = -EIO; /* Do not retry, because the graph no longer matches the storage. */
     const int64_t duration_ns = monotime_since(start, monotime_now());
     resume_nodes(run);
     const uint64_t tags_removed = run->removed_tag_count - tags_before;
@@ -514,9 +567,7 @@ static int sweep_once(struct run *run)
                : r;
 }
 
-/* The whole run. */
-
-/* Updates the graph while the registries run, so that the next pause has little to read. */
+/* Updates the graph while the registries are running, so that the next pause has little to read. */
 static int update_while_running(struct run *run)
 {
     int r = gc_mark_update(&run->mark, false);
@@ -546,7 +597,9 @@ static int sweep(struct run *run)
     return r;
 }
 
-/* The lock outlives the longest KEEP that can follow a renewal. */
+/*
+ * Acquires the gc lock. Its lifetime covers the longest registry pause that can follow a renewal.
+ */
 static int acquire_lock(struct run *run)
 {
     const struct gc_job *job = run->job;

@@ -1,25 +1,32 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * run - one garbage collection run, from taking the lock to the last pause.
+ * run - one garbage collection run, from taking the lock to the last pause of the registries.
  *
- * The run marks while clients write. Then it repeats: CLOSE, update the marks, KEEP, delete, OPEN.
+ * The mark phase runs while clients push. Then this cycle repeats: send PAUSE to all nodes, update
+ * the marks, send EXTEND, delete, send RESUME (see enum gc_request_kind).
  *
- * No manifest references a deleted blob. Every node has acknowledged CLOSE before the update starts,
- * and a marker has shown that listings are current, so the update finds every manifest. Every node
- * has acknowledged KEEP before the first DELETE, so none has resumed in between, and none will until
- * the duration of that order is over. The collector counts that duration from before it sent the
- * order and a node from when it received it, so no clocks are compared. A later manifest is validated
- * against the store by a registry whose cache is empty.
+ * No manifest can reference a deleted blob, for these reasons:
  *
- *     CLOSE     KEEP          `end`           + FINISH     + KILL          + settle
- *       | update | delete ...   | responses only | abandoned | process killed | nodes resume
+ * - Every node has acknowledged PAUSE before the update starts, and a marker object has shown that
+ *   listings are up to date. The update therefore finds every manifest.
+ * - Every node has acknowledged EXTEND before the first DELETE. No node has resumed in between, and
+ *   none will until the duration in that request is over.
+ * - regha-gc counts that duration from before it sent the request, and a node from when it received
+ *   it, so no clocks are compared.
+ * - A manifest that is pushed later is validated against the storage by a registry whose cache is
+ *   empty.
  *
- * OPEN ends the pause early, and is sent only if the store has answered every DELETE.
+ *     PAUSE    EXTEND     pause_end   + RESPONSE_WAIT  + KILL_DELAY  + gc.settle
+ *       | update | delete ... | responses only | abandoned  | process killed | nodes resume
  *
- * The collector's clock stops in a suspended virtual machine. KEEP is therefore repeated before each
- * batch of blobs, and no request starts once the store time is beyond FINISH.
+ * RESUME ends the pause early. It is sent only if the storage has answered every DELETE.
  *
- * `socket` leads to reghad. Functions block, and return 0 or a negative errno with a message.
+ * regha-gc's clock stops while its virtual machine is suspended. EXTEND is therefore repeated
+ * before each batch of blobs, and no request starts once the storage's clock is past the response
+ * wait.
+ *
+ * `socket` is connected to reghad. Functions block, and return 0 or a negative errno with a
+ * message.
  */
 #ifndef SUPERVISORD_GC_RUN_H
 #define SUPERVISORD_GC_RUN_H
@@ -31,7 +38,7 @@
 int gc_run_receive_job(int socket, struct gc_job *ret_job, struct err *err);
 int gc_run_send_report(int socket, const struct gc_report *report, struct err *err);
 
-/* The message is in the store's `err`. */
+/* Runs the garbage collection. On failure the message is in `store->err`. */
 int gc_run_execute(int socket, const struct gc_job *job, struct gc_store *store,
                    const struct registry_storage_redis *redis, struct gc_report *report);
 

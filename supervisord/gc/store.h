@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * store - the interface to a registry's storage, which is a bucket or a directory.
+ * store - regha-gc's interface to a registry's storage, which is an S3 bucket or a directory.
  *
- * Keys are relative to docker/registry/v2/. Requests are queued, and gc_store_run() executes them in
- * any order. Its handlers may queue more. The first error ends the call, so a result of 0 means that
- * every listing was read to its end. Functions block, and return 0 or a negative errno with a
- * message in `err`.
+ * Object keys are relative to docker/registry/v2/. Requests are queued, and gc_store_run() executes
+ * them in any order. Its handlers may queue more. The first error ends the call, so a result of 0
+ * means that every listing was read to its end. Functions block, and return 0 or a negative errno
+ * with a message in `err`.
  */
 #ifndef SUPERVISORD_GC_STORE_H
 #define SUPERVISORD_GC_STORE_H
@@ -17,83 +17,98 @@
 #define GC_STORE_LOCK_KEY   "regha/gc-lock"
 #define GC_STORE_BODY_BYTES ((size_t)64 * 1024 * 1024)
 #define GC_STORE_PEEK_BYTES 64
-#define GC_STORE_ID_BYTES   128 /* an ETag or a version ID */
+#define GC_STORE_ID_BYTES   128 /* Fits an ETag or a version ID. */
 
 enum gc_store_verb {
-    GC_STORE_LIST,          /* all current objects below a directory */
-    GC_STORE_LIST_VERSIONS, /* also old versions and delete markers; only with `lists_versions` */
-    GC_STORE_LIST_LEVEL, /* one level, with versions if `lists_versions`; directories end in "/" */
+    GC_STORE_LIST, /* List all current objects below a directory, recursively. */
+    /* Also list old versions and delete markers. Requires `must_list_versions`. */
+    GC_STORE_LIST_VERSIONS,
+    /*
+     * List one directory level, with versions if `must_list_versions`. Subdirectories end in "/".
+     */
+    GC_STORE_LIST_LEVEL,
     GC_STORE_FIND, /* lists the object or delete marker with exactly this key; only if `is_minio` */
     GC_STORE_READ,
-    GC_STORE_PEEK, /* read at least the first GC_STORE_PEEK_BYTES of an object */
+    GC_STORE_PEEK, /* Read at least the first GC_STORE_PEEK_BYTES of an object. */
     GC_STORE_DELETE,
 };
 
 struct gc_store_request {
     struct gc_store_request *next;
     enum gc_store_verb verb;
-    void *context; /* for the handlers */
+    void *context; /* User data for the handlers. */
     char key[];
 };
 
-/* Listings of versions fill in only `key`, `version_id` and `is_latest`. */
+/* One entry of a listing. Version listings fill in only `key`, `version_id` and `is_latest`. */
 struct gc_store_entry {
     const char *key;
     uint64_t size_bytes;
-    int64_t written_ns;           /* in store time */
-    char etag[GC_STORE_ID_BYTES]; /* together with the time, it identifies one write */
+    int64_t written_ns; /* Last modification, by the storage's clock. */
+    /* Together with `written_ns`, identifies one write of the object. */
+    char etag[GC_STORE_ID_BYTES];
     char version_id[GC_STORE_ID_BYTES];
     bool is_latest;
-    bool is_special; /* neither a regular file nor a directory */
+    bool is_special; /* Neither a regular file nor a directory. */
 };
 
 struct gc_store_handlers {
     void *owner;
     int (*on_entry)(void *owner, const struct gc_store_request *request,
                     const struct gc_store_entry *entry);
-    /* `bytes` is NULL if the store reports that the object does not exist. */
+    /* Called with the content of an object. `bytes` is NULL if the object does not exist. */
     int (*on_read)(void *owner, const struct gc_store_request *request, const char *bytes,
                    size_t length);
-    /* Called after a listing that showed nothing below its directory, if the store `may_hide`. */
+    /* Called after a listing that found its directory empty, if `may_hide_directories` is set. */
     int (*on_empty_listing)(void *owner, const struct gc_store_request *request);
 };
 
 struct gc_store;
 
 struct gc_store_driver {
-    /* Determines the properties in struct gc_store, and writes nothing. */
+    /*
+     * Detects the storage's properties and sets the flags in struct gc_store. Writes nothing to the
+     * storage.
+     */
     int (*inspect)(struct gc_store *store);
     int (*run)(struct gc_store *store, const struct gc_store_handlers *handlers);
     int (*write)(struct gc_store *store, const char *key, const char *content);
-    /* Takes the lock for `lifetime_ns`, and verifies that it would exclude another collector. */
+    /*
+     * Acquires the gc lock for `lifetime_ns`, and verifies that the lock would exclude another
+     * regha-gc.
+     */
     int (*acquire_lock)(struct gc_store *store, const char *holder, int64_t lifetime_ns);
-    int (*renew_lock)(struct gc_store *store); /* updates `time_ns` */
-    /* Fails unless listings show a write that has just completed. */
+    int (*renew_lock)(struct gc_store *store); /* Renews the gc lock and updates `time_ns`. */
+    /* Fails unless listings immediately show an object that was just written. */
     int (*check_listing)(struct gc_store *store);
-    /* Reads the store's clock, rounded down, and updates `time_ns`. */
+    /* Reads the storage's clock, rounded down, and updates `time_ns`. */
     int (*read_clock)(struct gc_store *store, int64_t *ret_ns);
-    void (*close)(struct gc_store *store); /* unlocks and frees */
+    void (*close)(struct gc_store *store); /* Releases the gc lock and frees the driver. */
 };
 
 struct gc_store {
     const struct gc_store_driver *driver;
     struct err *err;
     struct gc_store_request *queue;
-    struct monotime deadline; /* requests fail with -ETIME after it */
-    int64_t time_ns;          /* store time: the latest timestamp in a response */
-    int64_t time_limit_ns;    /* requests fail with -ESTALE once `time_ns` is later; 0: no limit */
-    uint32_t rate_limit;      /* requests per second; 0: no limit */
+    struct monotime deadline; /* Requests fail with -ETIME after this time. */
+    int64_t time_ns;          /* The storage's clock: the latest timestamp seen in a response. */
+    /* Requests fail with -ESTALE once `time_ns` is past this; 0 means no limit. */
+    int64_t time_limit_ns;
+    uint32_t rate_limit; /* Maximum requests per second; 0 means no limit. */
     struct monotime next_request_at;
     uint64_t request_count;
-    unsigned unanswered_deletes;     /* delete requests that the store may still execute */
-    int (*on_progress)(void *owner); /* called often during long operations; an error ends them */
+    /* Delete requests without a final response, which the storage may still execute. */
+    unsigned unanswered_deletes;
+    /* Called often during long operations; an error aborts the operation. */
+    int (*on_progress)(void *owner);
     void *owner;
 
-    const char *bucket, *prefix;  /* of an S3 store, for messages */
-    bool has_consistent_listings; /* listings are known to show every completed write */
-    bool
-        may_hide_directories; /* an object named like a directory may hide that directory from listings */
-    bool must_list_versions; /* so may a delete marker, which only listings of versions show */
+    const char *bucket, *prefix;  /* S3 only: bucket name and the prefix of all object keys. */
+    bool has_consistent_listings; /* Listings are known to show every completed write. */
+    /* An object named like a directory may hide that directory from listings. */
+    bool may_hide_directories;
+    /* A delete marker may hide a directory too, and only version listings show delete markers. */
+    bool must_list_versions;
     bool is_minio;
     bool is_versioned;
 };
@@ -102,25 +117,30 @@ __attribute__((format(printf, 4, 5))) int gc_store_enqueue(struct gc_store *stor
                                                            enum gc_store_verb verb, void *context,
                                                            const char *format, ...);
 
-/* Queues a request for the data of the blob with this ALGORITHM:HEX. */
+/* Queues a request for the data file of the blob with this digest ("ALGORITHM:HEX"). */
 int gc_store_enqueue_blob(struct gc_store *store, enum gc_store_verb verb, void *context,
                           const char *digest);
 
-/* Leaves the queue empty. Delete requests need no handlers. */
+/*
+ * Executes all queued requests. The queue is empty afterwards, even on failure. `handlers` may be
+ * NULL if there are only deletions.
+ */
 int gc_store_run(struct gc_store *store, const struct gc_store_handlers *handlers);
 
-void gc_store_close(struct gc_store *store); /* accepts NULL */
+void gc_store_close(struct gc_store *store); /* Accepts NULL. */
 
-/* Fails if the store time has passed `time_limit_ns`. */
+/* Fails if the storage's clock has passed `time_limit_ns`. */
 int gc_store_check_time(const struct gc_store *store);
 
-/* For drivers: records the timestamp of a response. */
+/* For drivers: advances `time_ns` to the timestamp of a response. */
 void gc_store_record_time(struct gc_store *store, int64_t time_ns);
 
-/* For drivers: dequeues a request, which the caller frees. NULL: the queue is empty. */
+/* For drivers: dequeues a request, which the caller frees. Returns NULL if the queue is empty. */
 struct gc_store_request *gc_store_dequeue(struct gc_store *store);
 
-/* For drivers, before each queued request: applies the rate limit and checks the deadlines. */
+/*
+ * Drivers call this before each queued request. It applies the rate limit and checks the deadlines.
+ */
 int gc_store_begin_request(struct gc_store *store);
 
 void gc_store_sleep_until(struct monotime until);
