@@ -53,7 +53,7 @@ static int compare_by_location(const void *a, const void *b)
     return left->serial > right->serial ? 1 : -1;
 }
 
-/* Duplicates arise if one file is read for several nodes. */
+/* Duplicate diagnostics occur if the same keepalived.conf is imported for several nodes. */
 static bool is_duplicate(const struct import_diag *a, const struct import_diag *b)
 {
     return a->loc.line == b->loc.line && import_diag_streq(a->loc.file, b->loc.file) &&

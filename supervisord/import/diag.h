@@ -51,7 +51,10 @@ struct import_diag_list {
     size_t count_by_kind[IMPORT_DIAG_KIND_COUNT];
 };
 
-/* Copies the strings. If memory or the limit is exhausted, the diagnostic is only counted. */
+/*
+ * Adds a diagnostic and copies its strings. If memory runs out or IMPORT_DIAG_MAX is reached, the
+ * diagnostic is only counted.
+ */
 void import_diag_add(struct import_diag_list *diags, enum import_diag_kind kind,
                      struct import_location loc, const char *subject, const char *reason);
 

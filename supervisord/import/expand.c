@@ -172,8 +172,8 @@ static bool expand_numeric_sequence(const char *text, bool is_hexadecimal,
 }
 
 /*
- * Calls on_step() for each iteration of the sequence at the start of `text`. Returns false if that
- * is not a valid sequence.
+ * Calls on_step() for each iteration of the ~SEQ() or ~LST() at the start of `text`. Returns false
+ * on a syntax error.
  */
 static bool import_sequence_run(const char *text, const struct import_sequence_sink *sink)
 {
@@ -298,7 +298,7 @@ static const char *evaluate_condition(const struct import_expand *expand, const 
     return id_matches != is_negative ? import_token_skip_blanks(id + id_bytes) : NULL;
 }
 
-/* A reference to a definition: its position from the '$', its length and its value. */
+/* A $NAME or ${NAME} in a line: the position of its '$', its length and its value. */
 struct reference {
     const char *start;
     size_t length_bytes;

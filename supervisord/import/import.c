@@ -19,7 +19,10 @@ struct writer {
     FILE *out;
 };
 
-/* The keys of announce{} are written separately. */
+/*
+ * Names of the virtual router keys in regha.conf. write_announce() writes the keys of the announce
+ * group.
+ */
 static const char *const keys[IMPORT_KEY_COUNT] = {
     [IMPORT_KEY_INTERFACE] = "interface",
     [IMPORT_KEY_VERSION] = "version",
@@ -197,7 +200,7 @@ static void import_write_diags(const struct import_diag_list *diags, bool as_com
     write_sections(diags, as_comments ? "# " : "", out);
 }
 
-/* Reading, translating and merging the files. */
+/* One command-line argument: a node's name, its address and the path of its keepalived.conf. */
 
 struct request {
     const char *node;
@@ -260,7 +263,10 @@ static bool is_duplicate_name(const struct import_source *sources, size_t i)
     return false;
 }
 
-/* Reads one node's file into its source. Prints the reason and returns false on failure. */
+/*
+ * Reads one node's keepalived.conf into sources[i]. On failure, prints the reason and returns
+ * false.
+ */
 static bool read_source(struct import_source *sources, size_t i, const struct request *request,
                         FILE *err)
 {
@@ -290,7 +296,7 @@ static bool read_source(struct import_source *sources, size_t i, const struct re
     return true;
 }
 
-/* Returns " a, b, c", with a leading space. */
+/* Returns the input file paths as " a, b, c", with a leading space. */
 static const char *list_files(struct arena *arena, const struct request *requests, size_t count)
 {
     const char *list = "";
@@ -302,8 +308,8 @@ static const char *list_files(struct arena *arena, const struct request *request
 }
 
 /*
- * Adds the errors that reghad -t would report as diagnostics. These are printed last, so they do
- * not shift the line numbers.
+ * Validates the generated regha.conf like reghad -t and adds each error as a diagnostic.
+ * Diagnostics are printed after the configuration, so their line numbers stay correct.
  */
 static void validate_output(const struct import_host *host, const char *text,
                             struct import_diag_list *diags)

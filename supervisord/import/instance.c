@@ -7,11 +7,9 @@
 #include "supervisord/import/translate.h"
 #include "vrrp/params.h"
 
-/* The virtual addresses of an instance. */
-
 /*
- * Options that may follow an address, with their number of values and the reason why they are not
- * converted.
+ * Options that may follow an address in virtual_ipaddress, each with its number of values and the
+ * reason why it is not converted.
  */
 static const struct option {
     const char *name;
@@ -132,7 +130,7 @@ static void handle_virtual_addresses(struct import_source *source, const struct 
         handle_address_line(source, line, target);
 }
 
-/* The vrrp_instance block. */
+/* Limits and defaults for the settings of a vrrp_instance block. */
 
 #define PASSWORD_LENGTH_MAX  8 /* RFC 2338 section 5.3.10 */
 #define GARP_REPEAT_MAX      20
@@ -166,8 +164,9 @@ static void handle_priority(struct import_source *source, const struct import_no
     struct import_router *const router = target;
     int64_t priority;
 
+    /* Keepalived uses this default regardless of the "state" setting. */
     if (!import_rule_parse_number(source, node, &priority))
-        priority = PRIORITY_DEFAULT; /* This default applies regardless of "state". */
+        priority = PRIORITY_DEFAULT;
     router->original_priority = priority;
     router->is_owner = priority == PRIORITY_OWNER;
     if (router->is_owner) {
@@ -313,7 +312,10 @@ static void handle_authentication(struct import_source *source, const struct imp
     import_rule_apply_all(rules, source, node, target);
 }
 
-/* The type and the password may be in different blocks. Diagnostics refer to the last block. */
+/*
+ * Checks auth_type and auth_pass together, because they may be in different authentication blocks.
+ * Diagnostics point to the last such block.
+ */
 static void check_authentication(struct import_source *source, const struct import_node *instance,
                                  struct import_router *router)
 {
@@ -335,9 +337,9 @@ static void check_authentication(struct import_source *source, const struct impo
 }
 
 /*
- * Parses a unicast address, ignoring any prefix length as keepalived does. The first address of an
- * instance sets its family, even if it is a peer's. Returns NULL, with a diagnostic, if keepalived
- * would ignore the address.
+ * Parses a unicast address and ignores any prefix length, as keepalived does. The first address in
+ * a vrrp_instance, even a peer's, sets the instance's address family. If keepalived would ignore
+ * the address, adds a diagnostic and returns NULL.
  */
 static const char *parse_host_address(struct import_source *source, const struct import_node *node,
                                       size_t i, struct import_router *router)

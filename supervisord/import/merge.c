@@ -7,7 +7,7 @@
 #include "supervisord/import/notify.h"
 #include "vrrp/params.h"
 
-/* The list of nodes. */
+/* Appends a node to the merged configuration. Returns NULL if out of memory. */
 
 static struct import_cluster_node *add_node(struct import_config *config, struct arena *arena,
                                             const char *name)
@@ -25,8 +25,8 @@ static struct import_cluster_node *add_node(struct import_config *config, struct
 }
 
 /*
- * If the file belongs to this machine, returns the address of the router's interface; otherwise
- * NULL.
+ * Returns the IPv4 address of the virtual router's interface if the keepalived.conf belongs to this
+ * machine, otherwise NULL.
  */
 static const char *find_local_address(const struct import_source *source,
                                       const struct import_router *router)
@@ -107,8 +107,9 @@ static bool is_peer_of(const struct import_source *source, const char *address)
 }
 
 /*
- * Finds the only address that other nodes list as a peer, that this node does not, and that belongs
- * to no known node. The result is empty if there is no such unique address.
+ * Infers a node's address from the unicast_peer lists. A candidate appears in another node's list,
+ * is missing from this node's list, and belongs to no known node. The result is empty unless there
+ * is exactly one candidate.
  */
 static struct import_value infer_node_address(const struct import_config *config,
                                               const struct import_source *sources, size_t count,
@@ -132,8 +133,8 @@ static struct import_value infer_node_address(const struct import_config *config
 }
 
 /*
- * Infers the address of a node whose file lacks it from the peer lists of the other files, if
- * exactly one candidate remains.
+ * Fills in missing node addresses from the unicast_peer lists of the other nodes. Adds a diagnostic
+ * if an address cannot be inferred.
  */
 static void import_nodes_complete(struct import_config *config, const struct import_source *sources,
                                   size_t count)
@@ -166,8 +167,8 @@ static void add_peer(struct import_config *config, const struct import_source *s
 }
 
 /*
- * Warns about a peer that is not in every instance. It may be another address of a known node,
- * which one file alone cannot show.
+ * Warns about a unicast peer that only some instances list. The peer may be a second address of a
+ * known node.
  */
 static void check_peer(const struct import_source *source, const struct import_router *router,
                        const struct import_item *peer)
@@ -222,8 +223,8 @@ static const char *const key_keywords[IMPORT_KEY_COUNT] = {
 };
 
 /*
- * Reports the difference at the second file's line. The values are omitted because they may be
- * secret.
+ * Reports that two keepalived.conf files disagree, at the line in the second file. The values are
+ * omitted because they may be secret.
  */
 static void report_difference(struct merge *merge, const char *keyword,
                               struct import_location first, struct import_location other,
@@ -239,7 +240,7 @@ static void report_difference(struct merge *merge, const char *keyword,
     import_diag_add(merge->diags, IMPORT_DIAG_MANUAL, other, keyword, reason);
 }
 
-/* If a router does not set the value, the diagnostic points to the router's own line. */
+/* Adds a diagnostic if two nodes have different values for `keyword`. */
 static void compare_value(struct merge *merge, const char *keyword, struct import_value first,
                           struct import_value other)
 {
@@ -253,7 +254,10 @@ static struct import_value value_with_location(const struct import_router *route
     return (struct import_value){value->text, value->loc.file ? value->loc : router->loc};
 }
 
-/* The first file's values win, and each difference is reported. Interfaces may differ. */
+/*
+ * Reports each setting in which two nodes' copies of a virtual router differ. The first node's
+ * values are used. The interface may differ.
+ */
 static void compare_values(struct merge *merge, const struct import_router *first,
                            const struct import_router *other)
 {
@@ -312,9 +316,10 @@ static bool is_same_interface(const struct import_router *a, const struct import
 }
 
 /*
- * Finds the merged router that corresponds to `router`. A VRID is unique only per network, and
- * interface names may differ between nodes. So match by a common address, then by interface, and by
- * VRID alone only if that is unambiguous.
+ * Finds the already merged virtual router that corresponds to `router`. A VRID is unique only per
+ * network, and interface names may differ between nodes. Among routers with the same VRID, prefer
+ * one with a common address, then one on the same interface. The VRID alone suffices only if it is
+ * unambiguous.
  */
 static struct import_router *find_router(const struct merge *merge,
                                          const struct import_source *source,
@@ -334,8 +339,8 @@ static struct import_router *find_router(const struct merge *merge,
 }
 
 /*
- * Clears the source location to mark that the interface differs between nodes; each node then gets
- * its own.
+ * If the interface differs between nodes, marks this by clearing the value's source location.
+ * assign_interfaces() then sets the interface per node.
  */
 static void compare_interface(struct import_router *first, const struct import_router *other)
 {
@@ -344,7 +349,10 @@ static void compare_interface(struct import_router *first, const struct import_r
         first->values[IMPORT_KEY_INTERFACE].loc.file = NULL;
 }
 
-/* Returns the router in the merged configuration. `source` is NULL for the first file. */
+/*
+ * Merges `router` into the cluster configuration and returns the merged virtual router. `source` is
+ * NULL for the first node's file.
+ */
 static struct import_router *merge_router(struct merge *merge, struct import_router *router,
                                           const struct import_source *source)
 {
@@ -391,8 +399,8 @@ static void merge_probe(struct merge *merge, struct import_probe *probe)
 }
 
 /*
- * Returns the first router of the group, whose priority applies because a group has a single
- * election.
+ * Returns the first virtual router of `router`'s sync group, or `router` if it has no group. A
+ * group has a single election, which uses the first router's priority.
  */
 static const struct import_router *find_group_leader(const struct import_source *source,
                                                      const struct import_router *router)
@@ -427,7 +435,7 @@ static void assign_priorities(struct merge *merge, const struct import_source *s
     }
 }
 
-/* Clamping priorities to 9..254 may have made two nodes equal. */
+/* Warns if clamping the priorities to 9..254 has given two nodes the same priority. */
 static void compare_priorities(struct merge *merge, const struct import_source *first,
                                const struct import_source *other)
 {

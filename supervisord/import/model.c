@@ -12,7 +12,7 @@
 
 #define NAME_LENGTH_MAX 31
 #define NANOS_PER_US    1000
-#define HEX_BYTES       5 /* An escape such as \x1f, and a NUL. */
+#define HEX_BYTES       5 /* Size of an escape sequence such as \x1f, including the NUL. */
 
 const char *import_model_format(struct arena *arena, const char *format, ...)
 {

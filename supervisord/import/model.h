@@ -51,7 +51,10 @@ struct import_list {
     size_t count;
 };
 
-/* States that can have their own notify script. ANY, the generic "notify", comes last. */
+/*
+ * VRRP states that can have their own notify script. IMPORT_STATE_ANY, for the generic "notify",
+ * comes last.
+ */
 enum import_state {
     IMPORT_STATE_MASTER,
     IMPORT_STATE_BACKUP,
@@ -81,14 +84,18 @@ struct import_router {
     uint8_t family;        /* Family of the first address; 0 if there is none yet. */
     const char *auth_type; /* The effective auth_type; NULL if not set. */
     bool has_ipv6;
-    bool has_state, is_master;           /* "state" is present; it is "state MASTER". */
+    /* Whether the instance has a "state" line, and whether its value is MASTER. */
+    bool has_state, is_master;
     bool is_owner;                       /* The priority is 255. */
     int64_t original_priority;           /* The priority in keepalived, before clamping. */
     bool has_group_weights;              /* The router's group has sync_group_tracking_weight. */
     struct import_list weighted_scripts; /* Tracked scripts that have a weight. */
-    /* The instance's strict_mode, and whether it is set; overrides vrrp_strict. */
+    /*
+     * The value of the instance's strict_mode, and whether it is set. It overrides the global
+     * vrrp_strict.
+     */
     bool is_strict, has_strict_mode;
-    /* Overrides for nodes whose priority here differs from their default. */
+    /* Per-node priority overrides for this virtual router. */
     struct import_list priorities;
     struct import_router *merged_router; /* The corresponding router in the merged configuration. */
     struct import_router *next;
@@ -100,7 +107,7 @@ struct import_probe {
     struct import_location loc;
     const char *program; /* NULL if unknown, which makes the probe incomplete. */
     const char *tcp_url; /* "tcp://host:port" if the script only checks a connection. */
-    const char *script;  /* The original command if the probe runs it, otherwise NULL. */
+    const char *script;  /* The vrrp_script command if the probe executes it, otherwise NULL. */
     const char *user;    /* User that ran the script; NULL means the global script_user. */
     bool is_script;      /* Comes from a vrrp_script, regardless of the resulting probe type. */
     struct import_list arguments; /* Arguments of the program. */
@@ -112,14 +119,14 @@ struct import_probe {
     struct import_probe *next;
 };
 
-/* The content of one node's file. */
+/* The parsed content of one node's keepalived.conf. */
 struct import_source {
     const char *node;    /* Name of the node. */
     const char *address; /* Address given on the command line, or NULL. */
     struct arena *arena;
     struct import_diag_list *diags;
     const struct import_host *host;
-    bool is_local;           /* The file belongs to this machine. */
+    bool is_local;           /* This keepalived.conf belongs to the local machine. */
     bool is_strict;          /* vrrp_strict is set. */
     const char *script_user; /* NULL if not set. */
     /* Location of enable_script_security; `file` is NULL if absent. */
@@ -164,7 +171,7 @@ const char *import_model_name(struct arena *arena, const char *text);
 /* Returns true if import_model_name() would keep any character of `text`, which may be NULL. */
 bool import_model_has_name(const char *text);
 
-/* Does nothing if `text` is NULL, as for a missing token or a failed allocation. */
+/* Sets `value`, unless `text` is NULL because of a missing token or a failed allocation. */
 static inline void import_model_set(struct import_value *value, const char *text,
                                     struct import_location loc)
 {
@@ -177,7 +184,10 @@ bool import_model_append(struct arena *arena, struct import_list *list, const ch
                          struct import_location loc);
 bool import_model_contains(const struct import_list *list, const char *text);
 
-/* These append to the end of the list, to preserve the file's order. */
+/*
+ * Append a virtual router or probe to the end of its list, which preserves the order of
+ * keepalived.conf.
+ */
 void import_model_add_router(struct import_router **list, struct import_router *router);
 void import_model_add_probe(struct import_probe **list, struct import_probe *probe);
 

@@ -12,7 +12,8 @@
 
 static const struct {
     const char *keyword;
-    const char *pattern; /* Shell pattern that matches the third argument. */
+    /* Shell pattern for the state name, which a notify script receives as $3. */
+    const char *pattern;
 } states[IMPORT_STATE_COUNT] = {
     [IMPORT_STATE_MASTER] = {"notify_master", "MASTER"},
     [IMPORT_STATE_BACKUP] = {"notify_backup", "BACKUP"},

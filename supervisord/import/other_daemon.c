@@ -113,7 +113,10 @@ static bool is_instance(const struct import_node *node)
     return node->token_count > 0 && strcmp(node->tokens[0], "vrrp_instance") == 0;
 }
 
-/* keepalived also reads the content of unknown blocks, so statements count at any depth. */
+/*
+ * keepalived also reads the content of unknown blocks, so vrrp_instance blocks are searched at any
+ * depth.
+ */
 int import_other_daemon_read(const struct import_host *host, const char *path,
                              struct import_vrids *ret_vrids, struct err *err)
 {
@@ -167,7 +170,10 @@ bool import_other_daemon_poll(struct import_other_daemon *daemon_state)
         daemon_state->uid =
             lookup_vrrp_uid(); /* Looked up only once, because the lookup may be slow. */
     daemon_state->has_uid = true;
-    /* Without that user, regha-vrrp's sockets cannot be distinguished from another daemon's. */
+    /*
+     * If the regha-vrrp user does not exist, regha-vrrp's sockets cannot be distinguished from
+     * another daemon's.
+     */
     if (daemon_state->uid == NO_UID || !has_other_vrrp_socket(daemon_state->uid)) {
         daemon_state->is_running = daemon_state->has_vrids = false;
         return was_running;

@@ -27,11 +27,13 @@ struct import_vrids {
 };
 
 struct import_other_daemon {
-    bool has_uid; /* `uid` has been looked up: regha-vrrp's, or -1 if that user does not exist. */
+    /* `uid` is valid. It is the uid of regha-vrrp, or -1 if that user does not exist. */
+    bool has_uid;
     unsigned uid;
-    bool is_running;              /* Another VRRP daemon is running. */
-    bool has_vrids;               /* `vrids` is valid. */
-    int64_t config_read_mtime_ns; /* mtime of the file when it was read; 0 if it was not. */
+    bool is_running; /* Another VRRP daemon is running. */
+    bool has_vrids;  /* `vrids` is valid. */
+    /* Mtime of keepalived.conf when it was last read; 0 if it was never read. */
+    int64_t config_read_mtime_ns;
     struct import_vrids vrids;
 };
 
@@ -44,7 +46,10 @@ bool import_other_daemon_has_socket(const char *row, unsigned protocol, unsigned
 int import_other_daemon_read(const struct import_host *host, const char *path,
                              struct import_vrids *ret_vrids, struct err *err);
 
-/* Refreshes the state. Returns true if anything changed. */
+/*
+ * Checks again whether another VRRP daemon is running and which VRIDs it uses. Returns true if
+ * anything changed.
+ */
 bool import_other_daemon_poll(struct import_other_daemon *daemon_state);
 
 /* Returns true if the other daemon uses the VRID of `params` with the same family and interface. */

@@ -12,8 +12,8 @@
 #define REQUIRED_TTL     255
 
 /*
- * Without a priority, "state" decides. MASTER implies the owner priority 255, which is imported as
- * 254.
+ * Sets the priority of an instance that has none. "state MASTER" implies the owner priority 255,
+ * which is imported as 254; otherwise it is 100.
  */
 static void apply_default_priority(struct import_source *source, struct import_router *router,
                                    const struct import_node *node)
@@ -73,8 +73,8 @@ static void round_interval(struct import_source *source, struct import_router *r
 }
 
 /*
- * keepalived omits excluded addresses from its adverts, so it would drop regha's adverts, which
- * list all addresses.
+ * Reports each virtual_ipaddress_excluded address as not imported. regha lists all addresses in its
+ * adverts, and keepalived would drop those adverts.
  */
 static void check_excluded(struct import_source *source, const struct import_router *router)
 {
@@ -137,8 +137,8 @@ static void check_preempt(struct import_source *source, struct import_router *ro
 }
 
 /*
- * Checks the instance as a whole. VRRPv3 has no authentication, so keepalived ignores a password
- * there.
+ * Checks the settings of a vrrp_instance for conflicts and omissions. For example, keepalived
+ * ignores a password with VRRPv3.
  */
 static void check_instance(struct import_source *source, struct import_router *router,
                            const struct import_node *node)
@@ -192,7 +192,10 @@ void import_resolve_instance(struct import_source *source, struct import_router 
     check_instance(source, router, node);
 }
 
-/* The script is imported as required anyway, because the configuration shows that intent. */
+/*
+ * keepalived ignores weighted scripts at priority 255 and in sync groups. They are still imported
+ * as required probes, because that was evidently intended.
+ */
 void import_resolve_weights(struct import_source *source)
 {
     for (const struct import_router *router = source->routers; router; router = router->next) {

@@ -11,15 +11,15 @@
 #include "supervisord/import/rule.h"
 
 /*
- * Completes the virtual router for the instance `node`, and adds diagnostics where the result
- * differs from the file.
+ * Applies keepalived's defaults to the virtual router of the vrrp_instance `node`. Adds diagnostics
+ * where the result differs from keepalived.conf.
  */
 void import_resolve_instance(struct import_source *source, struct import_router *router,
                              const struct import_node *node);
 
 /*
- * Adds diagnostics for weighted scripts that keepalived ignores. Call this after the groups are
- * known.
+ * Adds diagnostics for weighted scripts that keepalived ignores. Call this after the sync groups
+ * are parsed.
  */
 void import_resolve_weights(struct import_source *source);
 

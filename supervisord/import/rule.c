@@ -49,7 +49,10 @@ static bool is_printable_ascii(const char *token)
     return *token == '\0';
 }
 
-/* A misspelled line may contain the password, even in its first token. */
+/*
+ * Returns true if the statement may contain a password. In a misspelled line, even the first token
+ * can be the password.
+ */
 static bool may_be_secret(const struct import_node *node)
 {
     return strncmp(node->tokens[0], "auth", 4) == 0 ||

@@ -22,7 +22,7 @@ typedef void import_rule_reader(struct import_source *source, const struct impor
 struct import_rule {
     /* Space-separated keywords; "x*" matches a prefix. NULL terminates the table. */
     const char *keyword;
-    import_rule_handler *handle; /* May be NULL. */
+    import_rule_handler *handle; /* Handler for the statement; may be NULL. */
     import_rule_reader
         *read; /* Optional: stores the argument in values[key] of the target router. */
     enum import_key key;
@@ -43,13 +43,13 @@ void import_rule_apply_all(const struct import_rule *rules, struct import_source
 void import_rule_report(struct import_source *source, enum import_diag_kind kind,
                         const struct import_node *node, const char *reason);
 
-/* Like import_rule_diag(), but quotes only the keyword because the statement contains a secret. */
+/* Like import_rule_report(), but quotes only the keyword because the statement contains a secret. */
 void import_rule_report_secret(struct import_source *source, enum import_diag_kind kind,
                                const struct import_node *node, const char *reason);
 
 /*
- * Parse the keyword's argument as an integer or as seconds. On error they add a diagnostic and
- * return false.
+ * These parse the keyword's argument as an integer or as seconds. On error they add a diagnostic
+ * and return false.
  */
 bool import_rule_parse_number(struct import_source *source, const struct import_node *node,
                               int64_t *ret_number);
@@ -63,7 +63,10 @@ import_rule_reader import_rule_read_version, import_rule_read_duration, import_r
 /* Handles a multicast group setting. regha supports only the standard group of each family. */
 import_rule_handler import_rule_handle_multicast_group;
 
-/* Handles the advert HMAC of keepalived 2.4, which regha does not support. The key is not shown. */
+/*
+ * Handles auth_hmac of keepalived 2.4, which regha does not support. The diagnostic omits the
+ * secret key.
+ */
 import_rule_handler import_rule_handle_hmac;
 
 #endif

@@ -8,7 +8,7 @@
 #include "supervisord/import/expand.h"
 #include "supervisord/import/token.h"
 
-/* Windows editors prepend this to UTF-8 files. */
+/* Windows editors prepend a byte order mark to UTF-8 files. */
 #define BYTE_ORDER_MARK "\xef\xbb\xbf"
 #define LINE_BYTES      65536 /* Maximum size of a multi-line definition. */
 

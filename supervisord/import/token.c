@@ -24,14 +24,20 @@ const char *import_token_skip_blanks(const char *text)
     return text;
 }
 
-/* A backslash does not escape '#' or '!', because keepalived removes it and rescans the line. */
+/*
+ * Returns true if a comment starts at `text`. A backslash does not escape '#' or '!', because
+ * keepalived removes the backslash and rescans the line.
+ */
 static bool begins_comment(const char *text)
 {
     text += *text == '\\';
     return *text == '#' || *text == '!';
 }
 
-/* Trailing whitespace may follow the backslash, except in a comment. */
+/*
+ * Returns true if `text` is a backslash at the end of the line. Outside a comment, spaces and tabs
+ * may follow the backslash.
+ */
 static bool is_last_backslash(const char *text, bool is_comment)
 {
     return *text == '\\' && text[1 + strspn(text + 1, is_comment ? "\r" : " \t\r")] == '\0';
@@ -59,7 +65,10 @@ void import_token_strip_comment(char *line)
     *end = '\0';
 }
 
-/* An undefined ${NAME} stays one token so that its diagnostic can show it. */
+/*
+ * The braces of an undefined ${NAME} are skipped, so that a diagnostic can show the whole
+ * reference.
+ */
 const char *import_token_find_brace(const char *text)
 {
     while ((text = strpbrk(text, "{}\"$")) != NULL && *text != '{' && *text != '}') {

@@ -37,9 +37,9 @@ const char *import_token_find_brace(const char *text);
 enum import_token_kind import_token_next(const char **rest, char *token, size_t size_bytes);
 
 /*
- * Like import_token_next(), with the rules that keepalived 2.2.7 uses outside commands (verified
- * with passwords on the wire): only double quotes count, a quote ends a token, and a backslash is
- * an ordinary character.
+ * Like import_token_next(), but for text other than script commands. There keepalived 2.2.7
+ * recognizes only double quotes, ends a token at a quote, and treats a backslash as an ordinary
+ * character. This was verified with the passwords in its adverts.
  */
 enum import_token_kind import_token_next_plain(const char **rest, char *token, size_t size_bytes);
 

@@ -8,8 +8,8 @@
 #include "supervisord/import/translate.h"
 
 /*
- * Converts the command of a vrrp_script into a probe: the program itself, a shell if one is needed,
- * or an equivalent built-in check.
+ * The command of a vrrp_script becomes a probe that runs the program directly, runs it through a
+ * shell, or uses an equivalent built-in check.
  */
 
 #define ARGUMENTS_MAX    16
@@ -40,8 +40,8 @@ static void add_probe_argument(struct import_source *source, struct import_probe
 }
 
 /*
- * Returns true if the command has shell syntax. Quoted tokens belong to the program, and URLs may
- * contain some of these characters.
+ * Returns true if the command contains shell syntax. Quoted tokens are ignored, and so are
+ * characters that are normal in a URL.
  */
 static bool needs_shell(const char *command)
 {
@@ -56,7 +56,8 @@ static bool needs_shell(const char *command)
 }
 
 /*
- * Detects bash syntax. Other shells would read "&>" as "run in the background", which never fails.
+ * Returns true if the command uses bash-only syntax. Other shells would, for example, read "&>" as
+ * "run in the background", so the check would never fail.
  */
 static bool needs_bash(const char *command)
 {
@@ -110,8 +111,10 @@ static const char *base_name(const char *path)
     return slash != NULL && slash[1] != '\0' ? slash + 1 : path;
 }
 
-/* Makes the probe check whether a process with this name is running. */
-/* pgrep -x compares against the truncated process name. */
+/*
+ * Makes the probe check with pgrep -x whether a process with this name is running. The name is
+ * truncated like the kernel's process name.
+ */
 static void use_pgrep(struct import_source *source, struct import_probe *probe, const char *name,
                       const struct import_node *node)
 {
@@ -123,9 +126,9 @@ static void use_pgrep(struct import_source *source, struct import_probe *probe, 
 }
 
 /*
- * Recognizes the common "killall -0 NAME" and "pidof NAME" and returns NAME, otherwise NULL. An
- * unprivileged user may not signal another user's process, even with signal 0, but may search for
- * it.
+ * Recognizes "killall -0 NAME" and "pidof NAME" and returns NAME, otherwise NULL. These are
+ * converted to pgrep, because an unprivileged user cannot send even signal 0 to another user's
+ * process.
  */
 static const char *match_process_check(const char *command, char token[IMPORT_TREE_TOKEN_BYTES])
 {
@@ -204,10 +207,9 @@ static void convert_command(struct import_source *source, struct import_probe *p
 }
 
 /*
- * The command is usually one quoted token. Otherwise the tokens are joined, and those with
- * whitespace are quoted again.
+ * Handles a "script" statement; `target` is the probe. The command is usually one quoted token.
+ * Several tokens are joined, and those with whitespace are quoted again.
  */
-/* Handles a "script" statement; `target` is the probe. */
 static void handle_script_command(struct import_source *source, const struct import_node *node,
                                   void *target)
 {
@@ -228,7 +230,7 @@ static void handle_script_command(struct import_source *source, const struct imp
         convert_command(source, target, command, node);
 }
 
-/* Scripts, processes and interfaces that an instance tracks. */
+/* Limits for the probes that are generated from tracked scripts, processes and interfaces. */
 
 #define US_PER_S        1000000
 #define INTERVAL_MIN_US 100000
@@ -352,8 +354,8 @@ static void handle_weight(struct import_source *source, const struct import_node
 }
 
 /*
- * Applies the defaults. An attempt must finish before the next is due, so a longer timeout raises
- * the interval.
+ * Applies the probe's defaults. If the timeout exceeds the interval, the interval is raised,
+ * because attempts must not overlap.
  */
 static void finish_probe(struct import_source *source, struct import_probe *probe,
                          const struct import_node *node)
@@ -464,7 +466,10 @@ static bool is_defined_later(const struct import_probe *probe, const struct impo
            strcmp(probe->loc.file, line->loc.file) == 0;
 }
 
-/* Returns the weight from "name weight -20", or else the script's own weight. */
+/*
+ * Returns the weight given in a track_script line such as "name weight -20", otherwise the weight
+ * from the vrrp_script.
+ */
 static int64_t effective_weight(const struct import_node *line, const struct import_probe *probe)
 {
     int64_t weight = probe->weight;

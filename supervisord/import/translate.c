@@ -25,7 +25,7 @@ static bool is_in_directory(const char *path, const char *dir)
     return strncmp(path, dir, strlen(dir)) == 0;
 }
 
-/* Returns the reason why a script at this path cannot be run by the launcher, or NULL. */
+/* Returns the reason why regha-launcher cannot run a script at this path, or NULL. */
 static const char *find_script_path_error(const char *path)
 {
     if (is_in_directory(path, "/root/"))
@@ -35,7 +35,10 @@ static const char *find_script_path_error(const char *path)
     return NULL;
 }
 
-/* In this case keepalived 2 has no default user and skips all scripts that name none. */
+/*
+ * Returns true if keepalived 2 has no default user for scripts. It then skips every script that
+ * does not name a user.
+ */
 static bool lacks_default_script_user(const struct import_source *source)
 {
     return source->script_security.file != NULL && source->script_user == NULL &&
@@ -73,7 +76,10 @@ static void check_script_user(struct import_source *source, struct import_locati
         import_diag_add(source->diags, IMPORT_DIAG_MANUAL, loc, command, text);
 }
 
-/* Adds the diagnostics. Call this after all statements of the file are translated. */
+/*
+ * Adds diagnostics about the users that run the scripts. Call this after all statements are
+ * translated.
+ */
 static void check_script_users(struct import_source *source)
 {
     if (lacks_default_script_user(source) && has_script_without_user(source))
@@ -92,7 +98,7 @@ static void check_script_users(struct import_source *source)
                                   router->script_user[state]);
 }
 
-/* The vrrp_sync_group block. */
+/* Returns the virtual router of the vrrp_instance with this name, or NULL. */
 
 static struct import_router *find_router(struct import_source *source, const char *original_name)
 {
@@ -103,7 +109,10 @@ static struct import_router *find_router(struct import_source *source, const cha
     return router;
 }
 
-/* Member names may be on separate lines or on one line. */
+/*
+ * Handles the member list of a vrrp_sync_group. The instance names may be on one line or on
+ * several.
+ */
 static void handle_members(struct import_source *source, const struct import_node *node,
                            void *target)
 {
@@ -173,7 +182,7 @@ static void handle_sync_group(struct import_source *source, const struct import_
     apply_group_weights(source, node, group);
 }
 
-/* Global definitions, and the passes over the tree. */
+/* Upper limit for garp_master_repeat. */
 
 #define GARP_REPEAT_MAX 20
 

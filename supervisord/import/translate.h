@@ -17,15 +17,15 @@
  */
 void import_translate_all(struct import_source *source, const struct import_node *root);
 
-/* Convert a vrrp_script and a vrrp_track_process into probes. */
+/* These convert a vrrp_script or a vrrp_track_process block into a probe. */
 import_rule_handler import_track_handle_script, import_track_handle_process;
 
-/* A vrrp_instance becomes a virtual router. */
+/* Converts a vrrp_instance block into a virtual router. */
 import_rule_handler import_instance_handle;
 
 /*
- * Parts of a vrrp_instance; `target` is its virtual router: notify, track_script or
- * track_process, and track_interface.
+ * Handlers for notify, track_script or track_process, and track_interface inside a vrrp_instance.
+ * `target` is the instance's virtual router.
  */
 import_rule_handler import_notify_handle, import_track_scripts, import_track_interfaces;
 

@@ -74,8 +74,8 @@ static unsigned nesting_depth(const struct import_node *node)
 }
 
 /*
- * A "{" without a keyword is an error. Its statements go into a nameless block, apart from the
- * others.
+ * Reports a "{" without a keyword and creates a nameless block, which keeps its statements separate
+ * from the enclosing block.
  */
 static struct import_node *add_nameless_block(struct import_tree *tree, struct import_location loc)
 {
@@ -159,8 +159,8 @@ static void add_tokens(struct import_tree *tree, struct statement *statement, co
 }
 
 /*
- * The text after a brace in a password is secret and must not become a statement that a diagnostic
- * could quote.
+ * Returns true if `brace` is inside an auth_pass value. The text after it is secret, so it must not
+ * become a statement that a diagnostic could quote.
  */
 static bool is_in_password(const struct statement *statement, const char *brace)
 {

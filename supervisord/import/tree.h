@@ -41,7 +41,7 @@ bool import_tree_init(struct import_tree *tree, struct arena *arena,
 
 void import_tree_add(struct import_tree *tree, struct import_location loc, const char *line);
 
-/* Call this after the last line. */
+/* Reports and closes any unclosed blocks. Call this after the last line. */
 void import_tree_end(struct import_tree *tree);
 
 /* Returns the token at index `i`, or NULL. */
