@@ -69,7 +69,8 @@ static int copy_secret(const struct target *target, const char *path, const char
     int result;
 
     if (length < 0) {
-        (void)unlinkat(target->dir_fd, name, 0); /* Usually there is no copy. */
+        /* Errors are ignored, because usually no copy exists. */
+        (void)unlinkat(target->dir_fd, name, 0);
         return length == -ENOENT ? 0 : (int)length;
     }
     result = write_copy(target, name, secret, length);
@@ -80,7 +81,9 @@ static int copy_secret(const struct target *target, const char *path, const char
     return 0;
 }
 
-/* Whether the configuration can refer to this name; a half-written copy has a different name. */
+/*
+ * Whether `name` is a secret name that regha.conf can refer to. Files with other names are skipped.
+ */
 static bool is_valid_name(const char *name)
 {
     static const char allowed_chars[] =
@@ -89,7 +92,10 @@ static bool is_valid_name(const char *name)
     return name[0] != '.' && name[0] != '-' && name[strspn(name, allowed_chars)] == '\0';
 }
 
-/* A secret that other users can read is rejected here, because reghad sees only the copy. */
+/*
+ * Rejects a secret that other users can access. The check must be made here, because reghad sees
+ * only the copy.
+ */
 static int check_mode(const char *path, struct err *err)
 {
     struct stat st;

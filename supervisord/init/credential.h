@@ -13,9 +13,9 @@
 #define INIT_CREDENTIAL_DIR        "/run/regha/credentials" /* reghad's $CREDENTIALS_DIRECTORY. */
 
 /*
- * Copies the current key to INIT_CREDENTIAL_DIR/cluster.key and each probe secret to probe_NAME,
+ * Copies the cluster key to INIT_CREDENTIAL_DIR/cluster.key and each probe secret to probe_NAME,
  * readable only by reghad's user. Copies of deleted secrets are removed. Returns 0, or a negative
- * errno and `err` if any could not be copied.
+ * errno and `err` if any secret could not be copied.
  */
 int init_credential_renew(struct err *err);
 

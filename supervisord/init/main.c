@@ -69,7 +69,9 @@ static int select_only(struct options *options, const char *name)
     return -EINVAL;
 }
 
-/* Makes the path absolute, because we change directory and the programs outlive our caller. */
+/*
+ * Stores `text` as an absolute path, because regha-init later changes its working directory to "/".
+ */
 static int set_path(const char *text, char path[PATH_MAX])
 {
     if (realpath(text, path) != NULL)
@@ -184,7 +186,10 @@ static void handle_policy_done(void *owner, int status, struct monotime now)
     loop_stop(owner, status);
 }
 
-/* Returns 0, reghad's exit status, or a negative errno and `err`. */
+/*
+ * Runs `reghad --policy` and waits for it. Returns 0, reghad's exit status, or a negative errno and
+ * `err`.
+ */
 static int generate_policy(struct loop *loop, struct options *options, struct err *err)
 {
     static const int signals[] = {SIGCHLD, 0};
@@ -213,7 +218,10 @@ static int generate_policy(struct loop *loop, struct options *options, struct er
     return status;
 }
 
-/* Used by systemd units before a start or reload; starts no programs. */
+/*
+ * Implements --write-policy: writes the launcher's local policy file and starts no daemons. The
+ * systemd units run this before a start or reload.
+ */
 static int write_policy(struct options *options)
 {
     struct loop *loop = NULL;

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * pidfile - ensures that only one regha-init runs, and kills the programs that a killed one left
- * behind.
+ * pidfile - ensures that only one regha-init runs, and kills the programs that a previous
+ * regha-init left behind.
  *
  * A locked file in /run/regha lists the running programs with their start times, so that a reused
- * PID is not confused with one of ours.
+ * PID can be recognized.
  */
 #ifndef SUPERVISORD_INIT_PIDFILE_H
 #define SUPERVISORD_INIT_PIDFILE_H
@@ -17,9 +17,10 @@
 #define INIT_PIDFILE_PATH "/run/regha/init.pids"
 
 /*
- * Takes the lock, kills the programs left by a previous regha-init and waits for them to exit. It
- * uses SIGKILL, because an orderly stop would give up the addresses, whereas a killed program
- * resumes when it is restarted. Returns the descriptor that holds the lock, or a negative errno.
+ * Locks the PID file, kills the programs left by a previous regha-init and waits for them to exit.
+ * It uses SIGKILL because an orderly stop would release the virtual IP addresses, whereas a killed
+ * program resumes when it is restarted. Returns the descriptor that holds the lock, or a negative
+ * errno.
  */
 int init_pidfile_open(const char *path, struct err *err);
 

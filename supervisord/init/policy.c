@@ -27,7 +27,10 @@ static int replace_file(const struct init_policy *policy, struct err *err)
                                        .mode = 0644,
                                        .flags = FILE_IGNORE_UMASK};
 
-    /* Units that start concurrently each write their own temporary file. */
+    /*
+     * Include the PID in the name, because several systemd units may write the policy at the same
+     * time.
+     */
     snprintf(temp_path, sizeof(temp_path), "%s.%d", policy->path, (int)getpid());
     const int r = file_replace(AT_FDCWD, &target, policy->text, policy->used_bytes);
     return r < 0 ? err_set(err, -r, "cannot write %s: %s", policy->path, strerror(-r)) : 0;
@@ -55,7 +58,7 @@ static int evaluate_result(const struct init_policy *policy, struct err *err)
     return replace_file(policy, err) < 0 ? 1 : 0;
 }
 
-/* Finishes once reghad has exited and its output is closed. */
+/* Saves the policy and calls done(), once reghad has exited and its output pipe is closed. */
 static void finish_if_done(struct init_policy *policy, struct monotime now)
 {
     struct err err;
@@ -129,7 +132,7 @@ static int run_reghad(struct init_policy *policy, bool is_quiet)
         return 0;
     close(pipe_fds[0]);
     if (policy->pid != 0)
-        (void)kill(policy->pid, SIGKILL); /* It is reaped like an orphan. */
+        (void)kill(policy->pid, SIGKILL); /* The SIGCHLD handler reaps the killed child later. */
     policy->pid = 0;
     return r;
 }

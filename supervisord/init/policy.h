@@ -22,8 +22,8 @@ struct init_policy {
     const char *path; /* Path of the file to write. */
     void *owner;
     /*
-     * `status` is 0, reghad's exit status, or 1 if reghad could not be run or its output could not
-     * be saved.
+     * Called when reghad has finished. `status` is reghad's exit status, or 1 if reghad could not
+     * be run or its output could not be saved.
      */
     void (*done)(void *owner, int status, struct monotime now);
     int start_error; /* errno from starting reghad; 0 if it started. */
@@ -46,7 +46,7 @@ static inline bool init_policy_is_running(const struct init_policy *policy)
     return policy->program != NULL && (policy->pid != 0 || policy->output.watch != NULL);
 }
 
-/* Handles the exit of child `pid`. Returns whether it was this policy's reghad. */
+/* Handles the exit of child `pid`. Returns true if the child was the `reghad --policy` process. */
 bool init_policy_handle_exit(struct init_policy *policy, pid_t pid, int wait_status,
                              struct monotime now);
 

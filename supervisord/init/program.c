@@ -13,7 +13,9 @@
 #include "base/log.h"
 #include "supervisord/init/spawn.h"
 
-/* A container may forbid this; everything works without it. */
+/*
+ * Protects the program from the OOM killer. Failure is harmless; a container may forbid the change.
+ */
 static void set_oom_score(const struct init_program *program)
 {
     char path[64];

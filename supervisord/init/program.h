@@ -22,14 +22,22 @@ struct init_program {
     const char *name;
     int stop_phase; /* Stop order, starting at 0; programs of the same phase stop together. */
     int64_t stop_timeout_ns; /* Time between SIGTERM and SIGKILL. */
-    int oom_score_adjust;    /* Set while root; the launcher resets it for the registry. */
+    /*
+     * Value for /proc/PID/oom_score_adj. regha-init sets it because lowering it needs root. The
+     * launcher resets it for the registry.
+     */
+    int oom_score_adjust;
     struct loop *loop;
     char path[PATH_MAX];
     char *argv[INIT_PROGRAM_ARGUMENTS_MAX + 1];
-    char *extra_env;       /* Extra environment variable; see spawn.h. */
-    pid_t pid;             /* 0 while not running. */
-    uint32_t start_count;  /* Number of successful starts. */
-    bool is_misconfigured; /* It is misconfigured and waits for a new configuration. */
+    char *extra_env;      /* Extra environment variable; see spawn.h. */
+    pid_t pid;            /* 0 while not running. */
+    uint32_t start_count; /* Number of successful starts. */
+    /*
+     * The program exited with INIT_PROGRAM_EXIT_MISCONFIGURED and is not restarted until the next
+     * reload.
+     */
+    bool is_misconfigured;
     struct monotime started_at;
     struct init_restart restart;
     struct loop_timer restart_timer;

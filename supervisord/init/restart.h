@@ -14,14 +14,15 @@
 
 #define INIT_RESTART_FIRST_NS (100 * NS_PER_MS)
 #define INIT_RESTART_MAX_NS   (5 * NS_PER_S)
-#define INIT_RESTART_RESET_NS (10 * NS_PER_S) /* A run this long resets the backoff. */
+/* The backoff is reset if the program ran for at least this long. */
+#define INIT_RESTART_RESET_NS (10 * NS_PER_S)
 
-/* All zero until the program first exits. */
+/* Restart backoff state of one program; all zero until the program first exits. */
 struct init_restart {
     uint32_t exit_count; /* Consecutive early exits. */
 };
 
-/* Returns the restart delay for a program that was started at `started` and exited `now`. */
+/* Returns the restart delay for a program that was started at `started_at` and exited at `now`. */
 int64_t init_restart_next_delay_ns(struct init_restart *restart, struct monotime started_at,
                                    struct monotime now);
 

@@ -23,7 +23,10 @@ static bool is_manager_variable(const char *variable)
     return false;
 }
 
-/* The caller frees the array, but not the strings. */
+/*
+ * Returns a copy of `environ` without the service manager's variables and with `extra_env`. The
+ * caller frees the array, but not the strings.
+ */
 static char **build_child_environment(char *extra_env)
 {
     size_t count = 0;

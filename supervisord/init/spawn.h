@@ -11,15 +11,16 @@
 struct init_spawn {
     const char *path;
     char *const *argv;
-    int stdout_fd;   /* -1 inherits ours. */
+    /* Descriptor for the child's stdout; with -1 the child inherits regha-init's stdout. */
+    int stdout_fd;
     bool is_quiet;   /* Redirect stderr to /dev/null. */
     char *extra_env; /* An extra environment variable, "NAME=value", or NULL. */
 };
 
 /*
- * The child gets its own process group, so that Ctrl-C reaches only regha-init, which controls the
- * stop order. It does not inherit our service manager's variables (NOTIFY_SOCKET, WATCHDOG_*,
- * LISTEN_*). Returns 0 or a negative errno.
+ * Starts the child in its own process group, so that Ctrl-C reaches only regha-init, which controls
+ * the stop order. The child does not inherit the service manager's variables (NOTIFY_SOCKET,
+ * WATCHDOG_*, LISTEN_*). Returns 0 or a negative errno.
  */
 int init_spawn_start(const struct init_spawn *spawn, pid_t *ret_pid);
 

@@ -14,13 +14,17 @@
 #include "supervisord/init/credential.h"
 #include "supervisord/init/pidfile.h"
 
-#define REGHAD_INDEX   3
-#define STOP_PHASES    3 /* Stop phases of the programs; one more follows for orphaned processes. */
+#define REGHAD_INDEX 3
+/*
+ * Number of phases in which the programs are stopped. An additional last phase stops orphaned
+ * processes.
+ */
+#define STOP_PHASES    3
 #define ORPHAN_STOP_NS (5 * NS_PER_S)
 
 /*
- * In start order: channel servers before their clients, although each side tolerates the other's
- * absence. The launcher's stop timeout allows for a registry that drains.
+ * The programs in start order. IPC servers start before their clients, although each tolerates the
+ * other's absence. The launcher's long stop timeout lets a registry finish its requests.
  */
 static const struct init_program program_defaults[INIT_TREE_PROGRAMS] = {
     {.name = "regha-net",
@@ -47,8 +51,8 @@ const char *init_tree_name(size_t program_index)
 }
 
 /*
- * Sends `signo` (0 only counts) to all our children, including orphans of a dead program that
- * regha-init has adopted. Returns their count. See proc(5), /proc/PID/task/TID/children.
+ * Sends `signo` to all children of regha-init, including adopted orphans, and returns their count.
+ * Signal 0 only counts them. See proc(5), /proc/PID/task/TID/children.
  */
 static int signal_orphans(int signo)
 {
@@ -136,7 +140,10 @@ static void handle_stop_deadline(struct loop_timer *timer, struct monotime now)
     struct init_tree *tree = timer->owner;
 
     kill_phase(tree);
-    /* A killed program's orphans are adopted only now, and each round may produce more. */
+    /*
+     * Repeat every second: when a process is killed, regha-init adopts its children and must kill
+     * those too.
+     */
     (void)loop_timer_set(tree->loop, timer, monotime_add(now, NS_PER_S));
     advance_stop_phase(tree, now);
 }
@@ -153,7 +160,10 @@ static void begin_stop(struct init_tree *tree, int status, struct monotime now)
     advance_stop_phase(tree, now);
 }
 
-/* The container engine may already have provided the credentials. */
+/*
+ * Copies the secrets for reghad, unless the container engine has already set
+ * $CREDENTIALS_DIRECTORY.
+ */
 static void renew_credential(struct init_tree *tree)
 {
     static char variable[] = "CREDENTIALS_DIRECTORY=" INIT_CREDENTIAL_DIR;
@@ -177,7 +187,9 @@ static void start_programs(struct init_tree *tree, struct monotime now)
     service_ready(&tree->service);
 }
 
-/* A misconfigured program is restarted with each new configuration. */
+/*
+ * Sends SIGHUP to reghad, and starts the programs that exited because of an invalid configuration.
+ */
 static void apply_reload(struct init_tree *tree, struct monotime now)
 {
     const bool was_misconfigured = tree->programs[REGHAD_INDEX].is_misconfigured;
@@ -201,7 +213,10 @@ static void handle_policy_done(void *owner, int status, struct monotime now)
         init_policy_start(&tree->policy, tree->is_started, now);
         return;
     }
-    /* Even for an invalid configuration, which reghad itself rejects. */
+    /*
+     * Reload even if generating the policy failed, because reghad rejects an invalid configuration
+     * itself.
+     */
     if (tree->is_started)
         apply_reload(tree, now);
     else if (status == 0)
@@ -276,8 +291,9 @@ static void handle_signal(void *owner, int signo, struct monotime now)
         reload(tree, now);
     else if (!tree->is_stopping)
         begin_stop(tree, 0, now);
+    /* A second stop signal immediately kills the programs that are being stopped. */
     else if (!tree->has_sent_sigkill)
-        kill_phase(tree); /* A second signal kills the current phase immediately. */
+        kill_phase(tree);
 }
 
 static int set_up_program(struct init_tree *tree, size_t program_index,

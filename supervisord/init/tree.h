@@ -2,9 +2,9 @@
 /*
  * tree - manages all of a node's programs: startup, reload, reaping and stop order.
  *
- * reghad stops first, so that it does not react to the others stopping. regha-vrrp follows, and
- * gives up its addresses while regha-net is still running. Then the rest stop, and finally any
- * processes that they left behind.
+ * reghad stops first, so that it does not react to the other programs stopping. regha-vrrp stops
+ * next, and releases its virtual IP addresses while regha-net is still running. Then the remaining
+ * programs stop, and finally any processes that they left behind.
  */
 #ifndef SUPERVISORD_INIT_TREE_H
 #define SUPERVISORD_INIT_TREE_H
@@ -21,10 +21,11 @@
 
 struct init_tree_params {
     char *dir;    /* Directory of the programs. */
-    char *config; /* An absolute path. */
+    char *config; /* Absolute path of regha.conf. */
     char *log_level;
-    bool is_selected[INIT_TREE_PROGRAMS]; /* Indexed like init_tree_name(). */
-    int pidfile_fd;                       /* Returned by init_pidfile_open(). */
+    /* Which programs to run; indexed like init_tree_name(). */
+    bool is_selected[INIT_TREE_PROGRAMS];
+    int pidfile_fd; /* Returned by init_pidfile_open(). */
 };
 
 struct init_tree {
@@ -37,7 +38,8 @@ struct init_tree {
     int pidfile_fd; /* See pidfile.h. */
     pid_t recorded_pids[INIT_TREE_PROGRAMS];
     bool is_started;
-    bool must_reload; /* A reload was requested while the policy was still being written. */
+    /* A reload was requested while the launcher's policy file was still being written. */
+    bool must_reload;
     bool is_stopping;
     bool has_sent_sigkill; /* SIGKILL was sent in the current stop phase. */
     int stop_phase;
