@@ -6,11 +6,11 @@
 #include "base/macro.h"
 
 /*
- * how long a storage peer whose host is heard may take to answer.
+ * Adaptive reply timeout for a storage peer whose host is reachable.
  *
- * Pure. A frozen process and a busy one look the same for a while: connections are made, and nobody
- * answers. Where any peer has been slow of late all of them are likely to be, and get several times
- * as long as the slowest took; where all answer at once answer_timeout is long enough.
+ * A frozen process and a busy process look alike for a while: connections succeed, but no reply
+ * arrives. If any peer was slow recently, all peers are likely to be slow, so the timeout is a
+ * multiple of the slowest response. If all peers respond quickly, answer_timeout applies.
  */
 
 #define RESPONSE_WINDOW_NS (10 * NS_PER_S)
@@ -53,21 +53,19 @@ static int64_t breaker_timeout_ns(const struct breaker_inputs *inputs)
     return MAX(min_ns, slowest_ns * SLOW_FACTOR);
 }
 
-/* The circuit breaker. */
-
-/* Evaluation interval while all peers answer; short enough to detect our own stalls. */
+/* Evaluation interval while all peers answer. It is short enough to detect stalls of reghad. */
 #define EVALUATION_INTERVAL_NS        (250 * NS_PER_MS)
 #define URGENT_EVALUATION_INTERVAL_NS (25 * NS_PER_MS)
 /*
- * Time allowed for the final probes. A link that recovers just as the silence period ends answers
- * within this time. Because clocks differ, a second probe follows after half of it, and covers a
- * link that was down that much longer.
+ * Time allowed for the last two probes before a breaker opens. A link that recovers just as the
+ * silence period ends answers the first probe. The second probe starts after half of this time, to
+ * allow for clock differences.
  */
 #define FINAL_PROBE_NS   (10 * NS_PER_MS)
 #define URGENT_PERIOD_NS (5 * NS_PER_S)
 /* A second connection attempt shortly after the first distinguishes packet loss from silence. */
 #define CONNECT_ATTEMPTS_MIN 2
-/* A reply within this many probe intervals prevents opening the breaker. */
+/* A peer that replied within this many probe intervals counts as responsive. */
 #define RECENT_REPLY_INTERVALS 2
 #define BACKOFF_FIRST_NS       (1 * NS_PER_S)
 #define BACKOFF_MAX_NS         (60 * NS_PER_S)
@@ -117,8 +115,8 @@ unsigned breaker_max_unavailable_peers(const struct breaker_params *params)
 }
 
 /*
- * Returns how long the peer has not answered; 0 if it answered the last probe. Time in which this
- * process stalled is excluded, because it could not have received a reply then.
+ * Returns how long the peer has not answered; 0 if it answered the last probe. Time in which reghad
+ * stalled is excluded, because no reply could be received during a stall.
  */
 static int64_t unanswered_ns(const struct breaker *breaker, const struct breaker_inputs *inputs,
                              size_t i, struct monotime now)
@@ -145,7 +143,10 @@ static bool is_silent(const struct breaker *breaker, const struct breaker_inputs
     return unanswered_ns(breaker, inputs, i, now) >= inputs->params.connect_timeout_ns;
 }
 
-/* Whether not even a TCP connection succeeds. A busy peer still connects, but replies late. */
+/*
+ * Whether the peer does not even accept TCP connections. A peer that is merely busy accepts them
+ * but replies late.
+ */
 static bool is_unreachable(const struct breaker *breaker, const struct breaker_inputs *inputs,
                            size_t i, struct monotime now)
 {
@@ -165,9 +166,9 @@ static struct monotime last_response_time(const struct breaker_peer *peer)
 }
 
 /*
- * Whether another peer has answered a probe started after this peer fell silent, which proves that
- * our node and network work. If our own link fails, all peers fall silent together, although their
- * timeouts do not all expire at once.
+ * Whether another peer has answered a probe that started after peer `i` stopped answering. This
+ * proves that the local node and its network work. If the local link fails, all peers stop
+ * answering together, but their timeouts expire at different times.
  */
 static bool other_peer_responds(const struct breaker_inputs *inputs, size_t i, struct monotime now)
 {
@@ -186,17 +187,15 @@ static bool other_peer_responds(const struct breaker_inputs *inputs, size_t i, s
 }
 
 /*
- * Returns the time until which both the host and our probes must stay silent, or MONOTIME_NEVER if
- * the host is not silent. If regha no longer runs on the host, its heartbeats stopped long ago and
- * are no evidence about the network now.
+ * Returns when the silence period of the peer's host ends, or MONOTIME_NEVER if the host is not
+ * silent. The period starts when the first missing heartbeat or advert was due. If regha stopped on
+ * that host long ago, the period starts with the first unanswered probe instead.
  *
- * A link that goes down at `cut` for at most `silence_ns` must not open the breaker. Everything due
- * before `cut` has arrived, and the first missing message was due at `missed`, so cut <= missed.
- * The link is back at cut + silence_ns <= missed + silence_ns = end. Connections started at `end`
- * and FINAL_PROBE_NS / 2 later therefore succeed if the host is alive, and decide the matter
- * FINAL_PROBE_NS after `end`. So a dead host is cut off silence_ns + FINAL_PROBE_NS after its first
- * missing heartbeat or advert was due; any earlier would be unsafe. From an Active node, one is due
- * every half advert interval.
+ * A link outage of at most silence_ns must not open the breaker. The outage began no later than the
+ * first missing message was due, so the link is back by the end of the period. Two final probes, at
+ * the end and FINAL_PROBE_NS / 2 later, therefore succeed if the host is alive. A dead host is cut
+ * off FINAL_PROBE_NS after the end; any earlier would be unsafe. From an Active node, a message is
+ * due every half advert interval.
  */
 static struct monotime silence_period_end(const struct breaker_params *params,
                                           const struct breaker_peer *peer, int64_t elapsed_ns,
@@ -231,8 +230,8 @@ static int64_t counted_silence_ns(const struct breaker *breaker,
 }
 
 /*
- * Whether the probes started at the end of the silence, and FINAL_PROBE_NS / 2 later, have had time
- * to complete.
+ * Whether the two final probes have had time to complete. They start at `silence_end_at` and
+ * FINAL_PROBE_NS / 2 later.
  */
 static bool final_probes_done(const struct breaker *breaker, const struct breaker_peer *peer,
                               struct monotime silence_end_at, struct monotime now)
@@ -244,8 +243,8 @@ static bool final_probes_done(const struct breaker *breaker, const struct breake
 }
 
 /*
- * Like counted_silence_ns(), for a peer whose host is silent too. Counts only from our last stall,
- * because regha-vrrp may have stalled as well and not read the heartbeats that arrived.
+ * Like counted_silence_ns(), for a peer whose host sends no heartbeats either. Counts only from
+ * reghad's last stall, because regha-vrrp may have stalled too and not read the heartbeats.
  */
 static int64_t counted_host_silence_ns(const struct breaker *breaker,
                                        const struct breaker_inputs *inputs, size_t i,
@@ -254,7 +253,10 @@ static int64_t counted_host_silence_ns(const struct breaker *breaker,
     return cap_to_elapsed(counted_silence_ns(breaker, inputs, i, now), breaker->last_stall_at, now);
 }
 
-/* Whether both the peer's host and its storage port are silent. */
+/*
+ * Whether both the host's heartbeats and the peer's storage port have been silent long enough to
+ * open the breaker.
+ */
 static bool is_dead(const struct breaker *breaker, const struct breaker_inputs *inputs, size_t i,
                     struct monotime now)
 {
@@ -272,8 +274,8 @@ static bool is_dead(const struct breaker *breaker, const struct breaker_inputs *
 }
 
 /*
- * Returns why the peer counts as silent, BREAKER_REASON_EARLY if it is too early to decide, or
- * BREAKER_REASON_NONE if the peer answers.
+ * Returns how the peer has failed: host silent, host frozen or no answer. Returns
+ * BREAKER_REASON_TOO_EARLY if that is not certain yet, or BREAKER_REASON_NONE if the peer answers.
  */
 static enum breaker_reason classify_silence(const struct breaker *breaker,
                                             const struct breaker_inputs *inputs, size_t i,
@@ -308,7 +310,7 @@ static bool is_hung(const struct breaker *breaker, const struct breaker_inputs *
     return unanswered_ns(breaker, inputs, i, now) >= inputs->params.answer_timeout_ns;
 }
 
-/* Counts the other peers that are, or may soon be, unavailable to the storage. */
+/* Counts the peers other than `i` that are, or may soon be, unavailable to the storage. */
 static unsigned count_possibly_unavailable(const struct breaker *breaker,
                                            const struct breaker_inputs *inputs, size_t i,
                                            struct monotime now)
@@ -329,8 +331,8 @@ static unsigned count_possibly_unavailable(const struct breaker *breaker,
 }
 
 /*
- * Like count_lost(), for a breaker that is already open: peers that are merely slow must not close
- * it.
+ * Counts the peers other than `i` that are certainly unavailable. Used while the breaker of `i` is
+ * open, because peers that are merely slow must not close it.
  */
 static unsigned count_certainly_unavailable(const struct breaker *breaker,
                                             const struct breaker_inputs *inputs, size_t i,
@@ -461,7 +463,9 @@ static bool all_peers_unreachable(const struct breaker *breaker,
     return is_any_unreachable;
 }
 
-/* Accumulates the time since the first unanswered probe during which this process stalled. */
+/*
+ * Adds `duration_ns` to the time that reghad has stalled since the peer's first unanswered probe.
+ */
 static void add_stall_time(struct breaker_peer_state *peer_state, struct monotime unanswered_since,
                            int64_t duration_ns)
 {
@@ -472,8 +476,9 @@ static void add_stall_time(struct breaker_peer_state *peer_state, struct monotim
 }
 
 /*
- * Detects that this process stalled, in which case silence in that period may be our own fault.
- * After a long stall, the kernel rules of the open breakers have expired.
+ * Returns whether reghad stalled since the last evaluation, in which case missing replies may not
+ * be the peers' fault. A long stall also closes the open breakers, because their kernel rules have
+ * expired.
  */
 static bool detect_stall(struct breaker *breaker, const struct breaker_inputs *inputs, size_t count,
                          struct monotime now)
@@ -500,7 +505,8 @@ static struct monotime earlier_if_future(struct monotime next_check_at, struct m
 }
 
 /*
- * Returns when to evaluate this peer next, because the periodic tick may miss the deciding moments.
+ * Returns when to evaluate this peer next. The periodic evaluation is too coarse for the final
+ * probes and timeouts.
  */
 static struct monotime schedule_next_check(const struct breaker *breaker,
                                            const struct breaker_inputs *inputs, size_t i,
@@ -572,7 +578,7 @@ struct breaker_verdict breaker_evaluate(struct breaker *breaker,
         breaker->last_isolated_at = now;
     verdict.unavailable_limit = breaker_max_unavailable_peers(&inputs->params);
     verdict.next_check = MONOTIME_NEVER;
-    /* Evaluate open breakers first, because closing one may allow another to open. */
+    /* Evaluate open breakers first, because closing one breaker may allow another to open. */
     for (size_t i = 0; i < count; i++)
         if (breaker->peers[i].state == BREAKER_OPEN)
             evaluate_peer(breaker, inputs, i, &verdict, now);

@@ -1,18 +1,19 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * breaker - decides which unresponsive storage peers to cut off, and for how long.
+ * breaker - the circuit breaker: decides which unresponsive storage peers to cut off, and for how
+ * long.
  *
  * Pure. A MinIO peer that loses power stalls all reads of the storage until its connections fail.
  * Opening its circuit breaker cuts the peer off locally, which ends the stall at once. Reports from
- * other nodes never suffice: our own new connections to the peer must go unanswered while another
- * peer answers probes that started no earlier. The breaker never cuts off more peers than the
- * storage can spare, and never opens because this process itself stalled.
+ * other nodes never suffice to open a breaker. This node's own new connections to the peer must go
+ * unanswered, while another peer answers probes that started no earlier. The breaker never cuts off
+ * more peers than the storage can spare, and never opens because reghad itself stalled.
  *
  * A peer's host is "silent" if its heartbeats and adverts have stopped. A peer is "suspect" while
  * it does not answer or its breaker is not closed.
  *
  * Measured with MinIO on four nodes: without the breaker, every read stalls for 18 to 38 s after
- * one node loses power. Cutting off a healthy node for 3 s delays its own reads by 1 s.
+ * one node loses power. Cutting off a healthy node for 3 s delays that node's reads by 1 s.
  */
 #ifndef SUPERVISORD_BREAKER_H
 #define SUPERVISORD_BREAKER_H
@@ -22,19 +23,23 @@
 
 #include "base/monotime.h"
 
-/* The observations of the storage peers that the circuit breaker evaluates. */
+/* Maximum number of storage peers that the circuit breaker monitors. */
 
 #define BREAKER_PEERS_MAX 64
 
-/* If this process stalls for this long, the results of earlier probes are unreliable. */
+/*
+ * An evaluation that is this late means that reghad stalled. The results of earlier probes are then
+ * unreliable.
+ */
 #define BREAKER_STALL_THRESHOLD_NS (100 * NS_PER_MS)
 /* The kernel rule of an open breaker expires after this time unless it is renewed. */
 #define BREAKER_RULE_LIFETIME_NS (900 * NS_PER_MS)
 
-/* Reachability of the peer's host, based on its heartbeats and, while it is Active, its adverts. */
+/* Reachability of the host that runs a storage peer, based on its heartbeats and VRRP adverts. */
 enum breaker_host {
-    BREAKER_HOST_UNKNOWN, /* The host is not a node, or is not being monitored at the moment. */
-    /* Also used if the host announced its shutdown, which does not count as silence. */
+    /* The host is not a regha node, or is not being monitored at the moment. */
+    BREAKER_HOST_UNKNOWN,
+    /* Messages arrive from the host, or the host announced its shutdown. */
     BREAKER_HOST_REACHABLE,
     BREAKER_HOST_SILENT,
 };
@@ -43,27 +48,28 @@ struct breaker_params {
     int64_t interval_ns;         /* Probe interval while all peers answer. */
     int64_t suspect_interval_ns; /* Probe interval for a peer that does not answer. */
     int64_t connect_timeout_ns;  /* A connection attempt counts as failed after this time. */
-    int64_t
-        answer_timeout_ns; /* Reply timeout while the host is reachable; see breaker_timeout.h. */
-    int64_t silence_ns;    /* A host counts as silent only after this long without a message. */
+    int64_t answer_timeout_ns; /* Minimum time that a peer on a reachable host may take to reply. */
+    int64_t silence_ns;        /* A host counts as silent only after this long without a message. */
     unsigned max_open;
-    unsigned drives_per_node, drives_per_set, read_quorum; /* Counted in drives; 0 means unknown. */
+    /* MinIO's erasure set layout, counted in drives; 0 means unknown. */
+    unsigned drives_per_node, drives_per_set, read_quorum;
 };
 
-/* The results of our own probes of one peer. A timestamp of 0 means never. */
+/* The results of this node's probes of one storage peer. A timestamp of 0 means never. */
 struct breaker_peer {
     bool is_excluded; /* The peer is a loopback address or an address of this host. */
     enum breaker_host host_reachability;
     struct monotime
         heartbeat_missed_at; /* When the host's first missing heartbeat or advert was due. */
     struct monotime unanswered_since; /* Start of the first unanswered probe; 0 if there is none. */
-    unsigned attempt_count;           /* Connection attempts since then, including the first. */
+    unsigned attempt_count; /* Connection attempts since unanswered_since, including the first. */
     struct monotime second_attempt_at; /* Start of the second attempt. */
     struct monotime last_attempt_at;   /* Start of the latest attempt. */
-    struct monotime connected_at;      /* When one of these attempts connected, if any did. */
+    /* When an attempt since unanswered_since established a TCP connection. */
+    struct monotime connected_at;
     struct monotime answered_probe_start,
         answered_at; /* Start and end of the latest probe that got any reply. */
-    /* Start and end of the latest probe that was refused. */
+    /* Start and end of the latest probe whose connection was refused. */
     struct monotime refused_probe_start, refused_at;
     int64_t slowest_response_ns; /* Longest recent response time while the peer was not cut off. */
 };
@@ -82,19 +88,19 @@ struct breaker_timeout {
     int64_t previous_slowest_ns;  /* Slowest response in the previous window. */
 };
 
-/* Records a response time. `response_ns` is 0 if no reply has arrived. */
+/* Records a storage peer's response time. Pass 0 if no reply has arrived. */
 void breaker_timeout_record(struct breaker_timeout *history, int64_t response_ns,
                             struct monotime now);
 
 /* Returns the slowest response time of the last 10 to 20 seconds, for struct breaker_peer. */
 int64_t breaker_timeout_slowest_ns(const struct breaker_timeout *history);
 
-/* The circuit breaker. */
+/* State of the circuit breaker of one storage peer. */
 
 enum breaker_state {
     BREAKER_CLOSED,
     BREAKER_OPEN,      /* The peer is cut off. */
-    BREAKER_HALF_OPEN, /* The peer answers again: no longer cut off, but not trusted yet. */
+    BREAKER_HALF_OPEN, /* The peer answers again. It is no longer cut off, but not trusted yet. */
     BREAKER_STATE_COUNT,
 };
 
@@ -104,17 +110,21 @@ enum breaker_state {
  */
 enum breaker_reason {
     BREAKER_REASON_NONE,
-    BREAKER_REASON_HOST_SILENT, /* The host is silent and connection attempts get no response. */
-    BREAKER_REASON_HOST_FROZEN, /* The host is silent; connections succeed but get no reply. */
+    /* No heartbeats or adverts from the host, and TCP connection attempts time out. */
+    BREAKER_REASON_HOST_SILENT,
+    /* No heartbeats or adverts from the host; TCP connections succeed but get no reply. */
+    BREAKER_REASON_HOST_FROZEN,
     /* Only the storage port is unresponsive, and the longer timeout has expired. */
     BREAKER_REASON_NO_ANSWER,
     /* Reasons for not opening the breaker: */
-    BREAKER_REASON_TOO_EARLY,       /* The peer may still answer. */
-    BREAKER_REASON_EXCLUDED,        /* The peer is this host. */
-    BREAKER_REASON_NO_PEER_ANSWERS, /* No other peer answers either, so the fault is local or global. */
-    BREAKER_REASON_LIMIT,           /* The storage cannot spare another peer. */
-    BREAKER_REASON_BACKOFF,         /* The peer was cut off only recently. */
-    BREAKER_REASON_DISABLED,        /* Disabled because the nodes cannot exchange heartbeats. */
+    BREAKER_REASON_TOO_EARLY, /* The timeout has not expired, so the peer may still answer. */
+    BREAKER_REASON_EXCLUDED,  /* The peer is this host. */
+    /* No other peer answers either, so the fault is on this node or affects all peers. */
+    BREAKER_REASON_NO_PEER_ANSWERS,
+    /* Cutting off another peer would cost the storage its read quorum or exceed max_open. */
+    BREAKER_REASON_LIMIT,
+    BREAKER_REASON_BACKOFF,  /* The peer was cut off recently, and its backoff has not expired. */
+    BREAKER_REASON_DISABLED, /* Disabled because the nodes cannot exchange heartbeats. */
     BREAKER_REASON_COUNT,
 };
 
@@ -127,50 +137,54 @@ struct breaker_peer_state {
     struct monotime reset_at; /* Probe failures that began before this time no longer count. */
     /* Start of the first unanswered probe, as of the last evaluation. */
     struct monotime unanswered_since;
-    int64_t stalled_ns; /* How long this process has stalled since unanswered_since. */
+    int64_t stalled_ns; /* How long reghad has stalled since unanswered_since. */
     uint64_t open_counts[BREAKER_REASON_COUNT];
 };
 
 /* Breaker state for one storage cluster. Peers are identified by their array index. */
 struct breaker {
     struct breaker_peer_state peers[BREAKER_PEERS_MAX];
-    struct monotime evaluated_at,
-        next_check; /* Time of the last evaluation, and when the next was due; 0 means never. */
-    struct monotime last_stall_at; /* When this process last stalled; 0 means never. */
+    /* Time of the last evaluation, and the time scheduled for the next; 0 means never. */
+    struct monotime evaluated_at, next_check;
+    struct monotime last_stall_at; /* When reghad last stalled; 0 means never. */
     /* When all peers were last unreachable at once; 0 means never. */
     struct monotime last_isolated_at;
 };
 
 struct breaker_peer_verdict {
     enum breaker_state state;
-    /* Why the breaker is open, or why not although the peer is unresponsive. */
+    /* Why the breaker is open, or why it stays closed although the peer is unresponsive. */
     enum breaker_reason reason;
     bool is_suspect;  /* The peer does not answer: probe it and the other peers more often. */
     bool has_changed; /* This evaluation changed the state. */
-    bool probe_now;   /* Send the final, deciding probe now. */
+    bool probe_now; /* Probe the peer immediately; the result decides whether its breaker opens. */
 };
 
 struct breaker_verdict {
     struct breaker_peer_verdict peers[BREAKER_PEERS_MAX];
     size_t open_count;
     unsigned unavailable_limit; /* Maximum number of peers that may be cut off or lost at once. */
-    bool has_suspect_peer;      /* At least one peer is suspect. */
-    bool is_urgent;             /* A peer may be cut off soon. */
-    /* This process stalled: probe all peers again, because probes in flight are unreliable. */
+    /* At least one peer does not answer or has a breaker that is not closed. */
+    bool has_suspect_peer;
+    bool is_urgent; /* A peer may be cut off soon. */
+    /*
+     * reghad itself stalled. All peers must be probed again, because probes in flight are
+     * unreliable.
+     */
     bool has_stalled;
     struct monotime next_check; /* Latest time for the next evaluation. */
 };
 
 /*
- * Updates the breakers from the evidence. The evidence must list the same peers at the same indexes
- * as in the previous call, unless breaker_remap() was called in between.
+ * Updates the circuit breakers of all storage peers. Each peer must have the same index in the
+ * inputs as in the previous call, unless breaker_remap() was called in between.
  */
 struct breaker_verdict breaker_evaluate(struct breaker *breaker,
                                         const struct breaker_inputs *inputs, struct monotime now);
 
 /*
- * Adapts the state to a new peer list. Peer `i` had index `old_index[i]` before, or is new if that
- * value is BREAKER_PEERS. The state of removed peers is dropped.
+ * Adapts the breaker states to a new peer list. `old_index[i]` is the previous index of peer `i`,
+ * or BREAKER_PEERS_MAX for a new peer. The state of removed peers is dropped.
  */
 void breaker_remap(struct breaker *breaker, const size_t *old_index, size_t count);
 

@@ -158,7 +158,8 @@ struct bundle_order_version bundle_order_undecided_version(const struct bundle_o
 {
     const struct bundle_order_version current = bundle_order_current_version(order);
     struct bundle_order_version undecided = {.generation = 0};
-    size_t unknown_votes = 0; /* Nodes that are unreachable or have no vote record. */
+    /* Counts the nodes that are unreachable or have lost their saved votes. */
+    size_t unknown_votes = 0;
 
     for (size_t i = 0; i < order->node_count; i++)
         unknown_votes += !order->reports[i].is_reachable || order->reports[i].lacks_vote_record;

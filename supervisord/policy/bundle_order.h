@@ -1,21 +1,23 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * bundle_order - the consensus rules that decide which bundle is current in the cluster.
+ * bundle_order - the consensus rules that decide which configuration bundle is current in the
+ * cluster.
  *
  * Pure. A version is a generation number plus the digest of a bundle. A node acknowledges (votes
- * for) at most one digest per generation, never a generation older than its last vote, and only
- * after the vote is on its disk. A generation is current once a majority of all nodes has
- * acknowledged it. Because any two majorities share a node, no generation has two digests, and two
- * partitions of a cluster cannot both publish. A generation that may have become current must be
- * settled before a newer one is proposed.
+ * for) at most one digest per generation, and never a generation older than its last vote. A vote
+ * counts only once it is on disk. A generation is current once a majority of all nodes has
+ * acknowledged it. Any two majorities have a node in common, so no generation has two digests, and
+ * two partitions of a cluster cannot both publish. A generation that may have become current must
+ * be settled before a newer one is proposed.
  *
  * A node that lost its disk has no vote record. It runs the current bundle, but does not vote until
- * all other nodes are reachable and know its new store_id. It then votes only for generations above
- * all that any node has seen. A reachable majority would not be enough: this node and an
- * unreachable one may have committed a bundle unknown to all others, and a second bundle could win
- * the same generation. The other nodes must know the store_id so that they reject offers still in
- * flight from before the loss. bundle_order_test loses disks at random and shows that the weaker
- * rules are unsafe.
+ * all other nodes are reachable and know its new store_id. Afterwards it votes only for generations
+ * above the highest that any node has seen.
+ *
+ * A reachable majority would not be enough. This node and an unreachable node may have committed a
+ * bundle unknown to all others, and a second bundle could win the same generation. The other nodes
+ * must know the store_id to reject offers that were sent before the loss. bundle_order_test loses
+ * disks at random and shows that the weaker rules are unsafe.
  */
 #ifndef SUPERVISORD_BUNDLE_ORDER_H
 #define SUPERVISORD_BUNDLE_ORDER_H
@@ -34,59 +36,71 @@ struct bundle_order_version {
 };
 
 /*
- * State of a generation's trial. If nodes disagree, the higher value wins. The rules are in
- * bundle_trial.h.
+ * State of a bundle's trial, the period in which a new bundle is verified and can be rolled back.
+ * If nodes disagree, the higher value wins. The rules are in bundle_trial.h.
  */
 enum bundle_order_trial_state {
-    BUNDLE_ORDER_TRIAL_NONE, /* Unknown; the bundle is kept. */
-    /* New bundle that has not served yet; if it fails, roll back to `other`. */
+    BUNDLE_ORDER_TRIAL_NONE, /* No trial is known; the bundle is not rolled back. */
+    /*
+     * A new bundle with which no registry has served yet. If it fails, `other_version` is restored.
+     */
     BUNDLE_ORDER_TRIAL_NEW,
-    BUNDLE_ORDER_TRIAL_ROLLBACK,    /* Rolled back because `other` failed; has not served yet. */
+    /* The previous bundle was restored because `other_version` failed, but has not served yet. */
+    BUNDLE_ORDER_TRIAL_ROLLBACK,
     BUNDLE_ORDER_TRIAL_ROLLED_BACK, /* Rolled back, and the restored bundle serves. */
-    /* The new bundle again, because the previous one (`other`) failed too. */
+    /* The new bundle was restored, because the previous bundle (`other_version`) failed too. */
     BUNDLE_ORDER_TRIAL_BOTH_FAILED,
-    BUNDLE_ORDER_TRIAL_ACCEPTED, /* The bundle has served, or an operator chose it. */
+    /* A registry has served with the bundle, or an operator chose it. */
+    BUNDLE_ORDER_TRIAL_ACCEPTED,
     BUNDLE_ORDER_TRIAL_STATE_COUNT,
 };
 
 #define BUNDLE_ORDER_REASON_BYTES 192
 
 struct bundle_order_trial {
-    /* The generation on trial. The trial is ignored unless this is the current generation. */
+    /* The generation being verified. This struct is ignored unless that generation is current. */
     uint64_t generation;
     uint8_t state;
     struct bundle_order_version other_version;
     char reason[BUNDLE_ORDER_REASON_BYTES]; /* Why the new bundle failed; empty if unknown. */
 };
 
-/* The state that a node reports about itself. Our own report reflects what is on our disk. */
+/*
+ * A node's report of its bundle consensus state. The local node's report reflects what is saved on
+ * disk.
+ */
 struct bundle_order_report {
     /* A report arrived recently. If false, the other fields are stale and do not count. */
     bool is_reachable;
     bool lacks_vote_record;  /* The node has no record of its votes: it is new or lost its disk. */
     bool knows_our_store_id; /* The node knows our current store_id. */
-    bool has_files; /* The node runs the registry, so its files count for "when-all-agree". */
+    /* The node is not a witness, so its configuration files count for "publish when-all-agree". */
+    bool has_files;
     struct bundle_order_version acknowledged;
     struct bundle_order_version current;
-    uint64_t highest_seen_generation; /* Highest generation the node has seen from any source. */
-    /* Own report only: generations up to this one are no longer acknowledged. */
+    /* Highest generation that the node has seen from any source. */
+    uint64_t highest_seen_generation;
+    /* Local node only: it does not vote for generations up to this number. */
     uint64_t vote_floor;
-    /* Digest of the node's local files; empty while unknown. */
+    /* Digest of the node's local configuration files; empty while unknown. */
     char files_digest[DIGEST_TEXT_BYTES];
     /* Digest of the node's registry binary; empty while unknown. */
     char binary_digest[DIGEST_TEXT_BYTES];
-    /* Identifies the node's on-disk state and changes after each loss; 0 if not received yet. */
+    /*
+     * Random ID of the node's on-disk vote record, regenerated if the record is lost; 0 if not
+     * received yet.
+     */
     uint64_t store_id;
     /*
-     * Own report only: digest of our files when another bundle became current. These files do not
-     * count as new and are not published automatically.
+     * Local node only: digest of the local files at the time another bundle became current. These
+     * files are not published automatically.
      */
     char replaced_files_digest[DIGEST_TEXT_BYTES];
-    struct bundle_order_trial trial; /* Trial of the `current` version. */
+    struct bundle_order_trial trial; /* Verification (trial) state of the `current` version. */
 };
 
 struct bundle_order {
-    size_t node_count; /* Number of nodes, including this one. */
+    size_t node_count; /* Includes this node. */
     size_t self_index;
     struct bundle_order_report reports[BUNDLE_ORDER_NODES_MAX];
 };
@@ -94,14 +108,14 @@ struct bundle_order {
 size_t bundle_order_majority_size(size_t count);
 size_t bundle_order_count_reachable(const struct bundle_order *order); /* Includes this node. */
 
-/* Whether the reachable nodes that have a vote record form a majority. */
+/* Whether the reachable nodes form a majority, not counting nodes that lost their saved votes. */
 bool bundle_order_has_majority(const struct bundle_order *order);
 
 /* Returns the highest generation in any report, including those of unreachable nodes. */
 uint64_t bundle_order_highest_seen(const struct bundle_order *order);
 
 /*
- * Whether this node has no vote record but may vote again, for generations above
+ * Whether this node, which lost its saved votes, may resume voting for generations above
  * bundle_order_highest_seen().
  */
 bool bundle_order_may_resume_voting(const struct bundle_order *order);
@@ -112,7 +126,7 @@ enum bundle_order_vote {
     BUNDLE_ORDER_VOTE_DUPLICATE, /* The node has already acknowledged this version. */
     BUNDLE_ORDER_VOTE_TOO_OLD,   /* The node has acknowledged a newer generation. */
     BUNDLE_ORDER_VOTE_CONFLICT,  /* The node has acknowledged another digest in this generation. */
-    /* The node has no vote record and has not reached all other nodes yet. */
+    /* The node lost its saved votes and must first reach all other nodes. */
     BUNDLE_ORDER_NO_VOTE_RECORD,
     BUNDLE_ORDER_NODES_DIFFER, /* The sender has a different node list. */
     /* The offer appears to date from before the sender lost its state. */
@@ -129,15 +143,16 @@ const char *bundle_order_vote_text(enum bundle_order_vote vote);
 struct bundle_order_version bundle_order_current_version(const struct bundle_order *order);
 
 /*
- * Returns a version newer than the current one that a majority may have acknowledged, going by the
- * reachable nodes. It must be offered again before any other. Generation 0 means none.
+ * Returns an undecided version: one that is newer than the current version and may have a majority,
+ * if the unknown votes are counted. It must be offered again before any other version. Generation 0
+ * means none.
  */
 struct bundle_order_version bundle_order_undecided_version(const struct bundle_order *order);
 
 /*
- * Returns the undecided version as it must be offered again; generation 0 means none. It keeps its
- * generation, unless a node has acknowledged a newer generation or another bundle in this one.
- * Because votes are never withdrawn, it then moves to the next generation.
+ * Returns the undecided version with the generation under which it must be offered again;
+ * generation 0 means none. The generation is normally unchanged. Votes are never withdrawn, so a
+ * new generation is used if a node has voted for a newer generation or a conflicting bundle.
  */
 struct bundle_order_version bundle_order_version_to_settle(const struct bundle_order *order);
 
@@ -152,32 +167,36 @@ bool bundle_order_is_disputed(const struct bundle_order *order,
                               const struct bundle_order_version *version);
 
 /*
- * Returns the digest of the local files if they are identical on all nodes and new, that is, some
- * node has a different current bundle. Returns NULL otherwise, or if a node is unreachable.
+ * Returns the digest of the local configuration files if all nodes have identical files that differ
+ * from some node's current bundle. Returns NULL otherwise, or if a node is unreachable.
  */
 const char *bundle_order_common_files_digest(const struct bundle_order *order);
 
 /*
- * Whether all nodes are reachable and have the same votes, current bundle and files as this node,
- * and the files are not new. Only an operator or a file change ends this state.
+ * Whether there is nothing to agree on: all nodes are reachable, they have the same votes, current
+ * bundle and files, and no files await publishing.
  */
 bool bundle_order_is_idle(const struct bundle_order *order);
 
 /*
- * Whether this node is the first one with files, and therefore publishes the files that all nodes
- * share.
+ * Whether this node publishes automatically when all nodes have the same new files. That is the
+ * task of the first node that is not a witness.
  */
 bool bundle_order_is_publisher(const struct bundle_order *order);
 
 /* Which bundle a registry starts with. */
 enum bundle_order_start {
-    BUNDLE_ORDER_START_WAIT, /* Wait for a majority, or for an undecided version to be settled. */
+    /* Do not start yet: no majority is reachable, or a vote is still undecided. */
+    BUNDLE_ORDER_START_WAIT,
     BUNDLE_ORDER_START_WITH_CURRENT,     /* The current bundle, confirmed by a majority. */
     BUNDLE_ORDER_START_WITH_UNCONFIRMED, /* The last bundle that this node knew to be current. */
     BUNDLE_ORDER_START_WITH_LOCAL_FILES, /* This node's local files, because nothing was ever published. */
 };
 
-/* `wait_expired` is true once bundle_wait has elapsed. */
+/*
+ * Decides which bundle the registry starts with. `wait_expired` is true once the "bundle_wait"
+ * timeout has elapsed.
+ */
 enum bundle_order_start bundle_order_start(const struct bundle_order *order, bool wait_expired);
 
 /* The votes on one attempt to make a version current. */

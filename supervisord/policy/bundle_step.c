@@ -82,7 +82,10 @@ static bool has_proposal_failed(const struct bundle_step_state *state, struct mo
             (!state->is_offered && is_vote_abandoned(state, &state->ballot.version)));
 }
 
-/* Makes our current bundle the one to start with, whether or not a majority confirms it. */
+/*
+ * Decides whether the registry may start yet. If so, selects this node's current bundle and records
+ * whether a majority confirms it.
+ */
 static void choose_active_bundle(struct bundle_step_state *state,
                                  const struct bundle_step_inputs *inputs)
 {
@@ -100,7 +103,10 @@ static void choose_active_bundle(struct bundle_step_state *state,
         is_confirmed = has_current;
         break;
     case BUNDLE_ORDER_START_WITH_LOCAL_FILES:
-        /* An undecided generation is not confirmed merely because no peer reports it. */
+        /*
+         * The local files count as confirmed only if a majority is reachable and no vote is
+         * undecided.
+         */
         is_confirmed = bundle_order_has_majority(order) &&
                        bundle_order_undecided_version(order).generation == 0;
         break;
@@ -134,11 +140,17 @@ static bool should_reoffer_undecided(const struct bundle_step_state *state,
            is_vote_saved(state, &undecided) && inputs->has_voted_bundle;
 }
 
-/* Whether all nodes have new files to publish, ignoring any reason for delay. */
+/*
+ * Whether all nodes have the same new configuration files and publishing is possible.
+ * publish_delay_reason() may still postpone it.
+ */
 static bool should_publish(const struct bundle_step_state *state,
                            const struct bundle_step_inputs *inputs, struct monotime now)
 {
-    /* Until a newer bundle has been fetched, the files that it replaced appear to be new. */
+    /*
+     * A node that has not yet fetched the newest bundle would wrongly regard the superseded files
+     * as new.
+     */
     const bool is_behind = state->own_report.current.generation <
                            bundle_order_current_version(&state->order).generation;
 
@@ -168,8 +180,8 @@ static const char *publish_delay_reason(const struct bundle_step_state *state,
     const bool is_first_bundle = state->own_report.current.generation == 0;
 
     /*
-     * Files are copied to one node after another, so all nodes may briefly have a new certificate
-     * with the old key. Waiting costs nothing, except for the first bundle.
+     * Operators copy files one by one, so all nodes may briefly have a new certificate with the old
+     * key. Wait until the files are stable. The first bundle is published without this delay.
      */
     if (!is_first_bundle &&
         monotime_since(state->common_files_since, now) < inputs->auto_publish_delay_ns)
@@ -205,7 +217,10 @@ static const char *restart_delay_reason(const struct bundle_step_state *state,
                                         const struct bundle_step_inputs *inputs,
                                         struct monotime now)
 {
-    /* Give the first node extra time to try a bundle that may fail. */
+    /*
+     * Delay longer for an unverified bundle, so that the first node can detect a failure before the
+     * others restart.
+     */
     const int64_t delay_factor =
         bundle_trial_state(&state->own_report) == BUNDLE_ORDER_TRIAL_NEW ? 2 : 1;
 
@@ -284,8 +299,8 @@ static bool is_on_trial_here(const struct bundle_step_state *state,
 }
 
 /*
- * Checks whether the local registry serves with the current bundle. If the registry is already down
- * before its restart with a new bundle, the old bundle is no rollback target.
+ * Checks whether the local registry serves with the current bundle. If the registry was already
+ * down with the previous bundle, a rollback would not help, so the new bundle is accepted.
  */
 static void monitor_trial(struct bundle_step_state *state, const struct bundle_step_inputs *inputs,
                           struct monotime now)

@@ -17,54 +17,68 @@
 #define BUNDLE_STEP_RETRY_NS (5 * NS_PER_S)
 
 struct bundle_step_state {
-    struct bundle_order order; /* Our own report in here reflects what is on disk. */
+    /* The reports of all nodes. The local node's entry reflects what is saved on disk. */
+    struct bundle_order order;
     /* Our own report as it will be once all changes are saved. */
     struct bundle_order_report own_report;
     bool is_saving;
     bool is_disk_broken; /* The last save failed. */
-    /* Another node's offer, waiting for our vote to be saved; generation 0 if none. */
+    /*
+     * A version offered by another node, whose reply waits until our vote is saved; generation 0 if
+     * none.
+     */
     struct bundle_order_version offer;
 
     /* This node's own proposal to make a version current. */
     bool is_proposing;
     bool is_offered; /* Our vote is on disk, and the offer was sent to the other nodes. */
     struct bundle_order_ballot ballot;
-    struct monotime deadline;                 /* Deadline of the proposal. */
-    struct monotime retry_at;                 /* No new proposal starts before this time. */
-    struct bundle_order_trial proposed_trial; /* Initial trial state of the proposed version. */
+    struct monotime deadline; /* Deadline of the proposal. */
+    struct monotime retry_at; /* No new proposal starts before this time. */
+    /* Verification (trial) state that the proposed version gets if it becomes current. */
+    struct bundle_order_trial proposed_trial;
     bool is_fetching;
 
     /* The bundle that the registry starts with; generation 0 means this node's local files. */
     struct bundle_order_version active;
     bool is_ready;     /* The bundle to start with has been determined. */
-    bool is_confirmed; /* A majority currently confirms that bundle. */
+    bool is_confirmed; /* A majority currently confirms the `active` bundle. */
 
-    /* Digest of new files that all nodes have; empty if there are none. */
+    /*
+     * Digest of unpublished configuration files that are identical on all nodes; empty if there are
+     * none.
+     */
     char common_files_digest[DIGEST_TEXT_BYTES];
     struct monotime common_files_since;
     /* The version that the registry must be restarted with. */
     struct bundle_order_version restart_version;
     struct monotime restart_due_since;
     /*
-     * Version of the last restart. Each version causes only one restart, whatever runs afterwards.
+     * The version for which the registry was last restarted. Each version causes at most one
+     * restart.
      */
     struct bundle_order_version restarted_version;
 
-    /* Tracks how the local registry does with the current bundle. */
+    /* Monitors whether the local registry serves with the current bundle. */
     struct bundle_trial_watch trial_monitor;
     bool has_failed; /* The local registry fails to serve with the current bundle. */
 };
 
-/* The inputs from the rest of the node. */
+/* The inputs for choosing the next consensus step. */
 struct bundle_step_inputs {
-    bool wait_expired;     /* The time that a start waits for a majority has expired. */
+    /* The "bundle_wait" timeout, for which a registry start waits for a majority, has expired. */
+    bool wait_expired;
     bool is_standalone;    /* There is no cluster key, or this host is not in the node list. */
     bool has_voted_bundle; /* The content of the last acknowledged bundle is stored locally. */
-    bool auto_publish;     /* New files that all nodes have are published automatically. */
-    bool is_paused;        /* Nothing changes unless an operator requests it. */
-    bool has_config_error; /* The local files are invalid. */
+    /* Changed configuration files are published automatically once all nodes have them. */
+    bool auto_publish;
+    bool is_paused;        /* An operator has paused all automatic changes. */
+    bool has_config_error; /* The registry's local configuration files are invalid. */
     bool should_run;       /* The registry should run on this node. */
-    /* Digest of the registry's bundle; empty if it is not running or has no bundle. */
+    /*
+     * Digest of the bundle that the registry runs with; empty if it is not running or has no
+     * bundle.
+     */
     const char *running_digest;
     int64_t
         auto_publish_delay_ns; /* New files are published after staying unchanged for this long. */
@@ -74,29 +88,31 @@ struct bundle_step_inputs {
 };
 
 enum bundle_step {
-    BUNDLE_STEP_SAVE,          /* Write pending changes to disk. */
-    BUNDLE_STEP_REPLY,         /* Reply to the offer that waited for the save. */
-    BUNDLE_STEP_OFFER,         /* Offer our version to the other nodes. */
-    BUNDLE_STEP_COMMIT,        /* A majority has acknowledged our proposal. */
-    BUNDLE_STEP_ABORT,         /* Our proposal has failed. */
+    BUNDLE_STEP_SAVE,   /* Write pending changes to disk. */
+    BUNDLE_STEP_REPLY,  /* Reply to another node's offer, now that saving our vote has finished. */
+    BUNDLE_STEP_OFFER,  /* Offer our version to the other nodes. */
+    BUNDLE_STEP_COMMIT, /* Make our proposal current, because a majority has acknowledged it. */
+    BUNDLE_STEP_ABORT,  /* Give up our proposal, which has failed. */
     BUNDLE_STEP_ADOPT_CURRENT, /* Adopt the version that the nodes report as current. */
     BUNDLE_STEP_RESUME_VOTING, /* Resume voting after this node lost its state. */
-    BUNDLE_STEP_PROPOSE,       /* Propose the version from bundle_step_version(). */
+    BUNDLE_STEP_PROPOSE,       /* Propose the version from bundle_step_version_to_propose(). */
     BUNDLE_STEP_RESTART,       /* Restart the registry with the active bundle. */
     BUNDLE_STEP_NONE,
 };
 
 /*
- * Returns the next step. Skips the steps in the bit mask `done`, so that a failed step is not
- * repeated at once. Also updates `active`, its flags and the timestamps.
+ * Returns the next step. Skips the steps in `done_steps_mask`, so that a failed step is not
+ * repeated immediately. Also updates state->active, its flags and the timestamps.
  */
 enum bundle_step bundle_step_next(struct bundle_step_state *state,
                                   const struct bundle_step_inputs *inputs, unsigned done_steps_mask,
                                   struct monotime now);
 
 /*
- * Returns the version to propose. In order of precedence: an undecided version, the rollback target
- * if the current bundle has failed, or the new files that all nodes have.
+ * Returns the version to propose. In order of precedence:
+ * - a version whose vote is still undecided,
+ * - the previous bundle, if the current bundle has failed,
+ * - the new configuration files that all nodes have.
  */
 struct bundle_order_version bundle_step_version_to_propose(const struct bundle_step_state *state);
 

@@ -57,8 +57,8 @@ struct bundle_order_trial bundle_trial_begin(const struct bundle_order_report *r
         trial.state = BUNDLE_ORDER_TRIAL_BOTH_FAILED;
         memcpy(trial.reason, report->trial.reason, sizeof(trial.reason));
     } else if (state == BUNDLE_ORDER_TRIAL_NEW) {
-        trial.other_version =
-            report->trial.other_version; /* The last bundle known to have served. */
+        /* The replaced bundle was never verified, so keep its rollback target. */
+        trial.other_version = report->trial.other_version;
     }
     return trial;
 }
@@ -69,7 +69,10 @@ struct bundle_order_trial bundle_trial_guess(const struct bundle_order_report *r
     const struct bundle_order_trial trial =
         bundle_trial_begin(report, next_version, BUNDLE_TRIAL_AUTOMATIC);
 
-    /* An operator may have republished a bundle of the previous trial. */
+    /*
+     * Do not guess if a bundle from the previous trial is published again, because an operator may
+     * have chosen it.
+     */
     if (trial.state != BUNDLE_ORDER_TRIAL_NEW ||
         is_same_digest(report->trial.other_version.digest, next_version->digest))
         return (struct bundle_order_trial){.generation = next_version->generation};
@@ -77,8 +80,8 @@ struct bundle_order_trial bundle_trial_guess(const struct bundle_order_report *r
 }
 
 /*
- * Whether their trial state supersedes ours. A node that was down may have an outdated rollback
- * target.
+ * Whether the peer's trial state is newer than ours. A node that was down may have an outdated
+ * rollback target.
  */
 static bool has_newer_trial(const struct bundle_order_report *peer_report,
                             const struct bundle_order_report *own_report)
@@ -107,7 +110,7 @@ void bundle_trial_merge(const struct bundle_order *order, struct bundle_order_re
     }
 }
 
-/* Ends the trial because the bundle serves; no rollback follows. */
+/* Ends the trial successfully, because the registry serves with the bundle. */
 static void accept_bundle(struct bundle_order_report *own_report)
 {
     const enum bundle_order_trial_state state = bundle_trial_state(own_report);
@@ -135,7 +138,10 @@ bool bundle_trial_watch(struct bundle_trial_watch *watch, struct bundle_order_re
         accept_bundle(own_report);
         return false;
     }
-    /* The first start may still have used the previous bundle. */
+    /*
+     * A crash counts only from the second start, because the first start may still have used the
+     * previous bundle.
+     */
     return has_timed_out ||
            (inputs->is_crashing && inputs->start_count - watch->initial_start_count >= 2) ||
            (watch->errors_since.ns != 0 &&

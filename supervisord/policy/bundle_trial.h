@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * bundle_trial - checks that a new bundle serves, and picks the rollback target if it does not.
+ * bundle_trial - verifies that the registry serves with a new configuration bundle, and picks the
+ * rollback target if it does not. This verification period is called a trial.
  *
- * Pure. The node that publishes a bundle names the rollback target; the node that runs the registry
+ * Pure. The node that publishes a bundle names the rollback target. The node that runs the registry
  * detects whether a rollback is needed. The other nodes learn both from the reports, and guess
- * until then.
+ * until the reports arrive.
  *
  *     NEW -> ACCEPTED                  the new bundle serves
  *     NEW => ROLLBACK -> ROLLED_BACK   it fails; the previous one is republished and serves
@@ -20,24 +21,26 @@
 #include "base/monotime.h"
 #include "supervisord/policy/bundle_order.h"
 
-/* The trial fails if the ready probe returns only errors for this long. */
+/* A new bundle has failed if the registry's readiness probe returns only errors for this long. */
 #define BUNDLE_TRIAL_ERROR_PERIOD_NS (5 * NS_PER_S)
 
 /* What caused a bundle to be published. */
 enum bundle_trial_cause {
     BUNDLE_TRIAL_AUTOMATIC,
-    BUNDLE_TRIAL_BY_PUBLISH, /* An operator published the files. */
+    BUNDLE_TRIAL_BY_PUBLISH, /* An operator ran "bundle publish". */
     BUNDLE_TRIAL_BY_ROLLBACK,
 };
 
-/* Returns the initial trial of `next`, the successor of `report->current`. */
+/*
+ * Returns the initial trial state for `next_version`, which is about to replace `report->current`.
+ */
 struct bundle_order_trial bundle_trial_begin(const struct bundle_order_report *report,
                                              const struct bundle_order_version *next_version,
                                              enum bundle_trial_cause cause);
 
 /*
- * Like bundle_trial_begin(), as a best guess when another node has published `next`. That node's
- * report replaces the guess, but the node may be down or may not support trials.
+ * Guesses the trial state when another node has published `next_version`. The publisher's report
+ * later replaces the guess, unless the publisher is down or too old to report trials.
  */
 struct bundle_order_trial bundle_trial_guess(const struct bundle_order_report *report,
                                              const struct bundle_order_version *next_version);
@@ -45,18 +48,24 @@ struct bundle_order_trial bundle_trial_guess(const struct bundle_order_report *r
 /* Returns the trial state of the current generation, as far as it is known. */
 enum bundle_order_trial_state bundle_trial_state(const struct bundle_order_report *report);
 
-/* Whether the current generation has not served yet and may still be rolled back. */
+/*
+ * Whether the current bundle is still being verified: no registry has served with it yet, and it
+ * may be rolled back.
+ */
 bool bundle_trial_is_in_progress(const struct bundle_order_report *report);
 
 /* Whether the bundle with this digest failed and was rolled back. */
 bool bundle_trial_has_failed(const struct bundle_order_report *report, const char *digest);
 
-/* Merges the other nodes' knowledge about the trial of our current generation. */
+/*
+ * Updates the trial state in `own_report` from any reachable node that has newer information on the
+ * same bundle version.
+ */
 void bundle_trial_merge(const struct bundle_order *order, struct bundle_order_report *own_report);
 
 /*
- * The local registry's state according to its ready probe and the launcher. If the ready probe does
- * not read from the storage, the bucket probe is taken into account too.
+ * The local registry's health, from its readiness probe and regha-launcher. If the readiness probe
+ * does not read from the storage, the S3 bucket probe counts too.
  */
 struct bundle_trial_inputs {
     bool is_known;    /* The launcher has reported the registry's state. */
@@ -65,7 +74,7 @@ struct bundle_trial_inputs {
     bool is_unproven; /* The probe is inconclusive; the registry is only known to be running. */
     bool is_crashing; /* The last process exited by itself, and the restart is pending. */
     bool is_down;     /* The probe has failed long enough to count as down. */
-    /* Total number of starts. Only processes started during the trial count for it. */
+    /* Total number of registry starts. Used to count the starts since the trial began. */
     uint32_t start_count;
     int64_t start_timeout_ns;
 };
@@ -75,13 +84,15 @@ struct bundle_trial_watch {
     struct bundle_order_version version; /* The version on trial; generation 0 if none. */
     struct monotime started_at;
     uint32_t initial_start_count; /* Number of registry starts before the trial began. */
-    /* Since when the probe has returned only errors; 0 if it does not. */
+    /*
+     * Since when the readiness probe has returned only errors; 0 if its last result was no error.
+     */
     struct monotime errors_since;
 };
 
 /*
- * Updates a trial that runs on this node. Returns true if the bundle has failed; ends the trial if
- * the bundle serves.
+ * Monitors the local registry while the current bundle is being verified. Returns true if the
+ * bundle has failed. Accepts the bundle if the registry serves.
  */
 bool bundle_trial_watch(struct bundle_trial_watch *watch, struct bundle_order_report *own_report,
                         const struct bundle_trial_inputs *inputs, struct monotime now);

@@ -134,8 +134,8 @@ static bool phase_has_lasted(const struct handover *handover, int64_t duration_n
 }
 
 /*
- * Gives up on the current successor and announces the next one, with a fresh timeout. Returns false
- * if no candidate is left.
+ * Marks the current successor as failed and chooses the next candidate, with a new timeout. Returns
+ * false if no candidate is left.
  */
 static bool try_next_successor(struct handover *handover, const struct handover_inputs *inputs,
                                struct monotime now)
@@ -181,7 +181,7 @@ static struct monotime quiesce_deadline(const struct handover *handover)
                : monotime_add(handover->syn_hold_since, handover->syn_hold_ns);
 }
 
-/* Whether no request is in flight here any more and clients have received all responses. */
+/* Whether all local requests have finished and clients have received all responses. */
 static bool has_quiesced(const struct handover *handover, const struct handover_syn_hold *syn_hold,
                          struct monotime now)
 {
@@ -192,7 +192,10 @@ static bool has_quiesced(const struct handover *handover, const struct handover_
         return false;
     if (!syn_hold->stops_gracefully)
         return monotime_reached(grace_end, now);
-    /* Only a kernel query made after the registry exited covers its last responses. */
+    /*
+     * The check for unsent data must be newer than the registry's exit, or it could miss the last
+     * responses.
+     */
     return handover->quiesced_since.ns != 0 &&
            syn_hold->queried_at.ns > handover->quiesced_since.ns;
 }
@@ -245,8 +248,8 @@ static void fail_returned_by_successor(struct handover *handover, struct monotim
 }
 
 /*
- * Whether the successor serves. If the test read already failed before the handover, a failure now
- * proves nothing, so it suffices that another node is Active.
+ * Whether the successor serves. If the test read never worked before the handover, it proves
+ * nothing, and it suffices that another node is Active.
  */
 static bool successor_serves(const struct handover *handover, const struct handover_inputs *inputs)
 {
@@ -274,12 +277,15 @@ static void step_verifying(struct handover *handover, const struct handover_inpu
     }
 }
 
-/* Requests the router back until this node is Active again or the successor starts to serve. */
+/*
+ * Tries to get the virtual router back, until this node is Active again or the successor starts to
+ * serve.
+ */
 static void step_reverting(struct handover *handover, const struct handover_inputs *inputs,
                            struct monotime now)
 {
     handover->is_requesting_return = inputs->is_ready_here;
-    /* The successor serves after all, so leave the router there. */
+    /* The successor serves after all, so it keeps the virtual router. */
     if (successor_serves(handover, inputs)) {
         handover->is_requesting_return = false;
         handover->failure_reason[0] = '\0';

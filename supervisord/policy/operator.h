@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * operator - what operators have said about this node: ready, drained, in maintenance, paused.
+ * operator - the overrides that operators have set for this node: its mode (ready, drained,
+ * maintenance), a pause, stopped or read-only registries, and disabled probes.
  *
- * Pure. core/state/operator_save stores them across restarts, with the user id and time of each command.
+ * Pure. core/state/operator_save stores the overrides across restarts, with the user ID and time of
+ * each command.
  */
 #ifndef SUPERVISORD_OPERATOR_H
 #define SUPERVISORD_OPERATOR_H
@@ -14,7 +16,10 @@
 
 enum operator_mode {
     OPERATOR_READY,
-    OPERATOR_DRAINED,     /* Hands over its routers and holds none until it is set to ready. */
+    /*
+     * The node hands over its virtual routers and does not become Active until it is set to ready.
+     */
+    OPERATOR_DRAINED,
     OPERATOR_MAINTENANCE, /* Like drained, after checking with MinIO that the node may go down. */
     OPERATOR_MODE_COUNT,
 };
@@ -30,7 +35,7 @@ enum operator_run {
 enum operator_write {
     OPERATOR_WRITE_AUTO,
     OPERATOR_WRITE_READONLY, /* Read-only until an operator sets it to readwrite. */
-    /* Writable regardless of the storage's health, until the storage is healthy again. */
+    /* Writable although the storage is unhealthy. The override ends when the storage recovers. */
     OPERATOR_WRITE_READWRITE,
 };
 

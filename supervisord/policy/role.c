@@ -5,26 +5,27 @@
 #include "supervisord/policy/role_verdict.h"
 
 /*
- * Handles a registry that fails because of a dependency which all nodes probably share: its
- * storage, or the upstream registry of a cache.
+ * Handling of a registry that fails because of a dependency that all nodes probably have in common:
+ * the storage, or the upstream registry of a cache.
  *
- * Pure. Part of role. The registry itself answers, so a restart would not help. Only another node
- * can show whether the failure occurs there too, so one node gets one try. If it fails as well, the
- * addresses stay on that node for as long as the failure lasts. The try is skipped if it would
- * interrupt another registry that serves.
+ * The registry itself answers, so a restart would not help. One failover is tried, to find out
+ * whether another node has the same failure. If it does, the VIPs stay on that node while the
+ * failure lasts. The failover is skipped if it would interrupt another registry that works.
  */
 
-/* A shorter failure does not justify a failover. */
+/* A dependency failure must last this long before it causes a failover. */
 #define ROLE_DEPENDENCY_GRACE_NS (10 * NS_PER_S)
 
 /*
- * A failure that persists on the Active node is reported again after this fraction of its lifetime.
+ * While a failure persists on the Active node, its record is renewed after this fraction of its
+ * lifetime (policy.forget).
  */
 #define FAILURE_RENEWAL_DIVISOR 4
 
 /*
- * Whether this requirement's confirmed failure is caused by a dependency of the registry. A read
- * that hangs while the storage is known to be readable is the registry's own fault.
+ * Whether a required probe fails because of the registry's storage or upstream, and not because of
+ * the registry itself. A read that hangs although the storage is known to be readable is the
+ * registry's fault.
  */
 static bool is_caused_by_dependency(const struct role_requirement *requirement)
 {
@@ -76,8 +77,10 @@ static bool decide_stay_active(const struct role_inputs *inputs, struct role_mem
 /* State of the registry on the Active node. */
 enum active_node_result {
     ACTIVE_RESULT_UNKNOWN,
-    ACTIVE_RESULT_FAILS,  /* It would fail here too. */
-    ACTIVE_RESULT_SERVES, /* The shared dependency has recovered. */
+    /* The registry fails on the Active node, so it would fail on this node too. */
+    ACTIVE_RESULT_FAILS,
+    /* The registry serves on the Active node, so the dependency has recovered. */
+    ACTIVE_RESULT_SERVES,
 };
 
 static enum active_node_result result_on_active_node(const struct role_inputs *inputs,
@@ -98,8 +101,8 @@ static enum active_node_result result_on_active_node(const struct role_inputs *i
 }
 
 /*
- * Returns the index of the registry whose failure is recorded, or registry_count if it no longer
- * follows the router.
+ * Returns the index of the registry whose failure `memory` records, or registry_count if that
+ * registry no longer belongs to this virtual router.
  */
 static size_t find_failed_registry(const struct role_inputs *inputs,
                                    const struct role_memory *memory)
@@ -113,8 +116,8 @@ static size_t find_failed_registry(const struct role_inputs *inputs,
 }
 
 /*
- * Clears an expired failure. A dependency failure lasts as long as it persists on the Active node,
- * and ends when the registry serves there.
+ * Clears the recorded registry failure once it has expired. A dependency failure is renewed while
+ * the registry fails on the Active node, and ends as soon as the registry serves there.
  */
 static void expire_recorded_failure(const struct role_inputs *inputs, struct role_memory *memory,
                                     struct role_verdict *verdict, struct monotime now)
@@ -130,7 +133,7 @@ static void expire_recorded_failure(const struct role_inputs *inputs, struct rol
         active_node_outcome = result_on_active_node(inputs, registry);
     if (active_node_outcome == ACTIVE_RESULT_FAILS) {
         memory->failed_until = monotime_add(now, failure_lifetime_ns);
-        /* The next node to take over must see this failure. */
+        /* Keep reporting the failure, so that the next node to become Active sees it. */
         verdict->failed_mask |= UINT32_C(1) << registry;
         verdict->next_check = monotime_earlier(
             verdict->next_check, monotime_add(now, failure_lifetime_ns / FAILURE_RENEWAL_DIVISOR));
@@ -144,7 +147,10 @@ static void expire_recorded_failure(const struct role_inputs *inputs, struct rol
         verdict->recovered_mask |= UINT32_C(1) << registry;
 }
 
-/* Returns how many nodes could take over and have not had the same failure within `forget`. */
+/*
+ * Counts the nodes that could take over and on which the registry has not failed recently
+ * (policy.forget). `ret_peer_count` receives the number of all nodes that could take over.
+ */
 static size_t count_untried_nodes(const struct role_inputs *inputs, size_t registry,
                                   size_t *ret_peer_count)
 {
@@ -162,19 +168,21 @@ static size_t count_untried_nodes(const struct role_inputs *inputs, size_t regis
     return untried_count;
 }
 
-/* The role decision. */
-
 /*
- * Base priorities in the degraded band, best first. The first two have three steps each that
- * preserve the configured order, so that a cold cluster without a healthy node still elects the
- * node with the highest priority.
+ * VRRP priorities that an unhealthy node advertises, best first. The first two ranges have three
+ * steps each, which preserve the configured order of the nodes. A cluster without any healthy node
+ * therefore still elects the preferred node.
  */
-#define DEGRADED_PRIORITY_LOCAL_FAULT     6 /* 6 to 8: something local is down, but not the storage. */
+/* 6 to 8: a local check other than the storage fails. */
+#define DEGRADED_PRIORITY_LOCAL_FAULT     6
 #define DEGRADED_PRIORITY_STORAGE         3 /* 3 to 5: the storage is unreachable from this node. */
 #define DEGRADED_PRIORITY_REGISTRY_FAILED 2 /* A registry failed on this node; ranks last. */
 #define DEGRADED_PRIORITY_STEPS           ((size_t)3)
 
-/* Retry interval for a registry that no node can run, because an operator may be repairing it. */
+/*
+ * Retry interval for a registry that has failed on all nodes. It is retried because an operator may
+ * be repairing it.
+ */
 #define REGISTRY_RETRY_INTERVAL_NS (30 * NS_PER_S)
 
 static uint8_t degraded_priority(uint8_t base_priority, size_t higher_priority_nodes)
@@ -207,7 +215,10 @@ static bool is_requirement_relevant(const struct role_inputs *inputs,
            monotime_reached(monotime_add(registry->started_at, registry->start_timeout_ns), now);
 }
 
-/* If the interface was guessed, the node first waits to learn whether another node is Active. */
+/*
+ * Whether this node must wait for a sign of its peers before joining the election. This applies
+ * only if the interface was guessed, because another node may be Active on a different network.
+ */
 static bool awaits_peers(const struct role_inputs *inputs)
 {
     bool peer_seen = inputs->receives_adverts || inputs->peer_count == 0;
@@ -232,8 +243,8 @@ static bool awaits_first_results(const struct role_inputs *inputs)
 }
 
 /*
- * Whether the election still waits for the first evidence. A router that is already Active does not
- * wait.
+ * Whether this node stays out of the election until the first probe results and registry states
+ * arrive. A virtual router that is already Active does not wait.
  */
 static bool is_in_startup_wait(const struct role_inputs *inputs, struct role_memory *memory,
                                struct monotime now)
@@ -267,8 +278,8 @@ static void record_failure(const struct role_inputs *inputs, struct role_memory 
 }
 
 /*
- * Handles a failure of the storage behind a registry: once it has lasted a while, one other node
- * gets a try.
+ * Handles a failure of a registry's storage or upstream. After a grace period the failure is
+ * recorded, which allows one failover.
  */
 static void evaluate_dependency_failure(const struct role_inputs *inputs,
                                         struct role_memory *memory,
@@ -287,8 +298,8 @@ static void evaluate_dependency_failure(const struct role_inputs *inputs,
 }
 
 /*
- * Handles a failing registry probe: restart the registry once, and if that does not help, fail
- * over.
+ * Handles a failing registry probe. The registry is restarted once; if the probe still fails, the
+ * failure is recorded and causes a failover.
  */
 static void evaluate_registry_probe(const struct role_inputs *inputs, struct role_memory *memory,
                                     size_t registry, struct role_verdict *verdict,
@@ -303,7 +314,7 @@ static void evaluate_registry_probe(const struct role_inputs *inputs, struct rol
         return;
     }
     if (monotime_since(*restarted_at, inputs->registries[registry].started_at) < 0)
-        return; /* The probe still sees the process from before the restart. */
+        return; /* The probe result still refers to the process from before the restart. */
     record_failure(inputs, memory, registry, verdict, now);
 }
 
@@ -345,8 +356,8 @@ static bool has_failed_everywhere(const struct role_inputs *inputs, size_t regis
 }
 
 /*
- * Handles a registry that the launcher gave up on. Once the failure expires, the registry is
- * retried and gets its start timeout.
+ * Handles a registry that has reached regha-launcher's restart limit. When the recorded failure
+ * expires, the registry is started again and gets its full start timeout.
  */
 static void evaluate_failed_registry(const struct role_inputs *inputs, struct role_memory *memory,
                                      size_t i, struct role_verdict *verdict, struct monotime now)
@@ -382,7 +393,10 @@ static void evaluate_registries(const struct role_inputs *inputs, struct role_me
 
         if (registry->is_healthy)
             verdict->recovered_mask |= UINT32_C(1) << i;
-        /* An unavailable launcher does not matter on a node where the registry already runs. */
+        /*
+         * An unavailable regha-launcher does not degrade the Active node while its registry still
+         * runs.
+         */
         if (!registry->is_known && (inputs->state != VRRP_ACTIVE || registry->is_lost))
             degrade_priority(
                 verdict, ROLE_REGISTRY_UNKNOWN,
@@ -396,15 +410,15 @@ static void evaluate_registries(const struct role_inputs *inputs, struct role_me
 }
 
 /*
- * Degrades this node for a registry failure, unless it is Active and all other nodes have failed
- * too. In that case it keeps the addresses.
+ * Lowers this node's priority after a registry failure. An Active node keeps its priority and the
+ * VIPs if a failover would not help.
  */
 static void apply_recorded_failure(const struct role_inputs *inputs, struct role_memory *memory,
                                    struct role_verdict *verdict)
 {
     const size_t registry = find_failed_registry(inputs, memory);
 
-    /* The registry no longer follows this router, or has recovered. */
+    /* The registry no longer belongs to this virtual router, or has recovered. */
     if (registry == inputs->registry_count || inputs->registries[registry].is_healthy)
         memory->failed_until = (struct monotime){0};
     if (memory->failed_until.ns == 0)
@@ -423,8 +437,8 @@ static void apply_recorded_failure(const struct role_inputs *inputs, struct role
 }
 
 /*
- * Yields once if the shared storage fails here but works elsewhere. If the addresses return within
- * `forget`, they stay, because the failover did not help.
+ * Lowers the priority if the storage fails on this node but works on others. This causes at most
+ * one failover per policy.forget period: if the VIPs come back, the failover did not help.
  */
 static void evaluate_lost_storage(const struct role_inputs *inputs, struct role_memory *memory,
                                   struct role_verdict *verdict, struct monotime now)
@@ -450,8 +464,8 @@ static void evaluate_lost_storage(const struct role_inputs *inputs, struct role_
 }
 
 /*
- * Whether this node counts as isolated. If all other nodes are unreachable and the gateway is too,
- * the fault is on our side.
+ * Whether this node must give up the VIPs because all other nodes are unreachable
+ * (policy.on_isolated). An unreachable gateway indicates that the fault is local.
  */
 static bool is_isolated(const struct role_inputs *inputs)
 {
@@ -470,8 +484,7 @@ static bool is_isolated(const struct role_inputs *inputs)
 
 /*
  * Whether the guessed interface is wrong: another node is Active, but its adverts do not arrive on
- * it. That node is on the addresses' real network, and this node would cause a split brain by
- * becoming Active too.
+ * this interface. Becoming Active would then cause a split brain.
  */
 static bool is_on_wrong_network(const struct role_inputs *inputs)
 {
@@ -515,10 +528,12 @@ static struct role_verdict evaluate_health(const struct role_inputs *inputs,
 }
 
 /*
- * Whether a node that could take over may run the registry. Reachable nodes count, and so does the
- * Active node even if its reghad is down. Unreachable nodes count only if no node is reachable,
- * because their registries may still run. A node whose reghad is down must not block a takeover
- * among the others.
+ * Whether another node that could take over is allowed to run the registry, that is, no operator
+ * has stopped it there.
+ *
+ * Reachable nodes count, and so does the Active node even if its reghad is down. Unreachable nodes
+ * may still run the registry, but count only if no node is reachable. Otherwise a node whose reghad
+ * is down could block a takeover.
  */
 static bool may_run_elsewhere(const struct role_inputs *inputs, size_t registry)
 {
@@ -539,9 +554,9 @@ static bool may_run_elsewhere(const struct role_inputs *inputs, size_t registry)
 }
 
 /*
- * Degrades this node if an operator has stopped a registry here, so that nodes that run it are
- * preferred. If the registry is stopped everywhere, nothing changes, because other registries may
- * use the same address.
+ * Lowers this node's priority if an operator has stopped a registry here, so that a node that runs
+ * it takes over. Nothing changes if it is stopped on all nodes, because other registries may use
+ * the same VIP.
  */
 static void apply_operator_stop(const struct role_inputs *inputs, struct role_verdict *verdict)
 {
@@ -551,10 +566,13 @@ static void apply_operator_stop(const struct role_inputs *inputs, struct role_ve
             degrade_priority(verdict, ROLE_REGISTRY_STOPPED, DEGRADED_PRIORITY_REGISTRY_FAILED, i);
 }
 
-/* Applies operator overrides and handovers, which take precedence over health and over a pause. */
+/*
+ * Applies operator overrides and handovers. They take precedence over health checks and apply even
+ * while the node is paused.
+ */
 static void apply_overrides(const struct role_inputs *inputs, struct role_verdict *verdict)
 {
-    /* A drained node takes the router back only if no other node serves. */
+    /* A drained node may become Active again only to revert a failed handover. */
     const bool is_out_of_service =
         inputs->mode != ROLE_MODE_READY && inputs->handover != ROLE_HANDOVER_REVERTING;
     const bool is_taking_over =
@@ -566,8 +584,8 @@ static void apply_overrides(const struct role_inputs *inputs, struct role_verdic
         verdict->should_yield = true;
     }
     /*
-     * An operator forced the router onto this node, regardless of the probes. The cause is still
-     * shown.
+     * An operator forced the virtual router onto this node, so advertise the full priority even if
+     * probes fail. verdict->cause still reports the failure.
      */
     if (inputs->is_pinned && verdict->is_candidate)
         verdict->priority = inputs->priority;
@@ -601,10 +619,11 @@ static struct monotime next_start_timeout(const struct role_inputs *inputs, stru
 }
 
 /*
- * While paused, the last verdict is kept, and only the election decides where registries run. After
- * a reghad restart there is no verdict to keep, so health is evaluated until it is good; otherwise
- * a probe that is down in the first seconds would count for the whole pause. No registry is
- * restarted meanwhile.
+ * Returns the decision while an operator has paused this node. The last decision is kept, and no
+ * registry is restarted.
+ *
+ * After a restart of reghad there is no last decision, so health is evaluated until it is good.
+ * Otherwise a probe that is down in the first seconds would degrade the node for the whole pause.
  */
 static struct role_verdict evaluate_paused(const struct role_inputs *inputs,
                                            const struct role_memory *memory, struct monotime now)

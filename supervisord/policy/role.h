@@ -1,21 +1,22 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * role - decides from the evidence whether this node may be Active and should run the registries.
+ * role - decides whether this node may be Active and should run the registries.
  *
- * Pure. Each virtual router gets one verdict, based on the probes it requires, the registries that
- * follow it, the status of the other nodes, and operator overrides, which take precedence over
- * health. A probe that is UNKNOWN neither promotes nor demotes a node.
+ * Pure. Each virtual router gets one decision (struct role_verdict). It is based on the router's
+ * required probes and registries, the status of the other nodes, and operator overrides. Overrides
+ * take precedence over health. A probe that is UNKNOWN neither promotes nor demotes a node.
  *
  * regha-vrrp elects by priority, and reghad does not withdraw a node that may be the last one left.
  * Instead, an unhealthy node advertises a priority from the degraded band (vrrp/params.h). Any
- * healthy Backup takes over from it, even without preemption; if there is none, the node stays
- * Active. A node is no candidate at all only if it is a witness, a local keepalived uses the VRID,
- * or it has just started, is isolated, is handing over, or is drained or in maintenance.
+ * healthy Backup takes over from it, even without preemption. If there is no healthy Backup, the
+ * node stays Active. A node leaves the election only in these cases:
+ * - It is a witness, or a local keepalived uses the VRID.
+ * - It has just started or is isolated.
+ * - It is handing over, drained or in maintenance.
  *
- * A failure of the storage, which all nodes share, causes no failover; see role_store.h.
+ * A failure of the storage that all nodes use causes no failover; see role_store.h.
  *
- * role_test has a case for each rule, and policy_property_test runs three nodes with random
- * evidence.
+ * role_test has a case for each rule, and policy_property_test runs three nodes with random inputs.
  */
 #ifndef SUPERVISORD_ROLE_H
 #define SUPERVISORD_ROLE_H

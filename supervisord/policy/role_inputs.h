@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * role_evidence - the inputs from which role_evaluate() computes the verdict for one virtual
+ * role_inputs - the inputs from which role_evaluate() decides this node's role for one virtual
  * router.
  */
 #ifndef SUPERVISORD_POLICY_ROLE_INPUTS_H
@@ -11,15 +11,16 @@
 #include "registry-launcher/message.h"
 #include "vrrp/message.h"
 
-#define ROLE_REQUIREMENTS_MAX   64 /* Total for all routers that fail over together. */
+/* Maximum number of required probes in one sync group of virtual routers. */
+#define ROLE_REQUIREMENTS_MAX   64
 #define ROLE_REGISTRIES_MAX     16
 #define ROLE_STORAGE_PROBES_MAX 64
 #define ROLE_PEERS_MAX          32
 #define ROLE_NO_REGISTRY        (-1)
 
 /*
- * State of a probe of a resource that all nodes share, both here and on the other node with the
- * best result.
+ * State of a probe of a resource that all nodes use, such as the storage. It combines the local
+ * result with the best result of any other node.
  */
 struct role_shared_probe {
     enum probe_health health;
@@ -28,27 +29,31 @@ struct role_shared_probe {
     struct monotime failure_started;
     struct monotime failed_attempt_start; /* Start of the last attempt if it failed; otherwise 0. */
     bool is_up_elsewhere;                 /* Another node last reported this probe as UP. */
-    /* Since when a success on another node contradicts our failure; 0 if it does not. */
+    /*
+     * Since when another node has reported a success that is newer than the local failure; 0 if
+     * none has.
+     */
     struct monotime contradicted_since;
     int64_t interval_ns, timeout_ns;
-    bool is_refused; /* The last local attempt was refused, which is detected at once. */
+    bool is_refused; /* The last local attempt failed immediately with "connection refused". */
     bool is_hanging; /* The last local attempt timed out. */
 };
 
-/* Current state of a required probe. */
+/* Current state of a probe that the virtual router requires to be UP. */
 struct role_requirement {
     enum probe_health health;
     enum probe_scope scope;
-    bool is_storage;    /* The probe queries the object storage directly. */
-    bool reads_storage; /* The probe queries something that reads from the storage. */
-    /* The underlying storage probe is not UP, so a failure is not specific to this node. */
+    bool is_storage; /* The probe queries the object storage directly. */
+    /* The probe's target, such as a registry, reads from the storage to answer. */
+    bool reads_storage;
+    /* The storage may have caused this probe's failure, so it is not counted against this node. */
     bool is_storage_suspected;
     int registry_index; /* Index of the probed registry, or ROLE_NO_REGISTRY. */
     struct role_shared_probe shared_probe;
     enum probe_fault fault; /* Kind of the last failure. */
 };
 
-/* Earlier recovery attempts for a registry. Lives as long as the registry. */
+/* Times of the last attempts to recover a registry. Kept as long as the registry is configured. */
 struct role_recovery {
     /* When the registry was last retried after failing; 0 means never. */
     struct monotime retried_at;
@@ -56,10 +61,10 @@ struct role_recovery {
     struct monotime restarted_at;
 };
 
-/* A registry that follows the router. */
+/* A registry that runs where the virtual router is Active. */
 struct role_registry {
     struct role_recovery *recovery;
-    bool is_known; /* The launcher has reported the registry since its last disconnect. */
+    bool is_known; /* regha-launcher is connected and has reported the registry's state. */
     /* The registry should run but does not, and no launcher is available to start it. */
     bool is_lost;
     bool is_config_unreadable; /* The registry's configuration cannot be read on this node. */
@@ -74,9 +79,13 @@ struct role_registry {
 
 /* The last reported state of another node that could become Active. */
 struct role_peer {
-    bool is_reachable, is_active; /* The node's status is fresh; the node is seen to be Active. */
-    bool is_out_of_service;       /* Drained or in maintenance, and not Active. */
-    /* Bit per registry: failed within `forget`; stopped by an operator. */
+    /* is_reachable: the node's status is recent. is_active: the node is seen as Active. */
+    bool is_reachable, is_active;
+    bool is_out_of_service; /* Drained or in maintenance, and not Active. */
+    /*
+     * One bit per registry. failed_mask: it failed recently (policy.forget). stopped_mask: an
+     * operator stopped it.
+     */
     uint32_t failed_mask, stopped_mask;
     uint32_t ready_mask; /* Bit per registry: has served since it started. */
 };
@@ -86,7 +95,7 @@ enum role_store_use {
     ROLE_STORE_WRITE = 1 << 1,
 };
 
-/* A probe of the object storage, whether required or not. */
+/* A probe of the object storage, whether or not a virtual router requires it. */
 struct role_store {
     unsigned use_mask; /* What the probe tests; a mask of enum role_store_use. */
     struct role_shared_probe shared_probe;
@@ -94,12 +103,13 @@ struct role_store {
 
 /* What registries do when the storage fails on all nodes (policy.on_store_*). */
 enum role_storage_failure_action {
-    ROLE_ON_STORAGE_FAILURE_READONLY, /* Reject pushes with an error message; only while reads still work. */
+    /* Reject pushes with an error message. Applies only while storage reads still work. */
+    ROLE_ON_STORAGE_FAILURE_READONLY,
     ROLE_ON_STORAGE_FAILURE_KEEP,
     ROLE_ON_STORAGE_FAILURE_STOP,
 };
 
-/* Values of policy.on_isolated. */
+/* Values of policy.on_isolated: whether a node that reaches no other node keeps the VIPs. */
 enum role_on_isolated {
     ROLE_ON_ISOLATED_HOLD_IF_GATEWAY,
     ROLE_ON_ISOLATED_RELEASE,
@@ -124,10 +134,12 @@ enum role_mode {
 /* This node's part in a handover of the router. */
 enum role_handover {
     ROLE_HANDOVER_NONE,
-    ROLE_HANDOVER_OUTGOING,  /* From this node, and the successor is ready. */
-    ROLE_HANDOVER_INCOMING,  /* To this node, which must get ready. */
-    ROLE_HANDOVER_REVERTING, /* Back to this node, because the successor does not serve. */
-    ROLE_HANDOVER_ELSEWHERE, /* Between two other nodes; this node steps aside. */
+    ROLE_HANDOVER_OUTGOING, /* This node is handing over, and the successor is ready. */
+    ROLE_HANDOVER_INCOMING, /* This node is the successor and must get ready. */
+    /* This node takes the virtual router back, because the successor does not serve. */
+    ROLE_HANDOVER_REVERTING,
+    /* The handover is between two other nodes; this node lowers its priority. */
+    ROLE_HANDOVER_ELSEWHERE,
 };
 
 struct role_inputs {
@@ -137,28 +149,34 @@ struct role_inputs {
     struct role_registry registries[ROLE_REGISTRIES_MAX];
     size_t storage_probe_count;
     struct role_store storage_probes[ROLE_STORAGE_PROBES_MAX];
-    /* A storage peer is silent or being cut off, so reads stall for a while. */
+    /*
+     * A storage peer is unresponsive or being cut off by the circuit breaker, so reads may stall.
+     */
     bool is_storage_unsettled;
     size_t peer_count;
     struct role_peer peers[ROLE_PEERS_MAX];
-    /* All other nodes were reachable and fell silent without announcing a shutdown. */
+    /* All other nodes have stopped sending heartbeats without announcing a shutdown. */
     bool is_alone;
-    enum probe_health gateway_health; /* Also UNKNOWN if there is no gateway. */
-    enum vrrp_state state;            /* VRRP state of the router on this node. */
-    uint8_t priority;                 /* Configured priority. */
-    size_t higher_priority_nodes;     /* Number of nodes with a higher configured priority. */
-    bool is_witness, vrid_in_use;     /* vrid_in_use: a keepalived on this host uses the VRID. */
+    /* Health of the gateway probe; UNKNOWN if there is no gateway. */
+    enum probe_health gateway_health;
+    enum vrrp_state state;        /* VRRP state of the router on this node. */
+    uint8_t priority;             /* Configured priority. */
+    size_t higher_priority_nodes; /* Number of nodes with a higher configured priority. */
+    bool is_witness, vrid_in_use; /* vrid_in_use: a keepalived on this host uses the VRID. */
     /*
-     * The interface is only a guess, because no network of this host contains the addresses.
-     * receives_adverts is set if another node's adverts arrive on that interface.
+     * interface_guessed: no network of this host contains the VIPs, so the interface is a guess.
+     * receives_adverts: another node's adverts arrive on that interface.
      */
     bool interface_guessed, receives_adverts;
     bool interface_missing; /* The interface does not exist. */
     enum role_mode mode;
-    bool is_forced; /* Apply the mode even if no node takes over. */
+    bool is_forced; /* Apply drain or maintenance mode even if no other node takes over. */
     bool is_paused;
     enum role_handover handover;
-    /* An operator forced the router onto this node; for a while, bad health does not move it. */
+    /*
+     * An operator recently forced the virtual router onto this node, so failing probes do not move
+     * it.
+     */
     bool is_pinned;
     struct monotime probing_since; /* When reghad started to query its probes and processes. */
     struct role_policy policy;

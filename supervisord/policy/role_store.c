@@ -2,7 +2,8 @@
 #include "supervisord/policy/role_store.h"
 
 /*
- * Polling interval while the storage is unsettled, because no event signals the end of that state.
+ * Polling interval while a storage peer is unresponsive or being cut off. No event signals the end
+ * of that state.
  */
 #define RECHECK_INTERVAL_NS NS_PER_S
 
@@ -11,10 +12,7 @@ bool role_store_is_local_fault(const struct role_requirement *requirement,
 {
     if (requirement->health != PROBE_DOWN || requirement->scope != PROBE_SCOPE_LOCAL)
         return false;
-    /*
-     * A registry that fails even requests that need no storage is at fault, whatever the storage
-     * does.
-     */
+    /* The registry fails even requests that need no storage, so the storage is not the cause. */
     if (requirement->fault == PROBE_FAULT_SERVER)
         return true;
     return !requirement->reads_storage ||
@@ -46,8 +44,8 @@ bool role_store_may_be_cause(const struct role_store_backend *backend,
     const struct monotime recovered_at =
         monotime_later(backend->changed_at, backend->last_failure_at);
     /*
-     * A probe that failed with the storage may succeed once and then fail again from an older
-     * attempt.
+     * Allow time to recover: after a storage outage, a probe may succeed once and then report an
+     * older attempt that failed.
      */
     return !monotime_reached(monotime_add(recovered_at, recover_ns), now);
 }
@@ -79,7 +77,10 @@ bool role_store_fails_only_locally(const struct role_shared_probe *shared_probe,
     if (shared_probe->health != PROBE_DOWN || shared_probe->failure_started.ns == 0 ||
         shared_probe->contradicted_since.ns == 0)
         return false;
-    /* Each storage server waits for the silent peer until its own connections time out. */
+    /*
+     * A timeout is inconclusive now, because every storage server waits for the unresponsive peer
+     * until its own connections time out.
+     */
     if (is_storage_unsettled && shared_probe->is_hanging)
         return false;
     if (monotime_reached(due_at, now))
@@ -103,7 +104,10 @@ int role_store_find_local_failure(const struct role_inputs *inputs, struct monot
     return -1;
 }
 
-/* Returns when the last probe of this use was disabled; 0 if one is still enabled. */
+/*
+ * If all read (or all write) probes of the storage are disabled, returns when the last of them was
+ * disabled. Otherwise returns 0.
+ */
 static struct monotime all_disabled_since(const struct role_inputs *inputs,
                                           enum role_store_use use_mask)
 {
@@ -122,12 +126,13 @@ static struct monotime all_disabled_since(const struct role_inputs *inputs,
 }
 
 /*
- * Health of one use of the storage (read or write), combined from all probes that test it. DOWN
- * takes precedence over UP.
+ * Health of the storage for either reads or writes, combined from all probes of that operation.
+ * DOWN takes precedence over UP.
  */
 struct operation_health {
     bool is_up, is_down;
-    struct monotime since; /* When the first failure of a DOWN probe began, or when UP began. */
+    /* When the failure began if is_down, or when the probes came UP if is_up. */
+    struct monotime since;
 };
 
 static struct operation_health combine_probes(const struct role_inputs *inputs,
@@ -135,7 +140,7 @@ static struct operation_health combine_probes(const struct role_inputs *inputs,
 {
     struct operation_health operation_health = {.since = all_disabled_since(inputs, use_mask)};
 
-    /* With all probes disabled, assume that it works. */
+    /* If all probes are disabled, assume that the storage works. */
     operation_health.is_up = operation_health.since.ns != 0;
     for (size_t i = 0; i < inputs->storage_probe_count; i++) {
         const struct role_store *storage_probe = &inputs->storage_probes[i];
@@ -154,7 +159,7 @@ static struct operation_health combine_probes(const struct role_inputs *inputs,
     return operation_health;
 }
 
-/* Whether readonly_hold has elapsed since `since`. */
+/* Whether the policy's "readonly_hold" delay has elapsed since `since`. */
 static bool has_readonly_delay_elapsed(const struct role_inputs *inputs, struct monotime since,
                                        struct monotime now, struct monotime *ret_next_check)
 {
@@ -180,8 +185,9 @@ static void handle_reads_down(const struct role_inputs *inputs, struct role_memo
 }
 
 /*
- * Whether a registry is waiting for a storage that has just lost a peer. A restart would interrupt
- * its clients, and their retries would make the storage wait for that peer all over again.
+ * Whether a registry's reads are waiting for a storage that has just lost a peer. A restart of the
+ * registry would interrupt its clients, and their retries would have to wait for the lost peer
+ * again.
  */
 static bool are_reads_stalled(const struct role_inputs *inputs)
 {
@@ -197,8 +203,8 @@ static bool are_reads_stalled(const struct role_inputs *inputs)
 }
 
 /*
- * Handles reads working but writes failing since `since`. This must last for readonly_hold, because
- * after a full outage reads may recover slightly before writes.
+ * Handles a storage whose reads work but whose writes have failed since `since`. Reacts only after
+ * the "readonly_hold" delay, because after a full outage reads may recover slightly before writes.
  */
 static void handle_writes_down(const struct role_inputs *inputs, struct role_memory *memory,
                                struct monotime since, struct monotime now,
@@ -206,7 +212,10 @@ static void handle_writes_down(const struct role_inputs *inputs, struct role_mem
 {
     const enum role_storage_failure_action policy = inputs->policy.on_store_readonly;
 
-    /* Clear what a different policy decided, or what a past read outage caused. */
+    /*
+     * Undo a state that the current policy does not prescribe. It may stem from an earlier policy
+     * or a past read outage.
+     */
     memory->readonly &= policy == ROLE_ON_STORAGE_FAILURE_READONLY;
     memory->is_stopped_for_storage &= policy == ROLE_ON_STORAGE_FAILURE_STOP;
     if (policy == ROLE_ON_STORAGE_FAILURE_KEEP ||
@@ -235,15 +244,15 @@ void role_store_evaluate(const struct role_inputs *inputs, struct role_memory *m
                            now, ret_next_check);
         return;
     }
-    /* UNKNOWN reverts nothing: registries stay read-only until writes are seen to work. */
+    /* An UNKNOWN result changes nothing: registries stay read-only until a write probe succeeds. */
     if (read_health.is_up || write_health.is_up)
         memory->is_stopped_for_storage = false;
     if (!write_health.is_up || !memory->readonly ||
         !has_readonly_delay_elapsed(inputs, write_health.since, now, ret_next_check))
         return;
     /*
-     * A storage peer has just fallen silent. Writes may need it, and the last probe ran before
-     * that.
+     * Stay read-only for now: a storage peer has just become unresponsive, and the last write probe
+     * ran before that.
      */
     if (inputs->is_storage_unsettled)
         *ret_next_check = monotime_earlier(*ret_next_check, monotime_add(now, RECHECK_INTERVAL_NS));

@@ -12,12 +12,13 @@ enum role_cause {
     ROLE_HEALTHY,
     ROLE_WITNESS,          /* A witness votes but never becomes Active. */
     ROLE_VRID_IN_USE,      /* A keepalived on this host uses the VRID. */
-    ROLE_STARTING,         /* Waiting for the first results. */
+    ROLE_STARTING,         /* Waiting for the first probe results after startup. */
     ROLE_REQUIREMENT_DOWN, /* A required local probe is down. */
     ROLE_STORAGE_DOWN,     /* A required probe of the local object storage is down. */
-    ROLE_STORAGE_LOST,     /* A shared resource fails here but works on another node. */
-    ROLE_REGISTRY_FAILED,  /* The registry crash-loops, or its probe still fails after a restart. */
-    ROLE_FAILED_EVERYWHERE,   /* The registry has failed on all nodes, so the addresses stay. */
+    ROLE_STORAGE_LOST,    /* The storage is unreachable from this node but works on another node. */
+    ROLE_REGISTRY_FAILED, /* The registry crash-loops, or its probe still fails after a restart. */
+    /* The registry has failed on all nodes, so the VIPs stay on this node. */
+    ROLE_FAILED_EVERYWHERE,
     ROLE_REGISTRY_UNKNOWN,    /* The launcher is unavailable, so nothing can be started. */
     ROLE_REGISTRY_UNREADABLE, /* The registry's configuration cannot be read on this node. */
     ROLE_REGISTRY_STOPPED,    /* An operator stopped the registry on this node. */
@@ -27,18 +28,24 @@ enum role_cause {
     ROLE_MAINTENANCE,
     ROLE_HANDING_OVER,   /* Another node is ready to take over. */
     ROLE_STEPPING_ASIDE, /* A handover between two other nodes is in progress. */
-    ROLE_READS_FAIL, /* The registry fails because of a shared dependency; the addresses stay. */
+    /* The registry fails because of its storage or upstream, and a failover would not help. */
+    ROLE_READS_FAIL,
     ROLE_CAUSE_COUNT,
 };
 
 struct role_verdict {
     bool is_candidate; /* This node may become Active. */
-    /* Only if not a candidate: release the addresses first, to the announced successor. */
+    /*
+     * Hand over to the announced successor, releasing the VIPs first. Set only if is_candidate is
+     * false.
+     */
     bool should_yield;
-    bool is_successor; /* This node is the announced successor and takes over at once. */
-    uint8_t priority;  /* Priority to advertise. */
+    /* This node is the announced target of a handover and takes over immediately. */
+    bool is_successor;
+    uint8_t priority; /* Priority to advertise. */
     enum role_cause cause;
-    int cause_index; /* Index of the deciding requirement, storage probe or registry; -1 if none. */
+    /* Index of the required probe, storage probe or registry behind `cause`; -1 if none. */
+    int cause_index;
     uint32_t restart_mask; /* Bit per registry: restart it because its probe fails. */
     uint32_t retry_mask;   /* Bit per registry: clear its failure and start it again. */
     uint32_t failed_mask;  /* Bit per registry: it has just failed on this node. */
@@ -50,26 +57,31 @@ struct role_verdict {
     struct monotime next_check;  /* Evaluate again at this time even if no event occurs. */
 };
 
-/* State kept between evaluations. Initially all zero. */
+/* State that role_evaluate() keeps between calls. Initially all zero. */
 struct role_memory {
-    /* The first results have arrived, or the wait for them has timed out. */
+    /* The first probe results after startup have arrived, or the wait for them has timed out. */
     bool is_startup_wait_over;
-    /* After a registry failure, this node ranks last until this time; 0 if none failed. */
+    /*
+     * After a registry failure, this node advertises the lowest priority until this time; 0 if no
+     * registry failed.
+     */
     struct monotime failed_until;
     const struct role_recovery *failed_registry; /* Identifies the failed registry. */
-    bool failure_expired;                        /* The failure has just expired. */
-    /* The failure is caused by a shared dependency; see role_dependency.h. */
+    bool failure_expired; /* failed_until expired in the current evaluation. */
+    /* The registry failed because of its storage or upstream, which all nodes use. */
     bool is_dependency_failure;
-    bool failed_elsewhere;      /* Another node has tried and failed in the same way. */
-    bool stays_active;          /* This node keeps the addresses despite the failure. */
-    bool is_yielding;           /* Yielding because a shared resource fails on this node only. */
-    struct monotime yielded_at; /* When this node last began to yield; 0 means never. */
-    struct monotime storage_unsettled_at; /* When the storage was last unsettled; 0 means never. */
-    bool readonly;                        /* The registries reject pushes. */
-    bool is_stopped_for_storage;          /* The registries are stopped because of the storage. */
-    /* `last_verdict` predates the pause or is healthy, so the pause keeps it. */
+    bool failed_elsewhere; /* The registry has also failed on another node. */
+    bool stays_active;     /* This node keeps the addresses despite the failure. */
+    bool is_yielding; /* This node has lowered its priority, because the storage fails only here. */
+    struct monotime yielded_at; /* When is_yielding was last set; 0 means never. */
+    /* When a storage peer was last unresponsive or being cut off; 0 means never. */
+    struct monotime storage_unsettled_at;
+    bool readonly;               /* The registries reject pushes. */
+    bool is_stopped_for_storage; /* The registries are stopped because of the storage. */
+    /* `last_verdict` may be kept while the node is paused: it predates the pause or is healthy. */
     bool has_last_verdict;
-    struct role_verdict last_verdict; /* The last verdict, kept for use during a pause. */
+    /* The last decision, which stays in effect while an operator has paused the node. */
+    struct role_verdict last_verdict;
 };
 
 #endif

@@ -18,8 +18,8 @@ static enum run_reason deferral_reason(const struct run_policy_inputs *inputs)
     if (inputs->is_config_pending && !is_up)
         return RUN_AWAITS_CONFIG;
     /*
-     * The Active node purges uploads, so a cold cluster holds the election first. That takes less
-     * than a second.
+     * Only the Active node's registry purges uploads, so wait for the election before the first
+     * start. The election takes less than a second.
      */
     if (is_active_active && inputs->is_electing && !is_up)
         return RUN_AWAITS_ELECTION;
