@@ -46,7 +46,10 @@ static void write_list(const struct dump *dump, const struct key *key, const voi
     fputs(count > 0 ? " )" : ")", dump->out);
 }
 
-/* For a key that is not set, writes a comment with the description of its default. */
+/*
+ * Writes one configuration key with its value and origin. For an unset key, writes a comment that
+ * describes its default.
+ */
 static void write_value(const struct dump *dump, const struct key *key, const void *base)
 {
     const void *field = (const char *)base + key->offset;
@@ -73,8 +76,8 @@ static void write_value(const struct dump *dump, const struct key *key, const vo
 static void write_group(struct dump *dump, const struct key *keys, const void *base);
 
 /*
- * Derived environment variables belong to no key, so they are listed as comments. The secret is not
- * shown.
+ * Writes the environment variables that regha derives for the registry. They are written as
+ * comments, because no configuration key holds them. The secret is masked.
  */
 static void write_derived_environment(struct dump *dump, const struct settings_registry *registry)
 {

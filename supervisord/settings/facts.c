@@ -32,8 +32,8 @@ static struct facts_entry *get_or_add_entry(struct facts *facts, const char *pat
 }
 
 /*
- * A registry file that is currently unreadable is not an error in regha.conf. The last known facts
- * are used, or those of the active bundle.
+ * Returns the cached values of a registry's config.yml, so a temporarily unreadable file does not
+ * make regha.conf invalid.
  */
 static int find_cached_facts(void *owner, const struct registry_params *params,
                              const struct registry_facts **ret_facts)
@@ -69,13 +69,16 @@ int facts_read_settings(struct facts *facts, const char *path, FILE *errors, FIL
     return r;
 }
 
-/* A parsed configuration. It is compared with memcmp(), so padding must be zeroed. */
+/* The parsed config.yml of a registry. It is compared with memcmp(), so padding must be zeroed. */
 struct parsed_config {
     struct registry_facts facts;
     struct registry_storage storage;
 };
 
-/* Fills in the environment and the release. Returns false if memory runs out. */
+/*
+ * Sets the environment and the registry version in `source` from the configuration bundle. Returns
+ * false if out of memory.
+ */
 static bool fill_source_from_bundle(const struct bundle *bundle, struct arena *arena,
                                     struct registry_source *source)
 {
@@ -121,8 +124,8 @@ static int parse_bundle(const uint8_t *bytes, size_t length_bytes, struct parsed
 }
 
 /*
- * The launcher has sealed the memfd. Its size is checked against the length announced in the
- * message.
+ * Parses the configuration bundle in a memfd that the launcher has sealed. The memfd must have at
+ * least the announced length.
  */
 static int parse_memfd(int fd, size_t length_bytes, struct parsed_config *ret_parsed,
                        struct err *err)
@@ -149,7 +152,10 @@ static void merge_facts(struct facts_entry *entry)
     entry->merged_facts.has_secret = entry->facts.has_secret;
     entry->merged_facts.files_bytes = entry->facts.files_bytes;
     memcpy(entry->merged_facts.files, entry->facts.files, sizeof(entry->merged_facts.files));
-    /* These determine the registry's environment. */
+    /*
+     * The redirect settings come from this node's files, because they determine the registry's
+     * environment.
+     */
     entry->merged_facts.redirect = entry->facts.redirect;
     entry->merged_facts.redirect_is_explicit = entry->facts.redirect_is_explicit;
     entry->merged_facts.has_redirect_endpoint = entry->facts.has_redirect_endpoint;

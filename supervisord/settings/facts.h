@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * facts - caches what is known from each registry's own configuration, as captured by the launcher.
+ * facts - caches the values ("facts") that reghad needs from each registry's config.yml.
  *
- * reghad may not read those files, because they contain the storage keys. A child of the launcher
- * reads them as the registry's user and passes a bundle in a sealed memfd. This module parses the
- * configuration in that bundle and keeps the result, the "facts".
+ * reghad may not read these files, because they contain the storage credentials. A child of the
+ * launcher reads them as the registry's user and passes them as a configuration bundle in a sealed
+ * memfd; this is called a capture. This module parses the bundle and keeps the result.
  */
 #ifndef SUPERVISORD_SETTINGS_FACTS_H
 #define SUPERVISORD_SETTINGS_FACTS_H
@@ -22,12 +22,19 @@ struct facts_entry {
     struct registry_facts facts;
     bool has_running_facts;
     char running_digest[DIGEST_TEXT_BYTES];
-    /* Facts of the active bundle, which may differ from this node's files. */
+    /*
+     * Values from the config.yml in the active configuration bundle, which may differ from this
+     * node's file.
+     */
     struct registry_facts running_facts;
-    /* `running` merged with `facts`; used to complete the settings. */
+    /*
+     * Values from the active bundle, combined with those from this node's files. Defaults of
+     * regha.conf are derived from them.
+     */
     struct registry_facts merged_facts;
-    struct s3_config s3, running_s3; /* contain secrets */
-    char error[192];                 /* Why the latest capture could not be parsed, or "". */
+    /* S3 settings from this node's files and from the active bundle. Both contain secrets. */
+    struct s3_config s3, running_s3;
+    char error[192]; /* Why the files last read by the launcher could not be parsed, or "". */
 };
 
 struct facts {
@@ -35,16 +42,16 @@ struct facts {
 };
 
 /*
- * Calls settings_read() for this host with the cached facts. A zeroed `facts` is a valid empty
- * cache.
+ * Calls settings_read() for this host, using the cached values from the registries' config.yml. A
+ * zeroed `facts` is a valid empty cache.
  */
 int facts_read_settings(struct facts *facts, const char *path, FILE *errors, FILE *warnings,
                         struct settings **ret_settings);
 
 /*
- * Updates the facts for `path` from a captured bundle of `length_bytes` in the memfd `fd`, which
- * the caller keeps. Returns 1 if the facts changed, 0 if not, or a negative errno with the facts
- * unchanged.
+ * Parses the configuration bundle in the memfd `fd` and updates the cache entry for the config.yml
+ * at `path`. The caller keeps `fd`. Returns 1 if the cached values changed, 0 if not, or a negative
+ * errno with the values unchanged.
  */
 int facts_update(struct facts *facts, const char *path, int fd, size_t length_bytes,
                  struct err *err);
@@ -58,13 +65,16 @@ int facts_update(struct facts *facts, const char *path, int fd, size_t length_by
 bool facts_set_running(struct facts *facts, const char *path, const char *digest,
                        const uint8_t *bytes, size_t length_bytes);
 
-/* The S3 settings with their secrets, from the active bundle if there is one. 0, or -ENOENT. */
+/*
+ * Copies the registry's S3 settings, including secrets, from the active configuration bundle or
+ * else from this node's files. Returns 0 or -ENOENT.
+ */
 int facts_get_s3(const struct facts *facts, const char *path, struct s3_config *ret_s3);
 
 /* Drops the entries that no registry in `settings` refers to. */
 void facts_prune(struct facts *facts, const struct settings *settings);
 
-/* Returns NULL if nothing has been captured for `path` yet. */
+/* Returns the cache entry for the config.yml at `path`, or NULL if there is none yet. */
 const struct facts_entry *facts_find(const struct facts *facts, const char *path);
 
 #endif

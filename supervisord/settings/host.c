@@ -117,7 +117,11 @@ static uint32_t exclude_vips(void *owner, const struct settings *settings)
     return networks_exclude_vips(host->networks, settings) < 0 ? 0 : networks_hash(host->networks);
 }
 
-/* An unreadable environment file may supply what the configuration lacks, so that is no error. */
+/*
+ * Parses config.yml together with the registry's environment. If the environment file is
+ * unreadable, a rejected config.yml yields -EACCES instead of -EINVAL, because that file may supply
+ * the missing settings.
+ */
 static int resolve_with_environment(const struct registry_params *params, const struct file *config,
                                     struct registry_facts *facts, struct registry_storage *storage,
                                     struct err *err)
@@ -221,7 +225,10 @@ static int decode_key(const struct file *file, mode_t forbidden_mode, uint8_t ke
     const char *end;
     size_t decoded_bytes;
 
-    /* The placeholder from SetCredential= in etc/systemd/regha-credentials. */
+    /*
+     * "none" is the dummy value that SetCredential= in etc/systemd/regha-credentials provides if
+     * there is no key.
+     */
     if (strcmp(file->bytes, "none") == 0)
         return -ENOENT;
     if (file->stat.st_mode & forbidden_mode)

@@ -21,37 +21,39 @@ int host_new(struct host **ret_host, struct err *err);
 void host_free(struct host *host); /* Accepts NULL. */
 
 /*
- * Returns the callbacks for this host. Its find_facts reads a registry's file on demand. A caller
- * may replace find_facts and facts_error; the replacements receive the host as `owner` and get the
- * caller's data from host_owner().
+ * Returns the callbacks through which the settings code queries this machine. The default
+ * find_facts reads a registry's config.yml on demand.
+ * A caller may replace find_facts and facts_error. The replacements receive `host` as `owner` and
+ * can get their own data from host_owner().
  */
 struct settings_host host_settings(struct host *host);
 
 /*
- * A find_facts that always returns -EAGAIN, for uses that do not depend on the registries'
- * configurations.
+ * A find_facts callback that always returns -EAGAIN, for callers that do not need the registries'
+ * config.yml.
  */
 int host_no_facts(void *owner, const struct registry_params *params,
                   const struct registry_facts **ret_facts);
 
 /*
- * Resolves the registry of `params` with the configuration `yaml`, or with its file if `yaml` is NULL.
- * Either result may be NULL. Returns 0, a negative errno, or HOST_WITHOUT_ENVIRONMENT_FILE: that file
- * cannot be read, `err` has the reason, and the results lack its variables.
+ * host_resolve_registry() parses a registry's config.yml together with its environment. A non-NULL
+ * `yaml` replaces the file's content. `ret_facts` and `ret_storage` may each be NULL.
+ * Returns 0, a negative errno, or HOST_WITHOUT_ENVIRONMENT_FILE if the environment file is
+ * unreadable. In the last case `err` has the reason, and the results omit that file's variables.
  */
 #define HOST_WITHOUT_ENVIRONMENT_FILE 1
 int host_resolve_registry(const struct registry_params *params, const char *yaml,
                           struct registry_facts *ret_facts, struct registry_storage *ret_storage,
                           struct err *err);
 
-/* Stores user data for the caller's own find_facts. */
+/* Stores user data for a caller-supplied find_facts callback. */
 void host_set_owner(struct host *host, void *owner);
 void *host_owner(const struct host *host);
 
 /*
- * Reads the key in the file `path`: 64 hexadecimal digits, readable only by the owner. A systemd
- * credential with the file's name takes precedence. Returns 0, -ENOENT, -EACCES, -EPERM for a wrong
- * mode, or -EINVAL for wrong content.
+ * Reads the cluster key from `path`: 64 hexadecimal digits in a file that only its owner can read.
+ * A systemd credential with the same file name takes precedence. Returns 0, -ENOENT, -EACCES,
+ * -EPERM for a wrong mode, or -EINVAL for invalid content.
  */
 int host_read_key(const char *path, uint8_t key[HOST_KEY_BYTES]);
 

@@ -8,7 +8,7 @@
 #include "supervisord/policy/role.h"
 #include "supervisord/settings/model/model.h"
 
-/* Keys of a probe. */
+/* Names of the probe types in regha.conf. */
 
 static const char *const probe_types[PROBE_TYPE_COUNT] = {
     [PROBE_TYPE_EXEC] = "exec",     [PROBE_TYPE_FILE] = "file",
@@ -146,7 +146,7 @@ const struct key settings_keys_probe[] = {
     {.name = NULL},
 };
 
-/* Keys of a registry. */
+/* Limits for the configuration keys of a registry. */
 
 #define PROBE_SUFFIX_LENGTH 5 /* Length of "-read", which is appended to name a registry's probe. */
 #define COMMAND_MAX         32
@@ -210,7 +210,7 @@ static const struct key gc_keys[] = {
     {.name = NULL},
 };
 
-/* of struct settings_registry */
+/* Configuration keys of struct settings_registry. */
 static const struct key settings_keys_registry[] = {
     {"name",
      KEY_TEXTUAL(KEY_KIND_NAME, settings_registry, params.name, 1,
@@ -291,9 +291,10 @@ static const struct key settings_keys_registry[] = {
     {.name = NULL},
 };
 
-/* All other keys. */
-
-/* Derived probes: up to 11 per registry, and one for the gateway. */
+/*
+ * Extra capacity for automatically generated probes: up to 11 per registry, and one for the
+ * gateway.
+ */
 #define DERIVED_PROBES_MAX (11 * SETTINGS_REGISTRIES_MAX + 1)
 #define DRIVES_MAX         1024
 #define SOCKET_PATH_MAX    (sizeof(((struct sockaddr_un *)0)->sun_path) - 1)
@@ -459,15 +460,15 @@ static const char *const on_store_names[] = {
     [ROLE_ON_STORAGE_FAILURE_STOP] = "stop",
 };
 
-/* There is no "readonly" here, because it is pointless if reads fail too. */
+/* on_store_down has no "readonly" choice, because read-only mode is pointless if reads fail too. */
 static const char *const on_down_names[] = {
     [SETTINGS_ON_DOWN_KEEP] = "keep",
     [SETTINGS_ON_DOWN_STOP] = "stop",
 };
 
 /*
- * There is no quorum option: shared storage allows several writers, so both sides of a partition
- * may serve.
+ * on_isolated has no quorum choice: the shared storage allows several writers, so both sides of a
+ * network partition may serve.
  */
 static const char *const on_isolated_names[] = {
     [ROLE_ON_ISOLATED_HOLD_IF_GATEWAY] = "hold-if-gateway",
@@ -525,8 +526,9 @@ static const struct key breaker_keys[] = {
      KEY_DEFAULT("1"),
      KEY_HELP("how many peers may be cut off or lost at a time; 0: none is ever cut off")},
     /*
-     * MinIO's read quorum counts drives: 12 of the 16 drives of four nodes. With two of these nodes
-     * cut off, every GET fails with 503.
+     * The drive counts are needed because MinIO's read quorum counts drives, not nodes. For
+     * example, four nodes with 16 drives need 12 drives, so every GET fails with 503 if two nodes
+     * are cut off.
      */
     {"drives_per_node", KEY_INT(settings_breaker, drives_per_node), KEY_RANGE(1, DRIVES_MAX),
      KEY_DEFAULT_RULE("not known"),

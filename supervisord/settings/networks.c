@@ -176,7 +176,10 @@ bool networks_has_interface(const struct networks *networks, const char *name)
     return false;
 }
 
-/* The order in which the kernel has them does not count. */
+/*
+ * The per-address hashes are summed, so the order in which the kernel lists the addresses does not
+ * matter.
+ */
 uint32_t networks_hash(const struct networks *networks)
 {
     uint32_t sum = 1;

@@ -24,8 +24,8 @@ void networks_free(struct networks *networks); /* Accepts NULL. */
 int networks_exclude_vips(struct networks *networks, const struct settings *settings);
 
 /*
- * Find the interface that has the address itself, or the longest prefix that contains it. Return 0
- * or -ENOENT.
+ * These find the interface that has exactly this address, or the one with the longest prefix that
+ * contains it. They return 0 or -ENOENT.
  */
 int networks_find_address(const struct networks *networks, const struct address *address,
                           char interface[IFNAMSIZ]);

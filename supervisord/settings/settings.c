@@ -124,7 +124,7 @@ void settings_validate_text(const char *text, const struct settings_host *host, 
     snprintf(path, sizeof(path), "/proc/self/fd/%d", fd);
     if (!error_stream || !file || fputs(text, file) < 0 || fflush(file) != 0)
         fputs("cannot be checked: no memory\n", out);
-    /* Errors are written to `collected`. */
+    /* The result is not needed, because settings_read() writes its errors to the stream. */
     else
         (void)settings_read(path, host, error_stream, NULL, &settings);
     settings_free(settings);
@@ -162,8 +162,8 @@ void settings_describe(FILE *out)
 }
 
 /*
- * The launcher's policy while it is built. Two lists may name the same program, but the policy must
- * not repeat it.
+ * The launcher's program allowlist while it is being written. The text so far is searched to avoid
+ * duplicate lines.
  */
 struct policy {
     const char *user;

@@ -19,10 +19,10 @@
 #include "supervisord/settings/model/model.h"
 
 /*
- * Reads and validates the file at `path`, and completes it with defaults and derived values.
- * Returns 0, or -EINVAL after writing all errors to `errors`, one per line with the location, the
- * value and what it must be. A syntax error is reported alone. `warnings` receives what is allowed
- * but unwise. Nothing stays allocated on failure.
+ * Reads and validates the regha.conf at `path`, and adds defaults and derived values. Warnings
+ * about valid but unwise settings go to `warnings`.
+ * Returns 0, or -EINVAL after writing all errors to `errors`, one per line. After a syntax error no
+ * further errors are reported. Nothing stays allocated on failure.
  */
 int settings_read(const char *path, const struct settings_host *host, FILE *errors, FILE *warnings,
                   struct settings **ret_settings);
@@ -40,7 +40,8 @@ void settings_dump(const struct settings *settings, FILE *out);
 void settings_describe(FILE *out);
 
 /*
- * Writes the launcher's local policy for REGISTRY_ALLOWLIST_PATH, as lines of "NAME USER BINARY".
+ * Writes the launcher's allowlist of programs (the content of REGISTRY_ALLOWLIST_PATH) as lines of
+ * "NAME USER BINARY".
  */
 void settings_write_policy(const struct settings *settings, FILE *out);
 

@@ -9,7 +9,7 @@
 #include "supervisord/settings/check/probe.h"
 #include "supervisord/settings/model/router_family.h"
 
-/* Checks that VRRP versions and address families require. */
+/* VRRP version 2 (RFC 3768). */
 
 #define VERSION_2 2
 
@@ -77,7 +77,10 @@ static void check_priorities(struct settings_check *check, const struct settings
     }
 }
 
-/* Returns another node's equal priority for this virtual router, or NULL. */
+/*
+ * Returns a pointer to another node's priority for this virtual router that equals the priority in
+ * `entry`, or NULL.
+ */
 static const int *find_equal_priority(const struct settings *settings,
                                       const struct settings_router *router,
                                       const struct settings_priority *entry)
@@ -189,7 +192,10 @@ static bool is_required_earlier(const struct settings_router *router, size_t end
     return false;
 }
 
-/* Counts the probes that this router requires and that no earlier router of the group does. */
+/*
+ * Counts the probes that this virtual router requires, excluding those already required by an
+ * earlier router in the group.
+ */
 static size_t count_new_required_probes(const struct settings *settings, size_t router_index,
                                         const char *group)
 {
@@ -209,7 +215,10 @@ static size_t count_new_required_probes(const struct settings *settings, size_t 
     return count;
 }
 
-/* `first` is the first virtual router of its group. */
+/*
+ * Checks that a router group does not require too many probes in total. `first` is the group's
+ * first virtual router.
+ */
 static void check_group_required_probes(struct settings_check *check,
                                         const struct vrrp_params *first)
 {
@@ -237,7 +246,10 @@ static void check_group(struct settings_check *check, const struct vrrp_params *
         add_finding(check, SETTINGS_FAULT_GROUP_MISMATCH, &params->advert_interval_ns, NULL);
 }
 
-/* Returns true if the nodes were already reported for an earlier virtual router. */
+/*
+ * Returns true if an earlier multicast virtual router uses this address family. Nodes without such
+ * an address were then already reported.
+ */
 static bool was_reported_earlier(const struct settings *settings, const struct vrrp_params *params,
                                  uint8_t family)
 {
@@ -249,8 +261,8 @@ static bool was_reported_earlier(const struct settings *settings, const struct v
 }
 
 /*
- * Every node needs an address of this family. Otherwise unicast adverts cannot be sent to it, and
- * its adverts cannot be distinguished from those of an unknown sender.
+ * Checks that every node has an address of this family. A node without one cannot receive unicast
+ * adverts, and its own adverts look like those of an unknown sender.
  */
 static void check_nodes_have_family(struct settings_check *check, const struct vrrp_params *params,
                                     uint8_t family)
@@ -303,8 +315,6 @@ static void check_node_vrrp_rules(struct settings_check *check, const struct set
     if (node->priority == VRRP_PRIORITY_OWNER)
         add_finding(check, SETTINGS_FAULT_OWNER_PRIORITY, &node->priority, NULL);
 }
-
-/* Checks of names, references and limits. */
 
 /*
  * Reports the name at `position` if an earlier array element has it too. The names are `stride`
@@ -425,8 +435,8 @@ static const struct address *find_earlier_address(const struct settings *setting
 }
 
 /*
- * Adds the address to the Bloom filter (FNV-1a). Returns false if it is certainly new, which avoids
- * searching thousands of addresses.
+ * Adds the address to the Bloom filter. Returns false if the address is certainly new, which saves
+ * a search through thousands of addresses.
  */
 static bool maybe_seen_before(struct settings_check *check, const struct address *address)
 {
@@ -472,8 +482,8 @@ static const struct probe_params *find_probe_by_name(const struct settings *sett
 }
 
 /*
- * A probe whose name was rejected has an empty name and may be the intended one, so no second error
- * is reported.
+ * Checks that a probe with this name exists. No error is reported if some probe's name was rejected
+ * and is empty, because that probe may be the intended one.
  */
 static void check_probe_name(struct settings_check *check, const char *name)
 {
@@ -542,7 +552,10 @@ static bool may_outlast_interval(const struct probe_params *probe)
             probe->check != PROBE_CHECK_READY);
 }
 
-/* Two probes cannot depend on each other. The error is reported for the second one. */
+/*
+ * Checks the probe's `depends` setting. If two probes depend on each other, the error is reported
+ * for the second probe.
+ */
 static void check_depends(struct settings_check *check, const struct probe_params *probe)
 {
     const struct probe_params *dependency =
@@ -570,7 +583,10 @@ static void check_probe(struct settings_check *check, size_t probe_index)
     check_depends(check, probe);
 }
 
-/* Shared probes and exec probes have their own limits. The first probe over a limit is reported. */
+/*
+ * Checks the limits on the number of shared-scope probes and of exec probes. Only the first probe
+ * over each limit is reported.
+ */
 static void check_probe_counts(struct settings_check *check)
 {
     const struct settings *settings = check->settings;
@@ -612,7 +628,10 @@ static void check_no_bundle_placeholder(struct settings_check *check, const char
             add_finding(check, SETTINGS_FAULT_BUNDLE_PLACEHOLDER, texts + i, NULL);
 }
 
-/* The launcher splits the lines of its local policy at spaces, and # starts a comment there. */
+/*
+ * Returns true if the path is absolute and can be written to the launcher's allowlist, where a
+ * space separates fields and # starts a comment.
+ */
 static bool is_policy_safe_path(const char *text)
 {
     for (const char *p = text; *p; p++)

@@ -20,8 +20,9 @@ size_t settings_check_all(const struct settings *settings, struct settings_findi
                           size_t capacity);
 
 /*
- * Checks which variables a registry may be given: none that overrules what regha reads of its
- * configuration, for the probes would ask where it does not listen. `text` is one of its own.
+ * Checks one NAME=value entry of the registry's `environment` setting; `text` must point into that
+ * list. A variable must not override a value that regha reads from config.yml, because the probes
+ * would then use the wrong address.
  */
 enum settings_fault settings_check_environment_variable(const struct settings_registry *registry,
                                                         const char *text);

@@ -5,7 +5,7 @@
 
 #include "base/macro.h"
 
-/* The entries of these lists match as prefixes. */
+/* Name prefixes of environment variables that regha.conf must not set for a registry. */
 static const char *const reserved_prefixes[] = {"REGISTRY_STORAGE_MAINTENANCE"};
 static const char *const file_only_prefixes[] = {
     "REGISTRY_AUTH",      "REGISTRY_HTTP_ADDR", "REGISTRY_HTTP_DRAINTIMEOUT",
@@ -13,8 +13,8 @@ static const char *const file_only_prefixes[] = {
 };
 
 /*
- * These only cause a warning. regha still works, but what it derives from the file differs from
- * what the registry does.
+ * Variables with these prefixes only cause a warning. regha still works, but the registry then uses
+ * other values than regha reads from config.yml.
  */
 static const char *const discouraged_prefixes[] = {
     "REGISTRY_HTTP_DEBUG_ADDR",
@@ -37,7 +37,7 @@ static size_t variable_name_length(const char *text)
     return text[length] != '=' || (length >= 3 && memcmp(text, "LD_", 3) == 0) ? 0 : length;
 }
 
-/* Searches only the first `length` bytes, the variable's name. */
+/* Returns true if the variable's name, the first `length` bytes of `text`, contains `needle`. */
 static bool name_contains(const char *text, size_t length, const char *needle)
 {
     return memmem(text, length, needle, strlen(needle)) != NULL;

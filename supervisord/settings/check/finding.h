@@ -19,10 +19,13 @@ enum settings_fault {
 struct settings_finding {
     enum settings_fault fault;
     const void *field;       /* of the settings: what is wrong */
-    const void *other_field; /* The field that it was compared with, or NULL. */
+    const void *other_field; /* The settings field that `field` was compared with, or NULL. */
 };
 
-/* The findings so far. `count` keeps increasing beyond `capacity`. */
+/*
+ * State of a validation run with the findings so far. `count` may exceed `capacity`; the excess
+ * findings are not stored.
+ */
 struct settings_check {
     const struct settings *settings;
     struct settings_finding *findings;

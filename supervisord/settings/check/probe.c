@@ -59,8 +59,8 @@ enum settings_fault settings_check_probe_key_applies(const struct probe_params *
 }
 
 /*
- * Maps status_count to the `status` list, whose origin is recorded at the address of its first
- * element.
+ * Returns the address of the probe's field at `offset`. For status_count it returns the `status`
+ * list, because the source line is recorded under that address.
  */
 static const void *field_at(const struct probe_params *probe, size_t offset)
 {
@@ -101,8 +101,8 @@ static bool is_reference(const char *text)
 }
 
 /*
- * Returns true if the name needs no escaping, so that it is identical in the URL and in the signed
- * string.
+ * Returns true if the S3 bucket or object name needs no escaping, so that it is identical in the
+ * URL and in the signed string.
  */
 static bool is_object_name(const char *text, bool may_have_slash)
 {
@@ -141,7 +141,10 @@ static void check_s3(struct settings_check *check, const struct probe_params *pr
         add_finding(check, SETTINGS_FAULT_OBJECT_FORM, bucket->read_key, NULL);
     if (!is_object_name(bucket->write_key, true))
         add_finding(check, SETTINGS_FAULT_OBJECT_FORM, bucket->write_key, NULL);
-    /* A hanging write locks its object, and the read would hang with it. */
+    /*
+     * The read and write objects must differ: a hanging write locks its object, so the read would
+     * hang too.
+     */
     if (bucket->write_key[0] && strcmp(bucket->read_key, bucket->write_key) == 0)
         add_finding(check, SETTINGS_FAULT_DUPLICATE, bucket->write_key, bucket->read_key);
 }

@@ -9,7 +9,10 @@
 
 #include "supervisord/settings/check/finding.h"
 
-/* Checks which keys belong to which type of probe, and what they must look like, but for its url. */
+/*
+ * Checks that the probe's configuration keys apply to its type and are well-formed. check_url()
+ * checks the URL.
+ */
 void check_probe_keys(struct settings_check *check, const struct probe_params *probe);
 
 /* Checks that the URL is well formed and that its scheme suits the probe's type. */

@@ -21,8 +21,8 @@ static const struct {
 };
 
 /*
- * A list element can have the same address as its list. A finding refers to the element, so try
- * that first.
+ * Returns the record of where the value at `field` was set. The first element of a list has the
+ * same address as the list; the element takes precedence.
  */
 static const struct origin *find_origin(const struct settings_reporter *reporter, const void *field)
 {
@@ -158,8 +158,8 @@ static void report_finding(const struct settings_reporter *reporter,
 }
 
 /*
- * Reports keys that do not apply to the probe's type but are set to "live" or "GET". Those values
- * are 0, so the pure checks cannot distinguish them from unset keys.
+ * Reports check = "live" or method = "GET" on a probe type that has no such key. Both values are
+ * stored as 0, so check.c cannot distinguish them from unset keys.
  */
 static void report_zero_valued_keys(const struct settings_reporter *reporter,
                                     const struct probe_params *probe)

@@ -10,8 +10,8 @@
 #define PRIORITY_STEP  10
 
 /*
- * This node is the first one with a local address. A second match is a misconfiguration, or a test
- * on a single host.
+ * Identifies this node: the first configured node whose address is local. A second match is a
+ * misconfiguration, or a test on a single host.
  */
 static void find_self(struct derive *derive)
 {
@@ -67,8 +67,8 @@ static const char *key_error_text(int code)
 }
 
 /*
- * A key file that is invalid or readable by others is an error. A missing one is a warning: the
- * nodes then use plain VRRP.
+ * Reads a cluster key file. A file that is invalid or readable by others is an error. A missing
+ * file is only a warning; the nodes then use plain VRRP.
  */
 static bool read_key(struct derive *derive, const char *path, uint8_t key[DERIVE_KEY_BYTES])
 {

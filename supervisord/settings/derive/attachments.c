@@ -36,8 +36,8 @@ static void add_address(struct derive *derive, struct settings_node *node,
 }
 
 /*
- * Every interface is in fe80::/64, so the other nodes' link-local addresses are assumed to be on
- * the same link as ours.
+ * Records the node's link-local address. Its prefix, fe80::/64, identifies no network, so it is
+ * assumed to be on the same link as this node's link-local address.
  */
 static void add_link_local(struct settings_node *node, const char interface[IFNAMSIZ])
 {
@@ -54,7 +54,7 @@ void derive_attachments_complete(struct derive *derive)
     settings->is_address_missing = settings->self == SETTINGS_NO_NODE;
     if (settings->is_address_missing)
         return;
-    /* Fallback until the link-local address appears. */
+    /* Use the interface of this node's main address until the link-local address is assigned. */
     memcpy(interface, derive->interface, sizeof(interface));
     if (settings->nodes[settings->self].link_local.family != 0)
         (void)host->find_address(host->owner, &settings->nodes[settings->self].link_local,

@@ -9,8 +9,8 @@
 #define PEER_URL_SCHEME "tcp://"
 
 /*
- * This host is never watched, because opening its breaker would cut off the storage for all local
- * programs.
+ * Returns true if the address belongs to this host. The circuit breaker never monitors this host,
+ * because that could cut off all local programs from the storage.
  */
 static bool is_local_address(const struct derive *derive, const struct address *address)
 {
@@ -72,8 +72,8 @@ static bool is_name_of_node(const struct settings *settings, const char *host)
 }
 
 /*
- * The storage peers are known only if the storage runs on the nodes. Names are not resolved,
- * because DNS may be down now or give another answer later.
+ * Returns true if the storage endpoint `host` is on the cluster's nodes; only then are the storage
+ * peers known. Names are not resolved, because DNS may be down or change later.
  */
 static bool is_storage_on_nodes(const struct derive *derive, const char *host)
 {
@@ -97,8 +97,8 @@ static void watch_nodes(struct derive *derive, uint16_t port)
 }
 
 /*
- * Warns if the storage has a host name with a non-standard port, because the name may refer to the
- * nodes. A remote address cannot.
+ * Warns that no storage peers are known if the storage endpoint is a host name with a non-standard
+ * port. Such a name may refer to the cluster's nodes.
  */
 static void warn_storage_hostname(struct derive *derive, const char *path, const struct url *url)
 {

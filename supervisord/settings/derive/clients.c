@@ -32,8 +32,8 @@ static const struct probe_params *find_readiness_probe(const struct settings *se
 }
 
 /*
- * Records origins, so that the dump shows all values inherited from the ready probe and those set
- * here.
+ * Records where each value of the VIP probe comes from, for the configuration dump. Most values are
+ * inherited from the registry's readiness probe.
  */
 static void record_origins(struct derive *derive, const struct probe_params *probe,
                            const struct probe_params *readiness_probe)
@@ -52,7 +52,10 @@ static void record_origins(struct derive *derive, const struct probe_params *pro
         derive_record_origin(derive, probe, keys[i], "the virtual address");
 }
 
-/* If the file has a probe of this name, that probe is used instead. */
+/*
+ * Adds a probe that checks the registry at its virtual address, unless regha.conf already has a
+ * probe of that name.
+ */
 static void add_vip_probe(struct derive *derive, struct settings_registry *registry)
 {
     struct settings *settings = derive->settings;
@@ -70,7 +73,10 @@ static void add_vip_probe(struct derive *derive, struct settings_registry *regis
     memcpy(registry->vip_probe, probe.name, sizeof(registry->vip_probe));
     if (derive_has_probe(derive, probe.name))
         return;
-    /* The host in the probe's URL, such as localhost, need not be the name that clients use. */
+    /*
+     * Inherit the TLS server name only if certificates are not verified, because clients may use a
+     * different name.
+     */
     if (!readiness_probe->tls_verify)
         memcpy(probe.server_name, readiness_probe->server_name, sizeof(probe.server_name));
     probe.pull = probe.type == PROBE_TYPE_REGISTRY;

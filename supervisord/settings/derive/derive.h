@@ -23,11 +23,11 @@ struct derive {
     struct settings *settings;
     const struct settings_host *host;
     struct settings_reporter reporter;
-    /* Number of probes from the file. They come first in the list. */
+    /* Number of probes defined in regha.conf. They precede the derived probes in the list. */
     size_t configured_probe_count;
     char interface[IFNAMSIZ]; /* The interface that has this node's address. */
     bool has_key;
-    /* This user may not read the key file, so it is unknown whether there is a key. */
+    /* The current user may not read the cluster key file, so it is unknown whether a key exists. */
     bool is_key_unreadable;
     /* The cluster key. Wiped before derive_all_complete() returns. */
     uint8_t key[DERIVE_KEY_BYTES];
@@ -38,18 +38,16 @@ void derive_all_complete(struct derive *derive);
 /* Determines which network of this host contains each node address. */
 void derive_attachments_complete(struct derive *derive);
 
-/* Completes a virtual router's name, interface, priority, password and guard. */
+/* Fills in a virtual router's name, interface, priority, password and self-fencing timeout. */
 void derive_router_complete(struct derive *derive, struct settings_router *router);
 
 /*
- * Marks routers whose guessed interface already has a router with the same VRID. That is not an
- * error, because the configuration becomes valid once the missing network appears.
+ * Marks each virtual router whose guessed interface already has a router with the same VRID. This
+ * is not an error, because the clash ends when the router's real network appears.
  */
 void derive_router_mark_vrid_clashes(struct settings *settings);
 
-/*
- * Completes the port, files and secret of the registry with this index, from its own configuration.
- */
+/* Fills in the registry's port, file list and HTTP secret from its config.yml. */
 void derive_registry_complete(struct derive *derive, size_t registry_index);
 
 /* Reports an error or warning if a registry cannot listen on its configured address. */
@@ -57,8 +55,9 @@ void derive_listen_check(struct derive *derive, const struct settings_registry *
                          const struct registry_facts *facts);
 
 /*
- * Checks the endpoints in a registry's configuration against the nodes, the virtual addresses and
- * the clients. Fixes what an environment variable can fix, and warns about the rest.
+ * Checks that the endpoints in a registry's config.yml remain reachable for clients and after a
+ * failover. Fixes a problem with an environment variable where possible, and warns about the
+ * others.
  */
 void derive_endpoints_check(struct derive *derive, struct settings_registry *registry,
                             const struct registry_facts *facts);
@@ -68,24 +67,23 @@ void derive_files_check(struct derive *derive, const struct settings_registry *r
                         const struct registry_facts *facts);
 
 /*
- * Adds probes for the MinIO and Redis behind a registry, unless the file defines such probes. A
- * virtual router that carries the address of MinIO or Redis requires the probe of this node's own
- * instance.
+ * Adds probes for the registry's MinIO and Redis servers, unless regha.conf defines probes of those
+ * types. If a server is reached at a virtual address, that virtual router requires the probe of the
+ * node's local server.
  */
 void derive_probes_add_backends(struct derive *derive, struct settings_registry *registry,
                                 const struct registry_facts *facts);
 /*
- * Adds the registry's read probe, which the virtual router that it follows then requires. The probe
- * reads a manifest, because /v2/ does not touch the storage and returns 200 even while every pull
- * hangs. Call this last: the probe depends on `storage_probe`, the name returned by
- * derive_store_add().
+ * Adds the registry's read probe and makes it a required probe of the registry's virtual router.
+ * The probe reads a manifest, because /v2/ returns 200 even while the storage hangs.
+ * Call this after derive_store_add(), and pass that function's result as `storage_probe`.
  */
 void derive_probes_add_read(struct derive *derive, struct settings_registry *registry,
                             const struct registry_facts *facts, const char *storage_probe);
 
 /*
- * Adds a probe of each registry at its virtual address, as clients reach it. This is a retargeted
- * copy of the ready probe, so it runs after all other probes have been derived.
+ * Adds a probe that checks each registry at its virtual address, as clients reach it. The probe is
+ * a copy of the readiness probe, so call this after all other probes are derived.
  */
 void derive_clients_add(struct derive *derive);
 
@@ -102,16 +100,16 @@ struct probe_params *derive_probes_add_for_registry(struct derive *derive,
 #define DERIVE_DIR_PROBE          "folder"
 
 /*
- * Adds the probes that access the storage as the registry does, with the registry's keys. Returns
- * the name of the read probe. Returns "" if this kind of storage cannot be probed, its keys are not
- * in the configuration, or the file already has an s3 probe.
+ * Adds probes that access the storage with the registry's credentials, and returns the name of the
+ * probe that reads. Returns "" if the storage driver cannot be probed, the credentials are
+ * unavailable, or regha.conf already has an s3 probe.
  */
 const char *derive_store_add(struct derive *derive, const struct settings_registry *registry,
                              const struct registry_facts *facts);
 
 /*
- * Adds a ping probe for policy.gateway, if set. A node that has lost all peers uses it to detect
- * that it is isolated.
+ * Adds a ping probe for policy.gateway, if set. A node that has lost all peers uses this probe to
+ * detect that it is isolated.
  */
 void derive_probes_add_gateway(struct derive *derive);
 
@@ -121,8 +119,8 @@ void derive_probes_add_gateway(struct derive *derive);
 void derive_probe_keys_complete(struct derive *derive, struct probe_params *probe);
 
 /*
- * Removes references to probes that will be derived from a registry whose configuration is not
- * known yet.
+ * Removes references to derived probes that do not exist yet because their registry's config.yml
+ * has not been read.
  */
 void derive_registry_drop_pending_probes(struct derive *derive);
 
@@ -132,12 +130,12 @@ void derive_registry_drop_pending_probes(struct derive *derive);
 void derive_share_registry(struct derive *derive, struct settings_registry *registry,
                            const struct registry_facts *facts);
 
-/* Adds the shared ports that are configured on virtual routers. */
+/* Adds the load-balanced ports that are configured on virtual routers. */
 void derive_share_ports(struct derive *derive);
 
 /*
- * Determines the storage peers to watch: the configured ones, or the nodes if the storage runs on
- * them.
+ * Determines the storage peers that the circuit breaker monitors: those in breaker.peers, or the
+ * cluster's nodes if the storage runs on them.
  */
 void derive_breaker_complete(struct derive *derive);
 
@@ -147,22 +145,20 @@ void derive_breaker_complete(struct derive *derive);
  */
 void derive_missing_warn(struct derive *derive);
 
-/* Helpers shared by the steps. */
-
 /*
- * Appends a copy of `probe` to the list, attributed to the file and line of `from`, and returns the
- * copy. derive_probe_keys_complete() fills in its defaults later, as for every probe.
+ * Appends a copy of `probe` to the settings and returns the copy. Its origin is the file and line
+ * in `from`. derive_probe_keys_complete() fills in the defaults later.
  */
 struct probe_params *derive_append_probe(struct derive *derive, const struct probe_params *probe,
                                          const struct origin *origin, const char *derived_from);
 
 /*
- * Returns true if a probe of this name could still be derived from a registry whose configuration
- * is not known yet.
+ * Returns true if a probe of this name may still be derived from a registry's config.yml that has
+ * not been read yet.
  */
 bool derive_probes_may_appear(const struct settings *settings, const char *name);
 
-/* Returns true if the value at `field` is set in the file or has already been derived. */
+/* Returns true if the setting at `field` is set in regha.conf or has already been derived. */
 bool derive_is_set(const struct derive *derive, const void *field);
 
 bool derive_has_probe(const struct derive *derive, const char *name);
@@ -178,8 +174,9 @@ struct settings_router *derive_find_router(const struct derive *derive,
     settings_report_field(&(derive)->reporter, (derive)->reporter.warnings, field, __VA_ARGS__)
 
 /*
- * Records the origin of the key `name` in the struct at `base`, an element of a list of groups. The
- * value is a default if `because` is NULL; otherwise `because` describes what it was derived from.
+ * Records where the value of the configuration key `name` comes from. `base` is the node, router,
+ * probe or registry that contains the key. `derived_from` describes the source; NULL means a
+ * default.
  */
 void derive_record_origin(struct derive *derive, const void *base, const char *name,
                           const char *derived_from);

@@ -8,8 +8,8 @@ static const struct endpoint_rule rules[REGISTRY_ENDPOINT_KIND_COUNT] = {
                                        "unless a proxy on each node passes requests on",
                                    [ENDPOINT_AT_NODE] = "on another node it cannot listen there",
                                    /*
-                                    * The file is the same on all nodes, but only one host can have
-                                    * the address.
+                                    * config.yml is the same on all nodes, but only one host can
+                                    * have this address.
                                     */
                                    [ENDPOINT_ELSEWHERE] = "on another node it cannot listen there"},
                                   ENDPOINT_ADVISE_WILDCARD},

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * derive/endpoint_rule - what goes wrong if a registry's configuration names an endpoint that does
- * not fail over.
+ * derive/endpoint_rule - warning texts for endpoints in a registry's config.yml that do not survive
+ * a failover.
  *
- * Pure. There is one rule per kind of endpoint. It describes the problem if the endpoint is a
- * loopback address, which means a different machine to each client and node, or if it is one
- * particular node. It also suggests what to configure instead.
+ * Pure. There is one rule per kind of endpoint. A rule describes the problem with a loopback
+ * address, which is a different machine for each client and node, and the problem with the address
+ * of one particular node. It also suggests what to configure instead.
  */
 #ifndef SUPERVISORD_SETTINGS_DERIVE_ENDPOINT_RULE_H
 #define SUPERVISORD_SETTINGS_DERIVE_ENDPOINT_RULE_H
@@ -21,14 +21,15 @@ enum endpoint_location {
 };
 
 enum endpoint_advice {
-    ENDPOINT_ADVISE_WILDCARD,     /* Suggest listening on all addresses. */
-    ENDPOINT_ADVISE_VIP,          /* Suggest the virtual address that clients use. */
-    ENDPOINT_ADVISE_LOCAL_OR_VIP, /* Suggest each node's own instance, or a virtual address. */
+    ENDPOINT_ADVISE_WILDCARD, /* Suggest listening on all addresses. */
+    ENDPOINT_ADVISE_VIP,      /* Suggest the virtual address that clients use. */
+    /* Suggest a server on each node at 127.0.0.1, or a virtual address. */
+    ENDPOINT_ADVISE_LOCAL_OR_VIP,
 };
 
 struct endpoint_rule {
     const char *key;
-    /* The problem for each location, as a sentence fragment; NULL if there is none. */
+    /* Warning text for each endpoint location; NULL if that location is fine. */
     const char *problems[ENDPOINT_LOCATION_COUNT];
     enum endpoint_advice advice;
 };

@@ -127,7 +127,8 @@ static void check_endpoint(const struct context *context, const struct registry_
 }
 
 /*
- * Returns true if regha.conf sets a redirect variable, which means that the operator has decided.
+ * Returns true if regha.conf sets a REGISTRY_STORAGE_REDIRECT* variable. regha then leaves
+ * redirects to the operator.
  */
 static bool has_redirect_override(const struct settings_registry *registry)
 {
@@ -140,8 +141,8 @@ static bool has_redirect_override(const struct settings_registry *registry)
 }
 
 /*
- * Warns if the registry may ignore its redirectendpoint. Returns true if clients are, or may be,
- * redirected there instead of to the storage.
+ * Warns if the installed registry version may ignore the redirectendpoint option. Returns false if
+ * it is known to ignore the option.
  */
 static bool check_redirect_endpoint(const struct context *context)
 {
@@ -199,8 +200,8 @@ static void check_redirects(const struct context *context)
 }
 
 /*
- * Reports a configuration that the installed registry version would reject. In the daemon this is
- * only a warning, because the daemon keeps its running configuration.
+ * Reports a config.yml that the installed registry version would reject. In the running daemon this
+ * is only a warning, because the registry keeps its current configuration.
  */
 static void check_release(const struct context *context)
 {
@@ -228,7 +229,10 @@ static void check_release(const struct context *context)
                     names[facts->rejected_by], facts->reject_reason);
 }
 
-/* Debian's package includes only the S3, Swift and filesystem drivers. */
+/*
+ * Reports a storage driver that the registry binary lacks. Debian's package includes only S3, Swift
+ * and filesystem.
+ */
 static void check_driver(const struct context *context)
 {
     const struct settings_host *host = context->derive->host;

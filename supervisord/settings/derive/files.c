@@ -31,8 +31,8 @@ static void warn_file_too_large(struct derive *derive, const struct settings_reg
 }
 
 /*
- * EISDIR is ignored: the path may be a directory in which the registry creates a file, as in
- * Debian's sample configuration.
+ * Warns if the registry's user cannot read the file. EISDIR is ignored, because the registry may
+ * create a file in that directory, as with Debian's sample configuration.
  */
 static void check_file(struct derive *derive, const struct settings_registry *registry,
                        const char *path)

@@ -25,7 +25,10 @@ static void check_port(struct derive *derive, const struct settings_registry *re
                  registry->params.config, facts->port, port_owner);
 }
 
-/* A registry that listens on "", "0.0.0.0" or "::" occupies the port on every address. */
+/*
+ * Returns true if the two listen addresses use the same port, and `listen` is a wildcard address or
+ * equals `other`.
+ */
 static bool may_collide(const char *listen, const char *other)
 {
     const char *port = strrchr(listen, ':'), *other_port = strrchr(other, ':');
@@ -52,7 +55,9 @@ static void warn_port_conflict(struct derive *derive, const struct settings_regi
     }
 }
 
-/* Returns the name of whatever already uses the debug server's port, or NULL. */
+/*
+ * Returns the name of the setting or registry that already uses the debug server's port, or NULL.
+ */
 static const char *find_debug_port_conflict(const struct settings *settings,
                                             const struct settings_registry *registry, uint16_t port)
 {
@@ -104,7 +109,8 @@ static void warn_privileged_port(struct derive *derive, const struct settings_re
 }
 
 /*
- * In a switchover, the next node's registry must be ready before that node has the virtual address.
+ * Warns if the registry cannot bind its virtual listen address in advance. In a switchover, the
+ * registry must be ready before its node has that address.
  */
 static void warn_listen_on_vip(struct derive *derive, const struct settings_registry *registry,
                                const struct registry_facts *facts)

@@ -18,8 +18,8 @@ static void check_interface(struct derive *derive, const char *interface)
 }
 
 /*
- * `field` locates the setting for the message. A file that this user may not execute looks the same
- * as one that is not a program.
+ * Warns if the program at `path` is missing or the hook user may not run it. `field` is the setting
+ * that the warning refers to.
  */
 static void check_program(struct derive *derive, const char *path, const char *field)
 {

@@ -17,7 +17,10 @@
 #define STATUS_MIN          200
 #define STATUS_MAX          399
 
-/* MinIO answers these checks only when all its nodes have responded, or after 10 s. */
+/*
+ * Returns true for MinIO's cluster health checks, which respond only after all MinIO nodes have
+ * replied, or after 10 s.
+ */
 static bool is_cluster_check(const struct probe_params *probe)
 {
     return probe->type == PROBE_TYPE_MINIO && probe->check != PROBE_CHECK_LIVE &&
@@ -92,7 +95,8 @@ static void check_credentials(struct derive *derive, const struct probe_params *
 }
 
 /*
- * Only warns, because the file may appear or its mode may change. Until then the probe cannot run.
+ * Warns about unreadable TLS files of a probe. This is not an error, because a file may become
+ * readable later.
  */
 static void check_files(struct derive *derive, const struct probe_params *probe)
 {

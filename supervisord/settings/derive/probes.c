@@ -83,7 +83,7 @@ bool derive_probes_may_appear(const struct settings *settings, const char *name)
     return false;
 }
 
-/* Appends a probe with the rise and fall that all probes of this node and its storage use. */
+/* Appends a derived probe with the default rise and fall counts. */
 static struct probe_params *append_with_defaults(struct derive *derive,
                                                  const struct probe_params *probe,
                                                  const struct origin *origin,
@@ -156,7 +156,10 @@ static void make_unique_name(const struct derive *derive, const char *base,
         snprintf(name, PROBE_NAME_BYTES, "%.*s%u", PROBE_NAME_BYTES - NUMBER_BYTES, base, number);
 }
 
-/* Makes the router require the probe, unless the file sets `requires` for this router. */
+/*
+ * Adds the probe to the virtual router's required probes, unless regha.conf sets `requires` for
+ * that router.
+ */
 static void require_probe(struct derive *derive, struct settings_router *router, const char *name)
 {
     if (origin_is_explicit(derive->settings->origins, router->requires))
@@ -170,7 +173,7 @@ static void require_probe(struct derive *derive, struct settings_router *router,
     derive_record_origin(derive, router, "requires", "what it serves");
 }
 
-/* Puts an IPv6 address in brackets, and omits a port of 0. */
+/* Formats "scheme://address:port". An IPv6 address is put in brackets, and port 0 is omitted. */
 static void write_url(char url[PROBE_URL_BYTES], const char *scheme, const struct address *address,
                       unsigned port)
 {
@@ -184,8 +187,8 @@ static void write_url(char url[PROBE_URL_BYTES], const char *scheme, const struc
 }
 
 /*
- * Builds a URL with the endpoint's port at this node's own address. MinIO must listen there,
- * because its peers connect to it.
+ * Builds a URL from this node's address and the port of `endpoint`. MinIO is known to listen on the
+ * node's address, because its peers connect there.
  */
 static bool write_local_url(const struct settings *settings, const struct url *endpoint,
                             char url[PROBE_URL_BYTES])
@@ -208,8 +211,9 @@ struct probe_params *derive_probes_add_for_registry(struct derive *derive,
 }
 
 /*
- * MinIO's health pages have the same certificate as its S3 API. The requests contain no secret, so
- * without access to the CA file it is better not to verify than to report a working store as down.
+ * Makes a MinIO health probe trust the CA file that the registry uses for S3. If that file is
+ * unreadable, disables certificate verification. The health requests contain no secret, and a
+ * working storage must not be reported as down.
  */
 static void use_registry_ca_file(const struct context *context, struct probe_params *probe)
 {
@@ -267,7 +271,7 @@ static void add_minio_cluster_probe(const struct context *context, enum probe_mi
     (void)add_registry_probe(context, &probe);
 }
 
-/* If the file has a redis probe, the operator has chosen how to monitor Redis. */
+/* If regha.conf has a redis probe, the operator has chosen how to monitor Redis. */
 static bool has_configured_redis_probe(const struct derive *derive)
 {
     for (size_t i = 0; i < derive->configured_probe_count; i++)
@@ -285,8 +289,8 @@ static bool is_url_probed(const struct settings *settings, const char *url)
 }
 
 /*
- * As for MinIO: if Redis is at a virtual address, this node may take that address only while its
- * own Redis is up.
+ * Adds a probe for a Redis server. If Redis is reached at a virtual address, this node may take
+ * that address only while its local Redis is up.
  */
 static void add_redis_probe(const struct context *context, const struct registry_endpoint *redis)
 {
@@ -297,7 +301,7 @@ static void add_redis_probe(const struct context *context, const struct registry
     struct probe_params probe = {.type = PROBE_TYPE_REDIS,
                                  .scope = locality == LOCALITY_REMOTE ? PROBE_SCOPE_SHARED
                                                                       : PROBE_SCOPE_LOCAL,
-                                 /* Without TLS, keep the default of true. */
+                                 /* Without TLS, tls_verify must keep its default, true. */
                                  .tls_verify = !context->facts->redis_tls};
     const bool is_ipv6 = strchr(redis->host, ':');
 
@@ -343,7 +347,7 @@ static const struct probe_params *find_minio_probe(const struct settings *settin
     return NULL;
 }
 
-/* If the file has a minio or s3 probe, the operator has chosen how to monitor the storage. */
+/* If regha.conf has a minio or s3 probe, the operator has chosen how to monitor the storage. */
 static bool has_configured_storage_probe(const struct derive *derive)
 {
     for (size_t i = 0; i < derive->configured_probe_count; i++)
@@ -376,7 +380,10 @@ static void add_minio_probes(const struct context *context)
                      "storage are derived");
         return;
     }
-    /* Health probes use no proxy, and there may be no direct route. The bucket probes remain. */
+    /*
+     * Skip the MinIO health probes: they use no proxy, and there may be no direct route. The S3
+     * bucket probes are still added.
+     */
     if (context->facts->endpoint_has_proxy &&
         find_locality(context->derive, url.host, &router) == LOCALITY_REMOTE)
         return;
@@ -393,7 +400,10 @@ static const struct probe_params *find_s3_probe(const struct settings *settings)
     return NULL;
 }
 
-/* Returns the name of the probe that shows whether a failing read is the storage's fault, or "". */
+/*
+ * Returns the name of the storage probe on which the registry's read probe depends, or "". That
+ * probe shows whether the storage causes a failed read.
+ */
 static const char *storage_probe_name(const struct context *context)
 {
     const struct settings *settings = context->derive->settings;
@@ -414,7 +424,7 @@ static const char *storage_probe_name(const struct context *context)
     return probe ? probe->name : "";
 }
 
-/* Returns why a registry with TLS would not respond to the read probe, or NULL if it would. */
+/* Returns the reason why the registry's TLS settings would reject the read probe, or NULL. */
 static const char *find_tls_blocker(const struct registry_facts *facts)
 {
     if (facts->client_certificates)
@@ -425,7 +435,10 @@ static const char *find_tls_blocker(const struct registry_facts *facts)
     return NULL;
 }
 
-/* The read probe reads a manifest if possible. Otherwise it requests /v2/, or only connects. */
+/*
+ * Sets the type and URL of the registry's read probe. It reads a manifest if possible; otherwise it
+ * requests /v2/, or only opens a TCP connection.
+ */
 static void configure_read_probe(const struct context *context, struct probe_params *probe)
 {
     const struct registry_facts *facts = context->facts;
@@ -440,7 +453,7 @@ static void configure_read_probe(const struct context *context, struct probe_par
         memcpy(probe->server_name, facts->server_name, sizeof(probe->server_name));
     if (tls_blocker) {
         probe->type = PROBE_TYPE_TCP;
-        probe->tls_verify = true; /* The default, which probes without TLS must keep. */
+        probe->tls_verify = true; /* A probe without TLS must keep this default. */
         scheme = "tcp";
         warn_about_config(context, tls_blocker);
     } else if (facts->is_proxy) {

@@ -17,7 +17,10 @@
 
 _Static_assert(DERIVE_KEY_BYTES == crypto_kdf_KEYBYTES, "a cluster key is one of crypto_kdf");
 
-/* Debian's package first, then the names that self-built registries use. */
+/*
+ * Default registry users and binaries: those of Debian's package first, then those of self-built
+ * registries.
+ */
 static const char *const default_users[] = {"docker-registry", "registry", NULL};
 static const char *const default_binaries[] = {"/usr/bin/docker-registry", "/usr/bin/registry",
                                                NULL};
@@ -55,8 +58,8 @@ static void complete_followed_router(struct derive *derive, struct settings_regi
 }
 
 /*
- * Selects the first candidate that exists, or else the first one, which Debian's package will
- * install. Returns the result of `find`.
+ * Selects the first candidate that exists on this host. If none exists, selects candidates[0], the
+ * name that Debian's package uses. Returns the result of `find`.
  */
 static int find_first_existing(void *owner, int (*find)(void *owner, const char *name),
                                const char *const candidates[], const char **ret_name)
@@ -118,8 +121,8 @@ static bool complete_command(struct derive *derive, struct settings_registry *re
 }
 
 /*
- * A command that names the configuration file directly would bypass the bundle that the nodes
- * agreed on.
+ * Rejects a command that names config.yml directly, because it would bypass the replicated
+ * configuration bundle.
  */
 static void check_command(struct derive *derive, const struct settings_registry *registry)
 {
@@ -155,8 +158,9 @@ static void complete_files(struct derive *derive, struct settings_registry *regi
 }
 
 /*
- * Handover is the default only for a registry that drains, because it closes its listener first. A
- * custom command may hold other resources than the port.
+ * Sets the default of `handover` (start the new registry process while the old one drains). It is
+ * on only if http.draintimeout is set, because the registry then closes its listener first. It is
+ * off for a custom command, which may hold resources other than the port.
  */
 static void complete_handover(struct derive *derive, struct settings_registry *registry,
                               const struct registry_facts *facts, bool is_default_command)
@@ -170,7 +174,10 @@ static void complete_handover(struct derive *derive, struct settings_registry *r
                          params->handover ? "its http.draintimeout" : NULL);
 }
 
-/* environment_file must be the same on every node, so it becomes part of the bundle. */
+/*
+ * Copies the registry's environment settings. environment_file is added to the replicated files,
+ * because it must be the same on every node.
+ */
 static void complete_environment(struct derive *derive, struct settings_registry *registry)
 {
     struct registry_params *params = &registry->params;
@@ -269,7 +276,11 @@ static const struct registry_facts *find_facts(struct derive *derive,
     const int result = host->find_facts(host->owner, &registry->params, &facts);
     if (result == 0)
         return facts;
-    if (result == -EAGAIN) /* Not captured yet. The daemon rereads the settings once it is. */
+    /*
+     * The launcher has not delivered config.yml yet. The daemon reloads the settings when it
+     * arrives.
+     */
+    if (result == -EAGAIN)
         return NULL;
     const char *reason = host->facts_error ? host->facts_error(host->owner, path) : NULL;
     reason = reason ? reason : strerror(-result);

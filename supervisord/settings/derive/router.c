@@ -106,8 +106,8 @@ static int64_t guard_timeout_ns(const struct settings_guard *guard,
 }
 
 /*
- * Returns true if every node has an address of this family. If not, that is reported for the node
- * instead.
+ * Returns true if the virtual router uses this address family and every node has an address of that
+ * family. check.c reports the nodes that have none.
  */
 static bool all_nodes_have_family(const struct settings *settings, const struct vrrp_params *params,
                                   uint8_t family)

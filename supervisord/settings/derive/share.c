@@ -15,8 +15,8 @@ static bool is_duplicate(const struct settings *settings, const struct settings_
 }
 
 /*
- * Adds the share once per address family of the virtual router. Returns NULL, or the reason why it
- * was not added.
+ * Adds the load-balanced port once for each address family of the virtual router. Returns NULL, or
+ * the reason why the port was not added.
  */
 static const char *add_share(struct settings *settings, const struct settings_router *router,
                              struct settings_share *share)
@@ -40,8 +40,9 @@ static const char *add_share(struct settings *settings, const struct settings_ro
 }
 
 /*
- * Returns why the registry cannot be load-balanced, or NULL if any node can serve any request. An
- * explicit `share = true` asserts that all nodes mount the same directory.
+ * Returns the reason why the registry cannot be load-balanced, or NULL if any node can serve any
+ * request. With filesystem storage, an explicit `share = true` declares that all nodes mount the
+ * same directory.
  */
 static const char *find_share_blocker(const struct registry_facts *facts, bool is_explicit)
 {
@@ -69,7 +70,10 @@ static const char *add_registry_port(struct settings *settings,
     return NULL; /* The unknown router is reported elsewhere. */
 }
 
-/* The launcher applies this at the start, so the bundle stays the same as on older nodes. */
+/*
+ * Disables the registry's in-memory blob descriptor cache. The launcher applies this when it starts
+ * the registry, so the configuration bundle stays identical to that of older regha versions.
+ */
 static void disable_cache(struct derive *derive, struct settings_registry *registry)
 {
     registry->is_cache_disabled = true;
@@ -104,8 +108,8 @@ void derive_share_registry(struct derive *derive, struct settings_registry *regi
 }
 
 /*
- * Returns why this probe cannot show whether this node serves the port. Returns NULL if it can, or
- * if it may still be derived.
+ * Returns the reason why the named probe cannot serve as the health check of a load-balanced port.
+ * Returns NULL if the probe is suitable or may still be derived.
  */
 static const char *validate_probe(const struct settings *settings, const char *name)
 {

@@ -10,19 +10,25 @@
 #include "supervisord/settings/derive/derive.h"
 
 #define STORAGE_PREFIX "docker/registry/v2/"
-/* The object that the registry itself looks up for a request for regha/any:latest. */
+/* The S3 object that the registry itself reads for a request for regha/any:latest. */
 #define READ_OBJECT_KEY STORAGE_PREFIX "repositories/regha/any/_manifests/tags/latest/current/link"
-/* Outside of "blobs" and "repositories", the only subtrees that a registry reads. */
+/*
+ * The S3 object for the write probe. It is outside "blobs" and "repositories", the only subtrees
+ * that a registry reads.
+ */
 #define WRITE_OBJECT_KEY STORAGE_PREFIX "regha/write"
 
-#define READ_TIMEOUT_NS   (2 * NS_PER_S) /* The same as the timeout of a read from the registry. */
+#define READ_TIMEOUT_NS   (2 * NS_PER_S) /* Equal to the default timeout of a registry probe. */
 #define WRITE_INTERVAL_NS (5 * NS_PER_S)
 
 static const char origin_registry_config[] = "the registry's configuration";
 static const char origin_write_interval[] = "how soon it is told that pushes fail";
 static const char origin_read_timeout[] = "what a read from the registry may take";
 
-/* Without an endpoint, uses the regional host name of Amazon S3. */
+/*
+ * Formats the URL of the S3 endpoint. If config.yml sets none, uses the regional host name of
+ * Amazon S3.
+ */
 static bool format_storage_url(const struct registry_facts *facts, char url[PROBE_URL_BYTES])
 {
     const bool is_china = strncmp(facts->region, "cn-", 3) == 0;
@@ -73,7 +79,7 @@ static void record_bucket_origins(struct derive *derive, const struct probe_para
         derive_record_origin(derive, added_probe, "write_key", origin_registry_config);
 }
 
-/* Validates a copy with placeholders for the values that get their defaults later. */
+/* Validates the probe's settings, using dummy values for those that get their defaults later. */
 static bool is_valid_probe(const struct probe_params *probe)
 {
     struct probe_params completed_probe = *probe;
@@ -83,7 +89,10 @@ static bool is_valid_probe(const struct probe_params *probe)
     return probe_request_validate(&completed_probe) == NULL;
 }
 
-/* Distribution 3 needs no region with an endpoint, but the probe's key must have a valid value. */
+/*
+ * Returns true if config.yml sets a region. Distribution 3 needs none with a custom endpoint, but
+ * the S3 probe always needs one.
+ */
 static bool is_region_name(const char *region)
 {
     return region[0] != '\0' && strcmp(region, REGISTRY_STORAGE_NULL) != 0;
@@ -112,7 +121,10 @@ static bool make_bucket_probe(const struct settings_registry *registry,
     return true;
 }
 
-/* Writes are tested by a separate probe, which runs only on the node that runs the registry. */
+/*
+ * Adds a separate probe that tests writes to the bucket. It runs only on the node that runs the
+ * registry.
+ */
 static void add_write_probe(struct derive *derive, const struct settings_registry *registry,
                             const struct registry_facts *facts,
                             const struct probe_params *read_probe)
@@ -131,7 +143,10 @@ static void add_write_probe(struct derive *derive, const struct settings_registr
     derive_record_origin(derive, added_probe, "interval", origin_write_interval);
 }
 
-/* A CA file that only the registry can read must not make the storage look down. */
+/*
+ * Returns false, with a warning, if regha cannot read the CA file for S3. The bucket is then not
+ * probed, because the probe would wrongly report it as down.
+ */
 static bool can_verify_certificate(struct derive *derive, const struct settings_registry *registry,
                                    const struct registry_facts *facts)
 {
@@ -192,7 +207,7 @@ static const char *add_dir_probe(struct derive *derive, const struct settings_re
     return added_probe->name;
 }
 
-/* If the file has an s3 probe, the operator has chosen how to monitor the bucket. */
+/* If regha.conf has an s3 probe, the operator has chosen how to monitor the bucket. */
 static bool has_configured_s3_probe(const struct derive *derive)
 {
     for (size_t i = 0; i < derive->configured_probe_count; i++)

@@ -9,14 +9,18 @@
 #include <stdint.h>
 
 struct settings_gc {
-    int64_t every_ns; /* 0 means only on command. */
+    int64_t every_ns; /* Interval between garbage collections; 0 means only on command. */
     int64_t offset_ns;
     int64_t untagged_ns; /* Age at which untagged manifests are deleted; 0 means never. */
     int64_t grace_ns;
     int64_t closed_ns;
     int64_t settle_ns;
-    uint32_t rate;           /* Storage requests per second; 0 means no limit. */
-    bool consistent_listing; /* declared by the operator, for a store that gc does not know */
+    uint32_t rate; /* Storage requests per second; 0 means no limit. */
+    /*
+     * The operator declares that the storage's listings are strongly consistent; needed if gc does
+     * not recognize the storage.
+     */
+    bool consistent_listing;
 };
 
 #endif

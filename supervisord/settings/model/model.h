@@ -18,7 +18,7 @@
 #include "supervisord/settings/model/gc.h"
 #include "vrrp/params.h"
 
-/* A configured node, and the networks that its addresses are in as seen from this host. */
+/* Limits for the settings of a node. */
 
 #define SETTINGS_NAME_BYTES     32
 #define SETTINGS_NODE_ADDRESSES 8
@@ -26,7 +26,10 @@
 /* One address of a node, with the local network that it is attached to. */
 struct settings_attachment {
     struct address address;
-    /* Local interface that has the address; "" if it belongs to another node or is not up yet. */
+    /*
+     * Local interface that has the address; "" if the address belongs to another node or is not
+     * assigned yet.
+     */
     char interface[IFNAMSIZ];
     char network[IFNAMSIZ]; /* Local interface whose network contains the address, or "". */
 };
@@ -41,9 +44,9 @@ struct settings_node {
     /* "" selects the interface whose prefix contains the virtual address. */
     char interface[IFNAMSIZ];
     bool witness;
-    int weight; /* Share of new connections at shared ports. */
+    int weight; /* Load-balancing weight for new connections. */
     size_t attachment_count;
-    /* One entry for each address above, link_local first. */
+    /* The local network of each of the node's addresses, starting with link_local. */
     struct settings_attachment attachments[SETTINGS_NODE_ADDRESSES + 2];
 };
 
@@ -53,31 +56,39 @@ struct settings_priority {
     int priority;
 };
 
-/* Load-balanced ports, which every node serves; part of settings.h. */
+/* Maximum number of load-balanced ports. */
 
 #define SETTINGS_SHARES_MAX 8 /* Each address family of a virtual router counts separately. */
 
-/* A shared port as configured on a virtual router. */
+/* A load-balanced port as configured on a virtual router. */
 struct settings_port {
     int port;
     char probe[PROBE_NAME_BYTES];
 };
 
-/* A configured shared port or a registry's port, for one address family. */
+/*
+ * A load-balanced port for one address family. It is configured on a virtual router or derived from
+ * a registry.
+ */
 struct settings_share {
     char router[SETTINGS_NAME_BYTES];
     uint8_t family;
     uint16_t port;
-    /* The registry that serves the port. If "", `probe` shows whether this node serves it. */
+    /*
+     * Name of the registry that serves the port. If "", the health probe named in `probe` shows
+     * whether this node serves the port.
+     */
     char registry[SETTINGS_NAME_BYTES];
     char probe[PROBE_NAME_BYTES];
 };
 
-/* Circuit breaker settings: which storage peers are watched, and when one is cut off. */
+/* Limits for the storage peers that the circuit breaker monitors. */
 
 #define SETTINGS_BREAKER_PEERS      64
 #define SETTINGS_BREAKER_PEER_BYTES 64
-/* Keyword for `peers` that selects the nodes, at the port of the registries' regionendpoint. */
+/*
+ * Keyword in breaker.peers that stands for all nodes, at the port of the registries' S3 endpoint.
+ */
 #define SETTINGS_BREAKER_STORAGE "storage"
 
 struct settings_breaker_peer {
@@ -87,18 +98,21 @@ struct settings_breaker_peer {
 
 struct settings_breaker {
     size_t peer_count;
-    char peers[SETTINGS_BREAKER_PEERS][SETTINGS_BREAKER_PEER_BYTES]; /* As configured. */
+    /* The entries of breaker.peers as written in regha.conf. */
+    char peers[SETTINGS_BREAKER_PEERS][SETTINGS_BREAKER_PEER_BYTES];
     int64_t connect_timeout_ns;
     int64_t answer_timeout_ns;
     int64_t silence_ns;
     int max_open;
     int drives_per_node, drives_per_set; /* 0 if unknown. */
-    /* Derived list of watched peers. It never includes this host's own addresses. */
+    /*
+     * The storage peers to monitor, derived from `peers`. This host's own addresses are excluded.
+     */
     size_t watched_peer_count;
     struct settings_breaker_peer watched_peers[SETTINGS_BREAKER_PEERS];
 };
 
-/* The operator's hook programs for all virtual routers, and the user that runs them. */
+/* Limits for the on_transition hook programs. */
 
 #define SETTINGS_HOOKS_BYTES 1024 /* Capacity for consecutive NUL-terminated paths. */
 #define SETTINGS_HOOKS_MAX   4    /* Per list. A router runs its own hooks and the global ones. */
@@ -106,11 +120,12 @@ struct settings_breaker {
 struct settings_hooks {
     uint16_t on_transition_bytes;
     char on_transition[SETTINGS_HOOKS_BYTES];
-    char user[32]; /* The launcher takes the user only from the local policy. */
+    /* User that runs the hooks. It reaches the launcher only through the root-owned allowlist. */
+    char user[32];
     int64_t timeout_ns;
 };
 
-/* The `policy` group of the configuration; part of settings.h. */
+/* Values of policy.on_store_down: what a registry does while its storage cannot be read. */
 
 enum settings_on_down {
     SETTINGS_ON_DOWN_KEEP,
@@ -121,7 +136,7 @@ struct settings_policy {
     int64_t startup_hold_ns;
     int64_t forget_ns;
     int64_t orphan_grace_ns;
-    unsigned on_store_readonly; /* An enum role_on_store. */
+    unsigned on_store_readonly; /* An enum role_storage_failure_action. */
     unsigned on_store_down;     /* An enum settings_on_down. */
     int64_t readonly_hold_ns;
     unsigned on_isolated; /* An enum role_on_isolated. */
@@ -130,7 +145,7 @@ struct settings_policy {
     struct address gateway; /* Family 0 if none is configured. */
 };
 
-/* Virtual routers, registries, and the settings as a whole. */
+/* Limits for regha.conf as a whole. */
 
 #define SETTINGS_PATH_BYTES         256
 #define SETTINGS_NODES_MAX          32
@@ -138,7 +153,7 @@ struct settings_policy {
 #define SETTINGS_REQUIRES_MAX       8
 #define SETTINGS_GROUP_REQUIRES_MAX 64   /* Total over all virtual routers of a group. */
 #define SETTINGS_PROBES_MAX         1024 /* Limit for configured probes; derived ones are extra. */
-/* Probes of scope "shared" whose results are sent to other nodes. */
+/* Maximum number of probes with scope "shared" whose results are sent to other nodes. */
 #define SETTINGS_SHARED_PROBES_MAX 24
 #define SETTINGS_REGISTRIES_MAX    16
 #define SETTINGS_NO_NODE           (-1)
@@ -156,24 +171,25 @@ struct settings_cluster {
 
 /*
  * A virtual router as configured, with addresses of both families. model/router_family.h splits it
- * into elections.
+ * into one VRRP election per family.
  */
 struct settings_router {
-    struct vrrp_params params; /* Parameters for this node. A witness is never a candidate. */
-    /* As configured; "" if there is none or it is in the file. */
+    /* VRRP parameters for this node. A witness node never becomes Active. */
+    struct vrrp_params params;
+    /* VRRPv2 password from regha.conf; "" if there is none or it is in legacy_password_file. */
     char legacy_password[VRRP_PARAMS_PASSWORD_BYTES + 1];
     char legacy_password_file[SETTINGS_PATH_BYTES];
     /* The interface is a guess, because no network of this host contains the addresses. */
     bool interface_guessed;
     /*
-     * The guessed interface already has a router with this VRID, so this one cannot run until its
-     * network appears.
+     * The guessed interface already has a virtual router with this VRID, so this router cannot run
+     * until its own network appears.
      */
     bool interface_missing;
     size_t priority_count;
     struct settings_priority *priorities;
     size_t port_count;
-    struct settings_port *ports; /* Shared ports, in addition to those of registries. */
+    struct settings_port *ports; /* Load-balanced ports, in addition to those of registries. */
     size_t require_count;
     char requires[SETTINGS_REQUIRES_MAX][PROBE_NAME_BYTES]; /* Names of the required probes. */
     uint16_t on_transition_bytes;
@@ -188,13 +204,16 @@ enum settings_publish {
 
 struct settings_registry {
     struct registry_params params;
-    /* Used for the local policy. The launcher never takes it from a goal. */
+    /*
+     * User that runs the registry. It reaches the launcher only through the root-owned allowlist,
+     * never in a message from reghad.
+     */
     char user[SETTINGS_NAME_BYTES];
     char follows[VRRP_PARAMS_NAME_BYTES];
     unsigned mode;
     bool share;
     uint16_t environment_bytes;
-    /* As configured. params.environment also has the derived variables. */
+    /* Environment variables from regha.conf. params.environment also includes the derived ones. */
     char environment[REGISTRY_LIST_BYTES];
     /* Name of the probe that shows whether the registry serves; "" if there is none. */
     char ready[PROBE_NAME_BYTES];
@@ -206,12 +225,12 @@ struct settings_registry {
     int64_t bundle_wait_ns;
     struct settings_gc gc;
     uint16_t local_files_bytes;
-    /* Files that are specific to this node and not part of the bundle. */
+    /* Files that are specific to this node and are not replicated to other nodes. */
     char local_files[REGISTRY_LIST_BYTES];
     uint16_t on_transition_bytes;
     char on_transition[SETTINGS_HOOKS_BYTES]; /* Hook programs, as in struct settings_router. */
     /*
-     * The registry's own configuration has been read. Until then, the values derived from it are
+     * The registry's config.yml has been read. Until then, the settings derived from it are
      * missing.
      */
     bool facts_known;
@@ -221,14 +240,21 @@ struct settings_registry {
         has_drain_timeout; /* Finishes in-flight requests on SIGTERM, because http.draintimeout is set. */
     /* No http.secret is configured, so the environment has one derived from the cluster key. */
     bool secret_derived;
-    bool is_cache_disabled; /* its in-memory cache is disabled, because its port is shared */
-    /* Redirects are disabled through the environment, because no client could follow them. */
+    /* The registry's in-memory cache is disabled, because its port is load-balanced. */
+    bool is_cache_disabled;
+    /*
+     * Redirects to the storage are disabled by an environment variable, because clients cannot
+     * reach a loopback endpoint.
+     */
     bool redirects_disabled;
 };
 
-/* Kernel timers tick every 4 ms, so a shorter guard could expire between two adverts. */
+/*
+ * Minimum self-fencing timeout. Kernel timers tick every 4 ms, so a shorter timeout could expire
+ * between two adverts.
+ */
 #define SETTINGS_GUARD_MIN_NS (50 * NS_PER_MS)
-/* The guard is at least 3 advert intervals, so that two adverts may be lost. */
+/* The self-fencing timeout is at least 3 advert intervals, so that two adverts may be lost. */
 #define SETTINGS_GUARD_INTERVALS 3
 
 struct settings_guard {
@@ -272,7 +298,7 @@ struct settings {
     struct arena *arena;
 };
 
-/* Facts from a registry's own configuration; see distribution/registry_yaml.h. */
+/* Values read from a registry's config.yml; see distribution/registry_yaml.h. */
 struct registry_facts;
 
 /*
@@ -292,10 +318,16 @@ struct settings_host {
      * host's networks, or 0 if unknown. May be NULL if the host has no virtual addresses.
      */
     uint32_t (*exclude_vips)(void *owner, const struct settings *settings);
-    /* The facts from a registry's configuration and environment; -EAGAIN: not known yet. */
+    /*
+     * Gets the values from a registry's config.yml and environment. Returns -EAGAIN if they are not
+     * available yet.
+     */
     int (*find_facts)(void *owner, const struct registry_params *params,
                       const struct registry_facts **ret_facts);
-    /* Returns the message for another find_facts() error. NULL if only the errno is known. */
+    /*
+     * Returns the message for a find_facts() error other than -EAGAIN, or NULL if only the errno is
+     * known.
+     */
     const char *(*facts_error)(void *owner, const char *path);
     /*
      * Reads the cluster key, from which http.secret is derived. Returns -ENOENT if there is none,
@@ -321,12 +353,15 @@ struct settings_host {
     int (*check_file_as_user)(void *owner, const char *user, const char *path,
                               int64_t *ret_remaining_s);
     /*
-     * find_user checks that the user exists and is not root (-EPERM); find_binary that the path is
-     * an executable.
+     * find_user checks that the user exists, and returns -EPERM for root. find_binary checks that
+     * the path is an executable file.
      */
     int (*find_user)(void *owner, const char *name);
     int (*find_binary)(void *owner, const char *path);
-    /* Returns true if the modes along the path let `user` execute the program. Optional. */
+    /*
+     * Returns true if the permissions of the program and its directories let `user` execute it.
+     * Optional.
+     */
     bool (*may_run)(void *owner, const char *user, const char *path);
     /* Returns the registry version of a binary: 2, 3, or 0 if unknown. Optional. */
     int (*find_release)(void *owner, const char *path);

@@ -15,13 +15,16 @@
 
 #define ROUTER_FAMILY_COUNT 2
 
-/* The order of the elections. AF_INET is first, because registries follow the first election. */
+/*
+ * The address families in election order. AF_INET is first, because a registry tracks the state of
+ * its virtual router's first election.
+ */
 extern const uint8_t router_families[ROUTER_FAMILY_COUNT];
 
 /*
- * Builds the election for `family`. Returns false if the virtual router has no address of that
- * family. If the IPv6 addresses do not start with a link-local one, the link-local address of the
- * virtual MAC is prepended.
+ * Builds the settings of the VRRP election for `family`. Returns false if the virtual router has no
+ * address of that family. If the first IPv6 address is not link-local, a link-local address derived
+ * from the virtual MAC is prepended.
  */
 bool router_family_extract(const struct settings *settings, const struct settings_router *router,
                            uint8_t family, struct settings_router *ret_router);

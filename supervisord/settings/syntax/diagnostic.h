@@ -27,8 +27,8 @@ struct diagnostics {
     size_t messages_bytes;
     FILE *out;
     /*
-     * Length of the stored messages. Messages beyond the capacity are written after them and
-     * overwritten.
+     * Length of the stored messages. Once `list` is full, each further message is written at this
+     * offset and then overwritten by the next.
      */
     long stored_bytes;
 };

@@ -10,8 +10,6 @@
 #include "base/edit.h"
 #include "base/integer.h"
 
-/* Parses and prints the value kinds that have their own syntax: patterns and ranges. */
-
 /*
  * Accepts an extended regular expression without back-references (\1 to \9), whose matching time is
  * unbounded.
@@ -58,10 +56,13 @@ static void write_range_value(const struct key *key, const void *field, FILE *ou
         fprintf(out, "\"%u-%u\"", range[0], range[1]);
 }
 
-/* Reading and writing values by their rows. */
+/* Buffer size for a dotted key path. */
 
 #define PREFIX_BYTES 128
-/* Up to one wrong letter in this many counts as a typo. With more, it is a different word. */
+/*
+ * A misspelling may have one wrong letter per this many letters. With more, it counts as a
+ * different word.
+ */
 #define LETTERS_PER_TYPO 4
 
 const char *const key_bool_names[] = {"false", "true"};
@@ -85,8 +86,8 @@ static const struct key *find_nearest(const struct key *keys, const char *name)
 }
 
 /*
- * Searches below `keys` for a key with an edit distance below `distance`, and stores its path.
- * Returns the best distance.
+ * Searches `keys` and their nested tables for a key whose edit distance from `name` is less than
+ * `distance`. Stores that key's path and returns the smallest distance found.
  */
 static size_t find_nearest_in_tree(const struct key *keys, const char *name, size_t distance,
                                    const char *prefix, char path[PREFIX_BYTES])

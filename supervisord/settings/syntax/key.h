@@ -18,7 +18,7 @@
 #include "base/macro.h"
 #include "base/net/address.h"
 
-/* One row of a key table: the key's name, kind and limits, and the field that it fills. */
+/* The value type of a configuration key. */
 
 enum key_kind {
     KEY_KIND_GROUP,
@@ -40,8 +40,10 @@ enum key_kind {
 /* How many values a key takes, and how they are stored. */
 enum key_arity {
     KEY_ARITY_ONE,
-    KEY_ARITY_ARRAY,  /* An array with elements of element_bytes; the counter holds their number. */
-    KEY_ARITY_PACKED, /* Consecutive NUL-terminated strings; the counter holds the bytes used. */
+    /* An array of elements of element_bytes each; the field at count_offset holds their number. */
+    KEY_ARITY_ARRAY,
+    /* Consecutive NUL-terminated strings; the field at count_offset holds the bytes used. */
+    KEY_ARITY_PACKED,
 };
 
 struct key {
@@ -59,36 +61,35 @@ struct key {
     int64_t min, max;
     size_t count_min, count_max;
     bool allows_bare_value;   /* String lists: a single value may be written without brackets. */
-    size_t spare_capacity;    /* GROUPS: extra capacity for derived elements. */
+    size_t spare_capacity;    /* For KEY_KIND_GROUPS: extra list capacity for derived elements. */
     const char *default_text; /* Default value in configuration syntax, or NULL. */
     const char *default_rule; /* Description of the default, if it is not a fixed value. */
-    /* If set, a list element may also be a group with these keys (struct key_path_entry). */
+    /*
+     * If set, a list element may also be written as a group with these keys; see struct
+     * key_path_entry.
+     */
     const struct key *group_form;
-    /* Name of the sibling list that receives the elements marked as local. */
+    /* Name of the configuration key that receives the list elements with `local = true`. */
     const char *local_list_name;
     bool secret;        /* The value is never printed. */
     bool omit_if_unset; /* The dump omits the key if it is not set. */
     const char *help;
 };
 
-/* Reading and writing values by their rows. */
-
 extern const char *const key_bool_names[]; /* The strings "false" and "true". */
 
 #define KEY_PATH_ENTRY_BYTES 256
 
-/*
- * An element of a path list that is written as a group. Its two keys are named like these members.
- */
+/* An element of a path list that is written as a group: { path = "..."; local = true; }. */
 struct key_path_entry {
     char path[KEY_PATH_ENTRY_BYTES];
     bool local;
 };
 
 /*
- * Macros that initialize the columns of a row. Each kind requires a certain field type, which the
- * compiler checks (an enum without negative values counts as unsigned). `field` may be nested, as
- * in params.vrid.
+ * Macros that initialize the members of a struct key. The compiler checks that the field's type
+ * matches the key's kind; an enum without negative values counts as unsigned. `field` may be
+ * nested, as in params.vrid.
  */
 #define KEY_FIELD(owner, field) ((struct owner *)0)->field
 #define KEY_INTEGER(owner, field)                                                                  \
@@ -129,7 +130,7 @@ struct key_path_entry {
 #define KEY_HOST(owner, field) .kind = KEY_KIND_HOST, KEY_TYPED(owner, field, struct address)
 #define KEY_GROUP(owner, field, type, keys)                                                        \
     .kind = KEY_KIND_GROUP, KEY_TYPED(owner, field, struct type), .members = (keys)
-/* A group whose fields are in the parent's struct. */
+/* A configuration group whose values are stored directly in the parent's struct. */
 #define KEY_INLINE(keys) .kind = KEY_KIND_GROUP, .members = (keys)
 #define KEY_GROUPS(owner, field, count_field, type, keys)                                          \
     .kind = KEY_KIND_GROUPS, .arity = KEY_ARITY_ARRAY, KEY_TYPED(owner, field, struct type *),     \
@@ -158,8 +159,8 @@ struct key_path_entry {
 const struct key *key_find(const struct key *keys, const char *name);
 
 /*
- * Writes a suggestion for the unknown key `name`: the key in `keys` with the smallest edit
- * distance, or a nearly identical one elsewhere below `root`.
+ * Writes a suggestion for the unknown configuration key `name`. This is the most similar key in
+ * `keys`, or a nearly identical key from any other table below `root`.
  */
 void key_write_nearest(const struct key *keys, const struct key *root, const char *name, FILE *out);
 

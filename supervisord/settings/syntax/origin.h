@@ -14,8 +14,8 @@
 #include "supervisord/settings/syntax/key.h"
 
 /*
- * Part of the lookup key, because a list, its first element and that element's first field can have
- * the same address.
+ * Distinguishes origins at the same address: a list, its first element and that element's first
+ * field can all share one address.
  */
 enum origin_kind {
     ORIGIN_VALUE,   /* A single value, or a list as a whole. */
@@ -35,7 +35,10 @@ struct origin {
     enum origin_source source;
     const struct key *key;
     const char *path; /* Key path, such as "virtual_routers[0].vrid". */
-    /* File that sets the value; for a default or derived value, that of the enclosing group. */
+    /*
+     * File that sets the value. For a default or derived value, the file that contains the
+     * enclosing group.
+     */
     const char *file;
     unsigned line; /* 0 if there is no line. */
     /* For a derived value, its source, such as "the position in the list"; otherwise NULL. */
@@ -52,7 +55,7 @@ struct origins *origin_new(struct arena *arena); /* Returns NULL if out of memor
  */
 void origin_set(struct origins *origins, const struct origin *origin);
 
-/* Returns NULL if the value is neither in a file nor otherwise set. */
+/* Returns the origin of the value at `field`, or NULL if the value is unset. */
 const struct origin *origin_find(const struct origins *origins, const void *field,
                                  enum origin_kind kind);
 

@@ -22,13 +22,16 @@ static const int libconfig_types[KEY_KIND_COUNT] = {
     [KEY_KIND_PATTERN] = CONFIG_TYPE_STRING,
 };
 
-/* State for parsing one group of the file into one struct. */
+/* State for parsing one { ... } group of regha.conf into one struct. */
 struct context {
     const struct settings_parse *parse;
     const struct settings_text *text;
     const struct key *root;
     const config_setting_t *group; /* NULL if the file omits the group. */
-    /* Location for messages: the group, or its parent if it is omitted. */
+    /*
+     * The setting whose line appears in messages: this group, or its parent if the file omits this
+     * group.
+     */
     const config_setting_t *location_setting;
     const struct key *keys;
     void *base;
@@ -75,8 +78,8 @@ static void record_origin(const struct context *context, struct origin origin, c
 }
 
 /*
- * Records the origin of the key's field in the current group. `setting` is the value, or the group
- * that omits it.
+ * Records where the value of `key` in the current group comes from. `setting` is the value in the
+ * file, or the enclosing group if the key is omitted.
  */
 static void record_value_origin(const struct context *context, const struct key *key,
                                 enum origin_source source, const config_setting_t *setting)
@@ -196,8 +199,8 @@ static int read_members(const struct context *context, const struct key *key,
 }
 
 /*
- * Allocates a list for `count` elements plus the derived ones, and stores its pointer in the key's
- * field.
+ * Allocates a list for `count` elements plus spare capacity for derived elements, and stores its
+ * pointer in the key's field.
  */
 static void *make_list(const struct context *context, const struct key *key, size_t count)
 {
@@ -351,7 +354,10 @@ static int read_setting(const struct context *context, const config_setting_t *s
     return 0;
 }
 
-/* The members of an omitted group still get their defaults. */
+/*
+ * Applies the default of a key that the file omits, or reports that the key is required. The
+ * members of an omitted group get their defaults too.
+ */
 static int read_omitted_key(const struct context *context, const struct key *key)
 {
     if (key->kind == KEY_KIND_GROUP)
@@ -367,7 +373,7 @@ static int read_omitted_key(const struct context *context, const struct key *key
         end_error(context);
         return 0;
     }
-    /* Cannot fail: a test verifies all defaults. */
+    /* Storing a default cannot fail; a unit test verifies all defaults. */
     if (key->arity != KEY_ARITY_ONE && *key->default_text)
         (void)key_append(key, key->default_text, context->base);
     else if (key->arity == KEY_ARITY_ONE)

@@ -20,7 +20,8 @@ struct settings_parse {
 
 /*
  * Fills the zeroed struct at `base` according to `keys`. Returns 0 even if values are invalid, so
- * that errors across keys are found in the same run. Returns -EINVAL on a syntax error, or -ENOMEM.
+ * that the checks across keys can still report their errors. Returns -EINVAL on a syntax error, or
+ * -ENOMEM.
  */
 int settings_parse_text(const struct settings_parse *parse, const struct settings_text *text,
                         const struct key *keys, void *base);

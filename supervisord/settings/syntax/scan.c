@@ -42,7 +42,7 @@ static enum settings_scan_result expect_value(struct settings_scan *scan,
     return SETTINGS_SCAN_CONTINUE;
 }
 
-/* Matches "51", "-1", "0x33" and "51L", regardless of magnitude. */
+/* Returns true for an integer of any size, such as "51", "-1", "0x33" or "51L". */
 static bool is_integer(const char *word)
 {
     const bool is_hex = word[0] == '0' && (word[1] == 'x' || word[1] == 'X');

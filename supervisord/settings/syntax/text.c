@@ -23,7 +23,9 @@ struct expansion {
     struct diagnostics *errors;
     const char *main_path;
     FILE *out;
-    /* The scanner's state carries over between files, as the parser's would. */
+    /*
+     * The scanner keeps its state across included files, because libconfig parses them as one text.
+     */
     struct settings_scan scan;
     unsigned line_count; /* Lines of combined text so far. */
     size_t total_bytes;  /* Bytes read so far. */

@@ -27,8 +27,8 @@ struct settings_text {
 };
 
 /*
- * Reads `path` and its includes. Returns 0, or -EINVAL with only the first error in `errors`,
- * because nothing after it can be trusted. An @include is relative to the directory of `path`.
+ * Reads `path` and its includes. Returns 0, or -EINVAL after adding the first error to `errors`;
+ * later errors would be unreliable. An @include is relative to the directory of `path`.
  */
 int settings_text_read(const char *path, struct arena *arena, struct diagnostics *errors,
                        struct settings_text *ret_text);
