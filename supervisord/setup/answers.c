@@ -19,7 +19,10 @@ void setup_answers_fill_missing(struct setup_answers *answers, const struct setu
         answers->node_count = other->node_count;
         memcpy(answers->nodes, other->nodes, sizeof(answers->nodes));
     }
-    /* A secret key belongs to its access key. With another access key it would only be rejected. */
+    /*
+     * Copy the secret key only if the access keys match, because MinIO would reject it with another
+     * access key.
+     */
     if (answers->access_key[0] == '\0' || strcmp(answers->access_key, other->access_key) == 0)
         fill_if_empty(answers->secret_key, other->secret_key, sizeof(answers->secret_key));
     fill_if_empty(answers->access_key, other->access_key, sizeof(answers->access_key));

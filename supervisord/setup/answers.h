@@ -19,7 +19,7 @@ struct setup_answers {
         char name[32];
         char address[64];
     } nodes[SETUP_ANSWERS_NODES_MAX];
-    char address[64]; /* The virtual address, which clients use. */
+    char address[64]; /* The virtual IP address, which clients connect to. */
     char vrid[4];
     char port[6];
     char endpoint[256]; /* MinIO's URL, such as "http://127.0.0.1:9000". */
@@ -35,8 +35,8 @@ struct setup_answers {
 void setup_answers_fill_missing(struct setup_answers *answers, const struct setup_answers *other);
 
 /*
- * Return true if both produce the same regha.conf, or the same registry configuration,
- * respectively.
+ * Return true if `a` and `b` agree in the values for regha.conf (first function) or for the
+ * registry's config.yml (second function).
  */
 bool setup_answers_have_same_cluster(const struct setup_answers *a, const struct setup_answers *b);
 bool setup_answers_have_same_registry(const struct setup_answers *a, const struct setup_answers *b);

@@ -41,8 +41,8 @@ int setup_check_nodes(const struct setup_machine *machine, struct setup_answers 
 }
 
 /*
- * Checks that the virtual address is unused. If regha.conf already has it, this or another node may
- * be responding there.
+ * Checks that no host uses the virtual IP address. The check is skipped if regha.conf already has
+ * the address, because a regha node may then be serving it.
  */
 static int check_address_unused(const struct setup_machine *machine,
                                 const struct setup_answers *answers, const struct address *address,
@@ -90,7 +90,10 @@ int setup_check_address(const struct setup_machine *machine, struct setup_answer
     return check_address_unused(machine, answers, &address, err);
 }
 
-/* Validates the values that have defaults and can be set only by options. */
+/*
+ * Validates the bucket, port, VRID, endpoint and region. These have defaults and are never prompted
+ * for.
+ */
 int setup_check_options(const struct setup_machine *machine, struct setup_answers *answers,
                         struct err *err)
 {

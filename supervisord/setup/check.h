@@ -6,8 +6,8 @@
 #include "supervisord/setup/machine.h"
 
 /*
- * Each function validates one part, so that the user can be prompted again at once. They return 0,
- * or a negative errno with `err` set.
+ * Each function validates one group of values, so that the user can be prompted again for just that
+ * group. They return 0, or a negative errno with `err` set.
  */
 int setup_check_nodes(const struct setup_machine *machine, struct setup_answers *answers,
                       struct err *err);

@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-/* A YAML string in single quotes, in which a quote is written twice. */
+/* Appends a single-quoted YAML string. A quote in the value is doubled. */
 static void add_quoted(struct strbuf *text, const char *value)
 {
     strbuf_add(text, "'");
@@ -144,7 +144,10 @@ static void add_insecure_instructions(const char *host_port, struct strbuf *text
         host_port, "\"]\n\n", NULL);
 }
 
-/* A certificate from a public CA needs no client setup. */
+/*
+ * Appends how clients install a private CA's certificate. A certificate from a public CA needs no
+ * client setup.
+ */
 static void add_ca_instructions(const char *host_port, struct strbuf *text)
 {
     strbuf_add_all(

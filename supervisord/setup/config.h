@@ -18,8 +18,8 @@
 #define SETUP_CONFIG_BYTES            16384
 
 /*
- * The registry must read both files, and it has no access to the directories where most programs
- * keep theirs.
+ * The TLS files are copied here, because the registry's user cannot read the directories where they
+ * are usually kept.
  */
 #define SETUP_CONFIG_CERTIFICATE_PATH "/etc/docker/registry/tls.crt"
 #define SETUP_CONFIG_PRIVATE_KEY_PATH "/etc/docker/registry/tls.key"
@@ -38,8 +38,8 @@ void setup_config_add_client_instructions(const struct setup_answers *answers, b
                                           struct strbuf *text);
 
 /*
- * Appends the instructions for the other nodes, which fetch `join_path` from node `self`. `sudo` is
- * "sudo " if the user became root that way. Appends nothing for a single node.
+ * Appends the instructions for the other nodes, which copy the file `join_path` from the node with
+ * index `self`. `sudo` is the command prefix, "sudo " or "". Appends nothing for a single node.
  */
 void setup_config_add_join_instructions(const struct setup_answers *answers, size_t self,
                                         const char *join_path, const char *sudo,

@@ -59,7 +59,7 @@ int setup_file_write(const struct setup_file *file, char ret_backup[PATH_MAX], s
     if (r == 0)
         return 0;
     if (ret_backup[0])
-        (void)unlink(ret_backup); /* the old file is still in place */
+        (void)unlink(ret_backup); /* Remove the backup, because the old file is still in place. */
     ret_backup[0] = '\0';
     return err_set(err, -r, "cannot write %s: %s", file->path, strerror(-r));
 }

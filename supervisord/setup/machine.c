@@ -35,8 +35,8 @@ static void copy_from_settings(const struct settings *settings, struct setup_ans
 }
 
 /*
- * Errors are discarded, because `reghad -t` reports them. An invalid file counts as different from
- * the wanted one.
+ * Reads the values in regha.conf. Errors are discarded, because `reghad -t` reports them. An
+ * invalid file yields no values, so setup offers to replace it.
  */
 static void read_regha_config(struct setup_machine *machine)
 {
@@ -60,14 +60,19 @@ static void read_regha_config(struct setup_machine *machine)
         fclose(null_stream);
 }
 
-/* A value that does not fit is left empty, so that setup prompts for it. */
+/*
+ * Copies a detected value. If it does not fit, `answer` stays empty, so that setup prompts for it.
+ */
 static void copy_if_fits(char *answer, size_t size_bytes, const char *value)
 {
     if (strlen(value) < size_bytes)
         memcpy(answer, value, strlen(value) + 1);
 }
 
-/* Temporary keys expire, so they must not be copied into the file that setup writes. */
+/*
+ * Copies the S3 region and credentials. Temporary credentials are skipped, because they would
+ * expire in the config.yml that setup writes.
+ */
 static void copy_s3_settings(const struct s3_config *s3, struct setup_answers *answers)
 {
     if (strcmp(s3->region, REGISTRY_STORAGE_NULL) != 0)
@@ -78,7 +83,10 @@ static void copy_s3_settings(const struct s3_config *s3, struct setup_answers *a
     copy_if_fits(answers->secret_key, sizeof(answers->secret_key), s3->secret_key);
 }
 
-/* Compares the settings that setup writes with what the file has without the environment. */
+/*
+ * Returns true if environment variables override S3 settings: `s3` differs from what `yaml` alone
+ * specifies.
+ */
 static bool is_s3_overridden(const char *yaml, const struct s3_config *s3)
 {
     const struct registry_source source = {.yaml = yaml, .yaml_bytes = strlen(yaml)};
@@ -152,7 +160,10 @@ static void read_minio_config(struct setup_answers *answers)
     (void)setup_nodes_parse(node_list, answers, &unused);
 }
 
-/* Uses this machine's first non-loopback IPv4 address, unless the nodes are already known. */
+/*
+ * Uses this machine's first non-loopback IPv4 address as the only node, unless the nodes are
+ * already known.
+ */
 static void guess_local_node(struct setup_answers *answers)
 {
     struct ifaddrs *list;

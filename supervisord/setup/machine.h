@@ -12,18 +12,23 @@
 struct setup_machine {
     const struct setup_parts *given_files; /* Files named by command-line options. */
     struct host *host;
-    /* Callbacks into `host`. They do not read the registry's file. */
+    /*
+     * Callbacks through which the settings parser queries `host`. They do not read the registry's
+     * config.yml.
+     */
     struct settings_host host_ops;
     /*
-     * Values found in regha.conf and the registry's file, or in another node's files if those were
-     * given.
+     * Values found in the existing regha.conf and config.yml, or in the files from another node if
+     * --join was used.
      */
     struct setup_answers configured_values;
     struct setup_answers guessed_values; /* Fallback values: MinIO's nodes and common defaults. */
-    struct registry_params registry;     /* from regha.conf; zero if there is none */
-    bool has_storage_overrides; /* its environment changes the storage settings of its file */
-    bool has_local_images;      /* The existing registry stores images in a local directory. */
-    bool has_tls;               /* The existing registry has a TLS certificate. */
+    /* The registry's settings from regha.conf; all zero if there are none. */
+    struct registry_params registry;
+    /* The registry's environment variables override storage settings of its config.yml. */
+    bool has_storage_overrides;
+    bool has_local_images; /* The existing registry stores images in a local directory. */
+    bool has_tls;          /* The existing registry has a TLS certificate. */
 };
 
 int setup_machine_inspect(struct setup_machine *machine, const struct setup_parts *given,

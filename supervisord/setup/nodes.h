@@ -7,8 +7,8 @@
 #include "supervisord/setup/answers.h"
 
 /*
- * Entries are separated by spaces or commas. Returns 0, or -EINVAL with `err` set and `answers`
- * unchanged.
+ * Parses a list of nodes separated by spaces or commas. Returns 0, or -EINVAL with `err` set and
+ * `answers` unchanged.
  */
 int setup_nodes_parse(const char *text, struct setup_answers *answers, struct err *err);
 
@@ -16,8 +16,8 @@ int setup_nodes_parse(const char *text, struct setup_answers *answers, struct er
 void setup_nodes_format(const struct setup_answers *answers, char *text, size_t size_bytes);
 
 /*
- * Names each unnamed node: by its address in `known` if it is there, otherwise n1, n2, ... by
- * position.
+ * Gives each unnamed node a name: that of the node with the same address in `known`, or else n1,
+ * n2, ... by position.
  */
 void setup_nodes_assign_names(struct setup_answers *answers, const struct setup_answers *known);
 

@@ -44,7 +44,7 @@ bool setup_parts_has_content(enum setup_part part, const char *text)
            strcmp(file.bytes, text) == 0;
 }
 
-/* Each part is preceded by a line with its path and length. */
+/* Writes the join file. Each embedded file is preceded by a line with its path and length. */
 static int write_parts(FILE *out, struct err *err)
 {
     fputs(JOIN_FILE_MAGIC, out);
@@ -91,8 +91,8 @@ int setup_parts_pack(struct err *err)
 }
 
 /*
- * Returns the part's content and advances the cursor, or NULL if the next entry is another part or
- * is incomplete.
+ * Returns the content of the embedded file `part` and advances the cursor. Returns NULL if the next
+ * entry is another file or is incomplete.
  */
 static const char *parse_part(char **cursor, const char *end, enum setup_part part)
 {

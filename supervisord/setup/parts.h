@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * parts - the files ("parts") that make a machine a node, and the join file that carries them to
- * another node.
+ * parts - the configuration files and keys of a node ("parts"), and the join file that carries them
+ * to another node.
  *
  * The join file contains secrets, so only its owner may read it, and it is in a directory that is
  * cleared at boot.
@@ -16,7 +16,7 @@
 
 #define SETUP_PARTS_JOIN_PATH "/run/regha/join"
 
-/* Listed in the order in which they are written. */
+/* The files that setup manages, in the order in which they are written. */
 enum setup_part {
     SETUP_PART_CERTIFICATE,
     SETUP_PART_PRIVATE_KEY,
@@ -27,18 +27,25 @@ enum setup_part {
 };
 
 struct setup_parts {
-    const char *contents[SETUP_PART_COUNT]; /* Content of each part; NULL if it was not given. */
-    bool is_join;                           /* The parts come from another node's join file. */
-    struct file files[2];                   /* Buffers that `texts` points into. */
+    /* Content of each file; NULL if the user did not supply it. */
+    const char *contents[SETUP_PART_COUNT];
+    bool is_join;         /* The files come from another node's join file. */
+    struct file files[2]; /* Buffers that `texts` points into. */
 };
 
 const char *setup_parts_path(enum setup_part part);
 
-/* Return true if the file exists on this machine, or has exactly this content, respectively. */
+/*
+ * The first function returns true if the file exists on this machine, the second if it has exactly
+ * this content.
+ */
 bool setup_parts_exists(enum setup_part part);
 bool setup_parts_has_content(enum setup_part part, const char *text);
 
-/* Packs this machine's parts into SETUP_PARTS_JOIN_PATH, owned by the user who ran sudo. */
+/*
+ * Packs this machine's configuration files and keys into SETUP_PARTS_JOIN_PATH, owned by the user
+ * who ran sudo.
+ */
 int setup_parts_pack(struct err *err);
 
 /* Reads a join file that another node has packed. */

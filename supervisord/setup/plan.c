@@ -21,12 +21,19 @@ static int validate_registry(const struct setup_machine *machine, const char *ya
 
     if (!machine->given_files->contents[SETUP_PART_REGISTRY])
         return registry_yaml_read(yaml, strlen(yaml), &facts, err);
-    /* A file from another node may depend on an environment file that is not here yet. */
+    /*
+     * A config.yml from another node may depend on an environment file that is not on this machine
+     * yet.
+     */
     const int r = host_resolve_registry(&machine->registry, yaml, &facts, NULL, err);
     return r < 0 && r != -EACCES ? r : 0;
 }
 
-/* A generated regha.conf would drop the variables, and they would override a generated config.yml. */
+/*
+ * Returns true if setup would generate a file although the registry's environment variables
+ * override its storage settings. A generated regha.conf would drop those variables, and a generated
+ * config.yml would be overridden by them.
+ */
 static bool conflicts_with_environment(const struct setup_machine *machine,
                                        const struct setup_plan *plan)
 {
@@ -38,7 +45,7 @@ static bool conflicts_with_environment(const struct setup_machine *machine,
     return machine->has_storage_overrides && (writes_regha || writes_registry);
 }
 
-/* Validates the files with the same code that will read them. */
+/* Validates regha.conf and config.yml with the code that reghad uses to read them. */
 static int validate_files(const struct setup_machine *machine, const struct setup_plan *plan,
                           struct err *err)
 {
@@ -68,7 +75,10 @@ static void plan_file(struct setup_plan *plan, enum setup_part part, const char 
         .text = text, .must_write = !is_up_to_date, .replaces_existing = !is_up_to_date && exists};
 }
 
-/* A file that was given is written as is; the others are generated from the answers. */
+/*
+ * Decides which files to write. A file that the user supplied is written as is; the others are
+ * generated from the setup values.
+ */
 static void plan_files(const struct setup_machine *machine, const struct setup_answers *answers,
                        struct setup_plan *plan)
 {
@@ -98,7 +108,7 @@ void setup_plan_choose_reghad_action(struct setup_plan *plan, bool is_reghad_act
     plan->reghad_action = NULL;
     if (!is_reghad_active)
         plan->reghad_action = setup_command_has_systemd() ? "enable --now" : NULL;
-    /* The key is read only at startup. A restart causes no failover. */
+    /* reghad reads the cluster key only at startup. Restarting reghad causes no failover. */
     else if (plan->create_cluster_key || plan->parts[SETUP_PART_CLUSTER_KEY].must_write)
         plan->reghad_action = "restart";
     else if (has_registry_changes || plan->parts[SETUP_PART_REGHA].must_write)
@@ -182,7 +192,10 @@ size_t setup_plan_list(const struct setup_plan *plan, const struct setup_machine
            (plan->reghad_action != NULL) + plan->publish_config;
 }
 
-/* The registry's group may read the registry's secrets. The cluster key belongs to reghad. */
+/*
+ * Returns the path, owner and mode for a file. The registry's files are readable by its group, and
+ * the cluster key is owned by reghad's user.
+ */
 static struct setup_file describe_file(enum setup_part part, const char *text)
 {
     struct setup_file file = {.path = setup_parts_path(part),

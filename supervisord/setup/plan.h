@@ -12,24 +12,33 @@ struct setup_plan {
     bool create_bucket, create_cluster_key;
     struct setup_plan_part {
         const char *text; /* Content of the file; NULL if setup does not manage it. */
-        bool must_write,
-            replaces_existing; /* `replace` means that a different file already exists. */
+        /*
+         * Whether to write the file, and whether that replaces an existing file with other content.
+         */
+        bool must_write, replaces_existing;
     } parts[SETUP_PART_COUNT];
     /* Disable the registry's own systemd service, which would occupy the port. */
     bool disable_registry;
     /* Systemctl verb for reghad: "enable --now", "restart" or "reload"; NULL for none. */
     const char *reghad_action;
     bool publish_config; /* Publish the new registry configuration to all nodes. */
-    bool push_image;     /* Push an image for the read probe once the registry responds. */
+    /* Push an empty image for the registry probe to read, once the registry responds. */
+    bool push_image;
     char registry_config[SETUP_CONFIG_BYTES],
         regha_config[SETUP_CONFIG_BYTES]; /* Generated contents of the two configuration files. */
 };
 
-/* Builds the plan. Returns 0, or -EINVAL with the error that reghad would report for the files. */
+/*
+ * Builds the list of changes. Returns 0, or a negative errno if reghad would reject the resulting
+ * files or setup cannot edit them.
+ */
 int setup_plan_make(const struct setup_machine *machine, const struct setup_answers *answers,
                     bool has_bucket, struct setup_plan *ret_plan, struct err *err);
 
-/* Decides how reghad and the other nodes pick up the files that will be written. */
+/*
+ * Decides whether reghad is started, restarted or reloaded, and whether the registry's
+ * configuration is published to the other nodes.
+ */
 void setup_plan_choose_reghad_action(struct setup_plan *plan, bool is_reghad_active, bool is_join);
 
 /* Prints one line per change and returns the number of changes. */

@@ -17,7 +17,7 @@
 #include "supervisord/setup/prompt.h"
 #include "supervisord/setup/store.h"
 
-/* Obtains the values that the options did not give, from this machine or by prompting. */
+/* Size of the list of node addresses that the user enters. */
 
 #define NODE_LIST_BYTES (SETUP_ANSWERS_NODES_MAX * 64)
 
@@ -131,8 +131,8 @@ static int complete_nodes_and_address(const struct setup_machine *machine,
 }
 
 /*
- * Completes and validates the answers, and checks that MinIO accepts the keys. If `is_interactive`,
- * prompts for missing values and again after an invalid one. Returns 1 if the bucket exists, 0 if
+ * Completes and validates the setup values, and checks that MinIO accepts the credentials. If
+ * `is_interactive`, prompts for missing and invalid values. Returns 1 if the bucket exists, 0 if
  * not, or a negative errno with `err` set.
  */
 static int complete_answers(const struct setup_machine *machine, struct setup_answers *answers,
@@ -141,7 +141,7 @@ static int complete_answers(const struct setup_machine *machine, struct setup_an
     struct setup_answers defaults = machine->guessed_values;
     int result;
 
-    /* Guessed nodes are not taken as a silent default; the user should confirm them. */
+    /* Do not use the guessed nodes as a silent default; the user should confirm them. */
     defaults.node_count = 0;
     setup_answers_fill_missing(answers, &machine->configured_values);
     setup_answers_fill_missing(answers, &defaults);
@@ -161,7 +161,7 @@ static int complete_answers(const struct setup_machine *machine, struct setup_an
     return prompt_keys(answers, err);
 }
 
-/* The steps of the setup. */
+/* Size of the final instructions for clients and the other nodes. */
 
 #define INSTRUCTIONS_BYTES 32768
 
@@ -253,7 +253,10 @@ static int print_next_steps(const struct setup_machine *machine,
     return r;
 }
 
-/* A joining node does not prompt, because the join file has all values. */
+/*
+ * Collects the values, applies the changes and prints the next steps. With --join no values are
+ * prompted for, because the join file has them all.
+ */
 static int run_setup(const struct setup_options *options, const struct setup_machine *machine,
                      struct err *err)
 {

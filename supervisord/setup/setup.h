@@ -14,7 +14,7 @@ struct setup_options {
     struct setup_answers answers; /* The values given as command-line options. */
     const char
         *join_path; /* Join file from another node, which supplies all values; otherwise NULL. */
-    /* Paths of the TLS files; NULL keeps the current setup. */
+    /* Paths of the registry's TLS files; NULL keeps the current TLS configuration. */
     const char *certificate, *private_key;
     bool assume_yes; /* Never prompt. */
     bool dry_run;    /* Only list the changes. */

@@ -15,7 +15,8 @@
 #define TEST_OBJECT       "regha/setup"
 
 /*
- * The smallest image that has a blob for probes with `pull`: no layers, and an empty configuration.
+ * The image for probes to pull is as small as possible: it has no layers, and its only blob is this
+ * empty configuration.
  */
 #define IMAGE_CONFIG  "{}"
 #define CONFIG_DIGEST "sha256:44136fa355b3678a1146ad16f7e8649e94fb4fc21fe77e8310c060f61caaff8a"
@@ -36,8 +37,12 @@
 struct request {
     const struct setup_answers *answers;
     const char *method, *path, *body; /* `body` is NULL if there is none. */
-    const struct s3_request *s3;      /* NULL: unsigned. Otherwise `path` is only for messages */
-    const char *header;               /* Extra header; set only for registry requests. */
+    /*
+     * The S3 request to sign, in which case `path` is used only in messages. NULL for an unsigned
+     * request.
+     */
+    const struct s3_request *s3;
+    const char *header; /* Extra header; set only for registry requests. */
 };
 
 struct reply {
@@ -51,7 +56,10 @@ struct reply {
     char upload_path[1024];
 };
 
-/* Keeps only the path of Location, because its host is http.host, which may not resolve yet. */
+/*
+ * Stores the upload path from the Location header. The host in that header is ignored, because it
+ * is the registry's http.host, which may not resolve yet.
+ */
 static size_t receive_header(const char *bytes, size_t size, size_t count, void *owner)
 {
     struct reply *reply = owner;
@@ -77,7 +85,10 @@ static size_t receive_body(const char *bytes, size_t size, size_t count, void *o
     return size * count;
 }
 
-/* The settings that the registry gets from the configuration that setup writes. */
+/*
+ * Prepares a signed S3 request, with the same settings that the registry will get from the
+ * generated config.yml.
+ */
 static int prepare_signed_request(CURL *easy, const struct request *request,
                                   struct curl_slist **headers, struct err *err)
 {
@@ -109,7 +120,7 @@ static int prepare_unsigned_request(CURL *easy, const struct request *request,
     curl_easy_setopt(easy, CURLOPT_NOPROXY, "*");
     if (!request->header)
         return 0;
-    /* A request to the registry carries no secret. */
+    /* Skip certificate verification for the registry, because these requests carry no secret. */
     curl_easy_setopt(easy, CURLOPT_SSL_VERIFYPEER, 0L);
     curl_easy_setopt(easy, CURLOPT_SSL_VERIFYHOST, 0L);
     *headers = curl_slist_append(NULL, request->header);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * store - blocking requests to the MinIO that the answers name, using their keys, and to the new
- * registry.
+ * store - regha-setup's blocking requests to MinIO and to the new registry. The endpoint and
+ * credentials come from struct setup_answers.
  *
  * Unless noted otherwise, the functions return 0, or a negative errno with the cause in `err`.
  * Messages never contain a secret.
@@ -12,10 +12,10 @@
 #include "base/err.h"
 #include "supervisord/setup/answers.h"
 
-/* Checks that a MinIO responds at the endpoint. Needs no keys. */
+/* Checks that MinIO responds at the endpoint. Needs no credentials. */
 int setup_store_check_endpoint(const struct setup_answers *answers, struct err *err);
 
-/* Makes a signed read. Returns 1 if the bucket exists, 0 if not. */
+/* Tests the credentials by listing the bucket. Returns 1 if the bucket exists, 0 if not. */
 int setup_store_test_read(const struct setup_answers *answers, struct err *err);
 
 int setup_store_make_bucket(const struct setup_answers *answers, struct err *err);
