@@ -4,8 +4,8 @@
 #include "supervisord/world/leader.h"
 
 /*
- * Returns the node's status of a registry; NULL if there is none or the registry is not in the
- * group.
+ * Returns the status that `node` reports for registry `i`. Returns NULL if there is none or the
+ * registry is not in the leader's sync group.
  */
 static const struct peer_status_registry *find_registry_status(const struct world *world,
                                                                const struct world_router *leader,
@@ -19,7 +19,7 @@ static const struct peer_status_registry *find_registry_status(const struct worl
                : NULL;
 }
 
-/* Whether a registry of the group has failed on the node. */
+/* Whether a registry of the leader's sync group has failed on `node`. */
 static bool has_registry_failed(const struct world *world, const struct world_router *leader,
                                 const struct world_node *node)
 {

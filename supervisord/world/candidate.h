@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * candidate - whether another node could take over a virtual router, according to its own status.
+ * candidate - whether another node could take over a virtual router, according to that node's
+ * reported status.
  *
- * `leader` represents all virtual routers that fail over together, and the registries that follow
- * any of them.
+ * The parameter `leader` stands for its whole sync group: all virtual routers that fail over
+ * together, and their registries.
  */
 #ifndef SUPERVISORD_WORLD_CANDIDATE_H
 #define SUPERVISORD_WORLD_CANDIDATE_H
@@ -20,15 +21,16 @@ const char *world_candidate_blocked_reason(const struct world *world,
                                            struct monotime now);
 
 /*
- * Whether all registries of the group already serve on the node, except those that an operator
- * stopped there.
+ * Whether all registries of the leader's sync group already serve on `node`. Registries that an
+ * operator stopped there are ignored.
  */
 bool world_candidate_is_ready(const struct world *world, const struct world_router *leader,
                               const struct world_node *node);
 
 /*
- * Whether a registry of the group would run with different files on that node. If a bundle is
- * active, both nodes start with it regardless of their local files.
+ * Whether a registry of the leader's sync group would run with different configuration files on
+ * `node`. Registries with a replicated bundle are ignored, because all nodes start with that
+ * bundle.
  */
 bool world_candidate_config_differs(const struct world *world, const struct world_router *leader,
                                     const struct world_node *node);

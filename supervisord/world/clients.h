@@ -2,9 +2,9 @@
 /*
  * clients - whether clients are served at a registry's virtual address.
  *
- * Nodes that are not Active probe the address as a client would, with a probe derived from the
- * ready probe (derive/clients.c), and exchange the results. This detects what the Active node
- * cannot see by itself: that clients cannot reach its address.
+ * Nodes that are not Active probe the VIP as a client would, and exchange the results. The probe is
+ * derived from the readiness probe (settings/derive/clients.c). It detects that clients cannot
+ * reach the VIP, which the Active node cannot test by itself.
  */
 #ifndef SUPERVISORD_WORLD_CLIENTS_H
 #define SUPERVISORD_WORLD_CLIENTS_H
@@ -20,22 +20,22 @@ enum world_clients_status {
 };
 
 /*
- * Combines the results of all nodes. `ret_names`, which may be NULL, receives the nodes that get no
- * reply, such as "n2, n3".
+ * Combines the results of all nodes' probes of the registry's VIP. `ret_names`, which may be NULL,
+ * receives the nodes that get no reply, such as "n2, n3".
  */
 enum world_clients_status world_clients_evaluate(const struct world *world,
                                                  const struct world_registry *registry,
                                                  struct monotime now, char ret_names[128]);
 
 /*
- * Returns the first node whose test pulls are blocked, and the reason in `ret_reason`; NULL if
- * there is none.
+ * Returns the first node that reaches the VIP but cannot complete a test pull, or NULL.
+ * `ret_reason` receives the cause.
  */
 const struct world_node *world_clients_find_blocked(const struct world *world,
                                                     const struct world_registry *registry,
                                                     struct monotime now, const char **ret_reason);
 
-/* Returns the registry for which `probe` is the client probe, or NULL. */
+/* Returns the registry whose VIP the probe named `probe` tests, or NULL. */
 const struct world_registry *world_clients_registry_of_probe(const struct world *world,
                                                              const char *probe);
 

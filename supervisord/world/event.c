@@ -28,8 +28,8 @@ static size_t count_retained(const struct world *world)
 }
 
 /*
- * Returns the slot to evict: the oldest event of the class (probe or other) that fills more than
- * half of the slots.
+ * Returns the slot to evict: the oldest probe event if probe events fill more than half of the
+ * slots, otherwise the oldest other event.
  */
 static size_t find_slot_to_evict(const struct world *world)
 {

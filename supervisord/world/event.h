@@ -2,8 +2,8 @@
 /*
  * event - the history of events on this node; journal.h adds to it.
  *
- * The newest events are kept in order. Because probes can produce hundreds of events, half of the
- * slots are reserved for other kinds, so that the history still shows why an address moved.
+ * The newest events are kept in order. Probes can produce hundreds of events, so half of the slots
+ * are reserved for other kinds. The history therefore still shows why an address moved.
  */
 #ifndef SUPERVISORD_WORLD_EVENT_H
 #define SUPERVISORD_WORLD_EVENT_H
@@ -26,8 +26,8 @@ enum world_event_kind {
     WORLD_EVENT_NODE,     /* Another node became reachable or unreachable. */
     WORLD_EVENT_OPERATOR, /* An operator changed an override on this node. */
     WORLD_EVENT_BREAKER,  /* A storage peer's circuit breaker opened or closed. */
-    WORLD_EVENT_BUNDLE,   /* A bundle was published, refused or not confirmed. */
-    WORLD_EVENT_SHARE,    /* A node joined or left a shared port. */
+    WORLD_EVENT_BUNDLE,   /* A configuration bundle was published, refused or not confirmed. */
+    WORLD_EVENT_SHARE,    /* A node joined or left a load-balanced port. */
     WORLD_EVENT_GC,       /* Garbage was found, deleted or kept. */
     WORLD_EVENT_KIND_COUNT,
 };
@@ -39,7 +39,7 @@ struct world_event {
     enum world_event_kind kind;
     char object_name[SETTINGS_NAME_BYTES]; /* Name of the router, probe, registry or process. */
     char from_state[48], to_state[48];
-    char text[280]; /* Description of the cause and evidence. */
+    char text[280]; /* Description of the event's cause. */
 };
 
 const char *world_event_kind_name(enum world_event_kind kind);

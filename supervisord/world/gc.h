@@ -23,14 +23,14 @@ struct world_gc {
 };
 
 enum world_gc_effect {
-    WORLD_GC_SYNS_HELD = 1 << 0, /* New connections are held. */
+    WORLD_GC_SYNS_HELD = 1 << 0, /* New connections are delayed by dropping their SYNs. */
     WORLD_GC_STOPPED = 1 << 1,
     WORLD_GC_READONLY = 1 << 2,
 };
 
 /*
- * A registry's pause for garbage collection. It refers to the registry by name, so that it survives
- * reloads that remove and re-add the registry.
+ * The pause of a registry during garbage collection. The registry is identified by name, so that
+ * the pause survives reloads that remove and re-add it.
  */
 struct world_gc_pause {
     char registry_name[REGISTRY_NAME_BYTES];

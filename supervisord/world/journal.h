@@ -18,10 +18,7 @@ struct journal_entry {
     const char *to_state;
 };
 
-/*
- * Stores and logs an event that occurred at time `when`, which may be in the past. `format`
- * describes the cause.
- */
+/* Stores and logs an event. `occurred_at` may be in the past. `format` describes the cause. */
 __attribute__((format(printf, 4, 5))) void journal_add(struct world *world,
                                                        struct monotime occurred_at,
                                                        const struct journal_entry *entry,

@@ -5,7 +5,10 @@
 
 #include "supervisord/settings/model/router_family.h"
 
-/* A status arrives every second. If the last one is older than this, the node's reghad is down. */
+/*
+ * Maximum age of a peer's status. A status arrives every second, so an older status means that the
+ * peer's reghad is down.
+ */
 #define STATUS_MAX_AGE_NS (10 * NS_PER_S)
 
 static struct monotime find_active_since(const struct world_node *node, uint8_t vrid,

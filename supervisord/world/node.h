@@ -17,7 +17,9 @@ struct world_node_active_router {
     struct monotime since; /* Arrival of the first heartbeat that reported this. */
 };
 
-/* A node as described by its own status reports. For the local node, reghad fills it in. */
+/*
+ * A node as described by its status reports. The entry for the local node is filled in by reghad.
+ */
 struct world_node {
     struct settings_node settings;
     bool is_local;
@@ -27,27 +29,38 @@ struct world_node {
     struct monotime reachable_changed_at; /* When `reachable` last changed; 0 means never. */
     struct monotime last_seen;            /* When the node was last seen; 0 means never. */
     char version[32];
-    uint8_t role;                          /* The enum vrrp_state of its first router. */
-    char digest[PEER_STATUS_DIGEST_BYTES]; /* Configuration digest of its first registry. */
+    uint8_t role; /* The enum vrrp_state of the node's first virtual router. */
+    char digest[PEER_STATUS_DIGEST_BYTES]; /* Configuration digest of the node's first registry. */
     uint8_t registry_state;
     struct peer_status status; /* The node's complete last status. */
-    struct monotime status_at; /* When the serial of that status was first seen; 0 means never. */
-    int64_t clock_ahead_ns;    /* How far the node's clock was ahead of ours at that time. */
-    /* Per probe in `status`: since when it succeeds on this peer while ours fails. */
+    struct monotime status_at; /* When the current `status` first arrived; 0 means never. */
+    /* How far the node's wall clock was ahead of ours when `status` arrived. */
+    int64_t clock_ahead_ns;
+    /*
+     * For each probe in `status`: since when it has succeeded on this peer while failing locally.
+     */
     struct monotime peer_success_since[PEER_STATUS_PROBES_MAX];
-    /* Rejected frames from this node; for the local node, those from unknown senders. */
+    /*
+     * Rejected heartbeats from this node, by reason. The local node's entry counts those from
+     * unknown senders.
+     */
     uint64_t rejected_counts[VRRP_FRAME_DROPS];
-    /* When the last frame with a different key arrived from this node; 0 means never. */
+    /*
+     * When the last heartbeat with a different cluster key arrived from this node; 0 means never.
+     */
     struct monotime wrong_key_at;
-    /* Local node only: the last sender that has our key but is not in the node list. */
+    /* Local node only: the last sender that has our cluster key but is not in the node list. */
     struct address unlisted_sender;
     struct monotime unlisted_sender_at; /* When that sender was last seen; 0 means never. */
     size_t active_count;
-    /* The routers it is Active for, according to its heartbeats. */
+    /* The virtual routers for which the node is Active, according to its heartbeats. */
     struct world_node_active_router active_routers[VRRP_PEER_ROUTERS];
 };
 
-/* Applies regha-vrrp's report: the node's rejected frames and the routers it is Active for. */
+/*
+ * Applies regha-vrrp's report on a peer: its rejected heartbeats and the virtual routers for which
+ * it is Active.
+ */
 void world_node_update(struct world_node *node, const struct vrrp_peer_state *state,
                        struct monotime now);
 
@@ -55,8 +68,8 @@ void world_node_update(struct world_node *node, const struct vrrp_peer_state *st
 bool world_node_is_fresh(const struct world_node *node, struct monotime now);
 
 /*
- * Returns since when the node has reported being Active for this router. Returns 0 if it does not,
- * is unreachable, or has several routers with that VRID.
+ * Returns since when the node has reported being Active for this virtual router. Returns 0 if it is
+ * not Active, is unreachable, or has several virtual routers with that VRID.
  */
 struct monotime world_node_active_since(const struct world_node *node,
                                         const struct vrrp_params *params);

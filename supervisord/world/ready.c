@@ -26,7 +26,7 @@ bool world_ready_should_run_probe(const struct world *world, const char *probe)
     const struct world_registry *probed_registry = world_clients_registry_of_probe(world, probe);
     if (probed_registry && (!probed_registry->tracked_router ||
                             probed_registry->tracked_router->status.state == VRRP_ACTIVE))
-        return false; /* A local reply would prove nothing about the network path. */
+        return false; /* Probing the VIP from the Active node would not test the network path. */
     return (is_unrelated_to_registries || has_running_registry) &&
            !operator_probe(&world->operator, probe);
 }
@@ -94,7 +94,7 @@ bool world_ready_is_lost(const struct world *world, const struct world_registry 
     const bool is_serving =
         world_ready_is_alive(registry) && !(ready_probe && ready_probe->health == PROBE_DOWN);
 
-    /* Nothing is known about a registry that the launcher has never reported. */
+    /* Nothing is known about a registry that regha-launcher has never reported. */
     return registry->should_run && registry->status.name[0] != '\0' && !is_serving &&
            !launcher->connected &&
            monotime_since(launcher->changed_at, now) >= LAUNCHER_RESTART_GRACE_NS;

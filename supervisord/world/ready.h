@@ -15,14 +15,17 @@
 bool world_ready_is_alive(const struct world_registry *registry);
 
 /*
- * Whether a probe should run. A ready probe runs only where its registry runs, a client probe only
- * on nodes that are not Active, and a disabled probe never.
+ * Whether a probe should run on this node:
+ * - A readiness probe runs only while its registry runs.
+ * - A probe of a registry's VIP runs only while this node is not Active.
+ * - A disabled probe never runs.
  */
 bool world_ready_should_run_probe(const struct world *world, const char *probe);
 
 /*
- * Whether a probe may write with a registry's credentials, which it may only where that registry
- * should run. Writes cost more than reads and matter only to that registry.
+ * Whether a probe may write to the storage with a registry's credentials. This is allowed only
+ * where the registry should run, because writes cost more than reads and matter only to that
+ * registry.
  */
 bool world_ready_may_write(const struct world *world, const struct probe_params *params);
 
@@ -34,8 +37,8 @@ const struct probe_state *world_ready_probe(const struct world *world,
                                             const struct world_registry *registry);
 
 /*
- * Returns the probe that reads the registry's bucket with the registry's credentials, unless the
- * ready probe is known to read the bucket itself. Otherwise returns NULL.
+ * Returns the S3 probe that reads the registry's bucket with the registry's credentials. Returns
+ * NULL if there is none, or if the readiness probe already covers the bucket.
  */
 const struct probe_state *world_ready_bucket_probe(const struct world *world,
                                                    const struct world_registry *registry);

@@ -24,7 +24,8 @@ static size_t name_length(const char *text)
 }
 
 /*
- * Fast check for the first letter of a secret keyword, because a dump has millions of characters.
+ * Fast check whether a character starts a keyword such as SECRET or PASS. Speed matters, because a
+ * support dump has millions of characters.
  */
 static bool may_start_keyword(char byte)
 {
@@ -54,8 +55,8 @@ bool redact_is_secret(const char *name, size_t length_bytes)
 }
 
 /*
- * Returns the distance from the end of a name to its value; 0 if it has none. An option's value is
- * the next token.
+ * Returns the offset from the end of a name to its value, or 0 if no value follows. The value of a
+ * command-line option is the next token.
  */
 static size_t value_offset(const char *name_end, bool is_option)
 {
@@ -77,8 +78,8 @@ static size_t url_userinfo_bytes(const char *authority)
 }
 
 /*
- * Returns the length of the next token at `text`. The first `ret_shown` bytes are shown and the
- * rest is hidden.
+ * Returns the length of the next token in `text`. `ret_shown_bytes` receives how many of its
+ * leading bytes may be shown; the rest is secret.
  */
 static size_t scan_token(const char *text, size_t *ret_shown_bytes)
 {

@@ -2,8 +2,8 @@
 /*
  * redact - removes possible secrets from text before it is shown.
  *
- * Secrets are recognized by name and position, because their values look like any other. When in
- * doubt, too much is hidden rather than too little.
+ * Secrets are recognized by their name and position, because the values themselves are not
+ * recognizable. When in doubt, a value is hidden.
  */
 #ifndef SUPERVISORD_REDACT_H
 #define SUPERVISORD_REDACT_H

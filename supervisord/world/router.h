@@ -15,21 +15,23 @@
 #include "vrrp/kernel/message.h"
 #include "vrrp/message.h"
 
-/* What is known about another host that uses one of our virtual addresses. */
-
-/* The conflict over one address. host.count is 0 if no other host was seen. */
+/*
+ * An address conflict: another host uses one of our addresses. host.count is 0 if no other host was
+ * seen.
+ */
 struct world_conflict {
     struct vrrp_address_conflict host; /* The conflicting host seen last. */
-    int64_t previously_seen_ns;        /* Time of the previous sighting; 0 if there was none. */
-    struct monotime logged_at;         /* When the conflict was last recorded in the journal. */
+    int64_t previously_seen_ns; /* When a conflicting host was seen before `host`; 0 if never. */
+    struct monotime logged_at;  /* When the conflict was last recorded in the journal. */
 };
 
-/* The virtual router. */
-
-/* One extra for the source address of the adverts. */
+/* One conflict slot per virtual address, plus one for the source address of the adverts. */
 #define WORLD_CONFLICTS_MAX (KERNEL_ADDRESSES_MAX + 1)
 
-/* The hook state of a virtual router or registry, and the last hook goal sent to the launcher. */
+/*
+ * The state reported to hook scripts for a virtual router or registry, and the last hook request
+ * sent to regha-launcher.
+ */
 struct world_hooks {
     struct hook_state state;
     bool is_goal_sent;
@@ -37,13 +39,19 @@ struct world_hooks {
 };
 
 struct world_router {
-    /* For one family. A dual-stack router is two objects with the same name. */
+    /*
+     * Settings for one address family. A dual-stack virtual router has two of these structs with
+     * the same name.
+     */
     struct settings_router settings;
     /*
-     * Replaces the VRID between nodes if a router in another network has the same one; 0 if unused.
+     * ID used instead of the VRID in messages between nodes, if a virtual router on another network
+     * has the same VRID; 0 if unused.
      */
     uint8_t vrid_alias;
-    /* Leader of the routers that fail over together (world_leader.h); may be this router. */
+    /*
+     * Leader of this virtual router's sync group (see leader.h); may be this virtual router itself.
+     */
     struct world_router *leader;
     bool is_reported; /* regha-vrrp has reported this router. */
     struct vrrp_status status;
@@ -51,34 +59,39 @@ struct world_router {
     /* When an advert with mismatching parameters was last dropped; 0 means never. */
     struct monotime mismatch_at;
     uint64_t transition_counts[VRRP_STATES][VRRP_STATES][VRRP_REASONS];
-    /* The interface as reported by regha-net; its name is empty until then. */
+    /* The interface as reported by regha-net; its name is empty until the first report. */
     struct kernel_link link;
     bool is_kernel_status_known;
     struct kernel_status kernel_status;
     struct world_conflict conflicts[WORLD_CONFLICTS_MAX]; /* Unordered. */
-    bool eligible;               /* The role verdict allows this node to be Active. */
-    enum role_cause cause;       /* Cause of that verdict. */
+    bool eligible;               /* The role decision allows this node to become Active. */
+    enum role_cause cause;       /* Reason for the role decision. */
     char ineligible_reason[128]; /* Why the node is not eligible; empty if it is. */
-    /* Results of the router's hooks; the name is empty until there is one. */
+    /* Results of the virtual router's hook scripts; the name is empty until a result arrives. */
     struct registry_hook_status hook_status;
     struct handover handover; /* The last handover from this node. */
     /* Test reads through the virtual address during a handover; otherwise NULL. */
     struct probe_set *test_reads;
-    /* Time from the previous Active node's last advert until ready here. */
+    /* Failover durations, from the previous Active node's last advert until this node was ready. */
     struct histogram failover_times;
 
     /* State that the policy keeps between evaluations. */
     struct role_memory role_memory;
     struct role_verdict verdict;
-    struct monotime verdict_changed_at; /* When the verdict last changed; 0 means never. */
+    struct monotime verdict_changed_at; /* When the role decision last changed; 0 means never. */
     /*
-     * An operator forced the router onto this node; until this time, bad health does not move it.
+     * After an operator forced the virtual router onto this node, failing probes do not move it
+     * until this time.
      */
     struct monotime pinned_until;
-    /* Since when a preferred node has been able to take over; 0 if none is. */
+    /* Since when a preferred node has been able to take over; 0 if no preferred node can. */
     struct monotime preferred_node_since;
     bool drain_handover_started; /* A handover was started because the node is being drained. */
-    bool is_decided; /* regha-vrrp has decided whether to resume, so its state is valid. */
+    /*
+     * After starting, regha-vrrp has decided whether to resume its previous state, so `status` is
+     * valid.
+     */
+    bool is_decided;
     /* When the router left the Active state; 0 if it is Active or never was. */
     struct monotime left_active_at;
     int64_t last_transition_ns; /* Time of the newest transition that was counted. */
@@ -88,12 +101,12 @@ struct world_router {
 
     struct world_hooks hooks;
     bool is_goal_sent;
-    struct vrrp_goal last_goal; /* The last goal sent to regha-vrrp. */
+    struct vrrp_goal last_goal; /* The last desired state sent to regha-vrrp. */
 };
 
 /*
- * Returns a phrase on why the interface keeps the router out of the election, or NULL if no such
- * reason is known.
+ * Describes an interface problem that keeps the virtual router out of the election. Returns NULL if
+ * none is known.
  */
 const char *world_router_interface_issue(const struct world_router *router, char text[128]);
 

@@ -2,9 +2,9 @@
 /*
  * saved_rules - detects regha's tables in the nftables ruleset that the host loads at boot.
  *
- * They get there through `nft list ruleset > /etc/nftables.conf`. Before Linux 6.16, a chain on an
- * interface that does not exist yet makes nft reject the whole file, and the host boots without a
- * packet filter.
+ * The tables end up in that file if an administrator runs `nft list ruleset > /etc/nftables.conf`.
+ * Before Linux 6.16, nft rejects the whole file if a chain refers to an interface that does not
+ * exist yet. The host then boots without a packet filter.
  */
 #ifndef SUPERVISORD_WORLD_SAVED_RULES_H
 #define SUPERVISORD_WORLD_SAVED_RULES_H

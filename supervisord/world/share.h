@@ -11,36 +11,42 @@
 
 struct world_registry;
 
-/* One node's participation in the shared port. */
+/* One node's participation in a load-balanced port. */
 struct world_share_node {
     uint32_t id; /* Hash of the node's name. */
     const struct world_node *node;
     /* The node's last report; for the local node, the report that we send. */
     struct peer_status_share report;
-    struct monotime report_at; /* When that report arrived; 0 means never. */
+    struct monotime report_at; /* Time of the last reload; 0 means never. */
     enum vrrp_ring_path ring_path;
     enum share_state state;
-    struct monotime since;       /* When `state` was entered. */
-    struct monotime rejoined_at; /* When the node last rejoined the ring; 0 means never. */
-    struct monotime lost_at;     /* When the node last left the ring; 0 means never. */
-    uint32_t lost_connections;   /* Connections that all nodes reset in the minute after that. */
+    struct monotime since; /* When `state` was entered. */
+    /* When the node last rejoined the forwarding ring; 0 means never. */
+    struct monotime rejoined_at;
+    struct monotime lost_at;   /* When the node last left the forwarding ring; 0 means never. */
+    uint32_t lost_connections; /* Connections that all nodes reset in the minute after lost_at. */
 };
 
 struct world_share {
     struct settings_share settings;
     uint32_t id;
     struct world_router *router;
-    struct world_registry *registry; /* NULL if a probe decides whether this node serves. */
+    /* The registry behind the port; NULL if a probe decides whether this node serves. */
+    struct world_registry *registry;
     struct monotime created_at;
-    /* When the other nodes were seen or the wait for them ended; 0 until then. */
+    /*
+     * When startup completed: all other nodes had reported, or the wait for them timed out. 0
+     * during startup.
+     */
     struct monotime started_at;
     struct kernel_share_status status; /* As reported by regha-net. */
-    uint32_t orphans_reset;            /* Orphaned connections that regha-vrrp has reset. */
-    struct address active_address;     /* Address of the last known Active router. */
-    uint8_t failover_count; /* Number of times that address changed while a node was missing. */
+    /* Number of connections that regha-vrrp has reset because no node owned them. */
+    uint32_t orphans_reset;
+    struct address active_address; /* Address of the last known Active router. */
+    uint8_t failover_count; /* Number of times active_address changed while a node was missing. */
     struct share_leave leave;
     struct share_syn_backoff syn_backoff;
-    bool is_finishing; /* This node is leaving but still has connections to finish. */
+    bool is_finishing; /* This node accepts no new connections but still has some to finish. */
     size_t node_count;
     struct world_share_node nodes[SETTINGS_NODES_MAX]; /* In the order of the settings. */
     struct kernel_share_goal last_goal;

@@ -5,8 +5,8 @@
 #include <string.h>
 
 /*
- * A host that keeps the address is seen again after 10 s, which counts once the guard time has
- * passed.
+ * A conflict persists if the other host is seen again within this time plus the self-fencing guard
+ * time. A host that keeps the address is normally seen again after 10 s.
  */
 #define CONFLICT_REPEAT_NS (15 * NS_PER_S)
 
@@ -129,14 +129,12 @@ static uint64_t count_mismatches(const struct vrrp_counters *counters)
 void world_update_counters(struct world_router *router, const struct vrrp_counters *counters,
                            struct monotime now)
 {
-    /* The first counters that reghad receives may be of any age. */
+    /* Ignore the first report after reghad starts, because its counts may be old. */
     if (router->counters.name[0] != '\0' &&
         count_mismatches(counters) > count_mismatches(&router->counters))
         router->mismatch_at = now;
     router->counters = *counters;
 }
-
-/* Storage peers. */
 
 bool world_breaker_has_effect(const struct breaker_view *view, const struct breaker_view_peer *peer)
 {

@@ -25,7 +25,10 @@
 #include "vrrp/kernel/message.h"
 #include "vrrp/message.h"
 
-/* This node's view of the storage peers and their circuit breakers, for display. */
+/*
+ * Buffer sizes of struct breaker_view_peer, which describes a storage peer and its circuit breaker
+ * for display.
+ */
 
 #define BREAKER_VIEW_LABEL_BYTES (ADDRESS_TEXT_BYTES + 8)
 #define BREAKER_VIEW_NODE_BYTES  32
@@ -38,7 +41,10 @@ struct breaker_view_peer {
     char node[BREAKER_VIEW_NODE_BYTES];
     struct breaker_peer_verdict verdict;
     enum breaker_host host_reachability;
-    /* The last connection was refused: the process is down, which the storage detects by itself. */
+    /*
+     * The last connection was refused, so the storage process is down. MinIO detects this without
+     * the breaker.
+     */
     bool is_refusing;
     struct monotime
         state_entered_at; /* When the current state was entered; 0 if unchanged since startup. */
@@ -48,27 +54,34 @@ struct breaker_view_peer {
     uint64_t open_counts[BREAKER_REASON_COUNT];
     bool has_kernel_status; /* regha-net has reported this peer. */
     struct kernel_breaker_peer_status
-        kernel_status;  /* What the kernel has observed for this peer. */
-    bool has_connected; /* A connection was seen at least once; the storage closes idle ones. */
+        kernel_status; /* regha-net's report on the connections to this peer. */
+    /*
+     * A connection to the peer was seen at least once. There may be none now, because the storage
+     * closes idle connections.
+     */
+    bool has_connected;
 };
 
 struct breaker_view {
-    bool is_disabled; /* Breakers are disabled; off_reason explains why. */
+    bool is_disabled; /* The circuit breakers are disabled; see disabled_reason. */
     char disabled_reason[96];
     bool is_known;              /* regha-net has sent a report. */
     bool is_supported;          /* The kernel supports the breaker. */
     int error;                  /* errno from regha-net's last change; 0 on success. */
     unsigned unavailable_limit; /* Maximum number of peers that may be cut off or lost. */
     size_t open_count;
-    /* A peer has just fallen silent or been cut off, so a failed read is inconclusive. */
+    /*
+     * A storage peer has just become unresponsive or been cut off, so a failed read is
+     * inconclusive.
+     */
     bool is_storage_unsettled;
     size_t peer_count;
     struct breaker_view_peer peers[BREAKER_PEERS_MAX];
 };
 
 /*
- * Whether cutting off the peer would have any effect here, that is, connections to it have been
- * seen.
+ * Whether opening the peer's circuit breaker would have any effect, which requires that connections
+ * to it have been seen on this node.
  */
 bool world_breaker_has_effect(const struct breaker_view *view,
                               const struct breaker_view_peer *peer);
@@ -91,7 +104,7 @@ struct maint_result {
     char text[160]; /* Description of the server and its reply. */
 };
 
-/* The state of a registry's bundle, for display. */
+/* Number of configuration bundles kept in a registry's history, for rollbacks. */
 
 #define WORLD_BUNDLE_HISTORY_MAX 3
 
@@ -105,13 +118,13 @@ struct world_bundle_attempt {
 };
 
 /*
- * Replies to other nodes' offers are counted per enum bundle_order_vote, with one extra slot for
- * failures.
+ * Counters of this node's replies to bundle offers: one per enum bundle_order_vote, and one more
+ * for errors.
  */
 #define WORLD_BUNDLE_OFFER_FAILED       BUNDLE_ORDER_VOTE_COUNT
 #define WORLD_BUNDLE_OFFER_RESULT_COUNT (BUNDLE_ORDER_VOTE_COUNT + 1)
 
-/* Where a bundle came from whose content did not match its digest. */
+/* Source of a damaged bundle, whose content did not match its digest. */
 enum world_bundle_damage_source {
     WORLD_BUNDLE_OFFERED, /* Offered by another node. */
     WORLD_BUNDLE_FETCHED, /* Fetched from another node. */
@@ -124,30 +137,32 @@ struct world_bundle_history_entry {
     uint64_t generation;
     char digest[DIGEST_TEXT_BYTES];
     int64_t wall_ns; /* When this node learned of the bundle. */
-    char node[32];   /* The node from which it learned of the bundle. */
+    char node[32];   /* The node from which this node learned of the bundle. */
 };
 
 struct world_bundle {
     bool can_agree;    /* Agreement is possible: there is a cluster key, or only one node. */
-    bool is_ready;     /* The bundle to start with has been determined. */
-    bool is_confirmed; /* A majority currently confirms that bundle. */
+    bool is_ready;     /* The bundle that the registry starts with has been determined. */
+    bool is_confirmed; /* A majority currently confirms the active bundle. */
     uint64_t generation;
     /* Digest of the active bundle; empty if this node's local files are used. */
     char digest[DIGEST_TEXT_BYTES];
-    char files_digest[DIGEST_TEXT_BYTES]; /* Digest of the local files; empty while unknown. */
-    bool lacks_vote_record;               /* This node has no record of its votes. */
-    bool differs_from_local_files;        /* A bundle is active and differs from the local files. */
+    /* Digest of the local configuration files; empty while unknown. */
+    char files_digest[DIGEST_TEXT_BYTES];
+    bool lacks_vote_record;        /* This node has no record of its votes. */
+    bool differs_from_local_files; /* A bundle is active and differs from the local files. */
     /* Digest of the local registry binary; empty while unknown. */
     char binary_digest[DIGEST_TEXT_BYTES];
-    size_t other_binary_count;     /* Number of reachable nodes with a different binary. */
-    char other_binary_node[32];    /* Name of one such node. */
-    uint64_t undecided_generation; /* A generation that may be current; 0 if none. */
+    size_t other_binary_count;  /* Number of reachable nodes with a different registry binary. */
+    char other_binary_node[32]; /* Name of one node with a different registry binary. */
+    /* A generation whose vote may have reached a majority, but is not known to; 0 if none. */
+    uint64_t undecided_generation;
     size_t reachable_count, node_count;
     size_t mismatched_nodes; /* Nodes with a different node list. They count as unreachable. */
     bool is_unwritable;      /* The bundle directory is not writable; `issue` has the reason. */
-    /* Describes a disk error, a missing agreement or a paused action; empty if none. */
+    /* Why replication is impaired or delayed, for example a disk error; empty if it is not. */
     char issue[160];
-    struct bundle_order_trial trial; /* Trial of the current generation. */
+    struct bundle_order_trial trial; /* Verification (trial) state of the current generation. */
     struct world_bundle_attempt attempt;
     uint64_t offer_counts[WORLD_BUNDLE_OFFER_RESULT_COUNT];
     uint64_t damaged_counts[WORLD_BUNDLE_DAMAGE_SOURCES];
@@ -155,9 +170,7 @@ struct world_bundle {
     struct world_bundle_history_entry history[WORLD_BUNDLE_HISTORY_MAX];
 };
 
-/* Registries, probes, processes and the world itself. */
-
-/* Each kind is a metric label value; see world_process_name(). */
+/* The processes of regha. Their names, from world_process_name(), are metric label values. */
 enum world_process_kind {
     WORLD_PROCESS_REGHAD,
     WORLD_PROCESS_VRRP,
@@ -169,32 +182,38 @@ enum world_process_kind {
 struct world_process {
     bool connected; /* The channel to the process is ready; always true for reghad itself. */
     struct process_state state; /* The last state received from the process. */
-    uint64_t restarts;          /* Number of times it reconnected as a new process. */
+    uint64_t restarts;          /* Number of times the process has restarted and reconnected. */
     struct monotime changed_at; /* When `connected` last changed. */
 };
 
 struct world_registry {
     struct settings_registry settings;
-    /* The router it follows; the first of the two for a dual-stack router. */
+    /*
+     * The virtual router whose state determines where the registry runs; the first of the two
+     * objects if it is dual-stack.
+     */
     struct world_router *tracked_router;
     bool is_reported; /* The launcher has reported this registry. */
     struct registry_status status;
     bool should_run;  /* The policy's decision that the registry should run. */
     bool readonly;    /* The policy's decision that the registry should reject pushes. */
     char reason[128]; /* Why the registry runs or does not. */
-    /* Since when the configuration digests differ; 0 if they match. */
+    /*
+     * Since when a configuration difference (see has_config_drift) has been seen; 0 if there is
+     * none.
+     */
     struct monotime config_differs_since;
     /*
-     * For a long time, a peer's digest has differed or the running configuration has not matched
-     * the files.
+     * For longer than a grace period, the configuration has differed from a peer's, or the running
+     * configuration from the local files.
      */
     bool has_config_drift;
-    char drift_description[128]; /* Description of the drift. */
+    char drift_description[128]; /* Description of the configuration difference. */
     struct world_bundle bundle;
     struct world_gc gc;
-    /* The cluster's agreement on this registry's bundle; see supervisord/bundle. */
+    /* Consensus state for this registry's configuration bundle; see supervisord/bundle. */
     struct agreement *agreement;
-    struct registry_hook_status hook_status; /* Results of the registry's hooks. */
+    struct registry_hook_status hook_status; /* Results of the registry's hook scripts. */
     struct histogram time_to_ready;          /* Time from start to the first successful probe. */
     bool is_config_read;                     /* The registry's own configuration has been read. */
     char config_error[192];
@@ -202,23 +221,31 @@ struct world_registry {
     /* State that the policy keeps between evaluations. */
     struct role_recovery recovery;
     uint32_t restart_serial;
-    int64_t cache_restart_pid; /* the process being replaced because settings.no_cache changed */
-    bool
-        is_purging_disabled; /* Start next time without upload purging, because another node purges. */
+    /* The process that is being restarted because settings.no_cache changed. */
+    int64_t cache_restart_pid;
+    /* The next start disables upload purging, because another node purges. */
+    bool is_purging_disabled;
     /* When the registry was last restarted to change purging; 0 means never. */
     struct monotime purging_restart_at;
     struct monotime failed_at; /* When the registry last failed on this node; 0 means never. */
     /* The process being stopped to switch read-only mode on or off; 0 if none. */
     int64_t mode_switch_pid;
-    bool is_adopted;   /* The read-only mode of a registry found running has been adopted. */
+    /* Reghad has adopted the read-only mode of a registry that was already running. */
+    bool is_adopted;
     int64_t ready_pid; /* The process that was seen to be ready; 0 if none. */
 
     struct world_hooks hooks;
-    /* Serial of the request to the launcher to read the files; 0 if none was sent yet. */
+    /*
+     * Serial number of the last request to regha-launcher to reread the configuration files; 0 if
+     * none was sent.
+     */
     uint32_t read_serial;
     bool is_goal_sent;
-    struct registry_goal last_goal; /* The last goal sent to the launcher. */
-    /* Send that goal's bundle as soon as the launcher's own capture differs from it. */
+    struct registry_goal last_goal; /* The last desired state sent to regha-launcher. */
+    /*
+     * The bundle named in last_goal has not been sent to regha-launcher. It is sent only if it
+     * differs from the local files.
+     */
     bool needs_bundle;
 };
 
@@ -234,13 +261,16 @@ enum world_result {
     WORLD_RESULT_COUNT,
 };
 
-/* Rows of the table in commands/table.c, plus one for unknown commands. */
+/*
+ * Number of per-command counters: enough for the rows in commands/table.c, plus one for unknown
+ * commands.
+ */
 #define WORLD_COMMANDS_MAX 80
 
 struct world_reload {
     uint64_t attempts, failures;
     bool last_succeeded;
-    int64_t last_wall_ns; /* Time of the last reload; 0 means never. */
+    int64_t last_wall_ns; /* When `report` arrived; 0 means never. */
     char *errors;         /* Errors of the last failed reload; NULL if there are none. */
 };
 
@@ -268,27 +298,32 @@ struct world {
     uint64_t event_count;       /* Total number of events since startup. */
     struct world_event *events; /* The retained events; see world/event.h. */
     struct world_reload reload;
-    /* Commands executed and refused. The control socket updates this and command_results. */
+    /* Number of commands that succeeded (index 0) and that did not (index 1). */
     uint64_t command_counts[2];
     uint64_t command_results[WORLD_COMMANDS_MAX][WORLD_RESULT_COUNT];
-    /* For example "show info"; NULL for an unused slot. */
+    /*
+     * Name of the command for each row of command_results, for example "show info"; NULL if unused.
+     */
     const char *command_names[WORLD_COMMANDS_MAX];
     struct operator_state operator;   /* Operator overrides for this node. */
     struct maint_result maint_result; /* Whether the storage cluster can spare this node. */
-    bool operator_state_lost;         /* The saved overrides could not be read. */
-    bool operator_unsaved;            /* The overrides are not saved yet, or cannot be saved. */
-    bool operator_forced;             /* Apply the operator mode even if no node can take over. */
-    bool waiting_for_address;         /* None of the configured node addresses is local yet. */
+    bool operator_state_lost;         /* The saved operator overrides could not be read. */
+    /* The operator overrides are not saved on disk yet, or cannot be saved. */
+    bool operator_unsaved;
+    bool operator_forced; /* Apply drain or maintenance mode even if no other node can take over. */
+    bool waiting_for_address; /* None of the configured node addresses is local yet. */
     /* Counters of requests between nodes; NULL if requests are not accepted. */
     const struct requests_counters *request_counters;
     struct import_other_daemon other_daemon; /* Another VRRP daemon on this host. */
-    struct saved_rules saved_rules;          /* Check of the saved packet filter rules. */
-    bool stopping, lacks_cluster_key; /* has_no_key: there are other nodes but no cluster key. */
+    /* Check for regha's tables in the nftables ruleset that is loaded at boot. */
+    struct saved_rules saved_rules;
+    /* lacks_cluster_key: other nodes are configured, but there is no cluster key. */
+    bool stopping, lacks_cluster_key;
 };
 
 /*
- * These return NULL if there is no match. With `family` AF_UNSPEC, the first family of a dual-stack
- * router is returned.
+ * These lookups return NULL if there is no match. With `family` AF_UNSPEC, the first family of a
+ * dual-stack virtual router is returned.
  */
 struct world_router *world_find_router(const struct world *world, const char *name,
                                        sa_family_t family);
@@ -300,8 +335,8 @@ const struct vrrp_address_conflict *world_find_conflicting_host(const struct wor
                                                                 const struct address *address);
 
 /*
- * Whether the address conflict keeps recurring, as opposed to a last packet from a host that has
- * released the address.
+ * Whether another host keeps using the address. A single late packet from a host that has released
+ * the address does not count.
  */
 bool world_conflict_persists(const struct world_router *router, const struct address *address,
                              struct monotime now);
