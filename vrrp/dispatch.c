@@ -10,8 +10,11 @@
 #include "base/wall_clock.h"
 #include "vrrp/group.h"
 
-/* log lines about dropped packets, limited for each source and reason. The table is of
- * fixed size: a host that forges sources fills it, and not the log. */
+/*
+ * Log messages about dropped packets are limited to one per interval for each source address and
+ * drop reason. The table of sources has a fixed size, so a host that forges source addresses cannot
+ * flood the log.
+ */
 
 #define DISCARD_LOG_INTERVAL_NS (30 * NS_PER_S)
 #define VRID_OFFSET             1
@@ -22,7 +25,10 @@ static bool is_slot_free(const struct vrrp_discards_source *slot, struct monotim
            monotime_reached(slot->log_limit.next_allowed_at, now);
 }
 
-/* Returns the slot for this source and reason, else an empty or expired slot, else NULL. */
+/*
+ * Returns the log rate limit slot for this source address and drop reason. Reuses an empty or
+ * expired slot if needed, and returns NULL if the table is full.
+ */
 static struct vrrp_discards_source *find_slot(struct vrrp_discards *discards,
                                               const struct address *source, enum vrrp_drop drop,
                                               struct monotime now)
@@ -42,8 +48,8 @@ static struct vrrp_discards_source *find_slot(struct vrrp_discards *discards,
 }
 
 /*
- * Another virtual router on the same segment is not a fault, so it is logged only once at the
- * default level.
+ * An advert with an unknown VRID is not a fault, because other virtual routers may use the same
+ * segment. It is logged once at info level, and afterwards at debug level.
  */
 static enum log_level choose_log_level(const struct vrrp_discards_source *slot)
 {
@@ -82,12 +88,13 @@ static void log_discarded_packet(struct vrrp_discards *discards, const char *int
 
 /* Dispatch of received adverts. */
 
-#define CACHE_LINE_BYTES 64 /* Only a prefetch hint; a different actual size costs little. */
+/* Used only for prefetching, so a different actual cache line size is harmless. */
+#define CACHE_LINE_BYTES 64
 #define LOG_INTERVAL_NS  (60 * NS_PER_S)
 #define POLL_INTERVAL_NS (1 * NS_PER_MS)
 /*
- * More than the socket can queue. The socket is therefore empty afterwards unless it is being
- * flooded, and a flood cannot starve the timers.
+ * Limit on receive batches per read. It exceeds what the socket can queue, so the socket is
+ * normally empty afterwards. During a flood, the limit keeps the timers from starving.
  */
 #define BATCHES_MAX (VRRP_SOCKET_QUEUED_MAX / VRRP_SOCKET_BATCH + 1)
 
@@ -192,8 +199,8 @@ enum vrrp_drop vrrp_dispatch_packet(struct vrrp_dispatch *dispatch,
     }
     if (drop == VRRP_ACCEPTED) {
         /*
-         * Read peer frames before replying: one may show that the sender took over while this node
-         * was stalled.
+         * Read pending heartbeats before replying to the advert, because they may show that the
+         * sender took over while this node was stalled.
          */
         if (shared->read_heartbeats && vrrp_router_state(router) == VRRP_ACTIVE)
             shared->read_heartbeats(shared->peers, now);
@@ -209,8 +216,8 @@ enum vrrp_drop vrrp_dispatch_packet(struct vrrp_dispatch *dispatch,
 }
 
 /*
- * Converts a kernel timestamp to monotonic time. The timestamp is wall-clock time, which may step,
- * so the result is clamped to the last time the socket was empty.
+ * Converts a packet's kernel timestamp to monotonic time. The timestamp uses the wall clock, which
+ * may jump. The result is therefore never earlier than the last time the socket was empty.
  */
 static struct monotime compute_arrival_time(const struct vrrp_rx *rx, int64_t timestamp_ns,
                                             int64_t wall_ns, struct monotime now)
@@ -233,8 +240,8 @@ static void prefetch(const void *memory, size_t length_bytes)
 }
 
 /*
- * Hundreds of virtual routers do not fit in the CPU cache. Prefetching the memory for a whole batch
- * lets the cache misses overlap.
+ * Prefetches the router structs for a batch of adverts, so that their cache misses overlap.
+ * Hundreds of virtual routers do not fit in the CPU cache.
  */
 static void prefetch_routers(const struct vrrp_rx *rx, const struct vrrp_datagram *datagrams,
                              int count)
@@ -279,8 +286,8 @@ static int receive_batch(struct vrrp_rx *rx, struct monotime now)
 }
 
 /*
- * Returns whether any packet was read. A removed device is reported once as an error; its link
- * event closes the socket.
+ * Reads and dispatches the queued packets. Returns whether any packet was read. A read error from a
+ * removed device is ignored, because the link event closes the socket.
  */
 static bool read_queued_packets(struct vrrp_rx *rx, struct monotime now)
 {
@@ -294,7 +301,10 @@ static bool read_queued_packets(struct vrrp_rx *rx, struct monotime now)
     return got_packets;
 }
 
-/* An isolated packet, and the first of a burst, is read immediately. */
+/*
+ * Reads adverts as soon as they arrive. If they arrive less than POLL_INTERVAL_NS apart, switches
+ * to periodic polling.
+ */
 static void handle_readable(struct loop_io *io, unsigned events, struct monotime now)
 {
     struct vrrp_rx *rx = io->owner;

@@ -1,31 +1,29 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * dispatch - receives the adverts of one interface and delivers them to their virtual router's
- * group.
+ * dispatch - receives the adverts of one interface and delivers each to the group of its virtual
+ * router.
  *
  * vrrp/routers keeps one dispatcher per interface that has a virtual router. The dispatcher owns
- * one receive socket per address family, shared by all virtual routers of the interface, because
- * with a socket per router the kernel would copy every advert to each of them. A table maps each
- * VRID to its router; vrrp/routers owns the routers.
+ * one receive socket per address family for all virtual routers of the interface. With a socket per
+ * router, the kernel would copy every advert to each socket. A table maps each VRID to its router;
+ * vrrp/routers owns the routers.
  *
  * The path of a packet:
  *
- *     vrrp/filter    in the kernel: only our VRIDs, and a sample of others, wake the process
- *     vrrp/socket    reads a batch of datagrams and strips their IP headers
- *     vrrp/protocol/packet    runs the checks that need no configuration and extracts the VRID
- *     vrrp/router    runs the virtual router's checks and updates its counters
- *     vrrp/peers/peers     records that the sending node is alive
- *     vrrp/group     turns the advert into an event for the election
- *     vrrp/protocol/election  the state machine (vrrp/protocol/fsm) returns actions for the group's
- *     routers
- *     vrrp/router    sends adverts; regha-net moves and announces the addresses, and its
- *                    status comes back through vrrp/net_client
+ *     filter             in the kernel: passes our VRIDs and a sample of the others
+ *     socket             reads a batch of datagrams and strips their IP headers
+ *     protocol/packet    runs the checks that need no configuration, extracts the VRID
+ *     router             runs the virtual router's checks and updates its counters
+ *     peers/peers        records that the sending node is alive
+ *     group              turns the advert into an event for the election
+ *     protocol/election  runs the state machine, which returns actions for the routers
+ *     router             sends adverts, and has regha-net move and announce addresses
  *
- * This is the lowest module that depends on both routers and groups; neither of them depends on it.
+ * This module depends on both routers and groups; neither of them depends on it.
  *
- * Under load the socket is polled: when packets arrive less than a millisecond apart, the
- * descriptor is no longer watched and is read once per millisecond instead of once per packet. A
- * group drains the socket before it acts on an expired deadline (vrrp_dispatch_drain).
+ * When packets arrive less than a millisecond apart, the socket is polled once per millisecond
+ * instead of waking the process for each packet. A group drains the socket before it acts on an
+ * expired deadline (vrrp_dispatch_drain).
  *
  * Packets that are dropped before a virtual router is found are counted here, per interface.
  */
@@ -41,19 +39,20 @@
 
 struct vrrp_discards_source {
     struct address source;
-    enum vrrp_drop drop_reason; /* VRRP_ACCEPTED marks an unused slot. */
+    /* Why the packets are dropped; VRRP_ACCEPTED marks an unused slot. */
+    enum vrrp_drop drop_reason;
     struct log_limit log_limit;
 };
 
 struct vrrp_discards {
     struct vrrp_discards_source sources[VRRP_DISCARDS_SOURCES];
-    uint64_t unlogged_count; /* Packets dropped without a log line because the table was full. */
+    uint64_t unlogged_count; /* Packets dropped without a log line because `sources` was full. */
 };
 
 #define VRRP_DISPATCH_VRIDS    256
 #define VRRP_DISPATCH_FAMILIES 2 /* IPv4, IPv6 */
 
-/* The receive socket of one family. */
+/* The advert receive socket for one address family. */
 struct vrrp_rx {
     struct vrrp_dispatch *dispatch;
     uint8_t family;
@@ -64,7 +63,10 @@ struct vrrp_rx {
     /* VRIDs that the kernel filter accepts; empty while the socket is closed. */
     struct vrrp_filter_vrids vrids;
     struct log_limit failure_log_limit;
-    /* While this timer is armed, the socket is polled instead of watched. */
+    /*
+     * While this timer is armed, the socket is polled periodically instead of being watched by the
+     * event loop.
+     */
     struct loop_timer poll_timer;
     struct monotime last_wakeup;  /* When the descriptor last became readable. */
     struct monotime last_drained; /* When the socket was last found empty. */
@@ -72,7 +74,10 @@ struct vrrp_rx {
 
 struct vrrp_dispatch {
     struct vrrp_shared *shared;
-    /* Shared by all dispatchers, because only one socket is read at a time. */
+    /*
+     * Receive buffers. All dispatchers use the same buffers, because only one socket is read at a
+     * time.
+     */
     struct vrrp_socket_batch *batch;
     char interface[IFNAMSIZ];
     struct vrrp_rx rx[VRRP_DISPATCH_FAMILIES];
@@ -86,7 +91,10 @@ struct vrrp_dispatch *vrrp_dispatch_new(struct vrrp_shared *shared, struct vrrp_
                                         const char *interface);
 void vrrp_dispatch_free(struct vrrp_dispatch *dispatch);
 
-/* Delivers adverts with the family and VRID of `params` to `router`; NULL removes the entry. */
+/*
+ * Registers `router` to receive the adverts with the family and VRID of `params`. A NULL `router`
+ * removes the registration.
+ */
 void vrrp_dispatch_set_router(struct vrrp_dispatch *dispatch, const struct vrrp_params *params,
                               struct vrrp_router *router);
 
@@ -97,8 +105,8 @@ bool vrrp_dispatch_can_receive(const struct vrrp_dispatch *dispatch,
 bool vrrp_dispatch_is_empty(const struct vrrp_dispatch *dispatch);
 
 /*
- * Opens, reopens or closes the sockets to match the link. Returns false if a needed socket could
- * not be opened; the caller retries.
+ * Opens, reopens or closes the receive sockets to match the interface's current state. Returns
+ * false if a needed socket could not be opened; the caller retries.
  */
 bool vrrp_dispatch_reconcile(struct vrrp_dispatch *dispatch, struct monotime now);
 

@@ -32,13 +32,19 @@ static void emit_instruction(struct writer *writer, struct sock_filter instructi
     writer->program[writer->count++] = instruction;
 }
 
-/* Ranges [first, end) that are still to be emitted, and the jump that leads to them. */
+/*
+ * A pending branch of the binary search: the ranges [first, end), and the index of the jump
+ * instruction that leads to them.
+ */
 struct search_branch {
     size_t first, end;
     unsigned short jump_index;
 };
 
-/* Accepts a number in the range; any other number continues at instruction `miss`. */
+/*
+ * Emits BPF instructions that accept the packet if register A is in `range`, and otherwise jump to
+ * instruction `miss_index`.
+ */
 static void emit_leaf(struct writer *writer, const struct vrrp_filter_range *range,
                       size_t miss_index)
 {
@@ -67,8 +73,8 @@ static void emit_search(struct writer *writer, const struct vrrp_filter_range *r
         struct search_branch search_branch = pending_branches[--depth];
 
         /*
-         * Conditional jumps reach only 255 instructions, so an unconditional jump leads to the
-         * upper half.
+         * BPF conditional jumps reach only 255 instructions, so the upper half of the ranges is
+         * reached by an unconditional jump. Set its target now.
          */
         if (search_branch.first > 0)
             writer->program[search_branch.jump_index].k =
@@ -89,8 +95,8 @@ static void emit_search(struct writer *writer, const struct vrrp_filter_range *r
 }
 
 /*
- * A packet too short to have a VRID is accepted so that it can be counted; reading past its end
- * would drop it.
+ * Emits BPF instructions that load the VRID into register A. A packet too short to have a VRID is
+ * accepted, so that it is counted; reading past its end would drop it silently.
  */
 static void emit_vrid_load(struct writer *writer, uint8_t family)
 {
@@ -102,8 +108,9 @@ static void emit_vrid_load(struct writer *writer, uint8_t family)
     emit_instruction(writer, (struct sock_filter)BPF_STMT(BPF_LD | BPF_W | BPF_LEN, 0));
     emit_instruction(writer, (struct sock_filter)BPF_STMT(BPF_ALU | BPF_SUB | BPF_X, 0));
     /*
-     * If the header is longer than the packet, the difference wraps around and the load drops the
-     * packet. The kernel's IP layer has already discarded such packets.
+     * If the IP header is longer than the packet, the subtraction wraps around and the VRID load
+     * drops the packet. This is harmless, because the kernel's IP layer has already discarded such
+     * packets.
      */
     emit_instruction(writer,
                      (struct sock_filter)BPF_JUMP(BPF_JMP | BPF_JGT | BPF_K, VRID_OFFSET, 1, 0));

@@ -22,7 +22,10 @@
 #include <stdint.h>
 
 #define VRRP_FILTER_RANGES 128
-/* Six instructions to load the number, four per range, two per search branch, and the epilogue. */
+/*
+ * Maximum BPF program length: 6 instructions to load the VRID, 4 per range, 2 per search branch,
+ * and 4 at the end.
+ */
 #define VRRP_FILTER_INSTRUCTIONS (6 + 6 * VRRP_FILTER_RANGES + 4)
 
 struct vrrp_filter_range {
@@ -33,7 +36,7 @@ struct vrrp_filter_range {
 #define VRRP_FILTER_WORD_BITS 32
 #define VRRP_FILTER_WORDS     (VRRP_FILTER_VRIDS / VRRP_FILTER_WORD_BITS)
 
-/* On average, one in this many packets with another VRID passes. */
+/* On average, one in this many adverts with an unconfigured VRID passes the filter. */
 #define VRRP_FILTER_SAMPLE_RATE 16
 
 /* A set of VRIDs. */
@@ -44,7 +47,10 @@ struct vrrp_filter_vrids {
 void vrrp_filter_add_vrid(struct vrrp_filter_vrids *vrids, uint8_t vrid);
 bool vrrp_filter_has_vrid(const struct vrrp_filter_vrids *vrids, uint8_t vrid);
 
-/* Builds the advert filter. Returns the instruction count, at most VRRP_FILTER_INSTRUCTIONS. */
+/*
+ * Builds the BPF filter for adverts with the given VRIDs. Returns the instruction count, at most
+ * VRRP_FILTER_INSTRUCTIONS.
+ */
 unsigned short vrrp_filter_build(const struct vrrp_filter_vrids *vrids, uint8_t family,
                                  struct sock_filter program[VRRP_FILTER_INSTRUCTIONS]);
 

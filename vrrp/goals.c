@@ -5,10 +5,10 @@
 #include "vrrp/goal_check.h"
 
 #define REPORT_INTERVAL_NS (1 * NS_PER_S)
-/* One goal for each possible VRID of both families. */
+/* Maximum number of virtual routers in one update: one per VRID for both IPv4 and IPv6. */
 #define ROUTER_GOALS_MAX 512
 
-/* Sends to one connection, or to all if `peer` is NULL. */
+/* Sends a state message to the connection `peer`, or to all connections if `peer` is NULL. */
 static void send_state(struct vrrp_goals *goals, struct channel_peer *peer,
                        const struct wire_layout *layout, const void *value)
 {
@@ -113,7 +113,8 @@ static void handle_connected(void *owner, struct channel_peer *peer)
 }
 
 /*
- * The cluster goal is one more object in the set; a complete set without it stops the peer frames.
+ * Applies the heartbeat configuration from reghad. A complete update without one (`cluster` is
+ * NULL) stops the heartbeats.
  */
 static void apply_cluster_goal(struct vrrp_goals *goals, const struct vrrp_cluster_goal *cluster,
                                bool is_partial_update, struct monotime now)
@@ -227,7 +228,10 @@ void vrrp_goals_report(struct vrrp_goals *goals)
         if (!router->status_dirty)
             continue;
         router->status_dirty = false;
-        /* Send the transitions first, because reghad shows each state with its cause. */
+        /*
+         * Send the transitions before the status, because reghad shows each state together with the
+         * reason for the last transition.
+         */
         send_transitions(goals, NULL, router, router->reported_transition_count);
         router->reported_transition_count = router->transition_count;
         send_status(goals, NULL, router);

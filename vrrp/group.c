@@ -5,11 +5,11 @@
 
 /* An advert counts as late if it is delayed by more than a tenth of the interval. */
 #define LATE_ADVERT_DIVISOR 10
-/* A router that cannot run for this long no longer blocks the rest of its group. */
+/* A group starts without a router that has been unable to run for this long. */
 #define PARTIAL_START_DELAY_NS (5 * NS_PER_S)
 /*
- * Priority of a group that runs without one of its routers, so that a node with all of them takes
- * over.
+ * Priority of a group that runs without one of its routers. It is low, so that a node that can run
+ * all routers takes over.
  */
 #define PARTIAL_GROUP_PRIORITY VRRP_PRIORITY_DEGRADED_MAX
 
@@ -23,7 +23,10 @@ static struct vrrp_router *next_router(const struct vrrp_router *router)
     return router->member.next ? router->member.next->owner : NULL;
 }
 
-/* Merges the conditions of all routers. The group must not be empty. */
+/*
+ * Merges the election inputs (priority, candidacy, intervals) of all routers in the group. The
+ * group must not be empty.
+ */
 static struct vrrp_conditions merge_router_conditions(const struct vrrp_group *group)
 {
     const struct vrrp_router *router = group->election.first->owner;
@@ -39,7 +42,7 @@ static struct vrrp_conditions merge_router_conditions(const struct vrrp_group *g
     return merged;
 }
 
-/* Running the election. */
+/* Arms the group's timer for the state machine's deadline, or cancels it if there is none. */
 
 static void set_timer(struct vrrp_group *group)
 {
@@ -55,7 +58,7 @@ static void mark_status_dirty(const struct vrrp_group *group)
         vrrp_router_mark_status_dirty(router);
 }
 
-/* Whether both states produce the same status for reghad. */
+/* Whether two snapshots of the state machine would produce the same status report for reghad. */
 static bool has_same_status(const struct vrrp_fsm *a, const struct vrrp_fsm *b)
 {
     return a->state == b->state && address_is_same(&a->active_address, &b->active_address) &&
@@ -64,8 +67,8 @@ static bool has_same_status(const struct vrrp_fsm *a, const struct vrrp_fsm *b)
 }
 
 /*
- * The adverts of all routers are sent before anything is logged, because peers are waiting for
- * them.
+ * Executes the state machine's actions for every router of the group. All adverts are sent before
+ * anything is logged, because the other nodes are waiting for them.
  */
 static void execute_actions(struct vrrp_group *group, unsigned actions,
                             const struct vrrp_fsm *previous_fsm, struct monotime now)
@@ -103,8 +106,8 @@ static void handle_timer(struct loop_timer *timer, struct monotime now)
     const struct vrrp_fsm *fsm = &group->election.fsm;
 
     /*
-     * Drain the sockets before acting on the timeout. An advert read now moves the deadline, and
-     * the timer event then has no effect.
+     * Read queued adverts before acting on the timeout. If one is from the Active router, the
+     * deadline moves and the timer event has no effect.
      */
     if (fsm->state == VRRP_BACKUP && group->shared->drain_adverts)
         group->shared->drain_adverts(group->shared->rx, fsm->deadline, now);
@@ -130,8 +133,8 @@ static void log_silent_router(struct vrrp_router *router, struct monotime now)
 }
 
 /*
- * If the Active router is seen on one segment but not on another, it holds only part of the group
- * or a segment is partitioned.
+ * Detects a router that receives no adverts while another router of its group does. Either the
+ * Active node runs only part of the group, or a network segment is partitioned.
  */
 static void check_for_silent_router(struct vrrp_group *group, struct monotime now)
 {
@@ -206,7 +209,7 @@ static void update_conditions(struct vrrp_group *group, struct monotime now)
     mark_status_dirty(group);
 }
 
-/* Missing addresses. */
+/* Whether at least one virtual address of the group is present on this host. */
 
 static bool has_any_address(const struct vrrp_group *group)
 {
@@ -243,7 +246,8 @@ struct vrrp_group *vrrp_group_new(struct vrrp_shared *shared, struct monotime no
     group->shared = shared;
     loop_timer_init(&group->timer, "virtual router", handle_timer, group);
     vrrp_fsm_init(&group->election.fsm, &defaults);
-    group->election.fsm.changed_at = now; /* The initial state counts from the group's creation. */
+    /* The time in the Initialize state is measured from the group's creation. */
+    group->election.fsm.changed_at = now;
     return group;
 }
 
@@ -291,8 +295,9 @@ void vrrp_group_add_router(struct vrrp_group *group, struct vrrp_router *router,
 }
 
 /*
- * If the rest of its group keeps running, the router sends no advert with priority 0. Peers on
- * which it still belongs to the group would treat that as a resignation of the whole group.
+ * Takes a router out of its group's election. It sends an advert with priority 0 only if it is the
+ * group's last router. Otherwise, peers that still have it in the group would conclude that the
+ * whole group resigns.
  */
 static void leave_election(struct vrrp_router *router, enum vrrp_reason reason, struct monotime now)
 {
@@ -303,7 +308,7 @@ static void leave_election(struct vrrp_router *router, enum vrrp_reason reason, 
         router, VRRP_REMOVE_ADDRESSES | (should_resign ? VRRP_SEND_RESIGNATION : 0), now);
     router->member.has_joined = false;
     vrrp_router_record_transition(router, state, reason, now);
-    router->has_resigned = should_resign; /* Peer frames also carry the resignation. */
+    router->has_resigned = should_resign; /* The resignation is also announced in the heartbeats. */
 }
 
 void vrrp_group_stop_router(struct vrrp_router *router, enum vrrp_reason reason,
@@ -313,7 +318,7 @@ void vrrp_group_stop_router(struct vrrp_router *router, enum vrrp_reason reason,
         leave_election(router, reason, now);
 }
 
-/* Continues the running election of `from` in `to`. */
+/* Copies the running election of `source_group` to the empty `target_group`. */
 static void inherit_election(struct vrrp_group *target_group, const struct vrrp_group *source_group)
 {
     target_group->election.fsm = source_group->election.fsm;
@@ -339,14 +344,20 @@ void vrrp_group_move_router(struct vrrp_router *router, struct vrrp_group *targe
     vrrp_group_add_router(target_group, router, now);
     if (keeps_state)
         mark_joined(router, now);
-    /* Both groups are Active, but one is yielding and has already removed its addresses. */
+    /*
+     * Both groups are Active, but one of them is handing over and has already removed its
+     * addresses. Adjust the router's addresses to its new group.
+     */
     if (keeps_state && target_group->election.fsm.is_yielding != was_yielding)
         vrrp_router_execute_actions(
             router, was_yielding ? VRRP_ADD_ADDRESSES | VRRP_ANNOUNCE : VRRP_REMOVE_ADDRESSES, now);
     set_timer(target_group);
 }
 
-/* Start and stop. */
+/*
+ * Whether all routers of the group can resume as Active after a restart. Routers that are waiting
+ * to join are ignored.
+ */
 
 static bool may_all_resume(const struct vrrp_group *group, struct monotime now)
 {
@@ -362,8 +373,9 @@ static bool may_all_resume(const struct vrrp_group *group, struct monotime now)
 }
 
 /*
- * regha-net reports a link only after it has a goal for it. Until then it is unknown whether the
- * group can resume, so the first goal keeps the addresses.
+ * Starts sending the routers' desired address state to regha-net. Resuming as Active depends on the
+ * link state, which regha-net reports only after this first message. The message therefore keeps
+ * the addresses if the group might resume.
  */
 static void enable_kernel_goals(struct vrrp_group *group, struct monotime now)
 {
@@ -384,7 +396,7 @@ static void end_resumption(struct vrrp_group *group)
     group->should_resume = false;
 }
 
-/* Brings routers that were added to a running group into the group's state. */
+/* Brings routers that were added to a running group into the group's VRRP state. */
 static void join_running_election(struct vrrp_group *group, struct monotime now)
 {
     const struct vrrp_fsm *fsm = &group->election.fsm;
@@ -404,7 +416,8 @@ static void join_running_election(struct vrrp_group *group, struct monotime now)
 }
 
 /*
- * Returns the lowest readiness of all routers, or, unless `all`, of those that can block the group.
+ * Returns the lowest readiness among the group's routers. Routers that are waiting to join count
+ * only if `include_waiting` is set.
  */
 static enum vrrp_router_readiness min_readiness(const struct vrrp_group *group,
                                                 bool include_waiting)
@@ -433,7 +446,10 @@ static void log_not_ready(struct vrrp_router *router, struct monotime now)
                         : "an address of this family on the interface, or a socket");
 }
 
-/* Prepares each router's sockets. Returns whether all routers are still waiting to join. */
+/*
+ * Prepares each router's sockets. Returns whether all routers are still waiting to join the
+ * election.
+ */
 static bool prepare_routers(struct vrrp_group *group, struct monotime now)
 {
     const bool is_single_router = !group->election.first->next;
@@ -452,8 +468,8 @@ static bool prepare_routers(struct vrrp_group *group, struct monotime now)
 }
 
 /*
- * If some routers have long been ready and others are not, runs without the latter: partial service
- * is better than none.
+ * Starts the group without the routers that have been unable to run for PARTIAL_START_DELAY_NS,
+ * because partial service is better than none. Ends this mode once all routers are ready.
  */
 static void update_partial_mode(struct vrrp_group *group, struct monotime now)
 {
@@ -512,12 +528,12 @@ static void check_addresses_released(struct vrrp_group *group, struct monotime n
 bool vrrp_group_reconcile(struct vrrp_group *group, struct monotime now)
 {
     /*
-     * Nothing is known before regha-net first connects. After it disconnects, its last report is
-     * used.
+     * The link states are unknown until regha-net first connects. After a later disconnect, its
+     * last report is used.
      */
     if (group->shared->stopping || (!group->kernel_goals_enabled && !group->shared->kernel_ready))
         return true;
-    /* A restarted regha-net may be able to add the addresses that this one could not. */
+    /* Reset the retry delay, because a restarted regha-net may succeed in adding the addresses. */
     if (!group->shared->kernel_ready)
         group->missing_addresses.retry_delay_ns = 0;
     update_conditions(group, now);
@@ -538,8 +554,9 @@ bool vrrp_group_reconcile(struct vrrp_group *group, struct monotime now)
     if (readiness != VRRP_ROUTER_UNKNOWN)
         end_resumption(group);
     /*
-     * A link that comes up triggers an event by itself, but a stopped group with several routers
-     * needs a retry to start without that link.
+     * Request a retry if a socket is missing, or if a group with several routers is stopped. Such a
+     * group may start without its failed routers after a delay, and no link event would trigger
+     * that.
      */
     return min_readiness(group, true) != VRRP_ROUTER_NO_SOCKET &&
            (group->election.fsm.state != VRRP_INITIALIZE || !group->election.first->next);

@@ -2,27 +2,27 @@
 /*
  * group - virtual routers that fail over together: their election, its timer and their startup.
  *
- * Routers whose goals name the same group form a group. So do two routers with the same name, which
- * are the IPv4 and IPv6 halves of one virtual router (RFC 9568 section 1.2). Any other router is a
- * group by itself.
+ * Routers that are configured with the same group name form a group. So do two routers with the
+ * same name, which are the IPv4 and IPv6 halves of one virtual router (RFC 9568 section 1.2). Any
+ * other router is a group by itself.
  *
- * A group owns the election (vrrp/protocol/election), and with it the single state machine of all
- * its routers. vrrp/routers owns the groups and the routers, and assigns routers to groups. Events
- * come from these callers:
+ * A group owns the election (vrrp/protocol/election), which contains the single state machine of
+ * all its routers. vrrp/routers owns the groups and the routers, and assigns routers to groups.
+ * Events come from these callers:
  *
- *     dispatch      vrrp_group_handle_advert()  an advert for one of the routers
- *     event loop    the group's timer           the state machine's deadline
- *     routers       vrrp_group_reconcile()      a goal, a link or regha-net changed
- *     peer_routers  vrrp_group_peer_resigned()  a peer frame: the Active lost its link
+ *     dispatch     vrrp_group_handle_advert()            an advert for one of the routers
+ *     event loop   the group's timer                     the state machine's deadline
+ *     routers      vrrp_group_reconcile()                settings, link or regha-net changed
+ *     peers/peers  vrrp_group_handle_peer_resignation()  the Active node lost its link
  *
- * Each becomes a state machine event, and the resulting actions are executed for every router.
+ * Each call becomes a state machine event, and the resulting actions are executed for every router.
  *
  * A link that is down, addresses that the kernel rejects or a withdrawn candidacy affect the whole
- * group, because a node with only some of the addresses is of little use. However, the same thing
- * may be missing on all nodes, so there are two exceptions. A router added to a running group does
- * not block the others until it has run once. A group also starts without a router that has been
- * unable to run for a few seconds; it then has a degraded priority, so that a node with all routers
- * wins.
+ * group, because a node with only some of the addresses is of little use. However, all nodes may
+ * have the same problem, so there are two exceptions:
+ * - A router added to a running group does not block the other routers until it has run once.
+ * - A group starts without a router that has been unable to run for a few seconds. The group then
+ *   has a degraded priority, so that a node with all routers wins.
  */
 #ifndef VRRP_GROUP_H
 #define VRRP_GROUP_H
@@ -32,16 +32,21 @@
 
 struct vrrp_group {
     struct vrrp_shared *shared;
-    struct vrrp_election election; /* The `owner` of each member is a struct vrrp_router. */
+    /* The `owner` of each election member is a struct vrrp_router. */
+    struct vrrp_election election;
     struct loop_timer timer;
-    bool kernel_goals_enabled; /* The routers' goals may be sent to regha-net. */
-    /* Resume as Active once the links are known, if that is still possible then. */
+    /* The desired address state of the group's routers may be sent to regha-net. */
+    bool kernel_goals_enabled;
+    /*
+     * After a restart: resume as Active once the link states are known, unless it is too late by
+     * then.
+     */
     bool should_resume;
-    struct monotime
-        next_silent_router_check; /* When to check next for a router that receives no adverts. */
-    struct vrrp_no_address
-        missing_addresses; /* Tracks being Active without any of the addresses. */
-    bool is_partial;       /* The group runs without some routers that cannot run on this node. */
+    /* When to check next whether one router of the group receives no adverts. */
+    struct monotime next_silent_router_check;
+    /* Tracks how long the group has been Active without any of its virtual addresses. */
+    struct vrrp_no_address missing_addresses;
+    bool is_partial; /* The group runs without some routers that cannot run on this node. */
     struct vrrp_group *next;
 };
 
@@ -49,7 +54,10 @@ struct vrrp_group {
 struct vrrp_group *vrrp_group_new(struct vrrp_shared *shared, struct monotime now);
 void vrrp_group_free(struct vrrp_group *group);
 
-/* Adds a new router. If the group is Active, the router takes its addresses as soon as it can. */
+/*
+ * Adds a new router to the group. If the group is Active, the router adds its addresses as soon as
+ * it is ready.
+ */
 void vrrp_group_add_router(struct vrrp_group *group, struct vrrp_router *router,
                            struct monotime now);
 
@@ -57,13 +65,16 @@ void vrrp_group_add_router(struct vrrp_group *group, struct vrrp_router *router,
 void vrrp_group_stop_router(struct vrrp_router *router, enum vrrp_reason reason,
                             struct monotime now);
 
-/* Moves a router to another group. It keeps its state if `to` is empty or in the same state. */
+/*
+ * Moves a router to the group `target_group`. The router keeps its VRRP state if that group is
+ * empty or in the same state.
+ */
 void vrrp_group_move_router(struct vrrp_router *router, struct vrrp_group *target_group,
                             struct monotime now);
 
 /*
- * Starts, stops or updates the group after a change in `shared`, a goal or a link. Returns false if
- * a socket is missing; the caller retries.
+ * Starts, stops or updates the group after a change of the process state, the desired state or a
+ * link. Returns false if a socket is missing; the caller retries.
  */
 bool vrrp_group_reconcile(struct vrrp_group *group, struct monotime now);
 
@@ -75,10 +86,13 @@ void vrrp_group_handle_event(struct vrrp_group *group, const struct vrrp_event *
 void vrrp_group_handle_advert(struct vrrp_router *router, const struct vrrp_advert *advert,
                               struct monotime now);
 
-/* Handles a resignation that the followed Active router sent in a peer frame. */
+/* Handles a resignation that the current Active router sent in a heartbeat instead of an advert. */
 void vrrp_group_handle_peer_resignation(struct vrrp_group *group, struct monotime now);
 
-/* Call once a second. Resigns if all addresses have been missing for too long. */
+/*
+ * Call once a second. An Active group resigns if all its virtual addresses have been missing for
+ * too long.
+ */
 void vrrp_group_check_addresses(struct vrrp_group *group, struct monotime now);
 
 /* Resigns if Active, and enters the Initialize state. */

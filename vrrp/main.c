@@ -1,22 +1,23 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * regha-vrrp: elects, for each virtual router, the node that holds its addresses.
+ * regha-vrrp - elects, for each virtual router, the node that gets its addresses.
  *
- * It reads no configuration file; reghad sends it goals (vrrp/goals). Because it parses packets
- * from the network, it has no privilege to change the network: regha-net adds and removes the
- * addresses (vrrp/net_client). It never blocks, because adverts must be sent on time.
+ * It reads no configuration file; reghad sends it the desired state (vrrp/goals). Because it parses
+ * packets from the network, it has no privilege to change the network: regha-net adds and removes
+ * the addresses (vrrp/net_client). It never blocks, because adverts must be sent on time.
  *
- * If one of these processes is killed, the others keep running:
+ * The kernel blocks the virtual addresses' traffic if no advert is sent for the time `guard`
+ * (self-fencing). If one of these processes is killed, the others keep running:
  *
  *     reghad      The state does not change. After orphan_grace (10 s by default) the node
  *                 advertises priority 1, so that a node with a working reghad takes over. If
  *                 there is none, this node keeps the addresses (vrrp/routers).
- *     regha-vrrp  When no advert has been sent for `guard`, the kernel blocks the addresses'
- *                 traffic. regha-net renews them for another 3 s and then lets their
- *                 lifetime expire (9 s; 3 s without a guard). If regha-vrrp is back within
- *                 both `guard` and three intervals of its last advert, it resumes as Active
- *                 and advertises first. Otherwise it releases the addresses and listens. The
- *                 same applies to a regha-vrrp that stalls.
+ *     regha-vrrp  The node is fenced after `guard`. regha-net renews the addresses for
+ *                 another 3 s and then lets their lifetime expire (9 s; 3 s without
+ *                 self-fencing). If regha-vrrp is back within both `guard` and three
+ *                 intervals of its last advert, it resumes as Active and advertises first.
+ *                 Otherwise it releases the addresses and listens. A stall has the same
+ *                 effect.
  *     regha-net   The addresses stay until their lifetime expires; the next regha-net adopts
  *                 them. An Active node without regha-net resigns after 3 to 4 s and does not
  *                 take over again until regha-net is back (vrrp/group).
@@ -42,8 +43,8 @@
 #define LOOP_STALL_THRESHOLD_NS (1 * NS_PER_MS)
 #define STOP_TIMEOUT_NS         (1 * NS_PER_S)
 /*
- * Higher priority than regha-net (-10), whose work on thousands of addresses must not delay the
- * adverts that keep them on this node.
+ * A higher scheduling priority than regha-net's (-10), so that its work on thousands of addresses
+ * cannot delay adverts.
  */
 #define NICE_VALUE (-15)
 
@@ -54,12 +55,14 @@ struct program {
     struct vrrp_peers peers;
     struct vrrp_goals goals;
     struct vrrp_net_client net_client;
-    struct loop_timer stop_timer;   /* Limits the wait for regha-net to remove the addresses. */
-    int64_t min_advert_interval_ns; /* Last value passed to vrrp_realtime_configure(). */
+    /* At shutdown, limits the wait for regha-net to remove the addresses. */
+    struct loop_timer stop_timer;
+    /* The shortest advert interval, as last passed to vrrp_realtime_configure(). */
+    int64_t min_advert_interval_ns;
     bool stopping;
 };
 
-/* The users of the processes at the other ends of the sockets. */
+/* The user IDs of reghad and regha-net, and the group of the IPC socket. */
 struct peer_users {
     uid_t reghad_uid, net_uid;
     gid_t group;
@@ -79,8 +82,8 @@ static void notify_systemd_status(struct program *program)
 }
 
 /*
- * Adverts are sent first, because peers are waiting for them; then peer frames, goals for regha-net
- * and states for reghad.
+ * Sends all pending output at the end of an event loop iteration. Adverts go first, because the
+ * other nodes are waiting for them. Heartbeats and the messages to regha-net and reghad follow.
  */
 static void handle_loop_iteration_end(void *owner, struct monotime now)
 {
@@ -153,7 +156,10 @@ static int drop_privileges(struct err *err)
         .user = PROCESS_VRRP_USER,
         .capabilities = {CAP_NET_RAW},
         .capability_count = 1,
-        /* Effective only while the advert interval is short; see realtime.h. */
+        /*
+         * These capabilities are effective only while a short advert interval needs real-time
+         * scheduling; see realtime.h.
+         */
         .optional_capabilities = {CAP_SYS_NICE, CAP_IPC_LOCK},
         .optional_count = 2,
         .group = PROCESS_GROUP,
@@ -194,7 +200,8 @@ static int start_program(struct program *program, struct err *err)
     r = loop_signals(program->loop, signals, handle_signal, program);
     if (r < 0)
         return err_set(err, -r, "cannot wait for signals: %s", strerror(-r));
-    vrrp_realtime_configure(INT64_MAX); /* No real-time scheduling until a goal needs it. */
+    /* No real-time scheduling until a short advert interval is configured. */
+    vrrp_realtime_configure(INT64_MAX);
     service_start(&program->service, program->loop);
     loop_set_pass_end(program->loop, handle_loop_iteration_end, program);
     loop_timer_init(&program->stop_timer, "stop", handle_stop_timeout, program);

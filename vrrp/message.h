@@ -1,12 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * message - what regha-vrrp is asked for, and what it reports.
+ * message - the messages between reghad and regha-vrrp.
  *
- * reghad sends one vrrp_goal per virtual router and family. regha-vrrp answers with a vrrp_status
- * on connect and after each change, with a vrrp_transition for each change of state (the last
- * ones on connect, too), and with vrrp_counters each second. With a vrrp_cluster_goal it exchanges
- * peer frames, and tells a vrrp_peer_state per node, on connect, after changes and each second. A
- * vrrp_address_conflict follows the status for each address that another host was found to have.
+ * reghad sends the desired state: one vrrp_goal per virtual router and address family, and a
+ * vrrp_cluster_goal that configures the heartbeats. regha-vrrp reports:
+ * - vrrp_status on connect and after each change;
+ * - vrrp_transition for each state change, and the most recent ones on connect;
+ * - vrrp_counters every second;
+ * - vrrp_peer_state for each node on connect, after changes and every second;
+ * - vrrp_address_conflict after the status, for each virtual address that another host uses.
  */
 #ifndef VRRP_MESSAGE_H
 #define VRRP_MESSAGE_H
@@ -16,12 +18,14 @@
 #include "vrrp/params.h"
 
 /*
- * The state that regha-vrrp reports for a shared port; part of message.h.
- *
- * It is sent after each set of kernel_share_goal, after each path change, and once a second.
+ * The state that regha-vrrp reports for a load-balanced port. It is sent after each update of the
+ * port's desired state, after each change of a path to a node, and once a second.
  */
 
-/* State of the round trip to a node's rules, as measured by test packets. */
+/*
+ * State of the packet path to another node, measured with test packets that the node's
+ * load-balancing rules reflect.
+ */
 enum vrrp_ring_path {
     VRRP_RING_UNTESTED,
     VRRP_RING_REACHABLE,
@@ -35,15 +39,16 @@ struct vrrp_ring_node {
 };
 
 struct vrrp_ring_state {
-    uint32_t id;               /* ID of the share goal. */
-    uint32_t terminated_count; /* Orphaned connections terminated since regha-vrrp started. */
+    uint32_t id; /* ID of the load-balanced port, as in kernel_share_goal. */
+    /* Connections that no node owned and that regha-vrrp has terminated since it started. */
+    uint32_t terminated_count;
     uint8_t node_count;
     struct vrrp_ring_node nodes[KERNEL_SHARE_NODES_MAX];
 };
 
-/* Goals and states of virtual routers and peers. */
+/* States and counters of virtual routers and peer nodes. */
 
-/* RFC 9568 section 6.3. */
+/* The VRRP states of RFC 9568 section 6.3. */
 enum vrrp_state {
     VRRP_INITIALIZE,
     VRRP_BACKUP,
@@ -51,22 +56,26 @@ enum vrrp_state {
     VRRP_STATES,
 };
 
-/* Why a state changed; the label `reason` of regha_vrrp_transitions_total. */
+/*
+ * Why a virtual router changed its state; the `reason` label of the metric
+ * regha_vrrp_transitions_total.
+ */
 enum vrrp_reason {
-    VRRP_REASON_STARTUP,        /* First goal received; the router starts listening as Backup. */
-    VRRP_REASON_RESUMED,        /* A restarted regha-vrrp continues as Active. */
-    VRRP_REASON_TIMEOUT,        /* The Active_Down_Timer expired. */
-    VRRP_REASON_PEER_RESIGNED,  /* An advert with priority 0 was received. */
-    VRRP_REASON_PEER_DEGRADED,  /* The Active router advertised a degraded priority. */
-    VRRP_REASON_PREEMPTED,      /* A router of higher rank advertised. */
+    VRRP_REASON_STARTUP,       /* The router was started and listens as Backup. */
+    VRRP_REASON_RESUMED,       /* A restarted regha-vrrp continues as Active. */
+    VRRP_REASON_TIMEOUT,       /* The Active_Down_Timer expired. */
+    VRRP_REASON_PEER_RESIGNED, /* An advert with priority 0 was received. */
+    VRRP_REASON_PEER_DEGRADED, /* The Active router advertised a degraded priority. */
+    /* An advert with a higher priority arrived, or with equal priority from a greater address. */
+    VRRP_REASON_PREEMPTED,
     VRRP_REASON_PREEMPT,        /* This node has the higher priority and may preempt. */
-    VRRP_REASON_NOT_CANDIDATE,  /* reghad withdrew this node's candidacy. */
+    VRRP_REASON_NOT_CANDIDATE,  /* reghad has decided that this node must not be Active. */
     VRRP_REASON_INTERFACE_DOWN, /* No link or device, or no socket to send or receive on it. */
     VRRP_REASON_NO_KERNEL,      /* regha-net is not connected, or cannot add any address. */
-    VRRP_REASON_STALLED,        /* The process stalled for longer than a peer waits. */
-    VRRP_REASON_REMOVED,        /* The router was removed from the configuration. */
+    VRRP_REASON_STALLED, /* The process was stalled for so long that a peer may have taken over. */
+    VRRP_REASON_REMOVED, /* The router was removed from the configuration. */
     VRRP_REASON_SHUTDOWN,
-    VRRP_REASON_HANDED_OVER, /* The Active router resigned, and this node is its successor. */
+    VRRP_REASON_HANDED_OVER, /* The Active router resigned in a planned handover to this node. */
     VRRP_REASONS,
 };
 
@@ -84,15 +93,23 @@ enum vrrp_drop {
     VRRP_DROP_ADDRESS_COUNT,    /* The address count is 0 (erratum 8299). */
     VRRP_DROP_LENGTH,           /* The length does not match the address count. */
     VRRP_DROP_CHECKSUM,
-    VRRP_DROP_INTERVAL,    /* The interval is 0 (erratum 8301). */
-    VRRP_DROP_DESTINATION, /* Neither sent to the VRRP group nor unicast to us by a known router. */
-    VRRP_DROP_OWN_SOURCE,  /* The source is our own address: a loop or a duplicate address. */
-    VRRP_DROP_FOREIGN_SOURCE, /* The source is neither a node nor a listed foreign router. */
+    VRRP_DROP_INTERVAL, /* The interval is 0 (erratum 8301). */
+    /*
+     * The destination is not the VRRP multicast group, and the packet is not a unicast from a known
+     * router to this host.
+     */
+    VRRP_DROP_DESTINATION,
+    VRRP_DROP_OWN_SOURCE, /* The source is our own address: a loop or a duplicate address. */
+    /* The source is neither a cluster node nor a configured non-regha router. */
+    VRRP_DROP_FOREIGN_SOURCE,
     VRRP_DROP_SOURCE, /* The source is not a valid router address, or not link-local over IPv6. */
     VRRP_DROP_LINK_LOCAL,        /* The first IPv6 address is not link-local (erratum 8300). */
     VRRP_DROP_AUTHENTICATION,    /* Version 2: wrong authentication type or password. */
     VRRP_DROP_INTERVAL_MISMATCH, /* Version 2: the interval differs from ours. */
-    /* Version 2: the addresses differ from ours, and the sender is not their owner. */
+    /*
+     * Version 2: the advertised addresses differ from ours, and the sender is not the address owner
+     * (priority 255).
+     */
     VRRP_DROP_ADDRESSES,
     VRRP_DROP_REASONS,
 };
@@ -102,18 +119,21 @@ struct vrrp_status {
     char interface[IFNAMSIZ];
     uint8_t vrid;
     uint8_t family;
-    uint8_t state;    /* enum vrrp_state */
-    uint8_t priority; /* Advertised priority; VRRP_PRIORITY_ORPHANED while orphaned. */
+    uint8_t state; /* enum vrrp_state */
+    /*
+     * Advertised priority; VRRP_PRIORITY_ORPHANED if reghad has been disconnected for orphan_grace.
+     */
+    uint8_t priority;
     bool candidate;
     bool orphaned;
     bool kernel_ready;     /* regha-net is connected. */
     int64_t since_ns;      /* CLOCK_MONOTONIC time of the last state change. */
-    struct address active; /* The Active router; family 0 if none was seen. */
+    struct address active; /* Address of the Active router; family 0 if none was seen. */
     uint8_t active_priority;
-    /* Effective interval: our own, or learned from the Active router. */
+    /* The advert interval in effect: our own, or learned from the Active router. */
     int64_t advert_interval_ns;
     int64_t down_interval_ns;
-    /* No adverts arrive, although another virtual router of the group has an Active node. */
+    /* This router receives no adverts, although another virtual router of its group does. */
     bool is_missing_adverts;
     struct address source; /* Source address of our adverts; family 0 if there is none. */
     int64_t last_stall_ns; /* When this node last detected that it had stalled; 0 means never. */
@@ -126,8 +146,9 @@ struct vrrp_transition {
     uint8_t from;
     uint8_t to;
     uint8_t reason;
-    int64_t at_ns;          /* CLOCK_MONOTONIC */
-    int64_t last_advert_ns; /* Last advert from the previous Active router; 0 means never. */
+    int64_t at_ns; /* CLOCK_MONOTONIC */
+    /* When the last advert from the previous Active router arrived; 0 means never. */
+    int64_t last_advert_ns;
 };
 
 struct vrrp_counters {
@@ -136,16 +157,18 @@ struct vrrp_counters {
     uint8_t family;
     uint64_t adverts_sent;
     uint64_t adverts_received;
-    uint64_t adverts_late; /* Sent more than a tenth of the interval late. */
+    uint64_t adverts_late; /* Adverts sent more than a tenth of the interval late. */
     uint64_t resignations_sent;
     uint64_t resignations_received;
-    uint64_t resignations_ignored; /* From routers other than the followed Active router. */
-    uint64_t reply_adverts_sent;   /* Adverts sent in immediate reply to a router of lower rank. */
-    uint64_t checksums_rfc9568;    /* Received adverts whose checksum omits the pseudo-header. */
-    uint64_t interval_mismatches;  /* Accepted adverts whose interval differs from ours. */
-    uint64_t address_mismatches;   /* Accepted adverts whose addresses differ from ours. */
+    /* Adverts with priority 0 from routers other than the current Active router. */
+    uint64_t resignations_ignored;
+    /* Adverts sent in immediate reply to another Active router that loses the election. */
+    uint64_t reply_adverts_sent;
+    uint64_t checksums_rfc9568;   /* Received adverts whose checksum omits the pseudo-header. */
+    uint64_t interval_mismatches; /* Accepted adverts whose interval differs from ours. */
+    uint64_t address_mismatches;  /* Accepted adverts whose addresses differ from ours. */
     uint64_t send_errors;
-    uint64_t discarded[VRRP_DROP_REASONS]; /* Counts only packets with this VRID. */
+    uint64_t discarded[VRRP_DROP_REASONS]; /* Dropped packets with this router's VRID, by reason. */
 };
 
 /* Per-interface counters of packets that belong to none of our virtual routers. */
@@ -159,7 +182,7 @@ struct vrrp_address_conflict {
     char name[VRRP_PARAMS_NAME_BYTES]; /* Name of the virtual router. */
     char interface[IFNAMSIZ];
     uint8_t family;
-    bool held; /* This node held the address; otherwise none of our nodes did. */
+    bool held; /* This node had the address at the time; if false, no cluster node had it. */
     struct address address;
     uint8_t mac[KERNEL_MAC_BYTES]; /* The other host's MAC address; all zero if unknown. */
     struct address source;         /* Source of its Neighbor Advertisement; family 0 for ARP. */
@@ -167,43 +190,53 @@ struct vrrp_address_conflict {
     int64_t at_ns;                 /* CLOCK_MONOTONIC */
 };
 
-/* Why a peer frame was rejected. */
+/* Why a heartbeat frame from another node was rejected. */
 enum vrrp_frame_drop {
     VRRP_FRAME_ACCEPTED,
     VRRP_FRAME_UNKNOWN_SENDER, /* The source address belongs to no node. */
-    VRRP_FRAME_LENGTH,         /* Too short or too long to be a frame. */
+    VRRP_FRAME_LENGTH,         /* Too short or too long to be a heartbeat frame. */
     VRRP_FRAME_AUTHENTICATION, /* Authentication failed: wrong key, or forged. */
     VRRP_FRAME_VERSION,        /* Authentic, but of an unsupported version. */
     VRRP_FRAME_MALFORMED,      /* Authentic, but cannot be decoded. */
-    VRRP_FRAME_RECEIVER,       /* Addressed to a previous or unknown incarnation of this node. */
-    VRRP_FRAME_INCARNATION,    /* The sending process has not answered a challenge yet. */
-    VRRP_FRAME_REPLAY,         /* Not newer than the last accepted frame. */
+    /*
+     * Addressed to another regha-vrrp instance (incarnation) on this node, such as the one before a
+     * restart.
+     */
+    VRRP_FRAME_RECEIVER,
+    /* The sending process has not answered our anti-replay challenge yet. */
+    VRRP_FRAME_INCARNATION,
+    VRRP_FRAME_REPLAY, /* Not newer than the last accepted frame. */
     VRRP_FRAME_DROPS,
 };
 
 struct vrrp_peer_state {
     char name[VRRP_PARAMS_NAME_BYTES];
     /*
-     * Index in the cluster goal. This node's own entry has no liveness data, and its `rejected`
-     * counts frames from unknown senders.
+     * Index of the node in vrrp_cluster_goal.nodes. The entry for the local node has no liveness
+     * data; its `rejected` array counts heartbeats from unknown senders.
      */
     uint8_t node;
-    bool reachable;    /* Fewer than three frames were missed. */
-    bool leaving;      /* The node announced its shutdown, so its silence is not a failure. */
-    int64_t seen_ns;   /* CLOCK_MONOTONIC time of its last accepted frame; 0 means never. */
-    int64_t since_ns;  /* When `reachable` last changed. */
-    int64_t missed_ns; /* When the first missing frame or advert was due; 0 if none is missing. */
-    /* Unreachable, or its adverts stopped and no frame arrived since; see protocol/liveness.h. */
+    bool reachable; /* Fewer than three consecutive heartbeats were missed. */
+    bool leaving;   /* The node announced its shutdown, so its silence is not a failure. */
+    /* CLOCK_MONOTONIC time of the node's last accepted heartbeat; 0 means never. */
+    int64_t seen_ns;
+    int64_t since_ns; /* When `reachable` last changed. */
+    /* When the first missing heartbeat or advert was due; 0 if none is missing. */
+    int64_t missed_ns;
+    /*
+     * The node is unreachable, or its adverts have stopped and no heartbeat has arrived since; see
+     * protocol/liveness.h.
+     */
     bool silent;
     uint64_t incarnation; /* Random ID of the node's regha-vrrp process; 0 if unknown. */
-    uint64_t received;    /* Number of accepted frames. */
+    uint64_t received;    /* Number of accepted heartbeats. */
     uint64_t rejected[VRRP_FRAME_DROPS];
     /*
-     * Own entry only: the last sender that has our key but is not a configured node; family 0 if
-     * none.
+     * The last sender that has the cluster key but is not a configured node; family 0 if none. Set
+     * only in the local node's entry.
      */
     struct address unlisted_node;
-    int64_t unlisted_node_ns; /* CLOCK_MONOTONIC time of that sender's last frame. */
+    int64_t unlisted_node_ns; /* CLOCK_MONOTONIC time of the last heartbeat from `unlisted_node`. */
     uint8_t router_count;
     struct vrrp_peer_router routers[VRRP_PEER_ROUTERS];
     uint16_t blob_bytes;

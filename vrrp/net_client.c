@@ -22,9 +22,12 @@ static void handle_net_message(void *owner, struct channel_message *message, str
     if (r < 0)
         log_err("no memory for a state of regha-net" LOG_ID("no memory for what regha-net says"),
                 "message=%s", message->layout->name);
-    /* Work that depends on this state is done at the end of the pass. */
+    /* Work that depends on regha-net's report is done at the end of the event loop iteration. */
     routers->shared.flush_pending = true;
-    /* The snapshot sent on connect is evaluated as a whole, once it is complete. */
+    /*
+     * `kernel_ready` is false while regha-net sends its initial state after connecting. That state
+     * is evaluated only once it is complete.
+     */
     if (routers->shared.kernel_ready && message->layout == &kernel_message_link)
         vrrp_routers_reconcile(routers, now);
     else if (routers->shared.kernel_ready && message->layout == &kernel_message_status)
@@ -52,9 +55,11 @@ static void handle_disconnected(void *owner, struct monotime now)
 }
 
 /*
- * No keepalive is sent before reghad's goals are known, because it would keep addresses left by a
- * previous regha-vrrp. Nor is one sent right after a stall, when another node may have taken over:
- * the expired timers must run first and update the goals.
+ * Sends the keepalive that makes regha-net keep the addresses. It is skipped in two cases:
+ * - reghad has not sent the desired state yet, so addresses left by a previous regha-vrrp must not
+ *   be kept;
+ * - this process has just stalled, so another node may have taken over and the expired timers must
+ *   run first.
  */
 static void handle_keepalive(struct loop_timer *timer, struct monotime now)
 {
@@ -64,12 +69,14 @@ static void handle_keepalive(struct loop_timer *timer, struct monotime now)
         monotime_since(client->last_keepalive, now) > 2 * KEEPALIVE_INTERVAL_NS;
 
     client->last_keepalive = now;
+    /*
+     * A send error is ignored, because the complete desired state is sent again after reconnecting.
+     */
     if (!has_stalled && client->routers->has_received_goals &&
         channel_client_is_ready(client->channel))
-        (void)channel_client_commit(client->channel,
-                                    true); /* After a failure, reconnecting resends all goals. */
+        (void)channel_client_commit(client->channel, true);
     vrrp_conflicts_check(&client->conflicts, now);
-    /* -ENOMEM is ignored, because changed goals also count as keepalives. */
+    /* -ENOMEM is ignored, because every other message to regha-net also counts as a keepalive. */
     (void)loop_timer_set(
         client->routers->shared.loop, timer,
         monotime_add(now, has_stalled ? AFTER_STALL_DELAY_NS : KEEPALIVE_INTERVAL_NS));
@@ -115,7 +122,10 @@ void vrrp_net_client_flush(struct vrrp_net_client *client)
     const bool send_all = routers->needs_full_kernel_update;
     size_t count = 0;
 
-    /* An empty set would remove the addresses that a previous regha-vrrp left for resumption. */
+    /*
+     * Send nothing until reghad has configured the routers. An empty update would remove the
+     * addresses that a restarted regha-vrrp needs to resume as Active.
+     */
     if (!routers->has_received_goals || !channel_client_is_ready(client->channel))
         return;
     for (struct vrrp_router *router = routers->first; router; router = router->next) {
@@ -123,7 +133,7 @@ void vrrp_net_client_flush(struct vrrp_net_client *client)
             continue;
         if (channel_client_send_goal(client->channel, &kernel_message_goal, &router->kernel_goal) <
             0)
-            return; /* After a failure, reconnecting resends all goals. */
+            return; /* The complete desired state is sent again after reconnecting. */
         router->kernel_dirty = false;
         count++;
     }

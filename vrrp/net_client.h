@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * net_client - sends goals to regha-net and receives its states.
+ * net_client - sends the desired address state (goals) to regha-net and receives the actual state.
  *
- * Goals that change during a pass of the event loop are sent at the end of the pass. An empty set
- * is sent once a second as a keepalive; after 3 s without one, regha-net lets the addresses expire.
- * The same timer runs the address conflict check (vrrp/conflict/conflicts).
+ * Changes are sent at the end of the event loop iteration. An empty update is sent once a second as
+ * a keepalive; after 3 s without one, regha-net lets the addresses expire. The keepalive timer also
+ * runs the address conflict check (vrrp/conflict/conflicts).
  */
 #ifndef VRRP_NET_CLIENT_H
 #define VRRP_NET_CLIENT_H
@@ -20,12 +20,15 @@ struct vrrp_net_client {
     struct monotime last_keepalive; /* When the keepalive timer last ran. */
 };
 
-/* `server_user` is the user that regha-net runs as. Returns 0, or a negative errno and `err`. */
+/*
+ * Connects to regha-net at `path`. `server_user` is the user that regha-net must run as. Returns 0,
+ * or a negative errno with the reason in `err`.
+ */
 int vrrp_net_client_open(struct vrrp_net_client *client, struct vrrp_routers *routers,
                          const char *path, uid_t server_user, struct err *err);
 void vrrp_net_client_close(struct vrrp_net_client *client);
 
-/* Sends the goals that have changed. */
+/* Sends regha-net the desired address state of each router for which it has changed. */
 void vrrp_net_client_flush(struct vrrp_net_client *client);
 
 #endif

@@ -40,8 +40,8 @@ struct vrrp_outbox {
 struct vrrp_outbox_packet *vrrp_outbox_add_packet(struct vrrp_outbox *outbox);
 
 /*
- * Sends all queued packets. Call it at the end of each pass, and before closing a socket or freeing
- * an owner.
+ * Sends all queued packets. Call at the end of each event loop iteration, and before closing a
+ * socket or freeing the `owner` of a queued packet.
  */
 void vrrp_outbox_flush(struct vrrp_outbox *outbox);
 

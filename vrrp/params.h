@@ -28,9 +28,9 @@
 #define VRRP_PARAMS_ADVERT_INTERVAL_MAX_NS (4095 * NS_PER_CS)
 
 /*
- * Priorities 1 to 8 are the degraded range. A node without a working registry or reghad advertises
- * one of them, and a healthy Backup takes over even without preemption. Configured priorities are
- * higher.
+ * Priorities 1 to 8 are the degraded range, and configured priorities are higher. A node without a
+ * working registry or reghad advertises a degraded priority. A healthy Backup then takes over even
+ * if preemption is off.
  */
 #define VRRP_PRIORITY_ORPHANED     1
 #define VRRP_PRIORITY_DEGRADED_MAX 8
@@ -44,19 +44,21 @@ enum vrrp_transport {
 };
 
 enum vrrp_checksum {
-    VRRP_CHECKSUM_AUTO, /* Send the RFC 5798 form unless peers use only the other; accept both. */
+    /*
+     * Accept both checksum forms. Send the RFC 5798 form, unless peers use only the RFC 9568 form.
+     */
+    VRRP_CHECKSUM_AUTO,
     VRRP_CHECKSUM_RFC5798, /* IPv4 checksum with a pseudo-header, as commonly deployed. */
     VRRP_CHECKSUM_RFC9568, /* IPv4 checksum without a pseudo-header. */
 };
 
 /*
- * The fields needed for every advert come first, because hundreds of virtual routers do not fit in
- * the CPU cache.
+ * The parameters of one virtual router for one address family. The fields needed for every advert
+ * come first, because hundreds of virtual routers do not fit in the CPU cache.
  *
  * `peers` are the source addresses of the other nodes' adverts. If they are not configured, each
- * node sends its own in its peer frames (vrrp_status.source). Until all are known,
- * `accept_any_source` is set, because two nodes that rejected each other's adverts would both be
- * Active.
+ * node reports its own address in its heartbeats. `accept_any_source` is set until all addresses
+ * are known, because two nodes that rejected each other's adverts would both be Active.
  */
 struct vrrp_params {
     uint8_t vrid;     /* 1..255 */
@@ -65,38 +67,50 @@ struct vrrp_params {
     uint8_t priority; /* 1..255 */
     uint8_t transport;
     uint8_t checksum;
-    bool preempt;     /* Also false if reghad performs a handover to the preferred node instead. */
+    /*
+     * Preempt_Mode. False if preemption is off, or if reghad preempts with a graceful handover
+     * instead.
+     */
+    bool preempt;
     bool virtual_mac; /* The addresses and multicast adverts use the virtual router MAC address. */
     /* Accept adverts from any address, because some peer addresses are still unknown. */
     bool accept_any_source;
     uint8_t address_count;
     uint8_t peer_count;
     uint8_t foreign_count;
-    /* Version 2 password length (RFC 2338 authentication type 1); 0 selects type 0, none. */
+    /*
+     * Length of the version 2 password (RFC 2338 authentication type 1); 0 means no authentication.
+     */
     uint8_t password_bytes;
-    struct address
-        source; /* This node's own address: the source of unicast adverts, and the tie-breaker. */
+    /* This node's own address. It is the source of unicast adverts and breaks priority ties. */
+    struct address source;
     int64_t advert_interval_ns;
-    /* For IPv6, the first address is link-local. */
+    /* The virtual addresses. For IPv6, the first one is link-local. */
     struct address addresses[VRRP_PARAMS_ADDRESSES];
-    /* The other nodes; adverts from unlisted senders are rejected. */
+    /* Source addresses of the other nodes' adverts; adverts from unlisted senders are rejected. */
     struct address peers[VRRP_PARAMS_PEERS];
     /* Routers that are not regha nodes but whose adverts are accepted. */
     struct address foreign[VRRP_PARAMS_FOREIGN_ROUTERS_MAX];
     uint8_t password[VRRP_PARAMS_PASSWORD_BYTES];
     char name[VRRP_PARAMS_NAME_BYTES];
-    /* Routers of one group fail over together; empty means no group. */
+    /* Group name. Routers of one group fail over together; empty means no group. */
     char group[VRRP_PARAMS_NAME_BYTES];
     char interface[IFNAMSIZ];
     int64_t preempt_delay_ns;
     int64_t link_delay_ns; /* Listen-only period after startup and after the link comes up. */
-    /* The kernel blocks the addresses after this long without an advert; 0 means never. */
+    /*
+     * Self-fencing timeout: the kernel blocks the virtual addresses if this node sends no advert
+     * for this long; 0 means never.
+     */
     int64_t guard_ns;
     uint8_t announce_repeat;
     int64_t announce_refresh_ns;
 };
 
-/* Returns the first address that is not link-local, or the first address if all are. */
+/*
+ * Returns the virtual address that clients use: the first one that is not link-local, or the first
+ * one if all are link-local.
+ */
 static inline const struct address *vrrp_params_client_address(const struct vrrp_params *params)
 {
     for (size_t i = 0; i < params->address_count; i++)
@@ -106,8 +120,9 @@ static inline const struct address *vrrp_params_client_address(const struct vrrp
 }
 
 /*
- * Skew_Time: the higher the priority, the shorter the wait. It is a fraction of the Active router's
- * interval (RFC 9568 section 6.1), or of one second in version 2 (RFC 3768 section 6.1).
+ * Returns Skew_Time, which is shorter for a higher priority. It is a fraction of the Active
+ * router's advert interval (RFC 9568 section 6.1), or of one second in version 2 (RFC 3768 section
+ * 6.1).
  */
 static inline int64_t vrrp_params_skew_ns(uint8_t version, uint8_t priority,
                                           int64_t active_interval_ns)
@@ -124,8 +139,9 @@ static inline int64_t vrrp_params_down_timeout_ns(int64_t interval_ns)
 struct vrrp_goal {
     struct vrrp_params params; /* params.priority is the configured priority. */
     uint8_t priority; /* Effective priority: params.priority, or one in the degraded range. */
-    bool candidate;   /* If false: resign, listen, and never become Active. */
-    bool yield; /* If not a candidate: remove the addresses first, then resign to the successor. */
+    bool candidate;   /* This node may be Active. If false, it resigns and stays Backup. */
+    /* Graceful handover: if `candidate` is false, remove the addresses before resigning. */
+    bool yield;
     /* This node is the handover target and becomes Active as soon as the Active router resigns. */
     bool successor;
     int64_t orphan_grace_ns;
@@ -140,7 +156,7 @@ struct vrrp_cluster_key {
 
 struct vrrp_cluster_node {
     char name[VRRP_PARAMS_NAME_BYTES];
-    struct address address;    /* Address used for the node's peer frames. */
+    struct address address;    /* Address used for the node's heartbeats. */
     struct address link_local; /* Source of the node's IPv6 adverts; family 0 if unknown. */
 };
 
@@ -162,8 +178,8 @@ struct vrrp_peer_router {
 };
 
 /*
- * At most one per goal set. The keys are subkeys used only for peer frames; the first is used for
- * sending.
+ * The heartbeat configuration from reghad; an update contains at most one. `keys` are derived from
+ * the cluster keys and used only for heartbeats. The first key is used for sending.
  */
 struct vrrp_cluster_goal {
     uint8_t self; /* Index of this node in `nodes`. */
@@ -173,7 +189,8 @@ struct vrrp_cluster_goal {
     struct vrrp_cluster_key keys[2];
     uint8_t node_count;
     struct vrrp_cluster_node nodes[VRRP_CLUSTER_NODES];
-    uint16_t blob_bytes; /* Opaque data from this node's reghad for the other nodes. */
+    /* Length of `blob`, the opaque status that this node's reghad sends to the other nodes. */
+    uint16_t blob_bytes;
     uint8_t blob[VRRP_PEER_BLOB_BYTES];
 };
 

@@ -16,8 +16,8 @@
 
 #define FIFO_PRIORITY 50
 /*
- * RLIMIT_RTTIME. A real-time process that never blocks would monopolise its core, so the kernel
- * kills it and it is restarted.
+ * Value of RLIMIT_RTTIME. The kernel kills a real-time process that runs this long without
+ * blocking, because it would monopolise its core. The process is then restarted.
  */
 #define RTTIME_LIMIT_US    500000
 #define REALTIME_CAPS_MASK (CAP_TO_MASK(CAP_SYS_NICE) | CAP_TO_MASK(CAP_IPC_LOCK))
@@ -26,8 +26,10 @@ static_assert(CAP_TO_INDEX(CAP_SYS_NICE) == 0 && CAP_TO_INDEX(CAP_IPC_LOCK) == 0
               "both are in the first word");
 
 /*
- * Makes both capabilities effective, if permitted, only while they are needed. Returns the
- * effective set. CAP_IPC_LOCK is kept while memory is locked, because later allocations would fail
+ * Adds CAP_SYS_NICE and CAP_IPC_LOCK to the effective set if `is_needed` and they are permitted;
+ * otherwise removes them. Returns the effective set.
+ *
+ * CAP_IPC_LOCK must stay effective while memory is locked, because later allocations would fail
  * without it.
  */
 static uint32_t set_realtime_capabilities(bool is_needed)

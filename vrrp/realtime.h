@@ -10,14 +10,17 @@
 #include <stdint.h>
 
 /*
- * At shorter intervals the normal scheduler's latency reaches a third of the time that peers wait.
+ * Advert intervals below this threshold need real-time scheduling. The normal scheduler's latency
+ * would otherwise reach a third of the peers' timeout.
  */
 #define VRRP_REALTIME_THRESHOLD_NS (100 * INT64_C(1000000))
 
 /*
- * Configures the process for adverts at `interval_ns`. Below the threshold it enables SCHED_FIFO
- * and locks memory, or logs a warning if that is not permitted. Otherwise it disables both and
- * drops their capabilities from the effective set.
+ * Configures the process for the advert interval `interval_ns`.
+ * - Below VRRP_REALTIME_THRESHOLD_NS it enables SCHED_FIFO and locks memory, or logs a warning if
+ *   that is not permitted.
+ * - At longer intervals it disables both, and drops the required capabilities from the effective
+ *   set.
  */
 void vrrp_realtime_configure(int64_t interval_ns);
 

@@ -52,11 +52,11 @@ enum vrrp_state vrrp_router_state(const struct vrrp_router *router)
     return router->member.has_joined ? router->fsm->state : VRRP_INITIALIZE;
 }
 
-/* Sending. */
+/* Sending adverts. */
 
 /*
- * Whether the guard blocks the addresses unless it sees adverts. The guard stays installed if
- * regha-net dies.
+ * Whether self-fencing is active, so that the kernel blocks the addresses unless adverts are sent.
+ * Its rules stay installed if regha-net dies.
  */
 static bool is_self_fencing_active(const struct vrrp_router *router)
 {
@@ -90,7 +90,7 @@ static void send_advert(struct vrrp_router *router, uint8_t priority, struct mon
             vrrp_packet_choose_checksum(&router->peer_quirks, (enum vrrp_checksum)params->checksum),
         .lacks_link_local = router->peer_quirks.lacks_link_local,
     };
-    /* False for the adverts sent after losing an election. */
+    /* A Backup also sends adverts, right after it has lost an election. */
     const bool is_active = router->fsm->state == VRRP_ACTIVE;
     const struct vrrp_sender_options options = {
         .send_guard_pulse = is_active && params->transport == VRRP_TRANSPORT_UNICAST &&
@@ -111,10 +111,7 @@ static void send_advert(struct vrrp_router *router, uint8_t priority, struct mon
         vrrp_state_file_record_advert(&router->state_file, now);
 }
 
-/*
- * Actions run in bit order (RFC 9568 section 6.4.2): peers are notified before the kernel is
- * changed.
- */
+/* Adverts are sent before addresses are changed, in the order of RFC 9568 section 6.4.2. */
 void vrrp_router_execute_actions(struct vrrp_router *router, unsigned actions, struct monotime now)
 {
     if (!router->member.has_joined)
@@ -164,9 +161,12 @@ void vrrp_router_record_transition(struct vrrp_router *router, enum vrrp_state f
               vrrp_message_reason_name(reason), router->fsm->conditions.priority);
 }
 
-/* Receiving. */
+/* Receiving adverts. */
 
-/* Counts each difference from our own adverts and logs it, rate-limited. */
+/*
+ * Counts and logs, with a rate limit, each way in which a received advert differs from our own
+ * adverts.
+ */
 static void log_advert_differences(struct vrrp_router *router, const struct vrrp_advert *advert,
                                    struct monotime now)
 {
@@ -223,18 +223,21 @@ enum vrrp_drop vrrp_router_receive(struct vrrp_router *router, const struct vrrp
     return VRRP_ACCEPTED;
 }
 
-/* Lifecycle. */
+/* Creating, configuring and freeing a router. */
 
 /*
- * The guard counts marked adverts, so without marks it would block the addresses that it protects.
- * Whether marks work is unknown until a socket is open; until then, a guard found after a restart
- * is kept.
+ * Updates the desired address state for regha-net, including the self-fencing timeout. Self-fencing
+ * recognises adverts by their packet mark, so it is disabled if the socket cannot set marks. It
+ * stays enabled until a socket is open, so that a restart keeps the existing rules.
  */
 static void update_kernel_goal(struct vrrp_router *router)
 {
     const bool can_mark = !router->sender.is_open || router->sender.can_mark;
 
-    /* Makes vrrp/conflict/conflicts pick up the new addresses. */
+    /*
+     * If the addresses changed, make the conflict detection (vrrp/conflict/conflicts) start over
+     * with the new ones.
+     */
     if (vrrp_kernel_goal_fill(&router->kernel_goal, &router->params,
                               can_mark ? router->params.guard_ns : 0))
         router->conflicts.ownership.is_watched = false;
@@ -242,12 +245,12 @@ static void update_kernel_goal(struct vrrp_router *router)
 }
 
 /*
- * The source is the configured address, or else the interface's own. Until that is known, the
- * socket's address is used.
+ * Stores a new desired state. If the send socket is open or no source address is configured, the
+ * socket's address remains the advert source.
  */
 static void apply_goal(struct vrrp_router *router, const struct vrrp_goal *goal)
 {
-    /* Copy the padding too, because goals are compared with memcmp(). */
+    /* Copy the padding too, because the structs are compared with memcmp(). */
     memcpy(&router->goal, goal, sizeof(*goal));
     router->params = goal->params;
     if (router->sender.is_open || router->params.source.family == 0)
@@ -306,8 +309,9 @@ void vrrp_router_set_goal(struct vrrp_router *router, const struct vrrp_goal *go
 }
 
 /*
- * IPv6 multicast must come from a link-local address (RFC 9568 section 5.1.2.1). The configured one
- * is preferred, because peers may accept no other; otherwise the interface's first is used.
+ * Returns the source address for adverts. The configured address is preferred, because peers may
+ * accept no other. Otherwise the interface's first address is used. IPv6 multicast needs a
+ * link-local source (RFC 9568 section 5.1.2.1).
  */
 static const struct address *choose_source(const struct vrrp_router *router,
                                            const struct kernel_link *link)
@@ -323,10 +327,12 @@ static const struct address *choose_source(const struct vrrp_router *router,
 }
 
 /*
- * Selects the interface to send from. Multicast adverts come from the virtual MAC address (RFC 9568
- * section 7.3), on a device that regha-net creates, so that bridges learn its location. Unicast
- * adverts do not, because a Backup's ARP requests for its neighbours would attract the virtual MAC
- * address to the Backup.
+ * Selects the interface to send adverts from. With `virtual_mac`, multicast adverts use a device
+ * with the virtual MAC address that regha-net creates, so that bridges learn its location (RFC 9568
+ * section 7.3).
+ *
+ * Unicast adverts do not use that device. A Backup's ARP requests from it would make bridges
+ * forward the virtual MAC address to the Backup.
  */
 static enum vrrp_router_readiness find_send_interface(const struct vrrp_router *router,
                                                       const struct kernel_link *link,
@@ -339,7 +345,7 @@ static enum vrrp_router_readiness find_send_interface(const struct vrrp_router *
         .interface = link->interface, .ifindex = link->ifindex, .family = params->family};
     if (!params->virtual_mac || params->transport != VRRP_TRANSPORT_MULTICAST)
         return VRRP_ROUTER_READY;
-    /* A status without a separate device refers to a previous goal. */
+    /* If regha-net's status names no separate virtual MAC device, the status is out of date. */
     if (!status || strcmp(status->device, status->interface) == 0)
         return VRRP_ROUTER_UNKNOWN;
     iface->interface = status->device;
@@ -348,7 +354,10 @@ static enum vrrp_router_readiness find_send_interface(const struct vrrp_router *
     return iface->ifindex == 0 ? VRRP_ROUTER_NO_SOCKET : VRRP_ROUTER_READY;
 }
 
-/* The interface's first IPv4 address needs no check, because regha-net has just reported it. */
+/*
+ * Whether the advert source address is present on this host. The interface's first IPv4 address
+ * needs no check, because regha-net has just reported it.
+ */
 static bool is_source_address_present(const struct vrrp_router *router,
                                       const struct kernel_link *link, const struct address *source,
                                       struct monotime now)
@@ -368,7 +377,10 @@ static int fail_missing_source(struct vrrp_router *router, const struct address 
                    address_format_host(source, text));
 }
 
-/* Returns false if no socket can be opened on the link in its current state. */
+/*
+ * Opens or updates the sockets for sending adverts. Returns false if that is impossible in the
+ * link's current state.
+ */
 static bool open_send_sockets(struct vrrp_router *router, const struct kernel_link *link,
                               const struct vrrp_socket_iface *iface, struct monotime now)
 {
@@ -398,14 +410,18 @@ static bool open_send_sockets(struct vrrp_router *router, const struct kernel_li
         log_warning("adverts cannot be marked, so addresses are not guarded", "vrouter=%s vrid=%u",
                     router->params.name, router->params.vrid);
     update_kernel_goal(router);
-    vrrp_router_mark_status_dirty(
-        router); /* The other nodes accept adverts from the reported source. */
+    /*
+     * Report the new source address, because the other nodes accept adverts only from reported
+     * sources.
+     */
+    vrrp_router_mark_status_dirty(router);
     return true;
 }
 
 /*
- * A Backup that cannot receive adverts would consider a live Active router dead. An Active router
- * can continue without them.
+ * Whether a missing receive socket keeps the router from running. A Backup that cannot receive
+ * adverts would consider a live Active router dead. An Active router can continue without
+ * receiving.
  */
 static bool is_unable_to_receive(const struct vrrp_router *router)
 {
@@ -444,10 +460,13 @@ void vrrp_router_enable_kernel_goal(struct vrrp_router *router, bool keep_addres
 }
 
 /*
- * A restarted regha-vrrp resumes as Active only if no peer can have taken over: less than three
- * intervals after its last advert and, with a guard, before the guard has blocked the addresses.
- * The addresses must also still be present. If regha-net restarted too, it has no status for them
- * yet, but keeps what it found until it receives a goal.
+ * A restarted regha-vrrp resumes as Active only if no peer can have taken over:
+ * - its last advert was less than three intervals ago;
+ * - self-fencing, if enabled, has not blocked the addresses yet;
+ * - the addresses are still present.
+ *
+ * A missing status counts as present, because a restarted regha-net keeps existing addresses until
+ * it receives the desired state.
  */
 bool vrrp_router_may_resume(const struct vrrp_router *router, struct monotime now)
 {

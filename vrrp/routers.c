@@ -49,9 +49,9 @@ static int64_t min_orphan_grace_ns(const struct vrrp_routers *routers)
 }
 
 /*
- * Called when reghad sends goals again. After being orphaned, the node does not preempt a degraded
- * Active router for another orphan_grace, because that router may have been orphaned by the same
- * cause and recovers as soon as its own reghad is back.
+ * Restores the normal priority when reghad sends desired state again. After a long absence of
+ * reghad, this node does not preempt a degraded Active router for another orphan_grace. That router
+ * may have lost its reghad for the same reason and may be about to recover too.
  */
 static void clear_orphaned(struct vrrp_routers *routers, struct monotime now)
 {
@@ -145,8 +145,8 @@ static void remove_empty_groups(struct vrrp_routers *routers)
 }
 
 /*
- * Whether the routers of two goals fail over together: they name the same group, or are the two
- * families of one router.
+ * Whether two routers fail over together: they have the same group name, or are the IPv4 and IPv6
+ * halves of one virtual router.
  */
 static bool is_same_group(const struct vrrp_goal *a, const struct vrrp_goal *b)
 {
@@ -158,8 +158,8 @@ static bool is_same_group(const struct vrrp_goal *a, const struct vrrp_goal *b)
 }
 
 /*
- * Returns the group for the goal's router, creating an empty one if needed, or NULL if out of
- * memory.
+ * Returns the group to which the router described by `goal` belongs, creating an empty group if
+ * needed. Returns NULL if out of memory.
  */
 static struct vrrp_group *find_or_create_group(struct vrrp_routers *routers,
                                                const struct vrrp_goal *goal, struct monotime now)
@@ -238,7 +238,9 @@ static void add_router(struct vrrp_routers *routers, const struct vrrp_goal *goa
     routers->needs_full_kernel_update = true;
 }
 
-/* If the goal names another group, the router is moved before the group is reconciled. */
+/*
+ * Applies a new desired state to an existing router, and moves the router if its group has changed.
+ */
 static void change_router(struct vrrp_routers *routers, struct vrrp_router *router,
                           const struct vrrp_goal *goal, struct monotime now)
 {
@@ -247,8 +249,8 @@ static void change_router(struct vrrp_routers *routers, struct vrrp_router *rout
                                    : find_or_create_group(routers, goal, now);
 
     /*
-     * regha-net identifies goals by name, so only a complete set removes what it holds under the
-     * old name.
+     * regha-net identifies routers by name. After a rename, only a complete update removes the
+     * entry with the old name.
      */
     routers->needs_full_kernel_update |= strcmp(router->goal.params.name, goal->params.name) != 0;
     vrrp_router_set_goal(router, goal);
@@ -269,8 +271,8 @@ static bool is_in_goals(const struct vrrp_router *router, const struct vrrp_goal
 }
 
 /*
- * A group that loses all its routers resigns on every segment, because foreign routers are unaware
- * of the grouping.
+ * Stops each group whose routers are all being removed. Every router sends its own resignation,
+ * because non-regha routers are unaware of the grouping.
  */
 static void stop_removed_groups(struct vrrp_routers *routers, const struct vrrp_goal *const *goals,
                                 size_t count, struct monotime now)
@@ -340,7 +342,8 @@ void vrrp_routers_reconcile(struct vrrp_routers *routers, struct monotime now)
     bool are_sockets_ready = true;
 
     /*
-     * Receive sockets come first, because a router needs one before it starts waiting for adverts.
+     * Open the receive sockets first, because a router needs one before it starts waiting for
+     * adverts.
      */
     for (struct vrrp_dispatch *dispatch = routers->dispatchers; dispatch; dispatch = dispatch->next)
         are_sockets_ready &= vrrp_dispatch_reconcile(dispatch, now);
@@ -356,8 +359,8 @@ void vrrp_routers_check_addresses(struct vrrp_routers *routers, struct monotime 
     for (struct vrrp_group *group = routers->groups; group; group = group->next)
         vrrp_group_check_addresses(group, now);
     /*
-     * The source address may have been removed; regha-net reports changes only for the interface's
-     * first address.
+     * A send error may mean that the advert source address was removed. Check the sockets now,
+     * because regha-net reports changes only for the interface's first address.
      */
     if (routers->shared.send_failed)
         vrrp_routers_reconcile(routers, now);
@@ -367,10 +370,11 @@ void vrrp_routers_check_addresses(struct vrrp_routers *routers, struct monotime 
 void vrrp_routers_handle_kernel_status(struct vrrp_routers *routers,
                                        const struct kernel_status *status, struct monotime now)
 {
+    /* The result is ignored, because the retry timer is already armed if a socket is missing. */
     for (struct vrrp_router *router = routers->first; router; router = router->next)
         if (router->params.vrid == status->vrid && router->params.family == status->family &&
             strcmp(router->params.interface, status->interface) == 0)
-            (void)vrrp_group_reconcile(router->group, now); /* The retry timer is already armed. */
+            (void)vrrp_group_reconcile(router->group, now);
 }
 
 void vrrp_routers_flush(struct vrrp_routers *routers)

@@ -2,7 +2,8 @@
 /*
  * routers - all virtual routers of the process, and their interfaces.
  *
- * A set of goals is applied as a difference: unchanged routers keep their state and counters.
+ * A new desired state (a set of goals) is applied as a difference: unchanged routers keep their
+ * state and counters.
  */
 #ifndef VRRP_ROUTERS_H
 #define VRRP_ROUTERS_H
@@ -18,18 +19,24 @@ struct vrrp_routers {
     struct vrrp_dispatch *dispatchers;
     struct vrrp_socket_batch batch;
     struct vrrp_tx tx;
-    struct loop_timer retry_timer;  /* Retries sockets that could not be opened. */
-    struct loop_timer orphan_timer; /* Degrades the priority after reghad has disconnected. */
-    /* Marks the node as healthy again after reghad has reconnected. */
+    struct loop_timer retry_timer; /* Retries sockets that could not be opened. */
+    /* Lowers the advertised priority once reghad has been disconnected for orphan_grace. */
+    struct loop_timer orphan_timer;
+    /* Clears `shared.unsupervised` some time after reghad has reconnected. */
     struct loop_timer recovery_timer;
-    bool has_received_goals;       /* reghad has sent goals since this process started. */
-    bool needs_full_kernel_update; /* The complete goal set must be sent to regha-net. */
+    /* Reghad has sent the desired state at least once since this process started. */
+    bool has_received_goals;
+    /* The next update to regha-net must contain the complete desired state. */
+    bool needs_full_kernel_update;
 };
 
 void vrrp_routers_init(struct vrrp_routers *routers, struct loop *loop, const char *dir);
 void vrrp_routers_fini(struct vrrp_routers *routers);
 
-/* Adds, changes and removes routers to match `goals`. If `partial`, routers not listed are kept. */
+/*
+ * Adds, changes and removes routers to match the desired state in `goals`. In a partial update,
+ * routers that are not listed are kept.
+ */
 void vrrp_routers_set_goals(struct vrrp_routers *routers, const struct vrrp_goal *const *goals,
                             size_t count, bool is_partial_update, struct monotime now);
 
@@ -42,17 +49,17 @@ void vrrp_routers_handle_disconnect(struct vrrp_routers *routers, struct monotim
 /* Updates sockets and elections after a link or the connection to regha-net changed. */
 void vrrp_routers_reconcile(struct vrrp_routers *routers, struct monotime now);
 
-/* Call once a second. Checks that Active routers have their addresses. */
+/* Call once a second. Checks that Active routers have their virtual addresses. */
 void vrrp_routers_check_addresses(struct vrrp_routers *routers, struct monotime now);
 
 /* Handles a new status from regha-net for one virtual router; only its group is reconciled. */
 void vrrp_routers_handle_kernel_status(struct vrrp_routers *routers,
                                        const struct kernel_status *status, struct monotime now);
 
-/* Sends the adverts queued during this pass. */
+/* Sends the adverts queued during this event loop iteration. */
 void vrrp_routers_flush(struct vrrp_routers *routers);
 
-/* Resigns on all routers, permanently. */
+/* Resigns on all routers for shutdown; no router starts afterwards. */
 void vrrp_routers_stop(struct vrrp_routers *routers, struct monotime now);
 
 /* Whether regha-net has removed the addresses of all routers. */
@@ -61,7 +68,10 @@ bool vrrp_routers_are_released(const struct vrrp_routers *routers);
 /* The shortest advert interval; INT64_MAX without virtual routers. */
 int64_t vrrp_routers_min_interval_ns(const struct vrrp_routers *routers);
 
-/* Returns the schedule of the Active router with the shortest advert interval on this node. */
+/*
+ * Returns the advert interval and next advert time of this node's Active router with the shortest
+ * interval.
+ */
 struct vrrp_advert_schedule vrrp_routers_advert_schedule(const struct vrrp_routers *routers);
 
 #endif

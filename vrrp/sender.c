@@ -8,7 +8,10 @@
 #include "vrrp/kernel/message.h"
 
 #define GUARD_PULSE_BYTES 8
-/* One result serves all virtual routers that are reconciled in the same pass. */
+/*
+ * How long the result of a source address check is cached. One check then serves all routers in an
+ * event loop iteration.
+ */
 #define SOURCE_CHECK_TTL_NS (20 * NS_PER_MS)
 
 void vrrp_sender_init(struct vrrp_sender *sender, struct vrrp_tx *tx)
@@ -16,7 +19,7 @@ void vrrp_sender_init(struct vrrp_sender *sender, struct vrrp_tx *tx)
     *sender = (struct vrrp_sender){.tx = tx};
 }
 
-/* Shared sockets. */
+/* Drops one reference to a send socket, and closes the socket if it was the last. */
 
 static void release_socket(struct vrrp_tx *tx, struct vrrp_tx_socket *socket)
 {
@@ -40,8 +43,8 @@ static bool is_same_socket(const struct vrrp_tx_socket *a, const struct vrrp_tx_
 }
 
 /*
- * Returns a reference to a socket matching `wanted`, opening one if needed; NULL and `err` on
- * failure.
+ * Returns a reference to the send socket with the interface, source and destination of
+ * `socket_key`, opening it if needed. On failure returns NULL with the reason in `err`.
  */
 static struct vrrp_tx_socket *acquire_socket(struct vrrp_tx *tx,
                                              const struct vrrp_socket_iface *iface,
@@ -152,7 +155,10 @@ int vrrp_sender_configure(struct vrrp_sender *sender, const struct vrrp_params *
     return 1;
 }
 
-/* Building and queueing packets. */
+/*
+ * Returns the packet mark by which the self-fencing rules recognise this router's adverts; 0 for a
+ * resignation or without self-fencing.
+ */
 
 static uint32_t compute_packet_mark(const struct vrrp_sender *sender,
                                     const struct vrrp_params *params, uint8_t priority)
@@ -177,8 +183,9 @@ static struct vrrp_outbox_packet *new_packet(const struct vrrp_sender *sender, s
 }
 
 /*
- * The pulse has VRRP version 0, so every router discards one that escapes while the guard's rules
- * are being replaced. The guard's drop is reported as a send error, which is ignored.
+ * Queues a dummy packet that renews the self-fencing timeout. The self-fencing rules drop it, and
+ * the resulting send error is ignored. It has VRRP version 0, so other routers discard it if it
+ * escapes while the rules are being replaced.
  */
 static void queue_guard_pulse(const struct vrrp_sender *sender, const struct vrrp_params *params,
                               uint8_t priority)
@@ -200,7 +207,8 @@ void vrrp_sender_queue_advert(const struct vrrp_sender *sender, const struct vrr
 {
     const bool is_multicast = params->transport == VRRP_TRANSPORT_MULTICAST;
     /*
-     * After a reload to unicast, an advert may be due before the sender has sockets for the peers.
+     * Fall back to multicast after a reload to unicast, because an advert may be due before the
+     * sockets for the peers are open.
      */
     const bool use_multicast_group = is_multicast || sender->socket_count == 1;
 

@@ -2,9 +2,9 @@
 /*
  * sender - the sockets through which a virtual router sends its adverts.
  *
- * There is one `struct vrrp_tx` per process. It holds all send sockets and the packets queued until
- * the end of the pass (vrrp/outbox). Each virtual router has a sender, which references one socket
- * per destination: the VRRP multicast group and, with unicast, every peer.
+ * There is one `struct vrrp_tx` per process. It contains all send sockets and the packets queued
+ * until the end of the event loop iteration (vrrp/outbox). Each virtual router has a sender, which
+ * references one socket per destination: the VRRP multicast group and, with unicast, every peer.
  *
  * Virtual routers with the same source and destination share a socket, so that hundreds of adverts
  * need only a few system calls. Each destination has its own socket, because packets to a neighbour
@@ -12,17 +12,19 @@
  *
  * The path of an advert:
  *
- *     vrrp/protocol/fsm      requests an advert, at its deadline or immediately after a change
- *     vrrp/router   executes the action for each virtual router of the group
- *     vrrp/sender   encodes it for each destination, with the virtual router's packet mark
- *     vrrp/outbox   sends all adverts of the pass
+ *     protocol/fsm  requests an advert, at its deadline or immediately after a change
+ *     router        executes the action for each virtual router of the group
+ *     sender        encodes it for each destination, with the virtual router's packet mark
+ *     outbox        sends all adverts of the event loop iteration
  *     kernel/guard  an egress rule sees the mark and unblocks the addresses for `guard`
  *
- * regha-net's guard blocks the addresses of a router whose adverts stop (vrrp/kernel/message.h). It
- * recognises adverts by their mark; a resignation is unmarked, because it gives up the addresses. A
- * unicast advert is not transmitted while its destination does not answer ARP, so without a live
- * peer the guard would block the only Active node. To prevent that, a pulse is also sent to the
- * multicast group: a dummy packet that the guard counts and drops.
+ * regha-net's self-fencing guard blocks the addresses of a router whose adverts stop
+ * (vrrp/kernel/message.h). It recognises adverts by their packet mark. A resignation is unmarked,
+ * because it gives up the addresses.
+ *
+ * A unicast advert is not transmitted while its destination does not answer ARP. Without a live
+ * peer, the guard would therefore block the only Active node. To prevent that, a pulse is also sent
+ * to the multicast group: a dummy packet that the guard counts and drops.
  */
 #ifndef VRRP_SENDER_H
 #define VRRP_SENDER_H
@@ -30,7 +32,10 @@
 #include "base/err.h"
 #include "vrrp/outbox.h"
 
-/* One for each peer and foreign router, and one for the multicast group. */
+/*
+ * Maximum send sockets per router: one for each peer and non-regha router, and one for the
+ * multicast group.
+ */
 #define VRRP_SENDER_SOCKETS (VRRP_PARAMS_PEERS + VRRP_PARAMS_FOREIGN_ROUTERS_MAX + 1)
 
 /* A reference-counted socket for one pair of source and destination. */
@@ -44,7 +49,7 @@ struct vrrp_tx_socket {
     struct vrrp_tx_socket *next;
 };
 
-/* Cached result of vrrp_socket_may_send(). */
+/* Cached result of vrrp_socket_is_source_usable(). */
 struct vrrp_source_check {
     unsigned ifindex;
     struct address source;
@@ -81,8 +86,8 @@ void vrrp_sender_init(struct vrrp_sender *sender, struct vrrp_tx *tx);
 void vrrp_sender_close(struct vrrp_sender *sender); /* Safe to call on a closed sender. */
 
 /*
- * Opens the sender, or reopens it if its parameters changed. Returns 1 if it was opened, 0 if it is
- * unchanged, or a negative errno with the sender closed.
+ * Opens the send sockets, or reopens them if their parameters changed. Returns 1 if they were
+ * opened and 0 if they are unchanged. On failure, closes the sender and returns a negative errno.
  */
 int vrrp_sender_configure(struct vrrp_sender *sender, const struct vrrp_params *params,
                           const struct vrrp_socket_iface *iface, const struct address *source,
@@ -90,8 +95,11 @@ int vrrp_sender_configure(struct vrrp_sender *sender, const struct vrrp_params *
 
 /* Options for sending an advert. */
 struct vrrp_sender_options {
-    bool
-        send_guard_pulse; /* Also send a pulse, because an installed guard might not see the adverts. */
+    /*
+     * Also send a dummy multicast packet that renews the self-fencing timeout, because unicast
+     * adverts to dead peers never leave the host.
+     */
+    bool send_guard_pulse;
     /* Called for each packet that could not be sent, when the outbox is flushed. */
     void (*on_error)(void *owner, int error);
     void *owner;

@@ -12,8 +12,8 @@
 #define TRAFFIC_CLASS   0xc0 /* DSCP CS6, as used by routing protocols. */
 #define SOCKET_PRIORITY 6    /* TC_PRIO_INTERACTIVE, which queueing disciplines prefer. */
 /*
- * The kernel doubles this value and charges about 0.8 to 1.3 KB per packet, so one packet can be
- * sent while another is queued.
+ * Send buffer size per router. The kernel doubles the value and accounts about 0.8 to 1.3 KB per
+ * packet, so one packet can be sent while another is queued.
  */
 #define SEND_BUFFER_BYTES  1024
 #define NO_KERNEL_CHECKSUM (-1) /* Disables checksumming by the kernel. */
@@ -23,7 +23,10 @@ struct option {
     const char *label;
 };
 
-/* Sets the options that apply to this family. The list ends with an entry whose `label` is NULL. */
+/*
+ * Sets the socket options that apply to this address family. The list ends with an entry whose
+ * `label` is NULL.
+ */
 static int set_options(int fd, uint8_t family, const struct option *options, struct err *err)
 {
     const int other_level = family == AF_INET6 ? IPPROTO_IP : IPPROTO_IPV6;
@@ -54,8 +57,8 @@ int vrrp_socket_set_filter(int fd, uint8_t family, const struct vrrp_filter_vrid
 }
 
 /*
- * A new socket receives packets from all interfaces until it is bound, so it starts with a filter
- * that drops everything.
+ * Opens a raw VRRP socket bound to one interface. It starts with a filter that drops everything,
+ * because it receives packets from all interfaces until it is bound.
  */
 static int open_on_interface(const struct vrrp_socket_iface *iface, struct err *err)
 {
@@ -78,7 +81,10 @@ static int open_on_interface(const struct vrrp_socket_iface *iface, struct err *
     return cleanup_take_fd(&fd);
 }
 
-/* Discards packets that arrived before the filter was attached, then accepts adverts. */
+/*
+ * Discards packets that arrived before the drop-all filter was attached, then installs the filter
+ * that accepts adverts.
+ */
 static int start_receiving(int fd, uint8_t family, const struct vrrp_filter_vrids *vrids,
                            struct err *err)
 {
@@ -159,7 +165,10 @@ int vrrp_socket_open_send(const struct vrrp_socket_iface *iface, const struct ad
          "SO_PRIORITY"}, /* Must follow IP_TOS, which also sets the priority. */
         {0},
     };
-    /* A link-local address belongs to one interface, and bind() rejects it on any other. */
+    /*
+     * IPV6_FREEBIND allows a link-local source address that belongs to another interface, which
+     * bind() would otherwise reject.
+     */
     static const struct option freebind_options[] = {
         {IPPROTO_IPV6, IPV6_FREEBIND, 1, "IPV6_FREEBIND"}, {0}};
     struct sockaddr_storage from;
@@ -202,8 +211,12 @@ bool vrrp_socket_is_source_usable(const struct vrrp_socket_iface *iface,
     CLEANUP(cleanup_close)
     int fd = open_on_interface(iface, &err);
 
+    /*
+     * The check is impossible, so assume that the address exists. Sending the next advert will
+     * reveal a problem.
+     */
     if (fd < 0)
-        return true; /* Unknown; the next advert will reveal a problem. */
+        return true;
     return bind(fd, (const struct sockaddr *)&from, from_bytes) == 0 &&
            connect(fd, (const struct sockaddr *)&to, to_bytes) == 0;
 }
@@ -230,7 +243,10 @@ int vrrp_socket_receive(int fd, struct vrrp_socket_batch *batch)
     return count < 0 ? -errno : count;
 }
 
-/* Copies the control message `wanted` of packet `slot`. `wanted->value` is the size of its data. */
+/*
+ * Copies the data of one control message (cmsg) of packet `slot` to `ret_value`. `cmsg_spec` gives
+ * its level, type and data size. Returns false if the message is missing.
+ */
 static bool read_control_message(struct vrrp_socket_batch *batch, int slot,
                                  const struct option *cmsg_spec, void *ret_value)
 {

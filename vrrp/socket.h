@@ -33,8 +33,8 @@
 #define VRRP_SOCKET_CONTROL_BYTES 128
 
 /*
- * The kernel doubles SO_RCVBUF and charges at least VRRP_SOCKET_CHARGED_BYTES per packet, which
- * bounds the number of packets queued on a socket.
+ * Receive buffer size. The kernel doubles SO_RCVBUF and accounts at least VRRP_SOCKET_CHARGED_BYTES
+ * per packet, which limits the number of queued packets.
  */
 #define VRRP_SOCKET_RECEIVE_BYTES (256 * 1024)
 #define VRRP_SOCKET_CHARGED_BYTES 512
@@ -74,14 +74,15 @@ int vrrp_socket_open_send(const struct vrrp_socket_iface *iface, const struct ad
                           struct err *err);
 
 /*
- * Limits the send queue to a few packets for each of `users`. Adverts sent late, after a link or
- * neighbour comes back, would announce a router that is no longer Active.
+ * Limits the socket's send queue to a few packets for each of the `router_count` routers that use
+ * it. Queued adverts would be sent when a link or neighbour comes back, although the router may no
+ * longer be Active.
  */
 void vrrp_socket_limit_queue(int fd, unsigned router_count);
 
 /*
- * Whether an IPv4 address still belongs to this host. It looks up a route from the address, because
- * with ip_nonlocal_bind, bind() alone accepts any address.
+ * Whether an IPv4 address still belongs to this host. The check looks up a route from the address,
+ * because bind() alone accepts any address if ip_nonlocal_bind is set.
  */
 bool vrrp_socket_is_source_usable(const struct vrrp_socket_iface *iface,
                                   const struct address *source);

@@ -18,15 +18,18 @@
 #define SLOT_NOT_ACTIVE      (-1)
 #define SLOT_WAITING_TO_JOIN (-2)
 
-/* Bytes rather than bools, because another version may have written any value. */
+/*
+ * The stored form of struct vrrp_peer_quirks. It uses bytes rather than bools, because another
+ * regha version may have written any value.
+ */
 struct stored_quirks {
     uint8_t rfc9568_streak;
     uint8_t lacks_link_local;
 };
 
 /*
- * Later versions append fields, and zero means unknown. The magic number therefore stays the same,
- * and a router can resume across an upgrade.
+ * Layout of the state file. Later versions only append fields, in which zero means unknown. The
+ * magic number therefore stays the same, and a router can resume across an upgrade.
  */
 struct vrrp_state_file_page {
     uint64_t magic;
@@ -105,8 +108,9 @@ void vrrp_state_file_close(struct vrrp_state_file *file, bool erase_saved_state)
         *advert_slot(file) = SLOT_UNUSED;
         file->page->quirks[file->vrid] = (struct stored_quirks){0};
     }
+    /* An error is ignored, because the entries of a leftover file expire. */
     if (erase_saved_state && are_all_slots_unused(file->page))
-        (void)unlink(file->path); /* A file that cannot be deleted goes stale by itself. */
+        (void)unlink(file->path);
     munmap(file->page, sizeof(*file->page));
     file->page = NULL;
 }

@@ -2,13 +2,13 @@
 /*
  * state_file - the state that a restarted regha-vrrp needs to resume as Active.
  *
- * For each virtual router it stores the time of the last advert and the quirks of its peers, which
- * cannot be relearned because Backups do not advertise.
+ * For each virtual router it stores the time of the last advert and the compatibility quirks of its
+ * peers. The quirks cannot be relearned, because Backups do not advertise.
  *
  * The file is memory-mapped and lives in the runtime directory (a tmpfs), so recording an advert is
  * a plain memory write without a system call or disk I/O. One file serves all virtual routers of an
  * interface and family, because a page for each of 255 routers would be a third of the process's
- * memory. It contains the boot ID, because CLOCK_MONOTONIC restarts at each boot.
+ * memory. The file contains the boot ID, because CLOCK_MONOTONIC restarts at each boot.
  */
 #ifndef VRRP_STATE_FILE_H
 #define VRRP_STATE_FILE_H
@@ -20,17 +20,26 @@
 struct vrrp_state_file_page;
 
 struct vrrp_state_file {
-    /* NULL if there is no file; the state is then never fresh. */
+    /*
+     * The memory-mapped file; NULL if it could not be opened, in which case the router cannot
+     * resume after a restart.
+     */
     struct vrrp_state_file_page *page;
     uint8_t vrid;
     char path[128];
 };
 
-/* Returns 0, or a negative errno and `err`; `file` is safe to use either way. */
+/*
+ * Opens and maps the router's state file in `dir`. Returns 0, or a negative errno with the reason
+ * in `err`. `file` is safe to use even after a failure.
+ */
 int vrrp_state_file_open(struct vrrp_state_file *file, const char *dir,
                          const struct vrrp_params *params, struct err *err);
 
-/* If `forget`, also erases the router's state, and deletes the file if no other router uses it. */
+/*
+ * Unmaps the state file. With `erase_saved_state`, also erases the router's entry, and deletes the
+ * file if no other router uses it.
+ */
 void vrrp_state_file_close(struct vrrp_state_file *file, bool erase_saved_state);
 
 void vrrp_state_file_record_advert(struct vrrp_state_file *file, struct monotime now);
@@ -41,12 +50,15 @@ void vrrp_state_file_record_inactive(struct vrrp_state_file *file);
 void vrrp_state_file_record_waiting(struct vrrp_state_file *file);
 bool vrrp_state_file_is_waiting(const struct vrrp_state_file *file);
 
-/* The quirks read back as all zero until they are first recorded. */
+/*
+ * Store and load the compatibility quirks learned from the peers' adverts. The quirks are all zero
+ * until they are first stored.
+ */
 void vrrp_state_file_record_quirks(struct vrrp_state_file *file,
                                    const struct vrrp_peer_quirks *quirks);
 struct vrrp_peer_quirks vrrp_state_file_quirks(const struct vrrp_state_file *file);
 
-/* Whether the router was Active and advertised less than `within_ns` ago. */
+/* Whether the router was Active and sent an advert less than `max_age_ns` ago. */
 bool vrrp_state_file_has_recent_advert(const struct vrrp_state_file *file, int64_t max_age_ns,
                                        struct monotime now);
 

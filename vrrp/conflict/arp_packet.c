@@ -10,7 +10,8 @@
 #define ARP_SENDER_ADDRESS_OFFSET 14
 #define ARP_TARGET_ADDRESS_OFFSET 24
 
-#define ND_BYTES             24 /* A solicitation or advertisement without options. */
+/* Size of a Neighbor Solicitation or Advertisement without options. */
+#define ND_BYTES             24
 #define ND_TARGET_OFFSET     8
 #define NA_TYPE              136
 #define HOP_LIMIT            255
@@ -41,7 +42,10 @@ bool vrrp_arp_packet_parse_arp(const uint8_t *packet, size_t length_bytes,
     return true;
 }
 
-/* RFC 4861 section 4.6: each option carries its length, which must not be 0. */
+/*
+ * Copies the target link-layer address option, if present, to `mac`. Returns false if an option has
+ * length 0 or is truncated (RFC 4861 section 4.6).
+ */
 static bool find_target_mac(const uint8_t *options, size_t length_bytes,
                             uint8_t mac[KERNEL_MAC_BYTES])
 {
@@ -58,14 +62,14 @@ static bool find_target_mac(const uint8_t *options, size_t length_bytes,
     return true;
 }
 
-/* The checks of RFC 4861 section 7.1.2 that the kernel has not already done. */
+/* Performs the validity checks of RFC 4861 section 7.1.2 that the kernel has not already done. */
 bool vrrp_arp_packet_parse_na(const uint8_t *message, size_t length_bytes, const uint8_t *source,
                               int hop_limit, struct vrrp_address_claim *ret_claim)
 {
     struct vrrp_address_claim claim = {.address = {AF_INET6, 128, {0}},
                                        .source = {AF_INET6, 128, {0}}};
 
-    /* The target is a multicast address. */
+    /* A target that starts with 0xff is a multicast address, which is invalid. */
     if (length_bytes < ND_BYTES || message[0] != NA_TYPE || message[1] != 0 ||
         hop_limit != HOP_LIMIT || message[ND_TARGET_OFFSET] == 0xff ||
         !find_target_mac(message + ND_BYTES, length_bytes - ND_BYTES, claim.mac))
@@ -87,7 +91,10 @@ static size_t write_arp_probe(const struct address *address, const uint8_t mac[K
     return ARP_BYTES;
 }
 
-/* Addressed to the solicited-node multicast group of the address (RFC 4291 section 2.7.1). */
+/*
+ * Writes a Neighbor Solicitation to the solicited-node multicast group of `address` (RFC 4291
+ * section 2.7.1).
+ */
 static size_t write_solicitation(const struct address *address, uint8_t *packet)
 {
     static const uint8_t ipv6_header_start[] = {0x60, 0, 0, 0, 0, ND_BYTES, 58, HOP_LIMIT};
@@ -113,7 +120,10 @@ size_t vrrp_arp_packet_build_probe(const struct address *address,
         memset(ret_destination_mac, 0xff, KERNEL_MAC_BYTES);
         return write_arp_probe(address, mac, packet);
     }
-    /* RFC 2464 section 7: 33-33 followed by the last bytes of the group address. */
+    /*
+     * An IPv6 multicast MAC address is 33:33 followed by the last four bytes of the group address
+     * (RFC 2464 section 7).
+     */
     memcpy(ret_destination_mac, (const uint8_t[]){0x33, 0x33, 0xff}, 3);
     memcpy(ret_destination_mac + 3, address->bytes + SOLICITED_NODE_PREFIX_BYTES, 3);
     return write_solicitation(address, packet);

@@ -25,25 +25,35 @@ struct vrrp_address_claim {
     uint32_t ifindex;      /* Interface on which the packet arrived. */
 };
 
-/* Parses an ARP packet without its Ethernet header. Returns false if it claims nothing. */
+/*
+ * Parses an ARP packet without its Ethernet header. Returns false if the packet is invalid or has
+ * no sender IP address.
+ */
 bool vrrp_arp_packet_parse_arp(const uint8_t *packet, size_t length_bytes,
                                struct vrrp_address_claim *ret_claim);
 
 /*
  * Parses a Neighbor Advertisement, starting at its ICMPv6 header; the kernel has verified the
- * checksum. `source` is 16 bytes long. Returns false if it claims nothing.
+ * checksum. `source` is the 16-byte IPv6 source address. Returns false if the message is invalid.
  */
 bool vrrp_arp_packet_parse_na(const uint8_t *message, size_t length_bytes, const uint8_t *source,
                               int hop_limit, struct vrrp_address_claim *ret_claim);
 
-/* Size of a Neighbor Solicitation with its IPv6 header; an ARP packet has 28 bytes. */
+/*
+ * Buffer size for an address probe: a Neighbor Solicitation with its IPv6 header. An ARP probe
+ * needs only 28 bytes.
+ */
 #define VRRP_ARP_PACKET_PROBE_BYTES 64
 
 /*
- * Builds a probe for `address` that has no sender address, so that no host updates its cache: an
- * ARP probe (RFC 5227 section 2.1.1), or a duplicate address detection solicitation (RFC 4862
- * section 5.4.2), whose reply goes to all nodes. Writes the packet without an Ethernet header and
- * its destination MAC address to `to`. Returns the packet length.
+ * Builds a packet that checks whether another host uses `address`. It has no sender IP address, so
+ * no host updates its neighbour cache.
+ * - For IPv4 it is an ARP probe (RFC 5227 section 2.1.1).
+ * - For IPv6 it is a duplicate address detection solicitation (RFC 4862 section 5.4.2), whose reply
+ *   goes to all nodes.
+ *
+ * Writes the packet without an Ethernet header to `packet`, and its destination MAC address to
+ * `ret_destination_mac`. Returns the packet length.
  */
 size_t vrrp_arp_packet_build_probe(const struct address *address,
                                    const uint8_t mac[KERNEL_MAC_BYTES],

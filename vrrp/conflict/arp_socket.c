@@ -13,8 +13,8 @@
 #define PACKET_BYTES  256
 #define CONTROL_BYTES 128
 /*
- * Offsets that the filter tests: the ARP sender address, and the last 4 bytes of an advertisement's
- * target.
+ * Packet offsets that the BPF filters test: the ARP sender address, and the last 4 bytes of a
+ * Neighbor Advertisement's target address.
  */
 #define ARP_SENDER_OFFSET     14
 #define NA_TARGET_TAIL_OFFSET 20
@@ -37,7 +37,10 @@ static int open_arp_socket(struct vrrp_arp_socket *sockets, struct err *err)
                                                .sll_protocol = htons(ETH_P_ARP)};
     const int on = 1;
 
-    /* With protocol 0 no packet arrives before the filter is attached. */
+    /*
+     * A packet socket with protocol 0 receives nothing until bind(), so the filter can be attached
+     * first.
+     */
     sockets->arp_fd = socket(AF_PACKET, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
     if (sockets->arp_fd < 0)
         return err_errno(err, "cannot open a packet socket for ARP");
@@ -48,7 +51,10 @@ static int open_arp_socket(struct vrrp_arp_socket *sockets, struct err *err)
     return 0;
 }
 
-/* The kernel discards other ICMPv6 types and packets with bad checksums. */
+/*
+ * Opens the socket for Neighbor Advertisements. The kernel discards other ICMPv6 types and packets
+ * with bad checksums.
+ */
 static int open_na_socket(struct vrrp_arp_socket *sockets, struct err *err)
 {
     struct icmp6_filter icmp_filter;
@@ -92,7 +98,10 @@ static int compare_u32(const void *a, const void *b)
     return value_a < value_b ? -1 : value_a > value_b;
 }
 
-/* Returns the whole IPv4 address, or the last 4 bytes of an IPv6 address. */
+/*
+ * Returns the 32 bits that the BPF filter compares: the whole IPv4 address, or the last 4 bytes of
+ * an IPv6 address.
+ */
 static uint32_t filter_key(const struct address *address)
 {
     uint32_t address_bits;
@@ -160,7 +169,8 @@ static bool receive_packet(int fd, struct received_packet *received_packet)
     };
     const ssize_t length = recvmsg(fd, &received_packet->header, MSG_DONTWAIT);
     received_packet->length_bytes = length > 0 ? (size_t)length : 0;
-    return length >= 0 || errno == ENETDOWN; /* Reported once when an interface goes down. */
+    /* ENETDOWN is reported once when an interface goes down; more packets may be queued. */
+    return length >= 0 || errno == ENETDOWN;
 }
 
 static bool parse_arp_claim(struct received_packet *received_packet,

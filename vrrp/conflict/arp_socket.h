@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * conflict/arp_socket - the sockets that receive other hosts' claims to our addresses and send
- * probes.
+ * conflict/arp_socket - the sockets for detecting other hosts that use our virtual addresses.
  *
- * There is one socket for ARP packets and one for Neighbor Advertisements. A kernel filter passes
- * only packets about our addresses, however busy the segment is. The sockets never wake the
- * process; packets stay queued until they are read. Source: packet(7), raw(7), icmp6(7).
+ * One socket receives ARP packets and sends probes, and one receives Neighbor Advertisements. A
+ * kernel filter passes only packets about our addresses, however busy the segment is. The sockets
+ * never wake the process; packets stay queued until they are read. Source: packet(7), raw(7),
+ * icmp6(7).
  */
 #ifndef VRRP_CONFLICT_ARP_SOCKET_H
 #define VRRP_CONFLICT_ARP_SOCKET_H
@@ -22,26 +22,30 @@ struct vrrp_arp_socket {
 };
 
 /*
- * No packet passes until vrrp_arp_socket_set_filter() is called. Returns 0, or a negative errno and
- * `err`.
+ * Opens the ARP and ICMPv6 sockets. They receive nothing until vrrp_arp_socket_set_filter() is
+ * called. Returns 0, or a negative errno with the reason in `err`.
  */
 int vrrp_arp_socket_open(struct vrrp_arp_socket *sockets, struct err *err);
 void vrrp_arp_socket_close(struct vrrp_arp_socket *sockets);
 
 /*
- * Receives claims for these addresses from now on. Returns 0, or a negative errno with nothing
- * changed.
+ * Makes the sockets receive the ARP packets and Neighbor Advertisements that claim one of
+ * `addresses`. Returns 0 or a negative errno. After a failure, the IPv4 filter may already have
+ * been replaced.
  */
 int vrrp_arp_socket_set_filter(const struct vrrp_arp_socket *sockets,
                                const struct address *const *addresses, size_t count);
 
-/* Reads the claims received since the last call and returns their count. */
+/*
+ * Reads the address claims (ARP packets and Neighbor Advertisements) received since the last call.
+ * Returns their count.
+ */
 size_t vrrp_arp_socket_read_claims(const struct vrrp_arp_socket *sockets,
                                    struct vrrp_address_claim ret_claims[2 * VRRP_ARP_SOCKET_BATCH]);
 
 /*
- * Sends a probe on interface `ifindex`, whose MAC address is `mac`. Errors are ignored, because
- * probes are repeated.
+ * Sends an ARP probe or Neighbor Solicitation for `address` on interface `ifindex`, whose MAC
+ * address is `mac`. Errors are ignored, because probes are repeated.
  */
 void vrrp_arp_socket_send_probe(const struct vrrp_arp_socket *sockets, uint32_t ifindex,
                                 const uint8_t mac[KERNEL_MAC_BYTES], const struct address *address);

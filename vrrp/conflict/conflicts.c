@@ -5,13 +5,17 @@
 #include <stdlib.h>
 
 /*
- * Limit on probes per second: the socket can queue this many replies, and adverts are not delayed.
+ * Limit on address probes per second. The socket can queue this many replies, and sending this many
+ * does not delay adverts.
  */
 #define PROBES_PER_CHECK_MAX    VRRP_ARP_SOCKET_BATCH
 #define FAILURE_LOG_INTERVAL_NS NS_PER_S
 #define LOG_INTERVAL_NS         (60 * NS_PER_S)
 
-/* The claims of the last second, sorted by address. */
+/*
+ * The address claims (ARP packets and Neighbor Advertisements) of the last second, sorted by
+ * address.
+ */
 struct claims {
     struct vrrp_address_claim entries[2 * VRRP_ARP_SOCKET_BATCH];
     size_t count;
@@ -54,8 +58,8 @@ static size_t find_claim(const struct claims *claims, const struct address *addr
 }
 
 /*
- * The virtual MAC address belongs to whichever node is Active (RFC 9568 section 7.3), so a claim
- * from it is not a conflict.
+ * Whether `mac` belongs to this host or is the virtual router MAC address. The virtual MAC address
+ * belongs to whichever node is Active (RFC 9568 section 7.3), so it never indicates a conflict.
  */
 static bool is_own_mac(const struct vrrp_conflicts *conflicts, const struct vrrp_params *params,
                        const uint8_t mac[KERNEL_MAC_BYTES])
@@ -74,7 +78,10 @@ static bool is_own_mac(const struct vrrp_conflicts *conflicts, const struct vrrp
     return false;
 }
 
-/* Addresses that regha-net has not added yet, or cannot add, do not count as held. */
+/*
+ * Returns whether this node has `address` and whether it is watched for conflicts. An address that
+ * regha-net has not added yet, or cannot add, is not watched.
+ */
 static struct vrrp_conflict_ownership get_ownership(const struct vrrp_router *router,
                                                     const struct address *address)
 {
@@ -91,7 +98,10 @@ static struct vrrp_conflict_ownership get_ownership(const struct vrrp_router *ro
     return ownership;
 }
 
-/* Returns NULL if out of memory; the next claim tries again. */
+/*
+ * Returns the conflict record for `address`, creating it if needed. Returns NULL if out of memory;
+ * the next packet that claims the address retries.
+ */
 static struct vrrp_conflict *find_or_create_conflict(struct vrrp_router *router,
                                                      const struct address *address)
 {
@@ -115,8 +125,9 @@ static size_t count_watched_vips(const struct vrrp_router *router)
 }
 
 /*
- * The watched addresses are the virtual ones followed by the advert source. The source is watched
- * because the kernel drops the IPv4 adverts of a clone of this host.
+ * Returns the number of addresses watched for conflicts: the virtual addresses and the advert
+ * source address. The source is included to detect a clone of this host, whose IPv4 adverts the
+ * kernel would drop.
  */
 static size_t count_watched_addresses(const struct vrrp_router *router)
 {
@@ -175,7 +186,10 @@ static void log_conflict(struct vrrp_conflicts *conflicts, const struct vrrp_rou
                 (unsigned long long)suppressed_count);
 }
 
-/* regha-net announces an address again when its counter in the goal changes. */
+/*
+ * Makes regha-net announce `address` again, by incrementing the address's serial number in the
+ * desired state.
+ */
 static void defend_address(struct vrrp_router *router, const struct address *address)
 {
     for (size_t i = 0; i < router->kernel_goal.address_count; i++)
@@ -188,8 +202,8 @@ static void send_probe(struct vrrp_conflicts *conflicts, const struct vrrp_route
                        const struct address *address)
 {
     /*
-     * Do not probe from the virtual MAC address: switches would then forward its frames to this
-     * Backup.
+     * Probe from the physical interface. A probe from the virtual MAC address would make switches
+     * forward that address's traffic to this Backup.
      */
     const struct kernel_link *link =
         vrrp_view_link(&router->shared->view, router->params.interface);
@@ -221,7 +235,10 @@ static void process_conflict(struct vrrp_conflicts *conflicts, struct vrrp_route
     }
 }
 
-/* With thousands of addresses, `probes_left` spreads the probes over several seconds. */
+/*
+ * Probes all of the router's addresses for conflicts when that is due. With thousands of addresses,
+ * `probes_left` spreads the probes over several seconds.
+ */
 static void probe_all_addresses(struct vrrp_conflicts *conflicts, struct vrrp_router *router,
                                 struct monotime now)
 {
@@ -233,7 +250,10 @@ static void probe_all_addresses(struct vrrp_conflicts *conflicts, struct vrrp_ro
     router->conflicts.probed_at = now;
 }
 
-/* Returns whether `watched` or `held` changed. */
+/*
+ * Updates whether this node has the router's addresses and whether they are watched for conflicts.
+ * Returns whether either changed.
+ */
 static bool update_ownership(struct vrrp_router *router, struct monotime now)
 {
     struct vrrp_conflict_ownership *ownership = &router->conflicts.ownership;
@@ -249,8 +269,9 @@ static bool update_ownership(struct vrrp_router *router, struct monotime now)
 }
 
 /*
- * Returns whether the watched source address changed. An address owner's source is not watched,
- * because it is a virtual address that another node may hold.
+ * Updates the advert source address that is watched for conflicts, and returns whether it changed.
+ * A source that is also a virtual address is not watched, because another node may legitimately
+ * have it.
  */
 static bool update_source(struct vrrp_router *router)
 {
@@ -266,7 +287,8 @@ static bool update_source(struct vrrp_router *router)
 }
 
 /*
- * Addresses held by another of our nodes are omitted, because its announcements are not conflicts.
+ * Rebuilds the socket filter for the watched addresses. Addresses that another of our nodes has are
+ * omitted, because that node's announcements are not conflicts.
  */
 static void update_filter(struct vrrp_conflicts *conflicts, struct monotime now)
 {
@@ -310,8 +332,8 @@ void vrrp_conflicts_check(struct vrrp_conflicts *conflicts, struct monotime now)
         probe_all_addresses(conflicts, router, now);
     }
     /*
-     * Do not rebuild the filter while addresses are moving: no claim counts yet, and the takeover
-     * needs the CPU.
+     * Do not rebuild the filter while addresses are moving between nodes. Conflicts are ignored
+     * during that time, and the takeover needs the CPU.
      */
     if (conflicts->filter_outdated && !has_watch_list_changed)
         update_filter(conflicts, now);

@@ -9,17 +9,20 @@
 #include "vrrp/protocol/timers.h"
 
 /*
- * the virtual routers of a node, as its peer frames list them.
+ * Virtual router states in heartbeats.
  *
- * An Active whose link is down cannot send an advert there. Its peer frames may take another way,
- * and say the same as that advert would: priority 0. One leaves at the end of the pass in which the
- * link went down. Then a Backup waits for its Skew_Time only, and not for the Active_Down_Interval.
+ * An Active router whose link is down cannot send an advert with priority 0. Heartbeats may take
+ * another network path, so they carry that resignation too, and one is sent immediately. A Backup
+ * then waits only for its Skew_Time instead of the Active_Down_Interval.
  *
- * This works for the first VRRP_PEER_ROUTERS virtual routers of a node, and only for a VRID that is
- * on one interface of the node.
+ * This works for the first VRRP_PEER_ROUTERS virtual routers of a node, and only for a VRID that
+ * the node uses on a single interface.
  */
 
-/* Reports within this time are one stall; every node reports it, in several frames. */
+/*
+ * Stall detections within this time count as one stall, because several heartbeats from every node
+ * reveal the same stall.
+ */
 #define STALL_MERGE_WINDOW_NS (1 * NS_PER_S)
 
 static void append_routers(const struct vrrp_routers *routers, bool select_resigned,
@@ -36,7 +39,10 @@ static void append_routers(const struct vrrp_routers *routers, bool select_resig
             };
 }
 
-/* Resignations go first in case not all routers fit, because peers are waiting for them. */
+/*
+ * Resigned routers are listed first, because the heartbeat may be too small for all routers and
+ * peers need resignations most urgently.
+ */
 void vrrp_peers_write_router_states(const struct vrrp_routers *routers,
                                     struct vrrp_peer_frame *frame)
 {
@@ -49,7 +55,10 @@ static bool is_same_router(const struct vrrp_peer_router *a, const struct vrrp_p
     return a->vrid == b->vrid && a->family == b->family;
 }
 
-/* Returns the frame's entry with that VRID and family, or NULL unless there is exactly one. */
+/*
+ * Returns the heartbeat's router entry with the VRID and family of `key`; NULL if there is no match
+ * or more than one.
+ */
 static const struct vrrp_peer_router *find_unique_entry(const struct vrrp_peer_frame *frame,
                                                         const struct vrrp_peer_router *key)
 {
@@ -65,7 +74,7 @@ static const struct vrrp_peer_router *find_unique_entry(const struct vrrp_peer_f
     return match;
 }
 
-/* Whether the sender of `frame` is Active for `router`, on any interface. */
+/* Whether the sender of the heartbeat `frame` is Active for `router`, on any interface. */
 static bool is_sender_active(const struct vrrp_peer_frame *frame,
                              const struct vrrp_peer_router *router)
 {
@@ -88,7 +97,10 @@ vrrp_peers_find_resigned(const struct vrrp_peer_frame *previous_frame,
     return previous_entry && previous_entry->state == VRRP_ACTIVE ? previous_entry : NULL;
 }
 
-/* Returns our router with that VRID and family, or NULL unless there is exactly one. */
+/*
+ * Returns the local router with the VRID and family of `key`; NULL if there is no match or more
+ * than one.
+ */
 static struct vrrp_router *find_local_router(const struct vrrp_routers *routers,
                                              const struct vrrp_peer_router *key)
 {
@@ -105,12 +117,12 @@ static struct vrrp_router *find_local_router(const struct vrrp_routers *routers,
 }
 
 /*
- * Handles a node's resignation from `previous`. Our router is notified if that node is the Active
- * router it follows.
+ * Handles a resignation in a heartbeat. `previous_entry` is the router's last Active entry from
+ * that node. The local router is notified only if that node was its Active router.
  */
 /*
- * A node uses different addresses for frames and adverts, so the Active router is identified by its
- * priority.
+ * The Active router is identified by its priority, because a node may use different addresses for
+ * heartbeats and adverts.
  */
 static void notify_router_of_resignation(const struct vrrp_routers *routers,
                                          const struct vrrp_peer_router *previous_entry,
@@ -123,8 +135,8 @@ static void notify_router_of_resignation(const struct vrrp_routers *routers,
 }
 
 /*
- * Returns the time of the last advert from any router that this node took over from; 0 if there is
- * none.
+ * Returns when this node last received an advert for any router on which it is now Active; 0 if
+ * never.
  */
 static struct monotime find_last_advert_before_takeover(const struct vrrp_routers *routers)
 {
@@ -138,8 +150,8 @@ static struct monotime find_last_advert_before_takeover(const struct vrrp_router
 }
 
 /*
- * Called when `frame` shows that our clock stalled. Notifies the routers for which its sender is
- * Active.
+ * Called when the heartbeat `frame` shows that this machine was stalled. Notifies each local router
+ * for which the sender is Active.
  */
 static void notify_replaced_routers(const struct vrrp_routers *routers,
                                     const struct vrrp_peer_frame *frame, struct monotime now)
@@ -153,7 +165,10 @@ static void notify_replaced_routers(const struct vrrp_routers *routers,
         const struct vrrp_peer_router *router_entry = &frame->routers[i];
         const struct vrrp_router *router = find_local_router(routers, router_entry);
 
-        /* Do not step down for a degraded peer, which this node would preempt again immediately. */
+        /*
+         * Do not step down for a peer with a degraded priority, because this node would preempt it
+         * again immediately.
+         */
         if (router && find_unique_entry(frame, router_entry) &&
             router_entry->state == VRRP_ACTIVE &&
             router_entry->priority > VRRP_PRIORITY_DEGRADED_MAX)
@@ -161,7 +176,10 @@ static void notify_replaced_routers(const struct vrrp_routers *routers,
     }
 }
 
-/* Logs and reports that our clock lost `lost_ns` relative to the clock of `node`. */
+/*
+ * Logs and reports a stall of this machine: its clock lost `lost_ns` relative to the clock of
+ * `node`.
+ */
 static void report_machine_stall(struct vrrp_routers *routers, const char *node, int64_t lost_ns,
                                  struct monotime now)
 {
@@ -174,12 +192,12 @@ static void report_machine_stall(struct vrrp_routers *routers, const char *node,
         vrrp_router_mark_status_dirty(router);
 }
 
-/* Exchange of peer frames, and peer liveness. */
+/* Sending and receiving heartbeats, and tracking which nodes are alive. */
 
 #define LOG_INTERVAL_NS      (60 * NS_PER_S)
 #define REPLY_INTERVAL_NS    (10 * NS_PER_MS)
 #define CIPHERTEXT_BYTES_MAX (VRRP_PEER_FRAME_BYTES_MAX + VRRP_CRYPTO_OVERHEAD_BYTES)
-/* Limit per read, so that a flood cannot starve the timers. */
+/* Maximum datagrams per read, so that a flood cannot starve the timers. */
 #define DATAGRAMS_PER_READ_MAX     64
 #define SOCKET_PRIORITY            6
 #define UNLISTED_CHECK_INTERVAL_NS (100 * NS_PER_MS)
@@ -200,7 +218,7 @@ static void mark_dirty(struct vrrp_peers *peers, size_t node_index)
     peers->nodes[node_index].dirty = peers->routers->shared.flush_pending = true;
 }
 
-/* Sending. */
+/* Completes, encrypts and sends a heartbeat to one node. */
 
 static void send_frame(struct vrrp_peers *peers, size_t node_index, struct vrrp_peer_frame *frame,
                        struct monotime now)
@@ -223,12 +241,13 @@ static void send_frame(struct vrrp_peers *peers, size_t node_index, struct vrrp_
     memcpy(frame->blob, goal->blob, goal->blob_bytes);
     const int length = wire_encode(&vrrp_peer_frame_layout, frame, plaintext, sizeof(plaintext));
     if (length < 0)
-        abort(); /* The buffer is sized for the largest frame. */
+        abort(); /* Cannot happen, because the buffer is sized for the largest heartbeat. */
     const size_t ciphertext_bytes =
         vrrp_crypto_encrypt(&goal->keys[0], &endpoints, plaintext, (size_t)length, ciphertext);
+    /* The error is only counted; the other node will report the missing heartbeats. */
     if (sendto(peers->io.fd, ciphertext, ciphertext_bytes, MSG_DONTWAIT | MSG_NOSIGNAL,
                (const struct sockaddr *)&to, to_bytes) < 0)
-        peers->send_errors++; /* A node that receives no frames reports this one as silent. */
+        peers->send_errors++;
 }
 
 static void send_to_all(struct vrrp_peers *peers, struct monotime now)
@@ -244,7 +263,7 @@ static void send_to_all(struct vrrp_peers *peers, struct monotime now)
     }
 }
 
-/* Receiving. */
+/* Returns the index of the node with this address, or the node count if there is none. */
 
 static size_t find_node(const struct vrrp_peers *peers, const struct address *address)
 {
@@ -269,7 +288,10 @@ static void log_reachable(const struct vrrp_peers *peers, size_t node_index)
                     name);
 }
 
-/* Reports liveness changes caused by a packet or a timeout, not every sign of life. */
+/*
+ * Evaluates each node's liveness and arms the timer for the next timeout. Only changes are reported
+ * to reghad.
+ */
 static void check_liveness(struct vrrp_peers *peers, struct monotime now)
 {
     struct monotime next_deadline = MONOTIME_NEVER;
@@ -301,7 +323,10 @@ static void handle_liveness(struct loop_timer *timer, struct monotime now)
     check_liveness(timer->owner, now);
 }
 
-/* Called for every accepted advert, whether from a node or from another router. */
+/*
+ * Records an advert as a sign of life from its node. Called for every accepted advert, including
+ * those of non-regha routers.
+ */
 static void handle_advert(void *owner, const struct vrrp_advert *advert, struct monotime now)
 {
     struct vrrp_peers *peers = owner;
@@ -315,7 +340,10 @@ static void handle_advert(void *owner, const struct vrrp_advert *advert, struct 
     check_liveness(peers, now);
 }
 
-/* Frames rejected from unknown senders are counted at this node's own index. */
+/*
+ * Counts and logs a rejected heartbeat. For an unknown sender, `node_index` is the local node's
+ * index.
+ */
 static void reject_frame(struct vrrp_peers *peers, size_t node_index, enum vrrp_frame_drop drop,
                          const struct address *source, struct monotime now)
 {
@@ -340,7 +368,10 @@ static bool has_frame_changed(const struct vrrp_peer_frame *frame,
            memcmp(frame->blob, previous_frame->blob, frame->blob_bytes) != 0;
 }
 
-/* If two nodes are Active, it is unknown which of them we follow. */
+/*
+ * Whether a peer other than `excluded_node` is also Active for the router. A resignation is ignored
+ * in that case, because it may not come from the Active router that this node tracks.
+ */
 static bool is_active_elsewhere(const struct vrrp_peers *peers, size_t excluded_node,
                                 const struct vrrp_peer_router *router)
 {
@@ -389,7 +420,7 @@ void vrrp_peers_handle_frame(struct vrrp_peers *peers, size_t node_index,
         send_reply(peers, node_index, frame, now);
     if (drop != VRRP_FRAME_ACCEPTED)
         return;
-    /* The frame may have arrived after `now`. */
+    /* Read the clock again, because the heartbeat may have arrived after `now` was sampled. */
     const struct monotime received_at = monotime_now();
     const int64_t lost_ns = vrrp_stall_lost_ns(&frame->times, received_at);
     if (lost_ns > node->clock_lost_ns)
@@ -404,8 +435,8 @@ void vrrp_peers_handle_frame(struct vrrp_peers *peers, size_t node_index,
 }
 
 /*
- * Records an unknown sender only if it has our key, which means that it is a node missing from our
- * configuration.
+ * Records an unknown sender if its heartbeat decrypts with the cluster key. Such a sender is a node
+ * that is missing from the local configuration.
  */
 static void check_unknown_sender(struct vrrp_peers *peers, const struct vrrp_ciphertext *ciphertext,
                                  const struct vrrp_crypto_endpoints *endpoints, struct monotime now)
@@ -455,8 +486,8 @@ static void handle_datagram(struct vrrp_peers *peers, const uint8_t *bytes, size
 }
 
 /*
- * Runs after all queued frames are read, because only the last one shows whether the node is still
- * Active.
+ * Handles a stall of this machine that heartbeats have revealed. Call after all queued heartbeats
+ * are read, because only a node's latest one shows whether it is still Active.
  */
 static void check_stall(struct vrrp_peers *peers, struct monotime now)
 {
@@ -483,8 +514,9 @@ static void read_frames(void *owner, struct monotime now)
                                         (struct sockaddr *)&from, &from_bytes);
         if (length < 0 && errno == EAGAIN)
             break;
+        /* Ignore the error for an earlier heartbeat: no process listens on the peer's port. */
         if (length < 0)
-            continue; /* An error for an earlier frame: no process listens on the peer's port. */
+            continue;
         const struct address source = address_from_socket(&from);
         handle_datagram(peers, bytes, (size_t)length, &source, now);
     }
@@ -497,7 +529,7 @@ static void handle_readable(struct loop_io *io, unsigned events, struct monotime
     read_frames(io->owner, now);
 }
 
-/* Setup and teardown. */
+/* Opening and closing the heartbeat socket. */
 
 static void close_socket(struct vrrp_peers *peers)
 {
@@ -517,7 +549,7 @@ static int bind_socket(const struct vrrp_cluster_goal *goal)
 
     if (fd < 0)
         return -errno;
-    /* On failure, frames only lose their queueing priority. */
+    /* An error is ignored, because heartbeats would only lose their queueing priority. */
     (void)setsockopt(fd, SOL_SOCKET, SO_PRIORITY, &(int){SOCKET_PRIORITY}, sizeof(int));
     if (bind(fd, (const struct sockaddr *)&local_address, local_address_bytes) < 0) {
         const int r = -errno;
@@ -528,8 +560,8 @@ static int bind_socket(const struct vrrp_cluster_goal *goal)
 }
 
 /*
- * The node's address may be added after this process starts, so binding is retried at each
- * heartbeat.
+ * Opens the heartbeat socket. The caller retries at each heartbeat interval, because the node's
+ * address may be added after this process starts.
  */
 static void open_socket(struct vrrp_peers *peers, struct monotime now)
 {
@@ -588,7 +620,7 @@ void vrrp_peers_fini(struct vrrp_peers *peers)
     vrrp_crypto_wipe(&peers->goal, sizeof(peers->goal));
 }
 
-/* Moves the state of each remaining node to its new index. */
+/* Moves the state of each node that is still configured to its index in the new node list. */
 static void reindex_nodes(struct vrrp_peers *peers, const struct vrrp_cluster_goal *goal)
 {
     struct vrrp_peers_node *previous_nodes = calloc(VRRP_CLUSTER_NODES, sizeof(*previous_nodes));
@@ -601,7 +633,10 @@ static void reindex_nodes(struct vrrp_peers *peers, const struct vrrp_cluster_go
         if (old_index < peers->goal.node_count)
             peers->nodes[i] = previous_nodes[old_index];
     }
-    /* If the allocation failed, all nodes are challenged again, which takes one heartbeat. */
+    /*
+     * If the allocation failed, the node states are lost. All nodes are then authenticated again,
+     * which takes one heartbeat interval.
+     */
     free(previous_nodes);
 }
 

@@ -28,7 +28,10 @@ struct vrrp_conditions vrrp_conditions_merge(const struct vrrp_conditions *a,
         merged.priority = b->priority;
     merged.preempt = a->preempt && b->preempt;
     merged.candidate = a->candidate && b->candidate;
-    /* A group yields only if all of its routers that are not candidates yield. */
+    /*
+     * The group hands over gracefully only if every router that gives up its candidacy has `yield`
+     * set.
+     */
     merged.yield = (a->candidate || a->yield) && (b->candidate || b->yield);
     merged.successor = a->successor || b->successor;
     merged.kernel_ready = a->kernel_ready && b->kernel_ready;
@@ -42,9 +45,9 @@ bool vrrp_conditions_may_take_over(const struct vrrp_conditions *conditions)
 }
 
 /*
- * If reghad fails on all nodes at once, the Active node advertises a degraded priority slightly
- * before its peers degrade. They must not take over, because without reghad they would not start
- * the registry.
+ * A node without reghad must not take over, because it would not start the registry. This matters
+ * if reghad fails on all nodes at once: the Active node then advertises a degraded priority
+ * slightly before its peers do.
  */
 bool vrrp_conditions_may_preempt_degraded(const struct vrrp_conditions *conditions)
 {

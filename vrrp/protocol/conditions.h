@@ -14,25 +14,32 @@
 struct vrrp_conditions {
     int64_t advert_interval_ns;
     int64_t preempt_delay_ns;
-    int64_t link_delay_ns; /* A link that has just come up may not forward packets for this long. */
-    uint8_t priority;      /* Effective priority. */
-    uint8_t version; /* VRRP version; selects the Skew_Time formula (RFC 3768 for version 2). */
+    /* Wait after a link comes up, because a new link may not forward packets yet. */
+    int64_t link_delay_ns;
+    uint8_t priority; /* Effective priority. */
+    uint8_t version;  /* VRRP version; selects the Skew_Time formula (RFC 3768 for version 2). */
     bool preempt;
     bool candidate;
-    bool yield;            /* If not a candidate: resign only after the addresses are removed. */
-    bool successor;        /* Take over immediately when the Active router resigns. */
-    bool kernel_ready;     /* regha-net is connected and can move the addresses. */
-    bool addresses_failed; /* This node was Active for too long without any of the addresses. */
-    /* Reghad is disconnected or has only just reconnected; counts as degraded. */
+    /* Graceful handover: if `candidate` is false, resign only after the addresses are removed. */
+    bool yield;
+    /*
+     * This node is the target of a handover and takes over immediately when the Active router
+     * resigns.
+     */
+    bool successor;
+    bool kernel_ready; /* regha-net is connected and can move the addresses. */
+    /* This node was Active for too long without any of its virtual addresses. */
+    bool addresses_failed;
+    /* reghad is disconnected or has only just reconnected, so this node must not preempt. */
     bool unsupervised;
 };
 
 bool vrrp_conditions_equal(const struct vrrp_conditions *a, const struct vrrp_conditions *b);
 
 /*
- * Merges the conditions of two routers of a group. A restriction on either applies to both, and the
- * order does not matter. While a group migrates from version 2 to 3, the longer Skew_Time of
- * version 2 applies.
+ * Merges the election inputs of two routers of a group. A restriction on either router applies to
+ * both, and the argument order does not matter. While a group migrates from version 2 to 3, the
+ * longer Skew_Time of version 2 applies.
  */
 struct vrrp_conditions vrrp_conditions_merge(const struct vrrp_conditions *a,
                                              const struct vrrp_conditions *b);
@@ -40,7 +47,10 @@ struct vrrp_conditions vrrp_conditions_merge(const struct vrrp_conditions *a,
 /* Whether this node may become Active at all. */
 bool vrrp_conditions_may_take_over(const struct vrrp_conditions *conditions);
 
-/* Whether this node may take over from a degraded Active router. */
+/*
+ * Whether this node may take over from an Active router that advertises a degraded priority (1 to
+ * 8).
+ */
 bool vrrp_conditions_may_preempt_degraded(const struct vrrp_conditions *conditions);
 
 /*

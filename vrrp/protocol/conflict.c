@@ -3,7 +3,10 @@
 
 #include "base/macro.h"
 
-/* An address counts as stable after `guard_ns` or after this time, whichever is longer. */
+/*
+ * Minimum time for which an address must not have moved before a conflict is counted. `guard_ns`
+ * applies if it is longer.
+ */
 #define STABLE_MIN_NS NS_PER_S
 
 static int64_t required_stable_ns(const struct vrrp_conflict_ownership *ownership)
@@ -38,8 +41,9 @@ bool vrrp_conflict_evaluate(struct vrrp_conflict *conflict,
         monotime_since(conflict->claimed_at, now) < required_stable_ns(ownership))
         return false;
     conflict->is_claim_pending = false;
+    /* The address has moved between our nodes since the claim, so this is no conflict. */
     if (!was_stable(ownership, conflict->claimed_at))
-        return false; /* The address has moved since the claim. */
+        return false;
     conflict->count++;
     conflict->was_local = ownership->is_local;
     conflict->detected_at = now;

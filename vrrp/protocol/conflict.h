@@ -4,14 +4,15 @@
  * conflict.
  *
  * Pure. A claim is an ARP packet or Neighbor Advertisement in which a host names the address as its
- * own. During a failover both the old and the new Active node legitimately claim the address, until
- * the election ends. A claim therefore counts only if the state of the address (held here, or held
- * by none of our nodes) was stable for a while both before and after the claim. The conflict is
- * then reported and, if this node holds the address, defended with one announcement, at most once
- * per DEFEND_INTERVAL (RFC 5227 section 2.4 (c)).
+ * own. During a failover both the old and the new Active node legitimately claim the address. A
+ * claim therefore counts only if the address was stable for a while before and after it: either on
+ * this node, or on none of our nodes.
+ *
+ * A conflict is reported at most once per DEFEND_INTERVAL. If this node has the address, it also
+ * defends it with one announcement (RFC 5227 section 2.4 (c)).
  *
  * A conflicting host is probed again after DEFEND_INTERVAL. reghad shows this node as `down` only
- * if the host still has the address then.
+ * if the host still has the address at that time.
  */
 #ifndef VRRP_PROTOCOL_CONFLICT_H
 #define VRRP_PROTOCOL_CONFLICT_H
@@ -27,23 +28,27 @@
 /* Interval of the probes that find hosts which have the address but do not announce it. */
 #define VRRP_CONFLICT_PROBE_INTERVAL_NS (60 * NS_PER_S)
 
-/* Who holds the addresses of a virtual router. */
+/*
+ * Whether this node has a virtual router's addresses, and whether conflicts for them are detected.
+ */
 struct vrrp_conflict_ownership {
-    bool is_watched;       /* The addresses are held by this node, or by none of our nodes. */
-    bool is_local;         /* The addresses are held by this node. */
-    struct monotime since; /* When `watched` or `held` last changed. */
-    int64_t guard_ns;      /* Time an election needs to detect a silent Active router. */
+    /* Conflicts are detected, because the addresses are on this node or on none of our nodes. */
+    bool is_watched;
+    bool is_local;         /* This node has the addresses. */
+    struct monotime since; /* When `is_watched` or `is_local` last changed. */
+    /* The self-fencing timeout; an election needs this long to detect a silent Active router. */
+    int64_t guard_ns;
 };
 
-/* One address that another host has claimed. */
+/* One virtual address that another host has claimed in an ARP packet or Neighbor Advertisement. */
 struct vrrp_conflict {
     struct vrrp_address_claim claim; /* The most recent claim. */
-    bool is_claim_pending;           /* The claim has not been evaluated yet. */
-    struct monotime claimed_at;      /* When the claim was read. */
+    bool is_claim_pending;           /* `claim` has not been evaluated yet. */
+    struct monotime claimed_at;      /* When `claim` was read from the socket. */
     uint64_t count; /* Number of conflicts so far; the members below describe the last one. */
-    bool was_local; /* This node held the address. */
+    bool was_local; /* This node had the address at the time of the conflict. */
     struct monotime detected_at;
-    struct monotime probe_at; /* When to probe whether the host still has the address. */
+    struct monotime probe_at; /* When to probe whether the other host still has the address. */
     struct vrrp_conflict *next;
 };
 
@@ -51,22 +56,28 @@ struct vrrp_conflict {
 struct vrrp_conflict_watch {
     struct vrrp_conflict_ownership ownership;
     struct monotime probed_at;   /* When all addresses were last probed. */
-    struct vrrp_conflict *first; /* List of the addresses that were ever claimed. */
-    /* Source address of our adverts if it is also watched; otherwise family 0. */
+    struct vrrp_conflict *first; /* List of the addresses that another host has ever claimed. */
+    /* Source address of our adverts if it is also watched for conflicts; otherwise family 0. */
     struct address source;
 };
 
-/* Records a claim that arrived between `after` and `now`. */
+/*
+ * Records another host's claim to the address. The packet arrived between `arrived_after` and
+ * `now`.
+ */
 void vrrp_conflict_record_claim(struct vrrp_conflict *conflict,
                                 const struct vrrp_conflict_ownership *ownership,
                                 const struct vrrp_address_claim *claim,
                                 struct monotime arrived_after, struct monotime now);
 
-/* Evaluates a pending claim. Returns true, and counts it, if it is a conflict. */
+/*
+ * Evaluates the recorded claim once enough time has passed. Returns true, and counts it, if it is
+ * an address conflict.
+ */
 bool vrrp_conflict_evaluate(struct vrrp_conflict *conflict,
                             const struct vrrp_conflict_ownership *ownership, struct monotime now);
 
-/* Returns when the addresses should next be probed. */
+/* Returns when the router's addresses should next be probed for conflicts. */
 struct monotime vrrp_conflict_next_probe_time(const struct vrrp_conflict_watch *watch);
 
 #endif

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * protocol/crypto - authenticated encryption of peer frames; the only user of libsodium in this
- * program.
+ * protocol/crypto - authenticated encryption of heartbeat frames; the only user of libsodium in
+ * this program.
  *
- * It uses XChaCha20-Poly1305 with a random nonce. All nodes share the key, so the sender's and
+ * It uses XChaCha20-Poly1305 with a random nonce. All nodes have the same key, so the sender's and
  * receiver's addresses are authenticated as well: a frame that is reflected or forwarded to a third
  * node fails to decrypt.
  */
@@ -28,7 +28,7 @@ int vrrp_crypto_init(void);
 uint64_t vrrp_crypto_random(void);
 
 /*
- * Encrypts into `ciphertext`, which needs VRRP_CRYPTO_OVERHEAD_BYTES more than `plain_bytes`.
+ * Encrypts into `ciphertext`, which needs space for `plaintext_bytes` + VRRP_CRYPTO_OVERHEAD_BYTES.
  * Returns the ciphertext length.
  */
 size_t vrrp_crypto_encrypt(const struct vrrp_cluster_key *key,
@@ -44,8 +44,8 @@ struct vrrp_ciphertext {
 };
 
 /*
- * Decrypts into `plain`, which must be as long as the ciphertext. Returns the plaintext length, or
- * -EBADMSG.
+ * Decrypts into `plaintext`, which must be as long as the ciphertext. Returns the plaintext length,
+ * or -EBADMSG.
  */
 int vrrp_crypto_decrypt(const struct vrrp_ciphertext *ciphertext,
                         const struct vrrp_crypto_endpoints *endpoints, uint8_t *plaintext);

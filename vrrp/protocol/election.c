@@ -3,13 +3,14 @@
 
 #include <string.h>
 
-/* A member counts as silent after this many Active_Down_Intervals. */
+/* A router of a group counts as silent after this many Active_Down_Intervals without an advert. */
 #define SILENT_DOWN_INTERVALS 2
 
 static const struct address NO_ADDRESS;
 
 /*
- * The order must be the same on all nodes, so interface names, which may differ, are not compared.
+ * Orders the routers of an election. The order must be the same on all nodes, so interface names,
+ * which may differ, are not compared.
  */
 static bool sorts_before(const struct vrrp_election_member *a, const struct vrrp_election_member *b)
 {
@@ -42,7 +43,10 @@ void vrrp_election_remove(struct vrrp_election *election, struct vrrp_election_m
     member->last_advert_at = member->adverts_seen_since = (struct monotime){0};
 }
 
-/* If the followed Active router changed, its addresses on the other segments are not known yet. */
+/*
+ * Clears the Active router's address on every network segment if a different router has become
+ * Active.
+ */
 static void forget_previous_active(struct vrrp_election *election,
                                    const struct address *previous_active)
 {
@@ -63,9 +67,9 @@ unsigned vrrp_election_handle_event(struct vrrp_election *election, const struct
 }
 
 /*
- * Maps the sender to the address that the state machine uses for it. If the followed Active router
- * has not been seen on this segment yet, a sender with the same priority is assumed to be that
- * router.
+ * Returns the address under which the state machine tracks the advert's sender, whose address
+ * differs per segment. If the Active router has not been seen on this segment yet, a sender with
+ * its priority is assumed to be the Active router.
  */
 static struct address canonical_sender(const struct vrrp_election *election,
                                        const struct vrrp_election_member *member,
@@ -87,8 +91,9 @@ static bool is_recent(const struct vrrp_election *election, struct monotime last
 }
 
 /*
- * Ties are broken on the first segment that receives adverts. A later segment takes that role only
- * after all earlier ones were silent for an Active_Down_Interval.
+ * Whether this member's network segment breaks priority ties. That is the first segment that
+ * receives adverts. A later segment qualifies only after all earlier ones were silent for an
+ * Active_Down_Interval.
  */
 static bool decides_ties(const struct vrrp_election *election,
                          const struct vrrp_election_member *member, struct monotime now)

@@ -4,16 +4,18 @@
  * together.
  *
  * Pure. vrrp/group owns the election. It has one state machine (vrrp/protocol/fsm) and a list of
- * members, one embedded in each virtual router. An advert for any member is an event for the state
- * machine, and the resulting actions apply to all members. The Active router therefore times out
- * only when it is silent on all segments, and a node that loses on one segment loses on all, so two
- * nodes never each hold a part of a group. A router without a group is an election with one member.
+ * members, one embedded in each virtual router. A router without a group is an election with one
+ * member.
+ *
+ * An advert for any member is an event for the state machine, and the resulting actions apply to
+ * all members. The Active router therefore times out only when it is silent on all network
+ * segments. A node that loses on one segment loses on all, so a group is never split between two
+ * nodes.
  *
  * This module resolves two things that differ between segments:
  *
  * - A node has a different address on each segment but must appear as one sender to the state
- *   machine. Each member stores the address of the followed Active router (the one whose adverts
- *   reset our down timer) on its own segment.
+ *   machine. Each member stores the current Active router's address on its own segment.
  * - With equal priorities the greater address wins (RFC 9568 section 6.4.3). Two segments could
  *   pick different winners, and both nodes would step down repeatedly. Only one segment therefore
  *   breaks ties: the first one on which adverts arrive. Members are ordered by VRID and family,
@@ -27,28 +29,31 @@
 struct vrrp_election_member {
     uint8_t vrid;
     uint8_t family;
-    const char *name; /* VRRP_PARAMS_NAME_BYTES long, zero-padded; not owned. */
+    const char *name; /* The router's name: VRRP_PARAMS_NAME_BYTES long, zero-padded; not owned. */
     void *owner;
-    bool has_joined; /* The election's actions apply to this member. */
+    bool has_joined; /* The router takes part in the election and executes its actions. */
     struct monotime joined_at;
-    /* Address of the followed Active router on this segment; family 0 if not seen here. */
+    /*
+     * Address of the current Active router on this member's network segment; family 0 if not seen
+     * there.
+     */
     struct address active_address;
-    struct monotime
-        adverts_seen_since; /* Since when adverts from any router have arrived without a gap. */
+    /* Start of the current uninterrupted series of adverts from any router. */
+    struct monotime adverts_seen_since;
     struct monotime last_advert_at; /* Time of the last advert from any router; 0 means never. */
     struct vrrp_election_member *next;
 };
 
 struct vrrp_election {
     struct vrrp_fsm fsm;
-    struct vrrp_election_member *first; /* Sorted by VRID, family and name. */
+    struct vrrp_election_member *first; /* List of members, sorted by VRID, family and name. */
 };
 
 void vrrp_election_add(struct vrrp_election *election, struct vrrp_election_member *member);
 void vrrp_election_remove(struct vrrp_election *election, struct vrrp_election_member *member);
 
 /*
- * Handles any event except VRRP_EVENT_ADVERT. Returns actions like vrrp_fsm_handle(); they apply to
+ * Handles any event except VRRP_EVENT_ADVERT. Returns actions like vrrp_fsm_handle_event(); they apply to
  * every member.
  */
 unsigned vrrp_election_handle_event(struct vrrp_election *election, const struct vrrp_event *event,
@@ -59,12 +64,13 @@ unsigned vrrp_election_handle_advert(struct vrrp_election *election,
                                      struct vrrp_election_member *member,
                                      const struct vrrp_advert *advert, struct monotime now);
 
-/* Handles a resignation that the followed Active router sent in a peer frame. */
+/* Handles a resignation that the current Active router sent in a heartbeat instead of an advert. */
 unsigned vrrp_election_handle_peer_resignation(struct vrrp_election *election, struct monotime now);
 
 /*
- * Returns a member that has received no advert for a long time while another member has an Active
- * router, or NULL. Either its segment is partitioned, or that router holds only part of the group.
+ * Returns a member that has long received no advert while another member does receive adverts; NULL
+ * if there is none. Either the member's network segment is partitioned, or the Active node runs
+ * only part of the group.
  */
 const struct vrrp_election_member *
 vrrp_election_find_silent_member(const struct vrrp_election *election, struct monotime now);

@@ -6,23 +6,32 @@
 #include "vrrp/protocol/timers.h"
 
 /*
- * how often an Active answers another router that is Active, too.
+ * Rate limits for an Active router's replies to another Active router.
  *
- * Pure. Owned by vrrp/protocol/fsm. An advert tells the other router, and an announcement tells the hosts; the last
- * one of both must be ours. But any host could make this one send as many packets as it does, and a router
- * that never hears us stays Active for as long as that lasts: so adverts are limited by the interval, and
- * after some seconds announcements, which are broadcasts, become seldom.
+ * A reply advert makes the other router step down, and an announcement (gratuitous ARP or NA)
+ * updates the hosts. The winner must send the last of both.
+ *
+ * Without limits, any host could make this node send as many packets as it receives. A router that
+ * never receives our adverts also stays Active indefinitely. Reply adverts are therefore limited
+ * per advert interval, and announcements, which are broadcasts, back off after a few seconds.
  */
 
-#define REPLY_PERIOD_MIN_NS     (10 * NS_PER_MS)
-#define ADVERT_REPLY_BURST      2 /* The loser of an election sends two adverts. */
-#define RESIGNATION_REPLY_BURST 8 /* This many routers may resign at once. */
-/* Another Active router that has not stepped down after this time is not receiving our adverts. */
+#define REPLY_PERIOD_MIN_NS (10 * NS_PER_MS)
+#define ADVERT_REPLY_BURST  2 /* The loser of an election sends two adverts. */
+/* Burst size for replies to resignations, because several routers may resign at once. */
+#define RESIGNATION_REPLY_BURST 8
+/* If another router stays Active for this long, it is assumed not to receive our adverts. */
 #define ONE_WAY_LOSS_THRESHOLD_NS (5 * NS_PER_S)
 #define ANNOUNCE_PERIOD_MAX_NS    (60 * NS_PER_S)
-/* The final announcement is delayed by a quarter of the advert interval. */
+/*
+ * After a split brain, the last gratuitous ARP or NA is delayed by a quarter of the advert
+ * interval.
+ */
 #define FINAL_ANNOUNCE_DELAY_DIVISOR 4
-/* The other node's kernel may need this long to remove the addresses. */
+/*
+ * Minimum delay of the last announcement, because the other node's kernel may need this long to
+ * remove the addresses.
+ */
 #define FINAL_ANNOUNCE_DELAY_MIN_NS (10 * NS_PER_MS)
 #define FINAL_ANNOUNCE_DELAY_MAX_NS (100 * NS_PER_MS)
 
@@ -38,9 +47,10 @@ static bool rate_limit_allows(struct monotime *next_allowed_at, int64_t period_n
 }
 
 /*
- * A router that does not receive our adverts advertises at its interval forever, so announcements
- * back off. A router that steps down sends an advert between its periodic ones, and then the hosts
- * need an announcement soon.
+ * Whether to announce the addresses in reply to another Active router's advert.
+ *
+ * Announcements back off if that router ignores our adverts and stays Active. An advert between its
+ * periodic ones shows that it is stepping down, so the hosts then get an announcement soon.
  */
 static bool may_announce(struct vrrp_reply_limits *replies, int64_t period_ns,
                          int64_t advert_gap_ns, struct monotime now)
@@ -57,9 +67,10 @@ static bool may_announce(struct vrrp_reply_limits *replies, int64_t period_ns,
 }
 
 /*
- * Returns when to send the final announcement. The other router may answer ARP for the addresses
- * until its kernel has removed them. A router that has long ignored our adverts has stepped down
- * only once its own adverts stop.
+ * Returns when to announce the addresses for the last time after a split brain. The delay is needed
+ * because the other router may answer ARP until its kernel has removed the addresses.
+ *
+ * If that router has long ignored our adverts, the announcement waits until its own adverts stop.
  */
 static struct monotime final_announcement_time(const struct vrrp_reply_limits *replies,
                                                int64_t interval_ns, struct monotime now)
@@ -72,9 +83,7 @@ static struct monotime final_announcement_time(const struct vrrp_reply_limits *r
         now, MIN(MAX(delay_ns, FINAL_ANNOUNCE_DELAY_MIN_NS), FINAL_ANNOUNCE_DELAY_MAX_NS));
 }
 
-/*
- * Returns the reply to an advert or resignation that another router sent while this one is Active.
- */
+/* Decides how this Active router replies to another router's advert or resignation. */
 static struct vrrp_reply choose_reply(struct vrrp_reply_limits *replies, int64_t interval_ns,
                                       bool is_resignation, struct monotime now)
 {
@@ -94,7 +103,10 @@ static struct vrrp_reply choose_reply(struct vrrp_reply_limits *replies, int64_t
     return reply;
 }
 
-/* Returns true once when the final announcement is due. Called with each periodic advert. */
+/*
+ * Returns true once when the last announcement after a split brain is due. Called with each
+ * periodic advert.
+ */
 static bool consume_final_announcement(struct vrrp_reply_limits *replies, struct monotime now)
 {
     const bool is_due = monotime_reached(replies->final_announcement_at, now);
@@ -104,9 +116,12 @@ static bool consume_final_announcement(struct vrrp_reply_limits *replies, struct
     return is_due;
 }
 
-/* The state machine. */
+/* The VRRP state machine. */
 
-/* The kernel gets at most a quarter of an interval to remove the addresses. */
+/*
+ * During a handover, the kernel gets at most a quarter of the advert interval to remove the
+ * addresses.
+ */
 #define YIELD_TIMEOUT_DIVISOR 4
 #define TIME_TOLERANCE_DIVISOR                                                                     \
     4 /* Two nodes agree on the time of an advert to within a quarter of an interval. */
@@ -167,7 +182,8 @@ static void set_backup_timeout(struct vrrp_fsm *fsm, enum vrrp_wait wait, enum v
 }
 
 /*
- * Whether link_delay is still running. A new link may not forward yet, so silence proves nothing.
+ * Whether link_delay is still running. A new link may not forward packets yet, so missing adverts
+ * do not prove that no router is Active.
  */
 static bool is_link_new(const struct vrrp_fsm *fsm, struct monotime now)
 {
@@ -198,7 +214,10 @@ static void record_active(struct vrrp_fsm *fsm, const struct vrrp_advert *advert
     fsm->last_received_at = advert->received_at;
 }
 
-/* RFC 9568 section 6.4.2. The interval is set first, because both timers are computed from it. */
+/*
+ * Accepts the sender as the Active router and restarts the Active_Down_Timer (RFC 9568 section
+ * 6.4.2). The interval is learned first, because Skew_Time and Active_Down_Interval depend on it.
+ */
 static void track_active_router(struct vrrp_fsm *fsm, const struct vrrp_advert *advert)
 {
     record_active(fsm, advert);
@@ -209,8 +228,8 @@ static void track_active_router(struct vrrp_fsm *fsm, const struct vrrp_advert *
 }
 
 /*
- * The Adver_Timer keeps a fixed schedule so that delays do not accumulate. After a long pause it
- * restarts instead of sending several adverts at once.
+ * Sends the periodic advert. The Adver_Timer keeps a fixed schedule, so that delays do not
+ * accumulate. After a long delay the schedule restarts, instead of sending several adverts at once.
  */
 static unsigned send_periodic_advert(struct vrrp_fsm *fsm, struct monotime now)
 {
@@ -244,7 +263,10 @@ static void become_initialize(struct vrrp_fsm *fsm, enum vrrp_reason reason, str
     fsm->deadline = MONOTIME_NEVER;
 }
 
-/* RFC 9568 section 6.4.1. Addresses that a previous process may have left are removed. */
+/*
+ * Handles an event in the Initialize state (RFC 9568 section 6.4.1). Becoming Backup removes any
+ * addresses that a previous process has left.
+ */
 static unsigned handle_in_initialize(struct vrrp_fsm *fsm, const struct vrrp_event *event,
                                      struct monotime now)
 {
@@ -271,7 +293,10 @@ static unsigned handle_in_initialize(struct vrrp_fsm *fsm, const struct vrrp_eve
     return 0;
 }
 
-/* Preempt_Mode; false until preempt_delay has elapsed. */
+/*
+ * Whether Preempt_Mode allows taking over from an Active router with `priority`. False until
+ * preempt_delay has elapsed.
+ */
 static bool may_preempt(struct vrrp_fsm *fsm, uint8_t priority, struct monotime now)
 {
     if (vrrp_conditions_is_owner(&fsm->conditions) && priority < VRRP_PRIORITY_OWNER)
@@ -290,12 +315,14 @@ static bool is_from_tracked_router(const struct vrrp_fsm *fsm, const struct vrrp
     return address_is_same(&fsm->active_address, &advert->sender);
 }
 
-/* The Active router is degraded, so a healthy Backup takes over after its Skew_Time. */
+/*
+ * Handles an advert with a degraded priority: this healthy Backup takes over after its Skew_Time.
+ */
 static void preempt_degraded(struct vrrp_fsm *fsm, const struct vrrp_advert *advert)
 {
     const int64_t skew_ns = vrrp_fsm_skew_ns(fsm);
 
-    /* Another router has already taken over; this is the degraded router's last advert. */
+    /* Ignore a late advert from the degraded router if a healthy router has already taken over. */
     if (fsm->active_address.family != 0 && !is_from_tracked_router(fsm, advert) &&
         !is_degraded(fsm->active_priority))
         return;
@@ -305,16 +332,17 @@ static void preempt_degraded(struct vrrp_fsm *fsm, const struct vrrp_advert *adv
 }
 
 /*
- * RFC 9568 section 6.4.2, "If the Priority in the ADVERTISEMENT is 0". The successor skips its
- * Skew_Time, because it was chosen in advance and the Active router has already removed its
- * addresses.
+ * Implements RFC 9568 section 6.4.2, "If the Priority in the ADVERTISEMENT is 0". The target of a
+ * handover skips its Skew_Time, because it was chosen in advance and the Active router has already
+ * removed its addresses.
  */
 static unsigned handle_resignation(struct vrrp_fsm *fsm, const struct vrrp_advert *advert,
                                    struct monotime now)
 {
     /*
-     * Ignore resignations of routers that we do not follow, or any host could force an election. A
-     * node that has just started follows no router yet.
+     * Ignore a resignation that is not from the current Active router, because any host could
+     * otherwise force an election. A node that has seen no Active router yet accepts any
+     * resignation.
      */
     if (fsm->active_address.family != 0 && !is_from_tracked_router(fsm, advert)) {
         fsm->resignations_ignored++;
@@ -341,12 +369,14 @@ static void handle_advert_in_backup(struct vrrp_fsm *fsm, const struct vrrp_adve
         track_active_router(fsm, advert);
         return;
     }
-    /* The RFC's "discard": the down timer keeps running, so this node will preempt. */
+    /*
+     * The RFC discards this advert: the Active_Down_Timer keeps running, so this node will preempt.
+     */
     if (fsm->active_address.family == 0 || is_from_tracked_router(fsm, advert))
         record_active(fsm, advert);
+    /* The advert proves that the link forwards packets, so link_delay ends. */
     if (is_link_new(fsm, now))
-        set_backup_timeout(fsm, VRRP_WAIT_DOWN, VRRP_REASON_PREEMPT,
-                           advert->received_at); /* The advert proves that the link forwards. */
+        set_backup_timeout(fsm, VRRP_WAIT_DOWN, VRRP_REASON_PREEMPT, advert->received_at);
     if (fsm->wait_kind == VRRP_WAIT_DOWN)
         fsm->wait_reason = VRRP_REASON_PREEMPT;
 }
@@ -358,8 +388,8 @@ static bool has_missed_adverts(const struct vrrp_fsm *fsm, struct monotime now)
 }
 
 /*
- * A node that may not take over keeps listening. Having no deadline then means that there is no
- * Active router, and change_in_backup() takes over as soon as that is allowed.
+ * Handles the expiry of the Active_Down_Timer. A node that may not take over stays Backup without a
+ * deadline. handle_conditions_in_backup() starts the takeover as soon as it is allowed.
  */
 static unsigned handle_timer_in_backup(struct vrrp_fsm *fsm, struct monotime now)
 {
@@ -395,9 +425,9 @@ static void handle_conditions_in_backup(struct vrrp_fsm *fsm,
 }
 
 /*
- * Called when the addresses are gone after a lost election. The second advert is sent only while we
- * follow an Active router with at least our priority; otherwise it might make other routers change
- * state.
+ * Sends a second advert once the addresses are removed after a lost election, so that the winner
+ * announces them again. It is sent only if the Active router has at least our priority, because it
+ * could otherwise make other routers change state.
  */
 static unsigned finish_stepping_down(struct vrrp_fsm *fsm)
 {
@@ -408,7 +438,7 @@ static unsigned finish_stepping_down(struct vrrp_fsm *fsm)
     return should_send ? VRRP_SEND_ADVERT : 0;
 }
 
-/* RFC 9568 section 6.4.2 */
+/* Handles an event in the Backup state (RFC 9568 section 6.4.2). */
 static unsigned handle_in_backup(struct vrrp_fsm *fsm, const struct vrrp_event *event,
                                  struct monotime now)
 {
@@ -442,7 +472,10 @@ static bool outranks_us(const struct vrrp_fsm *fsm, const struct vrrp_advert *ad
     return advert->sender_is_greater;
 }
 
-/* Our advert makes the winner announce the addresses and has no effect on other routers. */
+/*
+ * Becomes Backup after losing the election. One more advert is sent, which makes the winner
+ * announce the addresses and does not affect other routers.
+ */
 static unsigned step_down_for_sender(struct vrrp_fsm *fsm, const struct vrrp_advert *advert,
                                      struct monotime now)
 {
@@ -453,8 +486,8 @@ static unsigned step_down_for_sender(struct vrrp_fsm *fsm, const struct vrrp_adv
 }
 
 /*
- * RFC 9568 section 6.4.3, "If an ADVERTISEMENT is received". Two routers were Active, so the one
- * that stays announces the addresses, unless it is about to resign.
+ * Implements RFC 9568 section 6.4.3, "If an ADVERTISEMENT is received". Two routers were Active, so
+ * the winner announces the addresses again, unless it is about to hand over.
  */
 static unsigned handle_advert_in_active(struct vrrp_fsm *fsm, const struct vrrp_advert *advert,
                                         struct monotime now)
@@ -470,14 +503,20 @@ static unsigned handle_advert_in_active(struct vrrp_fsm *fsm, const struct vrrp_
         return announce_action;
     if (advert->priority == 0)
         return send_advert_now(fsm, now) | announce_action;
-    /* Do not count the last advert of a router from which this one has just taken over. */
+    /*
+     * Do not count replies during the first interval as Active, because they may answer a late
+     * advert of the previous Active router.
+     */
     fsm->reply_advert_count +=
         monotime_since(fsm->changed_at, now) >= fsm->conditions.advert_interval_ns;
-    fsm->last_sent_at = now; /* Assert our role without restarting the Adver_Timer. */
+    fsm->last_sent_at = now; /* Reply with an advert, without restarting the Adver_Timer. */
     return VRRP_SEND_ADVERT | announce_action;
 }
 
-/* The Adver_Timer expired. A final announcement that is due is sent with the advert. */
+/*
+ * Handles the expiry of the Adver_Timer: sends the periodic advert, and announces the addresses if
+ * that is due after a split brain.
+ */
 static unsigned handle_timer_in_active(struct vrrp_fsm *fsm, struct monotime now)
 {
     const unsigned advert_action = send_periodic_advert(fsm, now);
@@ -495,8 +534,9 @@ static unsigned resign(struct vrrp_fsm *fsm, struct monotime now)
 }
 
 /*
- * The successor adds the addresses as soon as it receives the resignation, so they are removed
- * first. The deadline covers a kernel that does not respond.
+ * Starts a graceful handover by removing the addresses. The resignation follows later, because the
+ * successor adds the addresses as soon as it receives it. The deadline applies if the kernel does
+ * not confirm the removal.
  */
 static unsigned begin_handover(struct vrrp_fsm *fsm, struct monotime now)
 {
@@ -543,9 +583,12 @@ static bool has_stalled(const struct vrrp_fsm *fsm, struct monotime now)
 }
 
 /*
- * The peer would step down for any advert of ours that it has not received yet, and then no node
- * would hold the addresses. An advert sent off schedule may be too close to the previous one to be
- * distinguished from it.
+ * Whether this node may step down for a peer that took over during a stall. That requires that the
+ * peer has received our last advert. Otherwise the advert would still make the peer step down, and
+ * no node would have the addresses.
+ *
+ * The last advert must be a periodic one, because the time of an extra advert may be
+ * indistinguishable from the previous one.
  */
 static bool may_step_down_after_stall(const struct vrrp_fsm *fsm, struct monotime last_advert_seen)
 {
@@ -556,19 +599,19 @@ static bool may_step_down_after_stall(const struct vrrp_fsm *fsm, struct monotim
            last_advert_seen.ns >= fsm->last_sent_at.ns - tolerance_ns;
 }
 
-/* Becomes Backup and listens for one advert interval before sending anything. */
+/* Becomes Backup after a stall, and listens for one advert interval before sending anything. */
 static unsigned recover_from_stall(struct vrrp_fsm *fsm, const struct vrrp_event *event,
                                    struct monotime now)
 {
     become_backup(fsm, VRRP_REASON_STALLED, now);
     set_backup_timeout(fsm, VRRP_WAIT_INTERVAL, VRRP_REASON_TIMEOUT, now);
-    /* A Backup that only listens returns no other actions. */
+    /* The result can be ignored, because a Backup that only listens has no further actions. */
     if (event->kind != VRRP_EVENT_TIMER)
         (void)handle_in_backup(fsm, event, now);
     return VRRP_REMOVE_ADDRESSES;
 }
 
-/* RFC 9568 section 6.4.3 */
+/* Handles an event in the Active state (RFC 9568 section 6.4.3). */
 static unsigned handle_in_active(struct vrrp_fsm *fsm, const struct vrrp_event *event,
                                  struct monotime now)
 {

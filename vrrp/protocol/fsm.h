@@ -41,13 +41,21 @@
 #include "vrrp/protocol/packet.h"
 
 struct vrrp_reply_limits {
-    struct monotime next_advert_reply;      /* Rate limit for replies to routers of lower rank. */
-    struct monotime next_resignation_reply; /* Rate limit for replies to resignations. */
-    struct monotime first_seen; /* Start of the current run of adverts from another router. */
-    struct monotime last_seen;  /* Time of the last advert from another router. */
-    /* Time of the last announcement sent as a reply; 0 means never. */
+    /* Rate limit state for replies to another Active router that loses the election. */
+    struct monotime next_advert_reply;
+    /* Rate limit state for replies to adverts with priority 0. */
+    struct monotime next_resignation_reply;
+    /* Start of the current uninterrupted series of adverts from another router. */
+    struct monotime first_seen;
+    struct monotime last_seen; /* Time of the last advert from another router. */
+    /*
+     * When the addresses were last announced (gratuitous ARP or NA) in reply to an advert; 0 means
+     * never.
+     */
     struct monotime last_announcement;
-    /* When the final announcement is due; MONOTIME_NEVER if none is pending. */
+    /*
+     * When to announce the addresses once more after a split brain; MONOTIME_NEVER if not pending.
+     */
     struct monotime final_announcement_at;
 };
 
@@ -62,17 +70,21 @@ enum vrrp_event_kind {
     VRRP_EVENT_ADVERT,
     VRRP_EVENT_CONDITIONS,
     VRRP_EVENT_RELEASED, /* The kernel has removed the addresses. */
-    VRRP_EVENT_REPLACED, /* Our clock stalled, and a peer has become Active. */
+    /* This machine was stalled, and a peer has become Active in the meantime. */
+    VRRP_EVENT_REPLACED,
 };
 
 struct vrrp_event {
     enum vrrp_event_kind kind;
-    bool
-        should_resume; /* STARTUP: this node was Active a moment ago and still has the addresses. */
+    /*
+     * For VRRP_EVENT_STARTUP: this node was Active just before a restart and still has the
+     * addresses.
+     */
+    bool should_resume;
     enum vrrp_reason reason;           /* Valid for VRRP_EVENT_SHUTDOWN. */
     struct vrrp_advert advert;         /* Valid for VRRP_EVENT_ADVERT. */
     struct vrrp_conditions conditions; /* Valid for VRRP_EVENT_CONDITIONS. */
-    /* REPLACED: time of our last advert that the peer received. */
+    /* For VRRP_EVENT_REPLACED: when the last of our adverts reached the peer, on our clock. */
     struct monotime last_advert_seen;
 };
 
@@ -88,7 +100,8 @@ enum vrrp_action {
 /* The timeout that a Backup is waiting for. */
 enum vrrp_wait {
     VRRP_WAIT_DOWN, /* Active_Down_Interval without an advert. */
-    VRRP_WAIT_SKEW, /* Skew_Time, because the Active router resigned or is degraded. */
+    /* Skew_Time, because the Active router has resigned or advertises a degraded priority. */
+    VRRP_WAIT_SKEW,
     /* One advert interval plus Skew_Time, because adverts may have been missed. */
     VRRP_WAIT_INTERVAL,
 };
@@ -101,21 +114,27 @@ struct vrrp_fsm {
     int64_t active_advert_interval_ns; /* Learned from the Active router's adverts. */
     struct monotime deadline;          /* When VRRP_EVENT_TIMER is due. */
     enum vrrp_wait wait_kind;
-    enum vrrp_reason wait_reason; /* Reason to report for the state change when the wait expires. */
+    /* Reason to report for the state change if the Backup's timeout expires. */
+    enum vrrp_reason wait_reason;
     struct monotime wait_since;
     /* End of preempt_delay; MONOTIME_NEVER until a lower-priority Active router is seen. */
     struct monotime preempt_at;
-    bool is_yielding;  /* Handover: still Active while the kernel removes the addresses. */
-    bool is_conceding; /* Lost election: already Backup while the kernel removes the addresses. */
+    bool is_yielding; /* Handover: still Active while the kernel removes the addresses. */
+    /*
+     * This node has lost an election and is Backup, but the kernel is still removing the addresses.
+     */
+    bool is_conceding;
     struct vrrp_reply_limits reply_limits; /* Rate limits for replies to other Active routers. */
     struct monotime last_sent_at;
     struct monotime last_periodic_at; /* Time of the last advert triggered by the Adver_Timer. */
-    /* Last advert from the current or previous followed router; 0 means never. */
+    /* When the last advert from the current or previous Active router arrived; 0 means never. */
     struct monotime last_received_at;
-    struct address active_address; /* The followed Active router; family 0 if none was seen. */
+    /* Address of the Active router that this Backup tracks; family 0 if none was seen. */
+    struct address active_address;
     uint8_t active_priority;
-    uint64_t reply_advert_count; /* Number of adverts sent in reply to routers of lower rank. */
-    /* Resignations from routers other than the followed Active router. */
+    /* Number of adverts sent in reply to another Active router that loses the election. */
+    uint64_t reply_advert_count;
+    /* Number of adverts with priority 0 from routers other than the tracked Active router. */
     uint64_t resignations_ignored;
 };
 

@@ -5,15 +5,16 @@
 
 #include "base/macro.h"
 
+/* A packet is late 5/4 intervals after the previous packet. */
+#define LATE_QUARTERS 5
 /*
- * Times since the last packet, in quarter intervals: when the next one is late, and when three are
- * lost.
+ * Three adverts count as lost after 13/4 intervals, just over an Active_Down_Interval without the
+ * skew.
  */
-#define LATE_QUARTERS         5
-#define ADVERTS_LOST_QUARTERS 13 /* No sooner than an Active_Down_Interval without the skew. */
+#define ADVERTS_LOST_QUARTERS 13
 /*
- * Minimum tolerance. A frame triggered by a change may be sent just before a periodic one, which
- * can be as late as any other.
+ * Minimum delay before a heartbeat counts as late. An extra heartbeat may announce a very short
+ * time until the periodic one, which still has the usual jitter.
  */
 #define FRAME_LATE_MIN_NS (25 * NS_PER_MS / 2)
 
@@ -59,8 +60,9 @@ void vrrp_liveness_record_frame(struct vrrp_liveness *liveness, int64_t next_fra
     liveness->last_frame = now;
     liveness->frame_interval_ns = next_frame_ns;
     liveness->frame_timeout_ns = timeout_ns;
+    /* Heartbeats continue but adverts have stopped, so the node is no longer Active. */
     if (monotime_reached(adverts_stopped_at, now))
-        liveness->last_advert.ns = 0; /* The node is alive but no longer Active. */
+        liveness->last_advert.ns = 0;
 }
 
 void vrrp_liveness_record_advert(struct vrrp_liveness *liveness, int64_t interval_ns,
@@ -87,7 +89,10 @@ struct vrrp_liveness_result vrrp_liveness_evaluate(const struct vrrp_liveness *l
                                                    struct monotime now)
 {
     const bool frames_timed_out = monotime_reached(frame_timeout_at(liveness), now);
-    /* One process sends both, so a frame after the missing advert proves that the node is alive. */
+    /*
+     * One process sends both heartbeats and adverts, so a heartbeat after the missing advert proves
+     * that the node is alive.
+     */
     const bool adverts_timed_out = monotime_reached(advert_timeout_at(liveness), now) &&
                                    liveness->last_frame.ns < advert_due_at(liveness).ns;
     struct monotime missed_at = MONOTIME_NEVER;

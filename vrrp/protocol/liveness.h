@@ -1,24 +1,31 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * protocol/liveness - determines from its peer frames and adverts whether another node is alive.
+ * protocol/liveness - determines from its heartbeat frames and adverts whether another node is
+ * alive.
  *
- * Pure. A node always sends frames, and also adverts while it is Active. The first late packet of
- * either kind is reported immediately, long before the node counts as silent. reghad then probes
- * the storage node on that host, which takes time, and the circuit breaker measures the silence
- * from the moment the packet was due. An orderly shutdown does not count as silence.
+ * Pure. A node always sends heartbeats, and also adverts while it is Active. The first late packet
+ * of either kind is reported immediately, long before the node counts as silent. reghad can then
+ * start probing the storage node on that host early. The circuit breaker measures the silence from
+ * the moment the packet was due. An orderly shutdown does not count as silence.
  *
- * An Active node sends frames more often (vrrp/protocol/timers), so its failure is noticed sooner.
- * It does not count as unreachable sooner than other nodes, because that timeout depends only on
- * the heartbeat interval.
+ * An Active node sends heartbeats more often (vrrp/protocol/timers), so its failure is noticed
+ * sooner. It does not count as unreachable sooner than other nodes, because that timeout depends
+ * only on the configured heartbeat interval.
  */
 #ifndef VRRP_PROTOCOL_LIVENESS_H
 #define VRRP_PROTOCOL_LIVENESS_H
 
 #include "base/monotime.h"
 
-/* All zero means that the node was never seen. */
+/*
+ * When another node's packets last arrived and how often they are expected. All zero means that the
+ * node was never seen.
+ */
 struct vrrp_liveness {
-    /* Arrival of the last frame and advert; 0 if no further one is expected. */
+    /*
+     * Arrival times of the last heartbeat and the last advert; 0 if no further packet of that kind
+     * is expected.
+     */
     struct monotime last_frame, last_advert;
     int64_t frame_interval_ns, frame_timeout_ns;
     int64_t advert_interval_ns;
@@ -26,13 +33,17 @@ struct vrrp_liveness {
 
 struct vrrp_liveness_result {
     struct monotime missed_at; /* When the first missing packet was due; 0 if none is missing. */
-    bool reachable;            /* A frame arrived within the frame timeout. */
-    bool silent; /* Frames timed out, or three adverts are missing and no frame arrived since. */
+    bool reachable;            /* A heartbeat arrived within the heartbeat timeout. */
+    /*
+     * The heartbeats have timed out, or three adverts are missing and no heartbeat has arrived
+     * since.
+     */
+    bool silent;
 };
 
 /*
- * Records an accepted frame. The next one is due after `next_ns`, and the node is silent after
- * `timeout_ns` without one.
+ * Records an accepted heartbeat. The next heartbeat is due after `next_frame_ns`, and the node
+ * counts as silent after `timeout_ns` without one.
  */
 void vrrp_liveness_record_frame(struct vrrp_liveness *liveness, int64_t next_frame_ns,
                                 int64_t timeout_ns, struct monotime now);
@@ -47,7 +58,10 @@ void vrrp_liveness_record_advert(struct vrrp_liveness *liveness, int64_t interva
 struct vrrp_liveness_result vrrp_liveness_evaluate(const struct vrrp_liveness *liveness,
                                                    struct monotime now);
 
-/* Returns when the view will change if no packet arrives, or MONOTIME_NEVER. */
+/*
+ * Returns when the result of vrrp_liveness_evaluate() will change if no packet arrives, or
+ * MONOTIME_NEVER.
+ */
 struct monotime vrrp_liveness_deadline(const struct vrrp_liveness *liveness, struct monotime now);
 
 #endif

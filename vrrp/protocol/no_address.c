@@ -3,13 +3,17 @@
 
 #include "vrrp/params.h"
 
-/* One check per second gives at least 3 s, longer than a restart of regha-net takes. */
+/*
+ * Checks without any address before the router resigns. At one check per second this is at least 3
+ * s, longer than a restart of regha-net takes.
+ */
 #define FAILED_CHECKS_MAX  4
 #define RETRY_DELAY_MIN_NS (60 * NS_PER_S)
 #define RETRY_DELAY_MAX_NS (1800 * NS_PER_S)
 
 /*
- * If no healthy router is Active, an attempt interrupts no service, so the backoff does not apply.
+ * Whether this node may try again to become Active. If no healthy router is Active, an attempt
+ * interrupts no service, so only the initial delay applies.
  */
 static bool is_retry_due(const struct vrrp_no_address *state, uint8_t active_priority,
                          struct monotime now)
@@ -30,8 +34,8 @@ static void record_failure(struct vrrp_no_address *state, bool kernel_ready, str
 }
 
 /*
- * Counts checks rather than time, so that a stall counts as only one check and the state machine
- * can listen first. A node that has some of the addresses stays Active.
+ * Checks are counted instead of time, so a stall counts as one check and the state machine can
+ * react to it first. A node that has at least one of the addresses stays Active.
  */
 void vrrp_no_address_update(struct vrrp_no_address *state, enum vrrp_address_presence presence,
                             bool kernel_ready, uint8_t active_priority, struct monotime now)

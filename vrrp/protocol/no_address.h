@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * protocol/no_address - decides when an Active router without any of its addresses resigns, and
- * when it retries.
+ * protocol/no_address - decides when an Active router that has none of its virtual addresses
+ * resigns, and when it retries.
  *
  * Pure. Owned by vrrp/group. The router resigns after 3 to 4 s without any address, which is longer
- * than a restart of regha-net takes. If the kernel rejects the addresses, it retries after a minute
- * and doubles the delay after each further failure, because each attempt takes the addresses away
- * from the node that is serving them.
+ * than a restart of regha-net takes. If the kernel rejects the addresses, the router retries after
+ * a minute. The delay doubles after each further failure, because each attempt takes the addresses
+ * away from the node that is serving them.
  */
 #ifndef VRRP_PROTOCOL_NO_ADDRESS_H
 #define VRRP_PROTOCOL_NO_ADDRESS_H
@@ -17,20 +17,28 @@
 #include "base/monotime.h"
 
 struct vrrp_no_address {
-    unsigned failed_check_count; /* Consecutive checks that found no address while Active. */
-    bool has_failed;             /* No address could be added, and the retry is not due yet. */
+    /* Consecutive checks that found none of the virtual addresses while Active. */
+    unsigned failed_check_count;
+    bool has_failed; /* No address could be added, and the retry is not due yet. */
     struct monotime failed_at;
-    /* Delay from `failed_at` to the retry while a healthy router is Active elsewhere. */
+    /*
+     * Delay from `failed_at` until this node may become Active again, if another healthy router is
+     * Active.
+     */
     int64_t retry_delay_ns;
 };
 
 enum vrrp_address_presence {
-    VRRP_PRESENCE_NOT_NEEDED, /* The router is not Active, or is about to resign. */
+    /* The addresses are not needed, because the router is not Active or is about to resign. */
+    VRRP_PRESENCE_NOT_NEEDED,
     VRRP_PRESENCE_NONE,
     VRRP_PRESENCE_SOME, /* At least one address is present. */
 };
 
-/* Call once a second. `active_priority` is the priority of the other Active router, if any. */
+/*
+ * Records whether the virtual addresses are present, and updates `has_failed`. Call once a second.
+ * `active_priority` is the priority of the other Active router, if any.
+ */
 void vrrp_no_address_update(struct vrrp_no_address *state, enum vrrp_address_presence presence,
                             bool kernel_ready, uint8_t active_priority, struct monotime now);
 

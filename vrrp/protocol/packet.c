@@ -18,11 +18,11 @@
 #define CHECKSUM_OFFSET        6
 #define INTERVAL_MASK          0x0fff
 #define V2_AUTH_TYPE_OFFSET    4
-#define V2_INTERVAL_OFFSET     5 /* The field is in whole seconds. */
+#define V2_INTERVAL_OFFSET     5 /* The version 2 interval field is in whole seconds. */
 #define V2_AUTH_NONE           0
 #define V2_AUTH_PASSWORD       1 /* RFC 2338 section 5.3.6 */
 #define CARP_PACKET_BYTES                                                                          \
-    36 /* Where VRRP has the address count, CARP has the number of words after its header, 7. */
+    36 /* CARP packets have this fixed size. Their byte at the offset of VRRP's address count is always CARP_WORDS. */
 #define CARP_WORDS               7
 #define RFC9568_STREAK_THRESHOLD 3
 
@@ -67,7 +67,10 @@ enum vrrp_drop vrrp_packet_strip_ipv4_header(const uint8_t *bytes, size_t length
     return VRRP_ACCEPTED;
 }
 
-/* CARP sends a different message with the protocol number, version and type of VRRP version 2. */
+/*
+ * Whether the packet is CARP, which uses the same protocol number, version and type as VRRP version
+ * 2.
+ */
 static bool is_carp(const struct vrrp_datagram *datagram)
 {
     return datagram->bytes[0] == (VERSION_2 << 4 | TYPE_ADVERTISEMENT) &&
@@ -110,7 +113,10 @@ static uint16_t fold_checksum(uint32_t sum)
     return (uint16_t)sum;
 }
 
-/* RFC 8200 section 8.1; over IPv4, as deployed routers implement RFC 5798 section 5.2.8. */
+/*
+ * Adds the pseudo-header to a checksum. For IPv6 see RFC 8200 section 8.1; for IPv4 this is how
+ * deployed routers implement RFC 5798 section 5.2.8.
+ */
 static uint32_t add_pseudo_header(uint32_t sum, const struct address *source,
                                   const struct address *destination, size_t length_bytes)
 {
@@ -169,8 +175,8 @@ static bool is_known_sender(const struct vrrp_datagram *datagram, const struct v
 }
 
 /*
- * Any unicast destination is accepted, because the kernel delivers only packets addressed to this
- * host.
+ * Whether the packet is a unicast to this host. With unicast transport any unicast destination is
+ * accepted, because the kernel delivers only packets addressed to this host.
  */
 static bool is_unicast_to_this_host(const struct vrrp_datagram *datagram,
                                     const struct vrrp_params *params)
@@ -183,8 +189,9 @@ static bool is_unicast_to_this_host(const struct vrrp_datagram *datagram,
 }
 
 /*
- * Nodes switch between multicast and unicast one at a time, so a known router may send to either
- * the group or this host. Otherwise two nodes would be Active until the last one has switched.
+ * Checks the source and destination addresses. A known router may use multicast or unicast, because
+ * nodes change the transport one at a time. Rejecting either form would leave two nodes Active
+ * during the change.
  */
 static enum vrrp_drop check_endpoints(const struct vrrp_datagram *datagram,
                                       const struct vrrp_params *params)
@@ -211,7 +218,7 @@ static size_t address_size(uint8_t family)
     return family == AF_INET6 ? ADDRESS_IPV6_BYTES : ADDRESS_IPV4_BYTES;
 }
 
-/* Whether the advert's addresses differ from ours, ignoring our first `skip` addresses. */
+/* Whether the advert's addresses differ from ours, ignoring our first `skip_count` addresses. */
 static bool addresses_differ(const uint8_t *bytes, const struct vrrp_params *params,
                              size_t skip_count)
 {
@@ -234,7 +241,7 @@ static bool lacks_link_local(const uint8_t *bytes, const struct vrrp_params *par
     return params->family == AF_INET6 && !addresses_differ(bytes, params, 1);
 }
 
-/* Returns the length of the fields that follow the addresses. */
+/* Returns the length of the authentication data after the addresses, which only version 2 has. */
 static size_t auth_data_bytes(const struct vrrp_params *params)
 {
     return params->version == VERSION_2 ? VRRP_PARAMS_PASSWORD_BYTES : 0;
@@ -247,7 +254,10 @@ static int64_t read_interval_ns(const uint8_t *bytes, const struct vrrp_params *
     return (read_be16(bytes + INTERVAL_OFFSET) & INTERVAL_MASK) * NS_PER_CS;
 }
 
-/* Checks the format; afterwards all fields can be read safely. */
+/*
+ * Checks the advert's version, length, checksum and interval. Afterwards all fields can be read
+ * safely.
+ */
 static enum vrrp_drop check_format(const struct vrrp_datagram *datagram,
                                    const struct vrrp_params *params)
 {
@@ -255,22 +265,26 @@ static enum vrrp_drop check_format(const struct vrrp_datagram *datagram,
 
     if (datagram->bytes[0] >> 4 != params->version)
         return VRRP_DROP_VERSION_MISMATCH;
-    if (count == 0) /* erratum 8299 */
+    if (count == 0) /* RFC 9568 erratum 8299 requires at least one address. */
         return VRRP_DROP_ADDRESS_COUNT;
     if (datagram->length_bytes !=
         HEADER_BYTES + count * address_size(params->family) + auth_data_bytes(params))
         return VRRP_DROP_LENGTH;
     if (detect_checksum_form(datagram) == VRRP_CHECKSUM_AUTO)
         return VRRP_DROP_CHECKSUM;
-    /* Erratum 8301: the down timer would expire immediately, over and over. */
+    /*
+     * Reject an interval of 0 (RFC 9568 erratum 8301), because the Active_Down_Timer would keep
+     * expiring immediately.
+     */
     if (read_interval_ns(datagram->bytes, params) == 0)
         return VRRP_DROP_INTERVAL;
     return VRRP_ACCEPTED;
 }
 
 /*
- * RFC 3768 section 7.1, RFC 2338 section 7.1. With authentication type 0 the data is ignored. A
- * version 2 Backup does not learn the interval, so it must be the same on all routers.
+ * Runs the version 2 receive checks (RFC 3768 section 7.1, RFC 2338 section 7.1). Authentication
+ * type 0 ignores the authentication data. The interval must equal ours, because a version 2 Backup
+ * does not learn it.
  */
 static enum vrrp_drop check_version_2(const struct vrrp_datagram *datagram,
                                       const struct vrrp_params *params)
@@ -299,8 +313,9 @@ static enum vrrp_drop check_content(const struct vrrp_datagram *datagram,
     const struct address first_address =
         address_from_bytes(params->family, datagram->bytes + HEADER_BYTES);
     /*
-     * Erratum 8300. Not applied to a router that lists our other addresses, because both routers
-     * would stay Active.
+     * The first IPv6 address must be link-local (RFC 9568 erratum 8300). An advert that lists
+     * exactly our other addresses is still accepted, because both routers would otherwise stay
+     * Active.
      */
     if (params->family == AF_INET6 && !address_is_link_local(&first_address) &&
         !lacks_link_local(datagram->bytes, params))
@@ -309,8 +324,8 @@ static enum vrrp_drop check_content(const struct vrrp_datagram *datagram,
 }
 
 /*
- * An address owner does not drop another owner's adverts, even in version 2. The one with the
- * greater address stays Active (erratum 8298); otherwise both would.
+ * Adverts from another address owner (priority 255) are accepted, even in version 2. The owner with
+ * the greater address then stays Active (RFC 9568 erratum 8298), instead of both.
  */
 enum vrrp_drop vrrp_packet_decode(const struct vrrp_datagram *datagram,
                                   const struct vrrp_params *params, struct vrrp_advert *ret_advert)
@@ -319,7 +334,8 @@ enum vrrp_drop vrrp_packet_decode(const struct vrrp_datagram *datagram,
     enum vrrp_drop drop = check_format(datagram, params);
 
     /*
-     * A version mismatch from an unknown sender with our VRID is not an error in our configuration.
+     * Count a version mismatch from an unknown sender as a foreign source, because it does not
+     * indicate an error in our configuration.
      */
     if (drop == VRRP_DROP_VERSION_MISMATCH &&
         check_endpoints(datagram, params) == VRRP_DROP_FOREIGN_SOURCE)

@@ -33,7 +33,7 @@ struct vrrp_datagram {
 };
 
 /*
- * An ADVERTISEMENT that passed every check of a virtual router, or one to be sent. Sending needs
+ * A received ADVERTISEMENT that passed all checks, or an ADVERTISEMENT to be sent. Sending uses
  * only `priority`, `checksum` and `lacks_link_local`.
  */
 struct vrrp_advert {
@@ -43,17 +43,27 @@ struct vrrp_advert {
     /* The sender's address is greater than ours (RFC 9568 section 6.4.3). */
     bool sender_is_greater;
     struct monotime received_at;
-    /* The sender is a node or a listed foreign router, so its interval is trusted. */
+    /*
+     * The sender is a cluster node or a configured non-regha router, so its advert interval is
+     * trusted.
+     */
     bool sender_is_listed;
-    /* Checksum form used; VRRP_CHECKSUM_RFC5798 if the version and family allow only one. */
+    /*
+     * The checksum form used. It is VRRP_CHECKSUM_RFC5798 for version 2 and IPv6, which have only
+     * one form.
+     */
     enum vrrp_checksum checksum;
     /* The interval differs from ours; this is logged, but the advert is accepted. */
     bool interval_differs;
     bool addresses_differ;
-    bool lacks_link_local; /* The addresses equal ours without the first, link-local one. */
+    /* The advert lists our IPv6 addresses except for the first, link-local address. */
+    bool lacks_link_local;
 };
 
-/* 224.0.0.18 or ff02::12, RFC 9568 sections 5.1.1.2 and 5.1.2.2. */
+/*
+ * Returns the VRRP multicast address, 224.0.0.18 or ff02::12 (RFC 9568 sections 5.1.1.2 and
+ * 5.1.2.2).
+ */
 struct address vrrp_packet_multicast_group(uint8_t family);
 
 /* Strips the IPv4 header from a packet as read from a raw IPv4 socket. */
@@ -61,15 +71,16 @@ enum vrrp_drop vrrp_packet_strip_ipv4_header(const uint8_t *bytes, size_t length
                                              struct vrrp_datagram *ret_datagram);
 
 /*
- * Runs the checks that need no configuration and returns the VRID, which with the family identifies
- * the virtual router.
+ * Runs the receive checks that need no configuration, and extracts the VRID. The VRID and the
+ * address family identify the virtual router.
  */
 enum vrrp_drop vrrp_packet_peek(const struct vrrp_datagram *datagram, uint8_t *ret_vrid);
 
 /*
- * Runs the remaining checks for the virtual router; call vrrp_packet_peek() first. If neither peers
- * nor foreign routers are configured, a multicast advert is accepted from any source. Returns
- * VRRP_ACCEPTED, or the drop reason with `ret_advert` unchanged.
+ * Runs the receive checks that depend on the virtual router's configuration; call
+ * vrrp_packet_peek() first. Returns VRRP_ACCEPTED, or the drop reason with `ret_advert` unchanged.
+ *
+ * If no peers or non-regha routers are configured, a multicast advert is accepted from any source.
  */
 enum vrrp_drop vrrp_packet_decode(const struct vrrp_datagram *datagram,
                                   const struct vrrp_params *params, struct vrrp_advert *ret_advert);
@@ -79,9 +90,9 @@ size_t vrrp_packet_encode(const struct vrrp_params *params, const struct vrrp_ad
                           const struct address *destination, uint8_t bytes[VRRP_PACKET_BYTES]);
 
 /*
- * Peer behaviour that our own adverts must match. A peer that uses only the RFC 9568 checksum drops
- * adverts with the RFC 5798 one, and a keepalived without a link-local address drops adverts that
- * list one.
+ * Behaviour of other routers that our own adverts must match:
+ * - a router that uses only the RFC 9568 checksum drops adverts with the RFC 5798 checksum;
+ * - a keepalived without a link-local virtual address drops adverts that list one.
  */
 struct vrrp_peer_quirks {
     uint8_t rfc9568_streak; /* Consecutive adverts received with the RFC 9568 checksum. */
@@ -91,8 +102,8 @@ struct vrrp_peer_quirks {
 void vrrp_packet_update_quirks(struct vrrp_peer_quirks *quirks, const struct vrrp_advert *advert);
 
 /*
- * Returns the checksum form to send: the configured one, or for VRRP_CHECKSUM_AUTO the RFC 5798
- * form until peers have used only the other form for a while.
+ * Returns the checksum form to send. With VRRP_CHECKSUM_AUTO that is the RFC 5798 form, unless
+ * several consecutive adverts from peers used the RFC 9568 form.
  */
 enum vrrp_checksum vrrp_packet_choose_checksum(const struct vrrp_peer_quirks *quirks,
                                                enum vrrp_checksum configured_form);

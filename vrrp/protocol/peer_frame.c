@@ -8,12 +8,13 @@
 #define FRAME_TYPE    1
 #define FRAME_VERSION 1
 /*
- * A node times out after 3.5 heartbeat intervals: three frames are missing, the last one for half
- * an interval.
+ * A node times out after 3.5 heartbeat intervals, when the third missing heartbeat is half an
+ * interval late.
  */
 #define TIMEOUT_HALF_INTERVALS 7
 #define FRAME_INTERVAL_MIN_NS  (10 * NS_PER_MS)
-#define FRAME_INTERVAL_MAX_NS  (10 * NS_PER_S) /* Caps the interval that a peer can announce. */
+/* Upper limit for the time until the next heartbeat that a peer can announce. */
+#define FRAME_INTERVAL_MAX_NS (10 * NS_PER_S)
 
 static const struct wire_field router_fields[] = {
     WIRE_INT(vrrp_peer_router, vrid),
@@ -69,7 +70,10 @@ static int64_t clamp_frame_interval_ns(const struct vrrp_peer_frame *frame)
     return MIN(frame_interval_ns, FRAME_INTERVAL_MAX_NS);
 }
 
-/* A node that sends more often than the heartbeat interval does not time out sooner than others. */
+/*
+ * Returns the peer's heartbeat timeout. It is based on at least the configured interval, so a node
+ * that sends more often does not time out sooner.
+ */
 static int64_t compute_timeout_ns(int64_t frame_interval_ns, const struct vrrp_peer_self *self)
 {
     return TIMEOUT_HALF_INTERVALS * MAX(frame_interval_ns, self->heartbeat_ns) / 2;

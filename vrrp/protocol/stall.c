@@ -2,7 +2,8 @@
 #include "vrrp/protocol/stall.h"
 
 /*
- * Tolerance for clock slew: adjtimex(2) can make each of the two clocks up to 10% faster or slower.
+ * A quarter of the measured time is tolerated, because adjtimex(2) can make each of the two clocks
+ * up to 10% faster or slower.
  */
 #define SLEW_DIVISOR 4
 #define STALL_MIN_NS (50 * NS_PER_MS)
@@ -27,8 +28,8 @@ int64_t vrrp_stall_lost_ns(const struct vrrp_stall_times *times, struct monotime
 }
 
 /*
- * Readings are echoed one frame late, so that a node which sends first after its pause still gets
- * back a reading from before the pause.
+ * Timestamps are echoed one heartbeat late. A node that sends a heartbeat right after a stall thus
+ * still gets back a timestamp from before the stall.
  */
 struct vrrp_stall_times vrrp_stall_make_times(struct vrrp_stall *stall,
                                               uint64_t receiver_incarnation,

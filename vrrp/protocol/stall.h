@@ -3,49 +3,54 @@
  * protocol/stall - detects that this machine was paused together with its clock, as a virtual
  * machine can be.
  *
- * Pure. Each peer frame carries the sender's clock, echoes an earlier reading of the receiver's
- * clock, and states how long the sender kept that reading. A reading cannot have been kept for
- * longer than its age, unless the clock that it came from stopped. Network delay, loss and a pause
- * of the other node only increase the age.
+ * Pure. Each heartbeat carries the sender's clock and echoes an earlier timestamp of the receiver.
+ * It also states the echo delay: how long ago the sender received that timestamp. The receiver
+ * compares the echo delay with the timestamp's age on its own clock. The delay can exceed the age
+ * only if the receiver's clock has stopped. Network delay, packet loss and a pause of the other
+ * node only increase the age.
  */
 #ifndef VRRP_PROTOCOL_STALL_H
 #define VRRP_PROTOCOL_STALL_H
 
 #include "base/monotime.h"
 
-/* Clock readings in a peer frame; all zero if not provided. */
+/* The timestamps in a heartbeat that reveal a stopped clock; all zero if not provided. */
 struct vrrp_stall_times {
     int64_t clock_ns;    /* The sender's clock. */
-    int64_t returned_ns; /* An earlier `clock_ns` from the receiver, echoed. */
-    int64_t kept_ns;     /* Time since the sender received the echoed reading. */
-    /* The last advert seen before the sender took over, on the receiver's clock. */
+    int64_t returned_ns; /* Echo of an earlier `clock_ns` that the receiver sent. */
+    int64_t kept_ns;     /* Time since the sender received the echoed timestamp. */
+    /* When the sender last received an advert before it became Active, on the receiver's clock. */
     int64_t followed_ns;
 };
 
 struct vrrp_stall_reading {
-    uint64_t incarnation; /* Another incarnation may have a different clock. */
+    /* ID of the process that sent the timestamp; another process may use a different clock. */
+    uint64_t incarnation;
     int64_t clock_ns;
     struct monotime received_at;
 };
 
-/* Readings of one other node's clock. */
+/* The latest timestamp from another node's clock, and the earlier one that is echoed next. */
 struct vrrp_stall {
     struct vrrp_stall_reading latest_reading, reading_to_echo;
 };
 
 /*
- * Records the clock reading of an accepted frame. Here and below, `received_at` must be sampled
- * after the frame was read.
+ * Records the sender's timestamp from an accepted heartbeat. `received_at`, here and in
+ * vrrp_stall_lost_ns(), must be sampled after the heartbeat was read.
  */
 void vrrp_stall_record_reading(struct vrrp_stall *stall, uint64_t sender_incarnation,
                                int64_t clock_ns, struct monotime received_at);
 
-/* Returns a lower bound on how long our clock stopped; 0 if there is no evidence of a stall. */
+/*
+ * Returns a lower bound on how long this machine's clock was stopped; 0 if the timestamps show no
+ * stall.
+ */
 int64_t vrrp_stall_lost_ns(const struct vrrp_stall_times *times, struct monotime received_at);
 
 /*
- * Returns the readings for a frame to incarnation `to`. `followed` is the last advert seen before
- * we took over, or 0.
+ * Returns the timestamps for a heartbeat to the process with the ID `receiver_incarnation`.
+ * `last_advert_at` is when this node last received an advert before it became Active, or 0.
  */
 struct vrrp_stall_times vrrp_stall_make_times(struct vrrp_stall *stall,
                                               uint64_t receiver_incarnation,

@@ -3,11 +3,16 @@
 
 #include "base/macro.h"
 
-/* Send slots per interval; each carries about a quarter of all adverts. */
+/*
+ * Adverts are aligned to this many send times per interval, so that many routers share one wake-up.
+ */
 #define SLOTS_PER_INTERVAL         4
 #define VERSION_2                  2
 #define LEARNED_INTERVAL_RATIO_MAX 10
-/* Below this interval adverts alone suffice, and a frame costs more than an advert. */
+/*
+ * Below this advert interval no extra heartbeats are sent between adverts. Adverts alone reveal a
+ * failure quickly enough, and they cost less than heartbeats.
+ */
 #define INTERLEAVE_MIN_INTERVAL_NS (50 * NS_PER_MS)
 
 int64_t vrrp_timers_learned_interval_ns(uint8_t version, int64_t own_interval_ns,
@@ -31,7 +36,7 @@ struct monotime vrrp_timers_next_advert(int64_t interval_ns, struct monotime now
     return (struct monotime){due_ns - due_ns % slot_ns};
 }
 
-/* Returns the latest time midway between two adverts that is not after `latest`. */
+/* Returns the latest time midway between two adverts that is not after `limit`. */
 static struct monotime midpoint_before(const struct vrrp_advert_schedule *advert_schedule,
                                        struct monotime limit)
 {

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * protocol/timers - computes when adverts and peer frames are due, and how long a Backup waits.
+ * protocol/timers - computes when adverts and heartbeats are due, and how long a Backup waits.
  *
  * Pure. Skew_Time is in vrrp/params.h, because reghad also displays it.
  *
@@ -12,18 +12,19 @@
 #include "vrrp/params.h"
 
 /*
- * Returns the interval to assume for an Active router that advertises `offered_ns`. Version 3 uses
- * the advertised value, but caps it at ten times ours for a router that is not listed in the
- * configuration, so that an unknown sender cannot make us wait for minutes. Version 2 always uses
- * our own interval.
+ * Returns the Active_Adver_Interval to use for an Active router that advertises `advertised_ns`.
+ * Version 2 always uses our own interval, and version 3 the advertised one.
+ *
+ * For a sender that is not in the configuration, the result is at most ten times our own interval.
+ * An unknown sender thus cannot delay a failover for minutes.
  */
 int64_t vrrp_timers_learned_interval_ns(uint8_t version, int64_t own_interval_ns,
                                         int64_t advertised_ns, bool is_sender_listed);
 
 /*
- * Returns when the second advert is due if the first is sent `now`: up to a quarter interval early,
- * aligned to one of four slots per interval that all virtual routers share. A process with hundreds
- * of routers thus serves many per wake-up. Later adverts are exactly one interval apart.
+ * Returns when the next advert is due after an unscheduled advert sent `now`. The time is rounded
+ * down to one of four slots per interval, so that hundreds of routers need few wake-ups. Later
+ * adverts are exactly one interval apart.
  */
 struct monotime vrrp_timers_next_advert(int64_t interval_ns, struct monotime now);
 
@@ -34,10 +35,11 @@ struct vrrp_advert_schedule {
 };
 
 /*
- * Returns when the next peer frame is due if one is sent `now`. A dead host is detected when its
- * next packet is missing. An Active node whose advert interval is shorter than the heartbeat
- * therefore sends frames at the advert interval, midway between adverts, so that a packet is due
- * twice per interval.
+ * Returns when the next heartbeat is due if one is sent `now`.
+ *
+ * An Active node whose advert interval is shorter than the heartbeat interval sends a heartbeat
+ * midway between every two adverts. Peers then expect a packet twice per advert interval and detect
+ * a dead host sooner.
  */
 struct monotime vrrp_timers_next_frame(int64_t heartbeat_ns,
                                        const struct vrrp_advert_schedule *advert_schedule,

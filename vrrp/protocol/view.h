@@ -23,7 +23,10 @@ struct vrrp_view {
 
 void vrrp_view_fini(struct vrrp_view *view);
 
-/* Returns 0 or -ENOMEM. */
+/*
+ * Store regha-net's latest report on a link or on a router's addresses. Both functions return 0 or
+ * -ENOMEM.
+ */
 int vrrp_view_store_link(struct vrrp_view *view, const struct kernel_link *link);
 int vrrp_view_store_status(struct vrrp_view *view, const struct kernel_status *status);
 
@@ -33,15 +36,18 @@ int vrrp_view_store_status(struct vrrp_view *view, const struct kernel_status *s
  */
 void vrrp_view_clear_statuses(struct vrrp_view *view);
 
-/* Both return NULL if there is no report yet. */
+/*
+ * Return regha-net's latest report on a link or on a router's addresses; NULL if there is no report
+ * yet.
+ */
 const struct kernel_link *vrrp_view_link(const struct vrrp_view *view, const char *interface);
 const struct kernel_status *vrrp_view_status(const struct vrrp_view *view,
                                              const struct vrrp_params *params);
 
-/* Whether the link is up and regha-net holds every address of `params`. */
+/* Whether the link is up and regha-net has added every virtual address of `params`. */
 bool vrrp_view_has_all_addresses(const struct vrrp_view *view, const struct vrrp_params *params);
 
-/* Whether at least one address of `params` is present. */
+/* Whether at least one virtual address of `params` is present on the interface. */
 bool vrrp_view_has_any_address(const struct vrrp_view *view, const struct vrrp_params *params);
 
 /* Whether regha-net has removed the addresses of `params`, or never had them. */

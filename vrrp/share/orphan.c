@@ -4,16 +4,19 @@
 #include "base/fnv.h"
 
 /*
- * A receiving client sends at most this much per segment: a keepalive, or HTTP/2 window updates in
- * TLS.
+ * A client that is downloading sends at most this much data per segment: a keepalive, or HTTP/2
+ * window updates in TLS.
  */
 #define RECEIVER_DATA_BYTES_MAX 64
-/* The window stays open so that a client with more data sends it, and is then reset. */
+/*
+ * TCP window in our FIN. It is nonzero so that a client with more data sends it and then gets a
+ * reset.
+ */
 #define FIN_WINDOW_BYTES 1024
 /*
- * A client in TIME-WAIT replies to every FIN with its last ACK, immediately and forever. After this
- * many FINs one segment is left unanswered, which ends the exchange. A client that lost the FINs is
- * challenged again.
+ * After this many unacknowledged FINs, one client segment is left unanswered. This ends an endless
+ * exchange with a client in TIME-WAIT, which answers every FIN with its last ACK. A client that has
+ * merely lost the FINs gets another one for a later segment.
  */
 #define UNACKED_FINS_MAX 4
 

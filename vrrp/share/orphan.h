@@ -15,14 +15,17 @@
 #define VRRP_ORPHAN_TABLE_SIZE 2048
 
 /*
- * Hash table of recently terminated connections. An evicted connection is merely terminated and
- * counted again.
+ * Hash table of recently terminated connections. Evicting an entry is harmless: the connection is
+ * only terminated and counted again.
  */
 struct vrrp_orphans {
     struct vrrp_orphan {
         uint32_t hash;     /* Hash of the connection's addresses and ports. */
         uint32_t sequence; /* Sequence number of the FIN or RST that was sent. */
-        /* Consecutive unacknowledged FINs, including those of evicted connections. */
+        /*
+         * Number of consecutive FINs that the client has not acknowledged. Connections that hash to
+         * the same entry use the same count.
+         */
         uint8_t unacked_fins;
     } entries[VRRP_ORPHAN_TABLE_SIZE];
 };
@@ -30,7 +33,7 @@ struct vrrp_orphans {
 enum vrrp_orphan_verdict {
     VRRP_ORPHAN_IGNORE,
     VRRP_ORPHAN_REPLY_NEW, /* Send the reply; it terminates a connection not seen before. */
-    /* Send the reply; the connection was already terminated, by us or by its client. */
+    /* Send the reply; the connection has already been terminated by this node or by the client. */
     VRRP_ORPHAN_REPLY_REPEATED,
 };
 

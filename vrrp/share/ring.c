@@ -14,13 +14,14 @@
 #define PATH_LATE_TICKS       5
 #define PATH_BROKEN_TICKS     50
 /*
- * A broken path is tested less often, because packets for a host that is down wait for ARP and fill
- * the socket.
+ * A node that has stopped replying is tested only every this many ticks, because packets to a dead
+ * host wait for ARP and fill the socket buffer.
  */
 #define BROKEN_PATH_TEST_INTERVAL_TICKS 5
-/* Limit per read, so that a flood cannot starve the timers. */
+/* Maximum packets per read, so that a flood cannot starve the timers. */
 #define PACKETS_PER_READ_MAX 32
-#define LOOPBACK_IFINDEX     1 /* lo has this index in every network namespace. */
+/* The loopback interface has this index in every network namespace. */
+#define LOOPBACK_IFINDEX     1
 #define MEMBERSHIP_SETTLE_NS (2 * NS_PER_S)
 #define LOG_INTERVAL_NS      (60 * NS_PER_S)
 
@@ -42,7 +43,7 @@ static void set_path_state(struct vrrp_ring *ring, struct vrrp_ring_port *port, 
     ring->on_report(ring->owner, &port->state);
 }
 
-/* Receiving. */
+/* Marks the node that reflected this test packet as reachable. */
 
 static void handle_test_reply(struct vrrp_ring *ring, struct vrrp_ring_port *port,
                               const struct segment *reply)
@@ -67,7 +68,8 @@ static void terminate_orphan(struct vrrp_ring *ring, struct vrrp_ring_port *port
     const enum vrrp_orphan_verdict verdict =
         vrrp_orphan_build_reply(&ring->orphans, segment, &reply);
 
-    if (verdict != VRRP_ORPHAN_IGNORE) /* If sending fails, the client is challenged again. */
+    /* A send error is ignored, because the client's next segment triggers another reply. */
+    if (verdict != VRRP_ORPHAN_IGNORE)
         (void)raw_send(&ring->raw_sockets, &reply, &reply.to);
     if (verdict != VRRP_ORPHAN_REPLY_NEW)
         return;
@@ -80,10 +82,12 @@ static void terminate_orphan(struct vrrp_ring *ring, struct vrrp_ring_port *port
 }
 
 /*
- * Whether ring membership is stable. A node that has just returned, for example after a partition,
- * is not in the ring yet, and one that has just left may route packets back. A segment may then
- * have missed its node, so it is ignored and the client retransmits it. Adverts are checked too,
- * because they arrive before frames, which wait for ARP.
+ * Whether no node has joined or left the forwarding ring recently. During such a change, for
+ * example after a partition, a segment may miss the node that owns its connection. The segment is
+ * then ignored, and the client retransmits it.
+ *
+ * Adverts are checked too, because they reveal a returning node sooner than heartbeats, which wait
+ * for ARP.
  */
 static bool is_membership_stable(const struct vrrp_peers *peers, struct monotime now)
 {
@@ -132,9 +136,12 @@ static void handle_readable(struct loop_io *io, unsigned events, struct monotime
     }
 }
 
-/* Sockets. */
+/* Opening and closing the sockets. */
 
-/* With protocol 0 no packet arrives before the filter is attached. */
+/*
+ * Opens the socket that captures marked packets on the loopback interface. With protocol 0 it
+ * receives nothing until bind(), so the filter can be attached first.
+ */
 static int open_capture_socket(void)
 {
     struct sock_filter program[] = {
@@ -187,20 +194,23 @@ static void open_sockets(struct vrrp_ring *ring, struct monotime now)
                 strerror(-result));
 }
 
-/* Sending. */
+/* Sends one test packet to a node, and updates the state of the path to that node. */
 
 static void test_node(struct vrrp_ring *ring, struct vrrp_ring_port *port, size_t node_index)
 {
     const struct kernel_share_goal *goal = &port->goal;
     const struct segment test_packet = {
         .from = get_test_source_address(goal->addresses[0].family),
-        /* Rotate through the addresses, because the node may lack a new one. */
+        /*
+         * Test each virtual address in turn, because the other node may not have a newly added
+         * address yet.
+         */
         .to = goal->addresses[ring->tick_count % goal->address_count],
         .from_port = KERNEL_SHARE_TEST_REQUEST,
         .to_port = goal->port,
         .sequence = goal->nodes[goal->self_index].id,
         .ack_number = goal->nodes[node_index].id,
-        .flags = SEGMENT_RST, /* A host without the rules does not reply to a RST. */
+        .flags = SEGMENT_RST, /* A host without the load-balancing rules does not reply to a RST. */
     };
     const bool is_broken = port->unanswered_tests[node_index] >= PATH_BROKEN_TICKS;
 
@@ -208,7 +218,10 @@ static void test_node(struct vrrp_ring *ring, struct vrrp_ring_port *port, size_
         set_path_state(ring, port, node_index, is_broken ? VRRP_RING_BROKEN : VRRP_RING_LATE);
     if (is_broken && ring->tick_count % BROKEN_PATH_TEST_INTERVAL_TICKS != 0)
         return;
-    /* A full socket buffer is not evidence against the node, but a firewall's rejection is. */
+    /*
+     * A test that fails on a full local socket buffer does not count as unanswered. A test that a
+     * firewall rejects does count.
+     */
     const int r = raw_send(&ring->raw_sockets, &test_packet, &goal->nodes[node_index].address);
     port->unanswered_tests[node_index] += !is_broken && r != -EAGAIN && r != -ENOBUFS;
 }
@@ -232,7 +245,10 @@ static void handle_tick(struct loop_timer *timer, struct monotime now)
     }
 }
 
-/* Applying goals. */
+/*
+ * Copies a node's path test results from the port's previous state, if the node's ID and address
+ * are unchanged.
+ */
 
 static void copy_node_state(const struct vrrp_ring_port *previous_port, struct vrrp_ring_port *port,
                             size_t node_index)

@@ -1,21 +1,22 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * share/ring - packet I/O for shared ports: tests the path to each node and terminates orphaned
- * connections.
+ * share/ring - packet I/O for load-balanced ports: tests the path to each node and terminates
+ * connections that no node owns (orphans).
  *
- * regha-net's rules do the load balancing (vrrp/kernel/share/share.h); a node passes a segment of
- * an unknown connection to the next node of the ring. The rules copy two kinds of packets to lo,
- * where this module reads them, because regha-net parses no network input:
+ * regha-net's rules do the load balancing (vrrp/kernel/share/share.h). A node passes a TCP segment
+ * of an unknown connection to the next node of the forwarding ring. regha-net parses no network
+ * input, so the rules copy two kinds of packets to the loopback interface, where this module reads
+ * them:
  *
- * - Replies to test packets. Ten times a second each node is sent a packet that looks like a
- *   load-balanced one, with a source address that is not this host's, and the node's rules reflect
- *   it. A reply proves that the host is up, that its rules are installed, and that no switch or
- *   firewall drops such packets. Unanswered packets are counted rather than time, so that a stalled
- *   host does not blame others.
- * - Segments that went around the whole ring without finding their connection. vrrp/share/orphan
- *   builds the reply.
+ * - Replies to test packets. Ten times a second each node is sent a packet that looks
+ *   load-balanced, with a source address that is not this host's. The node's rules reflect it. A
+ *   reply proves that the host is up, that its rules are installed, and that no switch or firewall
+ *   drops such packets. Unanswered packets are counted instead of time, so that a stalled host does
+ *   not mark other nodes as failed.
+ * - Segments that went around the whole forwarding ring without finding their connection.
+ *   vrrp/share/orphan builds the reply.
  *
- * The sockets are open only while a port is shared.
+ * The sockets are open only while a port is load-balanced.
  */
 #ifndef VRRP_SHARE_RING_H
 #define VRRP_SHARE_RING_H
@@ -29,13 +30,14 @@
 
 struct vrrp_ring_port {
     struct kernel_share_goal goal;
-    struct vrrp_ring_state state; /* Its nodes are in the same order as the goal's. */
-    unsigned
-        unanswered_tests[KERNEL_SHARE_NODES_MAX]; /* Consecutive ticks without a reply, per node. */
+    /* The state reported to reghad; its nodes are in the same order as in `goal`. */
+    struct vrrp_ring_state state;
+    /* Consecutive test packets without a reply, per node. */
+    unsigned unanswered_tests[KERNEL_SHARE_NODES_MAX];
 };
 
 struct vrrp_ring {
-    /* The caller sets the members down to `owner`. */
+    /* The caller sets `loop`, `peers`, `on_report` and `owner` before vrrp_ring_init(). */
     struct loop *loop;
     const struct vrrp_peers *peers;
     void (*on_report)(void *owner, const struct vrrp_ring_state *state);
@@ -54,7 +56,10 @@ struct vrrp_ring {
 void vrrp_ring_init(struct vrrp_ring *ring);
 void vrrp_ring_fini(struct vrrp_ring *ring);
 
-/* Applies the complete set of goals. Ports and nodes that remain keep their state. */
+/*
+ * Applies the desired state of all load-balanced ports. Ports and nodes that are still configured
+ * keep their state.
+ */
 void vrrp_ring_set_goals(struct vrrp_ring *ring, const struct kernel_share_goals *goals,
                          struct monotime now);
 
