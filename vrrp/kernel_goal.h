@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * vrrp/kernel_goal - fills in the fields of a kernel_goal that derive from a virtual router's
- * parameters.
+ * vrrp/kernel_goal - builds the desired address state for regha-net (struct kernel_goal) from a
+ * virtual router's parameters.
  *
  * Pure.
  */
@@ -12,8 +12,9 @@
 #include "vrrp/params.h"
 
 /*
- * `guard_ns` is the value from `params`, or 0 if adverts cannot be marked. Returns whether the
- * addresses changed.
+ * Copies the router's parameters into the message for regha-net. `guard_ns` is the self-fencing
+ * timeout from `params`, or 0 if adverts cannot carry a packet mark. Returns whether the addresses
+ * changed.
  */
 bool vrrp_kernel_goal_fill(struct kernel_goal *goal, const struct vrrp_params *params,
                            int64_t guard_ns);

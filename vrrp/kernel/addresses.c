@@ -16,9 +16,10 @@
 #include "vrrp/kernel/vmac/macvlan.h"
 
 /*
- * sends states to reghad and regha-vrrp, and logs what people should know.
+ * Status reports to reghad and regha-vrrp, and log messages.
  *
- * A state is sent when it differs from the one that was sent last; counters alone each second.
+ * A status is sent when it differs from the last one sent. If only counters changed, it is sent at
+ * most once a second.
  */
 
 #define REPORT_LOG_INTERVAL_NS   NS_PER_S
@@ -128,7 +129,10 @@ static void send_macs(struct kernel_report *report, const struct kernel_links *l
     report->listener.send(report->listener.owner, &kernel_message_macs, &macs);
 }
 
-/* Sends the states that changed. With `counters`, a changed announcement count is enough. */
+/*
+ * Sends each status that changed. A change of only the announcement count is sent only if
+ * `include_counters` is set.
+ */
 static void send_changed_statuses(struct kernel_report *report, struct kernel_state *state,
                                   bool include_counters, struct monotime now)
 {
@@ -141,7 +145,7 @@ static void send_changed_statuses(struct kernel_report *report, struct kernel_st
         send_status(report, state, &state->desired.goals[i], include_counters, now);
 }
 
-/* Sends the last reported version of every state to `listener`. */
+/* Sends the most recent status of every interface and virtual router to `listener`. */
 static void send_snapshot(const struct kernel_report *report, const struct kernel_state *state,
                           const struct kernel_listener *listener)
 {
@@ -153,7 +157,7 @@ static void send_snapshot(const struct kernel_report *report, const struct kerne
         listener->send(listener->owner, &kernel_message_status, &state->desired.goals[i].last_sent);
 }
 
-/* Logs that an address was added repeatedly and still lacks our tag. */
+/* Logs that an address was added repeatedly and still lacks the tag that marks it as regha's. */
 static void log_untagged_address(struct kernel_report *report, const struct kernel_change *change,
                                  struct monotime now)
 {
@@ -170,7 +174,10 @@ static void log_untagged_address(struct kernel_report *report, const struct kern
             kernel.release);
 }
 
-/* Logs the outcome of an address change if it is noteworthy. `error` is 0 or an errno. */
+/*
+ * Logs an address change that failed, restored an address or removed a leftover one. `error` is 0
+ * or an errno.
+ */
 static void log_address_change(struct kernel_report *report, const struct kernel_change *change,
                                enum kernel_outcome outcome, int error, struct monotime now)
 {
@@ -196,7 +203,7 @@ static void log_address_change(struct kernel_report *report, const struct kernel
                  change->ifindex, (unsigned long long)suppressed);
 }
 
-/* Logs that a request could not be sent. */
+/* Logs that a netlink request could not be sent. */
 static void log_send_error(struct kernel_report *report, int error, struct monotime now)
 {
     uint64_t suppressed;
@@ -207,13 +214,17 @@ static void log_send_error(struct kernel_report *report, int error, struct monot
                 "error=\"%s\" suppressed=%llu", strerror(error), (unsigned long long)suppressed);
 }
 
-/* Reconciliation of addresses, and announcements. */
-
-/* Saves the original sysctl values for the next regha-net. */
+/*
+ * File in which the original sysctl values are saved, so that a restarted regha-net can restore
+ * them.
+ */
 #define SAVED_SYSCTLS_PATH PROCESS_RUNTIME_DIR "/net/sysctls"
-/* Limit per callback; the rest follows after other descriptors are served. */
+/*
+ * Maximum number of address changes per callback. Further changes follow after other descriptors
+ * were served.
+ */
 #define CHANGES_MAX 1024
-/* After a renewal, the next one is not due before this time. */
+/* Minimum time between two rounds of address lifetime renewals. */
 #define RENEW_MIN_NS     (KERNEL_RECONCILE_RENEW_NS / 2)
 #define REPLY_TIMEOUT_NS (100 * NS_PER_MS)
 #define REPLY_POLL_NS    (20 * NS_PER_MS)
@@ -234,19 +245,20 @@ struct kernel_addresses {
     uint32_t dump_generation; /* Generation number of the last full netlink dump. */
     bool is_dumping;          /* A dump is being read. */
     bool links_changed;
-    bool has_backlog;             /* More changes are pending than fit in one callback. */
-    bool is_released;             /* Shutting down; events are ignored. */
-    bool dirty;                   /* A reported state may have changed. */
-    struct monotime requested_at; /* Since when replies are outstanding; 0 if none are. */
-    struct monotime now;          /* Time of the current callback. */
+    bool has_backlog; /* More address changes are pending than fit in one callback. */
+    bool is_released; /* Shutting down; events are ignored. */
+    bool dirty;       /* Something changed that may need to be reported to reghad and regha-vrrp. */
+    /* Time since which netlink replies have been outstanding; 0 if none are. */
+    struct monotime requested_at;
+    struct monotime now; /* Time of the current callback. */
     struct log_limit memory_log_limit;
 };
 
 static void run_pass(struct kernel_addresses *addresses, struct monotime now);
 
-/* Kernel events. */
+/* Handling of link and address events from the kernel. */
 
-/* A mere renewal is not a state change. */
+/* Whether the event adds or changes an address. A lifetime renewal does not count as a change. */
 static bool has_entry_changed(const struct kernel_observed_entry *known_entry,
                               const struct kernel_observed_entry *event)
 {
@@ -254,7 +266,10 @@ static bool has_entry_changed(const struct kernel_observed_entry *known_entry,
            known_entry->usable != event->usable || known_entry->scope != event->scope;
 }
 
-/* A dump does not show when an address was renewed, so that time is kept from its last event. */
+/*
+ * Records an address from a netlink event or dump. A dump does not show when the address was last
+ * renewed, so the time of its last event is kept.
+ */
 static void handle_address(void *owner, const struct kernel_observed_entry *event, bool is_removed)
 {
     struct kernel_addresses *addresses = owner;
@@ -263,8 +278,9 @@ static void handle_address(void *owner, const struct kernel_observed_entry *even
         kernel_observed_find(&addresses->state.observed, event->ifindex, &event->address);
     uint64_t suppressed;
 
+    /* Ignore another program's copy of the address, which regha's address is about to replace. */
     if (known_entry != NULL && known_entry->is_placeholder && !event->tagged)
-        return; /* Another program's address, which ours is about to replace. */
+        return;
     const bool has_changed = is_removed || has_entry_changed(known_entry, event);
     addresses->dirty |= has_changed;
     addresses->state.links.change_count += has_changed && !event->tagged;
@@ -359,8 +375,8 @@ static void read_events(void *owner)
 }
 
 /*
- * While addresses remain to be added, repeats are postponed, because first announcements are
- * urgent.
+ * Sends the gratuitous ARP and Neighbor Advertisements that are due. While addresses remain to be
+ * added, only the first announcement of each address is sent and the repeats are postponed.
  */
 static void send_announcements(struct kernel_addresses *addresses)
 {
@@ -387,7 +403,7 @@ static void handle_reply(void *owner, const struct kernel_change *change, int er
                          struct monotime now)
 {
     struct kernel_addresses *addresses = owner;
-    /* A failure is logged when the address event arrives. */
+    /* Ignore an allocation failure here; it is logged when the address event arrives. */
     (void)kernel_state_reserve_address(&addresses->state);
     const enum kernel_outcome outcome =
         kernel_reconcile_handle_reply(&addresses->state.reconcile, change, error, now);
@@ -419,7 +435,8 @@ static void handle_reply(void *owner, const struct kernel_change *change, int er
 }
 
 /*
- * Announces each batch as soon as the kernel has applied it. Returns whether all changes were sent.
+ * Sends the address changes to the kernel in batches, and announces each batch as soon as it is
+ * applied. Returns whether all changes were sent.
  */
 static bool apply_changes(struct kernel_addresses *addresses, const struct kernel_change *changes,
                           size_t count)
@@ -440,8 +457,8 @@ static bool apply_changes(struct kernel_addresses *addresses, const struct kerne
 }
 
 /*
- * Whether no replies are outstanding. Replies that time out were lost, so the kernel state is
- * dumped again instead.
+ * Returns true if no netlink replies are outstanding. After a timeout the replies count as lost:
+ * the function reads all addresses from the kernel again and returns true.
  */
 static bool check_replies(struct kernel_addresses *addresses)
 {
@@ -462,7 +479,10 @@ static bool check_replies(struct kernel_addresses *addresses)
     return true;
 }
 
-/* Applies the missing changes. Returns when to run again. */
+/*
+ * Applies the address changes that are needed to reach the desired state. Returns when to run
+ * again.
+ */
 static struct monotime converge(struct kernel_addresses *addresses)
 {
     struct kernel_change changes[CHANGES_MAX];
@@ -480,7 +500,10 @@ static struct monotime converge(struct kernel_addresses *addresses)
     return count > 0 ? addresses->now : next;
 }
 
-/* Returns whether any address became guarded or unguarded, which changes its lifetime. */
+/*
+ * Updates the self-fencing rules. Returns true if any address gained or lost their protection,
+ * which changes the address's lifetime.
+ */
 static bool update_guard(struct kernel_addresses *addresses)
 {
     bool changed = false;
@@ -508,7 +531,10 @@ static void handle_guard_changed(void *owner, struct monotime now)
     run_pass(addresses, now);
 }
 
-/* Runs after every event; see addresses.h. */
+/*
+ * Brings addresses, announcements and self-fencing rules up to date. It runs after every event;
+ * addresses.h lists the steps.
+ */
 static void run_pass(struct kernel_addresses *addresses, struct monotime now)
 {
     const bool had_backlog = addresses->has_backlog;
@@ -529,7 +555,7 @@ static void run_pass(struct kernel_addresses *addresses, struct monotime now)
         send_changed_statuses(&addresses->report, &addresses->state, false, now);
     addresses->state.reconcile.is_converged &= !addresses->dirty;
     addresses->dirty = false;
-    /* On -ENOMEM, the next event runs the pass. */
+    /* If the timer cannot be set (-ENOMEM), the next event calls this function again. */
     (void)loop_timer_set(addresses->loop, &addresses->work_timer, next);
 }
 
@@ -538,7 +564,7 @@ static void handle_work_timer(struct loop_timer *timer, struct monotime now)
     run_pass(timer->owner, now);
 }
 
-/* Interface for goals.c. */
+/* Setup and public functions. */
 
 static int open_submodules(struct kernel_addresses *addresses, struct monotime now, struct err *err)
 {
@@ -634,8 +660,8 @@ int kernel_addresses_set_goals(struct kernel_addresses *addresses,
     if (r < 0)
         return r;
     /*
-     * Late replies would refer to entries of the previous set; their effects still arrive as
-     * events.
+     * Discard outstanding netlink requests, because their replies would refer to the previous
+     * desired state. Their effects still arrive as kernel events.
      */
     kernel_address_request_forget(addresses->requester);
     addresses->requested_at = (struct monotime){0};
@@ -649,8 +675,8 @@ int kernel_addresses_set_goals(struct kernel_addresses *addresses,
     kernel_desired_find_devices(&addresses->state.desired, &addresses->state.links);
     kernel_announce_restart_requested(&addresses->state, now);
     /*
-     * Defer the work to the end of the loop pass, because virtual routers that fail over together
-     * arrive in many sets.
+     * Defer the work to the end of the loop iteration, because virtual routers that fail over
+     * together arrive as many separate updates.
      */
     if (loop_timer_set(addresses->loop, &addresses->work_timer, now) < 0)
         run_pass(addresses, now);

@@ -1,26 +1,26 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * addresses - keeps the kernel's addresses in line with the goals, and announces them.
+ * addresses - adds, removes and announces virtual IP addresses as regha-vrrp requests.
  *
  * This is the core of regha-net. It owns struct kernel_state, which the related modules may read:
- * - links: the interfaces, from observe;
- * - observed: the addresses that the kernel has, from observe;
- * - wanted: regha-vrrp's goals, with a desired state, an announcement schedule and a history per
- *   address;
- * - reconcile: the difference between observed and wanted.
+ * - links: the network interfaces, from address/observe;
+ * - observed: the addresses that the kernel has, from address/observe;
+ * - desired: the state that regha-vrrp requests (one kernel_goal per virtual router), with an
+ *   announcement schedule and a history per address;
+ * - reconcile: the difference between observed and desired.
  *
- * Goals, kernel events, netlink replies and timers all lead to run_pass(), which:
+ * A new desired state, a kernel event, a netlink reply or a timer leads to run_pass(), which:
  *
  *     1. reads the queued kernel events;
  *     2. creates the devices for virtual MAC addresses (macvlan);
  *     3. requests the missing changes (reconcile, address/request), up to 1,024 per
  *        callback, and announces each batch as soon as the kernel has applied it;
  *     4. sends the announcements that are due (pace);
- *     5. replaces the guard's rules if goals or interfaces changed (guard);
- *     6. sends changed states to reghad and regha-vrrp (report).
+ *     5. replaces the self-fencing rules if addresses or interfaces changed (guard);
+ *     6. sends changed states to reghad and regha-vrrp.
  *
- * A takeover waits for steps 1 to 4, so the guard comes later: libnftables needs milliseconds for
- * its rules. Added and removed addresses are also passed to stale_clients.
+ * A failover waits for steps 1 to 4. The self-fencing rules come later because libnftables needs
+ * milliseconds for them. Added and removed addresses are also passed to stale_clients.
  */
 #ifndef VRRP_KERNEL_ADDRESSES_H
 #define VRRP_KERNEL_ADDRESSES_H
@@ -30,7 +30,7 @@
 #include "base/loop.h"
 #include "vrrp/kernel/address/state.h"
 
-/* Receives each state that is sent. */
+/* Callback that delivers regha-net's status messages to one client or to all clients. */
 struct kernel_listener {
     void *owner;
     void (*send)(void *owner, const struct wire_layout *layout, const void *state);
@@ -38,7 +38,7 @@ struct kernel_listener {
 
 struct kernel_report {
     struct kernel_listener listener;
-    /* As last sent; `links_change_count` is the links' change count at that time. */
+    /* The MAC address list that was last sent, and the link table's change count at that time. */
     struct kernel_macs macs;
     uint32_t links_change_count;
     struct log_limit failure_log, restored_log, stray_log, send_error_log, untagged_log;
@@ -46,29 +46,31 @@ struct kernel_report {
 
 struct kernel_addresses;
 
-/* Summary for the service's status line. */
+/* Summary for the status line that systemctl shows. */
 struct kernel_addresses_summary {
     bool is_vrrp_silent; /* Keepalives from regha-vrrp have stopped. */
     size_t router_count;
-    size_t active_router_count; /* Goals whose addresses this host should hold. */
-    size_t address_count;       /* Number of our addresses that are present. */
+    /* Number of virtual routers whose addresses this host should have. */
+    size_t active_router_count;
+    size_t address_count; /* Number of virtual IP addresses that are present on this host. */
     size_t unsettled_router_count;
 };
 
 int kernel_addresses_new(struct loop *loop, const struct kernel_listener *listener,
                          struct monotime now, struct kernel_addresses **ret_addresses,
                          struct err *err);
-void kernel_addresses_free(struct kernel_addresses *addresses); /* Changes nothing in the kernel. */
+/* Frees memory only; the addresses and rules stay in the kernel. */
+void kernel_addresses_free(struct kernel_addresses *addresses);
 
 struct kernel_state *kernel_addresses_state(struct kernel_addresses *addresses);
 
-/* Calls kernel_wanted_apply() and schedules the resulting work. */
+/* Applies a new desired state from regha-vrrp and schedules the resulting address changes. */
 int kernel_addresses_set_goals(struct kernel_addresses *addresses,
                                const struct kernel_desired_set *set, struct monotime now,
                                struct err *err);
 
 /*
- * Records a keepalive from regha-vrrp. After 3 s without one it counts as gone; see
+ * Records a keepalive from regha-vrrp. After 3 s without one, addresses are no longer renewed; see
  * address/reconcile.h.
  */
 void kernel_addresses_keepalive(struct kernel_addresses *addresses, struct monotime now);
@@ -76,14 +78,19 @@ void kernel_addresses_keepalive(struct kernel_addresses *addresses, struct monot
 /* Call when regha-vrrp has disconnected. */
 void kernel_addresses_handle_disconnect(struct kernel_addresses *addresses, struct monotime now);
 
-/* Sends the last reported version of every state to `listener`. */
+/*
+ * Sends the most recent status of every interface and virtual router to `listener`, for a newly
+ * connected client.
+ */
 void kernel_addresses_send_snapshot(struct kernel_addresses *addresses,
                                     const struct kernel_listener *listener);
 
 /* Reports changed counters. Call it once a second. */
 void kernel_addresses_report_counters(struct kernel_addresses *addresses, struct monotime now);
 
-/* Removes all our addresses for an orderly shutdown. Returns how many are left. */
+/*
+ * Removes all virtual IP addresses for an orderly shutdown. Returns how many could not be removed.
+ */
 size_t kernel_addresses_release(struct kernel_addresses *addresses, struct monotime now);
 
 struct kernel_addresses_summary kernel_addresses_summary(const struct kernel_addresses *addresses,

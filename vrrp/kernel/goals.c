@@ -17,9 +17,13 @@
 #include "vrrp/kernel/share/share.h"
 
 #define TICK_NS NS_PER_S
-/* By then the set elements left by a killed regha-net have expired, and goals have arrived. */
+/*
+ * Delay after startup before stale nftables tables are removed. By then the set elements of a
+ * killed regha-net have expired, and reghad has sent its desired state.
+ */
 #define CLEANUP_DELAY_NS (3 * NS_PER_S)
-#define GOALS_MAX        1024 /* Limit per set, the same as the channel's. */
+/* Maximum number of messages in one commit; equal to the IPC channel's limit. */
+#define GOALS_MAX 1024
 
 static const struct wire_layout *const goal_layouts[] = {
     &kernel_message_goal, &kernel_message_breaker_goal, &kernel_message_hold_goal,
@@ -33,9 +37,12 @@ struct kernel_goals {
     struct kernel_breaker *breaker;
     struct kernel_hold *hold;
     struct kernel_share *share;
-    const struct channel_peer
-        *address_client; /* The connection whose address goals apply; NULL if it has closed. */
-    /* Receives the states meant only for reghad; NULL if not connected. */
+    /* The client that last requested addresses; NULL if it has disconnected. */
+    const struct channel_peer *address_client;
+    /*
+     * reghad's connection, which receives the circuit breaker and load-balancing status; NULL if
+     * not connected.
+     */
     struct channel_peer *reghad;
     bool is_silent; /* `address_client` is connected but sends no keepalives. */
     struct loop_timer tick_timer;
@@ -47,11 +54,15 @@ static void broadcast_state(void *owner, const struct wire_layout *layout, const
 {
     const struct kernel_goals *goals = owner;
 
-    if (goals->server != NULL) /* The server is opened only after the first kernel dump. */
+    /* `server` is NULL during the initial netlink dump, which runs before the socket is opened. */
+    if (goals->server != NULL)
         channel_broadcast(goals->server, layout, state);
 }
 
-/* The channel disconnects a peer if sending fails. */
+/*
+ * Sends a status to one client. The result is ignored because the channel disconnects the client on
+ * failure.
+ */
 static void send_state(void *owner, const struct wire_layout *layout, const void *state)
 {
     (void)channel_send(owner, layout, state, -1);
@@ -98,7 +109,10 @@ static bool may_set_rules(const struct kernel_goals *goals, uid_t user)
     return user == goals->params.reghad_user || user == 0 || user == geteuid();
 }
 
-/* Only logs the rejection: the channel has no replies to goals other than the states. */
+/*
+ * Logs that a client's desired state was rejected. The client is not notified, because the protocol
+ * has no error reply.
+ */
 static void reject_goals(struct kernel_goals *goals, const struct channel_peer *peer,
                          const char *reason, struct monotime now)
 {
@@ -111,7 +125,10 @@ static void reject_goals(struct kernel_goals *goals, const struct channel_peer *
                 (unsigned long long)suppressed);
 }
 
-/* reghad sends the breaker's goal in a set of its own, which has one goal or none. */
+/*
+ * Whether the received messages are for the circuit breaker. reghad commits the breaker's desired
+ * state separately, as one message or none.
+ */
 static bool is_breaker_goal(const struct kernel_goals *goals, const struct channel_peer *peer,
                             const struct channel_goals *received_goals)
 {
@@ -220,8 +237,12 @@ static void handle_closed(void *owner, struct channel_peer *peer, struct monotim
 {
     struct kernel_goals *goals = owner;
 
+    /*
+     * Connections that the circuit breaker blocks are allowed again when their nftables elements
+     * expire.
+     */
     if (goals->reghad == peer)
-        goals->reghad = NULL; /* Its open breakers close by themselves when they expire. */
+        goals->reghad = NULL;
     if (goals->address_client != peer)
         return;
     goals->address_client = NULL;
@@ -253,7 +274,7 @@ static void handle_tick(struct loop_timer *timer, struct monotime now)
                    summary.address_count, summary.active_router_count, summary.router_count,
                    summary.unsettled_router_count > 0 ? ", not all as wanted" : "",
                    summary.is_vrrp_silent ? ", regha-vrrp is away" : "");
-    /* On -ENOMEM, only the process state is no longer sent. */
+    /* If the timer cannot be set (-ENOMEM), only the periodic reports stop. */
     (void)loop_timer_set(goals->loop, timer, monotime_add(now, TICK_NS));
 }
 
@@ -358,7 +379,8 @@ void kernel_goals_close(struct kernel_goals *goals)
         return;
     loop_timer_cancel(goals->loop, &goals->tick_timer);
     loop_timer_cancel(goals->loop, &goals->cleanup_timer);
-    goals->address_client = NULL; /* Do not report this disconnect as a loss. */
+    /* Clear this first, so that closing the server does not log that regha-vrrp is gone. */
+    goals->address_client = NULL;
     channel_server_close(goals->server);
     kernel_breaker_close(goals->breaker);
     kernel_hold_close(goals->hold);

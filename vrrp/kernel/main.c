@@ -1,14 +1,15 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * regha-net: holds and announces the addresses that regha-vrrp requests.
+ * regha-net - adds and announces the virtual IP addresses that regha-vrrp requests.
  *
  * It is a separate process because its requests block on kernel locks that other programs may hold
- * for a long time. We measured 63 ms for an address, while a network namespace teardown held the
- * RTNL lock, and 251 ms for an nftables transaction, while another program loaded a large ruleset.
- * With adverts every 10 ms a Backup takes over after 34 ms of silence, so the process that sends
- * adverts must not block that long.
+ * for a long time. Adding an address was measured to take 63 ms during a network namespace
+ * teardown. An nftables transaction took 251 ms while another program loaded a large ruleset. With
+ * adverts every 10 ms a Backup takes over after 34 ms of silence, so the process that sends adverts
+ * must not block that long.
  *
- * Because it may change the network, it parses no input from other hosts; regha-vrrp does that.
+ * Because regha-net may change the network configuration, it parses no input from other hosts;
+ * regha-vrrp does that.
  */
 #include <linux/capability.h>
 #include <signal.h>
@@ -23,11 +24,13 @@
 #include "base/os/service.h"
 #include "vrrp/kernel/goals.h"
 
-/* Waits for kernel locks that take longer than this are counted as stalls. */
+/*
+ * A callback that runs longer than this, usually waiting for a kernel lock, is counted as a stall.
+ */
 #define STALL_NS (20 * NS_PER_MS)
 /*
- * When thousands of addresses move at once, only adverts may delay the work: regha-vrrp runs at
- * -15.
+ * High priority, for moving thousands of addresses at once, but below that of regha-vrrp (-15),
+ * which sends the adverts.
  */
 #define NICE (-10)
 
@@ -62,7 +65,10 @@ static int find_users(struct kernel_goals_params *params, struct err *err)
     return r;
 }
 
-/* `may_open_raw` keeps CAP_NET_RAW until the send-only packet sockets are open. */
+/*
+ * Drops all capabilities except CAP_NET_ADMIN. With `may_open_raw`, CAP_NET_RAW is kept too, for
+ * opening the raw sockets at startup.
+ */
 static int drop_privileges(bool may_open_raw, struct err *err)
 {
     const struct confine_params params = {

@@ -29,7 +29,7 @@ static const struct wire_field goal_fields[] = {
     WIRE_END,
 };
 
-/* `present` is as long as `addresses`, so they share their count. */
+/* `present` has as many elements as `addresses`, so both arrays use `address_count`. */
 static const struct wire_field status_fields[] = {
     WIRE_TEXT(kernel_status, name),
     WIRE_TEXT(kernel_status, interface),
@@ -180,7 +180,10 @@ const struct wire_layout kernel_message_share_status = {
     "kernel_share_status",
 };
 
-/* Whether the goal names a port and has consistent indices and families. */
+/*
+ * Whether the message has a port and addresses, a valid index for this node, and consistent node
+ * entries.
+ */
 static bool is_share_valid(const struct kernel_share_goal *goal)
 {
     const uint8_t family = goal->addresses[0].family;

@@ -1,11 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * message - the goals that regha-net receives and the states that it sends.
+ * message - the desired state (goals) that regha-net receives and the status messages that it
+ * sends.
  *
  * regha-vrrp sends a kernel_goal for each virtual router and family. reghad sends a
- * kernel_breaker_goal and, during a handover, a kernel_hold_goal. On connect and after each change,
- * both receive a kernel_link for each interface that a goal names, a kernel_status for each goal,
- * and kernel_macs. reghad also receives kernel_breaker_status.
+ * kernel_breaker_goal and, during a handover, a kernel_hold_goal.
+ *
+ * On connect and after each change, both clients receive a kernel_link for each interface in use, a
+ * kernel_status for each virtual router, and kernel_macs. reghad also receives
+ * kernel_breaker_status.
  */
 #ifndef VRRP_KERNEL_MESSAGE_H
 #define VRRP_KERNEL_MESSAGE_H
@@ -16,29 +19,38 @@
 #include "base/net/address.h"
 
 /*
- * A virtual router's port that is load-balanced across all nodes; part of message.h.
+ * Messages for shared ports: TCP ports of a virtual IP address that are load-balanced across all
+ * nodes.
  *
- * reghad sends all share goals as one set, to regha-net (vrrp/kernel/share/share.h) and to
- * regha-vrrp (vrrp/share/ring.h). A set with a single goal whose port is 0 means that nothing is
- * shared.
+ * reghad sends one kernel_share_goal per port, all in one commit, to regha-net
+ * (vrrp/kernel/share/share.h) and to regha-vrrp (vrrp/share/ring.h). A single message with port 0
+ * means that no port is load-balanced.
  */
 
-/* Maximum number of shared ports; each address family counts separately. */
+/* Maximum number of load-balanced ports; each address family counts separately. */
 #define KERNEL_SHARES_MAX          8
 #define KERNEL_SHARE_NODES_MAX     32
 #define KERNEL_SHARE_ADDRESSES_MAX 20
 
-/* The mark of packets that the rules copy to lo, where regha-vrrp reads them. */
+/*
+ * Firewall mark of packets that the load-balancing rules copy to the loopback device, where
+ * regha-vrrp reads them.
+ */
 #define KERNEL_SHARE_MARK_CAPTURED 0x72000400
-/* The mark of packets for a virtual address that are delivered locally, whichever node holds it. */
+/*
+ * Firewall mark of packets for a virtual IP address that are delivered locally, even if another
+ * node has the address.
+ */
 #define KERNEL_SHARE_MARK_LOCAL 0x72000401
-/* The mark of replies from a shared port, which the guard lets pass. */
+/* Firewall mark of replies from a load-balanced port. The self-fencing rules let them pass. */
 #define KERNEL_SHARE_MARK_REPLY 0x72000402
 
 /*
- * A test packet is a TCP reset to the shared port from a dummy address (RFC 7600, RFC 9780). Its
- * sequence number is the ID of the testing node, its acknowledgement number is the ID of the tested
- * node, and its source port marks it as a request or a reply.
+ * Test packets check that load-balanced traffic can reach a node. A test packet is a TCP reset to
+ * the load-balanced port from a dummy address (RFC 7600, RFC 9780):
+ * - The sequence number is the ID of the testing node.
+ * - The acknowledgement number is the ID of the tested node.
+ * - The source port marks the packet as a request or a reply.
  */
 #define KERNEL_SHARE_TEST_IPV4    "192.0.0.8"
 #define KERNEL_SHARE_TEST_IPV6    "100:0:0:1::8"
@@ -46,28 +58,38 @@
 #define KERNEL_SHARE_TEST_REPLY   2
 
 struct kernel_share_node {
-    uint32_t id; /* The same on all nodes. */
-    /* The node's own address on the link; family 0 if unknown, or for this node. */
+    uint32_t id; /* Node ID; every node computes the same value for this node. */
+    /*
+     * The node's non-virtual address on the link. The family is 0 if the address is unknown or the
+     * entry describes the local node.
+     */
     struct address address;
     uint8_t weight;
-    bool in_ring;    /* The node may have connections. */
+    bool in_ring;    /* The node may have open connections, so it is part of the forwarding ring. */
     bool is_serving; /* The node receives new connections. */
 };
 
 struct kernel_share_goal {
-    uint32_t id; /* The same on all nodes. */
+    uint32_t id; /* ID of the load-balanced port; identical on all nodes. */
     char interface[IFNAMSIZ];
     uint16_t port;
     uint8_t address_count;
     struct address addresses[KERNEL_SHARE_ADDRESSES_MAX]; /* All of the same family. */
-    /* Not all nodes have been seen yet: keep the rules unchanged and only report a status. */
+    /*
+     * Set until all nodes have been seen. regha-net then leaves its rules unchanged and only
+     * reports a status.
+     */
     bool is_provisional;
     bool is_draining; /* This node is draining; count its connections with unacknowledged data. */
-    /* A change signals a failover, in which packets to the previous Active node were lost. */
+    /*
+     * Failover counter. A change means that packets sent to the previous Active node may have been
+     * lost.
+     */
     uint8_t failover_count;
     uint8_t self_index;
     uint8_t node_count;
-    struct kernel_share_node nodes[KERNEL_SHARE_NODES_MAX]; /* In ring order. */
+    /* In the order of the forwarding ring. */
+    struct kernel_share_node nodes[KERNEL_SHARE_NODES_MAX];
 };
 
 struct kernel_share_goals {
@@ -76,9 +98,9 @@ struct kernel_share_goals {
 };
 
 enum kernel_share_state {
-    KERNEL_SHARE_WAITING, /* Waiting for a goal that is not provisional. */
+    KERNEL_SHARE_WAITING, /* Waiting until reghad has seen all nodes and sends a final node list. */
     KERNEL_SHARE_INSTALLED,
-    /* The interface has no address of its own that can reach the clients. */
+    /* The interface has no non-virtual address from which the clients can be reached. */
     KERNEL_SHARE_NO_ADDRESS,
     KERNEL_SHARE_NO_ROUTES, /* The kernel rejected the routes. */
     KERNEL_SHARE_NO_RULES,  /* The kernel rejected the rules. */
@@ -91,14 +113,18 @@ struct kernel_share_counters {
     uint64_t sent_bytes, received_bytes; /* Including IP and TCP headers. */
 };
 
-/* Sent in reply to each goal, and once a second. */
+/* Status of one load-balanced port; sent in reply to each kernel_share_goal, and once a second. */
 struct kernel_share_status {
     uint32_t id;
     uint8_t state;          /* enum kernel_share_state */
-    struct address address; /* This node's own address on the link. */
-    /* While draining: connections with data that the client has not acknowledged. */
+    struct address address; /* This node's non-virtual address on the link. */
+    /*
+     * While this node is draining: number of connections with data that the client has not
+     * acknowledged.
+     */
     uint32_t unacked_connections;
-    uint64_t unanswered_syns; /* SYNs accepted from the link since one of them was last answered. */
+    /* Number of SYNs received from the link since the last SYN that was answered. */
+    uint64_t unanswered_syns;
     struct kernel_share_counters counters;
 };
 
@@ -111,29 +137,33 @@ static inline bool kernel_share_goal_matches(const struct kernel_share_goal *goa
     return false;
 }
 
-/* Goals and states of addresses, links and the circuit breaker. */
+/* Messages for addresses, interfaces and the circuit breaker. */
 
 #define KERNEL_NAME_BYTES    32
 #define KERNEL_ADDRESSES_MAX 20
 #define KERNEL_MAC_BYTES     6
 
 /*
- * The tags that identify regha's addresses. The priority (IFA_RT_PRIORITY, since Linux 4.18) is the
- * metric of the address's prefix route; no other program uses this value, and a replace request
- * sets it on an existing address. The protocol (IFA_PROTO, since 5.18) is shown by ip(8) and was
- * the only tag that earlier versions checked; kernels 5.18 to 6.3 do not set it on an existing IPv4
- * address.
+ * The two tags that identify an address as regha's.
+ * - The priority (IFA_RT_PRIORITY, since Linux 4.18) is the metric of the address's prefix route.
+ *   No other program uses this value, and a replace request can set it on an existing address.
+ * - The protocol (IFA_PROTO, since 5.18) is shown by ip(8), and earlier versions of regha checked
+ *   only this tag. Linux 5.18 to 6.3 cannot set it on an existing IPv4 address.
  */
 #define KERNEL_ADDRESS_PRIORITY 0x72656761
 #define KERNEL_ADDRESS_PROTOCOL 0x72
 
 /*
- * The packet mark (SO_MARK) of an advert is this value, the VRID and a bit for IPv6; resignations
- * are unmarked. The guard lets the addresses' traffic pass while marked adverts are being sent.
+ * Base of the firewall mark (SO_MARK) on adverts; the VRID and a bit for IPv6 are added to it.
+ * Adverts with priority 0 are not marked. The self-fencing rules let a virtual router's traffic
+ * pass only while its marked adverts are being sent.
  */
 #define KERNEL_GUARD_MARK      0x72000000
 #define KERNEL_GUARD_MARK_IPV6 0x00000100
-/* The guard counts an advert with this bit and then drops it, so that it never reaches the link. */
+/*
+ * An advert with this mark bit only refreshes the self-fencing timeout. The rules then drop it, so
+ * that it never reaches the link.
+ */
 #define KERNEL_GUARD_MARK_PULSE 0x00000200
 
 /* Name format of a virtual router's macvlan: 4 or 6, the VRID, and the parent interface's index. */
@@ -147,15 +177,24 @@ struct kernel_goal {
     bool should_own; /* Whether this host should have the addresses and announce them. */
     uint8_t address_count;
     struct address addresses[KERNEL_ADDRESSES_MAX];
-    uint8_t announce_repeat; /* Announcements per address in each burst. */
-    /* Interval of the periodic announcements after the bursts; 0 means none. */
+    /* Number of gratuitous ARP packets or Neighbor Advertisements per address in each burst. */
+    uint8_t announce_repeat;
+    /* Interval of the periodic gratuitous ARP that follows the initial bursts; 0 means none. */
     int64_t announce_refresh_ns;
-    uint32_t announce_serial; /* A change triggers new announcements of all addresses. */
-    /* The addresses are blocked this long after the last advert; 0 means no guard. */
+    /* regha-vrrp increments this to have all addresses announced again. */
+    uint32_t announce_serial;
+    /*
+     * Self-fencing timeout: traffic of the addresses is blocked this long after the last advert. 0
+     * disables self-fencing.
+     */
     int64_t guard_ns;
-    /* A change in one counter triggers one announcement of that address. */
+    /*
+     * One counter per address. regha-vrrp increments it to defend the address with one
+     * announcement.
+     */
     uint8_t defend_serials[KERNEL_ADDRESSES_MAX];
-    bool virtual_mac; /* The addresses go on a macvlan with the virtual MAC address. */
+    /* Put the addresses on a macvlan device that has the virtual router's MAC address. */
+    bool virtual_mac;
 };
 
 struct kernel_status {
@@ -163,19 +202,20 @@ struct kernel_status {
     char interface[IFNAMSIZ];
     uint8_t vrid;
     uint8_t family;
-    bool should_own; /* Copied from the goal. */
+    bool should_own; /* Whether this host should have the addresses; copied from the kernel_goal. */
     uint8_t address_count;
     struct address addresses[KERNEL_ADDRESSES_MAX];
     bool
         present[KERNEL_ADDRESSES_MAX]; /* The kernel has the address, whichever program added it. */
-    bool settled;                      /* The kernel's state matches the goal. */
+    bool settled;                      /* The addresses in the kernel match the desired state. */
     int32_t error;                     /* errno of the last failed change, or 0. */
     uint64_t announcements;            /* Number of announcements sent. */
     uint64_t restored_count; /* Addresses added back after another program removed them. */
     uint64_t removed_strays; /* Leftover addresses of a previous regha-net that were removed. */
-    bool guarded;            /* The guard's rules are installed. */
-    uint64_t guard_rebuild_count; /* How often another program removed the guard's rules. */
-    int64_t changed_ns;           /* CLOCK_MONOTONIC time at which `settled` last became true. */
+    bool guarded;            /* The self-fencing rules are installed. */
+    /* Number of times that another program removed the self-fencing rules. */
+    uint64_t guard_rebuild_count;
+    int64_t changed_ns; /* CLOCK_MONOTONIC time at which `settled` last became true. */
     /* Device that carries the addresses: the interface, or a macvlan on it. */
     char device[IFNAMSIZ];
     uint32_t device_index; /* 0 if the device does not exist. */
@@ -187,32 +227,36 @@ struct kernel_link {
     bool up;          /* Administratively up, with carrier. */
     uint8_t mac[KERNEL_MAC_BYTES];
     uint32_t mtu;
-    struct address ipv4; /* The interface's first own (not virtual) address; family 0 if none. */
+    /* The interface's first non-virtual IPv4 address; family 0 if there is none. */
+    struct address ipv4;
     struct address ipv6; /* The first link-local address. */
 };
 
 /*
- * The MAC addresses of this host's interfaces, used to recognise our own packets. If there are too
- * many, those of the newest interfaces are omitted and treated as another host's. The message is
- * resent whenever an interface or an address that is not ours changes, which makes reghad check
- * again where the addresses belong.
+ * The MAC addresses of this host's interfaces, used to recognize this host's own packets. If there
+ * are more than KERNEL_MACS, the newest interfaces are omitted.
+ *
+ * The message is resent whenever an interface or a non-virtual address changes. reghad then checks
+ * again on which interfaces the virtual addresses belong.
  */
 #define KERNEL_MACS 512
 
 struct kernel_macs {
-    uint16_t used_bytes; /* Number of bytes used in `all`. */
+    uint16_t used_bytes; /* Number of bytes used in `addresses`. */
     uint8_t addresses[KERNEL_MACS * KERNEL_MAC_BYTES];
 };
 
 #define KERNEL_BREAKER_PEERS_MAX 64
 /*
- * A cut peer must be reachable again within a second after reghad exits; the margin covers goal
- * delivery and late timers.
+ * How long a storage peer stays blocked after reghad's last request. The peer must be reachable
+ * again within a second after reghad exits; the 100 ms margin covers message delivery and late
+ * timers.
  */
 #define KERNEL_BREAKER_LIFETIME_NS INT64_C(900000000)
 
 /*
- * A storage peer. If `open` (the breaker is open), local and forwarded connections to it are reset.
+ * A storage node that the circuit breaker watches. While `open` is set, local and forwarded
+ * connections to the node are reset.
  */
 struct kernel_breaker_peer {
     struct address address;
@@ -221,8 +265,9 @@ struct kernel_breaker_peer {
 };
 
 /*
- * All watched storage peers. A peer stays cut for KERNEL_BREAKER_LIFETIME_NS after the last goal
- * that cuts it; reghad repeats the goal four times per lifetime.
+ * Desired state of the circuit breaker: all watched storage peers. A peer stays blocked for
+ * KERNEL_BREAKER_LIFETIME_NS after the last message that has its `open` flag set. reghad repeats
+ * the message four times in that period.
  */
 struct kernel_breaker_goal {
     uint8_t peer_count;
@@ -233,7 +278,7 @@ struct kernel_breaker_goal {
 struct kernel_breaker_peer_status {
     struct address address;
     uint16_t port;
-    bool open; /* The breaker is open, so the peer is cut. */
+    bool open; /* The circuit breaker is open: connections to the peer are reset. */
     /* Sockets connected to the peer in this network namespace, at the last count. */
     uint16_t sockets;
     bool has_forwarded_traffic; /* Other hosts are known to reach the peer through this host. */
@@ -241,14 +286,14 @@ struct kernel_breaker_peer_status {
 };
 
 struct kernel_breaker_status {
-    bool supported; /* The rules and sock_diag work on this host. */
+    bool supported; /* The nftables rules and sock_diag(7) work on this host. */
     int32_t error;  /* errno of the last failed change, or 0. */
     uint8_t peer_count;
     struct kernel_breaker_peer_status peers[KERNEL_BREAKER_PEERS_MAX];
 };
 
 #define KERNEL_HOLD_ENDPOINTS_MAX 64
-/* New connections are delayed for this long after the last goal. */
+/* New connections are delayed for this long after the last kernel_hold_goal. */
 #define KERNEL_HOLD_LIFETIME_NS INT64_C(1000000000)
 
 struct kernel_hold_endpoint {
@@ -257,8 +302,9 @@ struct kernel_hold_endpoint {
 };
 
 /*
- * Delays new connections to these endpoints: the SYN is dropped, and the client retransmits it a
- * second later to the node that then has the address. An empty list ends the delay.
+ * SYN hold: delays new connections to these endpoints by dropping their SYNs. The client
+ * retransmits the SYN a second later, and it reaches the node that has the address by then. An
+ * empty list ends the hold.
  */
 struct kernel_hold_goal {
     uint32_t serial;
@@ -268,8 +314,8 @@ struct kernel_hold_goal {
 
 /* The reply to each kernel_hold_goal. */
 struct kernel_hold_status {
-    uint32_t serial;   /* Copied from the goal. */
-    bool is_installed; /* The rules are installed. */
+    uint32_t serial;   /* Copied from the kernel_hold_goal. */
+    bool is_installed; /* The rules that drop the SYNs are installed. */
     int32_t error;     /* An errno, or 0. */
     /* Connections to the endpoints that have data the client has not acknowledged. */
     uint32_t unacked_connections;
@@ -285,7 +331,7 @@ enum kernel_message_type {
     KERNEL_MESSAGE_HOLD_GOAL,
     KERNEL_MESSAGE_HOLD_STATUS,
     KERNEL_MESSAGE_SHARE_STATUS,
-    KERNEL_MESSAGE_SHARE_GOAL = 64, /* Also used on regha-vrrp's channel. */
+    KERNEL_MESSAGE_SHARE_GOAL = 64, /* This type is also used on regha-vrrp's socket. */
 };
 
 extern const struct wire_layout kernel_message_goal;
@@ -303,7 +349,10 @@ extern const struct wire_layout kernel_message_share_goal, kernel_message_share_
  */
 void kernel_message_virtual_mac(uint8_t family, uint8_t vrid, uint8_t ret_mac[KERNEL_MAC_BYTES]);
 
-/* Returns whether `set` contains share goals, and stores the valid ones in `ret_goals`. */
+/*
+ * Returns true if `set` contains kernel_share_goal messages, and stores the valid ones in
+ * `ret_goals`.
+ */
 struct channel_goals;
 bool kernel_message_extract_shares(const struct channel_goals *set,
                                    struct kernel_share_goals *ret_goals);

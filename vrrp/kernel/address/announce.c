@@ -11,16 +11,16 @@
 
 #include "vrrp/kernel/address/frame.h"
 
-#define BATCH_SIZE 64 /* Frames per system call. */
+#define BATCH_SIZE 64 /* Ethernet frames per sendmmsg() call. */
 /*
- * With thousands of addresses, each call sends only some announcements; the next call follows after
- * this delay.
+ * Minimum delay between two rounds of announcements. With thousands of addresses, each round sends
+ * only some of them.
  */
 #define FIRST_CALL_INTERVAL_NS  (1 * NS_PER_MS)
 #define REPEAT_CALL_INTERVAL_NS (10 * NS_PER_MS)
 #define LOG_INTERVAL_NS         NS_PER_S
 
-/* One frame and its destination. */
+/* One Ethernet frame and its destination. */
 struct packet {
     uint8_t bytes[KERNEL_FRAME_BYTES];
     struct sockaddr_ll destination;
@@ -95,7 +95,10 @@ void kernel_announce_restart_requested(struct kernel_state *state, struct monoti
     }
 }
 
-/* A frame that cannot be sent is skipped; it is repeated later anyway. */
+/*
+ * Sends the queued Ethernet frames. A frame that cannot be sent is skipped, because announcements
+ * are repeated anyway.
+ */
 static void send_batch(struct batch *batch)
 {
     size_t done_count = 0;
@@ -153,7 +156,10 @@ static void write_packet(struct batch *batch, uint32_t desired_index,
         send_batch(batch);
 }
 
-/* Virtual MAC devices share the rate limits of their parent interface. */
+/*
+ * Returns the announcement rate limits for an address. A virtual MAC device uses those of its
+ * parent interface.
+ */
 static struct kernel_pace_limits *find_rate_limits(const struct kernel_state *state,
                                                    uint32_t desired_index,
                                                    struct kernel_link_entry *link)
@@ -179,7 +185,10 @@ static void announce_if_due(struct batch *batch, uint32_t desired_index)
     if (link == NULL || !link->link.up)
         return;
     struct kernel_pace_limits *limits = find_rate_limits(batch->state, desired_index, link);
-    /* Look up only addresses that are due, because thousands are scanned for each batch. */
+    /*
+     * Look an address up in the observed table only if its announcement is due, because this runs
+     * for thousands of addresses per batch.
+     */
     const bool is_due = monotime_reached(kernel_pace_next_time(schedule, limits), batch->now);
     if (!desired_address->should_own ||
         (is_due && !kernel_reconcile_is_settled(&batch->state->reconcile, desired_address))) {

@@ -3,17 +3,17 @@
  * address/announce - sends gratuitous ARP packets and unsolicited Neighbor Advertisements.
  *
  * These announcements make neighbours and switches update their caches when an address moves (RFC
- * 9568 section 6.4.2), so in a takeover clients wait for the first one. address/pace.h schedules
- * them per address, and address/frame.h builds the frames. Up to 64 frames are sent per system
- * call.
+ * 9568 section 6.4.2). After a failover, clients cannot reach the address until the first one is
+ * sent. address/pace.h schedules them per address, and address/frame.h builds the Ethernet frames.
+ * Up to 64 frames are sent per system call.
  *
  * - addresses.c starts an address's schedule once the kernel has added it. It calls
  *   kernel_announce_first() after each batch of added addresses, and kernel_announce_all() when all
  *   are present or its timer expires.
  * - The schedules of all addresses on an interface restart when it comes up, changes its MAC
  *   address or becomes an IPv6 router (kernel_announce_link()).
- * - regha-vrrp requests more announcements through counters in its goals, when it has seen another
- *   Active router or another host has claimed an address.
+ * - regha-vrrp requests more announcements through counters in struct kernel_goal, when it has seen
+ *   another Active router or another host has claimed an address.
  *
  * An address that is absent, or whose interface is down, is never announced. The socket is
  * send-only. Source: packet(7).
@@ -33,23 +33,32 @@ struct kernel_announce {
 int kernel_announce_open(struct kernel_announce *announce, struct err *err);
 void kernel_announce_close(struct kernel_announce *announce);
 
-/* Restarts the announcement schedule of every present address of `goal`. */
+/*
+ * Restarts the announcement schedule of each address of one virtual router that is present on this
+ * host.
+ */
 void kernel_announce_restart(struct kernel_state *state, const struct kernel_desired_goal *goal,
                              struct monotime now);
 
-/* Restarts the schedules of all goals on an interface. */
+/* Restarts the announcement schedules of all virtual routers on an interface. */
 void kernel_announce_link(struct kernel_state *state, const char *interface, struct monotime now);
 
 /*
- * Restarts the schedules of goals that requested it in the last set, and of addresses adopted after
- * a restart.
+ * Restarts the announcement schedules that regha-vrrp requested in its last update, and those of
+ * addresses that regha-net adopted after a restart.
  */
 void kernel_announce_restart_requested(struct kernel_state *state, struct monotime now);
 
-/* Sends the first announcements that are due. Returns when the next one is due. */
+/*
+ * Sends the initial announcement of each address that is due for one, but no repeats. Returns when
+ * to call again.
+ */
 struct monotime kernel_announce_first(struct kernel_announce *announce, struct kernel_state *state,
                                       struct monotime now);
-/* Sends all due announcements, first ones before repeats. Returns when the next one is due. */
+/*
+ * Sends all announcements that are due, initial announcements before repeats. Returns when to call
+ * again.
+ */
 struct monotime kernel_announce_all(struct kernel_announce *announce, struct kernel_state *state,
                                     struct monotime now);
 

@@ -21,7 +21,10 @@ static bool is_same_goal(const struct kernel_goal *a, const struct kernel_goal *
     return a->family == b->family && strcmp(a->name, b->name) == 0;
 }
 
-/* Searches the first `count` goals of the set. */
+/*
+ * Finds the virtual router with the name and family of `key` among the first `count` entries of
+ * `set`.
+ */
 static const struct kernel_goal *find_goal(const struct kernel_desired_set *set, size_t count,
                                            const struct kernel_goal *key)
 {
@@ -31,7 +34,10 @@ static const struct kernel_goal *find_goal(const struct kernel_desired_set *set,
     return NULL;
 }
 
-/* Tries position `likely` first, because a goal is usually where it was in the previous set. */
+/*
+ * Finds the existing entry for a virtual router. Index `index_hint` is tried first, because the
+ * order rarely changes between updates.
+ */
 static struct kernel_desired_goal *find_existing_goal(const struct kernel_desired *desired,
                                                       size_t index_hint,
                                                       const struct kernel_goal *key)
@@ -79,7 +85,10 @@ static int check_set(const struct kernel_desired_set *set, struct err *err)
 static int allocate_tables(struct kernel_desired *desired, size_t goal_count, size_t address_count)
 {
     *desired = (struct kernel_desired){
-        /* The + 1 ensures that NULL always means failure. */
+        /*
+         * Allocate one extra element, so that an empty table does not get NULL, which would look
+         * like a failure.
+         */
         .goals = calloc(goal_count + 1, sizeof(*desired->goals)),
         .addresses = calloc(address_count + 1, sizeof(*desired->addresses)),
         .schedules = calloc(address_count + 1, sizeof(*desired->schedules)),
@@ -116,7 +125,10 @@ static void add_interface(struct kernel_desired *desired, const struct kernel_de
         memcpy(interface->name, name, sizeof(interface->name));
 }
 
-/* The same address on the same interface keeps its history, whatever else has changed. */
+/*
+ * Copies an address's history from the previous desired state, if the address and its interface are
+ * unchanged.
+ */
 static void inherit_address_history(struct kernel_desired *desired, size_t address_index,
                                     const struct kernel_desired *previous,
                                     const struct kernel_desired_goal *old_entry)
@@ -177,8 +189,8 @@ static void add_goal(struct kernel_desired *desired, const struct kernel_desired
 }
 
 /*
- * Whether the set only changes `hold` and counters of existing goals, so that all wants can be
- * updated in place.
+ * Whether the update is partial and changes only `should_own` and counters of existing virtual
+ * routers. The tables then need not be rebuilt.
  */
 static bool can_update_in_place(const struct kernel_desired *desired,
                                 const struct kernel_desired_set *set)
@@ -244,7 +256,7 @@ int kernel_desired_apply(struct kernel_desired *desired, const struct kernel_des
     return 0;
 }
 
-/* An address that moves to another interface loses its history. */
+/* Assigns the address to an interface. If the interface changed, the address's history is reset. */
 static void set_address_interface(struct kernel_desired_address *desired_address,
                                   struct kernel_pace *schedule, uint32_t ifindex)
 {
@@ -267,8 +279,8 @@ void kernel_desired_find_devices(struct kernel_desired *desired, const struct ke
         desired->generation += goal->device_ifindex != ifindex;
         goal->device_ifindex = ifindex;
         /*
-         * With arp_ignore, as on our devices, the kernel answers ARP only for real addresses, not
-         * for routes.
+         * A local route cannot stand in for an address if arp_ignore is set, as on regha's macvlan
+         * devices: the kernel then answers ARP only for real addresses.
          */
         const bool allows_placeholder_route = goal->goal.family == AF_INET && link != NULL &&
                                               link->link.sysctls.arp_ignore == 0 &&

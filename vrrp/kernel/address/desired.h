@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * address/wanted - the current goals, with one wanted address ("want") per address, and their
- * history.
+ * address/desired - the virtual routers and addresses that regha-vrrp requests, and their history.
  *
- * A new set replaces the old one. Goals and addresses that are in both keep their history:
- * counters, failures and announcement schedules.
+ * Each update from regha-vrrp replaces the previous desired state. Virtual routers and addresses
+ * that remain keep their history: counters, failures and announcement schedules.
  */
 #ifndef VRRP_KERNEL_ADDRESS_DESIRED_H
 #define VRRP_KERNEL_ADDRESS_DESIRED_H
@@ -15,11 +14,14 @@
 
 struct kernel_desired_goal {
     struct kernel_goal goal;
-    uint32_t first_address;  /* Index of the first of its goal.address_count entries in `wants`. */
+    /*
+     * Index of this virtual router's first entry in `addresses`; it has goal.address_count entries.
+     */
+    uint32_t first_address;
     uint32_t device_ifindex; /* Interface that carries the addresses; 0 if it does not exist yet. */
     /* After a failure to create or configure the device, the earliest time to retry. */
     struct monotime device_not_before;
-    bool needs_announce; /* The last set requested new announcements. */
+    bool needs_announce; /* regha-vrrp's last update requested new announcements. */
     uint64_t announcements;
     uint64_t restored_count;
     uint64_t removed_strays;
@@ -41,12 +43,15 @@ struct kernel_desired {
     struct kernel_desired_goal *goals;
     size_t goal_count;
     struct kernel_desired_address *addresses;
-    struct kernel_pace *schedules; /* Announcement schedules, parallel to `wants`. */
-    uint32_t *goal_indexes;        /* Index of each want's goal. */
+    struct kernel_pace *schedules; /* Announcement schedules, parallel to `addresses`. */
+    uint32_t *goal_indexes; /* For each address, the index of its virtual router in `goals`. */
     size_t address_count;
-    struct kernel_desired_interface *interfaces; /* The interfaces that goals name. */
+    struct kernel_desired_interface *interfaces; /* The interfaces that the virtual routers use. */
     size_t interface_count;
-    /* Changes with addresses, interfaces and devices, but not with a goal's `hold`. */
+    /*
+     * Incremented when addresses, interfaces or devices change, but not when only `should_own`
+     * changes.
+     */
     uint32_t generation;
 };
 
@@ -59,13 +64,13 @@ struct kernel_desired_set {
 };
 
 /*
- * Replaces all goals or, if the set is partial, those with the same name. Returns 0, or -EINVAL or
- * -ENOMEM with nothing changed.
+ * Replaces the desired state of all virtual routers, or only of those in `set` if it is partial.
+ * Returns 0, or -EINVAL or -ENOMEM with nothing changed.
  */
 int kernel_desired_apply(struct kernel_desired *desired, const struct kernel_desired_set *set,
                          struct err *err);
 
-/* Looks up each goal's interface among the current links. */
+/* Looks up each virtual router's device in the current link table. */
 void kernel_desired_find_devices(struct kernel_desired *desired, const struct kernel_links *links);
 
 #endif

@@ -6,7 +6,8 @@
 #include "base/net/checksum.h"
 
 #define ETHERNET_HEADER_BYTES 14
-#define NA_BYTES              32 /* Includes a Target Link-Layer Address option. */
+/* Size of a Neighbor Advertisement with a Target Link-Layer Address option. */
+#define NA_BYTES 32
 
 static uint8_t *append_bytes(uint8_t *out, const void *bytes, size_t length_bytes)
 {
@@ -35,9 +36,11 @@ static size_t encode_arp(const struct address *address, const uint8_t mac[KERNEL
 }
 
 /*
- * RFC 4861 section 7.2.6: sent to all nodes, with Solicited clear and Override set so that caches
- * are updated. Section 4.4: the Router flag must be accurate. A host that set it would become a
- * default router for its neighbours, and a router that cleared it would stop being one.
+ * Builds an unsolicited Neighbor Advertisement (RFC 4861 section 7.2.6). It goes to all nodes, with
+ * Solicited clear and Override set so that caches are updated.
+ *
+ * The Router flag must be accurate (section 4.4). A host that set it would become a default router
+ * for its neighbours, and a router that cleared it would stop being one.
  */
 static size_t encode_na(const struct address *address, const uint8_t mac[KERNEL_MAC_BYTES],
                         bool is_router, uint8_t *frame)

@@ -75,8 +75,9 @@ int kernel_link_upsert(struct kernel_links *links, const struct kernel_observe_l
         link->up && (!entry->link.up || entry->link.is_router != link->is_router ||
                      memcmp(entry->link.mac, link->mac, sizeof(link->mac)) != 0);
     /*
-     * The kernel drops the routes of an interface that goes down, and a full dump may hide that it
-     * did.
+     * Assume that the link-local route is gone if the interface is down, because the kernel then
+     * drops its routes. Assume the same after a new dump, because a down event may have been
+     * missed.
      */
     entry->has_link_local_route =
         entry->has_link_local_route && link->enabled && entry->dump_generation == dump_generation;
@@ -127,8 +128,8 @@ static bool is_link_local(const struct address *address)
 }
 
 /*
- * Ranks candidates for the advert source: for IPv4 the first address with the widest scope, for
- * IPv6 a link-local one.
+ * Whether `entry` is a better source address for adverts than `best`. IPv4 prefers the oldest
+ * address with the widest scope; IPv6 needs a link-local address.
  */
 static bool is_better_source(const struct kernel_observed_entry *entry,
                              const struct kernel_observed_entry *best)

@@ -13,21 +13,23 @@
 
 struct kernel_link_entry {
     struct kernel_observe_link link;
-    uint32_t dump_generation;  /* Generation of the last full dump that contained it. */
-    bool had_ipv4;             /* It has had an IPv4 address of its own. */
-    bool has_link_local_route; /* Its route to link-local neighbours was added since it came up. */
-    struct kernel_pace_limits limits; /* Shared by our macvlan devices on this interface. */
+    uint32_t dump_generation; /* Generation of the last netlink dump that contained this link. */
+    bool had_ipv4;            /* The link has or once had a non-virtual IPv4 address. */
+    /* The IPv6 link-local route has been added since the link came up. */
+    bool has_link_local_route;
+    /* Announcement rate limits; they also apply to regha's macvlan devices on this interface. */
+    struct kernel_pace_limits limits;
 };
 
 struct kernel_links {
     struct kernel_link_entry *entries;
     size_t count;
     size_t capacity;
-    /* Incremented when any link, or any address that is not ours, changes. */
+    /* Incremented when any link or any non-virtual address changes. */
     uint32_t change_count;
     /* Incremented when a link with `had_ipv4` is removed or renamed, or its ARP flag changes. */
     uint32_t generation;
-    uint32_t with_ipv4_count; /* Number of links that ever got `had_ipv4`. */
+    uint32_t with_ipv4_count; /* Number of links for which `had_ipv4` was ever set. */
 };
 
 void kernel_link_fini(struct kernel_links *links);
@@ -39,10 +41,10 @@ void kernel_link_fini(struct kernel_links *links);
  */
 int kernel_link_upsert(struct kernel_links *links, const struct kernel_observe_link *link,
                        uint32_t dump_generation);
-/* Records that the interface has an IPv4 address of its own. */
+/* Records that the interface has a non-virtual IPv4 address. */
 void kernel_link_mark_has_ipv4(struct kernel_links *links, uint32_t ifindex);
 void kernel_link_remove(struct kernel_links *links, uint32_t ifindex);
-/* Removes all links that were not in this dump. */
+/* Removes all links that were missing from the netlink dump with this generation. */
 void kernel_link_sweep(struct kernel_links *links, uint32_t dump_generation);
 
 /* Both return NULL if there is no such link. The result is valid until the next change. */
@@ -50,15 +52,15 @@ struct kernel_link_entry *kernel_link_find(const struct kernel_links *links, con
 struct kernel_link_entry *kernel_link_by_index(const struct kernel_links *links, uint32_t ifindex);
 
 /*
- * Returns the interface for a goal's addresses: the one it names, or its macvlan on that interface.
- * NULL if it does not exist yet.
+ * Returns the device for a virtual router's addresses: the configured interface or, with a virtual
+ * MAC address, the macvlan on it. Returns NULL if the device does not exist yet.
  */
 struct kernel_link_entry *kernel_link_find_for_goal(const struct kernel_links *links,
                                                     const struct kernel_goal *goal);
 
 /*
- * Returns the interface's state for reghad and regha-vrrp, with its first own address of each
- * family.
+ * Builds the interface status that is sent to reghad and regha-vrrp. It includes the first
+ * non-virtual address of each family.
  */
 struct kernel_link kernel_link_describe(const struct kernel_links *links, const char *name,
                                         const struct kernel_reconcile *reconcile);

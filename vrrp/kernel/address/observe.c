@@ -21,7 +21,10 @@
 #include "base/os/system.h"
 #include "vrrp/kernel/netlink/netlink.h"
 
-/* Thousands of events may come at once when many addresses move. */
+/*
+ * Size of the socket's receive buffer. Thousands of events can arrive at once when many addresses
+ * move.
+ */
 #define RECEIVE_BUFFER_BYTES (8 * 1024 * 1024)
 #define RETRY_NS             (50 * NS_PER_MS)
 #define DUMP_ATTEMPTS        3
@@ -91,7 +94,7 @@ static uint32_t read_macvlan_mode(struct nlattr *info)
     return nla_get_u32(macvlan[IFLA_MACVLAN_MODE]);
 }
 
-/* A change of the `forwarding` sysctl has its own event. */
+/* Handles RTM_NEWNETCONF, the event that reports a change of the `forwarding` sysctl. */
 static void handle_forwarding(struct kernel_observe *observe, struct nlmsghdr *message)
 {
     struct nlattr *attributes[NETCONFA_FORWARDING + 1];
@@ -245,8 +248,8 @@ static int request_dump(struct nl_sock *socket, int type)
 }
 
 /*
- * The kernel produces the next part as soon as the previous one is read, so there is no need to
- * wait.
+ * Requests and reads a complete netlink dump. It does not block, because the kernel produces the
+ * next part as soon as the previous one is read.
  */
 static int read_dump(struct kernel_observe *observe, int type)
 {

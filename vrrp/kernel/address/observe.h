@@ -16,7 +16,10 @@
 #include "vrrp/kernel/address/observed.h"
 #include "vrrp/kernel/message.h"
 
-/* IPv4 sysctls as set on the interface; the values of "all" also apply. */
+/*
+ * The interface's own IPv4 sysctls. The kernel also applies the values of net.ipv4.conf.all, which
+ * are not included.
+ */
 struct kernel_observe_sysctls {
     uint32_t arp_ignore;
     uint32_t arp_announce;
@@ -32,9 +35,13 @@ struct kernel_observe_link {
     bool enabled;            /* Administratively up. */
     uint32_t parent_ifindex; /* Index of the underlying interface; 0 if none. */
     uint32_t macvlan_mode;   /* MACVLAN_MODE_*; 0 if the link is not a macvlan. */
-    bool uses_arp; /* Does its own ARP: it is Ethernet and not enslaved to another interface. */
+    /* The interface handles ARP itself: it is Ethernet and not enslaved to another interface. */
+    bool uses_arp;
     struct kernel_observe_sysctls sysctls;
-    /* Forwards IPv6 and advertises that to its neighbours (RFC 4861 section 6.2.1). */
+    /*
+     * The interface forwards IPv6, so its Neighbor Advertisements must have the Router flag (RFC
+     * 4861 section 6.2.1).
+     */
     bool is_router;
 };
 
@@ -47,12 +54,12 @@ struct kernel_observe_params {
     void (*on_forwarding)(void *owner, uint32_t ifindex, bool is_forwarding);
     void (*on_address)(void *owner, const struct kernel_observed_entry *entry, bool is_removed);
     /*
-     * These bracket a full dump, delivered through the callbacks above. Links and addresses missing
-     * from it no longer exist.
+     * Called before and after a full netlink dump, whose entries arrive through the callbacks
+     * above. A link or address that is missing from the dump no longer exists.
      */
     void (*on_dump_begin)(void *owner);
     void (*on_dump_end)(void *owner);
-    /* Called after an event loop callback has read all queued events. */
+    /* Called from the event loop after all queued netlink events have been read. */
     void (*on_drained)(void *owner, struct monotime now);
 };
 
@@ -61,10 +68,13 @@ int kernel_observe_open(struct loop *loop, const struct kernel_observe_params *p
                         struct monotime now, struct kernel_observe **ret_observe, struct err *err);
 void kernel_observe_close(struct kernel_observe *observe); /* Accepts NULL. */
 
-/* Reads the queued events without calling drained(). Returns whether there were any. */
+/*
+ * Reads the queued netlink events without calling the on_drained() callback. Returns whether there
+ * were any.
+ */
 bool kernel_observe_drain(struct kernel_observe *observe, struct monotime now);
 
-/* Reads a full dump. A failure is retried automatically. */
+/* Reads all links and addresses from the kernel again. A failure is retried automatically. */
 void kernel_observe_resync(struct kernel_observe *observe, struct monotime now);
 
 #endif

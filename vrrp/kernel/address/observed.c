@@ -5,7 +5,10 @@
 
 #include "base/fnv.h"
 
-/* FNV-1a over interface and host address, so that all prefix lengths share a probe sequence. */
+/*
+ * Hashes the interface and address but not the prefix length, so that entries that differ only in
+ * prefix length are found by the same linear search.
+ */
 static size_t hash_address(uint32_t ifindex, const struct address *address)
 {
     const uint64_t sum = fnv64_add(FNV64_INIT ^ ifindex, address->bytes, address_bytes(address));
@@ -103,8 +106,8 @@ struct kernel_observed_entry *kernel_observed_upsert(struct kernel_observed *obs
 }
 
 /*
- * Backward-shift deletion: entries that can move closer to their home slot fill the gap, so that no
- * probe sequence is broken.
+ * Removes the entry in slot `gap` by backward-shift deletion: later entries move into the gap, so
+ * that linear probing still finds them.
  */
 static void remove_at(struct kernel_observed *observed, size_t gap)
 {
@@ -142,15 +145,18 @@ static bool should_remove(const struct kernel_observed_entry *entry, uint32_t du
 }
 
 /*
- * Another entry may move into a freed slot, so each slot is rechecked until it holds an entry that
- * stays.
+ * Removes the entries selected by should_remove(). Each slot is checked repeatedly, because a
+ * removal may move another entry into it.
  */
 static void remove_matching(struct kernel_observed *observed, uint32_t dump_generation,
                             uint32_t ifindex)
 {
     bool removed_any = true;
 
-    /* A gap near the end may be filled from the start of the table, which was already scanned. */
+    /*
+     * Repeat the scan after any removal, because a removal can move entries across the end of the
+     * table.
+     */
     while (removed_any) {
         removed_any = false;
         for (size_t i = 0; i < observed->size; i++)

@@ -20,16 +20,17 @@ struct kernel_observed_entry {
     uint32_t ifindex;       /* 0 marks a free slot. */
     struct address address; /* Has the prefix length that the kernel reports. */
     uint8_t scope;          /* RT_SCOPE_* */
-    bool tagged;            /* Carries regha's tag. */
+    bool tagged;            /* The address has the tag that marks it as added by regha. */
     bool usable;            /* Usable as a source address: neither tentative nor a duplicate. */
-    bool is_placeholder;    /* Only our placeholder route exists so far; the address will follow. */
-    struct monotime last_event_at;    /* Time of the last event, including renewals. */
-    uint32_t valid_s;                 /* Lifetime at that time; UINT32_MAX means forever. */
+    /* So far only a local route stands in for the address; the address itself is added later. */
+    bool is_placeholder;
+    struct monotime last_event_at; /* Time of the last event, including renewals. */
+    uint32_t valid_s; /* Valid lifetime at `last_event_at`; UINT32_MAX means forever. */
     struct monotime renew_not_before; /* After a failed renewal, the earliest time to retry. */
     uint32_t order;                   /* Insertion order in the kernel; lower is older. */
-    uint32_t dump_generation;         /* Generation of the last dump that contained it. */
-    uint32_t mark;                    /* Set by reconcile if a goal names the address. */
-    uint32_t desired_index;           /* Index of the wanted address that matches it. */
+    uint32_t dump_generation; /* Generation of the last netlink dump that contained this address. */
+    uint32_t mark; /* Set by kernel_reconcile_diff() if the address belongs to a virtual router. */
+    uint32_t desired_index; /* Index of the matching desired address. */
 };
 
 struct kernel_observed {
@@ -44,8 +45,8 @@ void kernel_observed_rehash(struct kernel_observed *observed, struct kernel_obse
                             size_t size);
 
 /*
- * Whether one more entry would exceed three quarters of the table, above which probe sequences grow
- * long.
+ * Whether the hash table must grow: one more entry would fill more than three quarters of it, which
+ * makes lookups slow.
  */
 bool kernel_observed_is_full(const struct kernel_observed *observed);
 
@@ -62,21 +63,21 @@ struct kernel_observed_entry *kernel_observed_next(struct kernel_observed *obser
                                                    const struct kernel_observed_entry *previous);
 
 /*
- * Inserts or replaces an entry; a replaced entry keeps its order. Returns NULL if the table is
- * full.
+ * Inserts or replaces an entry; a replaced entry keeps its `order` value. Returns NULL if the table
+ * is full.
  */
 struct kernel_observed_entry *kernel_observed_upsert(struct kernel_observed *observed,
                                                      const struct kernel_observed_entry *entry);
 
-/* Other entries may move, which invalidates pointers to them. */
+/* Removes an entry. Other entries may move, which invalidates pointers to them. */
 void kernel_observed_remove(struct kernel_observed *observed, uint32_t ifindex,
                             const struct address *address);
 
 size_t kernel_observed_count_tagged(const struct kernel_observed *observed);
 
 /*
- * Removes all addresses that were not in this dump. Placeholder routes appear in no dump and are
- * kept.
+ * Removes all addresses that were missing from the netlink dump with this generation. Placeholder
+ * routes are kept, because address dumps never contain them.
  */
 void kernel_observed_sweep(struct kernel_observed *observed, uint32_t dump_generation);
 

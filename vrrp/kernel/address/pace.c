@@ -3,7 +3,7 @@
 
 #include "base/macro.h"
 
-/* Returns when the bucket has a token: one frame time after it was last empty. */
+/* Returns the time from which the bucket has a token: `frame_ns` after it was last empty. */
 static struct monotime next_token_time(const struct kernel_pace_bucket *bucket, int64_t frame_ns)
 {
     return monotime_add(bucket->empty_at, frame_ns);
@@ -47,7 +47,10 @@ bool kernel_pace_is_first(const struct kernel_pace *pace)
     return pace->active && pace->sent_count == 0;
 }
 
-/* Returns when the next announcement is due. A late one delays the rest of its burst. */
+/*
+ * Returns when the next announcement is due. An announcement that was sent late delays the rest of
+ * its burst.
+ */
 static struct monotime next_due_time(const struct kernel_pace *pace, struct monotime now)
 {
     const int64_t bursts_ns[] = {0, KERNEL_PACE_SECOND_BURST_NS, KERNEL_PACE_THIRD_BURST_NS};

@@ -22,19 +22,28 @@
 #define KERNEL_PACE_SECOND_BURST_NS (1 * NS_PER_S)
 #define KERNEL_PACE_THIRD_BURST_NS  (5 * NS_PER_S)
 
-/* Frames per second on one interface, and burst sizes. 20,000 frames per second are 13 Mbit/s. */
+/*
+ * Rate limits per interface, in Ethernet frames per second, and burst sizes. 20,000 frames per
+ * second are 13 Mbit/s.
+ */
 #define KERNEL_PACE_FIRST_RATE   20000
 #define KERNEL_PACE_FIRST_BURST  1024
 #define KERNEL_PACE_REPEAT_RATE  4000
 #define KERNEL_PACE_REPEAT_BURST 256
 
-/* A token bucket with one token per frame. A zeroed bucket is full. */
+/* A token bucket with one token per announcement. A zeroed bucket is full. */
 struct kernel_pace_bucket {
-    /* The time at which the bucket would have been empty, given steady refilling since. */
+    /*
+     * Encodes the fill level: the number of tokens is the time since `empty_at` divided by the time
+     * per token.
+     */
     struct monotime empty_at;
 };
 
-/* Rate limits of one interface. */
+/*
+ * Announcement rate limits of one interface: one for the first announcement of each address and one
+ * for repeats.
+ */
 struct kernel_pace_limits {
     struct kernel_pace_bucket first;
     struct kernel_pace_bucket repeat;
@@ -64,8 +73,9 @@ void kernel_pace_announce_now(struct kernel_pace *pace);
 bool kernel_pace_is_first(const struct kernel_pace *pace);
 
 /*
- * Returns true, and counts the announcement as sent, if one is allowed now; otherwise wait for
- * kernel_pace_next(). The caller must process all first announcements before any repeats.
+ * Returns true, and counts the announcement as sent, if one is allowed now. Otherwise the caller
+ * must wait until kernel_pace_next_time(). The caller must process all first announcements before
+ * any repeats.
  */
 bool kernel_pace_try_send(struct kernel_pace *pace, struct kernel_pace_limits *limits,
                           struct monotime now);

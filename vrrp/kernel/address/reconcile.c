@@ -11,16 +11,23 @@
 #define SPREAD_SLOTS   8
 #define SPREAD_DIVISOR 4
 
-#define REPLACEMENTS_MAX 32 /* Limit on placeholder routes replaced by their addresses per call. */
+/* Maximum number of temporary local routes that one call replaces with real addresses. */
+#define REPLACEMENTS_MAX 32
 
-/* Marks for observed addresses that a goal names. */
+/*
+ * Marks for observed addresses that belong to a virtual router: whether this host should have them
+ * or not.
+ */
 enum mark_kind {
     MARK_DESIRED,
     MARK_UNDESIRED,
     MARK_KIND_COUNT,
 };
 
-/* Collects the changes. If one does not fit, the next call is due immediately. */
+/*
+ * Collects the address changes of one comparison. If the array overflows, the next comparison is
+ * due immediately.
+ */
 struct output {
     const struct kernel_reconcile *reconcile;
     struct kernel_change *changes;
@@ -29,7 +36,8 @@ struct output {
     struct monotime now;
     struct monotime next;
     bool is_orphaned;
-    size_t replacement_count; /* Placeholder routes found so far that need replacing. */
+    /* Number of temporary local routes found so far that must be replaced with addresses. */
+    size_t replacement_count;
 };
 
 static void schedule_next_call(struct output *output, struct monotime deadline)
@@ -68,13 +76,19 @@ static void emit_change(struct output *output, enum kernel_change_kind kind,
     };
 }
 
-/* The value differs in each comparison, so that old marks need not be cleared. */
+/*
+ * Returns the mark value for the current comparison. It differs in each comparison, so that old
+ * marks need not be cleared.
+ */
 static uint32_t current_mark(const struct kernel_reconcile *reconcile, enum mark_kind mark_kind)
 {
     return reconcile->round * MARK_KIND_COUNT + (uint32_t)mark_kind;
 }
 
-/* Rate-limits adding an address that another program keeps removing. */
+/*
+ * Returns the earliest time at which the address may be added. This limits the rate if another
+ * program keeps removing it.
+ */
 static struct monotime earliest_add_time(struct kernel_desired_address *desired_address,
                                          struct monotime now)
 {
@@ -88,9 +102,12 @@ static struct monotime earliest_add_time(struct kernel_desired_address *desired_
 }
 
 /*
+ * Returns an existing IPv6 address that must be removed before the desired one can be added, or
+ * NULL.
+ *
  * The kernel keeps only one instance of an IPv6 address. Adding it again updates the lifetime, but
- * neither the prefix length nor the flag for failed duplicate address detection, which makes the
- * address unusable. Such an address must be removed first (see inet6_addr_modify() in Linux).
+ * does not change the prefix length or clear a failed duplicate address detection (see
+ * inet6_addr_modify() in Linux).
  */
 static struct kernel_observed_entry *
 find_blocker(const struct kernel_reconcile *reconcile,
@@ -125,11 +142,14 @@ static void request_add(struct kernel_desired_address *desired_address, uint32_t
         return;
     }
     blocker->mark = current_mark(output->reconcile, MARK_UNDESIRED);
-    emit_change(output, KERNEL_CHANGE_REMOVE, blocker,
-                desired_index); /* The removal's event triggers the next comparison. */
+    /* The kernel's event for this removal triggers the next comparison, which adds the address. */
+    emit_change(output, KERNEL_CHANGE_REMOVE, blocker, desired_index);
 }
 
-/* A tagged address with a different prefix length is not marked, so it is removed as a leftover. */
+/*
+ * Handles an address that this host should have, and requests it if it is missing. A copy with
+ * regha's tag but another prefix length stays unmarked, so it is removed as a leftover.
+ */
 static void reconcile_owned(struct kernel_reconcile *reconcile, uint32_t desired_index,
                             struct output *output)
 {
@@ -154,15 +174,16 @@ static void reconcile_owned(struct kernel_reconcile *reconcile, uint32_t desired
     }
     if (is_present)
         desired_address->was_present = true;
+    /* regha-vrrp is silent, so the address expired and was not removed by another program. */
     else if (output->is_orphaned)
-        desired_address->was_present = false; /* Its lifetime has expired. */
+        desired_address->was_present = false;
     else
         request_add(desired_address, desired_index, output);
 }
 
 /*
- * If more addresses are missing than fit in one call, placeholder routes are added first; see
- * address/route.h.
+ * If more addresses are missing than fit in one call, turns the additions into local routes, which
+ * are faster to add; see address/route.h.
  */
 static void prefer_routes(struct kernel_reconcile *reconcile, const struct output *output)
 {
@@ -171,7 +192,10 @@ static void prefer_routes(struct kernel_reconcile *reconcile, const struct outpu
     for (size_t i = 0; reconcile->use_placeholders && i < output->count; i++) {
         struct kernel_change *change = &output->changes[i];
 
-        /* Another program's address is replaced directly. */
+        /*
+         * Use no route if another program has already added the address; that address is replaced
+         * directly.
+         */
         if (reconcile->desired_addresses[change->desired_index].allows_placeholder_route &&
             kernel_observed_find(reconcile->observed, change->ifindex, &change->address) == NULL)
             change->kind = KERNEL_CHANGE_ROUTE;
@@ -218,8 +242,8 @@ static int64_t spread_slot_ns(const struct kernel_reconcile *reconcile, uint32_t
 }
 
 /*
- * An address is renewed promptly if it needs a different lifetime because the guard was installed
- * or removed.
+ * Returns when to renew the address's lifetime. The renewal is due soon if the lifetime must
+ * change, for example because self-fencing was enabled or disabled.
  */
 static struct monotime renewal_time(const struct kernel_reconcile *reconcile,
                                     const struct kernel_observed_entry *entry,
@@ -228,7 +252,7 @@ static struct monotime renewal_time(const struct kernel_reconcile *reconcile,
     const uint32_t desired_valid_s = valid_s(reconcile, desired_index);
     const int64_t slots = entry->order % SPREAD_SLOTS;
 
-    /* The kernel rounds lifetimes. */
+    /* Allow a difference of one second, because the kernel rounds lifetimes. */
     if (entry->valid_s > desired_valid_s || entry->valid_s + 1 < desired_valid_s)
         return monotime_add(entry->last_event_at, KERNEL_RECONCILE_RETRY_NS);
     return monotime_add(entry->last_event_at, renewal_period_ns(reconcile, desired_index) -
@@ -251,7 +275,10 @@ static void renew_if_due(const struct kernel_observed_entry *entry, uint32_t des
         schedule_next_call(output, due_at);
 }
 
-/* Only a few per call, because each takes the kernel 0.1 ms and delays announcements. */
+/*
+ * Replaces a temporary local route with the real address. Only a few are replaced per call, because
+ * each takes the kernel 0.1 ms and delays announcements.
+ */
 static void replace_placeholder(const struct kernel_observed_entry *entry, struct output *output)
 {
     if (output->replacement_count++ < REPLACEMENTS_MAX)
@@ -278,8 +305,8 @@ static void reconcile_entry(const struct kernel_reconcile *reconcile,
 }
 
 /*
- * Resumes where the last call ran out of space. Otherwise, on a machine too busy to renew all
- * addresses in one period, the first ones would be due again before the last ones were reached.
+ * Renews or removes the tagged addresses, starting at the slot where the previous call's output was
+ * full. Always starting at slot 0 could starve the last addresses on a busy machine.
  */
 static void reconcile_entries(struct kernel_reconcile *reconcile, struct output *output)
 {
@@ -315,7 +342,10 @@ size_t kernel_reconcile_diff(struct kernel_reconcile *reconcile, struct monotime
                              struct kernel_change *changes, size_t max, struct monotime *ret_next)
 {
     const bool is_orphaned = monotime_reached(reconcile->orphaned_at, now);
-    /* Marks are set even when orphaned, because kernel_reconcile_is_ours() needs them. */
+    /*
+     * Run the comparison even if regha-vrrp is silent, with `max` 0, because
+     * kernel_reconcile_is_virtual() needs the marks.
+     */
     struct output output = {.reconcile = reconcile,
                             .changes = changes,
                             .max = is_orphaned ? 0 : max,
@@ -333,10 +363,10 @@ size_t kernel_reconcile_diff(struct kernel_reconcile *reconcile, struct monotime
 }
 
 /*
- * Records the change in `observed` without waiting for an event. Route events are not subscribed
- * to, and an IPv6 address's event comes from a kernel work queue, after the reply and later under
- * load. Until then the address would be requested again, mistaken for one that another program
- * removed, and not announced.
+ * Records an added route or IPv6 address in `observed` without waiting for the kernel's event.
+ * Route events are not subscribed to, and the event for an IPv6 address arrives only after the
+ * reply. Without this record the address would appear to have been removed, and would be added
+ * again instead of announced.
  */
 static void record_observed(struct kernel_reconcile *reconcile, const struct kernel_change *change,
                             struct monotime now)
@@ -353,7 +383,7 @@ static void record_observed(struct kernel_reconcile *reconcile, const struct ker
 
     if ((change->address.family == AF_INET6 || entry.is_placeholder) &&
         kernel_observed_find(reconcile->observed, change->ifindex, &change->address) == NULL)
-        /* If the table is full, the address's event grows it. */
+        /* Ignore a full table; it grows when the kernel's event for the address arrives. */
         (void)kernel_observed_upsert(reconcile->observed, &entry);
 }
 
@@ -376,7 +406,10 @@ static enum kernel_outcome handle_add_result(struct kernel_reconcile *reconcile,
     return is_restored ? KERNEL_OUTCOME_RESTORED : KERNEL_OUTCOME_ADDED;
 }
 
-/* Afterwards either the address has replaced its route, or neither exists. */
+/*
+ * Handles the reply to replacing a temporary route with its address. The route is gone afterwards,
+ * even if adding the address failed.
+ */
 static enum kernel_outcome handle_replace_result(struct kernel_reconcile *reconcile,
                                                  const struct kernel_change *change, int error,
                                                  struct monotime now)
@@ -396,7 +429,10 @@ static enum kernel_outcome handle_replace_result(struct kernel_reconcile *reconc
     return KERNEL_OUTCOME_RENEWED;
 }
 
-/* Until the removal's event has been read, the next comparison would request it again. */
+/*
+ * Handles the reply to a removal. The caller must read the kernel's removal event before the next
+ * comparison, which would otherwise request the removal again.
+ */
 static enum kernel_outcome handle_remove_result(struct kernel_reconcile *reconcile,
                                                 const struct kernel_change *change, int error,
                                                 struct monotime now)
@@ -433,7 +469,8 @@ static enum kernel_outcome handle_renew_result(struct kernel_reconcile *reconcil
         kernel_observed_find(reconcile->observed, change->ifindex, &change->address);
 
     if (entry != NULL && error == 0) {
-        entry->last_event_at = now; /* The event arrives later. */
+        /* Update the entry now, because the kernel's event arrives later. */
+        entry->last_event_at = now;
         entry->valid_s = change->valid_s;
     } else if (entry != NULL) {
         entry->renew_not_before = monotime_add(now, KERNEL_RECONCILE_RETRY_NS);

@@ -1,26 +1,26 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * address/reconcile - compares the wanted addresses with the kernel's and computes the missing
+ * address/reconcile - compares the desired addresses with the kernel's and computes the missing
  * changes.
  *
- * Pure. It keeps no record of requests. After each event, and at the time it returned, addresses.c
- * gets the difference, applies it and passes the kernel's replies back. A lost reply, a restart or
- * another program that changes addresses therefore cannot cause lasting drift.
+ * Pure. It keeps no record of requests. After each event, addresses.c gets the difference, applies
+ * it and passes the kernel's replies back. A lost reply, a restart or another program that changes
+ * addresses therefore cannot cause lasting drift.
  *
- * Its inputs are the wanted addresses ("wants", one per address and virtual router; see
- * address/wanted.h) and the kernel's addresses (address/observed.h). Our addresses are tagged
- * (vrrp/kernel/message.h). They also have a lifetime that is renewed, so that the kernel removes
- * them if regha dies. With a guard, the lifetime is the second line of defence; without one it is
- * the only one, and shorter.
+ * Its inputs are the desired addresses (address/desired.h) and the kernel's addresses
+ * (address/observed.h). regha's addresses are tagged (vrrp/kernel/message.h). They also have a
+ * lifetime that is renewed, so that the kernel removes them if regha dies. Without self-fencing
+ * (the guard) the lifetime is the only protection, and therefore shorter.
  *
- * - An address that is wanted but absent or untagged is added, replacing the untagged one. If
- *   another program removed it, it is restored immediately, at most KERNEL_RECONCILE_ADDS_PER_S
- *   times a second.
+ * - A desired address that is absent or untagged is added, replacing the untagged one. If another
+ *   program removed it, it is restored immediately, at most KERNEL_RECONCILE_ADDS_PER_S times a
+ *   second.
  * - If more addresses are absent than fit in one call, placeholder routes are added first, because
  *   they are faster (address/route.h). Each address then replaces its route.
- * - A tagged address that is not wanted is removed. Another program's address is kept and reported.
- * - A tagged address that no goal names is left over from an earlier configuration and is removed
- *   once all goals are known. Until then, after a restart of regha-net, it is kept and renewed.
+ * - A tagged address that this host should not have is removed. Another program's address is kept
+ *   and reported.
+ * - A tagged address that belongs to no virtual router is left over from an earlier configuration.
+ *   It is kept and renewed until regha-vrrp has sent its complete desired state, and then removed.
  * - After KERNEL_RECONCILE_ORPHAN_NS without a keepalive from regha-vrrp, nothing is changed or
  *   renewed, so the addresses expire.
  */
@@ -29,7 +29,10 @@
 
 #include "vrrp/kernel/address/observed.h"
 
-/* The kernel expires an address up to an eighth of its lifetime late, but never early. */
+/*
+ * Address lifetimes and renewal periods, without and with self-fencing (GUARDED). The kernel
+ * expires an address up to an eighth of its lifetime late, but never early.
+ */
 #define KERNEL_RECONCILE_VALID_S          3
 #define KERNEL_RECONCILE_RENEW_NS         (1 * NS_PER_S)
 #define KERNEL_RECONCILE_GUARDED_VALID_S  9
@@ -37,31 +40,34 @@
 #define KERNEL_RECONCILE_ORPHAN_NS        (3 * NS_PER_S)
 
 /*
- * Returns the factor by which a guarded lifetime and its renewal period are scaled. The kernel
- * walks all of an interface's addresses to renew one, so with a fixed period the idle cost would be
- * quadratic.
+ * Returns the factor that scales the lifetime and renewal period of self-fenced addresses. To renew
+ * one address the kernel walks all addresses of the interface, so a fixed period would make the CPU
+ * cost quadratic.
  */
 static inline uint32_t kernel_reconcile_lifetime_factor(size_t desired_count)
 {
     return 1 + (uint32_t)(desired_count / 1024);
 }
 
-#define KERNEL_RECONCILE_ADDS_PER_S 20 /* Limit per address. */
+/* Maximum number of times per second that one address is added. */
+#define KERNEL_RECONCILE_ADDS_PER_S 20
 #define KERNEL_RECONCILE_NO_INDEX   UINT32_MAX
 #define KERNEL_RECONCILE_RETRY_NS   (100 * NS_PER_MS)
 
-/* The desired state and history of one address of one goal. */
+/* The desired state and history of one address of a virtual router. */
 struct kernel_desired_address {
     uint32_t ifindex; /* 0 if the interface does not exist. */
     struct address address;
     bool should_own;
     bool guarded;
-    bool
-        allows_placeholder_route; /* A placeholder route may stand in for it; see address/route.h. */
-    bool was_present;             /* It was present, so if it is absent now, it was removed. */
-    int error;                    /* errno of its last change; 0 on success. */
-    struct monotime not_before;   /* After a failure, the earliest time to retry. */
-    struct monotime window_start; /* Start of the one-second window in which `adds` are counted. */
+    /* A local route may temporarily stand in for the address; see address/route.h. */
+    bool allows_placeholder_route;
+    /* The address has been present. If it is missing now, another program removed it. */
+    bool was_present;
+    int error;                  /* errno of the last change of this address; 0 on success. */
+    struct monotime not_before; /* After a failure, the earliest time to retry. */
+    /* Start of the one-second window in which `add_count` is counted. */
+    struct monotime window_start;
     uint32_t add_count;
 };
 
@@ -76,9 +82,10 @@ struct kernel_change {
     enum kernel_change_kind kind;
     uint32_t ifindex;
     struct address address;
-    uint32_t desired_index; /* Index into `wants`, or KERNEL_RECONCILE_NO_WANT. */
+    uint32_t desired_index; /* Index into `desired_addresses`, or KERNEL_RECONCILE_NO_INDEX. */
     uint32_t valid_s;       /* The new lifetime; 0 for a removal. */
-    bool has_placeholder;   /* A placeholder route exists, and this change removes it. */
+    /* A temporary local route stands in for the address, and this change removes that route. */
+    bool has_placeholder;
 };
 
 struct kernel_reconcile {
@@ -86,30 +93,39 @@ struct kernel_reconcile {
     size_t desired_count;
     struct kernel_observed *observed;
     bool has_all_goals;
-    /* More addresses were absent than fit in one call, and some still are. */
+    /*
+     * Add local routes first, because more addresses were missing than fit in one call and some are
+     * still missing.
+     */
     bool use_placeholders;
     /* No changes are made after this time; each keepalive from regha-vrrp extends it. */
     struct monotime orphaned_at;
     struct monotime strays_not_before;
-    uint32_t round;     /* Number of the last comparison. */
+    uint32_t round;     /* Incremented for each comparison of desired and observed addresses. */
     size_t first_entry; /* Slot of `observed` at which the next comparison starts. */
     /*
-     * If both flags are set, the wants are not scanned: thousands do not fit in the CPU cache, and
-     * renewals are frequent.
+     * If both of the following flags are set, the scan of the desired addresses is skipped.
+     * Lifetime renewals are frequent, and thousands of addresses do not fit in the CPU cache.
      */
-    /* Result of the last comparison; the caller clears it after any event other than a renewal. */
+    /*
+     * The last comparison found nothing to add or remove. The caller clears this flag after any
+     * event other than a renewal.
+     */
     bool is_converged;
-    bool is_unchanged; /* Set by the caller for one call if no such event is pending. */
+    /*
+     * Set by the caller, for one call, if only lifetime renewals have happened since the last call.
+     */
+    bool is_unchanged;
 };
 
-/* The effect of a change. */
+/* The result of an address change, as derived from the kernel's reply. */
 enum kernel_outcome {
     KERNEL_OUTCOME_FAILED,
     KERNEL_OUTCOME_ADDED,
     KERNEL_OUTCOME_RESTORED,
     KERNEL_OUTCOME_RENEWED,
     KERNEL_OUTCOME_REMOVED,
-    KERNEL_OUTCOME_REMOVED_STRAY, /* A leftover address that no current goal had added. */
+    KERNEL_OUTCOME_REMOVED_STRAY, /* Removed a leftover address that this process had not added. */
 };
 
 /*
@@ -125,15 +141,19 @@ enum kernel_outcome kernel_reconcile_handle_reply(struct kernel_reconcile *recon
                                                   struct monotime now);
 
 /*
- * Whether the kernel has the wanted address, from any program and with any prefix length; and
- * whether its state is as wanted.
+ * kernel_reconcile_is_present() returns whether the kernel has the address, from any program and
+ * with any prefix length. kernel_reconcile_is_settled() returns whether the address is in its
+ * desired state.
  */
 bool kernel_reconcile_is_present(const struct kernel_reconcile *reconcile,
                                  const struct kernel_desired_address *desired_address);
 bool kernel_reconcile_is_settled(const struct kernel_reconcile *reconcile,
                                  const struct kernel_desired_address *desired_address);
 
-/* Whether this address is tagged, or a goal named it in the last comparison. */
+/*
+ * Whether this is a virtual address: it has regha's tag, or it matched a desired address in the
+ * last comparison.
+ */
 bool kernel_reconcile_is_virtual(const struct kernel_reconcile *reconcile,
                                  const struct kernel_observed_entry *entry);
 

@@ -20,11 +20,11 @@
 #include "vrrp/kernel/netlink/netlink.h"
 
 /*
- * Size of one change with all attributes and accompanying messages: at most 188 for IPv4, 184 for
+ * Space for all netlink messages of one address change: at most 188 bytes for IPv4 and 184 for
  * IPv6.
  */
 #define REQUEST_BYTES 192
-/* The kernel charges about 1 KB per reply. */
+/* Size of the socket's receive buffer, of which each reply takes about 1 KB. */
 #define RECEIVE_BUFFER_BYTES (1024 * 1024)
 
 struct request {
@@ -127,17 +127,19 @@ void kernel_address_request_close(struct kernel_address_request *requester)
 }
 
 /*
- * A host address (/32, /128) adds no subnet route. A shorter prefix is configured if the interface
- * has no other route to the subnet, and adds that route. IPv6 host addresses are deprecated (RFC
- * 4862 section 5.5.4), so that outgoing connections prefer a source address that does not move.
+ * Appends the flags, the lifetime and regha's tags to an address request.
  *
- * Duplicate address detection is disabled, including the optimistic kind. RFC 4862 section 5.4
- * requires it before an address is assigned, but a virtual address moves between hosts and RFC 9568
- * section 6.4.2 requires the new Active router to respond immediately; the election keeps the
- * address unique. With detection the address would be unusable for a second, and permanently if the
- * previous Active node had not removed it yet. regha-vrrp detects other hosts that claim the
- * address (vrrp/conflict/conflicts). The kernel joins and leaves the solicited-node group together
- * with the address (RFC 4291 section 2.7.1).
+ * A host address (/32, /128) adds no subnet route, but a shorter prefix does. IPv6 host addresses
+ * are marked deprecated (RFC 4862 section 5.5.4), so that outgoing connections prefer a source
+ * address that does not move.
+ *
+ * Duplicate address detection (RFC 4862 section 5.4) is disabled, because the new Active router
+ * must respond immediately (RFC 9568 section 6.4.2). With detection the address would be unusable
+ * for a second, or permanently if the previous Active node still had it. The election keeps the
+ * address unique, and regha-vrrp detects other hosts that claim it (vrrp/conflict/conflicts).
+ *
+ * The kernel joins and leaves the solicited-node group together with the address (RFC 4291 section
+ * 2.7.1).
  */
 static int append_lifetime_and_tag(struct nl_msg *message, const struct kernel_change *change)
 {
@@ -182,9 +184,10 @@ static int build_address_request(struct nl_msg *message, const struct kernel_cha
 }
 
 /*
- * Enables the promote_secondaries sysctl (systemd's default) and leaves it set. If the interface's
- * own address in the same subnet is added back while ours is present, the kernel treats it as
- * secondary and would otherwise remove it together with ours.
+ * Builds a request that enables the promote_secondaries sysctl (systemd's default); it is never
+ * reset. If the interface's regular address is added after a virtual address of the same subnet, it
+ * becomes secondary. Without the sysctl, removing the virtual address would remove the regular one
+ * too.
  */
 static int build_promote_secondaries(struct nl_msg *message, const struct kernel_change *change,
                                      uint32_t sequence, uint32_t port)
@@ -209,7 +212,7 @@ static int build_promote_secondaries(struct nl_msg *message, const struct kernel
 typedef int message_builder(struct nl_msg *message, const struct kernel_change *change,
                             uint32_t sequence, uint32_t port);
 
-/* Collects the messages of one change. */
+/* Output buffer for the netlink messages of one address change. */
 struct writer {
     const struct kernel_change *change;
     uint32_t port;
@@ -250,7 +253,7 @@ static int write_request(struct kernel_address_request *requester,
     if (is_add && change->address.family == AF_INET && change->address.prefix_bits < 32)
         write_message(&writer, 0, build_promote_secondaries);
     write_message(&writer, sequence, is_route ? kernel_route_build_request : build_address_request);
-    /* The placeholder route is removed after the address is added. */
+    /* Remove the temporary local route after the address has been added. */
     if (is_add && change->has_placeholder)
         write_message(&writer, 0, kernel_route_build_request);
     if (writer.used_bytes < 0)

@@ -16,8 +16,8 @@
 #include "vrrp/kernel/address/reconcile.h"
 
 /*
- * Requests per system call. On a kernel without preemption, other processes wait for the whole
- * batch: 3 ms with thousands of addresses.
+ * Netlink requests per system call. The batch is small because, on a kernel without preemption,
+ * other processes wait until it is done: 3 ms on an interface with thousands of addresses.
  */
 #define KERNEL_ADDRESS_REQUEST_BATCH 32
 
@@ -28,7 +28,10 @@ struct kernel_address_request_params {
     /* Called with the result of one request: 0 or an errno. */
     void (*on_reply)(void *owner, const struct kernel_change *change, int error,
                      struct monotime now);
-    /* Called from the event loop once all late replies have arrived. */
+    /*
+     * Called from the event loop when the last outstanding reply arrives after
+     * kernel_address_request_send() has returned.
+     */
     void (*on_all_replied)(void *owner, struct monotime now);
 };
 
@@ -46,7 +49,10 @@ int kernel_address_request_send(struct kernel_address_request *requester,
                                 const struct kernel_change *changes, size_t count,
                                 struct monotime now);
 
-/* Count the requests that have no reply yet, or forget them if the replies were lost. */
+/*
+ * The first function counts the requests that have no reply yet. The second discards them, for use
+ * when the replies were lost.
+ */
 size_t kernel_address_request_outstanding(const struct kernel_address_request *requester);
 void kernel_address_request_forget(struct kernel_address_request *requester);
 

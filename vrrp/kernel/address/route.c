@@ -14,7 +14,10 @@
 #include "vrrp/kernel/message.h"
 #include "vrrp/kernel/netlink/netlink.h"
 
-/* The first round finds all routes, unless another program changes the table concurrently. */
+/*
+ * Maximum number of dumps when purging routes. One dump finds all routes unless another program
+ * changes the table concurrently.
+ */
 #define PURGE_ROUNDS_MAX 3
 
 static const struct rtmsg local_route = {
@@ -26,7 +29,10 @@ static const struct rtmsg local_route = {
     .rtm_type = RTN_LOCAL,
 };
 
-/* NLM_F_APPEND adds the route next to the kernel's own if the address already exists. */
+/*
+ * NLM_F_APPEND lets the route coexist with the kernel's own local route if the address already
+ * exists.
+ */
 int kernel_route_build_request(struct nl_msg *message, const struct kernel_change *change,
                                uint32_t sequence, uint32_t port)
 {
@@ -66,7 +72,7 @@ static void handle_dump_message(void *owner, struct nlmsghdr *message)
         route_dump->handle(route_dump->owner, message);
 }
 
-/* The kernel filters the dump, because a host may have a million other routes. */
+/* Requests a route dump that the kernel filters, because a host may have a million other routes. */
 static int request_dump(struct nl_sock *dump_socket, const struct kernel_route_filter *filter)
 {
     struct rtmsg filter_header = {

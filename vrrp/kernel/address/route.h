@@ -25,8 +25,9 @@ struct nl_msg;
 struct nlmsghdr;
 
 /*
- * Builds the request that adds (KERNEL_CHANGE_ROUTE) or otherwise removes the route for
- * `change->address`. With `sequence` 0 the kernel replies only on failure. Returns 0 or -EMSGSIZE.
+ * Builds the netlink request for the local route of `change->address`. KERNEL_CHANGE_ROUTE adds the
+ * route, and any other kind removes it. With `sequence` 0 the kernel replies only on failure.
+ * Returns 0 or -EMSGSIZE.
  */
 int kernel_route_build_request(struct nl_msg *message, const struct kernel_change *change,
                                uint32_t sequence, uint32_t port);
@@ -43,7 +44,10 @@ struct kernel_route_filter {
 int kernel_route_visit(const struct kernel_route_filter *filter,
                        void (*handle)(void *owner, struct nlmsghdr *message), void *owner);
 
-/* Removes all our placeholder routes. Returns their count, or a negative errno. */
+/*
+ * Removes all temporary local routes that regha added in place of addresses. Returns their count,
+ * or a negative errno.
+ */
 int kernel_route_purge(void);
 
 #endif

@@ -13,8 +13,8 @@ struct kernel_state {
     struct kernel_links links;
     struct kernel_observed observed;
     struct kernel_desired desired;
-    struct kernel_reconcile reconcile; /* Compares `observed` with `wanted`. */
-    /* Shared ports whose rules are installed; written by share.c. */
+    struct kernel_reconcile reconcile; /* Compares `observed` with `desired`. */
+    /* Load-balanced ports whose rules are installed; written by share/share.c. */
     struct kernel_share_goals shared_ports;
 };
 

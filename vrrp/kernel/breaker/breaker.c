@@ -17,29 +17,34 @@
 #include "vrrp/kernel/netlink/text.h"
 
 #define SURVEY_INTERVAL_NS (10 * NS_PER_S)
-/* Readers that were waiting for the cut need the CPU first. */
+/*
+ * Delay of the next socket count after a peer was cut off, so that the storage requests that were
+ * stalled get the CPU first.
+ */
 #define SURVEY_DELAY_AFTER_CUT_NS (1 * NS_PER_S)
-/* Limit on forwarded connections that are challenged when a peer is cut. */
+/*
+ * Maximum number of forwarded connections that are sent a challenge segment when a peer is cut off.
+ */
 #define CHALLENGE_MAX 256
 
 struct kernel_breaker {
     struct kernel_breaker_params params;
     struct loop *loop;
     struct kernel_nft *nft;
-    struct nl_sock *query_socket; /* Used only to update set elements. */
+    struct nl_sock *query_socket; /* Netlink socket, used only to update nftables set elements. */
     struct raw raw;
     struct kernel_breaker_goal goal;
-    /* When the set element that cuts each peer expires. */
+    /* Per peer: when the nftables set element that blocks it expires. */
     struct monotime cut_until[KERNEL_BREAKER_PEERS_MAX];
-    /* The peer was just cut, and its sockets must be destroyed. */
+    /* Per peer: it was just cut off, and its sockets must be destroyed. */
     bool newly_cut[KERNEL_BREAKER_PEERS_MAX];
     bool is_counting_sockets[KERNEL_BREAKER_PEERS_MAX]; /* The peer's sockets are being counted. */
-    bool has_table; /* The table for the current peers is installed. */
+    bool has_table; /* The nftables table for the current peers is installed. */
     bool
         has_logged_destroy_unsupported; /* The warning that sockets cannot be destroyed has been logged. */
     struct kernel_breaker_status status;
     struct kernel_breaker_status last_sent;
-    struct loop_timer expiry_timer; /* Fires when the first element expires. */
+    struct loop_timer expiry_timer; /* Fires when the earliest nftables set element expires. */
     struct loop_timer survey_timer;
 };
 
@@ -77,7 +82,9 @@ static void handle_socket(void *owner, const struct kernel_socket *socket)
 
         if (!is_peer_socket(socket, &breaker->goal.peers[i]))
             continue;
-        /* Between two storage servers, a connection carries requests in both directions. */
+        /*
+         * Count connections in both directions, because storage servers send requests over either.
+         */
         if (breaker->is_counting_sockets[i] && peer_status->sockets < UINT16_MAX)
             peer_status->sockets++;
         if (breaker->newly_cut[i])
@@ -94,7 +101,8 @@ static void log_cut_ended(const struct kernel_breaker_peer *peer)
 }
 
 /*
- * Readers wait for the cut, so the log shows the time since the goal arrived, typically 1 to 9 ms.
+ * Logs each peer that was just cut off, with the time since reghad's request (typically 1 to 9 ms).
+ * Storage reads are stalled during that time.
  */
 static void log_cut(const struct kernel_breaker *breaker, struct monotime started_at)
 {
@@ -110,7 +118,10 @@ static void log_cut(const struct kernel_breaker *breaker, struct monotime starte
                         (long long)(elapsed_ns / NS_PER_US));
 }
 
-/* The rules still work on a kernel that cannot destroy sockets. */
+/*
+ * Checks whether the kernel can destroy sockets. If it cannot, this logs a warning once and returns
+ * 0, because the nftables rules still work.
+ */
 static int check_destroy_support(struct kernel_breaker *breaker)
 {
     const int r = kernel_sockets_check_destroy_support();
@@ -126,7 +137,10 @@ static int check_destroy_support(struct kernel_breaker *breaker)
     return 0;
 }
 
-/* A cut peer keeps the socket count that it had when the cut began. */
+/*
+ * Counts each peer's sockets, and destroys those of peers that were just cut off. A peer that is
+ * already cut off keeps its earlier count.
+ */
 static void visit_sockets(struct kernel_breaker *breaker, struct monotime now)
 {
     int r = check_destroy_support(breaker);
@@ -145,7 +159,10 @@ static void visit_sockets(struct kernel_breaker *breaker, struct monotime now)
         breaker->status.error = -r;
 }
 
-/* A client behind this host that is waiting for the peer sends no packet that would hit a rule. */
+/*
+ * Sends a challenge segment to each client that reaches the peer through this host. A waiting
+ * client sends nothing by itself; its response to the challenge hits the reset rule.
+ */
 static void challenge_forwarded(struct kernel_breaker *breaker,
                                 const struct kernel_breaker_peer *peer, struct monotime now)
 {
@@ -177,7 +194,10 @@ static void challenge_newly_cut(struct kernel_breaker *breaker, struct monotime 
     memset(breaker->newly_cut, 0, sizeof(breaker->newly_cut));
 }
 
-/* Lists the set once for all peers of a family, because nft's output can be read only once. */
+/*
+ * Finds out which peers other hosts reach through this host. The nftables set is listed once per
+ * family, because nft's output can be read only once.
+ */
 static void find_forwarded(struct kernel_breaker *breaker, uint8_t family, struct monotime now)
 {
     const char *output = NULL;
@@ -196,8 +216,8 @@ static void find_forwarded(struct kernel_breaker *breaker, uint8_t family, struc
 }
 
 /*
- * Fast path without libnftables, because readers are waiting. If it fails, install_with_nft()
- * retries.
+ * Updates the set of blocked peers directly over netlink, which is faster than libnftables. On
+ * failure the caller falls back to install_with_nft().
  */
 static bool update_elements(struct kernel_breaker *breaker, struct monotime now)
 {
@@ -215,7 +235,10 @@ static bool update_elements(struct kernel_breaker *breaker, struct monotime now)
     return breaker->has_table && kernel_nft_elements_replace(breaker->query_socket, &change) == 0;
 }
 
-/* Installs the elements of all cut peers, and the table if it is missing, in one transaction. */
+/*
+ * Installs the set of blocked peers with libnftables, together with the table if it is missing, in
+ * one transaction.
+ */
 static int install_with_nft(struct kernel_breaker *breaker, struct monotime now)
 {
     char *commands = kernel_breaker_rules_elements(&breaker->goal, breaker->cut_until, now);
@@ -234,7 +257,10 @@ static int install_with_nft(struct kernel_breaker *breaker, struct monotime now)
     return r;
 }
 
-/* Retries once after a failure, because the table may just have been removed. */
+/*
+ * Installs the rules for the blocked peers. A failure is retried once, because another program may
+ * just have removed the table.
+ */
 static void install_rules(struct kernel_breaker *breaker, struct monotime now)
 {
     const bool had_table = breaker->has_table;
@@ -247,7 +273,9 @@ static void install_rules(struct kernel_breaker *breaker, struct monotime now)
         kernel_nft_mark_accepted(breaker->nft);
         return;
     }
-    /* Elements still in the kernel expire by themselves; the status shows no peer as cut. */
+    /*
+     * Report no peer as blocked. Any set elements that remain in the kernel expire by themselves.
+     */
     memset(breaker->cut_until, 0, sizeof(breaker->cut_until));
     memset(breaker->newly_cut, 0, sizeof(breaker->newly_cut));
     breaker->status.supported = false;
@@ -270,12 +298,15 @@ static void survey_connections(struct kernel_breaker *breaker, struct monotime n
     challenge_newly_cut(breaker, now);
     find_forwarded(breaker, AF_INET, now);
     find_forwarded(breaker, AF_INET6, now);
-    /* On -ENOMEM, the next new goal restarts the survey. */
+    /* If the timer cannot be set (-ENOMEM), the socket count resumes when the peers change. */
     (void)loop_timer_set(breaker->loop, &breaker->survey_timer,
                          monotime_add(now, SURVEY_INTERVAL_NS));
 }
 
-/* Handles only the newly cut peers; the rest of the survey can wait, but readers cannot. */
+/*
+ * Resets the connections of peers that were just cut off. The rest of the periodic status refresh
+ * is postponed, because storage reads are stalled until this is done.
+ */
 static void survey_newly_cut(struct kernel_breaker *breaker, struct monotime now)
 {
     visit_sockets(breaker, now);
@@ -295,7 +326,10 @@ static bool are_same_peers(const struct kernel_breaker_goal *a, const struct ker
     return true;
 }
 
-/* A peer keeps its status even if its position in the goal changes. */
+/*
+ * Rebuilds the per-peer state for a new peer list. A peer keeps its status even if its index
+ * changes.
+ */
 static void remap_peers(struct kernel_breaker *breaker, const struct kernel_breaker_goal *goal)
 {
     const struct kernel_breaker_goal old_goal = breaker->goal;
@@ -323,7 +357,10 @@ static void remap_peers(struct kernel_breaker *breaker, const struct kernel_brea
     breaker->has_table = false;
 }
 
-/* Returns whether any peer is or was cut. */
+/*
+ * Updates until when each peer is blocked. Returns true if any peer is blocked now or was blocked
+ * before.
+ */
 static bool update_cuts(struct kernel_breaker *breaker, struct monotime now)
 {
     bool is_any_cut = false;
@@ -361,7 +398,7 @@ static void handle_table_lost(void *owner, struct monotime now)
 
     bool was_removed;
 
-    /* The result is always true in this callback. */
+    /* Ignore the return value, which is always true in this callback. */
     (void)kernel_nft_consume_loss(breaker->nft, &was_removed);
     if (was_removed)
         log_warning(

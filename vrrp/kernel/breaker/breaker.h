@@ -35,7 +35,7 @@ struct kernel_breaker;
 struct nl_sock;
 
 struct kernel_breaker_params {
-    uid_t exempt_user; /* The user whose sockets are never cut: reghad's. */
+    uid_t exempt_user; /* reghad's user, whose connections are never reset. */
     void *owner;
     void (*on_change)(void *owner, const struct kernel_breaker_status *status);
 };
@@ -46,7 +46,8 @@ int kernel_breaker_open(struct loop *loop, const struct kernel_breaker_params *p
 void kernel_breaker_close(struct kernel_breaker *breaker);
 
 /*
- * Applies a new goal from reghad. A peer that it does not cut becomes reachable again immediately.
+ * Applies a new desired state from reghad. A peer whose breaker is not open in `goal` becomes
+ * reachable again immediately.
  */
 void kernel_breaker_set_goal(struct kernel_breaker *breaker, const struct kernel_breaker_goal *goal,
                              struct monotime now);
@@ -58,8 +59,8 @@ const struct kernel_breaker_status *kernel_breaker_status(const struct kernel_br
 void kernel_breaker_remove(struct kernel_breaker *breaker, struct monotime now);
 
 /*
- * Removes the inactive table left by a killed regha-net, unless peers are being watched. `queries`
- * is a socket from kernel_nft_query_open().
+ * Removes the inactive nftables table of a killed regha-net. Does nothing if peers are being
+ * watched. `query_socket` comes from kernel_nft_query_open().
  */
 void kernel_breaker_remove_stale(struct kernel_breaker *breaker, struct nl_sock *query_socket,
                                  struct monotime now);

@@ -11,10 +11,16 @@
     "add table " TABLE "\n"                                                                        \
     "delete table " TABLE "\n"
 
-/* Set size for connections that peers opened through this host while they were cut. */
+/*
+ * Size of the nftables set of connections that peers opened through this host while they were
+ * blocked.
+ */
 #define SINCE_SET_SIZE 16384
 
-/* Set size for forwarded connections with peers that were active within two minutes. */
+/*
+ * Size of the nftables set of forwarded connections to peers that had traffic in the last two
+ * minutes.
+ */
 #define PASSING_SET_SIZE 4096
 #define ELEMENT_BYTES    160 /* Maximum length of one set element as text. */
 
@@ -73,9 +79,9 @@ static int peer_ip_version(const struct kernel_breaker_peer *peer)
 }
 
 /*
- * Rules for forwarded packets. Connections from a cut peer to a server behind this host are reset
- * if they began before the cut, because their sockets are not local and cannot be destroyed. New
- * ones pass, so that a wrongly cut peer is not left waiting.
+ * Writes the rules for forwarded packets. A blocked peer's existing connections to a server behind
+ * this host are reset by a rule, because their sockets are not local and cannot be destroyed. Its
+ * new connections pass, so that a peer that was blocked wrongly does not hang.
  */
 static void write_forward_rules(FILE *file, int ip_version)
 {
@@ -112,8 +118,9 @@ static void write_forward_rules(FILE *file, int ip_version)
 }
 
 /*
- * Local packets with a cut peer's source address are challenges. conntrack would treat them as a
- * different connection and drop them. The resets, in contrast, belong to a tracked connection.
+ * Writes rules that exempt challenge segments from conntrack, which would treat them as a different
+ * connection and drop them. Challenges are the locally sent packets with a blocked peer's source
+ * address.
  */
 static void write_notrack_rules(FILE *file, int ip_version)
 {
@@ -126,8 +133,8 @@ static void write_notrack_rules(FILE *file, int ip_version)
 }
 
 /*
- * The chain `local` handles packets sent by this host. Its own addresses are reached through the
- * loopback device.
+ * Writes all chains. The chain `local` handles packets sent by this host; it accepts loopback
+ * traffic, so that this host's own addresses are never blocked.
  */
 static void write_rules(FILE *file, uid_t exempt_user)
 {
@@ -154,8 +161,12 @@ static void write_rules(FILE *file, uid_t exempt_user)
 }
 
 /*
- * The sets hold the peers that are cut, watched, and reached through this host; the connections
- * that peers opened while cut; and all forwarded connections.
+ * Writes the nftables sets of one IP version:
+ * - cut: peers that are blocked;
+ * - watched: all peers;
+ * - through: peers that other hosts reach through this host;
+ * - since: connections that a peer opened while it was blocked;
+ * - passing: forwarded connections to peers.
  */
 static void write_sets(FILE *file, int ip_version)
 {

@@ -26,20 +26,21 @@
 #define KERNEL_BREAKER_RULES_TABLE "regha_breaker"
 
 /*
- * Whether the peer can be cut: it has a port, and its address can belong to another host. Loopback
- * addresses cannot, and a link-local address is ambiguous without its interface.
+ * Whether the circuit breaker can block this peer. The peer needs a port and an address of another
+ * host. Loopback addresses are excluded, and so are link-local ones, which are ambiguous without an
+ * interface.
  */
 bool kernel_breaker_rules_may_cut(const struct kernel_breaker_peer *peer);
 
 /*
- * Returns commands that replace the table with one for these peers, with nothing cut; NULL if out
- * of memory.
+ * Returns nft commands that replace the table with a new one for these peers, with no peer blocked.
+ * Returns NULL if out of memory.
  */
 char *kernel_breaker_rules_table(const struct kernel_breaker_goal *goal, uid_t exempt_user);
 
 /*
- * Returns commands that cut exactly those peers whose `until[]` is after `now`, until that time;
- * NULL if out of memory.
+ * Returns nft commands that block each peer until its time in `cut_until[]`, and unblock the peers
+ * whose time has passed. Returns NULL if out of memory.
  */
 char *kernel_breaker_rules_elements(const struct kernel_breaker_goal *goal,
                                     const struct monotime *cut_until, struct monotime now);
@@ -54,8 +55,9 @@ size_t kernel_breaker_rules_cut_elements(const struct kernel_breaker_goal *goal,
 extern const char *const kernel_breaker_rules_sets[2];
 
 /*
- * Return commands that list the peers of a family (AF_*) that other hosts reach through this host,
- * and those connections. nft 1.0.6 handles only one such command at a time.
+ * The first function returns the nft command that lists the peers that other hosts reach through
+ * this host. The second returns the command that lists those forwarded connections. nft 1.0.6 can
+ * run only one list command at a time.
  */
 const char *kernel_breaker_rules_list_peers(uint8_t family);
 const char *kernel_breaker_rules_list_forwarded(uint8_t family);
@@ -65,8 +67,8 @@ bool kernel_breaker_rules_is_listed(const char *listing, const struct kernel_bre
 
 /*
  * Extracts the peer's connections from the output of the kernel_breaker_rules_list_forwarded()
- * command: those to its port, and those from the peer to the same port. Returns their count, at
- * most `size`.
+ * command. These are connections to the peer's port, and from the peer to that port number on
+ * another host. Returns their count, at most `size`.
  */
 size_t kernel_breaker_rules_parse_forwarded(const char *listing,
                                             const struct kernel_breaker_peer *peer,

@@ -18,7 +18,10 @@
 
 #include "base/net/raw.h"
 
-/* A connection: `target` receives the challenge, which is sent with the address of `peer`. */
+/*
+ * A TCP connection to challenge. `target` receives the challenge segment, which has `peer` as its
+ * source address.
+ */
 struct kernel_challenge_connection {
     struct address target;
     struct address peer; /* Has the same family as `target`. */

@@ -53,7 +53,10 @@ char *kernel_hold_rules(const struct kernel_hold_goal *goal)
     return kernel_text_end(&text);
 }
 
-/* Nothing to do if the rules were flushed: the next goal restores them within milliseconds. */
+/*
+ * Ignores the removal of the rules by another program, because reghad's next request restores them
+ * within milliseconds.
+ */
 static void handle_table_lost(void *owner, struct monotime now)
 {
     (void)owner;

@@ -1,14 +1,17 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * clients/hold - delays new connections to a virtual address while it moves to another node.
+ * clients/hold - the SYN hold: delays new connections to a virtual address while it moves to
+ * another node.
  *
- * During a handover the local registry finishes its requests in flight, and each status reports how
- * many connections still have unacknowledged data. reghad hands the address over when there are
- * none, or at a deadline. The SYN of a new connection is dropped, so that no connection starts only
- * to be reset. The client retransmits it after a second (RFC 6298 section 2.1), by then to the next
- * node. reghad repeats its goal every 25 ms, and the kernel expires the rules
- * KERNEL_HOLD_LIFETIME_NS after the last one, even if a process dies. At other times no rules are
- * installed.
+ * During a handover the local registry finishes its requests in flight. Each status reports how
+ * many connections still have unacknowledged data, and reghad moves the address when there are
+ * none, or at a deadline.
+ *
+ * The SYN of a new connection is dropped, so that no connection starts only to be reset. The client
+ * retransmits it after a second (RFC 6298 section 2.1), and then reaches the next node.
+ *
+ * reghad repeats its request every 25 ms. The kernel expires the rules KERNEL_HOLD_LIFETIME_NS
+ * after the last request, even if a process dies. At other times no rules are installed.
  */
 #ifndef VRRP_KERNEL_CLIENTS_HOLD_H
 #define VRRP_KERNEL_CLIENTS_HOLD_H
@@ -24,7 +27,9 @@ int kernel_hold_open(struct loop *loop, struct kernel_hold **ret_hold, struct er
 /* Accepts NULL. The rules expire by themselves. */
 void kernel_hold_close(struct kernel_hold *hold);
 
-/* Applies a new goal from reghad and returns the reply in `ret_status`. */
+/*
+ * Starts, extends or ends the SYN hold as reghad requests, and returns the reply in `ret_status`.
+ */
 void kernel_hold_set_goal(struct kernel_hold *hold, const struct kernel_hold_goal *goal,
                           struct monotime now, struct kernel_hold_status *ret_status);
 
@@ -32,8 +37,8 @@ void kernel_hold_set_goal(struct kernel_hold *hold, const struct kernel_hold_goa
 void kernel_hold_remove(struct kernel_hold *hold, struct monotime now);
 
 /*
- * Removes the empty table left by a killed regha-net, unless a handover is in progress. `queries`
- * is a socket from kernel_nft_query_open().
+ * Removes the empty nftables table of a killed regha-net. Does nothing during a handover.
+ * `query_socket` comes from kernel_nft_query_open().
  */
 void kernel_hold_remove_stale(struct kernel_hold *hold, struct nl_sock *query_socket,
                               struct monotime now);

@@ -11,26 +11,37 @@
 #include "vrrp/kernel/message.h"
 #include "vrrp/kernel/netlink/sockets.h"
 
-#define ADDRESSES_MAX   (255 * KERNEL_ADDRESSES_MAX)
-#define CONNECTIONS_MAX 2048 /* Limit per family; further clients fall back on their keepalive. */
-/* Delay after losing an address; by then a designated successor has taken over. */
+#define ADDRESSES_MAX (255 * KERNEL_ADDRESSES_MAX)
+/*
+ * Maximum number of connections challenged per address family. Further clients must wait for their
+ * TCP keepalive.
+ */
+#define CONNECTIONS_MAX 2048
+/*
+ * Delay between losing an address and challenging its clients. In a planned handover the next node
+ * has the address by then.
+ */
 #define DELAY_AFTER_REMOVE_NS (5 * NS_PER_MS)
-/* Delay after gaining an address, because a node that takes over has more urgent work. */
+/*
+ * Delay between gaining an address and challenging its local clients, because a node that takes
+ * over has more urgent work.
+ */
 #define DELAY_AFTER_ADD_NS (100 * NS_PER_MS)
 /*
- * Linux sends at most two challenge ACKs a second (tcp_invalid_ratelimit), whether or not they
- * arrive.
+ * Interval between rounds of challenge segments. Linux sends at most two challenge ACKs a second
+ * (tcp_invalid_ratelimit).
  */
 #define ROUND_INTERVAL_NS (600 * NS_PER_MS)
 #define ROUNDS_MAX        10
-/* At shutdown: the delay before the first round, and the number of rounds. */
+/* At shutdown: the delay before the first round of challenge segments, and the number of rounds. */
 #define SHUTDOWN_DELAY_NS (50 * NS_PER_MS)
 #define SHUTDOWN_ROUNDS   4
 
 struct address_move {
     struct address address;
     bool was_added;
-    uint32_t sequence; /* If an address moved twice, the higher number wins. */
+    /* If an address moved twice, the entry with the higher number is the current one. */
+    uint32_t sequence;
 };
 
 struct connection_list {
@@ -46,11 +57,11 @@ struct kernel_stale_clients {
     size_t move_count;
     uint32_t sequence;
     struct connection_list ipv4, ipv6;
-    unsigned round_count; /* Rounds sent since an address last moved. */
+    unsigned round_count; /* Rounds of challenge segments sent since an address last moved. */
     struct loop_timer timer;
 };
 
-/* Returns 0 if address_is_same() is true. */
+/* Orders moves by address, ignoring the prefix length. */
 static int compare_by_address(const void *a, const void *b)
 {
     const struct address *left = &((const struct address_move *)a)->address;
@@ -60,7 +71,7 @@ static int compare_by_address(const void *a, const void *b)
                                          : memcmp(left->bytes, right->bytes, address_bytes(left));
 }
 
-/* Sorts the latest move first; sequence numbers are unique. */
+/* Orders moves by address, and the moves of one address newest first. */
 static int compare_by_address_and_age(const void *a, const void *b)
 {
     const struct address_move *left = a, *right = b;
@@ -114,7 +125,10 @@ static void handle_socket(void *owner, const struct kernel_socket *socket)
             socket->local, socket->remote, socket->local_port, socket->remote_port};
 }
 
-/* Returns whether any client was found. */
+/*
+ * Sends a challenge segment on each connection of an address that moved. Returns whether there was
+ * any such connection.
+ */
 static bool challenge_clients(struct kernel_stale_clients *clients)
 {
     int error;
@@ -142,7 +156,7 @@ static void handle_timer(struct loop_timer *timer, struct monotime now)
     struct kernel_stale_clients *clients = timer->owner;
 
     if (challenge_clients(clients) && clients->round_count < ROUNDS_MAX)
-        /* On -ENOMEM, the clients have at least been challenged once. */
+        /* If the timer cannot be set (-ENOMEM), the clients are not challenged again. */
         (void)loop_timer_set(clients->loop, timer, monotime_add(now, ROUND_INTERVAL_NS));
     else
         clients->move_count = 0;
@@ -179,7 +193,10 @@ int kernel_stale_clients_open(struct loop *loop, const struct kernel_share_goals
     return 0;
 }
 
-/* Waits between rounds, because another node may need a moment to take the address. */
+/*
+ * Sends the remaining challenges at shutdown. It sleeps between rounds, because another node may
+ * need a moment to take over the address.
+ */
 static void flush_challenges(struct kernel_stale_clients *clients)
 {
     struct timespec pause = {.tv_nsec = SHUTDOWN_DELAY_NS};

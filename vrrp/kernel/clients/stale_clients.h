@@ -21,14 +21,20 @@
 
 struct kernel_stale_clients;
 
-/* Connections that this host serves on a port in `shared` survive a move and are skipped. */
+/*
+ * Connections to the load-balanced ports in `shared_ports` are never challenged, because they
+ * survive when the address moves.
+ */
 int kernel_stale_clients_open(struct loop *loop, const struct kernel_share_goals *shared_ports,
                               struct kernel_stale_clients **ret_clients, struct err *err);
 
-/* Sends the pending challenges, which takes up to 2 seconds. Accepts NULL. */
+/*
+ * Sends the pending challenge segments, which takes up to 2 seconds, and frees `clients`. Accepts
+ * NULL.
+ */
 void kernel_stale_clients_close(struct kernel_stale_clients *clients);
 
-/* Records that the kernel removed the address or, if `is_here`, added it. */
+/* Records that a virtual address was added to this host (`was_added`) or removed from it. */
 void kernel_stale_clients_record_move(struct kernel_stale_clients *clients,
                                       const struct address *address, bool was_added,
                                       struct monotime now);

@@ -14,19 +14,20 @@
 #include "vrrp/kernel/netlink/text.h"
 
 /*
- * A rejection may be transient, so the first retry is quick; for a kernel without the egress hook,
- * retries back off.
+ * Retry delays after the kernel rejected the rules. The first retry is quick because the cause may
+ * be transient. Later retries back off, because the kernel may lack the egress hook.
  */
 #define FIRST_RETRY_NS (20 * NS_PER_MS)
 #define RETRY_NS       NS_PER_S
 #define RETRY_MAX_NS   (64 * NS_PER_S)
 
 /*
- * If another program removes the table, the kernel loses the times of the last adverts. An Active
- * router then gets a grace period when the rules are restored: its addresses stay usable for
- * another `guard`. It gets at most this many without proof in between that it advertises. Otherwise
- * a stalled regha-vrrp would keep its addresses for as long as another program keeps flushing the
- * ruleset.
+ * Maximum number of consecutive grace periods without an advert.
+ *
+ * If another program removes the table, the times of the last adverts are lost. When the rules are
+ * restored, an Active router's addresses therefore stay usable for one more self-fencing timeout.
+ * Without a limit, repeated flushes of the ruleset would let a stalled regha-vrrp keep its
+ * addresses.
  */
 #define GRACE_PERIODS_MAX     3
 #define ADVERT_CHECK_DELAY_NS (50 * NS_PER_MS)
@@ -38,14 +39,15 @@ struct kernel_guard {
     struct kernel_nft *nft;
     struct nl_sock *query_socket;
     struct loop_timer refresh_timer;
-    char *table;          /* Text of the installed table; NULL if there is none. */
-    uint64_t fingerprint; /* Fingerprint of the installed table. */
-    bool is_current;      /* The table matches the goal and link generations below. */
+    char *table; /* Text of the installed table; NULL if there is none. */
+    /* Hash of the installed table's rule handles, used to detect changes by other programs. */
+    uint64_t fingerprint;
+    bool is_current; /* The table is up to date with the generation counters below. */
     uint32_t goals_generation, links_generation, links_with_ipv4;
     bool may_have_table; /* The kernel may have a table that needs removing. */
     int64_t retry_ns;
     uint64_t rebuild_count;
-    int grace_count; /* Grace periods granted since the last proof of an advert. */
+    int grace_count; /* Grace periods granted since an advert was last seen. */
     struct monotime last_grace_at;
     bool was_rejected; /* The new table was rejected once; the previous one is still installed. */
     struct log_limit unmarked_log, overrun_log;
@@ -59,7 +61,8 @@ struct grace_context {
 };
 
 /*
- * Returns the remaining validity and the age of the last advert, like kernel_nft_query_left_ms().
+ * Returns how many more milliseconds the virtual router's last advert keeps its addresses
+ * unblocked; errors as for kernel_nft_query_remaining_ms(). `ret_age_ms` receives the advert's age.
  */
 static int64_t query_remaining_ms(const struct kernel_guard *guard, const struct kernel_goal *goal,
                                   uint32_t ifindex, int64_t *ret_age_ms)
@@ -72,9 +75,8 @@ static int64_t query_remaining_ms(const struct kernel_guard *guard, const struct
 }
 
 /*
- * Returns how long the last advert stays valid under the new rules. Their timeout applies, because
- * after the interval is increased, the next advert comes later than the old rules would wait.
- * Without a recent advert the addresses stay blocked.
+ * Returns how long the addresses stay unblocked after a new table is installed; 0 if there was no
+ * recent advert. It uses the new timeout, because the advert interval may just have been increased.
  */
 static int64_t grace_remaining_ms(void *owner, const struct kernel_goal *goal, uint32_t ifindex)
 {
@@ -83,7 +85,8 @@ static int64_t grace_remaining_ms(void *owner, const struct kernel_goal *goal, u
     int64_t age_ms = 0;
     const int64_t remaining_ms = query_remaining_ms(grace_context->guard, goal, ifindex, &age_ms);
 
-    if (remaining_ms > 0) /* This also covers a table that was only partly removed. */
+    /* The last advert's time is still known, even if part of the table was removed. */
+    if (remaining_ms > 0)
         return age_ms < max_ms ? max_ms - age_ms : 0;
     if ((remaining_ms == 0 && !grace_context->was_lost) ||
         grace_context->guard->grace_count >= GRACE_PERIODS_MAX)
@@ -101,7 +104,9 @@ static bool is_advertising(const struct kernel_guard *guard, const struct kernel
                               NULL) > 0;
 }
 
-/* Returns the longest grace period of any held goal. */
+/*
+ * Returns the longest self-fencing timeout among the virtual routers that are Active on this host.
+ */
 static int64_t longest_grace_ns(const struct kernel_guard *guard)
 {
     const struct kernel_desired *desired = &guard->params.state->desired;
@@ -115,8 +120,8 @@ static int64_t longest_grace_ns(const struct kernel_guard *guard)
 }
 
 /*
- * A virtual router that is still alive after its grace period has advertised since. One such router
- * is proof for all, because they share a process.
+ * Resets the count of grace periods once regha-vrrp is known to send adverts. That is the case if
+ * any virtual router is still unblocked after its grace period has ended.
  */
 static void reset_grace_count_if_advertising(struct kernel_guard *guard, struct monotime now)
 {
@@ -133,7 +138,8 @@ static void reset_grace_count_if_advertising(struct kernel_guard *guard, struct 
 }
 
 /*
- * Adverts that lost their mark still count, but a rule that changes marks may cause other problems.
+ * Warns if another program's rule removes the firewall mark from adverts. Self-fencing still works,
+ * but such a rule may cause other problems.
  */
 static void warn_if_unmarked(struct kernel_guard *guard, struct monotime now)
 {
@@ -148,7 +154,10 @@ static void warn_if_unmarked(struct kernel_guard *guard, struct monotime now)
                     "look_at=\"nft list ruleset\" suppressed=%llu", (unsigned long long)suppressed);
 }
 
-/* Runs every 3 s, so it avoids libnftables, which would read all of the host's tables each time. */
+/*
+ * Renews the nftables set that keeps the rules in effect. It runs every 3 s and therefore bypasses
+ * libnftables, which would read all of the host's tables each time.
+ */
 static bool refresh_elements(const struct kernel_guard *guard)
 {
     static const char *const sets[] = {KERNEL_GUARD_RULES_GUARDING_SET};
@@ -171,7 +180,10 @@ static bool refresh_elements(const struct kernel_guard *guard)
     return r == 0;
 }
 
-/* If the kernel rejects the elements, retries with libnftables, which reports the reason. */
+/*
+ * Extends the validity of the rules. If the direct netlink update fails, it retries with
+ * libnftables, which reports the reason.
+ */
 static int refresh_table(struct kernel_guard *guard, struct monotime now)
 {
     const struct kernel_state *state = guard->params.state;
@@ -186,8 +198,8 @@ static int refresh_table(struct kernel_guard *guard, struct monotime now)
 }
 
 /*
- * Installs the table and the grace periods in one transaction, so that no packet sees one without
- * the other.
+ * Installs the table and the times of the last adverts in one transaction, so that an Active router
+ * is not blocked in between.
  */
 static int install_table(struct kernel_guard *guard, const char *table, bool was_lost,
                          struct monotime now)
@@ -231,9 +243,10 @@ static int64_t next_refresh_ns(const struct kernel_guard *guard)
 }
 
 /*
- * Kernels before 6.16 reject rules for an interface that has just disappeared, so the old table is
- * kept until the link event arrives. After a second rejection it is removed, because it may block
- * virtual routers that it has no rules for.
+ * Handles a new table that the kernel rejected. The first time, the old table is kept: Linux before
+ * 6.16 rejects rules for an interface that has just disappeared, and its link event will arrive
+ * soon. The second time, the old table is removed, because it may block virtual routers that it has
+ * no rules for.
  */
 static void handle_rejection(struct kernel_guard *guard, bool was_lost, struct monotime now)
 {
@@ -250,7 +263,10 @@ static void handle_rejection(struct kernel_guard *guard, bool was_lost, struct m
         guard->retry_ns *= 2;
 }
 
-/* Takes ownership of `table`. `lost` means that another program removed the old one. */
+/*
+ * Installs `table`, or removes the installed table if `table` is empty. Takes ownership of `table`.
+ * `was_lost` means that another program removed the old table.
+ */
 static void apply_table(struct kernel_guard *guard, char *table, bool was_lost, struct monotime now)
 {
     const bool was_installed = guard->table != NULL;
@@ -266,9 +282,10 @@ static void apply_table(struct kernel_guard *guard, char *table, bool was_lost, 
         forget_table(guard);
         guard->table = table;
         kernel_nft_mark_accepted(guard->nft);
+        /* The next integrity check then fails and rebuilds the table. */
         if (kernel_nft_query_fingerprint(guard->query_socket, KERNEL_GUARD_RULES_TABLE,
                                          &guard->fingerprint) < 0)
-            guard->fingerprint = 0; /* If in doubt, the table will be rebuilt. */
+            guard->fingerprint = 0;
         guard->was_rejected = false;
         guard->retry_ns = RETRY_NS;
         schedule_refresh(guard, next_refresh_ns(guard), now);
@@ -280,7 +297,10 @@ static void apply_table(struct kernel_guard *guard, char *table, bool was_lost, 
         log_info(guard->table != NULL ? "the guard is in force" : "the guard is not in force", "");
 }
 
-/* A table left by a previous regha-net is kept until all goals are known. */
+/*
+ * Whether the kernel needs no update to match `table`. A table left by a previous regha-net is kept
+ * until regha-vrrp has sent its complete desired state.
+ */
 static bool is_installed(const struct kernel_guard *guard, const char *table)
 {
     if (guard->table != NULL)
@@ -289,7 +309,10 @@ static bool is_installed(const struct kernel_guard *guard, const char *table)
            !(guard->may_have_table && guard->params.state->reconcile.has_all_goals);
 }
 
-/* Replaces the table if goals or links require a different one. Returns whether it did. */
+/*
+ * Replaces the table if the virtual routers or interfaces have changed. Returns true if it tried
+ * to.
+ */
 static bool update_table(struct kernel_guard *guard, bool was_lost, struct monotime now)
 {
     const struct kernel_state *state = guard->params.state;
@@ -332,9 +355,9 @@ static void rebuild_table(struct kernel_guard *guard, struct monotime now)
 }
 
 /*
- * Whether the kernel still has the complete table. Reinstalling it unconditionally could extend the
- * grace period of an Active router that has just stopped advertising: its remaining time is read
- * before the transaction, which may then block while another program loads a large ruleset.
+ * Whether the kernel still has the complete table. This check avoids a needless reinstall, which
+ * could delay the fencing of a router that has just stopped advertising. The reason is that the
+ * router's remaining time is read before the transaction, and the transaction can block.
  */
 static bool is_table_intact(const struct kernel_guard *guard)
 {
@@ -345,7 +368,10 @@ static bool is_table_intact(const struct kernel_guard *guard)
            fingerprint == guard->fingerprint;
 }
 
-/* Events are lost while another program loads a very large ruleset. */
+/*
+ * Checks the table after nftables events were lost, which happens while another program loads a
+ * very large ruleset.
+ */
 static bool is_intact_after_overrun(struct kernel_guard *guard, struct monotime now)
 {
     uint64_t suppressed;
@@ -359,8 +385,8 @@ static bool is_intact_after_overrun(struct kernel_guard *guard, struct monotime 
 }
 
 /*
- * Deferred to the end of the pass: rules also disappear with their interface, and by then its link
- * event has arrived.
+ * Schedules a check of the table for the end of the loop iteration. The rules may have disappeared
+ * because their interface was deleted, and its link event must be read first.
  */
 static void handle_table_lost(void *owner, struct monotime now)
 {
@@ -373,7 +399,10 @@ static void handle_refresh(struct loop_timer *timer, struct monotime now)
     bool was_removed;
     const bool may_be_lost = kernel_nft_consume_loss(guard->nft, &was_removed);
 
-    /* A rejected table is retried on this timer, not on every event. */
+    /*
+     * If the kernel rejected the table, retry it now. Retries happen on this timer, not on every
+     * event.
+     */
     guard->is_current &= guard->table != NULL && !guard->was_rejected;
     if (!update_table(guard, was_removed, now) && guard->table != NULL) {
         reset_grace_count_if_advertising(guard, now);
@@ -385,8 +414,8 @@ static void handle_refresh(struct loop_timer *timer, struct monotime now)
             schedule_refresh(guard, next_refresh_ns(guard), now);
     }
     /*
-     * Other interfaces have gained addresses. Many may do so at once, so the update waits for this
-     * timer.
+     * Mark the table outdated if more interfaces have gained an IPv4 address. Checking only on this
+     * timer combines many such changes into one update.
      */
     guard->is_current &= guard->links_with_ipv4 == guard->params.state->links.with_ipv4_count;
     guard->params.on_change(guard->params.owner, now);

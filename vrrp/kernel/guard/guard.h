@@ -5,24 +5,26 @@
  *
  * A host whose regha was killed, stopped or starved of memory still answers ARP and TCP for its
  * addresses while another node takes over. Dead software cannot fence itself, but the kernel can.
- * Packets with a virtual source address may therefore leave an interface only while adverts do. The
- * rules (guard_rules.h) form a netdev table. Their egress hook sees regha-vrrp's marked adverts,
- * and each advert adds the interface to its VRID's set for `guard_ns`. This needs no refresh from
- * user space, so neither high load nor a blocked netlink socket can fence a healthy Active node.
+ * Packets with a virtual source address may therefore leave an interface only while adverts are
+ * being sent on it.
  *
- * This module keeps the table installed. addresses.c calls it at the end of each pass in which
- * something changed, and it has its own timer:
- * - If goals or interfaces change, a new table replaces the old one in one transaction. The times
- *   of the last adverts are copied over; otherwise every Active router would be blocked until its
- *   next advert.
+ * The rules (guard/rules.h) form a netdev table. Their egress hook sees regha-vrrp's marked
+ * adverts, and each advert adds the interface to its VRID's nftables set for `guard_ns`. This needs
+ * no refresh from user space, so neither high load nor a blocked netlink socket can fence a healthy
+ * Active node.
+ *
+ * This module keeps the table installed. addresses.c calls it after each change, and it has its own
+ * timer:
+ * - If virtual routers or interfaces change, a new table replaces the old one in one transaction.
+ *   The times of the last adverts are copied over; otherwise every Active router would be blocked
+ *   until its next advert.
  * - If another program removes the table (Debian's nftables.conf begins with "nft flush ruleset"),
- *   it is restored immediately and the event is counted. The times of the last adverts are then
- *   lost, so an Active router is assumed alive (a grace period), at most three times without an
- *   advert being seen in between.
- * - Every 3 s the set `guarding` is renewed; without it the rules do not apply. The rules of a
- *   regha that is gone for good thus expire, and an operator can add the address by hand.
+ *   it is restored immediately and the event is counted. The times of the last adverts are lost, so
+ *   Active routers get a grace period. At most three are granted without an advert in between.
+ * - Every 3 s the nftables set `guarding` is renewed; without it the rules do not apply. The rules
+ *   thus expire if regha never returns, and an operator can add the address by hand.
  * - If the kernel rejects the table (there is no egress hook before Linux 5.16), this is logged
- *   once. The addresses are then unguarded and get a shorter lifetime; see address/reconcile.h.
+ *   once. The addresses then get a shorter lifetime instead; see address/reconcile.h.
  */
 #ifndef VRRP_KERNEL_GUARD_GUARD_H
 #define VRRP_KERNEL_GUARD_GUARD_H
@@ -36,7 +38,7 @@ struct kernel_guard;
 struct kernel_guard_params {
     const struct kernel_state *state;
     void *owner;
-    /* Called when the table may have been installed or removed. */
+    /* Called when the self-fencing table may have been installed or removed. */
     void (*on_change)(void *owner, struct monotime now);
 };
 
@@ -44,13 +46,13 @@ int kernel_guard_open(struct loop *loop, const struct kernel_guard_params *param
                       struct kernel_guard **ret_guard, struct err *err);
 void kernel_guard_close(struct kernel_guard *guard); /* Accepts NULL. Leaves the rules installed. */
 
-/* Updates the table if goals or interfaces have changed. */
+/* Updates the self-fencing table if virtual routers or interfaces have changed. */
 void kernel_guard_update(struct kernel_guard *guard, struct monotime now);
 
 /* Removes the table for an orderly shutdown. */
 void kernel_guard_remove(struct kernel_guard *guard);
 
-/* Whether the addresses of this goal are guarded. */
+/* Whether the installed self-fencing rules cover this virtual router's addresses. */
 bool kernel_guard_protects(const struct kernel_guard *guard, const struct kernel_goal *goal);
 
 /* Returns how often the rules were restored after another program removed them. */

@@ -9,11 +9,11 @@
 #include "vrrp/kernel/netlink/text.h"
 
 /*
- * Timers in Debian's kernel tick every 4 ms and expire late. The guard must not, so timeouts are
- * rounded down.
+ * Timers in Debian's kernel tick every 4 ms and expire late. Self-fencing must not be late, so its
+ * timeouts are rounded down to a tick.
  */
 #define TICK_MS 4
-/* How long the kernel remembers that adverts arrived without their mark. */
+/* How long the kernel remembers that an advert was sent without regha's firewall mark. */
 #define UNMARKED_TIMEOUT_S 10
 
 #define REMOVE_TABLE_COMMANDS                                                                      \
@@ -86,7 +86,10 @@ static void write_router(FILE *file, const struct kernel_goal *goal, uint32_t if
             ifindex, alive_set);
     fprintf(file, "add rule %s check_%s drop\n", table, chain_suffix);
     fprintf(file, "add chain %s advert_%s\n", table, chain_suffix);
-    /* Resignations do not count. The priority is byte 2 of the message in both version 2 and 3. */
+    /*
+     * Ignore adverts with priority 0. The priority is byte 2 of the message in both VRRP version 2
+     * and 3.
+     */
     fprintf(file, "add rule %s advert_%s @th,16,8 != 0 update @%s { meta oif timeout %lldms }\n",
             table, chain_suffix, alive_set, (long long)kernel_guard_rules_timeout_ms(goal));
     fprintf(file, "add element %s adverts { %u . 0x%08x : goto advert_%s }\n", table, ifindex,
@@ -99,8 +102,8 @@ static void write_router(FILE *file, const struct kernel_goal *goal, uint32_t if
 }
 
 /*
- * If another program's rule strips the mark, adverts are recognised by their VRID and local source
- * address. Otherwise that rule would fence a healthy Active node.
+ * Writes a rule that recognizes adverts by VRID and local source address. Without it, another
+ * program's rule that strips the firewall mark would fence a healthy Active node.
  */
 static void write_unmarked_advert_rule(FILE *file, const struct kernel_goal *goal, uint32_t ifindex)
 {
@@ -114,7 +117,10 @@ static void write_unmarked_advert_rule(FILE *file, const struct kernel_goal *goa
             format_chain_suffix(goal, ifindex, chain_suffix));
 }
 
-/* nft 1.0.6 cannot look up a Neighbor Advertisement's target in a set; it can only compare it. */
+/*
+ * Writes a rule that checks Neighbor Advertisements for this address. Each address needs its own
+ * rule, because nft 1.0.6 cannot look up the target address in a set.
+ */
 static void write_na_target_rule(FILE *file, const struct address *address, uint32_t ifindex,
                                  const char *chain_suffix)
 {
@@ -128,9 +134,9 @@ static void write_na_target_rule(FILE *file, const struct address *address, uint
 }
 
 /*
- * The address is checked only on the virtual router's own interface. A packet that leaves by
- * another one, such as an asymmetrically routed reply, cannot mislead hosts on the virtual router's
- * link.
+ * Adds an address to the self-fencing map, for the virtual router's own interface only. A packet
+ * that leaves by another interface, such as an asymmetrically routed reply, cannot mislead hosts on
+ * the virtual router's link.
  */
 static void write_address(FILE *file, const struct kernel_goal *goal, uint32_t ifindex,
                           const struct address *address)
@@ -154,7 +160,10 @@ static void write_egress_chain(FILE *file, const struct kernel_link_entry *link)
             link->link.ifindex, link->link.name);
 }
 
-/* Every outgoing packet traverses this chain; unrelated packets leave it after two lookups. */
+/*
+ * Writes an interface's egress chain. Every outgoing packet traverses it, and unrelated packets
+ * leave it after two lookups.
+ */
 static void write_interface(FILE *file, const struct kernel_link_entry *link)
 {
     const unsigned ifindex = link->link.ifindex;
@@ -169,7 +178,10 @@ static void write_interface(FILE *file, const struct kernel_link_entry *link)
     fprintf(file, "%s out_%u ip6 nexthdr 112 fib saddr type local jump unmarked_6\n", rule,
             ifindex);
     fprintf(file, "%s out_%u meta protocol ip fib saddr type local goto local_4\n", rule, ifindex);
-    /* A macvlan's link-local address is not local on this interface, and is never forwarded. */
+    /*
+     * Check link-local sources without a FIB lookup: a macvlan's link-local address does not count
+     * as local on the parent, and such packets are never forwarded.
+     */
     fprintf(file, "%s out_%u ip6 saddr fe80::/10 goto local_6\n", rule, ifindex);
     fprintf(file, "%s out_%u meta protocol ip6 fib saddr type local goto local_6\n", rule, ifindex);
     fprintf(file, "%s out_%u meta protocol arp goto local_arp\n", rule, ifindex);
@@ -178,8 +190,9 @@ static void write_interface(FILE *file, const struct kernel_link_entry *link)
 }
 
 /*
- * Linux answers ARP for an address on any of its interfaces. If two of them are on one switch,
- * neighbours would otherwise learn that the fenced host has the address.
+ * Writes the ARP check for an interface that has no virtual router. Linux answers ARP for an
+ * address on any interface, so a second interface on the same switch could otherwise announce a
+ * fenced address.
  */
 static void write_other_interface(FILE *file, const struct kernel_link_entry *link)
 {
@@ -190,7 +203,7 @@ static void write_other_interface(FILE *file, const struct kernel_link_entry *li
             link->link.ifindex);
 }
 
-/* Whether a guarded virtual router is on this interface. */
+/* Whether a virtual router with self-fencing is on this interface. */
 static bool is_guarded(const struct kernel_desired *desired, const struct kernel_link_entry *link)
 {
     for (size_t i = 0; i < desired->goal_count; i++)
@@ -201,9 +214,9 @@ static bool is_guarded(const struct kernel_desired *desired, const struct kernel
 }
 
 /*
- * Whether neighbours may send ARP requests on this interface for other interfaces' addresses.
- * Interfaces without an IPv4 address, such as those of containers, are skipped because they come
- * and go constantly.
+ * Whether this interface may answer ARP requests for the addresses of other interfaces. Interfaces
+ * without an IPv4 address, such as those of containers, are skipped because they are created and
+ * deleted frequently.
  */
 static bool answers_arp(const struct kernel_link_entry *link)
 {
@@ -211,8 +224,9 @@ static bool answers_arp(const struct kernel_link_entry *link)
 }
 
 /*
- * A Backup discards frames sent to the virtual MAC address (RFC 9568 section 6.4.2). Otherwise
- * packets that a switch floods would be forwarded twice.
+ * Writes the ingress chain of a macvlan, so that a Backup discards Ethernet frames sent to the
+ * virtual MAC address (RFC 9568 section 6.4.2). Otherwise packets that a switch floods would be
+ * forwarded twice.
  */
 static void write_device(FILE *file, const struct kernel_goal *goal, uint32_t ifindex,
                          const struct kernel_link_entry *device)
@@ -230,7 +244,7 @@ static void write_device(FILE *file, const struct kernel_goal *goal, uint32_t if
             device_ifindex, ifindex, format_chain_suffix(goal, ifindex, chain_suffix));
 }
 
-/* An address on an interface. */
+/* A virtual address that the self-fencing rules cover, with its interface and virtual router. */
 struct guarded_address {
     uint32_t ifindex;
     const struct kernel_goal *goal;
@@ -248,7 +262,7 @@ static int compare_hosts(const struct guarded_address *left, const struct guarde
     return memcmp(address->bytes, right->desired_address->address.bytes, address_bytes(address));
 }
 
-/* Entries with the same address keep the order of their goals. */
+/* Sorts by interface and address. Duplicates stay in the order of their virtual routers. */
 static int compare_guarded_addresses(const void *left, const void *right)
 {
     const struct guarded_address *a = left, *b = right;
@@ -367,8 +381,8 @@ char *kernel_guard_rules_grace(const struct kernel_desired *desired,
         const int64_t remaining_ms = source->remaining_ms(source->owner, goal, ifindex);
         if (remaining_ms > 0)
             /*
-             * Use the rule's timeout, so that the remaining time still reveals when the last advert
-             * was sent.
+             * Set the full timeout as well as the expiry, so that their difference still gives the
+             * age of the last advert.
              */
             fprintf(text.file,
                     "add element netdev " KERNEL_GUARD_RULES_TABLE

@@ -23,32 +23,36 @@
 #define KERNEL_GUARD_RULES_TABLE "regha"
 
 /*
- * The rules apply for this long after the last renewal. That is longer than an address can outlive
- * regha (KERNEL_RECONCILE_GUARDED_VALID_S, plus an eighth, plus one renewal period); otherwise the
- * host would answer for it again at the end. It is scaled like that lifetime.
+ * The self-fencing rules stay in effect this long after their last renewal. They must outlast the
+ * addresses of a dead regha (KERNEL_RECONCILE_GUARDED_VALID_S, plus an eighth, plus one renewal
+ * period), or the host would answer for those addresses again. The value is scaled like the address
+ * lifetime.
  */
 #define KERNEL_GUARD_RULES_VALID_S    14
 #define KERNEL_GUARD_RULES_REFRESH_NS (3 * NS_PER_S)
 
 /*
- * Returns commands that replace the table with one for these goals; "" if there is nothing to
- * guard, NULL if out of memory.
+ * Returns nft commands that replace the self-fencing table. Returns "" if no virtual router uses
+ * self-fencing, and NULL if out of memory.
  */
 char *kernel_guard_rules_table(const struct kernel_desired *desired,
                                const struct kernel_links *links);
 
-/* Returns the name of the set of interfaces on which this VRID recently advertised. */
+/*
+ * kernel_guard_rules_alive_set() returns the name of the nftables set of interfaces on which this
+ * VRID recently sent an advert.
+ */
 #define KERNEL_GUARD_RULES_NAME_BYTES 16
 const char *kernel_guard_rules_alive_set(const struct kernel_goal *goal,
                                          char name[KERNEL_GUARD_RULES_NAME_BYTES]);
 
 /*
- * The set of interfaces that recently sent adverts whose mark another rule had removed. Those
- * adverts still count.
+ * Name of the nftables set of interfaces that recently sent adverts without regha's firewall mark.
+ * Such adverts still keep the addresses unblocked.
  */
 #define KERNEL_GUARD_RULES_UNMARKED_SET "unmarked"
 
-/* Returns how long the addresses may be used after an advert. */
+/* Returns the self-fencing timeout: how long after an advert the addresses stay unblocked. */
 int64_t kernel_guard_rules_timeout_ms(const struct kernel_goal *goal);
 
 struct kernel_guard_rules_grace_source {
@@ -61,8 +65,8 @@ struct kernel_guard_rules_grace_source {
 };
 
 /*
- * Returns the set elements to add in the same transaction as a new table, one for each virtual
- * router that holds its addresses and advertised recently.
+ * Returns nft commands that keep the addresses of recently advertising Active routers unblocked.
+ * Run them in the same transaction that installs a new table.
  */
 char *kernel_guard_rules_grace(const struct kernel_desired *desired,
                                const struct kernel_links *links,
@@ -73,8 +77,9 @@ char *kernel_guard_rules_refresh(const struct kernel_desired *desired,
                                  const struct kernel_links *links);
 
 /*
- * The same refresh as elements of this set; `elements` needs space for one per link. Returns their
- * count.
+ * kernel_guard_rules_refresh_elements() builds the same refresh as kernel_guard_rules_refresh(),
+ * but as elements of the nftables set named here. `elements` needs space for one entry per link.
+ * Returns the number of elements.
  */
 #define KERNEL_GUARD_RULES_GUARDING_SET "guarding"
 size_t kernel_guard_rules_refresh_elements(const struct kernel_desired *desired,
@@ -85,8 +90,8 @@ size_t kernel_guard_rules_refresh_elements(const struct kernel_desired *desired,
 const char *kernel_guard_rules_removal(void);
 
 /*
- * Whether the goal can be guarded: it requests a guard, and its interface exists and has a name
- * that nft can parse.
+ * Whether self-fencing can be applied to this virtual router: it is enabled, the interface exists,
+ * and nft can parse the interface's name.
  */
 bool kernel_guard_rules_covers(const struct kernel_links *links, const struct kernel_goal *goal);
 

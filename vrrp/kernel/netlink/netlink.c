@@ -16,7 +16,10 @@ static void set_buffer(const struct nl_sock *socket, int receive_bytes)
     const int fd = nl_socket_get_fd(socket);
     const int enable = 1;
 
-    /* With a smaller buffer, a burst of events forces another full dump. */
+    /*
+     * Try to exceed the system's buffer limit, because a burst of events overflows a small buffer
+     * and forces another full dump.
+     */
     if (setsockopt(fd, SOL_SOCKET, SO_RCVBUFFORCE, &receive_bytes, sizeof(receive_bytes)) < 0)
         (void)setsockopt(fd, SOL_SOCKET, SO_RCVBUF, &receive_bytes, sizeof(receive_bytes));
     /* Omit the copy of the request from replies. Older kernels still send it, which is harmless. */
@@ -67,7 +70,7 @@ int kernel_netlink_receive(struct nl_sock *socket,
     if (length < 0)
         return -errno;
     if (sender.nl_pid != 0)
-        return 0; /* Another process wrote to this socket. */
+        return 0; /* Ignore a datagram that does not come from the kernel. */
     if (length > (ssize_t)sizeof(bytes))
         return -ENOBUFS;
 

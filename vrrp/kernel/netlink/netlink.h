@@ -40,8 +40,9 @@ struct nl_msg *kernel_netlink_new_request(int type, int flags, const void *heade
                                           size_t header_bytes);
 
 /*
- * Sends a synchronous request and frees it. Returns 0 or a negative errno; -ENOMEM if `message` is
- * NULL or `is_complete` is false.
+ * Sends a request, frees it and waits for the kernel's acknowledgement. Returns 0 or a negative
+ * errno. If building the request failed (`message` is NULL or `is_complete` is false), it returns
+ * -ENOMEM.
  */
 int kernel_netlink_call(struct nl_sock *socket, struct nl_msg *message, bool is_complete);
 

@@ -18,7 +18,10 @@
 #include "base/log.h"
 #include "vrrp/kernel/netlink/netlink.h"
 
-/* A large ruleset generates one event per element. */
+/*
+ * Size of the event socket's receive buffer. Loading a large ruleset generates one event per set
+ * element.
+ */
 #define RECEIVE_BUFFER_BYTES (1024 * 1024)
 #define LOG_INTERVAL_NS      (60 * 60 * NS_PER_S)
 
@@ -35,8 +38,11 @@ struct kernel_nft {
     struct loop_timer loss_timer; /* Reports a removal that was read outside the event callback. */
     struct loop_timer idle_timer; /* Frees the context when it is idle. */
     struct nft_ctx *context;      /* NULL while freed. */
-    bool is_replacing;            /* Our own transaction is replacing the whole table. */
-    /* A transaction whose end has not been read yet removed part of the table. */
+    bool is_replacing;            /* Set while this process is replacing the whole table. */
+    /*
+     * Part of the table was removed, but the end-of-transaction event, which names the responsible
+     * program, has not been read yet.
+     */
     bool has_pending_removal;
     bool is_lost;    /* Another program removed part of the table. */
     bool is_overrun; /* Netlink events were lost. */
@@ -46,13 +52,16 @@ struct kernel_nft {
 };
 
 /*
- * From linux/netfilter/nf_tables.h of Linux 6.3; older headers lack them. `nft destroy` removes
- * tables, chains, rules and sets like `nft delete`, but its events have these numbers.
+ * Event numbers of `nft destroy`, from linux/netfilter/nf_tables.h of Linux 6.3; older headers lack
+ * them. The command removes tables, chains, rules and sets like `nft delete`.
  */
 #define DESTROY_TABLE 26U
 #define DESTROY_SET   29U
 
-/* The first attribute of each of these events is the name of the table. */
+/*
+ * Records a delete event if it concerns this table. The table's name is the first attribute of
+ * every kind of delete event.
+ */
 static void handle_removal(struct kernel_nft *nft, struct nlmsghdr *message)
 {
     const struct nfgenmsg *header = nlmsg_data(message);
@@ -65,8 +74,9 @@ static void handle_removal(struct kernel_nft *nft, struct nlmsghdr *message)
 }
 
 /*
- * The end of a transaction names the program that made it. The PID cannot be used, because it
- * belongs to the outermost PID namespace.
+ * Attributes pending removals to this process or another program, by the process name in the
+ * end-of-transaction event. The event's PID is unusable because it belongs to the outermost PID
+ * namespace.
  */
 static void handle_transaction_end(struct kernel_nft *nft, struct nlmsghdr *message)
 {
@@ -95,8 +105,8 @@ static void handle_event(void *owner, struct nlmsghdr *message)
 }
 
 /*
- * Returns whether events were lost, possibly about our table. Rules that disappear with their
- * interface have no transaction, so trailing removals count as well.
+ * Reads the queued nftables events and returns true if any were lost. A removal without an
+ * end-of-transaction event also counts, because that is how rules disappear with their interface.
  */
 static bool read_events(struct kernel_nft *nft)
 {
@@ -143,9 +153,9 @@ static void log_rejection(struct kernel_nft *nft, struct monotime now)
 }
 
 /*
- * Events lost here are assumed to belong to our own transaction. A large transaction loses its end
- * event, which identifies its removals as ours; without this assumption it would be repeated
- * forever.
+ * Reads the events of the transaction that this process just ran. If events were lost, all removals
+ * are attributed to this process. Otherwise a large transaction that loses its end event would look
+ * like another program's removal, and be repeated forever.
  */
 static void read_own_events(struct kernel_nft *nft)
 {
@@ -166,13 +176,13 @@ int kernel_nft_run(struct kernel_nft *nft, const char *commands, struct monotime
     }
     read_own_events(nft);
     /*
-     * An owned table belongs to the context's socket, so that context is kept. On -ENOMEM the
-     * context is kept too.
+     * Free the libnftables context when it is idle, unless the table is owned: an owned table is
+     * deleted when the context's socket closes.
      */
     if (!nft->params.is_owned)
         (void)loop_timer_set(nft->loop, &nft->idle_timer, monotime_add(now, IDLE_NS));
     if (nft->is_lost || nft->is_overrun)
-        /* On -ENOMEM, the loss is reported with the next event. */
+        /* If the timer cannot be set (-ENOMEM), the removal is reported with the next event. */
         (void)loop_timer_set(nft->loop, &nft->loss_timer, now);
     return r;
 }

@@ -36,32 +36,34 @@ int kernel_nft_open(struct loop *loop, const struct kernel_nft_params *params,
 void kernel_nft_close(struct kernel_nft *nft); /* Accepts NULL. Leaves the table installed. */
 
 /*
- * Runs one transaction. Returns 0, or a negative errno with nothing changed. A failure is logged at
- * most once an hour, and logged again only after kernel_nft_mark_accepted().
+ * Runs nft commands as one transaction. Returns 0, or a negative errno with nothing changed. A
+ * rejection is logged once; the next one is logged only after kernel_nft_mark_accepted(), and at
+ * most once an hour.
  */
 int kernel_nft_run(struct kernel_nft *nft, const char *commands, struct monotime now);
 
 /*
- * Like kernel_nft_run(), for commands that replace the whole table. Earlier removals are then
- * ignored, even if their events have not been read yet.
+ * Like kernel_nft_run(), for commands that replace the whole table. Removals that another program
+ * made earlier are no longer reported, because the new table repairs them.
  */
 int kernel_nft_replace(struct kernel_nft *nft, const char *commands, struct monotime now);
 
 /*
- * Records that the table is installed, so that the next rejection is logged. Do not call it after a
- * successful removal, which proves nothing.
+ * Records that the kernel accepted the table, so that the next rejection is logged again. Do not
+ * call it after merely removing the table, which succeeds even if the rules are unsupported.
  */
 void kernel_nft_mark_accepted(struct kernel_nft *nft);
 
 /*
- * Returns the output of the last commands. It can be fetched once, and is valid until the next
- * commands.
+ * Returns the output of the last kernel_nft_run(). It can be fetched only once, and is valid until
+ * the next run.
  */
 const char *kernel_nft_output(const struct kernel_nft *nft);
 
 /*
- * Whether part of the table may have been removed since the last call. `*ret_certain` is false if
- * events were merely lost, as happens while another program loads a very large ruleset.
+ * Returns whether another program may have removed part of the table since the last call.
+ * `*ret_certain` is true if a removal was seen. It is false if netlink events were lost, which
+ * happens while a very large ruleset is loaded.
  */
 bool kernel_nft_consume_loss(struct kernel_nft *nft, bool *ret_certain);
 

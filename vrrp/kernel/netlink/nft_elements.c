@@ -20,7 +20,7 @@
 #include "vrrp/kernel/netlink/nft_query.h"
 #include "vrrp/kernel/netlink/text.h"
 
-/* Each part of a key is padded to whole words. */
+/* nftables pads each part of a concatenated key to a multiple of this size. */
 #define WORD_BYTES 4
 
 void kernel_nft_elements_set_key(struct kernel_nft_element *element, const struct address *address,
@@ -153,7 +153,7 @@ int kernel_nft_elements_replace(struct nl_sock *socket, const struct kernel_nft_
 
     if (bytes == NULL)
         return -ENOMEM;
-    /* Reserve the numbers, so that no later query reuses them. */
+    /* Reserve the sequence numbers of the transaction, so that no later query reuses them. */
     for (size_t i = 0; i <= command_count; i++)
         (void)nl_socket_use_seq(socket);
     const int send_result = nl_sendto(socket, bytes, length);

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * netlink/nft_elements - replaces the elements of sets in one of our tables, in one transaction.
+ * netlink/nft_elements - replaces the elements of nftables sets in one transaction.
  *
  * It bypasses libnftables, which reads all of the host's tables before its first command. That
- * takes milliseconds, too long when readers are waiting for connections to be cut, or when the
- * update runs every few seconds. If the kernel rejects the transaction, the caller retries with
- * libnftables, which reports the reason. Source: linux/netfilter/nf_tables.h, nfnetlink.h.
+ * takes milliseconds, which is too long for the circuit breaker and too costly for updates that run
+ * every few seconds. If the kernel rejects the transaction, the caller retries with libnftables,
+ * which reports the reason. Source: linux/netfilter/nf_tables.h, nfnetlink.h.
  */
 #ifndef VRRP_KERNEL_NETLINK_NFT_ELEMENTS_H
 #define VRRP_KERNEL_NETLINK_NFT_ELEMENTS_H
@@ -30,9 +30,9 @@ struct kernel_nft_element {
 struct kernel_nft_elements {
     uint8_t family; /* NFPROTO_* */
     const char *table;
-    const char *const *sets; /* These sets are flushed first. */
+    const char *const *sets; /* Names of the nftables sets to flush. */
     size_t set_count;
-    const struct kernel_nft_element *elements; /* These elements are then added. */
+    const struct kernel_nft_element *elements; /* Elements to add after the flush. */
     size_t element_count;
 };
 
@@ -47,8 +47,8 @@ void kernel_nft_elements_set_key(struct kernel_nft_element *element, const struc
 int kernel_nft_elements_replace(struct nl_sock *socket, const struct kernel_nft_elements *change);
 
 /*
- * Encodes the transaction with message numbers from `sequence`. Returns a buffer that the caller
- * frees, or NULL if out of memory.
+ * Encodes the transaction, with netlink sequence numbers that start at `sequence`. Returns a buffer
+ * that the caller frees, or NULL if out of memory.
  */
 uint8_t *kernel_nft_elements_encode(const struct kernel_nft_elements *change, uint32_t sequence,
                                     size_t *ret_length);

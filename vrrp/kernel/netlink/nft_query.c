@@ -24,8 +24,8 @@ struct nl_sock *kernel_nft_query_open(struct err *err)
 }
 
 /*
- * Discards the rest of a reply that failed halfway, because the kernel starts no new dump until it
- * is read.
+ * Discards the unread rest of an earlier reply, because the kernel starts no new dump until the
+ * previous one has been read.
  */
 static void drain_replies(struct nl_sock *socket)
 {
@@ -96,7 +96,10 @@ static void read_element(struct nlattr *element, struct kernel_nft_query_search 
     search->timeout_ms = (int64_t)read_be64(attrs[NFTA_SET_ELEM_TIMEOUT]);
 }
 
-/* The handles of rules are unique in their table, those of tables in the network namespace. */
+/*
+ * Adds the handle of a table or rule to the fingerprint. A rule's handle is unique in its table,
+ * and a table's handle in the network namespace.
+ */
 static void hash_handle(struct kernel_nft_query_search *search, struct nlmsghdr *message, int type)
 {
     struct nlattr *attrs[NFTA_TABLE_HANDLE + 1];

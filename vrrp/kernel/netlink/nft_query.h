@@ -29,7 +29,7 @@ struct kernel_nft_query_set {
 };
 
 /*
- * Returns the milliseconds until element `key` of the set expires; KERNEL_NFT_QUERY_ANY matches any
+ * Returns the milliseconds until element `key` of the set expires; KERNEL_NFT_QUERY_ANY_KEY matches any
  * element. Returns 0 if there is no such element, -ENOENT if there is no such set, or another
  * negative errno. If not NULL, `ret_age_ms` receives the time since the element was added or
  * updated.
@@ -48,7 +48,7 @@ int kernel_nft_query_table_exists(struct nl_sock *socket, uint8_t family, const 
 int kernel_nft_query_fingerprint(struct nl_sock *socket, const char *table,
                                  uint64_t *ret_fingerprint);
 
-/* A set or a counter. */
+/* Identifies an nftables set or counter. */
 struct kernel_nft_query_object {
     uint8_t family; /* NFPROTO_* */
     const char *table, *name;
@@ -57,8 +57,8 @@ struct kernel_nft_query_object {
 typedef void kernel_nft_query_key_handler(void *owner, const uint8_t *key, size_t key_bytes);
 
 /*
- * Passes the key of each element of a set with timeouts to `handle`. Returns 0, or a negative
- * errno, possibly after some keys.
+ * Passes the key of each element of an nftables set to `handle`. Only elements with a timeout are
+ * reported. Returns 0 or a negative errno; some keys may have been passed before a failure.
  */
 int kernel_nft_query_keys(struct nl_sock *socket, const struct kernel_nft_query_object *set,
                           kernel_nft_query_key_handler *handle, void *owner);
@@ -67,7 +67,7 @@ struct kernel_nft_query_counter {
     uint64_t packets, bytes;
 };
 
-/* Returns 0 or a negative errno. */
+/* Reads a named nftables counter. Returns 0 or a negative errno. */
 int kernel_nft_query_counter(struct nl_sock *socket, const struct kernel_nft_query_object *counter,
                              struct kernel_nft_query_counter *ret_counter);
 
@@ -77,12 +77,12 @@ int kernel_nft_query_counter(struct nl_sock *socket, const struct kernel_nft_que
  */
 struct nl_msg *kernel_nft_query_new_message(int kind, int flags, uint8_t family, const char *table);
 
-/* State of a query in progress; exposed for its test. */
+/* State of a query in progress. It is in the header only for the unit test. */
 struct kernel_nft_query_search {
     uint32_t sequence; /* Messages with another number belong to an earlier query. */
     uint32_t key;
     int64_t remaining_ms;
-    int64_t timeout_ms;   /* The element's full timeout, from when it was added or updated. */
+    int64_t timeout_ms;   /* The element's total timeout, as set when it was added or updated. */
     uint64_t fingerprint; /* Hash of all table and rule handles in the reply. */
     int error;            /* 0, or a negative errno */
     bool done;

@@ -17,9 +17,9 @@
     (OPEN_STATES | (1U << TCP_FIN_WAIT1) | (1U << TCP_CLOSING) | (1U << TCP_LAST_ACK))
 
 /*
- * The legacy request format is used because it covers both families at once. Each dump scans every
- * bucket of the host's connection table, which takes 3 ms on a host with much memory, and readers
- * are waiting for sockets to be destroyed.
+ * The legacy sock_diag request, which lists both address families in one dump. That saves time for
+ * the circuit breaker, because each dump scans the host's whole connection table: 3 ms on a host
+ * with much memory.
  */
 struct list_request {
     struct nlmsghdr header;
@@ -34,7 +34,7 @@ struct destroy_request {
 /* State of a request in progress. */
 struct exchange {
     struct nl_sock *socket;
-    /* A second netlink socket, for use while the first is being read. */
+    /* A second netlink socket, to destroy TCP sockets while the first one is reading the dump. */
     struct nl_sock *destroy_socket;
     uint32_t sequence;
     bool is_done;
@@ -43,7 +43,10 @@ struct exchange {
     void *owner;
 };
 
-/* A dual-stack IPv6 socket has IPv4-mapped addresses. */
+/*
+ * Converts a sock_diag address. The IPv4-mapped address of a dual-stack socket becomes an IPv4
+ * address.
+ */
 static struct address read_address(uint8_t family, const __be32 bytes[4])
 {
     struct in6_addr ipv6;
@@ -91,7 +94,10 @@ static void handle_message(void *owner, struct nlmsghdr *message)
     }
 }
 
-/* The kernel replies synchronously, so no reply can arrive later. */
+/*
+ * Sends the request and reads the reply. The kernel replies synchronously, so there is no need to
+ * wait.
+ */
 static int run_request(struct exchange *exchange, struct nlmsghdr *request)
 {
     int count = 0;
@@ -150,7 +156,10 @@ int kernel_sockets_destroy(const struct kernel_socket *socket)
     return run_request(&exchange, &request.header);
 }
 
-/* No socket has port 0 at both ends, so a kernel that can destroy sockets returns ENOENT. */
+/*
+ * Tries to destroy a socket that cannot exist, with port 0 at both ends. A kernel that supports
+ * SOCK_DESTROY returns ENOENT.
+ */
 int kernel_sockets_check_destroy_support(void)
 {
     struct err err;

@@ -30,13 +30,13 @@ struct kernel_socket {
 
 enum kernel_sockets_states {
     KERNEL_SOCKETS_OPEN, /* Connected or connecting. */
-    /* Also includes sockets that are closed locally but not yet by the peer. */
+    /* Connected, connecting, or closed locally with the FIN not yet acknowledged. */
     KERNEL_SOCKETS_UNCLOSED,
 };
 
 /*
- * Passes each socket in these states to `handle`, which may destroy it. Returns 0, or a negative
- * errno, possibly after some sockets.
+ * Passes each TCP socket in these states to `handle`, which may destroy it. Returns 0 or a negative
+ * errno; some sockets may have been passed before a failure.
  */
 int kernel_sockets_visit(enum kernel_sockets_states states,
                          void (*handle)(void *owner, const struct kernel_socket *socket),

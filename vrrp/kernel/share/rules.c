@@ -8,9 +8,7 @@
 #include "base/macro.h"
 #include "vrrp/kernel/netlink/text.h"
 
-/*
- * lets the rules of a shared port be written once, for both families.
- */
+/* Rule templates. Their $variables let each rule be written once for both IPv4 and IPv6. */
 
 #define LINE_BYTES 768
 
@@ -44,7 +42,8 @@ static const char *lookup_variable(const char *name, uint8_t family)
         {"error", "icmp type destination-unreachable", "icmpv6 type packet-too-big"},
         {"whole", "ip frag-off & 0x3fff == 0", "ip6 nexthdr tcp"}, /* Not a fragment. */
         {"syn", "tcp flags & (syn | ack | rst) == syn", NULL},
-        {"socket", "socket transparent <= 1", NULL}, /* A socket exists, in any state. */
+        /* Matches if the packet has a local socket, in any state. */
+        {"socket", "socket transparent <= 1", NULL},
         {"flow", "ip saddr . tcp sport . ip daddr . tcp dport",
          "ip6 saddr . tcp sport . ip6 daddr . tcp dport"},
     };
@@ -99,15 +98,25 @@ template_printf(FILE *file, const struct kernel_share_binding *binding, const ch
     }
 }
 
-/* Generates the chains that pick the node for a client's packet; part of share/rules. */
+/*
+ * The chains that pick the serving node for a client's packet. The TTL values below mark the
+ * packet's state.
+ */
 
-#define TTL_ACCEPTED 140 /* The packet is delivered on this node. */
-/* The packet is on the last node of the ring; one is added for each node still to try. */
+#define TTL_ACCEPTED 140 /* TTL of a packet that is accepted on this node. */
+/*
+ * TTL of a packet on the last node of the forwarding ring. The TTL is one higher for each node that
+ * remains to be tried.
+ */
 #define TTL_LAST_NODE 150
 #define TTL_RING_MAX  (TTL_LAST_NODE + KERNEL_SHARE_NODES_MAX)
-#define TTL_COPY      190 /* The packet is a copy, only to be recorded. */
+/* TTL of a packet copy, from which the next node only records the connection. */
+#define TTL_COPY 190
 
-/* Hash attempts over all nodes before the final one over the serving nodes only. */
+/*
+ * Number of hash attempts over all nodes. If none of them picks a serving node, a final hash covers
+ * only the serving nodes.
+ */
 #define HASH_ROUNDS 4
 
 static unsigned sum_weights(const struct kernel_share_goal *goal, bool include_all)
@@ -140,13 +149,13 @@ static void write_hash_round(FILE *file, const struct kernel_share_binding *bind
 }
 
 /*
- * Writes the chains, whose entry point is spread_$id. Set `is_netdev` for a table of the netdev
- * family.
+ * Writes the chains that pick a node; their entry point is spread_$id. Set `is_netdev` for a table
+ * of the netdev family.
  */
 /*
  * Each node has a hash range as wide as its weight. A hash that lands on a non-serving node is
- * retried with another seed, so the shares are exact and a node that joins or leaves moves only its
- * own share. If no node serves, the Active node accepts everything, as it does without sharing.
+ * retried with another seed. Traffic is thus split exactly by weight, and a node that joins or
+ * leaves remaps only its own clients. If no node serves, the Active node accepts all connections.
  */
 static void write_spread_chains(FILE *file, const struct kernel_share_binding *binding,
                                 bool is_netdev)
@@ -177,7 +186,7 @@ static void write_spread_chains(FILE *file, const struct kernel_share_binding *b
     template_printf(file, binding, "}\n");
 }
 
-/* The table and its other chains. */
+/* Generating the remaining chains of the table. */
 
 /* A packet at least this long is considered part of an upload. */
 #define UPLOAD_PACKET_BYTES 1000
@@ -185,7 +194,8 @@ static void write_spread_chains(FILE *file, const struct kernel_share_binding *b
 struct writer {
     FILE *file;
     const struct kernel_share_rules *rules;
-    const struct kernel_share_binding *binding; /* The shared port whose rules are being written. */
+    /* The load-balanced port whose rules are being written. */
+    const struct kernel_share_binding *binding;
 };
 
 #define emit_rules(writer, ...) template_printf((writer)->file, (writer)->binding, __VA_ARGS__)
@@ -207,8 +217,8 @@ static void write_dup(const struct writer *writer, const struct kernel_share_nod
 }
 
 /*
- * Returns the next node after this one that is in the ring or, if `serving`, that serves; NULL if
- * there is none.
+ * Returns the next node in the forwarding ring, or NULL if there is none. With `must_serve`, nodes
+ * that accept no new connections are skipped.
  */
 static const struct kernel_share_node *find_next_node(const struct kernel_share_goal *goal,
                                                       bool must_serve)
@@ -228,9 +238,12 @@ static bool is_local_node_serving(const struct writer *writer)
     return writer->binding->goal.nodes[writer->binding->goal.self_index].is_serving;
 }
 
-/* The chains of one port. */
+/* The regular chains of one load-balanced port. */
 
-/* The kernel reflects test packets, so a node whose regha has crashed stays in the ring. */
+/*
+ * Writes the chain that answers test packets. The kernel answers them, so a node whose regha has
+ * crashed stays in the forwarding ring.
+ */
 static void write_test_chain(const struct writer *writer)
 {
     const struct kernel_share_goal *goal = &writer->binding->goal;
@@ -251,7 +264,10 @@ static void write_test_chain(const struct writer *writer)
     emit_rules(writer, " drop\n}\n");
 }
 
-/* "Packet too big" errors arrive at the Active node but are meant for the node that is sending. */
+/*
+ * Writes the chain that copies ICMP errors such as "packet too big" to all nodes. They arrive at
+ * the Active node but are meant for the node that serves the connection.
+ */
 static void write_icmp_error_chain(const struct writer *writer)
 {
     const struct kernel_share_goal *goal = &writer->binding->goal;
@@ -285,8 +301,9 @@ static void write_arrive_chain(const struct writer *writer)
 }
 
 /*
- * A SYN that no node accepts is dropped: the client retransmits it, whereas a refusal would fail
- * its pull.
+ * Writes the chain that forwards a packet to the next node of the ring. A SYN that no node accepts
+ * is dropped rather than refused, so that the client retransmits it instead of failing its image
+ * pull.
  */
 static void write_forward_chain(const struct writer *writer)
 {
@@ -325,10 +342,12 @@ static void write_accept_chains(const struct writer *writer)
 }
 
 /*
- * Connections that arrive on another interface, such as from containers, are served locally or
- * routed normally. On the Active node, an unknown connection may have begun on the previous Active
- * node. A tracked connection without a socket began here while another node held the address, and
- * continues with its original source.
+ * Writes the chains for connections that arrive on another interface, such as from containers. They
+ * are served locally or routed normally, with two exceptions on the Active node:
+ * - An unknown connection may have begun on the previous Active node, so it is sent along the
+ *   forwarding ring.
+ * - A tracked connection without a socket began while another node had the address. It is sent
+ *   along the ring with the source address that the serving node saw.
  */
 static void write_internal_client_chains(const struct writer *writer)
 {
@@ -358,13 +377,16 @@ static void write_internal_client_chains(const struct writer *writer)
 }
 
 /*
- * Container port mappings apply only to local addresses, and on a Backup a virtual address is not
- * local. A SYN therefore carries the node's own address through NAT and gets the virtual one back
- * if no rule matched; connection tracking has already seen the virtual one.
+ * Writes the chains that decide whether a packet belongs to this node.
  *
- * Any other packet belongs to this node if it is tracked (behind a port mapping, or with a SYN
- * cookie) or has a non-listening socket. An earlier connection from the same port stays tracked for
- * two more minutes and may have a socket in TIME-WAIT; for that connection the packet is invalid.
+ * A SYN passes through NAT with the node's own address as its destination, because container port
+ * mappings apply only to local addresses. If no mapping matched, the virtual address is restored.
+ * Connection tracking has already recorded the virtual address.
+ *
+ * Any other packet belongs to this node if it has a non-listening socket, or if it is tracked
+ * (behind a port mapping, or with a SYN cookie). A closed connection from the same client port
+ * stays tracked for two minutes and may have a socket in TIME-WAIT. Such a connection does not
+ * count, because conntrack marks the packet as invalid for it.
  */
 static void write_ownership_chains(const struct writer *writer)
 {
@@ -413,10 +435,11 @@ static void write_port_chains(const struct writer *writer)
     write_ownership_chains(writer);
 }
 
-/* The rules of one port in each base chain. */
+/* The rules that one load-balanced port adds to each base chain. */
 
 /*
- * With br_netfilter, these hooks also see frames that a bridge floods or forwards for other hosts.
+ * Writes a rule that skips Ethernet frames addressed to other hosts. With br_netfilter, the IP
+ * hooks also see the frames that a bridge floods or forwards.
  */
 static void write_bridged_bypass(const struct writer *writer)
 {
@@ -447,7 +470,10 @@ static void write_hook_unmapped(const struct writer *writer)
         " jump offer_$id\n");
 }
 
-/* The prober connects to the Active node, unless that node could only forward it back here. */
+/*
+ * Redirects local clients to this node's own address. Health probes are exempt and go through the
+ * Active node, unless this is the only serving node of several.
+ */
 static void write_hook_local_client(const struct writer *writer)
 {
     if (!is_local_node_serving(writer))
@@ -461,8 +487,9 @@ static void write_hook_local_client(const struct writer *writer)
 }
 
 /*
- * An Active node that does not serve cannot accept replies from the virtual address, because that
- * address is its own.
+ * If this node is Active but does not serve, sends local clients to a serving node with DNAT.
+ * Direct server return would fail, because the replies would come from an address that this node
+ * has itself.
  */
 static void write_hook_dnat_to_peer(const struct writer *writer)
 {
@@ -493,8 +520,8 @@ static void write_hook_snat_to_peer(const struct writer *writer)
 }
 
 /*
- * A local client that connected while this node was Active keeps the virtual source address, even
- * after a failover.
+ * Marks replies to local clients for local delivery. A client that connected while this node was
+ * Active keeps the virtual address as its source, even after a failover.
  */
 static void write_hook_reply(const struct writer *writer)
 {
@@ -517,8 +544,9 @@ static void write_hook_deliver(const struct writer *writer)
     " ct original $ip daddr $virtual"
 
 /*
- * IPv4 does not route packets with a local source address, which the virtual address becomes once
- * it moves here. Such a reply therefore carries a neighbour's address while it is routed.
+ * Temporarily gives another node's reply a neighbour's source address while it is routed. After the
+ * virtual address has moved here, the reply has a local source address, and IPv4 would refuse to
+ * route it.
  */
 static void write_hook_rewrite_source(const struct writer *writer)
 {
@@ -539,7 +567,8 @@ static void write_hook_restore_source(const struct writer *writer)
 }
 
 /*
- * A reply may leave by another interface. Behind a port mapping, a refusal also counts as a reply.
+ * Counts and marks outgoing replies, which may leave by any interface. Behind a container port
+ * mapping, a TCP reset also counts as an answered SYN.
  */
 static void write_hook_outgoing_reply(const struct writer *writer)
 {
@@ -557,7 +586,10 @@ static void write_hook_outgoing_reply(const struct writer *writer)
 #define STRINGIFY_VALUE(number) STRINGIFY(number)
 #define SKIP_OTHER_ADDRESSES    " $ip daddr != @addresses accept\n"
 
-/* Defragmentation runs at priority -400, connection tracking at -200, and NAT at -100 and 100. */
+/*
+ * The base chains. For comparison with their priorities: defragmentation runs at -400, connection
+ * tracking at -200, and NAT at -100 and 100.
+ */
 static const struct hook {
     const char *name, *kind;
     int priority;
@@ -588,8 +620,8 @@ static const struct hook {
 /* Assembling the table. */
 
 /*
- * Calls `write` for each shared port of the family and returns their count. Afterwards
- * `writer->binding` is the last of them, if any.
+ * Calls `write` for each load-balanced port of the table's family and returns their count.
+ * Afterwards `writer->binding` points to the last such port, if any.
  */
 static size_t write_each_port(struct writer *writer, void (*write)(const struct writer *writer))
 {
@@ -624,10 +656,14 @@ static void write_table_header(const struct writer *writer)
                    KERNEL_SHARE_RULES_VALID_S);
     emit_rules(writer,
                "set offered { type $type; size 16384; flags dynamic,timeout; timeout 2s; }\n");
-    write_flow_set(writer, "begun", 5); /* A SYN cookie leaves no socket. */
+    /*
+     * Remembers new connections, because one that was answered with a SYN cookie has no socket yet.
+     */
+    write_flow_set(writer, "begun", 5);
     write_flow_set(writer, "copied", 1);
     write_flow_set(writer, KERNEL_SHARE_RULES_SENDER_SET, 2);
-    write_flow_set(writer, KERNEL_SHARE_RULES_CLIENT_SET, 60); /* Idle clients send keepalives. */
+    /* 60 s is enough, because idle clients send TCP keepalives. */
+    write_flow_set(writer, KERNEL_SHARE_RULES_CLIENT_SET, 60);
     emit_rules(writer,
                "chain hear {\n"
                " meta mark set 0x%x dup to $lo device \"lo\" drop\n"
@@ -648,8 +684,8 @@ static void write_elements(const struct writer *writer)
 }
 
 /*
- * Packets that this table skips, such as fragments and frames for a virtual MAC address, are
- * balanced by the `arrive` chain.
+ * Writes the ingress chain. Packets that it skips, such as fragments and Ethernet frames for a
+ * virtual MAC address, are balanced later by the `arrive` chain.
  */
 static void write_ingress_chain(const struct writer *writer)
 {

@@ -21,16 +21,15 @@
 #include "vrrp/kernel/share/table.h"
 
 /*
- * Lets a node accept and reply to packets for a virtual address that it does not hold.
+ * Routes that let a node accept and reply to packets for a virtual address that another node has.
  *
- * A policy rule sends packets with KERNEL_SHARE_MARK_LOCAL to our own routing table, in which the
- * address is local. For all other traffic it is not: the node neither answers nor sends ARP or
- * Neighbor Solicitations with that address, and reaches its other ports on the Active node. No
- * sysctl needs changing, and without the marks set by share/rules the rule and the route have no
- * effect.
+ * A policy rule sends packets with KERNEL_SHARE_MARK_LOCAL to a private routing table, in which the
+ * address is local. For all other traffic the address stays remote: the node does not use it in ARP
+ * or Neighbor Discovery, and reaches its other ports on the Active node. No sysctl needs changing.
+ * Without the marks that share/rules sets, the rule and the route have no effect.
  *
  * IPv4 can send only from addresses that some interface has. The address is therefore also added to
- * lo, with host scope and a lifetime, and the route that the kernel adds for it to table `local` is
+ * lo, with host scope and a lifetime. The route that the kernel then adds to table `local` is
  * removed.
  *
  * Requests are synchronous. Source: rtnetlink(7), ip-rule(8); Linux's net/ipv4/route.c.
@@ -38,7 +37,8 @@
 
 struct nl_sock; /* A NETLINK_ROUTE socket. */
 
-#define ROUTING_TABLE    KERNEL_ADDRESS_PRIORITY /* No other program uses this table number. */
+/* ID of the private routing table; no other program uses this number. */
+#define ROUTING_TABLE    KERNEL_ADDRESS_PRIORITY
 #define RULE_PRIORITY    1
 #define LOOPBACK_IFINDEX 1 /* lo has this index in every network namespace. */
 
@@ -82,8 +82,8 @@ static int request_route(struct nl_sock *socket, int type, const struct address 
 }
 
 /*
- * The address carries none of our tags, or reconcile would remove it. The label identifies it for
- * operators.
+ * Adds or removes the virtual address on lo. It has no regha tag, because address/reconcile would
+ * remove a tagged address. The label "lo:regha" identifies it for operators.
  */
 static int request_address(struct nl_sock *socket, int type, const struct address *address,
                            uint32_t valid_s)
@@ -108,10 +108,13 @@ static int ignore_errno(int r, int ignored_errno)
     return r == -ignored_errno ? 0 : r;
 }
 
-/* Adds whatever is missing and renews the lifetime. Returns 0 or a negative errno. */
 /*
- * The rule is added first: without any policy rule, the kernel rejects packets from an address that
- * lo has.
+ * Installs the policy rule, the route and the address on lo for one virtual address, and renews its
+ * lifetime. Returns 0 or a negative errno.
+ */
+/*
+ * The policy rule is added first: without any policy rule, the kernel rejects packets whose source
+ * address is on lo.
  */
 static int install_address_route(struct nl_sock *socket, const struct address *address,
                                  uint32_t valid_s)
@@ -136,7 +139,10 @@ struct sweep {
     size_t kept_count, removed_count;
 };
 
-/* After a failure, the address expires and the route is unused. */
+/*
+ * Removes one route, and its address on lo, if they are no longer needed. A failure is harmless:
+ * the address expires, and the route is unused.
+ */
 static void sweep_route(void *owner, struct nlmsghdr *message)
 {
     struct sweep *sweep = owner;
@@ -159,8 +165,8 @@ static void sweep_route(void *owner, struct nlmsghdr *message)
 }
 
 /*
- * Removes the unwanted addresses of a family, including those of a previous regha-net. The policy
- * rule is removed with the last one.
+ * Removes the routes and lo addresses of a family that are no longer needed, including those of a
+ * previous regha-net. The policy rule is removed together with the last route.
  */
 static void remove_unused_routes(struct nl_sock *socket, uint8_t family,
                                  bool (*is_address_in_use)(void *owner,
@@ -176,18 +182,20 @@ static void remove_unused_routes(struct nl_sock *socket, uint8_t family,
 }
 
 /*
- * Challenges the clients of a node that has left the ring.
+ * Challenge segments for the clients of a node that has left the forwarding ring.
  *
- * A client that is waiting for data sends nothing, so no node could terminate its connection before
- * its keepalive. The rules record the connections of the preceding node (share/rules). The reply to
- * a challenge travels around the ring: a connection that some node owns continues, and regha-vrrp
- * terminates any other. Challenging too many clients is therefore harmless. Clients that were
- * sending are challenged last, because they retransmit by themselves and are better served by the
- * reset that this provokes.
+ * A client that is waiting for data sends nothing, so it would notice the dead node only at its TCP
+ * keepalive. Each node's rules record the connections of the previous node in the ring
+ * (share/rules). The client's reply to a challenge travels around the ring: if some node owns the
+ * connection it continues, and otherwise regha-vrrp terminates it. Challenging too many clients is
+ * therefore harmless.
+ *
+ * Clients that were recently uploading are skipped, because their own retransmissions provoke a
+ * reset.
  */
 
-#define CONNECTIONS_MAX 4096 /* Further clients fall back on their keepalive. */
-#define PORT_BYTES      4 /* Size of a port in a set key; each part is padded to a whole register. */
+#define CONNECTIONS_MAX 4096 /* Further clients must wait for their TCP keepalive. */
+#define PORT_BYTES      4    /* Size of a port number in an nftables set key, including padding. */
 
 struct connection_list {
     const struct kernel_share_goal *goal;
@@ -204,7 +212,8 @@ static int compare_connections(const void *a, const void *b)
 }
 
 /*
- * The key is the client's address and port, followed by the address and port that it connected to.
+ * Parses an nftables set key into a connection. The key is the client's address and port, followed
+ * by the server's address and port.
  */
 static void parse_key(void *owner, const uint8_t *key, size_t key_bytes)
 {
@@ -225,7 +234,10 @@ static void parse_key(void *owner, const uint8_t *key, size_t key_bytes)
         connections->items[connections->count++] = connection;
 }
 
-/* Returns NULL if out of memory. A truncated list is better than none. */
+/*
+ * Returns the port's connections in the nftables set `name`, sorted; NULL if out of memory. After a
+ * query error the list is incomplete.
+ */
 static struct connection_list *list_connections(const struct kernel_share_table *table,
                                                 const struct kernel_share_goal *goal,
                                                 const char *name)
@@ -242,7 +254,10 @@ static struct connection_list *list_connections(const struct kernel_share_table 
     return connections;
 }
 
-/* Challenges the clients that `table` has recorded for the port. Returns their count. */
+/*
+ * Sends a challenge segment to each client that `table` has recorded for the port. Returns the
+ * number sent.
+ */
 static size_t challenge_recorded_clients(const struct kernel_share_table *table,
                                          const struct kernel_share_goal *goal,
                                          const struct raw *raw)
@@ -261,32 +276,38 @@ static size_t challenge_recorded_clients(const struct kernel_share_table *table,
     return count;
 }
 
-/* Goals and states of shared ports. */
+/* Desired state and status of the load-balanced ports. */
 
 #define TICK_NS      NS_PER_S
 #define RENEW_NS     (3 * NS_PER_S)
 #define FAMILY_COUNT 2
-/* The other nodes update their rings within one test packet interval. */
+/*
+ * Delay before the first challenge. It gives the other nodes one test packet interval to update
+ * their forwarding rings.
+ */
 #define CHALLENGE_DELAY_NS (100 * NS_PER_MS)
 /*
- * Linux sends at most two challenge ACKs a second, and the next Active node may take seconds to
- * appear.
+ * Interval and number of challenge rounds. Linux sends at most two challenge ACKs a second, and a
+ * new Active node may take seconds to appear.
  */
 #define CHALLENGE_INTERVAL_NS (600 * NS_PER_MS)
 #define CHALLENGE_ROUNDS      10
-/* A client that has ignored this many retransmissions (at least six seconds) is not waited for. */
+/*
+ * A draining node does not wait for a client that has ignored this many retransmissions (at least
+ * six seconds).
+ */
 #define RETRANSMITS_MAX 5
 
 static const uint8_t families[FAMILY_COUNT] = {AF_INET, AF_INET6};
 
-/* Per-goal state that is kept from one goal set to the next. */
+/* State of one load-balanced port that survives updates from reghad. */
 struct port {
     struct kernel_share_status status;
     struct kernel_share_counters last_read; /* The kernel's counter values at the last read. */
-    /* Values of these two kernel counters at the last read. */
+    /* Values of the nftables counters of received and answered SYNs at the last read. */
     uint64_t last_received_syns, last_answered_syns;
     int routes_error;
-    unsigned challenge_rounds; /* Remaining rounds of challenges. */
+    unsigned challenge_rounds; /* Remaining rounds of challenge segments for this port's clients. */
 };
 
 struct kernel_share {
@@ -299,16 +320,19 @@ struct kernel_share {
     struct port ports[KERNEL_SHARES_MAX]; /* Parallel to `bindings`. */
     struct kernel_share_table tables[FAMILY_COUNT][KERNEL_SHARE_RULES_KIND_COUNT];
     struct monotime renew_at;
-    /* Before this time a client would not reply to another challenge. */
+    /*
+     * Earliest time for the next challenge segments, because clients rate-limit their challenge
+     * ACKs.
+     */
     struct monotime next_challenge_at;
     struct loop_timer tick_timer, challenge_timer;
 };
 
-/* Resolving interfaces and addresses. */
+/* Looking up each port's interface and local address. */
 
 /*
- * A virtual address with a subnet prefix provides the route to that subnet, which only the Active
- * node then has.
+ * Whether `own_address` is in the subnet of each virtual address that has a subnet prefix. If it is
+ * not, only the Active node has a route to the clients in that subnet.
  */
 static bool reaches_clients(const struct address *own_address, const struct kernel_share_goal *goal)
 {
@@ -322,7 +346,10 @@ static bool reaches_clients(const struct address *own_address, const struct kern
     return true;
 }
 
-/* Picks the oldest suitable address, because it is the least likely to change. */
+/*
+ * Returns this node's non-virtual address on the interface. The oldest suitable address is used,
+ * because it is the least likely to change.
+ */
 static struct address find_own_address(const struct kernel_state *state, uint32_t ifindex,
                                        const struct kernel_share_goal *goal)
 {
@@ -351,7 +378,7 @@ static void update_binding(const struct kernel_state *state, struct kernel_share
     binding->own_address = find_own_address(state, binding->ifindex, &binding->goal);
 }
 
-/* Returns the installed copy that sees packets first, or NULL. */
+/* Returns the first installed copy of the load-balancing table for this port's family, or NULL. */
 static const struct kernel_share_table *find_table(const struct kernel_share *share,
                                                    const struct kernel_share_binding *binding)
 {
@@ -380,7 +407,10 @@ static void install_routes(struct kernel_share *share, const struct kernel_share
     port->routes_error = -r;
 }
 
-/* The copies are updated one after the other, so that one is always complete. */
+/*
+ * Updates the load-balancing tables. The redundant copies are updated one after the other, so that
+ * one of them is always complete.
+ */
 static void install_tables(struct kernel_share *share, bool is_provisional, struct monotime now)
 {
     const bool is_renewal_due = monotime_reached(share->renew_at, now);
@@ -393,7 +423,10 @@ static void install_tables(struct kernel_share *share, bool is_provisional, stru
         owned_table->rules.binding_count = plain_table->rules.binding_count = share->count;
         if (!is_provisional) {
             kernel_share_table_update(owned_table, now);
-            /* The fast table must not forward packets on a node that cannot take part. */
+            /*
+             * Install the ingress table only if the main table is installed, because it must not
+             * forward packets on its own.
+             */
             tables[KERNEL_SHARE_RULES_INGRESS].rules.binding_count =
                 owned_table->text ? share->count : 0;
             kernel_share_table_update(&tables[KERNEL_SHARE_RULES_INGRESS], now);
@@ -408,7 +441,10 @@ static void install_tables(struct kernel_share *share, bool is_provisional, stru
 
 /* Counters and status reports. */
 
-/* A counter that decreased belongs to a new table. */
+/*
+ * Adds a counter's increase to `sum`. If the value decreased, the table was recreated and the
+ * counter restarted at 0.
+ */
 static void accumulate(uint64_t value, uint64_t *last_value, uint64_t *sum)
 {
     *sum += value >= *last_value ? value - *last_value : value;
@@ -454,7 +490,7 @@ static void handle_socket(void *owner, const struct kernel_socket *socket)
     for (size_t i = 0; i < share->count; i++) {
         const struct kernel_share_binding *binding = &share->bindings[i];
 
-        /* Local clients are served at this node's own address. */
+        /* Also count sockets on this node's own address, where local clients are served. */
         share->ports[i].status.unacked_connections +=
             kernel_share_goal_matches(&binding->goal, &socket->local, socket->local_port) ||
             (socket->local_port == binding->goal.port &&
@@ -470,7 +506,8 @@ static void count_unacked_connections(struct kernel_share *share)
         share->ports[i].status.unacked_connections = 0;
         is_draining |= share->bindings[i].goal.is_draining;
     }
-    if (is_draining) /* After a failure, the counters still show whether traffic flows. */
+    /* Errors are ignored, because the byte counters still show whether traffic flows. */
+    if (is_draining)
         (void)kernel_sockets_visit(KERNEL_SOCKETS_UNCLOSED, handle_socket, share);
 }
 
@@ -512,7 +549,8 @@ static void run_pass(struct kernel_share *share, struct monotime now)
     share->params.state->shared_ports.count = 0;
     for (size_t i = 0; i < share->count; i++)
         report_status(share, i, is_provisional);
-    if (share->count > 0) /* On -ENOMEM, the rules expire unless a goal arrives. */
+    /* If the timer cannot be set (-ENOMEM), the rules expire unless reghad sends an update. */
+    if (share->count > 0)
         (void)loop_timer_set(share->loop, &share->tick_timer, monotime_add(now, TICK_NS));
 }
 
@@ -540,8 +578,8 @@ static bool has_serving_node(const struct kernel_share_goal *goal)
 }
 
 /*
- * containerd reconnects only once, immediately, so its connection is not terminated until some node
- * serves.
+ * Sends one round of challenge segments, but only once some node serves the port. containerd
+ * reconnects only once and immediately, so an earlier reset would fail its request.
  */
 static void challenge_clients(struct kernel_share *share,
                               const struct kernel_share_binding *binding, struct port *port,
@@ -565,7 +603,7 @@ static void handle_challenge(struct loop_timer *timer, struct monotime now)
 
     for (size_t i = 0; i < share->count; i++) {
         challenge_clients(share, &share->bindings[i], &share->ports[i], now);
-        /* On -ENOMEM, clients fall back on their keepalive. */
+        /* If the timer cannot be set (-ENOMEM), clients must wait for their TCP keepalive. */
         if (share->ports[i].challenge_rounds > 0)
             (void)loop_timer_set(share->loop, timer, monotime_add(now, CHALLENGE_INTERVAL_NS));
     }
@@ -579,7 +617,10 @@ static bool is_in_ring(const struct kernel_share_goal *goal, uint32_t id)
     return false;
 }
 
-/* Whether the preceding node, whose connections are recorded here, has left the ring. */
+/*
+ * Whether the previous node in the forwarding ring, whose connections this node records, has left
+ * the ring.
+ */
 static bool has_lost_predecessor(const struct kernel_share_goal *previous,
                                  const struct kernel_share_goal *goal)
 {
@@ -593,11 +634,12 @@ static bool has_lost_predecessor(const struct kernel_share_goal *previous,
     return false;
 }
 
-/* Applying goals. */
+/* Applying a new desired state from reghad. */
 
 /*
- * After a failover all clients are challenged once. Their acknowledgements went to the previous
- * Active node, so the nodes sending to them would wait for ever longer retransmission timeouts.
+ * Carries a port's state over to the new desired state, and schedules challenge segments if needed.
+ * After a failover all clients are challenged once: their last ACKs were lost at the previous
+ * Active node, so the serving nodes would otherwise wait for a long retransmission timeout.
  */
 static struct port carry_over_port(struct kernel_share *share, const struct kernel_share_goal *goal,
                                    struct monotime now)

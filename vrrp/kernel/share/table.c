@@ -9,7 +9,10 @@
 #include "vrrp/kernel/netlink/nft_elements.h"
 #include "vrrp/kernel/netlink/text.h"
 
-/* Retries back off, because the kernel may lack a feature. */
+/*
+ * Backoff after the kernel rejected the table, which may be permanent if the kernel lacks a
+ * feature.
+ */
 #define RETRY_NS     (500 * NS_PER_MS)
 #define RETRY_MAX_NS (64 * NS_PER_S)
 
@@ -71,8 +74,8 @@ static bool table_exists(const struct kernel_share_table *table)
 }
 
 /*
- * A table that this process did not install in its current form may have other hooks and sets, so
- * it is deleted rather than flushed.
+ * Replaces the table's rules with `text`. A table that this process installed is only flushed. Any
+ * other table is deleted first, because it may have different hooks and sets.
  */
 static int replace_table(struct kernel_share_table *table, const char *text, struct monotime now)
 {
@@ -107,8 +110,9 @@ static void install_table(struct kernel_share_table *table, char *text, struct m
         return;
     }
     free(text);
+    /* Delete the ingress table, because its old rules would override the other tables. */
     if (table->rules.kind == KERNEL_SHARE_RULES_INGRESS && table_exists(table))
-        (void)replace_table(table, "", now); /* Its old rules would override the other tables. */
+        (void)replace_table(table, "", now);
     table->retry_at = monotime_add(now, table->retry_ns);
     if (table->retry_ns < RETRY_MAX_NS)
         table->retry_ns = table->retry_ns == 0 ? RETRY_NS : 2 * table->retry_ns;

@@ -16,7 +16,7 @@
 #include "vrrp/kernel/share/rules.h"
 
 struct kernel_share_table {
-    /* The caller sets the members down to `owner`. */
+    /* The caller sets the members from here through `owner`. */
     struct kernel_share_rules rules;
     struct loop *loop;
     struct nl_sock *query_socket;
@@ -31,21 +31,24 @@ struct kernel_share_table {
 };
 
 /*
- * Updates the table to match `rules`. If nothing is shared, the table is removed, whichever process
- * created it.
+ * Updates the table to match `rules`. If no port is load-balanced, the table is removed, even if a
+ * previous regha-net created it.
  */
 void kernel_share_table_update(struct kernel_share_table *table, struct monotime now);
 
 /*
- * Extends the validity of the rules, including those of a previous regha-net. After a failure, the
- * next update reinstalls them.
+ * Extends the validity of the rules, including those of a previous regha-net. If that fails, the
+ * next kernel_share_table_update() reinstalls the rules.
  */
 void kernel_share_table_renew(struct kernel_share_table *table);
 
-/* Closes the handle; this removes the table only if it is owned. */
+/*
+ * Closes the nftables handle. The kernel then deletes the table if it has `flags owner`; other
+ * tables stay.
+ */
 void kernel_share_table_close(struct kernel_share_table *table);
 
-/* Returns the query key for one of the table's sets or counters. */
+/* Returns the identifier with which nft_query reads one of the table's sets or counters. */
 struct kernel_nft_query_object kernel_share_table_object(const struct kernel_share_table *table,
                                                          const char *name);
 

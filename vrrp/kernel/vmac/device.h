@@ -2,19 +2,23 @@
 /*
  * vmac/device - name, mode and sysctls of the macvlan device that carries a virtual MAC address.
  *
- * Our devices are identified by name, type and MAC address together, so a device left by a previous
- * regha-net is recognised and another program's never is. The mode is vepa. Adverts from the
- * virtual MAC address then arrive on the parent interface, where regha-vrrp listens (in private
- * mode they do not). All traffic from the device also leaves through the parent, where the guard is
- * (in bridge mode, traffic to a sibling macvlan does not). Source: RFC 9568 section 7.3;
- * linux/if_link.h.
+ * regha's devices are identified by name, type and MAC address together. A device left by a
+ * previous regha-net is thus recognized, and another program's device never is.
+ *
+ * The mode is vepa, for two reasons:
+ * - Adverts from the virtual MAC address arrive on the parent interface, where regha-vrrp listens.
+ *   In private mode they would not.
+ * - All traffic from the device leaves through the parent, which has the self-fencing rules. In
+ *   bridge mode, traffic to a sibling macvlan would not.
+ *
+ * Source: RFC 9568 section 7.3; linux/if_link.h.
  */
 #ifndef VRRP_KERNEL_VMAC_DEVICE_H
 #define VRRP_KERNEL_VMAC_DEVICE_H
 
 #include "vrrp/kernel/address/observe.h"
 
-/* Sysctl values for our devices. */
+/* Sysctl values for regha's macvlan devices. */
 #define KERNEL_DEVICE_ARP_IGNORE 1 /* Do not answer ARP for addresses of other interfaces. */
 /* Loose mode, because the route to the source uses the parent interface. */
 #define KERNEL_DEVICE_RP_FILTER 2

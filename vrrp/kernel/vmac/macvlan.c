@@ -156,7 +156,7 @@ static bool append_sysctls(struct nl_msg *message, const struct kernel_observe_s
     return true;
 }
 
-/* Sets all the sysctls, but rp_filter only if it is not 0. */
+/* Sets arp_ignore and arp_announce on an interface, and rp_filter if its value is not 0. */
 static int request_set_sysctls(struct link_requester *requester, uint32_t ifindex,
                                const struct kernel_observe_sysctls *sysctls)
 {
@@ -211,7 +211,7 @@ static int request_link_local_route(struct link_requester *requester, uint32_t i
     return r == -EEXIST ? 0 : r;
 }
 
-/* Life cycle and sysctls of the devices. */
+/* State of the macvlan manager. */
 
 #define RETRY_NS      NS_PER_S
 #define ROUNDS_MAX    8 /* Limit on reconciliation rounds per call. */
@@ -221,22 +221,23 @@ static int request_link_local_route(struct link_requester *requester, uint32_t i
 struct kernel_macvlan {
     struct kernel_macvlan_params params;
     struct link_requester *requester;
-    bool is_outdated;    /* Goals or links have changed. */
-    bool made_changes;   /* This round changed something in the kernel. */
+    bool is_outdated;    /* Virtual routers or links have changed since the last reconciliation. */
+    bool made_changes;   /* The current reconciliation round has changed something in the kernel. */
     struct monotime now; /* Time of the current call. */
     char boot_id[BOOT_ID_BYTES];
     struct kernel_saved_sysctls saved_sysctls;
     char text[KERNEL_SAVED_SYSCTLS_BYTES];
-    struct monotime retry_at;           /* When to retry failed steps. */
-    struct monotime cleanup_not_before; /* Delays the cleanup after a failure. */
+    struct monotime retry_at; /* When to retry failed steps. */
+    /* After a failure, the earliest time to retry removing unused devices and restoring sysctls. */
+    struct monotime cleanup_not_before;
     struct log_limit failure_log, sysctl_failure_log;
 };
 
-/* The file with the original sysctl values. */
+/* Saving and loading the original sysctl values. */
 
 /*
- * Called before any sysctl is changed. The directory is a tmpfs, so the file lasts until reboot,
- * like the sysctls.
+ * Writes the original values to the file; it is called before any sysctl is changed. The file is on
+ * a tmpfs, so it lasts until reboot, like the sysctl changes.
  */
 static int save_sysctls(struct kernel_macvlan *macvlan, struct err *err)
 {
@@ -338,7 +339,10 @@ static int prepare_parent(struct kernel_macvlan *macvlan, const struct kernel_ob
     return 0;
 }
 
-/* An interface that is gone has no sysctls to restore. */
+/*
+ * Restores an interface's original sysctls, if the interface still exists, and removes its saved
+ * entry.
+ */
 static int restore_interface(struct kernel_macvlan *macvlan, const struct kernel_state *state,
                              size_t position, struct err *err)
 {
@@ -392,7 +396,10 @@ static bool write_sysctl(struct kernel_macvlan *macvlan, const char *device, con
     return false;
 }
 
-/* The device appears as a router to its neighbours (RFC 4861 section 7.2.4) if its parent does. */
+/*
+ * Copies the parent's IPv6 forwarding setting to the device, so that both send the same Router flag
+ * to neighbours (RFC 4861 section 7.2.4).
+ */
 static bool sync_forwarding(struct kernel_macvlan *macvlan,
                             const struct kernel_observe_link *device,
                             const struct kernel_observe_link *parent)
@@ -401,8 +408,8 @@ static bool sync_forwarding(struct kernel_macvlan *macvlan,
 }
 
 /*
- * Disables automatic addresses, both from the MAC address, which two hosts share, and from router
- * advertisements.
+ * Sets the device's IPv6 sysctls. Address autoconfiguration is disabled, because several hosts use
+ * the same virtual MAC address. On an IPv4 device, IPv6 is disabled entirely.
  */
 static void set_ipv6_sysctls(struct kernel_macvlan *macvlan, const struct kernel_goal *goal,
                              const struct kernel_observe_link *device,
@@ -419,8 +426,8 @@ static void set_ipv6_sysctls(struct kernel_macvlan *macvlan, const struct kernel
 }
 
 /*
- * Restores settings that the device may lose while it is up. A sysctl that cannot be set is not
- * retried.
+ * Restores the IPv6 forwarding setting and the link-local route, which can change while the device
+ * is up. A sysctl that cannot be set is not retried.
  */
 static int maintain_ipv6(struct kernel_macvlan *macvlan, struct kernel_link_entry *device,
                          const struct kernel_observe_link *parent)
@@ -524,7 +531,10 @@ static int remove_device(struct kernel_macvlan *macvlan, const struct kernel_obs
     return 0;
 }
 
-/* Continues after a failure and returns the last error. */
+/*
+ * Removes the macvlan devices that no virtual router uses, or all of them with `remove_all`.
+ * Continues after a failure and returns the last error.
+ */
 static int remove_leftovers(struct kernel_macvlan *macvlan, const struct kernel_state *state,
                             bool remove_all, struct err *err)
 {
@@ -556,7 +566,8 @@ static bool is_macvlan_parent(const struct kernel_state *state, uint32_t ifindex
 }
 
 /*
- * Call this after removing the devices, or the parent would briefly answer ARP for their addresses.
+ * Restores the sysctls of parent interfaces that no longer need the changes. Call it after removing
+ * the devices, or the parent would briefly answer ARP for their addresses.
  */
 static int restore_unused_parents(struct kernel_macvlan *macvlan, const struct kernel_state *state,
                                   bool restore_all, struct err *err)
@@ -594,7 +605,10 @@ static struct monotime log_and_get_retry_time(struct kernel_macvlan *macvlan, co
     return monotime_add(macvlan->now, RETRY_NS);
 }
 
-/* A device that fails waits for its retry without blocking the others. */
+/*
+ * Creates or updates the device of each virtual router. A failure is retried later and does not
+ * block the other devices.
+ */
 static void reconcile_devices(struct kernel_macvlan *macvlan, const struct kernel_state *state)
 {
     struct err err;

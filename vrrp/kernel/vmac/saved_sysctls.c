@@ -85,7 +85,10 @@ size_t kernel_saved_sysctls_format(const struct kernel_saved_sysctls *saved_sysc
     return used_bytes;
 }
 
-/* The name is only for human readers; the index identifies the interface. */
+/*
+ * Parses one line of the file. The interface index identifies the interface; the name is only for
+ * human readers.
+ */
 static bool read_line(struct kernel_saved_sysctls_entry *entry, const char *line, int *ret_length)
 {
     *entry = (struct kernel_saved_sysctls_entry){0};

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * vmac/sysctl_keep - remembers the original values of sysctls that were changed for virtual MAC
+ * vmac/saved_sysctls - remembers the original values of sysctls that were changed for virtual MAC
  * addresses.
  *
  * While an interface has a macvlan, the interface itself must not answer ARP for the macvlan's
  * addresses (arp_ignore), nor send ARP requests from them with its own MAC address (arp_announce).
- * The caller writes the original values to a file, so that the next regha-net can restore them if
- * this one is killed. A value that another program has changed since is left alone.
+ * The caller writes the original values to a file, so that the next regha-net can restore them
+ * after a crash. A value that another program has changed since is left alone.
  */
 #ifndef VRRP_KERNEL_VMAC_SAVED_SYSCTLS_H
 #define VRRP_KERNEL_VMAC_SAVED_SYSCTLS_H
@@ -30,13 +30,16 @@ struct kernel_saved_sysctls {
 };
 
 /*
- * Returns the required values, given the current ones. A value that is already strict enough is
- * kept.
+ * Returns the sysctl values that a macvlan's parent interface needs. A current value that is
+ * already strict enough is kept.
  */
 struct kernel_observe_sysctls
 kernel_saved_sysctls_required(const struct kernel_observe_sysctls *current);
 
-/* Returns the values to restore, given the current ones. */
+/*
+ * Returns the sysctl values to restore: the original ones, except those that another program has
+ * changed since.
+ */
 struct kernel_observe_sysctls
 kernel_saved_sysctls_values_to_restore(const struct kernel_observe_sysctls *original_values,
                                        const struct kernel_observe_sysctls *current);
