@@ -25,7 +25,7 @@ struct context {
     struct world_fixture fixture;
 };
 
-/* The takeover candidate that the mock of core_handover_choose() returns. */
+/* The takeover candidate that the mock of core_handover_choose_successor() returns. */
 static int candidate;
 
 REPLACE(core_handover_choose_successor);
