@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-# reghad: a library for each floor, from the ground up. Each links only what is below it.
+# reghad: one library per layer, from the bottom up. Each links only lower layers.
 regha_pure(supervisord policy/bundle_order policy/bundle_step policy/bundle_trial
   cluster/peer_status cluster/request_frame commands/line settings/derive/endpoint_rule
   distribution/registry_key distribution/registry_endpoint settings/model/router_family
@@ -9,57 +9,57 @@ regha_pure(supervisord policy/bundle_order policy/bundle_step policy/bundle_tria
   gc/manifest gc/plan)
 target_link_libraries(supervisord_pure PUBLIC probes_pure)
 
-# keepalived.conf as a tree, and which VRIDs it has: all of import/ that is in reghad.
+# The part of import/ that reghad needs to parse keepalived.conf and find its VRIDs.
 set(reader import/expand.c import/host.c import/diag.c
   import/other_daemon.c import/text.c import/tree.c)
 list(TRANSFORM reader PREPEND ${CMAKE_CURRENT_SOURCE_DIR}/)
 add_library(import_reader STATIC ${reader})
 target_link_libraries(import_reader PUBLIC base supervisord_pure)
 
-# regha_floor(FOLDER LIBRARY...): all that is in the folder and in no other library.
+# regha_layer(DIRECTORY LIBRARY...): a library of the sources in DIRECTORY that no other library has.
 get_target_property(elsewhere supervisord_pure SOURCES)
 list(APPEND elsewhere ${reader} ${CMAKE_CURRENT_SOURCE_DIR}/import/main.c
   ${CMAKE_CURRENT_SOURCE_DIR}/setup/main.c ${CMAKE_CURRENT_SOURCE_DIR}/setup/reach.c)
 list(APPEND elsewhere ${CMAKE_CURRENT_SOURCE_DIR}/gc/main.c ${CMAKE_CURRENT_SOURCE_DIR}/gc/message.c)
 list(APPEND elsewhere ${CMAKE_CURRENT_SOURCE_DIR}/console/manual/main.c)
-set(more_settings distribution/*.c)
-set(more_core configtest/*.c)
-function(regha_floor folder)
-  file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${folder}/*.c ${more_${folder}})
+function(regha_layer directory)
+  file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${directory}/*.c)
   list(REMOVE_ITEM sources ${elsewhere})
-  add_library(${folder} STATIC ${sources})
-  target_link_libraries(${folder} PUBLIC base supervisord_pure ${ARGN})
+  add_library(${directory} STATIC ${sources})
+  target_link_libraries(${directory} PUBLIC base supervisord_pure ${ARGN})
 endfunction()
 
-regha_floor(settings probe_credential PkgConfig::LIBCONFIG PkgConfig::YAML PkgConfig::SODIUM)
-regha_floor(cluster settings PkgConfig::SODIUM)
-# All of setup/ that is in reghad.
+regha_layer(distribution PkgConfig::YAML PkgConfig::SODIUM)
+regha_layer(settings distribution probe_credential PkgConfig::LIBCONFIG PkgConfig::SODIUM)
+regha_layer(cluster settings PkgConfig::SODIUM)
+# The part of setup/ that reghad links.
 add_library(setup_reach STATIC setup/reach.c)
 target_link_libraries(setup_reach PUBLIC base)
-# All of gc/ that is in reghad.
+# The part of gc/ that reghad links.
 add_library(gc_message STATIC gc/message.c)
 target_link_libraries(gc_message PUBLIC base)
-regha_floor(world gc_message import_reader settings cluster probes_pure vrrp_pure vrrp_message kernel_message registry_message)
-regha_floor(bundle world probes PkgConfig::SODIUM)
-regha_floor(console world PkgConfig::JSON PkgConfig::MICROHTTPD)
-regha_floor(core console bundle probes setup_reach PkgConfig::SODIUM)
-regha_floor(commands core PkgConfig::JSON)
+regha_layer(world gc_message import_reader settings cluster probes_pure vrrp_pure vrrp_message kernel_message registry_message)
+regha_layer(bundle world probes PkgConfig::SODIUM)
+regha_layer(console world PkgConfig::JSON PkgConfig::MICROHTTPD)
+regha_layer(configtest console probes setup_reach)
+regha_layer(core configtest console bundle probes PkgConfig::SODIUM)
+regha_layer(commands core PkgConfig::JSON)
 
 regha_program(reghad main.c)
 target_link_libraries(reghad PRIVATE commands)
 
-# keepalived.conf in regha's words.
-regha_floor(import import_reader settings)
+# Translates keepalived.conf to regha.conf.
+regha_layer(import import_reader settings)
 regha_program(regha-import import/main.c)
 target_link_libraries(regha-import PRIVATE import)
 
-# From installed programs to the first pull.
-regha_floor(setup settings setup_reach s3)
+# reghactl setup.
+regha_layer(setup settings setup_reach s3)
 regha_program(regha-setup setup/main.c)
 target_link_libraries(regha-setup PRIVATE setup)
 
-# The collector of garbage. Before glibc 2.34 its timer is in librt.
-regha_floor(gc gc_message settings s3 rt)
+# The garbage collector. Before glibc 2.34, timer_create() is in librt.
+regha_layer(gc gc_message distribution s3 rt)
 regha_program(regha-gc gc/main.c)
 target_link_libraries(regha-gc PRIVATE gc)
 
