@@ -35,7 +35,7 @@ struct vrrp_goals_access {
  * Opens the IPC socket for reghad. The caller must first set `routers`, `peers`, `on_applied` and
  * `owner`. Returns 0, or a negative errno with the reason in `err`.
  */
-int vrrp_goals_open(struct vrrp_goals *goals, const struct vrrp_goals_access *socket_access,
+int vrrp_goals_open(struct vrrp_goals *goals, const struct vrrp_goals_access *access,
                     struct err *err);
 void vrrp_goals_close(struct vrrp_goals *goals);
 

@@ -21,8 +21,8 @@
 
 #define GC_MESSAGE_NODE_BYTES      32
 #define GC_MESSAGE_DURATION_MAX_NS (2 * NS_PER_HOUR)
-#define GC_MESSAGE_REPLY_TIMEOUT_NS                                                                \
-    (3 * NS_PER_S) /* for all orders but CLOSE, which has a duration */
+/* Applies to every gc_request except GC_REQUEST_PAUSE, which carries its own duration. */
+#define GC_MESSAGE_REPLY_TIMEOUT_NS (3 * NS_PER_S)
 
 struct gc_job {
     struct settings_gc settings;
@@ -45,7 +45,7 @@ struct gc_request {
     uint8_t kind;
     bool readonly;       /* pause only pushes */
     uint64_t pause_id;   /* identifies one pause */
-    int64_t duration_ns; /* a node resumes by itself this long after the order */
+    int64_t duration_ns; /* a node resumes by itself this long after the request */
     /* reghad fills in the remaining members before it forwards the request. */
     char registry[REGISTRY_NAME_BYTES];
     char bundle_digest[DIGEST_TEXT_BYTES];
@@ -53,7 +53,7 @@ struct gc_request {
 };
 
 struct gc_reply {
-    char refusal[ERR_TEXT_BYTES]; /* empty: every node has executed the order */
+    char refusal[ERR_TEXT_BYTES]; /* empty: every node has executed the request */
 };
 
 enum gc_phase {
@@ -77,7 +77,7 @@ struct gc_report {
     uint64_t young_blobs;        /* unreferenced blobs that are younger than gc.grace */
     uint64_t untagged_manifests; /* untagged manifests that are kept */
     uint64_t request_count, pause_count;
-    int64_t longest_pause_ns;    /* the longest pause */
+    int64_t longest_pause_ns;
     bool may_have_deleted;       /* a DELETE may have been sent */
     bool is_versioned;           /* the bucket keeps deleted objects as old versions */
     char reason[ERR_TEXT_BYTES]; /* for GC_PHASE_FAILED */

@@ -57,10 +57,10 @@ int facts_update(struct facts *facts, const char *path, int fd, size_t length_by
                  struct err *err);
 
 /*
- * A bundle is in force for the configuration `path`: its port and storage count, not those in the
- * node's files, which only say what is to be captured. `bytes` NULL: the files are in force.
- * Returns whether the facts changed. Each `digest` is parsed once, because parsing reads the
- * registry's program from disk and this is called for every event of the bundle.
+ * Records the active configuration bundle for the config.yml at `path`. The bundle's port and
+ * storage then take precedence over this node's files. `bytes` NULL means that the node's files are
+ * active. Returns whether the cached values changed. Each `digest` is parsed only once, because
+ * parsing reads the registry's executable from disk and this function runs on every bundle event.
  */
 bool facts_set_running(struct facts *facts, const char *path, const char *digest,
                        const uint8_t *bytes, size_t length_bytes);

@@ -37,7 +37,7 @@ struct health_report {
     const struct world *world;
     struct monotime now;
     enum health_level level; /* Issues of other levels are ignored. */
-    void (*add)(void *owner, const struct health_issue *health_issue);
+    void (*add)(void *owner, const struct health_issue *issue);
     void *owner;
     const char *kind, *object; /* The object that subsequent issues refer to. */
 };

@@ -37,8 +37,8 @@ static void check_vrid(struct settings_check *check, size_t router_index)
             routers[earlier_index].params.vrid == params->vrid &&
             shares_family(&routers[earlier_index].params, params) &&
             strcmp(routers[earlier_index].params.interface, params->interface) == 0) {
-            add_finding(check, SETTINGS_FAULT_DUPLICATE, &params->vrid,
-                        &routers[earlier_index].params.vrid);
+            settings_check_add_finding(check, SETTINGS_FAULT_DUPLICATE, &params->vrid,
+                                       &routers[earlier_index].params.vrid);
             return;
         }
 }
@@ -69,11 +69,13 @@ static void check_priorities(struct settings_check *check, const struct settings
         const struct settings_priority *earlier_entry = find_earlier_entry(router, i);
 
         if (earlier_entry)
-            add_finding(check, SETTINGS_FAULT_DUPLICATE, entry->node, earlier_entry->node);
+            settings_check_add_finding(check, SETTINGS_FAULT_DUPLICATE, entry->node,
+                                       earlier_entry->node);
         else if (entry->node[0] && !is_node_name(check->settings, entry->node))
-            add_finding(check, SETTINGS_FAULT_UNKNOWN_NODE, entry->node, NULL);
+            settings_check_add_finding(check, SETTINGS_FAULT_UNKNOWN_NODE, entry->node, NULL);
         if (entry->priority == VRRP_PRIORITY_OWNER)
-            add_finding(check, SETTINGS_FAULT_OWNER_PRIORITY, &entry->priority, NULL);
+            settings_check_add_finding(check, SETTINGS_FAULT_OWNER_PRIORITY, &entry->priority,
+                                       NULL);
     }
 }
 
@@ -110,7 +112,8 @@ static void warn_equal_priorities(struct settings_check *check,
 
         if (equal_priority && entry->priority > VRRP_PRIORITY_MIN &&
             !find_earlier_entry(router, i) && is_node_name(check->settings, entry->node)) {
-            add_finding(check, SETTINGS_FAULT_DUPLICATE_PRIORITY, &entry->priority, equal_priority);
+            settings_check_add_finding(check, SETTINGS_FAULT_DUPLICATE_PRIORITY, &entry->priority,
+                                       equal_priority);
             return;
         }
     }
@@ -129,9 +132,11 @@ static void check_version(struct settings_check *check, const struct vrrp_params
     if (params->version != VERSION_2)
         return;
     if (find_first_ipv6(params))
-        add_finding(check, SETTINGS_FAULT_VERSION_2_IPV6, find_first_ipv6(params), NULL);
+        settings_check_add_finding(check, SETTINGS_FAULT_VERSION_2_IPV6, find_first_ipv6(params),
+                                   NULL);
     if (params->advert_interval_ns % NS_PER_S != 0)
-        add_finding(check, SETTINGS_FAULT_INTERVAL_SECONDS, &params->advert_interval_ns, NULL);
+        settings_check_add_finding(check, SETTINGS_FAULT_INTERVAL_SECONDS,
+                                   &params->advert_interval_ns, NULL);
 }
 
 /*
@@ -146,12 +151,13 @@ static void check_link_local(struct settings_check *check, const struct vrrp_par
         return;
     for (size_t i = 0; i < params->address_count; i++) {
         if (address_is_link_local(&params->addresses[i])) {
-            add_finding(check, SETTINGS_FAULT_LINK_LOCAL_ORDER, &params->addresses[i], NULL);
+            settings_check_add_finding(check, SETTINGS_FAULT_LINK_LOCAL_ORDER,
+                                       &params->addresses[i], NULL);
             return;
         }
     }
     if (router_family_count(params, AF_INET6) == VRRP_PARAMS_ADDRESSES)
-        add_finding(check, SETTINGS_FAULT_LINK_LOCAL_NO_SPACE, first, NULL);
+        settings_check_add_finding(check, SETTINGS_FAULT_LINK_LOCAL_NO_SPACE, first, NULL);
 }
 
 static void check_password(struct settings_check *check, const struct settings_router *router)
@@ -163,11 +169,12 @@ static void check_password(struct settings_check *check, const struct settings_r
     if (!has_text && !has_file)
         return;
     if (has_text && has_file)
-        add_finding(check, SETTINGS_FAULT_DUPLICATE_PASSWORD, router->legacy_password_file, NULL);
+        settings_check_add_finding(check, SETTINGS_FAULT_DUPLICATE_PASSWORD,
+                                   router->legacy_password_file, NULL);
     else if (router->params.version == VERSION_2)
-        add_finding(check, SETTINGS_FAULT_PASSWORD_WEAK, field, NULL);
+        settings_check_add_finding(check, SETTINGS_FAULT_PASSWORD_WEAK, field, NULL);
     else
-        add_finding(check, SETTINGS_FAULT_PASSWORD_VERSION, field, NULL);
+        settings_check_add_finding(check, SETTINGS_FAULT_PASSWORD_VERSION, field, NULL);
 }
 
 static bool is_in_group(const struct settings_router *router, const char *group)
@@ -229,7 +236,7 @@ static void check_group_required_probes(struct settings_check *check,
         if (is_in_group(&settings->routers[i], first->group))
             count += count_new_required_probes(settings, i, first->group);
     if (count > SETTINGS_GROUP_REQUIRES_MAX)
-        add_finding(check, SETTINGS_FAULT_GROUP_REQUIRES, first->group, NULL);
+        settings_check_add_finding(check, SETTINGS_FAULT_GROUP_REQUIRES, first->group, NULL);
 }
 
 /* The routers of a group share one election, so they must have the same advert interval. */
@@ -243,7 +250,8 @@ static void check_group(struct settings_check *check, const struct vrrp_params *
     if (params == first)
         check_group_required_probes(check, first);
     if (params->advert_interval_ns != first->advert_interval_ns)
-        add_finding(check, SETTINGS_FAULT_GROUP_MISMATCH, &params->advert_interval_ns, NULL);
+        settings_check_add_finding(check, SETTINGS_FAULT_GROUP_MISMATCH,
+                                   &params->advert_interval_ns, NULL);
 }
 
 /*
@@ -279,11 +287,11 @@ static void check_nodes_have_family(struct settings_check *check, const struct v
             router_family_address(node, family, params->transport).family != 0)
             continue;
         if (is_unicast)
-            add_finding(check, SETTINGS_FAULT_NO_FAMILY, &params->transport, NULL);
+            settings_check_add_finding(check, SETTINGS_FAULT_NO_FAMILY, &params->transport, NULL);
         else if (!was_reported_earlier(settings, params, family))
-            add_finding(check,
-                        family == AF_INET6 ? SETTINGS_FAULT_NO_LINK_LOCAL : SETTINGS_FAULT_NO_IPV4,
-                        &node->address, NULL);
+            settings_check_add_finding(
+                check, family == AF_INET6 ? SETTINGS_FAULT_NO_LINK_LOCAL : SETTINGS_FAULT_NO_IPV4,
+                &node->address, NULL);
         return;
     }
 }
@@ -306,14 +314,15 @@ static void check_router_vrrp_rules(struct settings_check *check, size_t router_
 static void check_node_vrrp_rules(struct settings_check *check, const struct settings_node *node)
 {
     if (address_is_link_local(&node->address))
-        add_finding(check, SETTINGS_FAULT_NODE_LINK_LOCAL, &node->address, NULL);
+        settings_check_add_finding(check, SETTINGS_FAULT_NODE_LINK_LOCAL, &node->address, NULL);
     for (size_t j = 0; j < node->address_count; j++)
         if (address_is_link_local(&node->addresses[j]))
-            add_finding(check, SETTINGS_FAULT_NODE_LINK_LOCAL, &node->addresses[j], NULL);
+            settings_check_add_finding(check, SETTINGS_FAULT_NODE_LINK_LOCAL, &node->addresses[j],
+                                       NULL);
     if (node->link_local.family != 0 && !address_is_link_local(&node->link_local))
-        add_finding(check, SETTINGS_FAULT_NOT_LINK_LOCAL, &node->link_local, NULL);
+        settings_check_add_finding(check, SETTINGS_FAULT_NOT_LINK_LOCAL, &node->link_local, NULL);
     if (node->priority == VRRP_PRIORITY_OWNER)
-        add_finding(check, SETTINGS_FAULT_OWNER_PRIORITY, &node->priority, NULL);
+        settings_check_add_finding(check, SETTINGS_FAULT_OWNER_PRIORITY, &node->priority, NULL);
 }
 
 /*
@@ -327,7 +336,8 @@ static void check_unique_name(struct settings_check *check, const char *names, s
 
     for (size_t earlier_index = 0; *name && earlier_index < position; earlier_index++) {
         if (strcmp(names + earlier_index * stride, name) == 0) {
-            add_finding(check, SETTINGS_FAULT_DUPLICATE, name, names + earlier_index * stride);
+            settings_check_add_finding(check, SETTINGS_FAULT_DUPLICATE, name,
+                                       names + earlier_index * stride);
             return;
         }
     }
@@ -351,12 +361,12 @@ static bool is_host_ipv6(const struct address *address)
 static void check_host(struct settings_check *check, const struct address *address)
 {
     if (address->family == AF_INET6 && !is_host_ipv6(address))
-        add_finding(check, SETTINGS_FAULT_NO_HOST_ADDRESS_IPV6, address, NULL);
+        settings_check_add_finding(check, SETTINGS_FAULT_NO_HOST_ADDRESS_IPV6, address, NULL);
     if (address->family != AF_INET)
         return;
     const uint8_t first_octet = address->bytes[0];
     if (first_octet == 0 || first_octet == 127 || first_octet >= 224)
-        add_finding(check, SETTINGS_FAULT_NO_HOST_ADDRESS, address, NULL);
+        settings_check_add_finding(check, SETTINGS_FAULT_NO_HOST_ADDRESS, address, NULL);
 }
 
 /* Returns the first node address in the settings that equals `address`, or NULL. */
@@ -381,7 +391,7 @@ static void check_node_address(struct settings_check *check, const struct addres
 
     check_host(check, address);
     if (first && first != address)
-        add_finding(check, SETTINGS_FAULT_DUPLICATE, address, first);
+        settings_check_add_finding(check, SETTINGS_FAULT_DUPLICATE, address, first);
 }
 
 static void check_node(struct settings_check *check, size_t node_index)
@@ -396,8 +406,8 @@ static void check_node(struct settings_check *check, size_t node_index)
     for (size_t earlier_index = 0; earlier_index < node_index; earlier_index++) {
         if (!node->witness && !nodes[earlier_index].witness && node->priority > VRRP_PRIORITY_MIN &&
             nodes[earlier_index].priority == node->priority) {
-            add_finding(check, SETTINGS_FAULT_DUPLICATE_PRIORITY, &node->priority,
-                        &nodes[earlier_index].priority);
+            settings_check_add_finding(check, SETTINGS_FAULT_DUPLICATE_PRIORITY, &node->priority,
+                                       &nodes[earlier_index].priority);
             break;
         }
     }
@@ -414,7 +424,8 @@ static void check_nodes(struct settings_check *check)
         witness_count += settings->nodes[i].witness;
     }
     if (settings->node_count > 0 && witness_count == settings->node_count)
-        add_finding(check, SETTINGS_FAULT_ONLY_WITNESSES, &settings->nodes[0].witness, NULL);
+        settings_check_add_finding(check, SETTINGS_FAULT_ONLY_WITNESSES,
+                                   &settings->nodes[0].witness, NULL);
 }
 
 /* Returns an earlier occurrence of the address, in this or a preceding virtual router, or NULL. */
@@ -460,15 +471,16 @@ static void check_addresses(struct settings_check *check, size_t router_index)
                 : NULL;
         check_host(check, address);
         if (node_match)
-            add_finding(check, SETTINGS_FAULT_NODE_ADDRESS, address, node_match);
+            settings_check_add_finding(check, SETTINGS_FAULT_NODE_ADDRESS, address, node_match);
         if (earlier_address)
-            add_finding(check, SETTINGS_FAULT_DUPLICATE, address, earlier_address);
+            settings_check_add_finding(check, SETTINGS_FAULT_DUPLICATE, address, earlier_address);
     }
     for (size_t i = 0; i < params->foreign_count; i++) {
         const struct address *node_match = find_node_address(check->settings, &params->foreign[i]);
         check_host(check, &params->foreign[i]);
         if (node_match)
-            add_finding(check, SETTINGS_FAULT_NODE_ADDRESS, &params->foreign[i], node_match);
+            settings_check_add_finding(check, SETTINGS_FAULT_NODE_ADDRESS, &params->foreign[i],
+                                       node_match);
     }
 }
 
@@ -489,7 +501,7 @@ static void check_probe_name(struct settings_check *check, const char *name)
 {
     if (*name && !find_probe_by_name(check->settings, name) &&
         !find_probe_by_name(check->settings, ""))
-        add_finding(check, SETTINGS_FAULT_UNKNOWN_PROBE, name, NULL);
+        settings_check_add_finding(check, SETTINGS_FAULT_UNKNOWN_PROBE, name, NULL);
 }
 
 static void check_required_probes(struct settings_check *check,
@@ -500,8 +512,8 @@ static void check_required_probes(struct settings_check *check,
         check_probe_name(check, router->requires[i]);
         check_unique_name(check, router->requires[0], sizeof(router->requires[0]), i);
         if (probe && probe->name[0] && probe->scope == PROBE_SCOPE_SHARED)
-            add_finding(check, SETTINGS_FAULT_SHARED_REQUIRED, router->requires[i],
-                        &probe -> scope);
+            settings_check_add_finding(check, SETTINGS_FAULT_SHARED_REQUIRED, router->requires[i],
+                                       &probe -> scope);
     }
 }
 
@@ -513,10 +525,11 @@ static void check_router(struct settings_check *check, size_t router_index)
     check_router_vrrp_rules(check, router_index);
     check_unique_name(check, routers->params.name, sizeof(*routers), router_index);
     if (router->params.advert_interval_ns % NS_PER_CS != 0)
-        add_finding(check, SETTINGS_FAULT_INTERVAL_STEP, &router->params.advert_interval_ns, NULL);
+        settings_check_add_finding(check, SETTINGS_FAULT_INTERVAL_STEP,
+                                   &router->params.advert_interval_ns, NULL);
     if (router->params.transport == VRRP_TRANSPORT_UNICAST && check->settings->node_count == 1 &&
         router->params.foreign_count == 0)
-        add_finding(check, SETTINGS_FAULT_NO_PEERS, &router->params.transport, NULL);
+        settings_check_add_finding(check, SETTINGS_FAULT_NO_PEERS, &router->params.transport, NULL);
     check_addresses(check, router_index);
     check_required_probes(check, router);
 }
@@ -537,7 +550,8 @@ static void check_guard_timeout(struct settings_check *check)
     }
     if (slowest_ns && settings->guard.timeout_ns > 0 &&
         settings->guard.timeout_ns < SETTINGS_GUARD_INTERVALS * *slowest_ns)
-        add_finding(check, SETTINGS_FAULT_GUARD_TOO_SHORT, &settings->guard.timeout_ns, slowest_ns);
+        settings_check_add_finding(check, SETTINGS_FAULT_GUARD_TOO_SHORT,
+                                   &settings->guard.timeout_ns, slowest_ns);
 }
 
 /*
@@ -563,9 +577,10 @@ static void check_depends(struct settings_check *check, const struct probe_param
 
     check_probe_name(check, probe->depends);
     if (dependency == probe)
-        add_finding(check, SETTINGS_FAULT_DEPENDS_ON_ITSELF, probe->depends, NULL);
+        settings_check_add_finding(check, SETTINGS_FAULT_DEPENDS_ON_ITSELF, probe->depends, NULL);
     else if (dependency && dependency < probe && strcmp(dependency->depends, probe->name) == 0)
-        add_finding(check, SETTINGS_FAULT_DEPENDENCY_CYCLE, probe->depends, dependency->depends);
+        settings_check_add_finding(check, SETTINGS_FAULT_DEPENDENCY_CYCLE, probe->depends,
+                                   dependency->depends);
 }
 
 static void check_probe(struct settings_check *check, size_t probe_index)
@@ -575,11 +590,11 @@ static void check_probe(struct settings_check *check, size_t probe_index)
 
     check_unique_name(check, probes->name, sizeof(*probes), probe_index);
     settings_check_probe_url(check, probe);
-    check_probe_keys(check, probe);
+    settings_check_probe_keys(check, probe);
     if (probe->interval_ns > 0 && probe->timeout_ns > probe->interval_ns &&
         !may_outlast_interval(probe))
-        add_finding(check, SETTINGS_FAULT_TIMEOUT_EXCEEDS_INTERVAL, &probe->timeout_ns,
-                    &probe->interval_ns);
+        settings_check_add_finding(check, SETTINGS_FAULT_TIMEOUT_EXCEEDS_INTERVAL,
+                                   &probe->timeout_ns, &probe->interval_ns);
     check_depends(check, probe);
 }
 
@@ -595,9 +610,11 @@ static void check_probe_counts(struct settings_check *check)
     for (size_t i = 0; i < settings->probe_count; i++) {
         const struct probe_params *probe = &settings->probes[i];
         if (probe->scope == PROBE_SCOPE_SHARED && ++shared_count == SETTINGS_SHARED_PROBES_MAX + 1)
-            add_finding(check, SETTINGS_FAULT_TOO_MANY_SHARED_PROBES, &probe->scope, NULL);
+            settings_check_add_finding(check, SETTINGS_FAULT_TOO_MANY_SHARED_PROBES, &probe->scope,
+                                       NULL);
         if (probe->type == PROBE_TYPE_EXEC && ++exec_count == REGISTRY_EXECS_MAX + 1)
-            add_finding(check, SETTINGS_FAULT_TOO_MANY_EXEC_PROBES, &probe->type, NULL);
+            settings_check_add_finding(check, SETTINGS_FAULT_TOO_MANY_EXEC_PROBES, &probe->type,
+                                       NULL);
     }
 }
 
@@ -614,9 +631,9 @@ static void check_followed_router(struct settings_check *check,
                                   const struct settings_registry *registry)
 {
     if (registry->follows[0] == '\0' && check->settings->router_count > 1)
-        add_finding(check, SETTINGS_FAULT_AMBIGUOUS_ROUTER, registry->follows, NULL);
+        settings_check_add_finding(check, SETTINGS_FAULT_AMBIGUOUS_ROUTER, registry->follows, NULL);
     else if (registry->follows[0] && !is_router_name(check->settings, registry->follows))
-        add_finding(check, SETTINGS_FAULT_UNKNOWN_ROUTER, registry->follows, NULL);
+        settings_check_add_finding(check, SETTINGS_FAULT_UNKNOWN_ROUTER, registry->follows, NULL);
 }
 
 /* Rejects "{bundle}" in any of the consecutive NUL-terminated strings. */
@@ -625,7 +642,7 @@ static void check_no_bundle_placeholder(struct settings_check *check, const char
 {
     for (size_t i = 0; i < texts_bytes; i += strlen(texts + i) + 1)
         if (strstr(texts + i, "{bundle}"))
-            add_finding(check, SETTINGS_FAULT_BUNDLE_PLACEHOLDER, texts + i, NULL);
+            settings_check_add_finding(check, SETTINGS_FAULT_BUNDLE_PLACEHOLDER, texts + i, NULL);
 }
 
 /*
@@ -647,7 +664,7 @@ static void check_environment(struct settings_check *check,
          text < registry->environment + registry->environment_bytes; text += strlen(text) + 1) {
         const enum settings_fault fault = settings_check_environment_variable(registry, text);
         if (fault != SETTINGS_FAULT_NONE)
-            add_finding(check, fault, text, NULL);
+            settings_check_add_finding(check, fault, text, NULL);
     }
 }
 
@@ -655,7 +672,7 @@ static void check_hooks(struct settings_check *check, const char *paths, size_t 
 {
     for (size_t i = 0; i < paths_bytes; i += strlen(paths + i) + 1)
         if (!is_policy_safe_path(paths + i))
-            add_finding(check, SETTINGS_FAULT_COMMAND_PATH, paths + i, NULL);
+            settings_check_add_finding(check, SETTINGS_FAULT_COMMAND_PATH, paths + i, NULL);
 }
 
 static void check_registry(struct settings_check *check, size_t i)
@@ -671,15 +688,15 @@ static void check_registry(struct settings_check *check, size_t i)
     check_no_bundle_placeholder(check, params->files, params->files_bytes);
     check_hooks(check, registry->on_transition, registry->on_transition_bytes);
     if (strstr(params->config, "{bundle}"))
-        add_finding(check, SETTINGS_FAULT_BUNDLE_PLACEHOLDER, params->config, NULL);
+        settings_check_add_finding(check, SETTINGS_FAULT_BUNDLE_PLACEHOLDER, params->config, NULL);
     if (params->argv_bytes > 0 && !is_policy_safe_path(params->argv))
-        add_finding(check, SETTINGS_FAULT_COMMAND_PATH, params->argv, NULL);
+        settings_check_add_finding(check, SETTINGS_FAULT_COMMAND_PATH, params->argv, NULL);
     if (strcmp(registry->user, "root") == 0)
-        add_finding(check, SETTINGS_FAULT_REGISTRY_USER_ROOT, registry->user, NULL);
+        settings_check_add_finding(check, SETTINGS_FAULT_REGISTRY_USER_ROOT, registry->user, NULL);
     if (params->restart.max_delay_ns > 0 &&
         params->restart.first_delay_ns > params->restart.max_delay_ns)
-        add_finding(check, SETTINGS_FAULT_RESTART_MAX, &params->restart.max_delay_ns,
-                    &params->restart.first_delay_ns);
+        settings_check_add_finding(check, SETTINGS_FAULT_RESTART_MAX, &params->restart.max_delay_ns,
+                                   &params->restart.first_delay_ns);
 }
 
 static void check_breaker(struct settings_check *check)
@@ -689,16 +706,17 @@ static void check_breaker(struct settings_check *check)
               *drives_per_set = &breaker->drives_per_set;
 
     if (breaker->max_open > 1 && (*drives_per_node == 0 || *drives_per_set == 0))
-        add_finding(check, SETTINGS_FAULT_MAX_OPEN, &breaker->max_open, NULL);
+        settings_check_add_finding(check, SETTINGS_FAULT_MAX_OPEN, &breaker->max_open, NULL);
     if ((*drives_per_node == 0) != (*drives_per_set == 0))
-        add_finding(check, SETTINGS_FAULT_DRIVES_INCOMPLETE,
-                    *drives_per_node == 0 ? drives_per_set : drives_per_node, NULL);
+        settings_check_add_finding(check, SETTINGS_FAULT_DRIVES_INCOMPLETE,
+                                   *drives_per_node == 0 ? drives_per_set : drives_per_node, NULL);
     else if (*drives_per_node > *drives_per_set)
-        add_finding(check, SETTINGS_FAULT_DRIVES_EXCEED_SET, drives_per_node, drives_per_set);
+        settings_check_add_finding(check, SETTINGS_FAULT_DRIVES_EXCEED_SET, drives_per_node,
+                                   drives_per_set);
     if (breaker->answer_timeout_ns > 0 &&
         breaker->answer_timeout_ns < 2 * breaker->connect_timeout_ns)
-        add_finding(check, SETTINGS_FAULT_ANSWER_TIMEOUT_TOO_SHORT, &breaker->answer_timeout_ns,
-                    &breaker->connect_timeout_ns);
+        settings_check_add_finding(check, SETTINGS_FAULT_ANSWER_TIMEOUT_TOO_SHORT,
+                                   &breaker->answer_timeout_ns, &breaker->connect_timeout_ns);
 }
 
 size_t settings_check_all(const struct settings *settings, struct settings_finding *findings,
@@ -722,9 +740,9 @@ size_t settings_check_all(const struct settings *settings, struct settings_findi
         check_hooks(&check, settings->routers[i].on_transition,
                     settings->routers[i].on_transition_bytes);
     if (strcmp(settings->hooks.user, "root") == 0)
-        add_finding(&check, SETTINGS_FAULT_HOOK_ROOT, settings->hooks.user, NULL);
+        settings_check_add_finding(&check, SETTINGS_FAULT_HOOK_ROOT, settings->hooks.user, NULL);
     if (settings->metrics.port != 0 && settings->metrics.port == settings->cluster.port)
-        add_finding(&check, SETTINGS_FAULT_DUPLICATE_PORT, &settings->metrics.port,
-                    &settings->cluster.port);
+        settings_check_add_finding(&check, SETTINGS_FAULT_DUPLICATE_PORT, &settings->metrics.port,
+                                   &settings->cluster.port);
     return check.count;
 }

@@ -11,14 +11,14 @@
 #define WARNED(name, message)  SETTINGS_FAULT_##name,
 enum settings_fault {
 #include "supervisord/settings/check/faults.h"
-    SETTINGS_FAULT_NONE, /* none */
+    SETTINGS_FAULT_NONE, /* No fault; also the number of faults. */
 };
 #undef REFUSED
 #undef WARNED
 
 struct settings_finding {
     enum settings_fault fault;
-    const void *field;       /* of the settings: what is wrong */
+    const void *field;       /* The invalid field, inside the settings. */
     const void *other_field; /* The settings field that `field` was compared with, or NULL. */
 };
 
@@ -35,8 +35,9 @@ struct settings_check {
         [1 << 15]; /* One-hash Bloom filter of the virtual addresses seen so far. */
 };
 
-static inline void add_finding(struct settings_check *check, enum settings_fault fault,
-                               const void *field, const void *other)
+static inline void settings_check_add_finding(struct settings_check *check,
+                                              enum settings_fault fault, const void *field,
+                                              const void *other)
 {
     if (check->count < check->capacity)
         check->findings[check->count] = (struct settings_finding){fault, field, other};

@@ -73,7 +73,8 @@ static void check_keys_apply(struct settings_check *check, const struct probe_pa
     for (size_t i = 0; i < ARRAY_SIZE(typed_keys); i++)
         if (((const char *)probe)[typed_keys[i].offset] != 0 &&
             !(typed_keys[i].types & 1u << probe->type))
-            add_finding(check, typed_keys[i].fault, field_at(probe, typed_keys[i].offset), NULL);
+            settings_check_add_finding(check, typed_keys[i].fault,
+                                       field_at(probe, typed_keys[i].offset), NULL);
 }
 
 static bool is_reference_byte(char byte)
@@ -131,22 +132,24 @@ static void check_s3(struct settings_check *check, const struct probe_params *pr
 
     if (probe->registry_config_path[0] &&
         !is_registry_config(check->settings, probe->registry_config_path))
-        add_finding(check, SETTINGS_FAULT_NO_CONFIG, probe->registry_config_path, NULL);
+        settings_check_add_finding(check, SETTINGS_FAULT_NO_CONFIG, probe->registry_config_path,
+                                   NULL);
     if (bucket->name[0] == '\0' || bucket->read_key[0] == '\0' ||
         (probe->credentials[0] == '\0' && probe->registry_config_path[0] == '\0'))
-        add_finding(check, SETTINGS_FAULT_S3_INCOMPLETE, &probe->type, NULL);
+        settings_check_add_finding(check, SETTINGS_FAULT_S3_INCOMPLETE, &probe->type, NULL);
     if (!is_object_name(bucket->name, false))
-        add_finding(check, SETTINGS_FAULT_OBJECT_FORM, bucket->name, NULL);
+        settings_check_add_finding(check, SETTINGS_FAULT_OBJECT_FORM, bucket->name, NULL);
     if (!is_object_name(bucket->read_key, true))
-        add_finding(check, SETTINGS_FAULT_OBJECT_FORM, bucket->read_key, NULL);
+        settings_check_add_finding(check, SETTINGS_FAULT_OBJECT_FORM, bucket->read_key, NULL);
     if (!is_object_name(bucket->write_key, true))
-        add_finding(check, SETTINGS_FAULT_OBJECT_FORM, bucket->write_key, NULL);
+        settings_check_add_finding(check, SETTINGS_FAULT_OBJECT_FORM, bucket->write_key, NULL);
     /*
      * The read and write objects must differ: a hanging write locks its object, so the read would
      * hang too.
      */
     if (bucket->write_key[0] && strcmp(bucket->read_key, bucket->write_key) == 0)
-        add_finding(check, SETTINGS_FAULT_DUPLICATE, bucket->write_key, bucket->read_key);
+        settings_check_add_finding(check, SETTINGS_FAULT_DUPLICATE, bucket->write_key,
+                                   bucket->read_key);
 }
 
 /*
@@ -178,15 +181,16 @@ static void check_http(struct settings_check *check, const struct probe_params *
     const struct probe_expectation *expected = &probe->expected;
 
     if (expected->header[0] && !is_header(expected->header))
-        add_finding(check, SETTINGS_FAULT_HEADER_FORM, expected->header, NULL);
+        settings_check_add_finding(check, SETTINGS_FAULT_HEADER_FORM, expected->header, NULL);
     if (expected->json[0] && expected->json[0] != '/')
-        add_finding(check, SETTINGS_FAULT_POINTER_FORM, expected->json, NULL);
+        settings_check_add_finding(check, SETTINGS_FAULT_POINTER_FORM, expected->json, NULL);
     if (expected->json_value[0] && !expected->json[0])
-        add_finding(check, SETTINGS_FAULT_VALUE_WITHOUT_JSON, expected->json_value, NULL);
+        settings_check_add_finding(check, SETTINGS_FAULT_VALUE_WITHOUT_JSON, expected->json_value,
+                                   NULL);
     if (!is_visible_ascii(probe->host))
-        add_finding(check, SETTINGS_FAULT_URL_BYTES, probe->host, NULL);
+        settings_check_add_finding(check, SETTINGS_FAULT_URL_BYTES, probe->host, NULL);
     if (probe->method == PROBE_METHOD_HEAD && (expected->body[0] || expected->json[0]))
-        add_finding(check, SETTINGS_FAULT_HEAD_BODY, &probe->method, NULL);
+        settings_check_add_finding(check, SETTINGS_FAULT_HEAD_BODY, &probe->method, NULL);
 }
 
 static void check_registry_probe(struct settings_check *check, const struct probe_params *probe)
@@ -194,11 +198,11 @@ static void check_registry_probe(struct settings_check *check, const struct prob
     struct url url;
 
     if (probe->read[0] && !is_reference(probe->read))
-        add_finding(check, SETTINGS_FAULT_READ_FORM, probe->read, NULL);
+        settings_check_add_finding(check, SETTINGS_FAULT_READ_FORM, probe->read, NULL);
     if (probe->debug_url[0] &&
         (!is_visible_ascii(probe->debug_url) || url_parse(probe->debug_url, &url) != URL_OK ||
          url.has_path || url.scheme[0] != 'h'))
-        add_finding(check, SETTINGS_FAULT_DEBUG_URL, probe->debug_url, NULL);
+        settings_check_add_finding(check, SETTINGS_FAULT_DEBUG_URL, probe->debug_url, NULL);
 }
 
 static void check_tls(struct settings_check *check, const struct probe_params *probe)
@@ -209,18 +213,19 @@ static void check_tls(struct settings_check *check, const struct probe_params *p
     if (probe->url[0] == '\0')
         return;
     if (!is_tls && probe->cert_file[0])
-        add_finding(check, SETTINGS_FAULT_NOT_HTTPS, probe->cert_file, NULL);
+        settings_check_add_finding(check, SETTINGS_FAULT_NOT_HTTPS, probe->cert_file, NULL);
     if (!is_tls && probe->server_name[0])
-        add_finding(check, SETTINGS_FAULT_NOT_HTTPS, probe->server_name, NULL);
+        settings_check_add_finding(check, SETTINGS_FAULT_NOT_HTTPS, probe->server_name, NULL);
     if (probe->key_file[0] && !probe->cert_file[0])
-        add_finding(check, SETTINGS_FAULT_KEY_WITHOUT_CERTIFICATE, probe->key_file, NULL);
+        settings_check_add_finding(check, SETTINGS_FAULT_KEY_WITHOUT_CERTIFICATE, probe->key_file,
+                                   NULL);
 }
 
-void check_probe_keys(struct settings_check *check, const struct probe_params *probe)
+void settings_check_probe_keys(struct settings_check *check, const struct probe_params *probe)
 {
     check_keys_apply(check, probe);
     if (probe->file.max_age_ns != 0 && probe->type != PROBE_TYPE_FILE)
-        add_finding(check, SETTINGS_FAULT_ONLY_FILE, &probe->file.max_age_ns, NULL);
+        settings_check_add_finding(check, SETTINGS_FAULT_ONLY_FILE, &probe->file.max_age_ns, NULL);
     if (probe->type == PROBE_TYPE_S3)
         check_s3(check, probe);
     if (probe->type == PROBE_TYPE_HTTP)
@@ -230,7 +235,7 @@ void check_probe_keys(struct settings_check *check, const struct probe_params *p
     if (TLS_TYPES & 1u << probe->type)
         check_tls(check, probe);
     else if (!probe->tls_verify)
-        add_finding(check, SETTINGS_FAULT_NO_TLS, &probe->tls_verify, NULL);
+        settings_check_add_finding(check, SETTINGS_FAULT_NO_TLS, &probe->tls_verify, NULL);
 }
 
 static const enum settings_fault url_faults[URL_FAULT_COUNT] = {
@@ -268,29 +273,30 @@ void settings_check_probe_url(struct settings_check *check, const struct probe_p
     if (probe->url[0] == '\0')
         return;
     if (!is_visible_ascii(probe->url)) {
-        add_finding(check, SETTINGS_FAULT_URL_BYTES, probe->url, NULL);
+        settings_check_add_finding(check, SETTINGS_FAULT_URL_BYTES, probe->url, NULL);
         return;
     }
     if (own != SETTINGS_FAULT_NONE) {
         if (probe_request_validate_url(probe) != NULL ||
             (probe->type == PROBE_TYPE_EXEC && strstr(probe->url, "#")))
-            add_finding(check, own, probe->url, NULL);
+            settings_check_add_finding(check, own, probe->url, NULL);
         return;
     }
     /* An http probe may have a query string. */
     if (fault == URL_HAS_QUERY && probe->type == PROBE_TYPE_HTTP)
         return;
     if (fault != URL_OK) {
-        add_finding(check, url_faults[fault], probe->url, NULL);
+        settings_check_add_finding(check, url_faults[fault], probe->url, NULL);
         return;
     }
     const bool is_tcp = strcmp(url.scheme, "tcp") == 0;
     if (is_tcp != (probe->type == PROBE_TYPE_TCP))
-        add_finding(check, is_tcp ? SETTINGS_FAULT_URL_NOT_HTTP : SETTINGS_FAULT_URL_NOT_TCP,
-                    probe->url, NULL);
+        settings_check_add_finding(
+            check, is_tcp ? SETTINGS_FAULT_URL_NOT_HTTP : SETTINGS_FAULT_URL_NOT_TCP, probe->url,
+            NULL);
     else if (url.port == 0)
-        add_finding(check, SETTINGS_FAULT_URL_PORT, probe->url, NULL);
+        settings_check_add_finding(check, SETTINGS_FAULT_URL_PORT, probe->url, NULL);
     if (url.has_path && probe->type != PROBE_TYPE_HTTP && probe->type != PROBE_TYPE_REGISTRY &&
         probe->type != PROBE_TYPE_S3)
-        add_finding(check, SETTINGS_FAULT_URL_PATH, probe->url, NULL);
+        settings_check_add_finding(check, SETTINGS_FAULT_URL_PATH, probe->url, NULL);
 }
