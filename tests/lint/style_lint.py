@@ -5,9 +5,10 @@
 Needs universal-ctags. Prints path:line: message, one per finding; exit status 1 if any.
 What a pure file may do is judged on its object: purity.py.
 """
-import json, pathlib, re, subprocess, sys
+import collections, json, pathlib, re, subprocess, sys
 
 MAX_FUNCTION_LINES, MAX_NESTING, MAX_PARAMETERS = 60, 3, 5
+MAX_FILES_PER_DIRECTORY = 45
 MAX_FILE_LINES = {".c": 1000, ".h": 400}
 BASE = "supervisord/base"  # open to all, by the name of base/
 PUBLIC = {"message.h", "params.h"}  # all that one folder may see of another
@@ -28,6 +29,13 @@ FLOORS = (("base",), ("policy", "distribution"), ("settings",), ("cluster", "gc"
           ("bundle",), ("console",), ("configtest",), ("core",), ("commands",), ("",))
 BANNED = re.compile(r"\b(sprintf|strcpy|strncpy|strcat|strtok|gets|atoi|localtime|system|popen|sleep|usleep|signal|alloca)\s*\(")
 LIBRARY_TYPE = r"\bMHD_\w+"  # types of the libraries whose callbacks exceed MAX_PARAMETERS
+# Words that have a standard replacement; CONTRIBUTING.md lists those.
+RETIRED = re.compile(r"""(?<![a-z])(
+    (mistake|trouble|obstacle|misfit|errand|taker|asker|rival|stranger|outsider|consent|standstill|(sub)?folder)s?
+    |patience|homeless|deaf|news|mended|anew|whoever|overslept|hurr(y|ies|ied|ying)|depos(e|es|ed|ing)
+    |judg(e|es|ed|ing|e?ments?)|hear(s|ing|say)?|(un)?heard|tell(s|ing)?|(un)?told|say(s|ing)?|(un)?said
+    )(?![a-z])""", re.I | re.X)
+COMMENT_OR_LITERAL = re.compile(r'''/\*.*?\*/|//[^\n]*|"(?:\\.|[^"\\\n])*"|'(?:\\.|[^'\\\n])*\'''', re.S)
 findings = []
 
 def say(path, line, message):
@@ -43,7 +51,7 @@ def pure_files(root):
 
 def code_only(text):
     blank = lambda m: re.sub(r"[^\n]", " ", m.group(0))
-    return re.sub(r'/\*.*?\*/|//[^\n]*|"(?:\\.|[^"\\\n])*"|\'(?:\\.|[^\'\\\n])*\'', blank, text, flags=re.S)
+    return COMMENT_OR_LITERAL.sub(blank, text)
 
 def depth(lines):
     deepest = level = 0
@@ -154,6 +162,19 @@ def check_layers(root: pathlib.Path) -> None:
             if not folder_of(path) or folder_of(path) == "supervisord" and not floor_of(path):
                 say(path, 1, f"{path.parent} is in no layer; add it to FOLDERS or FLOORS")
 
+def check_words(path: pathlib.PurePath, text: str) -> None:
+    """Identifiers and comments only: users depend on strings, and a comment may quote one."""
+    def without_strings(match: re.Match[str]) -> str:
+        return re.sub(r'"[^"\n]*"', "", match[0]) if match[0].startswith("/") else ""
+    for number, line in enumerate(COMMENT_OR_LITERAL.sub(without_strings, text).split("\n"), 1):
+        for word in RETIRED.finditer(line):
+            say(path, number, f'"{word[0]}" is a retired word; see the glossary in CONTRIBUTING.md')
+
+def check_directories(paths: list[pathlib.PurePath]) -> None:
+    for directory, count in sorted(collections.Counter(path.parent for path in paths).items()):
+        if count > MAX_FILES_PER_DIRECTORY:
+            say(directory, 1, f"{count} source files, at most {MAX_FILES_PER_DIRECTORY}")
+
 def check_calls(path, lines):
     for number, line in enumerate(lines, 1):
         if call := BANNED.search(line):
@@ -177,6 +198,9 @@ def main(root):
         check_calls(path, lines)
     check_circles(includes)
     check_layers(root)
+    check_directories([file.relative_to(root) for file in files])
+    for file in sorted([*files, *root.glob("tests/**/*.[ch]")]):
+        check_words(file.relative_to(root), file.read_text())
     for finding in findings:
         print(finding)
     return 1 if findings else 0

@@ -11,6 +11,7 @@ PURE = "is Pure by its head or by regha_pure() in CMakeLists.txt, must be by bot
 CALLBACK = "int vrrp_socket_f(struct MHD_Connection *a, int b, int c, int d, int e, int f) { }\n"
 PASSED = "static void start(void) { library(vrrp_socket_f); }\n"
 TOO_MANY = "vrrp_socket_f() has more than 5 parameters"
+RETIRED = '"{}" is a retired word; see the glossary in CONTRIBUTING.md'
 ROWS = [  # file, its text, the only finding (None: it is fine)
     ("vrrp/protocol/fsm.c", '#include "vrrp/protocol/packet.h"\n#include "base/err.h"', None),
     ("vrrp/protocol/fsm.c", '#include "probes/message.h"', "vrrp may not include probes/message.h"),
@@ -37,6 +38,11 @@ ROWS = [  # file, its text, the only finding (None: it is fine)
     ("supervisord/settings/check/a.c", '#include "supervisord/core/gc/b.h"',
      "supervisord/settings/check may not include supervisord/core/gc/b.h, which is not below it"),
     ("supervisord/extra/a.c", "", "supervisord/extra is in no layer; add it to FOLDERS or FLOORS"),
+    ("vrrp/socket.c", "int last_heard;", RETIRED.format("heard")),
+    ("vrrp/socket.c", "#define PATIENCE_NS 1", RETIRED.format("PATIENCE")),
+    ("vrrp/socket.c", "/* The peer's folder isn't read. */", RETIRED.format("folder")),
+    ("tests/vrrp/a_test.c", "static void test_mistakes(void) { }", RETIRED.format("mistakes")),
+    ("vrrp/socket.c", 'const char *heartbeat = "it says: /* a mistake */"; /* The probe "folder". */', None),
     ("extra/a.c", "", "extra is in no layer; add it to FOLDERS or FLOORS"),
     ("vrrp/socket.c", "\n" * 1000, None),
     ("vrrp/socket.c", "\n" * 1001, "1001 lines, at most 1000"),
@@ -72,7 +78,19 @@ def main():
             if got != want:
                 print(f"{text}: got {got}, want {want}")
                 missed += 1
-    return 1 if missed or not circle_is_refused() else 0
+    return 1 if missed or not circle_is_refused() or not crowded_directory_is_refused() else 0
+
+def crowded_directory_is_refused():
+    with tempfile.TemporaryDirectory() as directory:
+        root = pathlib.Path(directory)
+        (root / "vrrp").mkdir()
+        for number in range(44):
+            (root / f"vrrp/f{number}.c").touch()
+        got = [findings(root, name, "")[1] for name in ("vrrp/last.c", "vrrp/sub/a.c", "vrrp/extra.c")]
+        if got == [[], [], ["vrrp:1: 46 source files, at most 45"]]:
+            return True
+        print(f"a crowded directory: got {got}")
+        return False
 
 def circle_is_refused():
     """Three files, each of which needs the next one."""
