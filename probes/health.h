@@ -2,9 +2,9 @@
 /*
  * health - debounces the results of a probe into its health: up, down, unknown or not applicable.
  *
- * Pure. `rise` consecutive successes bring a probe from down to up, and `fall` consecutive failures
- * take it down. While the health is unknown, one success is enough. An inconclusive (unknown)
- * result neither extends nor breaks a streak.
+ * Pure: no I/O, clock or global state. `rise` consecutive successes bring a probe from down to up,
+ * and `fall` consecutive failures take it down. While the health is unknown, one success is enough.
+ * An inconclusive (unknown) result neither extends nor breaks a streak.
  */
 #ifndef PROBES_HEALTH_H
 #define PROBES_HEALTH_H

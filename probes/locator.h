@@ -2,7 +2,8 @@
 /*
  * locator - parses the URLs of non-HTTP probes: ping://ADDRESS, file:///PATH and exec:///PROGRAM.
  *
- * Pure. A ping takes an address rather than a name, because it tests the network path and not DNS.
+ * Pure: no I/O, clock or global state. A ping takes an address rather than a name, because it tests
+ * the network path and not DNS.
  */
 #ifndef PROBES_LOCATOR_H
 #define PROBES_LOCATOR_H

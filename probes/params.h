@@ -2,7 +2,7 @@
 /*
  * params - the configuration of one probe, and functions that depend only on it.
  *
- * Pure.
+ * Pure: no I/O, clock or global state.
  */
 #ifndef PROBES_PARAMS_H
 #define PROBES_PARAMS_H

@@ -2,9 +2,10 @@
 /*
  * schedule - computes when a probe's next attempt starts.
  *
- * Pure. An attempt starts one interval after the start of the previous one, with 10 % jitter so
- * that the nodes of a cluster do not probe in lockstep. The gap between the first two attempts is
- * random, from half an interval to a full one, which spreads out probes that started together.
+ * Pure: no I/O, clock or global state. An attempt starts one interval after the start of the
+ * previous one, with 10 % jitter so that the nodes of a cluster do not probe in lockstep. The gap
+ * between the first two attempts is random, from half an interval to a full one, which spreads out
+ * probes that started together.
  *
  * While a health change is pending, the probe runs twice as often. The period is not shortened
  * below the timeout, so that a slow server is not overloaded. Start times are aligned to a 4 ms

@@ -2,7 +2,7 @@
 /*
  * transfer - maps a socket errno to the transfer result of a probe.
  *
- * Pure.
+ * Pure: no I/O, clock or global state.
  */
 #ifndef PROBES_TRANSFER_H
 #define PROBES_TRANSFER_H

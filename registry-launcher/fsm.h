@@ -2,8 +2,8 @@
 /*
  * fsm - state machine that decides when a registry is started, stopped and restarted.
  *
- * Pure. The instance passes in events with their time; the state machine returns actions and a
- * deadline.
+ * Pure: no I/O, clock or global state. The instance passes in events with their time; the state
+ * machine returns actions and a deadline.
  *
  *     STOPPED -> STARTING -> RUNNING -> STOPPING -> STOPPED  as the goal requires
  *     STARTING or RUNNING -> BACKOFF -> STARTING             after a crash; see restart.h

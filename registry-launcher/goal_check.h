@@ -2,9 +2,9 @@
 /*
  * goal_check - validates goals and splits their string lists.
  *
- * Pure. Goals come from another process and are untrusted. Their names become file and unit names,
- * and the other members become program arguments and environments. A "list" is a sequence of
- * NUL-terminated strings in one buffer.
+ * Pure: no I/O, clock or global state. Goals come from another process and are untrusted. Their
+ * names become file and unit names, and the other members become program arguments and
+ * environments. A "list" is a sequence of NUL-terminated strings in one buffer.
  */
 #ifndef REGISTRY_LAUNCHER_GOAL_CHECK_H
 #define REGISTRY_LAUNCHER_GOAL_CHECK_H

@@ -2,9 +2,10 @@
 /*
  * restart - backoff for restarting a crashed registry.
  *
- * Pure. The first restart is immediate, because a registry needs only about 40 ms to serve again.
- * After that the delay doubles each time. If the restarts within the window exceed the budget, the
- * registry stays failed until an operator or a new goal starts it.
+ * Pure: no I/O, clock or global state. The first restart is immediate, because a registry needs
+ * only about 40 ms to serve again. After that the delay doubles each time. If the restarts within
+ * the window exceed the budget, the registry stays failed until an operator or a new goal starts
+ * it.
  */
 #ifndef REGISTRY_LAUNCHER_RESTART_H
 #define REGISTRY_LAUNCHER_RESTART_H

@@ -2,8 +2,9 @@
 /*
  * filter - builds the classic BPF socket filters that select which packets wake the process.
  *
- * Pure. Each program loads one number from the packet and does a binary search in a list of ranges,
- * so thousands of consecutive addresses cost about a dozen instructions.
+ * Pure: no I/O, clock or global state. Each program loads one number from the packet and does a
+ * binary search in a list of ranges, so thousands of consecutive addresses cost about a dozen
+ * instructions.
  * - Adverts are selected by VRID only, because adverts with other errors must be counted. A sample
  *   of adverts with other VRIDs also passes, so that other routers on the segment are noticed.
  * - ARP packets and Neighbor Advertisements are selected by the address that they claim. If the

@@ -2,8 +2,9 @@
 /*
  * goal_check - validates the desired state (goals) received from reghad.
  *
- * Pure. reghad has validated its configuration by the same rules. regha-vrrp checks again, because
- * an invalid goal would fail an assertion while this node has the virtual addresses.
+ * Pure: no I/O, clock or global state. reghad has validated its configuration by the same rules.
+ * regha-vrrp checks again, because an invalid goal would fail an assertion while this node has the
+ * virtual addresses.
  */
 #ifndef VRRP_GOAL_CHECK_H
 #define VRRP_GOAL_CHECK_H

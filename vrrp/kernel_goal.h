@@ -3,7 +3,7 @@
  * vrrp/kernel_goal - builds the desired address state for regha-net (struct kernel_goal) from a
  * virtual router's parameters.
  *
- * Pure.
+ * Pure: no I/O, clock or global state.
  */
 #ifndef VRRP_KERNEL_GOAL_H
 #define VRRP_KERNEL_GOAL_H

@@ -2,9 +2,9 @@
 /*
  * http/challenge - parses the WWW-Authenticate header, as far as registries use it.
  *
- * Pure. If there are several challenges, Bearer is preferred to Basic, as in other registry
- * clients. Malformed or overlong parts are ignored. Sources: RFC 9110 section 11.6.1; the
- * distribution specification, "Token Authentication".
+ * Pure: no I/O, clock or global state. If there are several challenges, Bearer is preferred to
+ * Basic, as in other registry clients. Malformed or overlong parts are ignored. Sources: RFC 9110
+ * section 11.6.1; the distribution specification, "Token Authentication".
  */
 #ifndef PROBES_HTTP_CHALLENGE_H
 #define PROBES_HTTP_CHALLENGE_H

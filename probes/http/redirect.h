@@ -3,7 +3,7 @@
  * http/redirect - classifies the target of a redirect from the viewpoint of a client on another
  * host.
  *
- * Pure. Sources: RFC 3986 section 3.2, RFC 6761 section 6.3.
+ * Pure: no I/O, clock or global state. Sources: RFC 3986 section 3.2, RFC 6761 section 6.3.
  */
 #ifndef PROBES_HTTP_REDIRECT_H
 #define PROBES_HTTP_REDIRECT_H

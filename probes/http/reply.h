@@ -2,9 +2,9 @@
 /*
  * http/reply - incrementally collects the parts of an HTTP response that a verdict needs.
  *
- * Pure. Memory use is fixed, however long the response is. Header lines are passed in as received.
- * Those of an informational (1xx) response are discarded when the next response begins, but count
- * towards the size limit. Source: RFC 9112 sections 4 and 5.
+ * Pure: no I/O, clock or global state. Memory use is fixed, however long the response is. Header
+ * lines are passed in as received. Those of an informational (1xx) response are discarded when the
+ * next response begins, but count towards the size limit. Source: RFC 9112 sections 4 and 5.
  */
 #ifndef PROBES_HTTP_REPLY_H
 #define PROBES_HTTP_REPLY_H

@@ -2,9 +2,9 @@
 /*
  * prober/echo - encodes and matches the ICMP echo packets of a ping probe, for IPv4 and IPv6.
  *
- * Pure. On ping sockets the kernel fills in the identifier and the checksum. A reply must carry the
- * random token of its request, so that no other host can forge it. Sources: RFC 792, RFC 4443
- * section 4.
+ * Pure: no I/O, clock or global state. On ping sockets the kernel fills in the identifier and the
+ * checksum. A reply must carry the random token of its request, so that no other host can forge it.
+ * Sources: RFC 792, RFC 4443 section 4.
  */
 #ifndef PROBES_PROBER_ECHO_H
 #define PROBES_PROBER_ECHO_H

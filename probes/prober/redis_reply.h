@@ -2,9 +2,9 @@
 /*
  * prober/redis_reply - incremental parser for the Redis replies to AUTH and PING.
  *
- * Pure. Each reply is a single line, a simple string or an error. Any other reply type, or an
- * overlong line, means that the server is not Redis. Source: the Redis serialization protocol,
- * "RESP protocol description".
+ * Pure: no I/O, clock or global state. Each reply is a single line, a simple string or an error.
+ * Any other reply type, or an overlong line, means that the server is not Redis. Source: the Redis
+ * serialization protocol, "RESP protocol description".
  */
 #ifndef PROBES_PROBER_REDIS_REPLY_H
 #define PROBES_PROBER_REDIS_REPLY_H

@@ -2,9 +2,10 @@
 /*
  * verdict/outcome - sets the outcome of a probe attempt and builds its message.
  *
- * Pure. The printf-style functions append to the verdict's message. probe_outcome_success(),
- * probe_outcome_failure() and probe_outcome_unknown() also set the outcome. They always return true
- * ("the verdict is final"), so that an evaluator can return their result.
+ * Pure: no I/O, clock or global state. The printf-style functions append to the verdict's message.
+ * probe_outcome_success(), probe_outcome_failure() and probe_outcome_unknown() also set the
+ * outcome. They always return true ("the verdict is final"), so that an evaluator can return their
+ * result.
  */
 #ifndef PROBES_VERDICT_OUTCOME_H
 #define PROBES_VERDICT_OUTCOME_H

@@ -3,10 +3,11 @@
  * verdict/verdict - computes the outcome of one probe attempt from the transfer result and the
  * response.
  *
- * Pure. The probe set passes in what a prober has observed (struct probe_facts). verdict/facts.h
- * declares an evaluator for each probe type. An evaluator returns either an outcome with a readable
- * message, or the next step, because some types need several requests. A registry probe requests
- * /v2/, a token if required, and a manifest; an s3 probe reads and then writes.
+ * Pure: no I/O, clock or global state. The probe set passes in what a prober has observed (struct
+ * probe_facts). verdict/facts.h declares an evaluator for each probe type. An evaluator returns
+ * either an outcome with a readable message, or the next step, because some types need several
+ * requests. A registry probe requests /v2/, a token if required, and a manifest; an s3 probe reads
+ * and then writes.
  *
  * The status code alone is not enough, for these reasons:
  *

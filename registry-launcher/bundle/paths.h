@@ -2,10 +2,10 @@
 /*
  * bundle/paths - rewrites file paths in a text so that they point into the bundle directory.
  *
- * Pure. "{bundle}" expands to the directory. If the bundle contains a file, or records it as
- * absent, every complete occurrence of its path is replaced by the path in the directory. A
- * configuration that refers to the original files therefore reads the versions that the cluster
- * committed.
+ * Pure: no I/O, clock or global state. "{bundle}" expands to the directory. If the bundle contains
+ * a file, or records it as absent, every complete occurrence of its path is replaced by the path in
+ * the directory. A configuration that refers to the original files therefore reads the versions
+ * that the cluster committed.
  */
 #ifndef REGISTRY_LAUNCHER_BUNDLE_PATHS_H
 #define REGISTRY_LAUNCHER_BUNDLE_PATHS_H

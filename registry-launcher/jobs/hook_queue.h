@@ -3,9 +3,9 @@
  * jobs/hook_queue - decides which hook program of a virtual router or registry runs next, and for
  * which state change.
  *
- * Pure. Programs run one at a time, in list order. The newest change wins: changes between it and
- * the one being delivered are dropped and counted. A change that was delivered to all programs is
- * not delivered again after the launcher restarts.
+ * Pure: no I/O, clock or global state. Programs run one at a time, in list order. The newest change
+ * wins: changes between it and the one being delivered are dropped and counted. A change that was
+ * delivered to all programs is not delivered again after the launcher restarts.
  */
 #ifndef REGISTRY_LAUNCHER_JOBS_HOOK_QUEUE_H
 #define REGISTRY_LAUNCHER_JOBS_HOOK_QUEUE_H

@@ -2,8 +2,9 @@
 /*
  * port/listen - parses the listen address from a registry's configuration.
  *
- * Pure. Accepts ":5000", "127.0.0.1:5000", "[::1]:5000" and "localhost:5000". Other host names are
- * not resolved, because that may block and the registry may resolve them differently.
+ * Pure: no I/O, clock or global state. Accepts ":5000", "127.0.0.1:5000", "[::1]:5000" and
+ * "localhost:5000". Other host names are not resolved, because that may block and the registry may
+ * resolve them differently.
  */
 #ifndef REGISTRY_LAUNCHER_PORT_LISTEN_H
 #define REGISTRY_LAUNCHER_PORT_LISTEN_H

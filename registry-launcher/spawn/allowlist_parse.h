@@ -3,9 +3,10 @@
  * spawn/allowlist_parse - parses the allowlist, which lists the programs that the launcher may run
  * and their users.
  *
- * Pure. Each line is "NAME USER BINARY", and '#' starts a comment. Hooks and probe commands have no
- * names: "@hook USER PROGRAM" and "@exec USER PROGRAM" allow one program each. A single invalid
- * line rejects the whole file, so that nothing is started from a misread allowlist.
+ * Pure: no I/O, clock or global state. Each line is "NAME USER BINARY", and '#' starts a comment.
+ * Hooks and probe commands have no names: "@hook USER PROGRAM" and "@exec USER PROGRAM" allow one
+ * program each. A single invalid line rejects the whole file, so that nothing is started from a
+ * misread allowlist.
  */
 #ifndef REGISTRY_LAUNCHER_SPAWN_ALLOWLIST_PARSE_H
 #define REGISTRY_LAUNCHER_SPAWN_ALLOWLIST_PARSE_H

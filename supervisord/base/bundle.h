@@ -2,10 +2,10 @@
 /*
  * bundle - a registry's complete configuration, encoded as one byte sequence.
  *
- * Pure. Files, arguments and environment have one canonical encoding, so the same content gives the
- * same bytes on every node and their hash identifies the bundle. Input that is not in canonical
- * order is rejected. The decoder copies nothing and never reads past its input. A bundle contains
- * secrets and must never be logged.
+ * Pure: no I/O, clock or global state. Files, arguments and environment have one canonical
+ * encoding, so the same content gives the same bytes on every node and their hash identifies the
+ * bundle. Input that is not in canonical order is rejected. The decoder copies nothing and never
+ * reads past its input. A bundle contains secrets and must never be logged.
  */
 #ifndef BASE_BUNDLE_H
 #define BASE_BUNDLE_H

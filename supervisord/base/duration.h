@@ -2,7 +2,7 @@
 /*
  * duration - parses and formats durations such as "10ms", "1s" and "2m": an integer and a unit.
  *
- * Pure. A number without a unit is rejected as ambiguous.
+ * Pure: no I/O, clock or global state. A number without a unit is rejected as ambiguous.
  */
 #ifndef BASE_DURATION_H
 #define BASE_DURATION_H

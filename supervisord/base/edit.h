@@ -2,7 +2,7 @@
 /*
  * edit - the edit distance between two words, used to suggest the intended spelling.
  *
- * Pure. Source: V. I. Levenshtein, 1966.
+ * Pure: no I/O, clock or global state. Source: V. I. Levenshtein, 1966.
  */
 #ifndef BASE_EDIT_H
 #define BASE_EDIT_H

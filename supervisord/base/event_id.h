@@ -2,9 +2,10 @@
 /*
  * event_id - derives the journal's MESSAGE_ID from a log message.
  *
- * Pure. Each kind of event has its own fixed message, and all variable data goes into fields. The
- * ID is the 128-bit FNV-1a hash of the message. etc/journal/regha.catalog explains the events that
- * an operator should act on, and a test recomputes their IDs.
+ * Pure: no I/O, clock or global state. Each kind of event has its own fixed message, and all
+ * variable data goes into fields. The ID is the 128-bit FNV-1a hash of the message.
+ * etc/journal/regha.catalog explains the events that an operator should act on, and a test
+ * recomputes their IDs.
  *
  * Programs select events by ID, so the ID must survive rewording: a reworded message is followed by
  * LOG_ID("the original wording"), and keeps the ID of that wording.

@@ -2,8 +2,8 @@
 /*
  * field - converts the name=value pairs of a log line to journal fields.
  *
- * Pure. Names follow systemd.journal-fields(7). Values keep the escapes of log_quote(), so that
- * none contains a line break.
+ * Pure: no I/O, clock or global state. Names follow systemd.journal-fields(7). Values keep the
+ * escapes of log_quote(), so that none contains a line break.
  */
 #ifndef BASE_FIELD_H
 #define BASE_FIELD_H

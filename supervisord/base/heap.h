@@ -2,9 +2,10 @@
 /*
  * heap - a binary heap of timers, ordered by deadline.
  *
- * Pure. The caller owns the array. Each timer stores its slot, so moving or removing one takes
- * O(log n). The array also stores the deadlines, because the timers are usually out of the CPU
- * cache when an advert arrives, and most comparisons then need not touch them.
+ * Pure: no I/O, clock or global state. The caller owns the array. Each timer stores its slot, so
+ * moving or removing one takes O(log n). The array also stores the deadlines, because the timers
+ * are usually out of the CPU cache when an advert arrives, and most comparisons then need not touch
+ * them.
  */
 #ifndef BASE_HEAP_H
 #define BASE_HEAP_H

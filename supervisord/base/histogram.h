@@ -2,7 +2,7 @@
 /*
  * histogram - counts durations in fixed buckets, for Prometheus.
  *
- * Pure. All histograms have the same bounds.
+ * Pure: no I/O, clock or global state. All histograms have the same bounds.
  */
 #ifndef BASE_HISTOGRAM_H
 #define BASE_HISTOGRAM_H

@@ -2,10 +2,11 @@
 /*
  * registry_environment - builds the environment variables of a registry process.
  *
- * Pure. The variables come from the desired state that reghad sends (struct registry_goal), an
- * environment file and the start mode. Dynamic loader variables such as LD_PRELOAD are rejected,
- * because they could inject code into an allowlisted program. The launcher's own environment is not
- * inherited: an inherited AWS_CA_BUNDLE makes docker-registry 2.8.2 panic.
+ * Pure: no I/O, clock or global state. The variables come from the desired state that reghad sends
+ * (struct registry_goal), an environment file and the start mode. Dynamic loader variables such as
+ * LD_PRELOAD are rejected, because they could inject code into an allowlisted program. The
+ * launcher's own environment is not inherited: an inherited AWS_CA_BUNDLE makes docker-registry
+ * 2.8.2 panic.
  */
 #ifndef BASE_REGISTRY_ENVIRONMENT_H
 #define BASE_REGISTRY_ENVIRONMENT_H

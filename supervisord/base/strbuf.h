@@ -2,8 +2,8 @@
 /*
  * strbuf - builds a string in the caller's buffer.
  *
- * Pure. The string is always NUL-terminated. What does not fit is dropped and `truncated` is set, so a
- * caller checks once, at the end.
+ * Pure: no I/O, clock or global state. The string is always NUL-terminated. What does not fit is
+ * dropped and `truncated` is set, so a caller checks once, at the end.
  */
 #ifndef BASE_STRBUF_H
 #define BASE_STRBUF_H

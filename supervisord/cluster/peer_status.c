@@ -13,8 +13,8 @@
 /*
  * A cursor for reading or writing the value of one item in a peer status.
  *
- * Pure. Reading past the end yields zeros, and writing past the end is ignored. Numbers are
- * little-endian.
+ * Pure: no I/O, clock or global state. Reading past the end yields zeros, and writing past the end
+ * is ignored. Numbers are little-endian.
  */
 
 struct item {

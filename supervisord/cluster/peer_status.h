@@ -2,10 +2,10 @@
 /*
  * peer_status - encodes and decodes the status that reghad sends to the other nodes in heartbeats.
  *
- * Pure. The format is a list of tag-length-value items, designed for clusters with mixed versions.
- * A reader skips unknown tags and trailing bytes of a value, and treats missing fields as zero.
- * Fields are therefore only ever added, at the end of a value or under a new tag, and tags are
- * never reused.
+ * Pure: no I/O, clock or global state. The format is a list of tag-length-value items, designed for
+ * clusters with mixed versions. A reader skips unknown tags and trailing bytes of a value, and
+ * treats missing fields as zero. Fields are therefore only ever added, at the end of a value or
+ * under a new tag, and tags are never reused.
  *
  * The writer emits the most important items first and omits what does not fit. A heartbeat has
  * space for all virtual routers and registries that the settings allow. Names are sent as hashes.

@@ -3,9 +3,9 @@
  * request_frame - the wire format of requests between nodes: the connection hello and the message
  * header.
  *
- * Pure. Each end first sends an unencrypted hello. Then the client sends one message and the server
- * replies with one message. A message is one record for the header, followed by as many records as
- * the body needs.
+ * Pure: no I/O, clock or global state. Each end first sends an unencrypted hello. Then the client
+ * sends one message and the server replies with one message. A message is one record for the
+ * header, followed by as many records as the body needs.
  *
  * Later releases may append fields to the header, as described in base/ipc/wire. A change that
  * older nodes would misinterpret needs a new REQUEST_FRAME_MAJOR, which they reject with the reason

@@ -2,8 +2,9 @@
 /*
  * line - splits a line of the control protocol into commands and arguments.
  *
- * Pure. Spaces separate arguments and ';' separates commands. Both are literal inside "...", and
- * '\' escapes the next character. The input is untrusted, and control characters are rejected.
+ * Pure: no I/O, clock or global state. Spaces separate arguments and ';' separates commands. Both
+ * are literal inside "...", and '\' escapes the next character. The input is untrusted, and control
+ * characters are rejected.
  */
 #ifndef SUPERVISORD_COMMANDS_LINE_H
 #define SUPERVISORD_COMMANDS_LINE_H

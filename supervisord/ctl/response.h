@@ -2,7 +2,7 @@
 /*
  * response - splits reghad's response into parts, each a text followed by a "# rc=N" line.
  *
- * Pure.
+ * Pure: no I/O, clock or global state.
  */
 #ifndef SUPERVISORD_CTL_RESPONSE_H
 #define SUPERVISORD_CTL_RESPONSE_H

@@ -2,7 +2,7 @@
 /*
  * registry_endpoint - a host and port named in a registry's configuration, and what it is used for.
  *
- * Pure.
+ * Pure: no I/O, clock or global state.
  */
 #ifndef SUPERVISORD_DISTRIBUTION_REGISTRY_ENDPOINT_H
 #define SUPERVISORD_DISTRIBUTION_REGISTRY_ENDPOINT_H

@@ -3,9 +3,9 @@
  * registry_key - the schema of a registry's own configuration, and which of its values regha
  * extracts.
  *
- * Pure. One table covers docker-registry 2.8 and Distribution 3. Each key lists the versions that
- * support it, because a registry ignores an unknown key whatever its value. Source: Distribution,
- * configuration/configuration.go of v2.8.2 and v3.1.1.
+ * Pure: no I/O, clock or global state. One table covers docker-registry 2.8 and Distribution 3.
+ * Each key lists the versions that support it, because a registry ignores an unknown key whatever
+ * its value. Source: Distribution, configuration/configuration.go of v2.8.2 and v3.1.1.
  */
 #ifndef SUPERVISORD_DISTRIBUTION_REGISTRY_KEY_H
 #define SUPERVISORD_DISTRIBUTION_REGISTRY_KEY_H

@@ -2,9 +2,9 @@
 /*
  * yaml_value - resolves the type and value of a YAML scalar as the registry's parser does.
  *
- * Pure. The rules are those of YAML 1.1: "yes", "on" and "y" are booleans, 010 is eight, and
- * anything in quotes is a string. Sources: https://yaml.org/type/, and gopkg.in/yaml.v2, which
- * registries are built with.
+ * Pure: no I/O, clock or global state. The rules are those of YAML 1.1: "yes", "on" and "y" are
+ * booleans, 010 is eight, and anything in quotes is a string. Sources: https://yaml.org/type/, and
+ * gopkg.in/yaml.v2, which registries are built with.
  */
 #ifndef SUPERVISORD_DISTRIBUTION_YAML_VALUE_H
 #define SUPERVISORD_DISTRIBUTION_YAML_VALUE_H

@@ -2,8 +2,9 @@
 /*
  * key - classifies the object keys (paths) below docker/registry/v2/ in a registry's storage.
  *
- * Pure. The layout is that of registry/storage/paths.go in Distribution. No component of a
- * repository name starts with an underscore, so the name ends before the first component that does.
+ * Pure: no I/O, clock or global state. The layout is that of registry/storage/paths.go in
+ * Distribution. No component of a repository name starts with an underscore, so the name ends
+ * before the first component that does.
  */
 #ifndef SUPERVISORD_GC_KEY_H
 #define SUPERVISORD_GC_KEY_H

@@ -2,11 +2,11 @@
 /*
  * manifest - extracts the digests that a manifest references.
  *
- * Pure. Reads OCI images and indexes and Docker's schemas 1 and 2. The registry stores whatever Go's
- * encoding/json accepts: duplicate keys, keys in any letter case, invalid UTF-8, numbers of any size
- * and deep nesting. JSON libraries reject or merge some of these, so this file has its own scanner.
- * Every `digest` or `blobSum` member outside `annotations` counts, because a superfluous reference
- * only keeps a blob.
+ * Pure: no I/O, clock or global state. Reads OCI images and indexes and Docker's schemas 1 and 2.
+ * The registry stores whatever Go's encoding/json accepts: duplicate keys, keys in any letter case,
+ * invalid UTF-8, numbers of any size and deep nesting. JSON libraries reject or merge some of
+ * these, so this file has its own scanner. Every `digest` or `blobSum` member outside `annotations`
+ * counts, because a superfluous reference only keeps a blob.
  */
 #ifndef SUPERVISORD_GC_MANIFEST_H
 #define SUPERVISORD_GC_MANIFEST_H

@@ -2,8 +2,9 @@
 /*
  * plan - the graph of a registry's blobs, links and tags, and the decision which blobs are garbage.
  *
- * Pure. No other file makes that decision. A manifest is a blob too. Blobs are evaluated by digest
- * for all repositories at once, so a tag in one repository protects the manifest in all of them.
+ * Pure: no I/O, clock or global state. No other file makes that decision. A manifest is a blob too.
+ * Blobs are evaluated by digest for all repositories at once, so a tag in one repository protects
+ * the manifest in all of them.
  */
 #ifndef SUPERVISORD_GC_PLAN_H
 #define SUPERVISORD_GC_PLAN_H

@@ -2,8 +2,9 @@
 /*
  * token - tokenizer for keepalived.conf: comments, tokens, quotes, numbers and times.
  *
- * Pure. The input may contain any bytes; nothing is read past its terminating NUL. See "Quoted
- * strings" and "PARAMETER SYNTAX" in keepalived.conf(5) of version 2.2.7.
+ * Pure: no I/O, clock or global state. The input may contain any bytes; nothing is read past its
+ * terminating NUL. See "Quoted strings" and "PARAMETER SYNTAX" in keepalived.conf(5) of version
+ * 2.2.7.
  */
 #ifndef SUPERVISORD_IMPORT_TOKEN_H
 #define SUPERVISORD_IMPORT_TOKEN_H

@@ -2,8 +2,8 @@
 /*
  * restart - the restart backoff for a program that exited.
  *
- * Pure. The first restart is immediate, and the delay grows while the program keeps exiting early.
- * It resets once the program has run long enough.
+ * Pure: no I/O, clock or global state. The first restart is immediate, and the delay grows while
+ * the program keeps exiting early. It resets once the program has run long enough.
  */
 #ifndef SUPERVISORD_INIT_RESTART_H
 #define SUPERVISORD_INIT_RESTART_H

@@ -3,11 +3,12 @@
  * breaker - the circuit breaker: decides which unresponsive storage peers to cut off, and for how
  * long.
  *
- * Pure. A MinIO peer that loses power stalls all reads of the storage until its connections fail.
- * Opening its circuit breaker cuts the peer off locally, which ends the stall at once. Reports from
- * other nodes never suffice to open a breaker. This node's own new connections to the peer must go
- * unanswered, while another peer answers probes that started no earlier. The breaker never cuts off
- * more peers than the storage can spare, and never opens because reghad itself stalled.
+ * Pure: no I/O, clock or global state. A MinIO peer that loses power stalls all reads of the
+ * storage until its connections fail. Opening its circuit breaker cuts the peer off locally, which
+ * ends the stall at once. Reports from other nodes never suffice to open a breaker. This node's own
+ * new connections to the peer must go unanswered, while another peer answers probes that started no
+ * earlier. The breaker never cuts off more peers than the storage can spare, and never opens
+ * because reghad itself stalled.
  *
  * A peer's host is "silent" if its heartbeats and adverts have stopped. A peer is "suspect" while
  * it does not answer or its breaker is not closed.

@@ -3,12 +3,12 @@
  * bundle_order - the consensus rules that decide which configuration bundle is current in the
  * cluster.
  *
- * Pure. A version is a generation number plus the digest of a bundle. A node acknowledges (votes
- * for) at most one digest per generation, and never a generation older than its last vote. A vote
- * counts only once it is on disk. A generation is current once a majority of all nodes has
- * acknowledged it. Any two majorities have a node in common, so no generation has two digests, and
- * two partitions of a cluster cannot both publish. A generation that may have become current must
- * be settled before a newer one is proposed.
+ * Pure: no I/O, clock or global state. A version is a generation number plus the digest of a
+ * bundle. A node acknowledges (votes for) at most one digest per generation, and never a generation
+ * older than its last vote. A vote counts only once it is on disk. A generation is current once a
+ * majority of all nodes has acknowledged it. Any two majorities have a node in common, so no
+ * generation has two digests, and two partitions of a cluster cannot both publish. A generation
+ * that may have become current must be settled before a newer one is proposed.
  *
  * A node that lost its disk has no vote record. It runs the current bundle, but does not vote until
  * all other nodes are reachable and know its new store_id. Afterwards it votes only for generations

@@ -2,10 +2,10 @@
 /*
  * bundle_step - decides this node's next action for the bundle of a registry.
  *
- * Pure. No other module makes this decision. It combines the consensus rules of bundle_order with
- * the state of the disk, the pending requests, the running registry and the settings. Each step
- * changes the state, so the caller repeats bundle_step_next() until nothing is left to do. A
- * "proposal" is this node's own attempt to make a version current.
+ * Pure: no I/O, clock or global state. No other module makes this decision. It combines the
+ * consensus rules of bundle_order with the state of the disk, the pending requests, the running
+ * registry and the settings. Each step changes the state, so the caller repeats bundle_step_next()
+ * until nothing is left to do. A "proposal" is this node's own attempt to make a version current.
  */
 #ifndef SUPERVISORD_BUNDLE_STEP_H
 #define SUPERVISORD_BUNDLE_STEP_H

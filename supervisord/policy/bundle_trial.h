@@ -3,9 +3,9 @@
  * bundle_trial - verifies that the registry serves with a new configuration bundle, and picks the
  * rollback target if it does not. This verification period is called a trial.
  *
- * Pure. The node that publishes a bundle names the rollback target. The node that runs the registry
- * detects whether a rollback is needed. The other nodes learn both from the reports, and guess
- * until the reports arrive.
+ * Pure: no I/O, clock or global state. The node that publishes a bundle names the rollback target.
+ * The node that runs the registry detects whether a rollback is needed. The other nodes learn both
+ * from the reports, and guess until the reports arrive.
  *
  *     NEW -> ACCEPTED                  the new bundle serves
  *     NEW => ROLLBACK -> ROLLED_BACK   it fails; the previous one is republished and serves

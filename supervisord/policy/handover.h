@@ -3,7 +3,7 @@
  * handover - state machine for the planned move of a virtual router from this node to another node,
  * the successor.
  *
- * Pure. The steps are:
+ * Pure: no I/O, clock or global state. The steps are:
  * - A successor is chosen and announced to all nodes. It starts the virtual router's registries,
  *   and the other nodes lower their priority.
  * - Once the successor is ready, new connections are held (their SYNs are dropped) while requests

@@ -3,8 +3,8 @@
  * hook_state - tracks the state that is reported to hook scripts, for a virtual router (with
  * keepalived's state names) or a registry.
  *
- * Pure. No state change is reported while regha-vrrp is down or has just restarted, or when it
- * resumes its previous state.
+ * Pure: no I/O, clock or global state. No state change is reported while regha-vrrp is down or has
+ * just restarted, or when it resumes its previous state.
  */
 #ifndef SUPERVISORD_POLICY_HOOK_STATE_H
 #define SUPERVISORD_POLICY_HOOK_STATE_H

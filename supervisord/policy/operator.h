@@ -3,8 +3,8 @@
  * operator - the overrides that operators have set for this node: its mode (ready, drained,
  * maintenance), a pause, stopped or read-only registries, and disabled probes.
  *
- * Pure. core/state/operator_save stores the overrides across restarts, with the user ID and time of
- * each command.
+ * Pure: no I/O, clock or global state. core/state/operator_save stores the overrides across
+ * restarts, with the user ID and time of each command.
  */
 #ifndef SUPERVISORD_OPERATOR_H
 #define SUPERVISORD_OPERATOR_H

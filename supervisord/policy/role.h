@@ -2,9 +2,10 @@
 /*
  * role - decides whether this node may be Active and should run the registries.
  *
- * Pure. Each virtual router gets one decision (struct role_verdict). It is based on the router's
- * required probes and registries, the status of the other nodes, and operator overrides. Overrides
- * take precedence over health. A probe that is UNKNOWN neither promotes nor demotes a node.
+ * Pure: no I/O, clock or global state. Each virtual router gets one decision (struct role_verdict).
+ * It is based on the router's required probes and registries, the status of the other nodes, and
+ * operator overrides. Overrides take precedence over health. A probe that is UNKNOWN neither
+ * promotes nor demotes a node.
  *
  * regha-vrrp elects by priority, and reghad does not withdraw a node that may be the last one left.
  * Instead, an unhealthy node advertises a priority from the degraded band (vrrp/params.h). Any

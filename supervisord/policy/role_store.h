@@ -2,9 +2,9 @@
 /*
  * role_store - the reaction to a failure of the object storage, which all nodes use.
  *
- * Pure. Part of policy/role. A storage failure on all nodes never causes a failover; registries
- * become read-only or stop, as the policy specifies. A node gives up the VIPs only if it cannot
- * reach the storage while another node can, and only once.
+ * Pure: no I/O, clock or global state. Part of policy/role. A storage failure on all nodes never
+ * causes a failover; registries become read-only or stop, as the policy specifies. A node gives up
+ * the VIPs only if it cannot reach the storage while another node can, and only once.
  *
  * The storage is "unsettled" while one of its peers is unresponsive or being cut off, and shortly
  * afterwards.

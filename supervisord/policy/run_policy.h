@@ -2,10 +2,11 @@
 /*
  * run_policy - decides whether a registry runs on this node, and which node purges stale uploads.
  *
- * Pure. No other module makes this decision. The inputs are the role decision for the registry's
- * virtual router, the registry's mode, operator overrides, and pending startup work. Until there is
- * a role decision, a registry that is already running keeps running. A registry whose configuration
- * regha cannot parse runs anyway, because a degraded registry is better than none.
+ * Pure: no I/O, clock or global state. No other module makes this decision. The inputs are the role
+ * decision for the registry's virtual router, the registry's mode, operator overrides, and pending
+ * startup work. Until there is a role decision, a registry that is already running keeps running. A
+ * registry whose configuration regha cannot parse runs anyway, because a degraded registry is
+ * better than none.
  */
 #ifndef SUPERVISORD_RUN_POLICY_H
 #define SUPERVISORD_RUN_POLICY_H

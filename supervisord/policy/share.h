@@ -3,7 +3,8 @@
  * share - decides which nodes get connections of a load-balanced port, and when a leaving node has
  * drained.
  *
- * Pure. There are two separate decisions, because errors in them differ greatly in cost.
+ * Pure: no I/O, clock or global state. There are two separate decisions, because errors in them
+ * differ greatly in cost.
  *
  * A node gets new connections only while it appears fully healthy. The first missed heartbeat stops
  * them, which costs nothing if the heartbeat was merely late.

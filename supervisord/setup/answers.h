@@ -2,7 +2,8 @@
 /*
  * answers - the values that regha-setup was given or has detected, as strings.
  *
- * Pure. Addresses are normalized with address_format_host(), so they can be compared as strings.
+ * Pure: no I/O, clock or global state. Addresses are normalized with address_format_host(), so they
+ * can be compared as strings.
  */
 #ifndef SUPERVISORD_SETUP_ANSWERS_H
 #define SUPERVISORD_SETUP_ANSWERS_H

@@ -3,8 +3,8 @@
  * config - generates regha.conf, the configuration of a registry on MinIO, and the final
  * instructions of regha-setup.
  *
- * Pure. Source: Distribution, "Configuring a registry", storage.s3. The output works with versions
- * 2.8 and 3.
+ * Pure: no I/O, clock or global state. Source: Distribution, "Configuring a registry", storage.s3.
+ * The output works with versions 2.8 and 3.
  */
 #ifndef SUPERVISORD_SETUP_CONFIG_H
 #define SUPERVISORD_SETUP_CONFIG_H

@@ -3,9 +3,10 @@
  * conflict/arp_packet - parses address claims in ARP and Neighbor Discovery packets, and builds
  * probes.
  *
- * Pure. A host claims the address that it names as its own: the sender address of an ARP request or
- * reply (RFC 5227 section 2.4), or the target of a Neighbor Advertisement (RFC 4861 section 7.2.5).
- * An ARP probe, whose sender address is 0.0.0.0, claims nothing.
+ * Pure: no I/O, clock or global state. A host claims the address that it names as its own: the
+ * sender address of an ARP request or reply (RFC 5227 section 2.4), or the target of a Neighbor
+ * Advertisement (RFC 4861 section 7.2.5). An ARP probe, whose sender address is 0.0.0.0, claims
+ * nothing.
  */
 #ifndef VRRP_CONFLICT_ARP_PACKET_H
 #define VRRP_CONFLICT_ARP_PACKET_H

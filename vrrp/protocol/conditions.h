@@ -3,8 +3,8 @@
  * protocol/conditions - the inputs of an election other than adverts and time, and predicates on
  * them.
  *
- * Pure. Each router of a group has its own conditions (vrrp/router), and the group merges them into
- * one set.
+ * Pure: no I/O, clock or global state. Each router of a group has its own conditions (vrrp/router),
+ * and the group merges them into one set.
  */
 #ifndef VRRP_PROTOCOL_CONDITIONS_H
 #define VRRP_PROTOCOL_CONDITIONS_H

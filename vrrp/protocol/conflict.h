@@ -3,10 +3,10 @@
  * protocol/conflict - decides whether another host's claim to a virtual address is an address
  * conflict.
  *
- * Pure. A claim is an ARP packet or Neighbor Advertisement in which a host names the address as its
- * own. During a failover both the old and the new Active node legitimately claim the address. A
- * claim therefore counts only if the address was stable for a while before and after it: either on
- * this node, or on none of our nodes.
+ * Pure: no I/O, clock or global state. A claim is an ARP packet or Neighbor Advertisement in which
+ * a host names the address as its own. During a failover both the old and the new Active node
+ * legitimately claim the address. A claim therefore counts only if the address was stable for a
+ * while before and after it: either on this node, or on none of our nodes.
  *
  * A conflict is reported at most once per DEFEND_INTERVAL. If this node has the address, it also
  * defends it with one announcement (RFC 5227 section 2.4 (c)).

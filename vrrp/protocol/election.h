@@ -3,9 +3,9 @@
  * protocol/election - the single election shared by a group of virtual routers that fail over
  * together.
  *
- * Pure. vrrp/group owns the election. It has one state machine (vrrp/protocol/fsm) and a list of
- * members, one embedded in each virtual router. A router without a group is an election with one
- * member.
+ * Pure: no I/O, clock or global state. vrrp/group owns the election. It has one state machine
+ * (vrrp/protocol/fsm) and a list of members, one embedded in each virtual router. A router without
+ * a group is an election with one member.
  *
  * An advert for any member is an event for the state machine, and the resulting actions apply to
  * all members. The Active router therefore times out only when it is silent on all network

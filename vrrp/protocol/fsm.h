@@ -3,8 +3,9 @@
  * protocol/fsm - the VRRP state machine of one election: RFC 9568 section 6, RFC 3768 for version
  * 2.
  *
- * Pure. vrrp/protocol/election owns it and is its only caller. vrrp/group supplies the time, arms
- * the timer for `deadline` and executes the returned actions. Routers have a `const` view of it.
+ * Pure: no I/O, clock or global state. vrrp/protocol/election owns it and is its only caller.
+ * vrrp/group supplies the time, arms the timer for `deadline` and executes the returned actions.
+ * Routers have a `const` view of it.
  *
  * One function per RFC state handles every event. A timer that fires early or late has no effect,
  * so it need not be cancelled promptly. The "followed" Active router is the one whose adverts a

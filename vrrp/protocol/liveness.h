@@ -3,10 +3,11 @@
  * protocol/liveness - determines from its heartbeat frames and adverts whether another node is
  * alive.
  *
- * Pure. A node always sends heartbeats, and also adverts while it is Active. The first late packet
- * of either kind is reported immediately, long before the node counts as silent. reghad can then
- * start probing the storage node on that host early. The circuit breaker measures the silence from
- * the moment the packet was due. An orderly shutdown does not count as silence.
+ * Pure: no I/O, clock or global state. A node always sends heartbeats, and also adverts while it is
+ * Active. The first late packet of either kind is reported immediately, long before the node counts
+ * as silent. reghad can then start probing the storage node on that host early. The circuit breaker
+ * measures the silence from the moment the packet was due. An orderly shutdown does not count as
+ * silence.
  *
  * An Active node sends heartbeats more often (vrrp/protocol/timers), so its failure is noticed
  * sooner. It does not count as unreachable sooner than other nodes, because that timeout depends

@@ -3,10 +3,11 @@
  * protocol/packet - encodes and decodes VRRP ADVERTISEMENTs: version 2 over IPv4, version 3 over
  * IPv4 and IPv6.
  *
- * Pure. Decoding trusts no input. Each check has its own enum vrrp_drop, which is also its label in
- * regha_vrrp_packets_discarded_total. Cheap checks run first and address checks last. Both forms of
- * the version 3 checksum over IPv4 are accepted. A packet satisfies both if its pseudo-header sums
- * to zero, as it does for one source address in 65,535; such a peer is sent the RFC 5798 form.
+ * Pure: no I/O, clock or global state. Decoding trusts no input. Each check has its own enum
+ * vrrp_drop, which is also its label in regha_vrrp_packets_discarded_total. Cheap checks run first
+ * and address checks last. Both forms of the version 3 checksum over IPv4 are accepted. A packet
+ * satisfies both if its pseudo-header sums to zero, as it does for one source address in 65,535;
+ * such a peer is sent the RFC 5798 form.
  *
  * Source: RFC 9568 sections 5.2 (format) and 7.1 (receive checks), errata 8298 to 8301; RFC 5798
  * section 5.2.8 (checksum with a pseudo-header, as most routers send it over IPv4); RFC 3768

@@ -3,11 +3,11 @@
  * protocol/stall - detects that this machine was paused together with its clock, as a virtual
  * machine can be.
  *
- * Pure. Each heartbeat carries the sender's clock and echoes an earlier timestamp of the receiver.
- * It also states the echo delay: how long ago the sender received that timestamp. The receiver
- * compares the echo delay with the timestamp's age on its own clock. The delay can exceed the age
- * only if the receiver's clock has stopped. Network delay, packet loss and a pause of the other
- * node only increase the age.
+ * Pure: no I/O, clock or global state. Each heartbeat carries the sender's clock and echoes an
+ * earlier timestamp of the receiver. It also states the echo delay: how long ago the sender
+ * received that timestamp. The receiver compares the echo delay with the timestamp's age on its own
+ * clock. The delay can exceed the age only if the receiver's clock has stopped. Network delay,
+ * packet loss and a pause of the other node only increase the age.
  */
 #ifndef VRRP_PROTOCOL_STALL_H
 #define VRRP_PROTOCOL_STALL_H

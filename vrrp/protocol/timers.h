@@ -2,7 +2,8 @@
 /*
  * protocol/timers - computes when adverts and heartbeats are due, and how long a Backup waits.
  *
- * Pure. Skew_Time is in vrrp/params.h, because reghad also displays it.
+ * Pure: no I/O, clock or global state. Skew_Time is in vrrp/params.h, because reghad also displays
+ * it.
  *
  * Source: RFC 9568 section 6.1, RFC 3768 section 6.1.
  */

@@ -2,10 +2,11 @@
 /*
  * share/orphan - builds the reply to a TCP segment of a connection that no node owns (an orphan).
  *
- * Pure. A client that was receiving gets a FIN at the sequence number it expects next: containerd
- * then requests the rest of its layer, whereas a reset fails its pull. A client that was sending
- * gets a reset, because only then does podman retry its push. HTTP states the length of a response,
- * so no client treats a truncated response as complete. Source: RFC 9293 section 3.10.7.
+ * Pure: no I/O, clock or global state. A client that was receiving gets a FIN at the sequence
+ * number it expects next: containerd then requests the rest of its layer, whereas a reset fails its
+ * pull. A client that was sending gets a reset, because only then does podman retry its push. HTTP
+ * states the length of a response, so no client treats a truncated response as complete. Source:
+ * RFC 9293 section 3.10.7.
  */
 #ifndef VRRP_SHARE_ORPHAN_H
 #define VRRP_SHARE_ORPHAN_H

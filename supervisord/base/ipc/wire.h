@@ -2,10 +2,10 @@
 /*
  * ipc/wire - serialises fixed-layout structs for other processes, on this host or another.
  *
- * Pure. A message is a struct, and its wire_layout is a table of its fields. wire_encode() and
- * wire_decode() use the table to convert the struct and to check its ranges. Layouts are constants
- * in the message.c of the process that serves a channel. Integers are encoded little endian. The
- * decoder never reads past its input.
+ * Pure: no I/O, clock or global state. A message is a struct, and its wire_layout is a table of its
+ * fields. wire_encode() and wire_decode() use the table to convert the struct and to check its
+ * ranges. Layouts are constants in the message.c of the process that serves a channel. Integers are
+ * encoded little endian. The decoder never reads past its input.
  *
  * The processes of one host have the same version, so their layouts must match exactly. Nodes are
  * upgraded one at a time, so a layout that is sent between nodes or stored for the next version

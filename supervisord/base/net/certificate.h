@@ -2,8 +2,9 @@
 /*
  * net/certificate - reads a certificate's expiry time and the hosts that it is valid for.
  *
- * Pure. It parses only the validity and the names of the first certificate in a PEM file, which is
- * the server's own. Source: RFC 7468, RFC 5280 sections 4.1.2.5 and 4.2.1.6.
+ * Pure: no I/O, clock or global state. It parses only the validity and the names of the first
+ * certificate in a PEM file, which is the server's own. Source: RFC 7468, RFC 5280 sections 4.1.2.5
+ * and 4.2.1.6.
  */
 #ifndef SUPERVISORD_BASE_NET_CERTIFICATE_H
 #define SUPERVISORD_BASE_NET_CERTIFICATE_H

@@ -2,7 +2,7 @@
 /*
  * net/checksum - the Internet checksum, for packets that regha builds itself.
  *
- * Pure. Source: RFC 1071.
+ * Pure: no I/O, clock or global state. Source: RFC 1071.
  */
 #ifndef SUPERVISORD_BASE_NET_CHECKSUM_H
 #define SUPERVISORD_BASE_NET_CHECKSUM_H

@@ -2,7 +2,8 @@
 /*
  * net/segment - builds and parses the IP and TCP headers of one segment.
  *
- * Pure. Source: RFC 791 section 3.1, RFC 8200 section 3, RFC 9293 section 3.1.
+ * Pure: no I/O, clock or global state. Source: RFC 791 section 3.1, RFC 8200 section 3, RFC 9293
+ * section 3.1.
  */
 #ifndef SUPERVISORD_BASE_NET_SEGMENT_H
 #define SUPERVISORD_BASE_NET_SEGMENT_H

@@ -2,7 +2,7 @@
 /*
  * net/url - splits any URL into its parts, and validates the URLs of the configuration.
  *
- * Pure. Source: RFC 3986 section 3.
+ * Pure: no I/O, clock or global state. Source: RFC 3986 section 3.
  */
 #ifndef SUPERVISORD_BASE_NET_URL_H
 #define SUPERVISORD_BASE_NET_URL_H

@@ -2,10 +2,10 @@
 /*
  * check/check - checks that involve several keys: unique names, references and inequalities.
  *
- * Pure. Runs on completed settings and returns findings, each with a fault and the field concerned.
- * faults.h defines the messages, and report.c writes them. A value that the parser has rejected is
- * zero or empty here and is skipped. Sources: RFC 9568 sections 5.1.2, 5.2 and 6.1, RFC 3768
- * section 5.3.7, RFC 2338 section 5.3.6.
+ * Pure: no I/O, clock or global state. Runs on completed settings and returns findings, each with a
+ * fault and the field concerned. faults.h defines the messages, and report.c writes them. A value
+ * that the parser has rejected is zero or empty here and is skipped. Sources: RFC 9568 sections
+ * 5.1.2, 5.2 and 6.1, RFC 3768 section 5.3.7, RFC 2338 section 5.3.6.
  */
 #ifndef SUPERVISORD_SETTINGS_CHECK_CHECK_H
 #define SUPERVISORD_SETTINGS_CHECK_CHECK_H

@@ -2,7 +2,7 @@
 /*
  * check/probe - validates the keys and the URL of one probe in regha.conf.
  *
- * Pure.
+ * Pure: no I/O, clock or global state.
  */
 #ifndef SUPERVISORD_SETTINGS_CHECK_PROBE_H
 #define SUPERVISORD_SETTINGS_CHECK_PROBE_H

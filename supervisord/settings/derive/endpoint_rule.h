@@ -3,9 +3,9 @@
  * derive/endpoint_rule - warning texts for endpoints in a registry's config.yml that do not survive
  * a failover.
  *
- * Pure. There is one rule per kind of endpoint. A rule describes the problem with a loopback
- * address, which is a different machine for each client and node, and the problem with the address
- * of one particular node. It also suggests what to configure instead.
+ * Pure: no I/O, clock or global state. There is one rule per kind of endpoint. A rule describes the
+ * problem with a loopback address, which is a different machine for each client and node, and the
+ * problem with the address of one particular node. It also suggests what to configure instead.
  */
 #ifndef SUPERVISORD_SETTINGS_DERIVE_ENDPOINT_RULE_H
 #define SUPERVISORD_SETTINGS_DERIVE_ENDPOINT_RULE_H

@@ -2,9 +2,9 @@
 /*
  * model/router_family - splits a virtual router into its elections, one per address family.
  *
- * Pure. In the settings a virtual router appears as configured, with addresses of both families. A
- * VRRP election covers one family, so each virtual router becomes one or two elections with the
- * same name and VRID.
+ * Pure: no I/O, clock or global state. In the settings a virtual router appears as configured, with
+ * addresses of both families. A VRRP election covers one family, so each virtual router becomes one
+ * or two elections with the same name and VRID.
  *
  * Source: RFC 9568 sections 1.2, 5.1.2 and 7.4.
  */

@@ -2,8 +2,9 @@
 /*
  * address/frame - builds the Ethernet frames that announce an address.
  *
- * Pure. Source: RFC 9568 section 6.4.2 with errata 7947 and 7949 (a gratuitous ARP request whose
- * target hardware address is the sender's); RFC 826; RFC 4861 sections 4.4 and 7.2.6.
+ * Pure: no I/O, clock or global state. Source: RFC 9568 section 6.4.2 with errata 7947 and 7949 (a
+ * gratuitous ARP request whose target hardware address is the sender's); RFC 826; RFC 4861 sections
+ * 4.4 and 7.2.6.
  */
 #ifndef VRRP_KERNEL_ADDRESS_FRAME_H
 #define VRRP_KERNEL_ADDRESS_FRAME_H

@@ -2,9 +2,9 @@
 /*
  * address/observed - the addresses that the kernel has, according to its dumps and events.
  *
- * Pure. It is a hash table in caller-provided memory, so lookups stay cheap with thousands of
- * addresses. Like the kernel, it treats the same host address with a different prefix length as a
- * different entry; kernel_observed_next() iterates over all of them.
+ * Pure: no I/O, clock or global state. It is a hash table in caller-provided memory, so lookups
+ * stay cheap with thousands of addresses. Like the kernel, it treats the same host address with a
+ * different prefix length as a different entry; kernel_observed_next() iterates over all of them.
  */
 #ifndef VRRP_KERNEL_ADDRESS_OBSERVED_H
 #define VRRP_KERNEL_ADDRESS_OBSERVED_H

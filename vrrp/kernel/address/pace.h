@@ -2,11 +2,11 @@
 /*
  * address/pace - schedules and rate-limits the announcements of each address.
  *
- * Pure. An address is announced immediately and then `repeat` - 1 more times at short intervals,
- * because frames may be lost. The same burst is repeated after 1 s and 5 s, for switches and hosts
- * that missed it, and then single announcements follow at a low rate. On each interface, first
- * announcements take precedence over repeats and each kind has its own rate limit, so that with
- * thousands of addresses a flood of repeats cannot delay a takeover.
+ * Pure: no I/O, clock or global state. An address is announced immediately and then `repeat` - 1
+ * more times at short intervals, because frames may be lost. The same burst is repeated after 1 s
+ * and 5 s, for switches and hosts that missed it, and then single announcements follow at a low
+ * rate. On each interface, first announcements take precedence over repeats and each kind has its
+ * own rate limit, so that with thousands of addresses a flood of repeats cannot delay a takeover.
  */
 #ifndef VRRP_KERNEL_ADDRESS_PACE_H
 #define VRRP_KERNEL_ADDRESS_PACE_H

@@ -3,9 +3,9 @@
  * address/reconcile - compares the desired addresses with the kernel's and computes the missing
  * changes.
  *
- * Pure. It keeps no record of requests. After each event, addresses.c gets the difference, applies
- * it and passes the kernel's replies back. A lost reply, a restart or another program that changes
- * addresses therefore cannot cause lasting drift.
+ * Pure: no I/O, clock or global state. It keeps no record of requests. After each event,
+ * addresses.c gets the difference, applies it and passes the kernel's replies back. A lost reply, a
+ * restart or another program that changes addresses therefore cannot cause lasting drift.
  *
  * Its inputs are the desired addresses (address/desired.h) and the kernel's addresses
  * (address/observed.h). regha's addresses are tagged (vrrp/kernel/message.h). They also have a
