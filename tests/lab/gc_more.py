@@ -3,7 +3,8 @@
 """Collections beside clients, for tests/lab/long.
 
 --only load: a collection every 20 s, --repeat times. --only fault, --only flaky: each fault --repeat times.
---only former: beside a node of commit 536d5bb. REGHA_LAB_REGISTRY and REGHA_LAB_MODE choose the registry.
+--only former: beside a node of commit 536d5bb, --only mixed: of 1039469.
+REGHA_LAB_REGISTRY and REGHA_LAB_MODE choose the registry.
 """
 import collections
 import contextlib
@@ -16,7 +17,7 @@ import time
 import scenario
 import upgrade
 from gc_clients import Client, Clients
-from gc_test import SECONDS, Collected, collect, gc, is_offered, make_garbage, patiently, shown, wait_open
+from gc_test import SECONDS, Collected, collect, gc, is_offered, is_swept, make_garbage, patiently, shown, wait_open
 from lab import say
 from machine import FOLDER, PYTHON, LabError, wait_for
 from scenario import require, spread
@@ -156,7 +157,18 @@ def former(cluster, _):
     return shown(cluster.nodes[0])["text"]
 
 
+def mixed(cluster, _):
+    """A node of 1039469 pauses for a newer collector, as during a rolling upgrade."""
+    client, gone = make_garbage(cluster)
+    shutil.copytree(upgrade.build("1039469") / "bin", cluster.shared / "former")
+    upgrade.replace(cluster, cluster.nodes[3], upgrade.FORMER)
+    upgrade.is_one_cluster(cluster)
+    text = collect(cluster.nodes[0])
+    is_swept(cluster, client, gone)
+    return text
+
+
 if __name__ == "__main__":
-    scenario.main([], only_named=[("gc/load", load), ("gc/flaky", flaky), ("gc/former", former),
+    scenario.main([], only_named=[("gc/load", load), ("gc/flaky", flaky), ("gc/former", former), ("gc/mixed", mixed),
                                   *map(with_fault, (kill_collector, kill_reghad, power_off, partition))],
                   make=Loaded if "load" in sys.argv else Flaky if "flaky" in sys.argv else Faulty)
