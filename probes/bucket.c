@@ -44,7 +44,7 @@ static bool has_registry_endpoint(const struct probe_params *params, const struc
 /* Another bucket may reject the registry's encryption, ACL or storage class. */
 static void clear_write_options(struct s3_config *config)
 {
-    config->encrypt = false;
+    config->server_side_encryption = false;
     config->kms_key_id[0] = config->object_acl[0] = config->storage_class[0] = '\0';
 }
 
@@ -57,7 +57,7 @@ static void set_own_endpoint(struct s3_config *config, const struct probe_params
     (void)snprintf(config->endpoint, sizeof(config->endpoint), "%.1000s", url);
     (void)snprintf(config->region, sizeof(config->region), "%s", params->bucket.region);
     (void)snprintf(config->bucket, sizeof(config->bucket), "%s", params->bucket.name);
-    config->virtual_host = config->accelerate = false;
+    config->use_virtual_hosted_style = config->use_acceleration = false;
     config->http_proxy[0] = config->https_proxy[0] = '\0';
     config->ca_file[0] = config->ca_directory[0] = '\0';
 }
@@ -94,7 +94,7 @@ int probe_bucket_load(struct probe_bucket_state *state, const struct probe_param
         config.ca_file[0] = config.ca_directory[0] = '\0';
     if (probe_http_tls_is_redundant(config.ca_file))
         config.ca_file[0] = '\0';
-    config.skip_verify = !params->tls_verify;
+    config.skip_tls_verify = !params->tls_verify;
     if (r == 0)
         state->config = config;
     explicit_bzero(&config, sizeof(config));

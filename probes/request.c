@@ -25,7 +25,7 @@ static const char *validate_host(const struct probe_params *params)
 
     if (url.has_user)
         return "its url has a user in it, which would be shown to everybody";
-    if (url_has_bare_ipv6(&url) || has_bracket != url.has_brackets)
+    if (url_has_unbracketed_ipv6(&url) || has_bracket != url.has_brackets)
         return "its url has an IPv6 address without both brackets";
     if (url.host.length == 0)
         return "its url names no host";
@@ -197,7 +197,7 @@ static void add_host(struct strbuf *out, struct url_span host, const char *name)
 
 void probe_request_host(const struct probe_params *params, char host[PROBE_HOST_BYTES])
 {
-    struct strbuf out = strbuf_from(host, PROBE_HOST_BYTES);
+    struct strbuf out = strbuf_from_buffer(host, PROBE_HOST_BYTES);
 
     add_host(&out, url_split(params->url).name, params->server_name);
 }
@@ -234,7 +234,7 @@ static void add_server(struct strbuf *out, const char *url, const char *name)
 
 void probe_request_connect_to(const struct probe_params *params, char text[PROBE_REQUEST_URL_BYTES])
 {
-    struct strbuf out = strbuf_from(text, PROBE_REQUEST_URL_BYTES);
+    struct strbuf out = strbuf_from_buffer(text, PROBE_REQUEST_URL_BYTES);
 
     if (params->server_name[0] == '\0')
         return;
@@ -246,10 +246,10 @@ void probe_request_connect_to(const struct probe_params *params, char text[PROBE
 bool probe_request_is_same_server(const struct probe_params *params, const char *url)
 {
     char own_server[PROBE_REQUEST_URL_BYTES], other_server[PROBE_REQUEST_URL_BYTES];
-    struct strbuf out = strbuf_from(own_server, sizeof(own_server));
+    struct strbuf out = strbuf_from_buffer(own_server, sizeof(own_server));
 
     add_server(&out, params->url, params->server_name);
-    out = strbuf_from(other_server, sizeof(other_server));
+    out = strbuf_from_buffer(other_server, sizeof(other_server));
     add_server(&out, url, "");
     return !url_split(url).has_user && strcmp(own_server, other_server) == 0;
 }
@@ -268,17 +268,18 @@ bool probe_request_token_url(const struct probe_params *params,
                              char url[PROBE_REQUEST_URL_BYTES])
 {
     const char *const reference = probe_request_reference(params);
-    struct strbuf out = strbuf_from(url, PROBE_REQUEST_URL_BYTES);
+    struct strbuf out = strbuf_from_buffer(url, PROBE_REQUEST_URL_BYTES);
 
     strbuf_format(&out, "%s%s", challenge->realm,
                   strchr(challenge->realm, '?') != NULL ? "&" : "?");
     if (challenge->service[0] != '\0') {
         strbuf_add(&out, "service=");
-        strbuf_add_encoded(&out, challenge->service, strlen(challenge->service), "");
+        strbuf_add_percent_encoded(&out, challenge->service, strlen(challenge->service), "");
         strbuf_add(&out, "&");
     }
     strbuf_add(&out, "scope=repository%3A");
-    strbuf_add_encoded(&out, reference, (size_t)(reference_separator(reference) - reference), "");
+    strbuf_add_percent_encoded(&out, reference,
+                               (size_t)(reference_separator(reference) - reference), "");
     strbuf_add(&out, "%3Apull");
     return !out.truncated;
 }
@@ -303,7 +304,7 @@ void probe_request_part_url(const struct probe_params *params, unsigned step, co
                             char url[PROBE_REQUEST_URL_BYTES])
 {
     const char *const reference = probe_request_reference(params);
-    struct strbuf out = strbuf_from(url, PROBE_REQUEST_URL_BYTES);
+    struct strbuf out = strbuf_from_buffer(url, PROBE_REQUEST_URL_BYTES);
 
     add_url(&out, params);
     add_path(&out, "/v2/");
@@ -341,7 +342,7 @@ void probe_request_url(const struct probe_params *params, unsigned step,
         [PROBE_CHECK_CLUSTER_READ] = "/minio/health/cluster/read",
         [PROBE_CHECK_MAINTENANCE] = "/minio/health/cluster?maintenance=true",
     };
-    struct strbuf out = strbuf_from(url, PROBE_REQUEST_URL_BYTES);
+    struct strbuf out = strbuf_from_buffer(url, PROBE_REQUEST_URL_BYTES);
 
     if (params->type == PROBE_TYPE_REGISTRY) {
         add_registry_url(&out, params, step);

@@ -73,7 +73,7 @@ struct monotime probe_schedule_next(const struct probe_params *params, uint64_t 
     else
         duration_ns = scale_randomly(nominal_ns, FRACTION_SCALE - JITTER_FRACTION,
                                      FRACTION_SCALE + JITTER_FRACTION, random_bits);
-    return monotime_later(align_to_grid(monotime_add(last->started_at, duration_ns)), earliest);
+    return monotime_max(align_to_grid(monotime_add(last->started_at, duration_ns)), earliest);
 }
 
 /*
@@ -98,5 +98,5 @@ struct monotime probe_schedule_earliest(const struct probe_params *params,
 {
     if (last_ended.ns == 0)
         return now;
-    return monotime_later(monotime_add(last_ended, params->interval_ns / PAUSE_DIVISOR), now);
+    return monotime_max(monotime_add(last_ended, params->interval_ns / PAUSE_DIVISOR), now);
 }

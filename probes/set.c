@@ -62,7 +62,7 @@ static struct monotime next_start_time(const struct probe *probe, struct monotim
 
     if (!probe->rerun_requested)
         return planned_start;
-    return monotime_earlier(planned_start, probe_schedule_earliest(&probe->state.params, now, now));
+    return monotime_min(planned_start, probe_schedule_earliest(&probe->state.params, now, now));
 }
 
 /* Evaluates the result of a step. Returns true if the attempt is finished. */
@@ -360,9 +360,9 @@ void probe_set_run_now(struct probe_set *set, const char *name, struct monotime 
     if (probe->running)
         probe->rerun_requested = true;
     else
-        set_timer(probe, monotime_earlier(probe->timer.deadline,
-                                          probe_schedule_earliest(&probe->state.params,
-                                                                  probe->state.ended_at, now)));
+        set_timer(probe, monotime_min(probe->timer.deadline,
+                                      probe_schedule_earliest(&probe->state.params,
+                                                              probe->state.ended_at, now)));
 }
 
 size_t probe_set_count(const struct probe_set *set)

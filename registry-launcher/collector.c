@@ -25,7 +25,7 @@ static void exec_collector(const void *argument)
     struct err err;
 
     if (dup2(start->socket, STDIN_FILENO) < 0)
-        (void)err_errno(&err, "cannot pass the socket on");
+        (void)err_set_from_errno(&err, "cannot pass the socket on");
     else
         registry_program_exec_tool(&start->registry, start->program, &err);
     dprintf(STDERR_FILENO, "%s\n", err.text);

@@ -54,7 +54,7 @@ static unsigned hand_over(struct registry_fsm *fsm, struct monotime deadline, st
 /* Shortens the drain, because the next process cannot start until this one has exited. */
 static void shorten_drain(struct registry_fsm *fsm, struct monotime now)
 {
-    fsm->deadline = monotime_earlier(fsm->deadline, monotime_add(now, REGISTRY_FSM_SHORT_DRAIN_NS));
+    fsm->deadline = monotime_min(fsm->deadline, monotime_add(now, REGISTRY_FSM_SHORT_DRAIN_NS));
 }
 
 static void enter_stopped(struct registry_fsm *fsm)
@@ -283,7 +283,7 @@ static unsigned handle_drained(struct registry_fsm *fsm, struct monotime now)
 
 struct monotime registry_fsm_deadline(const struct registry_fsm *fsm)
 {
-    return fsm->is_draining ? monotime_earlier(fsm->deadline, fsm->drain_deadline) : fsm->deadline;
+    return fsm->is_draining ? monotime_min(fsm->deadline, fsm->drain_deadline) : fsm->deadline;
 }
 
 bool registry_fsm_is_fully_stopped(const struct registry_fsm *fsm)

@@ -28,11 +28,11 @@ bool registry_goal_check_is_valid_name(const char *name)
 }
 
 size_t registry_goal_check_split(const char *list, size_t list_bytes,
-                                 const char *strings[REGISTRY_GOAL_STRINGS_MAX + 1])
+                                 const char *strings[REGISTRY_STRING_LIST_MAX + 1])
 {
     size_t count = 0;
 
-    for (size_t i = 0; i < list_bytes && count < REGISTRY_GOAL_STRINGS_MAX;
+    for (size_t i = 0; i < list_bytes && count < REGISTRY_STRING_LIST_MAX;
          i += strlen(list + i) + 1)
         strings[count++] = list + i;
     strings[count] = NULL;
@@ -71,10 +71,10 @@ bool registry_goal_check_is_list(const char *list, size_t list_bytes, size_t max
 
 static bool is_valid_environment(const char *list, size_t list_bytes)
 {
-    if (!registry_goal_check_is_list(list, list_bytes, REGISTRY_GOAL_STRINGS_MAX))
+    if (!registry_goal_check_is_list(list, list_bytes, REGISTRY_STRING_LIST_MAX))
         return false;
     for (size_t i = 0; i < list_bytes; i += strlen(list + i) + 1)
-        if (!registry_environment_is_valid(list + i))
+        if (!registry_environment_is_valid_variable(list + i))
             return false;
     return true;
 }
@@ -115,7 +115,7 @@ const char *registry_goal_check_registry(const struct registry_goal *goal)
     if (params->config[0] != '/')
         return "the path of its configuration is not absolute";
     if (params->argv_bytes == 0 ||
-        !registry_goal_check_is_list(params->argv, params->argv_bytes, REGISTRY_GOAL_STRINGS_MAX))
+        !registry_goal_check_is_list(params->argv, params->argv_bytes, REGISTRY_STRING_LIST_MAX))
         return "its command is no list of texts";
     if (params->argv[0] != '/')
         return "its command does not begin with an absolute path";
@@ -124,7 +124,7 @@ const char *registry_goal_check_registry(const struct registry_goal *goal)
     if (params->environment_file[0] != '\0' && params->environment_file[0] != '/')
         return "the path of its environment is not absolute";
     if (!registry_goal_check_is_path_list(params->files, params->files_bytes,
-                                          REGISTRY_GOAL_STRINGS_MAX))
+                                          REGISTRY_STRING_LIST_MAX))
         return "its files are no list of absolute paths";
     if (goal->bundle[0] != '\0' && !is_digest(goal->bundle))
         return "its bundle is no digest";
@@ -184,7 +184,7 @@ const char *registry_goal_check_exec(const struct registry_exec_goal *goal)
     if (!registry_goal_check_is_valid_name(goal->name))
         return "its name must have letters, digits, '.', '_' and '-' only";
     if (goal->argv[0] != '/' ||
-        !registry_goal_check_is_list(goal->argv, goal->argv_bytes, REGISTRY_GOAL_STRINGS_MAX))
+        !registry_goal_check_is_list(goal->argv, goal->argv_bytes, REGISTRY_STRING_LIST_MAX))
         return "its command is no list that begins with an absolute path";
     if (!is_valid_timeout(goal->timeout_ns))
         return "its time limit is not within an hour";

@@ -42,12 +42,12 @@ static void handle_connected(void *owner, struct channel_peer *peer)
 {
     struct registry_goals *goals = owner;
     struct peer *slot = find_peer(goals, NULL);
-    struct process_state state;
+    struct process_stats state;
 
     if (slot != NULL)
         *slot = (struct peer){.peer = peer};
-    process_state_read(goals->loop, &state);
-    (void)channel_send(peer, &process_state_layout, &state, -1);
+    process_read_stats(goals->loop, &state);
+    (void)channel_send(peer, &process_stats_layout, &state, -1);
     for (size_t i = 0; i < registry_supervise_count(goals->supervise); i++) {
         const struct registry_instance *instance = registry_supervise_at(goals->supervise, i);
         const struct registry_capture *capture = &instance->capture;
@@ -153,10 +153,10 @@ static void handle_closed(void *owner, struct channel_peer *peer, struct monotim
 static void handle_timer(struct loop_timer *timer, struct monotime now)
 {
     struct registry_goals *goals = timer->owner;
-    struct process_state state;
+    struct process_stats state;
 
-    process_state_read(goals->loop, &state);
-    channel_broadcast(goals->server, &process_state_layout, &state);
+    process_read_stats(goals->loop, &state);
+    channel_broadcast(goals->server, &process_stats_layout, &state);
     (void)loop_timer_set(goals->loop, timer, monotime_add(now, STATE_REPORT_INTERVAL_NS));
 }
 
@@ -182,14 +182,14 @@ int registry_goals_open(struct loop *loop, const struct registry_goals_params *p
     loop_timer_init(&goals->timer, "state", handle_timer, goals);
     const struct channel_server_params server = {
         .path = params->path,
-        .users = {params->user},
-        .user_count = 1,
+        .allowed_uids = {params->user},
+        .allowed_uid_count = 1,
         .group = params->group,
         .goal_layouts = layouts,
         .owner = goals,
         .on_connected = handle_connected,
         .on_goals_received = handle_goals,
-        .closed = handle_closed,
+        .on_disconnected = handle_closed,
     };
     const int r = channel_server_open(loop, &server, &goals->server, err);
     if (r < 0) {

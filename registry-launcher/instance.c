@@ -375,17 +375,18 @@ void registry_instance_init(struct registry_instance *instance,
  * Serializes only the parameters and the bundle digest of `goal`, so that two goals can be compared
  * with memcmp(). Serializing drops the unused bytes of lists and strings.
  */
-static int encode_for_compare(const struct registry_goal *goal, uint8_t bytes[WIRE_MESSAGE_BYTES])
+static int encode_for_compare(const struct registry_goal *goal,
+                              uint8_t bytes[WIRE_MESSAGE_BYTES_MAX])
 {
     struct registry_goal relevant_part = {.params = goal->params};
 
     memcpy(relevant_part.bundle, goal->bundle, sizeof(relevant_part.bundle));
-    return wire_encode(&registry_message_goal, &relevant_part, bytes, WIRE_MESSAGE_BYTES);
+    return wire_encode(&registry_message_goal, &relevant_part, bytes, WIRE_MESSAGE_BYTES_MAX);
 }
 
 static bool is_same_config(const struct registry_goal *a, const struct registry_goal *b)
 {
-    uint8_t left[WIRE_MESSAGE_BYTES], right[WIRE_MESSAGE_BYTES];
+    uint8_t left[WIRE_MESSAGE_BYTES_MAX], right[WIRE_MESSAGE_BYTES_MAX];
     const int length = encode_for_compare(a, left);
 
     return length > 0 && length == encode_for_compare(b, right) &&

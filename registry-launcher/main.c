@@ -23,7 +23,7 @@
 #include "base/os/confine.h"
 #include "base/os/options.h"
 #include "base/os/process.h"
-#include "base/os/service.h"
+#include "base/os/systemd_notify.h"
 #include "registry-launcher/goal_check.h"
 #include "registry-launcher/goals.h"
 #include "registry-launcher/spawn/allowlist.h"
@@ -37,7 +37,7 @@
 
 struct launcher {
     struct registry_context context;
-    struct service service;
+    struct systemd_notifier service;
     struct registry_supervise *supervise;
     struct registry_hooks *hooks;
     struct registry_exec_probes *exec_probes;
@@ -57,7 +57,7 @@ static void show_status(struct launcher *launcher)
     char text[128];
 
     registry_supervise_summary(launcher->supervise, text, sizeof(text));
-    service_status(&launcher->service, "%s", text);
+    systemd_notify_status(&launcher->service, "%s", text);
 }
 
 /*
@@ -132,7 +132,7 @@ static void handle_signal(void *owner, int signal_number, struct monotime now)
     if (launcher->stopping)
         return;
     launcher->stopping = true;
-    service_stopping(&launcher->service);
+    systemd_notify_stopping(&launcher->service);
     if (signal_number == SIGUSR2) {
         exit_keeping_registries(launcher);
     } else if (launcher->context.bus != NULL && registry_bus_in_launcher_unit()) {
@@ -150,7 +150,7 @@ static int drop_privileges(struct err *err)
         .user = PROCESS_LAUNCHER_USER,
         .capabilities = {CAP_SETUID, CAP_SETGID, CAP_KILL},
         .capability_count = 3,
-        .group = PROCESS_GROUP,
+        .group = PROCESS_SOCKET_GROUP,
     };
 
     return confine_self(&params, err);
@@ -164,7 +164,7 @@ static int open_goals(struct launcher *launcher, struct err *err)
                                            .exec_probes = launcher->exec_probes};
     gid_t gid;
     int r = confine_lookup_user(PROCESS_REGHAD_USER, &params.user, &gid, err);
-    const struct group *group = r < 0 ? NULL : getgrnam(PROCESS_GROUP);
+    const struct group *group = r < 0 ? NULL : getgrnam(PROCESS_SOCKET_GROUP);
 
     params.group = group != NULL ? group->gr_gid : gid;
     if (r == 0)
@@ -179,7 +179,7 @@ static int start_launcher(struct launcher *launcher, struct err *err)
     struct registry_context *context = &launcher->context;
     int r = loop_new(LOOP_STALL_THRESHOLD_NS, &context->loop, err);
 
-    if (r == 0 && loop_signals(context->loop, signals, handle_signal, launcher) < 0)
+    if (r == 0 && loop_watch_signals(context->loop, signals, handle_signal, launcher) < 0)
         r = err_set(err, ENOMEM, "cannot wait for signals");
     if (r == 0 && registry_bus_has_systemd())
         r = registry_bus_open(context->loop, &context->bus, err);
@@ -188,7 +188,7 @@ static int start_launcher(struct launcher *launcher, struct err *err)
     if (!process_has_pidfd())
         log_warning("pidfd_open is refused here: the end of a registry is noticed a moment later",
                     "missing=\"Linux 5.3, or a container engine that allows the call\"");
-    service_start(&launcher->service, context->loop);
+    systemd_notify_init(&launcher->service, context->loop);
     loop_timer_init(&launcher->restart_query_timer, "restart-answer", handle_restart_timeout,
                     launcher);
     context->state_dir = STATE_DIR;
@@ -232,7 +232,7 @@ static int run(void)
     if (drop_privileges(&err) < 0 || start_launcher(&launcher, &err) < 0) {
         log_err("cannot start", "reason=\"%s\"", err.text);
     } else {
-        service_ready(&launcher.service);
+        systemd_notify_ready(&launcher.service);
         show_status(&launcher);
         status = loop_run(launcher.context.loop);
     }
@@ -299,7 +299,7 @@ int main(int argc, char **argv)
                                 "Starts, stops and keeps registries as reghad wants. With --exec "
                                 "NAME, in the unit\nof a registry: becomes it.",
                                 &level);
-    if (r == OPTIONS_DONE)
+    if (r == OPTIONS_EXIT_SUCCESSFULLY)
         return EXIT_SUCCESS;
     if (r != 0)
         return r;

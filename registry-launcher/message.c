@@ -12,7 +12,7 @@
 
 /* Shorthands for the wire fields of members of registry_goal.params. */
 #define PARAMS_INT_FIELD(name)  WIRE_INT(registry_goal, params.name)
-#define PARAMS_LIST_FIELD(name) WIRE_BLOCK(registry_goal, params.name, params.name##_bytes)
+#define PARAMS_LIST_FIELD(name) WIRE_VARIABLE_BYTES(registry_goal, params.name, params.name##_bytes)
 
 static const struct wire_field goal_fields[] = {
     WIRE_TEXT(registry_goal, params.name),
@@ -21,13 +21,13 @@ static const struct wire_field goal_fields[] = {
     PARAMS_LIST_FIELD(argv),
     PARAMS_LIST_FIELD(environment),
     WIRE_TEXT(registry_goal, params.environment_file),
-    WIRE_UPTO(registry_goal, params.backend, REGISTRY_BACKEND_SYSTEMD),
-    WIRE_UPTO(registry_goal, params.drain_ns, INT64_MAX),
+    WIRE_BOUNDED_INT(registry_goal, params.backend, REGISTRY_BACKEND_SYSTEMD),
+    WIRE_BOUNDED_INT(registry_goal, params.drain_ns, INT64_MAX),
     WIRE_BOOL(registry_goal, params.handover),
     PARAMS_INT_FIELD(restart.budget),
-    WIRE_UPTO(registry_goal, params.restart.window_ns, INT64_MAX),
-    WIRE_UPTO(registry_goal, params.restart.first_delay_ns, INT64_MAX),
-    WIRE_UPTO(registry_goal, params.restart.max_delay_ns, INT64_MAX),
+    WIRE_BOUNDED_INT(registry_goal, params.restart.window_ns, INT64_MAX),
+    WIRE_BOUNDED_INT(registry_goal, params.restart.first_delay_ns, INT64_MAX),
+    WIRE_BOUNDED_INT(registry_goal, params.restart.max_delay_ns, INT64_MAX),
     WIRE_TEXT(registry_goal, params.listen),
     WIRE_BOOL(registry_goal, run),
     WIRE_INT(registry_goal, restart_serial),
@@ -40,7 +40,7 @@ static const struct wire_field goal_fields[] = {
     WIRE_TEXT(registry_goal, params.debug),
     WIRE_TEXT(registry_goal, params.certificate),
     WIRE_BOOL(registry_goal, no_cache),
-    WIRE_GROWS,
+    WIRE_END_EXTENSIBLE,
 };
 
 const struct wire_layout registry_message_goal =
@@ -53,15 +53,15 @@ const struct wire_layout registry_message_goal =
 
 static const struct wire_field status_fields[] = {
     WIRE_TEXT(registry_status, name),
-    WIRE_UPTO(registry_status, state, REGISTRY_STATES - 1),
-    WIRE_UPTO(registry_status, backend, REGISTRY_BACKEND_SYSTEMD),
+    WIRE_BOUNDED_INT(registry_status, state, REGISTRY_STATES - 1),
+    WIRE_BOUNDED_INT(registry_status, backend, REGISTRY_BACKEND_SYSTEMD),
     WIRE_BOOL(registry_status, run),
     WIRE_BOOL(registry_status, readonly),
     WIRE_BOOL(registry_status, no_purging),
     WIRE_BOOL(registry_status, no_cache),
-    WIRE_UPTO(registry_status, pid, INT64_MAX),
-    WIRE_UPTO(registry_status, draining_pid, INT64_MAX),
-    WIRE_UPTO(registry_status, started_ns, INT64_MAX),
+    WIRE_BOUNDED_INT(registry_status, pid, INT64_MAX),
+    WIRE_BOUNDED_INT(registry_status, draining_pid, INT64_MAX),
+    WIRE_BOUNDED_INT(registry_status, started_ns, INT64_MAX),
     WIRE_INT(registry_status, starts),
     EXIT_COUNT_FIELD(REGISTRY_CAUSE_NONE),
     EXIT_COUNT_FIELD(REGISTRY_CAUSE_STOP_REQUESTED),
@@ -73,7 +73,7 @@ static const struct wire_field status_fields[] = {
     EXIT_COUNT_FIELD(REGISTRY_CAUSE_PORT_TAKEN),
     EXIT_COUNT_FIELD(REGISTRY_CAUSE_REFUSED),
     EXIT_COUNT_FIELD(REGISTRY_CAUSE_UNKNOWN),
-    WIRE_UPTO(registry_status, cause, REGISTRY_CAUSES - 1),
+    WIRE_BOUNDED_INT(registry_status, cause, REGISTRY_CAUSES - 1),
     WIRE_INT(registry_status, code),
     WIRE_TEXT(registry_status, detail),
     WIRE_TEXT(registry_status, digest),
@@ -82,7 +82,7 @@ static const struct wire_field status_fields[] = {
     WIRE_TEXT(registry_status, capture_error),
     WIRE_TEXT(registry_status, bundle_error),
     WIRE_INT(registry_status, read_serial),
-    WIRE_UPTO(registry_status, certificate_expiry_s, INT64_MAX),
+    WIRE_BOUNDED_INT(registry_status, certificate_expiry_s, INT64_MAX),
     WIRE_END,
 };
 _Static_assert(REGISTRY_CAUSES == 10, "a cause without its field in the layout");
@@ -94,7 +94,7 @@ static const struct wire_field bundle_fields[] = {
     WIRE_TEXT(registry_bundle, name),
     WIRE_TEXT(registry_bundle, path),
     WIRE_TEXT(registry_bundle, digest),
-    WIRE_UPTO(registry_bundle, bundle_bytes, BUNDLE_BYTES_MAX),
+    WIRE_BOUNDED_INT(registry_bundle, bundle_bytes, BUNDLE_BYTES_MAX),
     WIRE_END,
 };
 
@@ -121,16 +121,16 @@ static const struct wire_field hook_goal_fields[] = {
     WIRE_TEXT(registry_hook_goal, name),
     WIRE_INT(registry_hook_goal, vrid),
     WIRE_BOOL(registry_hook_goal, is_registry),
-    WIRE_UPTO(registry_hook_goal, state, REGISTRY_HOOK_STATES - 1),
-    WIRE_UPTO(registry_hook_goal, previous_state, REGISTRY_HOOK_STATES - 1),
+    WIRE_BOUNDED_INT(registry_hook_goal, state, REGISTRY_HOOK_STATES - 1),
+    WIRE_BOUNDED_INT(registry_hook_goal, previous_state, REGISTRY_HOOK_STATES - 1),
     WIRE_INT(registry_hook_goal, priority),
-    WIRE_UPTO(registry_hook_goal, since_ns, INT64_MAX),
-    WIRE_UPTO(registry_hook_goal, timeout_ns, INT64_MAX),
+    WIRE_BOUNDED_INT(registry_hook_goal, since_ns, INT64_MAX),
+    WIRE_BOUNDED_INT(registry_hook_goal, timeout_ns, INT64_MAX),
     WIRE_TEXT(registry_hook_goal, node),
     WIRE_TEXT(registry_hook_goal, interface),
     WIRE_TEXT(registry_hook_goal, reason),
     WIRE_TEXT(registry_hook_goal, addresses),
-    WIRE_BLOCK(registry_hook_goal, programs, programs_bytes),
+    WIRE_VARIABLE_BYTES(registry_hook_goal, programs, programs_bytes),
     WIRE_END,
 };
 
@@ -140,8 +140,8 @@ const struct wire_layout registry_message_hook_goal =
 static const struct wire_field hook_status_fields[] = {
     WIRE_TEXT(registry_hook_status, name),
     WIRE_BOOL(registry_hook_status, is_registry),
-    WIRE_UPTO(registry_hook_status, state, REGISTRY_HOOK_STATES - 1),
-    WIRE_UPTO(registry_hook_status, since_ns, INT64_MAX),
+    WIRE_BOUNDED_INT(registry_hook_status, state, REGISTRY_HOOK_STATES - 1),
+    WIRE_BOUNDED_INT(registry_hook_status, since_ns, INT64_MAX),
     WIRE_BOOL(registry_hook_status, running),
     WIRE_INT(registry_hook_status, runs),
     WIRE_INT(registry_hook_status, failures),
@@ -156,8 +156,8 @@ const struct wire_layout registry_message_hook_status = LAYOUT(
 static const struct wire_field exec_goal_fields[] = {
     WIRE_TEXT(registry_exec_goal, name),
     WIRE_INT(registry_exec_goal, serial),
-    WIRE_UPTO(registry_exec_goal, timeout_ns, INT64_MAX),
-    WIRE_BLOCK(registry_exec_goal, argv, argv_bytes),
+    WIRE_BOUNDED_INT(registry_exec_goal, timeout_ns, INT64_MAX),
+    WIRE_VARIABLE_BYTES(registry_exec_goal, argv, argv_bytes),
     WIRE_END,
 };
 
@@ -167,7 +167,7 @@ const struct wire_layout registry_message_exec_goal =
 static const struct wire_field exec_status_fields[] = {
     WIRE_TEXT(registry_exec_status, name),
     WIRE_INT(registry_exec_status, serial),
-    WIRE_UPTO(registry_exec_status, outcome, REGISTRY_EXEC_OUTCOMES - 1),
+    WIRE_BOUNDED_INT(registry_exec_status, outcome, REGISTRY_EXEC_OUTCOMES - 1),
     WIRE_INT(registry_exec_status, code),
     WIRE_TEXT(registry_exec_status, output),
     WIRE_END,

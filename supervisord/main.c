@@ -176,15 +176,15 @@ static void handle_signal(void *owner, int signal_number, struct monotime now)
     struct err err;
 
     if (signal_number == SIGHUP) {
-        service_reloading(&daemon->core.service, now);
+        systemd_notify_reloading(&daemon->core.service, now);
         if (core_reload(&daemon->core, now, &err) < 0)
             log_err("reload refused", "mistakes=\"%s\"",
                     log_quote(err.text, quoted_errors, sizeof(quoted_errors)));
-        service_ready(&daemon->core.service);
+        systemd_notify_ready(&daemon->core.service);
         return;
     }
     daemon->core.world.stopping = true;
-    service_stopping(&daemon->core.service);
+    systemd_notify_stopping(&daemon->core.service);
     loop_stop(daemon->loop, 0);
 }
 
@@ -219,7 +219,7 @@ static void handle_settings_change(void *owner)
 static int open_listeners(struct daemon *daemon, struct err *err)
 {
     static const int signals[] = {SIGTERM, SIGINT, SIGHUP, 0};
-    int r = loop_signals(daemon->loop, signals, handle_signal, daemon);
+    int r = loop_watch_signals(daemon->loop, signals, handle_signal, daemon);
 
     if (r < 0)
         return err_set(err, -r, "cannot take signals");
@@ -241,7 +241,8 @@ static int open_listeners(struct daemon *daemon, struct err *err)
 
 static int run_daemon(const struct options *options)
 {
-    const struct confine_params confinement = {.user = PROCESS_REGHAD_USER, .group = PROCESS_GROUP};
+    const struct confine_params confinement = {.user = PROCESS_REGHAD_USER,
+                                               .group = PROCESS_SOCKET_GROUP};
     struct daemon *daemon = calloc(1, sizeof(*daemon));
     struct err err = {{0}};
     int status = EXIT_FAILURE;
@@ -273,7 +274,7 @@ static int run_daemon(const struct options *options)
         log_err("cannot start", "reason=\"%s\"", err.text);
     } else {
         log_info("started", "version=%s configuration=%s", REGHA_VERSION, options->path);
-        service_ready(&daemon->core.service);
+        systemd_notify_ready(&daemon->core.service);
         status = loop_run(daemon->loop);
         log_info("stopped", "status=%d", status);
     }
@@ -320,7 +321,7 @@ static int import_files(struct options *options)
     memcpy(arguments + 2, options->imports, sizeof(options->imports));
     if (process_find_program("", "regha-import", path, &err) == 0) {
         execv(path, arguments);
-        err_errno(&err, "cannot run %s", path);
+        err_set_from_errno(&err, "cannot run %s", path);
     }
     fprintf(stderr, "reghad: %s\n", err.text);
     return IMPORT_FAILED;

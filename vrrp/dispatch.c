@@ -360,7 +360,7 @@ static bool open_socket(struct vrrp_rx *rx, unsigned ifindex, struct monotime no
         log_listen_failure(rx, &err, now);
         return false;
     }
-    rx->io = (struct loop_io){.name = "adverts", .fd = fd, .handle = handle_readable, .owner = rx};
+    rx->io = (struct loop_io){.name = "adverts", .fd = fd, .handler = handle_readable, .owner = rx};
     rx->ifindex = ifindex;
     rx->last_drained = now;
     rx->vrids = vrids;

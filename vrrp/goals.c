@@ -21,10 +21,10 @@ static void send_state(struct vrrp_goals *goals, struct channel_peer *peer,
 
 static void send_process_state(struct vrrp_goals *goals, struct channel_peer *peer)
 {
-    struct process_state state;
+    struct process_stats state;
 
-    process_state_read(goals->routers->shared.loop, &state);
-    send_state(goals, peer, &process_state_layout, &state);
+    process_read_stats(goals->routers->shared.loop, &state);
+    send_state(goals, peer, &process_stats_layout, &state);
 }
 
 static void send_conflicts(struct vrrp_goals *goals, struct channel_peer *peer,
@@ -192,14 +192,14 @@ int vrrp_goals_open(struct vrrp_goals *goals, const struct vrrp_goals_access *ac
     struct loop *loop = goals->routers->shared.loop;
     const struct channel_server_params params = {
         .path = access->path,
-        .users = {access->user},
-        .user_count = 1,
+        .allowed_uids = {access->user},
+        .allowed_uid_count = 1,
         .group = access->group,
         .goal_layouts = layouts,
         .owner = goals,
         .on_connected = handle_connected,
         .on_goals_received = handle_goals,
-        .closed = handle_closed,
+        .on_disconnected = handle_closed,
     };
 
     goals->ring.loop = loop;

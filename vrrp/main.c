@@ -32,7 +32,7 @@
 #include "base/os/confine.h"
 #include "base/os/options.h"
 #include "base/os/process.h"
-#include "base/os/service.h"
+#include "base/os/systemd_notify.h"
 #include "vrrp/goals.h"
 #include "vrrp/net_client.h"
 #include "vrrp/realtime.h"
@@ -50,7 +50,7 @@
 
 struct program {
     struct loop *loop;
-    struct service service;
+    struct systemd_notifier service;
     struct vrrp_routers routers;
     struct vrrp_peers peers;
     struct vrrp_goals goals;
@@ -74,11 +74,11 @@ static void notify_systemd_status(struct program *program)
 
     for (const struct vrrp_router *router = program->routers.first; router; router = router->next)
         state_counts[vrrp_router_state(router)]++;
-    service_status(&program->service, "active %u, backup %u, initialize %u%s%s",
-                   state_counts[VRRP_ACTIVE], state_counts[VRRP_BACKUP],
-                   state_counts[VRRP_INITIALIZE],
-                   program->routers.shared.orphaned ? ", orphaned" : "",
-                   program->routers.shared.kernel_ready ? "" : ", without regha-net");
+    systemd_notify_status(&program->service, "active %u, backup %u, initialize %u%s%s",
+                          state_counts[VRRP_ACTIVE], state_counts[VRRP_BACKUP],
+                          state_counts[VRRP_INITIALIZE],
+                          program->routers.shared.orphaned ? ", orphaned" : "",
+                          program->routers.shared.kernel_ready ? "" : ", without regha-net");
 }
 
 /*
@@ -132,7 +132,7 @@ static void handle_signal(void *owner, int signal, struct monotime now)
     if (program->stopping)
         return;
     program->stopping = program->goals.stopping = true;
-    service_stopping(&program->service);
+    systemd_notify_stopping(&program->service);
     log_info("stopping: resigns everywhere", "");
     vrrp_routers_stop(&program->routers, now);
     vrrp_peers_announce_shutdown(&program->peers, now);
@@ -161,8 +161,8 @@ static int drop_privileges(struct err *err)
          * scheduling; see realtime.h.
          */
         .optional_capabilities = {CAP_SYS_NICE, CAP_IPC_LOCK},
-        .optional_count = 2,
-        .group = PROCESS_GROUP,
+        .optional_capability_count = 2,
+        .group = PROCESS_SOCKET_GROUP,
     };
 
     return confine_self(&params, err);
@@ -197,13 +197,13 @@ static int start_program(struct program *program, struct err *err)
         r = loop_new(LOOP_STALL_THRESHOLD_NS, &program->loop, err);
     if (r < 0)
         return r;
-    r = loop_signals(program->loop, signals, handle_signal, program);
+    r = loop_watch_signals(program->loop, signals, handle_signal, program);
     if (r < 0)
         return err_set(err, -r, "cannot wait for signals: %s", strerror(-r));
     /* No real-time scheduling until a short advert interval is configured. */
     vrrp_realtime_configure(INT64_MAX);
-    service_start(&program->service, program->loop);
-    loop_set_pass_end(program->loop, handle_loop_iteration_end, program);
+    systemd_notify_init(&program->service, program->loop);
+    loop_set_iteration_end_callback(program->loop, handle_loop_iteration_end, program);
     loop_timer_init(&program->stop_timer, "stop", handle_stop_timeout, program);
     vrrp_routers_init(&program->routers, program->loop, STATE_DIR);
     r = vrrp_peers_init(&program->peers, &program->routers, err);
@@ -235,13 +235,13 @@ int main(int argc, char **argv)
     int status = options_parse(argc, argv, PROGRAM_NAME, PROGRAM_DESCRIPTION, &level);
 
     if (status != 0)
-        return status == OPTIONS_DONE ? EXIT_SUCCESS : OPTIONS_USAGE;
+        return status == OPTIONS_EXIT_SUCCESSFULLY ? EXIT_SUCCESS : OPTIONS_USAGE_ERROR;
     log_open(PROGRAM_NAME, level);
     if (start_program(&program, &err) < 0) {
         log_err("regha-vrrp cannot start", "reason=\"%s\"", err.text);
         return EXIT_FAILURE;
     }
-    service_ready(&program.service);
+    systemd_notify_ready(&program.service);
     log_info("regha-vrrp is ready", "version=%s", REGHA_VERSION);
     status = loop_run(program.loop);
     finish_program(&program);

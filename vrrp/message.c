@@ -17,8 +17,8 @@
     LAYOUT_OF(message, vrrp_##message, type_, version_, fields_)
 
 #define ADDRESS(owner, name)                                                                       \
-    WIRE_UPTO(owner, name.family, AF_INET6), WIRE_UPTO(owner, name.prefix_bits, 128),              \
-        WIRE_BYTES(owner, name.bytes)
+    WIRE_BOUNDED_INT(owner, name.family, AF_INET6),                                                \
+        WIRE_BOUNDED_INT(owner, name.prefix_bits, 128), WIRE_BYTES(owner, name.bytes)
 
 /* A fixed-size array is encoded as its individual elements. */
 #define FOUR_INTS(owner, array, first)                                                             \
@@ -35,11 +35,11 @@ static const struct wire_field goal_fields[] = {
     WIRE_TEXT(vrrp_goal, params.group),
     WIRE_TEXT(vrrp_goal, params.interface),
     WIRE_INT(vrrp_goal, params.vrid),
-    WIRE_UPTO(vrrp_goal, params.family, AF_INET6),
-    WIRE_UPTO(vrrp_goal, params.version, 3),
+    WIRE_BOUNDED_INT(vrrp_goal, params.family, AF_INET6),
+    WIRE_BOUNDED_INT(vrrp_goal, params.version, 3),
     WIRE_INT(vrrp_goal, params.priority),
-    WIRE_UPTO(vrrp_goal, params.transport, VRRP_TRANSPORT_UNICAST),
-    WIRE_UPTO(vrrp_goal, params.checksum, VRRP_CHECKSUM_RFC9568),
+    WIRE_BOUNDED_INT(vrrp_goal, params.transport, VRRP_TRANSPORT_UNICAST),
+    WIRE_BOUNDED_INT(vrrp_goal, params.checksum, VRRP_CHECKSUM_RFC9568),
     WIRE_BOOL(vrrp_goal, params.preempt),
     WIRE_BOOL(vrrp_goal, params.virtual_mac),
     WIRE_ARRAY(vrrp_goal, params.addresses, params.address_count, wire_address_fields),
@@ -47,19 +47,19 @@ static const struct wire_field goal_fields[] = {
     WIRE_BOOL(vrrp_goal, params.accept_any_source),
     WIRE_ARRAY(vrrp_goal, params.peers, params.peer_count, wire_address_fields),
     WIRE_ARRAY(vrrp_goal, params.foreign, params.foreign_count, wire_address_fields),
-    WIRE_UPTO(vrrp_goal, params.password_bytes, VRRP_PARAMS_PASSWORD_BYTES),
+    WIRE_BOUNDED_INT(vrrp_goal, params.password_bytes, VRRP_PARAMS_PASSWORD_BYTES),
     WIRE_BYTES(vrrp_goal, params.password),
-    WIRE_UPTO(vrrp_goal, params.advert_interval_ns, VRRP_PARAMS_ADVERT_INTERVAL_MAX_NS),
-    WIRE_UPTO(vrrp_goal, params.preempt_delay_ns, INT64_MAX),
-    WIRE_UPTO(vrrp_goal, params.link_delay_ns, INT64_MAX),
-    WIRE_UPTO(vrrp_goal, params.guard_ns, INT64_MAX),
+    WIRE_BOUNDED_INT(vrrp_goal, params.advert_interval_ns, VRRP_PARAMS_ADVERT_INTERVAL_MAX_NS),
+    WIRE_BOUNDED_INT(vrrp_goal, params.preempt_delay_ns, INT64_MAX),
+    WIRE_BOUNDED_INT(vrrp_goal, params.link_delay_ns, INT64_MAX),
+    WIRE_BOUNDED_INT(vrrp_goal, params.guard_ns, INT64_MAX),
     WIRE_INT(vrrp_goal, params.announce_repeat),
-    WIRE_UPTO(vrrp_goal, params.announce_refresh_ns, INT64_MAX),
+    WIRE_BOUNDED_INT(vrrp_goal, params.announce_refresh_ns, INT64_MAX),
     WIRE_INT(vrrp_goal, priority),
     WIRE_BOOL(vrrp_goal, candidate),
     WIRE_BOOL(vrrp_goal, yield),
     WIRE_BOOL(vrrp_goal, successor),
-    WIRE_UPTO(vrrp_goal, orphan_grace_ns, INT64_MAX),
+    WIRE_BOUNDED_INT(vrrp_goal, orphan_grace_ns, INT64_MAX),
     WIRE_END,
 };
 LAYOUT(goal, VRRP_MESSAGE_GOAL, 5, goal_fields);
@@ -68,8 +68,8 @@ static const struct wire_field status_fields[] = {
     WIRE_TEXT(vrrp_status, name),
     WIRE_TEXT(vrrp_status, interface),
     WIRE_INT(vrrp_status, vrid),
-    WIRE_UPTO(vrrp_status, family, AF_INET6),
-    WIRE_UPTO(vrrp_status, state, VRRP_STATES - 1),
+    WIRE_BOUNDED_INT(vrrp_status, family, AF_INET6),
+    WIRE_BOUNDED_INT(vrrp_status, state, VRRP_STATES - 1),
     WIRE_INT(vrrp_status, priority),
     WIRE_BOOL(vrrp_status, candidate),
     WIRE_BOOL(vrrp_status, orphaned),
@@ -89,10 +89,10 @@ LAYOUT(status, VRRP_MESSAGE_STATUS, 4, status_fields);
 static const struct wire_field transition_fields[] = {
     WIRE_TEXT(vrrp_transition, name),
     WIRE_INT(vrrp_transition, vrid),
-    WIRE_UPTO(vrrp_transition, family, AF_INET6),
-    WIRE_UPTO(vrrp_transition, from, VRRP_STATES - 1),
-    WIRE_UPTO(vrrp_transition, to, VRRP_STATES - 1),
-    WIRE_UPTO(vrrp_transition, reason, VRRP_REASONS - 1),
+    WIRE_BOUNDED_INT(vrrp_transition, family, AF_INET6),
+    WIRE_BOUNDED_INT(vrrp_transition, from, VRRP_STATES - 1),
+    WIRE_BOUNDED_INT(vrrp_transition, to, VRRP_STATES - 1),
+    WIRE_BOUNDED_INT(vrrp_transition, reason, VRRP_REASONS - 1),
     WIRE_INT(vrrp_transition, at_ns),
     WIRE_INT(vrrp_transition, last_advert_ns),
     WIRE_END,
@@ -102,7 +102,7 @@ LAYOUT(transition, VRRP_MESSAGE_TRANSITION, 1, transition_fields);
 static const struct wire_field counters_fields[] = {
     WIRE_TEXT(vrrp_counters, name),
     WIRE_INT(vrrp_counters, vrid),
-    WIRE_UPTO(vrrp_counters, family, AF_INET6),
+    WIRE_BOUNDED_INT(vrrp_counters, family, AF_INET6),
     WIRE_INT(vrrp_counters, adverts_sent),
     WIRE_INT(vrrp_counters, adverts_received),
     WIRE_INT(vrrp_counters, adverts_late),
@@ -139,27 +139,27 @@ static const struct wire_field node_fields[] = {
 };
 
 static const struct wire_field cluster_fields[] = {
-    WIRE_UPTO(vrrp_cluster_goal, self, VRRP_CLUSTER_NODES - 1),
+    WIRE_BOUNDED_INT(vrrp_cluster_goal, self, VRRP_CLUSTER_NODES - 1),
     WIRE_INT(vrrp_cluster_goal, port),
-    WIRE_UPTO(vrrp_cluster_goal, heartbeat_ns, INT64_MAX),
+    WIRE_BOUNDED_INT(vrrp_cluster_goal, heartbeat_ns, INT64_MAX),
     WIRE_ARRAY(vrrp_cluster_goal, keys, key_count, key_fields),
     WIRE_ARRAY(vrrp_cluster_goal, nodes, node_count, node_fields),
-    WIRE_BLOCK(vrrp_cluster_goal, blob, blob_bytes),
+    WIRE_VARIABLE_BYTES(vrrp_cluster_goal, blob, blob_bytes),
     WIRE_END,
 };
 LAYOUT_OF(cluster, vrrp_cluster_goal, VRRP_MESSAGE_CLUSTER, 2, cluster_fields);
 
 static const struct wire_field router_fields[] = {
     WIRE_INT(vrrp_peer_router, vrid),
-    WIRE_UPTO(vrrp_peer_router, family, AF_INET6),
-    WIRE_UPTO(vrrp_peer_router, state, VRRP_STATES - 1),
+    WIRE_BOUNDED_INT(vrrp_peer_router, family, AF_INET6),
+    WIRE_BOUNDED_INT(vrrp_peer_router, state, VRRP_STATES - 1),
     WIRE_INT(vrrp_peer_router, priority),
     WIRE_END,
 };
 
 static const struct wire_field peer_fields[] = {
     WIRE_TEXT(vrrp_peer_state, name),
-    WIRE_UPTO(vrrp_peer_state, node, VRRP_CLUSTER_NODES - 1),
+    WIRE_BOUNDED_INT(vrrp_peer_state, node, VRRP_CLUSTER_NODES - 1),
     WIRE_BOOL(vrrp_peer_state, reachable),
     WIRE_BOOL(vrrp_peer_state, leaving),
     WIRE_INT(vrrp_peer_state, seen_ns),
@@ -174,7 +174,7 @@ static const struct wire_field peer_fields[] = {
     ADDRESS(vrrp_peer_state, unlisted_node),
     WIRE_INT(vrrp_peer_state, unlisted_node_ns),
     WIRE_ARRAY(vrrp_peer_state, routers, router_count, router_fields),
-    WIRE_BLOCK(vrrp_peer_state, blob, blob_bytes),
+    WIRE_VARIABLE_BYTES(vrrp_peer_state, blob, blob_bytes),
     WIRE_END,
 };
 static_assert(VRRP_FRAME_DROPS == 9, "peer_fields lists each reason");
@@ -183,20 +183,20 @@ LAYOUT_OF(peer, vrrp_peer_state, VRRP_MESSAGE_PEER, 3, peer_fields);
 static const struct wire_field conflict_fields[] = {
     WIRE_TEXT(vrrp_address_conflict, name),
     WIRE_TEXT(vrrp_address_conflict, interface),
-    WIRE_UPTO(vrrp_address_conflict, family, AF_INET6),
+    WIRE_BOUNDED_INT(vrrp_address_conflict, family, AF_INET6),
     WIRE_BOOL(vrrp_address_conflict, held),
     ADDRESS(vrrp_address_conflict, address),
     WIRE_BYTES(vrrp_address_conflict, mac),
     ADDRESS(vrrp_address_conflict, source),
     WIRE_INT(vrrp_address_conflict, count),
-    WIRE_UPTO(vrrp_address_conflict, at_ns, INT64_MAX),
+    WIRE_BOUNDED_INT(vrrp_address_conflict, at_ns, INT64_MAX),
     WIRE_END,
 };
 LAYOUT(address_conflict, VRRP_MESSAGE_CONFLICT, 1, conflict_fields);
 
 static const struct wire_field ring_node_fields[] = {
     WIRE_INT(vrrp_ring_node, id),
-    WIRE_UPTO(vrrp_ring_node, path, VRRP_RING_BROKEN),
+    WIRE_BOUNDED_INT(vrrp_ring_node, path, VRRP_RING_BROKEN),
     WIRE_END,
 };
 

@@ -86,16 +86,16 @@ int vrrp_net_client_open(struct vrrp_net_client *client, struct vrrp_routers *ro
                          const char *path, uid_t server_user, struct err *err)
 {
     static const struct wire_layout *const message_layouts[] = {
-        &process_state_layout, &kernel_message_status, &kernel_message_link, &kernel_message_macs,
+        &process_stats_layout, &kernel_message_status, &kernel_message_link, &kernel_message_macs,
         NULL};
     const struct channel_client_params params = {
         .path = path,
-        .server_user = server_user,
+        .server_uid = server_user,
         .state_layouts = message_layouts,
         .owner = client,
-        .received = handle_net_message,
-        .ready = handle_connected,
-        .lost = handle_disconnected,
+        .on_state_received = handle_net_message,
+        .on_ready = handle_connected,
+        .on_disconnected = handle_disconnected,
     };
 
     client->routers = routers;

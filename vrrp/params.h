@@ -24,8 +24,8 @@
 #define VRRP_PARAMS_PASSWORD_BYTES      8 /* Bytes of authentication data in version 2. */
 
 /* Max Advertise Interval is 12 bits of centiseconds. */
-#define VRRP_PARAMS_ADVERT_INTERVAL_MIN_NS (1 * NS_PER_CS)
-#define VRRP_PARAMS_ADVERT_INTERVAL_MAX_NS (4095 * NS_PER_CS)
+#define VRRP_PARAMS_ADVERT_INTERVAL_MIN_NS (1 * NS_PER_CENTISECOND)
+#define VRRP_PARAMS_ADVERT_INTERVAL_MAX_NS (4095 * NS_PER_CENTISECOND)
 
 /*
  * Priorities 1 to 8 are the degraded range, and configured priorities are higher. A node without a

@@ -176,7 +176,7 @@ static struct vrrp_outbox_packet *new_packet(const struct vrrp_sender *sender, s
 
     packet->fd = socket->fd;
     packet->destination_bytes =
-        address_to_socket(&socket->destination, 0, socket->ifindex, &packet->destination);
+        address_to_sockaddr(&socket->destination, 0, socket->ifindex, &packet->destination);
     packet->on_error = NULL;
     packet->owner = NULL;
     return packet;

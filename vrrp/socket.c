@@ -34,7 +34,7 @@ static int set_options(int fd, uint8_t family, const struct option *options, str
     for (const struct option *option = options; option->label; option++)
         if (option->level != other_level &&
             setsockopt(fd, option->level, option->name, &option->value, sizeof(option->value)) < 0)
-            return err_errno(err, "cannot set %s on a VRRP socket", option->label);
+            return err_set_from_errno(err, "cannot set %s on a VRRP socket", option->label);
     return 0;
 }
 
@@ -44,7 +44,7 @@ static int attach_filter(int fd, struct sock_filter *instructions, unsigned shor
     const struct sock_fprog program = {count, instructions};
 
     if (setsockopt(fd, SOL_SOCKET, SO_ATTACH_FILTER, &program, sizeof(program)) < 0)
-        return err_errno(err, "cannot filter a VRRP socket");
+        return err_set_from_errno(err, "cannot filter a VRRP socket");
     return 0;
 }
 
@@ -72,12 +72,12 @@ static int open_on_interface(const struct vrrp_socket_iface *iface, struct err *
     CLEANUP(cleanup_close)
     int fd = socket(iface->family, SOCK_RAW | SOCK_CLOEXEC | SOCK_NONBLOCK, VRRP_PACKET_PROTOCOL);
     if (fd < 0)
-        return err_errno(err, "cannot open a raw VRRP socket");
+        return err_set_from_errno(err, "cannot open a raw VRRP socket");
     const int r = attach_filter(fd, drop_all, 1, err);
     if (r < 0)
         return r;
     if (setsockopt(fd, SOL_SOCKET, SO_BINDTODEVICE, iface->interface, (socklen_t)length_bytes) < 0)
-        return err_errno(err, "cannot bind a VRRP socket to %s", iface->interface);
+        return err_set_from_errno(err, "cannot bind a VRRP socket to %s", iface->interface);
     return cleanup_take_fd(&fd);
 }
 
@@ -101,9 +101,9 @@ static int join_multicast_group(int fd, const struct vrrp_socket_iface *iface, s
     struct group_req request = {.gr_interface = iface->ifindex};
     const int level = iface->family == AF_INET6 ? IPPROTO_IPV6 : IPPROTO_IP;
 
-    (void)address_to_socket(&group, 0, iface->ifindex, &request.gr_group);
+    (void)address_to_sockaddr(&group, 0, iface->ifindex, &request.gr_group);
     if (setsockopt(fd, level, MCAST_JOIN_GROUP, &request, sizeof(request)) < 0)
-        return err_errno(err, "cannot join the VRRP group on %s", iface->interface);
+        return err_set_from_errno(err, "cannot join the VRRP group on %s", iface->interface);
     return 0;
 }
 
@@ -141,7 +141,7 @@ static int set_multicast_interface(int fd, const struct vrrp_socket_iface *iface
                       ? setsockopt(fd, IPPROTO_IPV6, IPV6_MULTICAST_IF, &ipv6, sizeof(ipv6))
                       : setsockopt(fd, IPPROTO_IP, IP_MULTICAST_IF, &ipv4, sizeof(ipv4));
 
-    return r < 0 ? err_errno(err, "cannot send multicast on %s", iface->interface) : 0;
+    return r < 0 ? err_set_from_errno(err, "cannot send multicast on %s", iface->interface) : 0;
 }
 
 int vrrp_socket_open_send(const struct vrrp_socket_iface *iface, const struct address *source,
@@ -172,7 +172,7 @@ int vrrp_socket_open_send(const struct vrrp_socket_iface *iface, const struct ad
     static const struct option freebind_options[] = {
         {IPPROTO_IPV6, IPV6_FREEBIND, 1, "IPV6_FREEBIND"}, {0}};
     struct sockaddr_storage from;
-    const socklen_t from_bytes = address_to_socket(source, 0, iface->ifindex, &from);
+    const socklen_t from_bytes = address_to_sockaddr(source, 0, iface->ifindex, &from);
     char text[ADDRESS_TEXT_BYTES];
     CLEANUP(cleanup_close)
     int fd = open_on_interface(iface, err);
@@ -188,7 +188,7 @@ int vrrp_socket_open_send(const struct vrrp_socket_iface *iface, const struct ad
         return r;
     /* bind() fails while the address is tentative (RFC 4862 section 5.4). */
     if (bind(fd, (const struct sockaddr *)&from, from_bytes) < 0)
-        return err_errno(err, "cannot send from %s", address_format_host(source, text));
+        return err_set_from_errno(err, "cannot send from %s", address_format_host(source, text));
     return cleanup_take_fd(&fd);
 }
 
@@ -205,8 +205,8 @@ bool vrrp_socket_is_source_usable(const struct vrrp_socket_iface *iface,
 {
     const struct address group = vrrp_packet_multicast_group(source->family);
     struct sockaddr_storage from, to;
-    const socklen_t from_bytes = address_to_socket(source, 0, iface->ifindex, &from);
-    const socklen_t to_bytes = address_to_socket(&group, 0, iface->ifindex, &to);
+    const socklen_t from_bytes = address_to_sockaddr(source, 0, iface->ifindex, &from);
+    const socklen_t to_bytes = address_to_sockaddr(&group, 0, iface->ifindex, &to);
     struct err err;
     CLEANUP(cleanup_close)
     int fd = open_on_interface(iface, &err);

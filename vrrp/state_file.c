@@ -57,7 +57,7 @@ static int read_boot_id(char boot_id[BOOT_ID_BYTES], struct err *err)
 
     memset(boot_id, 0, BOOT_ID_BYTES);
     if (fd < 0 || read(fd, boot_id, BOOT_ID_BYTES - 1) <= 0)
-        return err_errno(err, "cannot read %s", BOOT_ID_PATH);
+        return err_set_from_errno(err, "cannot read %s", BOOT_ID_PATH);
     return 0;
 }
 
@@ -76,7 +76,7 @@ int vrrp_state_file_open(struct vrrp_state_file *file, const char *dir,
     CLEANUP(cleanup_close)
     int fd = open(file->path, O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
     if (fd < 0)
-        return err_errno(err, "cannot open %s", file->path);
+        return err_set_from_errno(err, "cannot open %s", file->path);
     /*
      * Allocate the whole file: writing to a mapped page that the file system has no space for
      * raises SIGBUS.
@@ -86,7 +86,7 @@ int vrrp_state_file_open(struct vrrp_state_file *file, const char *dir,
         return err_set(err, error, "cannot make room in %s: %s", file->path, strerror(error));
     void *page = mmap(NULL, sizeof(*file->page), PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
     if (page == MAP_FAILED)
-        return err_errno(err, "cannot map %s", file->path);
+        return err_set_from_errno(err, "cannot map %s", file->path);
 
     file->page = page;
     if (file->page->magic != STATE_FILE_MAGIC ||

@@ -128,7 +128,7 @@ static int watch_socket(CURL *easy, curl_socket_t fd, int what, void *owner, voi
         if (watch == NULL)
             return -1;
         watch->io = (struct loop_io){
-            .name = "probe transfer", .fd = fd, .handle = handle_socket, .owner = shard};
+            .name = "probe transfer", .fd = fd, .handler = handle_socket, .owner = shard};
         curl_multi_assign(shard->multi, fd, watch);
     }
     return loop_io_start(curl->loop, &watch->io,

@@ -199,7 +199,7 @@ static int set_s3_request(struct probe_http *http)
         return -ENOMEM;
     http->has_s3_ca = config->ca_file[0] != '\0' || config->ca_directory[0] != '\0';
     const int r =
-        s3_prepare(http->easy, config, &http->request.s3_request, &http->s3_headers, &err);
+        s3_prepare_request(http->easy, config, &http->request.s3_request, &http->s3_headers, &err);
     if (r < 0)
         (void)snprintf(http->error_detail, sizeof(http->error_detail), "%s", err.text);
     return r;

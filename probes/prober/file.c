@@ -145,7 +145,7 @@ static int helper_main(void *unused)
 
     (void)unused;
     (void)prctl(PR_SET_NAME, "reghad-file", 0, 0, 0);
-    loop_signals_reset();
+    loop_reset_signals();
     while (recv(STDIN_FILENO, &request, sizeof(request), 0) == (ssize_t)sizeof(request)) {
         reply = (struct reply){.serial = request.serial};
         check_path(request.path, &reply.facts);
@@ -311,7 +311,7 @@ static int file_open(struct probe_prober *prober)
     struct file *const file = (struct file *)prober;
 
     file->io = (struct loop_io){
-        .name = "probe file", .fd = -1, .handle = handle_helper_reply, .owner = file};
+        .name = "probe file", .fd = -1, .handler = handle_helper_reply, .owner = file};
     return 0;
 }
 

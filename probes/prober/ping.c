@@ -250,7 +250,7 @@ static int ping_open(struct probe_prober *prober)
     struct ping *const ping = (struct ping *)prober;
 
     ping->io =
-        (struct loop_io){.name = "probe echo", .fd = -1, .handle = handle_socket, .owner = ping};
+        (struct loop_io){.name = "probe echo", .fd = -1, .handler = handle_socket, .owner = ping};
     /* If getrandom() fails, the token stays 0 and only the sequence number identifies replies. */
     (void)!getrandom(&ping->echo.token, sizeof(ping->echo.token), GRND_NONBLOCK);
     return 0;

@@ -176,7 +176,7 @@ static int redis_open(struct probe_prober *prober)
     struct redis *const redis = (struct redis *)prober;
 
     redis->io =
-        (struct loop_io){.name = "probe answer", .fd = -1, .handle = handle_reply, .owner = redis};
+        (struct loop_io){.name = "probe answer", .fd = -1, .handler = handle_reply, .owner = redis};
     redis_reload(prober);
     return probe_http_new(prober, handle_connected, &redis->http);
 }

@@ -345,7 +345,7 @@ int registry_bus_open(struct loop *loop, struct registry_bus **ret_bus, struct e
     if (bus == NULL)
         return err_set(err, ENOMEM, "no memory for the system bus");
     bus->loop = loop;
-    bus->io = (struct loop_io){.name = "bus", .fd = -1, .handle = handle_io, .owner = bus};
+    bus->io = (struct loop_io){.name = "bus", .fd = -1, .handler = handle_io, .owner = bus};
     loop_timer_init(&bus->timer, "bus", handle_timer, bus);
     /* Calls wait in the bus's queue until it is connected. */
     (void)connect_bus(bus);

@@ -149,8 +149,8 @@ void registry_exec_init(struct registry_exec *exec, struct loop *loop,
         .owner = owner,
         .cgroup_suffix = "",
         .process = REGISTRY_PROCESS_NONE,
-        .exit_io = {.name = "registry-end", .fd = -1, .handle = handle_exit, .owner = exec},
-        .start_io = {.name = "registry-start", .fd = -1, .handle = handle_start, .owner = exec},
+        .exit_io = {.name = "registry-end", .fd = -1, .handler = handle_exit, .owner = exec},
+        .start_io = {.name = "registry-start", .fd = -1, .handler = handle_start, .owner = exec},
     };
     loop_timer_init(&exec->reap_timer, "registry-reap", handle_reap_timer, exec);
 }
@@ -178,7 +178,7 @@ static int release_child(struct registry_exec *exec, struct err *err)
         return err_set(err, -r, "cannot watch the process");
     exec->events->forked(exec->owner, &exec->process);
     if (send(exec->start_io.fd, "g", 1, MSG_NOSIGNAL | MSG_DONTWAIT) < 0)
-        return err_errno(err, "cannot let the process go");
+        return err_set_from_errno(err, "cannot let the process go");
     return 0;
 }
 
@@ -188,7 +188,7 @@ int registry_exec_start(struct registry_exec *exec, const struct registry_cgroup
     int sockets[2];
 
     if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, sockets) < 0)
-        return err_errno(err, "cannot make a pair of sockets");
+        return err_set_from_errno(err, "cannot make a pair of sockets");
     CLEANUP(cleanup_close)
     int child_socket = sockets[1];
     struct child child = {start, exec->cgroup, child_socket};

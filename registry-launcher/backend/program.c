@@ -84,11 +84,11 @@ static int open_output(const char *name, struct err *err)
     int stream = open_journal_stream(name);
 
     if (null_fd < 0 || dup2(null_fd, STDIN_FILENO) < 0)
-        return err_errno(err, "cannot open /dev/null");
+        return err_set_from_errno(err, "cannot open /dev/null");
     if (stream >= 0 && dup2(stream, STDERR_FILENO) < 0)
-        return err_errno(err, "cannot set its output");
+        return err_set_from_errno(err, "cannot set its output");
     if (dup2(STDERR_FILENO, STDOUT_FILENO) < 0)
-        return err_errno(err, "cannot set its output");
+        return err_set_from_errno(err, "cannot set its output");
     return 0;
 }
 
@@ -143,7 +143,7 @@ static bool add_start_option_variables(const struct registry_backend_start *star
     if (start->readonly)
         result = registry_environment_add(environment, REGISTRY_ENVIRONMENT_READONLY);
     if (result == REGISTRY_ENVIRONMENT_OK && start->no_purging)
-        result = registry_environment_add(environment, REGISTRY_ENVIRONMENT_NO_PURGING);
+        result = registry_environment_add(environment, REGISTRY_ENVIRONMENT_NO_UPLOAD_PURGING);
     if (result == REGISTRY_ENVIRONMENT_OK && start->no_cache)
         result = registry_environment_disable_cache(environment);
     if (result != REGISTRY_ENVIRONMENT_OK)
@@ -154,7 +154,7 @@ static bool add_start_option_variables(const struct registry_backend_start *star
      * may be full.
      */
     else if (!registry_environment_has_prefix(environment, REGISTRY_ENVIRONMENT_OTEL_PREFIX))
-        (void)registry_environment_add(environment, REGISTRY_ENVIRONMENT_NO_TRACES);
+        (void)registry_environment_add(environment, REGISTRY_ENVIRONMENT_NO_TRACING);
     return result == REGISTRY_ENVIRONMENT_OK;
 }
 
@@ -162,11 +162,12 @@ void registry_program_exec_tool(const struct registry_backend_start *start, cons
                                 struct err *err)
 {
     struct registry_bundle_dir_program program;
-    char variable[sizeof(REGISTRY_ENVIRONMENT_PROGRAM "=") + REGISTRY_PATH_BYTES];
+    char variable[sizeof(REGISTRY_ENVIRONMENT_BINARY_VARIABLE "=") + REGISTRY_PATH_BYTES];
 
     if (!build_program(start, &program, err))
         return;
-    snprintf(variable, sizeof(variable), REGISTRY_ENVIRONMENT_PROGRAM "=%s", program.argv[0]);
+    snprintf(variable, sizeof(variable), REGISTRY_ENVIRONMENT_BINARY_VARIABLE "=%s",
+             program.argv[0]);
     /* If this fails, the executed tool cannot determine the registry's version. */
     (void)registry_environment_add(&program.environment, variable);
     program.argv[0] = path;

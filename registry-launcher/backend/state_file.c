@@ -23,22 +23,22 @@
 /* All launcher versions read this layout: only append fields, never change them. */
 static const struct wire_field state_fields[] = {
     WIRE_TEXT(registry_state_file, boot_id),
-    WIRE_UPTO(registry_state_file, pid, INT32_MAX),
+    WIRE_BOUNDED_INT(registry_state_file, pid, INT32_MAX),
     WIRE_INT(registry_state_file, start_ticks),
-    WIRE_UPTO(registry_state_file, started_ns, INT64_MAX),
-    WIRE_UPTO(registry_state_file, backend, REGISTRY_BACKEND_SYSTEMD),
+    WIRE_BOUNDED_INT(registry_state_file, started_ns, INT64_MAX),
+    WIRE_BOUNDED_INT(registry_state_file, backend, REGISTRY_BACKEND_SYSTEMD),
     WIRE_BOOL(registry_state_file, readonly),
     WIRE_BOOL(registry_state_file, no_purging),
     WIRE_TEXT(registry_state_file, digest),
     WIRE_TEXT(registry_state_file, bundle),
     WIRE_TEXT(registry_state_file, cgroup),
-    WIRE_UPTO(registry_state_file, draining.pid, INT32_MAX),
+    WIRE_BOUNDED_INT(registry_state_file, draining.pid, INT32_MAX),
     WIRE_INT(registry_state_file, draining.start_ticks),
-    WIRE_UPTO(registry_state_file, draining.deadline_ns, INT64_MAX),
+    WIRE_BOUNDED_INT(registry_state_file, draining.deadline_ns, INT64_MAX),
     WIRE_TEXT(registry_state_file, draining.cgroup),
     WIRE_BOOL(registry_state_file, second_unit),
     WIRE_BOOL(registry_state_file, no_cache),
-    WIRE_GROWS,
+    WIRE_END_EXTENSIBLE,
 };
 
 static const struct wire_layout state_layout = {
@@ -51,7 +51,7 @@ static const struct wire_layout state_layout = {
 
 /* Content of the file: wire messages, each prefixed with its 16-bit length. */
 struct state_buffer {
-    uint8_t bytes[2 * (2 + WIRE_MESSAGE_BYTES)];
+    uint8_t bytes[2 * (2 + WIRE_MESSAGE_BYTES_MAX)];
     size_t length_bytes;
 };
 
@@ -73,7 +73,7 @@ static int append_message(struct state_buffer *file, const struct wire_layout *l
                           const void *value)
 {
     uint8_t *out = file->bytes + file->length_bytes;
-    const int length = wire_encode(layout, value, out + 2, WIRE_MESSAGE_BYTES);
+    const int length = wire_encode(layout, value, out + 2, WIRE_MESSAGE_BYTES_MAX);
 
     if (length < 0)
         return length;
@@ -109,7 +109,8 @@ int registry_state_file_write(const char *dir, struct registry_state_file *state
     const char *name = goal->params.name;
     struct state_buffer file = {.length_bytes = 0};
     char path[PATH_MAX] = "", temp_path[PATH_MAX] = "";
-    const struct file_target target = {.path = path, .temporary_path = temp_path, .mode = 0600};
+    const struct file_replace_params target = {
+        .path = path, .temporary_path = temp_path, .mode = 0600};
     int r = read_boot_id(state->boot_id);
 
     if (r == 0)

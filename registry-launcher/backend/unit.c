@@ -238,7 +238,7 @@ void registry_unit_init(struct registry_unit *unit, struct loop *loop, const cha
         .owner = owner,
         .process = REGISTRY_PROCESS_NONE,
         .watch = {.owner = unit, .changed = handle_unit_changed, .queued = handle_queued},
-        .exit_io = {.name = "unit-end", .fd = -1, .handle = handle_exit, .owner = unit},
+        .exit_io = {.name = "unit-end", .fd = -1, .handler = handle_exit, .owner = unit},
     };
     loop_timer_init(&unit->poll_timer, "unit-check", handle_poll_timer, unit);
 }

@@ -14,7 +14,7 @@
 #include "base/cleanup.h"
 #include "base/digest.h"
 #include "base/file.h"
-#include "base/ipc/sealed.h"
+#include "base/ipc/sealed_memfd.h"
 #include "base/net/certificate.h"
 #include "base/registry_environment_file.h"
 #include "registry-launcher/goal_check.h"
@@ -53,7 +53,7 @@ static int capture_config(const struct registry_capture *capture, struct bundle 
 
     if (r < 0)
         return r;
-    const struct bundle_item item = {BUNDLE_CONFIG, "", file.bytes, file.length_bytes};
+    const struct bundle_item item = {BUNDLE_ITEM_CONFIG_FILE, "", file.bytes, file.length_bytes};
     return add_item(bundle, &item, err);
 }
 
@@ -67,10 +67,10 @@ static int capture_file(const struct registry_capture *capture, struct bundle *b
 {
     struct file file = {.bytes = NULL};
     const int r = read_file(capture, path, BUNDLE_BYTES_MAX, &file, err);
-    struct bundle_item item = {BUNDLE_FILE, path, file.bytes, file.length_bytes};
+    struct bundle_item item = {BUNDLE_ITEM_FILE, path, file.bytes, file.length_bytes};
 
     if (r == -ENOENT || r == -EISDIR) {
-        item.kind = r == -ENOENT ? BUNDLE_ABSENT : BUNDLE_DIR;
+        item.kind = r == -ENOENT ? BUNDLE_ITEM_MISSING_FILE : BUNDLE_ITEM_DIRECTORY;
         item.data = "";
     } else if (r < 0) {
         return r;
@@ -81,7 +81,7 @@ static int capture_file(const struct registry_capture *capture, struct bundle *b
 static int capture_files(const struct registry_capture *capture, struct bundle *bundle,
                          struct err *err)
 {
-    const char *paths[REGISTRY_GOAL_STRINGS_MAX + 1];
+    const char *paths[REGISTRY_STRING_LIST_MAX + 1];
     const size_t count =
         registry_goal_check_split(capture->params->files, capture->params->files_bytes, paths);
 
@@ -96,13 +96,13 @@ static int capture_files(const struct registry_capture *capture, struct bundle *
 static int capture_arguments(const struct registry_capture *capture, struct bundle *bundle,
                              struct err *err)
 {
-    const char *args[REGISTRY_GOAL_STRINGS_MAX + 1];
+    const char *args[REGISTRY_STRING_LIST_MAX + 1];
     const size_t count =
         registry_goal_check_split(capture->params->argv, capture->params->argv_bytes, args);
     int r = 0;
 
     for (size_t i = 0; i < count && r == 0; i++) {
-        const struct bundle_item item = {BUNDLE_ARGUMENT, "", args[i], strlen(args[i])};
+        const struct bundle_item item = {BUNDLE_ITEM_ARGUMENT, "", args[i], strlen(args[i])};
         r = add_item(bundle, &item, err);
     }
     return r;
@@ -119,7 +119,7 @@ static int capture_variable(struct bundle *bundle, const char *text, struct err 
 
     if (name == NULL)
         return err_set(err, EINVAL, "its environment is no list of NAME=value");
-    const struct bundle_item item = {BUNDLE_ENVIRONMENT, name, value + 1, strlen(value + 1)};
+    const struct bundle_item item = {BUNDLE_ITEM_ENV_VARIABLE, name, value + 1, strlen(value + 1)};
     return add_item(bundle, &item, err); /* `name` is not freed because the child exits soon. */
 }
 
@@ -164,7 +164,7 @@ static int capture_bundle(const struct registry_capture *capture,
         return err_set(err, EINVAL, "a file or a variable of the registry is named twice");
     digest_compute(bytes, size_bytes, result->digest);
     result->bundle_bytes = (uint32_t)size_bytes;
-    const int sealed_fd = sealed_new(bytes, size_bytes);
+    const int sealed_fd = sealed_memfd_new(bytes, size_bytes);
     return sealed_fd < 0
                ? err_set(err, -sealed_fd, "cannot make a memory file: %s", strerror(-sealed_fd))
                : sealed_fd;
@@ -220,7 +220,7 @@ static int64_t read_certificate_expiry(const char *path)
     if (path[0] == '\0' || file_read(path, BUNDLE_BYTES_MAX, &file, &err) < 0)
         return 0;
     /* `file` is not freed because the child exits soon. */
-    return certificate_expiry(file.bytes, file.length_bytes);
+    return certificate_read_expiry(file.bytes, file.length_bytes);
 }
 
 /* Runs in the helper process. */
@@ -266,7 +266,7 @@ static void parse_reply(struct registry_helper_reply *reply, const char *user,
                  "the configuration cannot be read by %.32s: %.100s", user, reply->failure);
     else if (result->error[0] == '\0' &&
              (!digest_is_valid(result->digest) || result->bundle_bytes > BUNDLE_BYTES_MAX ||
-              !sealed_is_valid(reply->fd, result->bundle_bytes)))
+              !sealed_memfd_is_valid(reply->fd, result->bundle_bytes)))
         snprintf(result->error, sizeof(result->error),
                  "the process that reads the configuration answers nonsense");
     if (result->error[0] == '\0')

@@ -8,7 +8,7 @@
 #include <unistd.h>
 
 #include "base/cleanup.h"
-#include "base/ipc/sealed.h"
+#include "base/ipc/sealed_memfd.h"
 #include "base/log.h"
 #include "registry-launcher/spawn/allowlist.h"
 
@@ -83,7 +83,7 @@ void registry_bundle_choice_receive(struct registry_bundle_choice *choice,
     CLEANUP(cleanup_close)
     int owned_fd = fd;
 
-    if (!sealed_is_valid(owned_fd, bundle->bundle_bytes)) {
+    if (!sealed_memfd_is_valid(owned_fd, bundle->bundle_bytes)) {
         log_err("a bundle did not come in sealed memory", "registry=%s", choice->goal->params.name);
         return;
     }
@@ -126,9 +126,9 @@ static int start_write(struct registry_bundle_choice *choice, int content_fd, st
     if (r == 0 && content_fd >= 0) {
         if (fstat(content_fd, &stat) == 0)
             job.length_bytes = (size_t)stat.st_size;
-        bytes = sealed_map(content_fd, job.length_bytes);
+        bytes = sealed_memfd_map(content_fd, job.length_bytes);
         if (bytes == NULL)
-            return err_errno(err, "cannot map the bundle");
+            return err_set_from_errno(err, "cannot map the bundle");
         job.bytes = bytes;
     }
     if (r == 0)

@@ -76,7 +76,7 @@ static int write_file(int dir_fd, const char *name, const char *bytes, size_t le
 static int write_config(int dir_fd, const char *path, const struct bundle *bundle)
 {
     const struct registry_bundle_paths path_rewrite = {.bundle = bundle, .dir = path};
-    const struct bundle_item *config = bundle_config(bundle);
+    const struct bundle_item *config = bundle_get_config_file(bundle);
     const size_t size_bytes = config->data_bytes + PATH_GROWTH_BYTES;
     char *text = malloc(size_bytes);
 
@@ -101,7 +101,7 @@ static int write_files(int dir_fd, const char *path, const struct registry_bundl
     int r = write_config(dir_fd, path, bundle);
 
     for (size_t i = 0; r == 0 && i < bundle->count; i++) {
-        if (bundle->items[i].kind != BUNDLE_FILE)
+        if (bundle->items[i].kind != BUNDLE_ITEM_FILE)
             continue;
         registry_bundle_paths_name(bundle, i, name);
         r = write_file(dir_fd, name, bundle->items[i].data, bundle->items[i].data_bytes);
@@ -182,13 +182,13 @@ static int write_dir(const struct registry_bundle_dir_job *job, const char *path
     CLEANUP(cleanup_close)
     int parent_fd = open(parent_path, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
     if (parent_fd < 0)
-        return err_errno(err, "cannot open %.100s", parent_path);
+        return err_set_from_errno(err, "cannot open %.100s", parent_path);
     remove_dir(parent_fd, TEMP_DIR_NAME);
     move_aside(parent_fd, TEMP_DIR_NAME);
     remove_dir(parent_fd, job->digest);
     move_aside(parent_fd, job->digest);
     if (mkdirat(parent_fd, TEMP_DIR_NAME, 0700) < 0)
-        return err_errno(err, "cannot make a folder in %.100s", parent_path);
+        return err_set_from_errno(err, "cannot make a folder in %.100s", parent_path);
     CLEANUP(cleanup_close)
     int dir_fd = openat(parent_fd, TEMP_DIR_NAME, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
     const int r = dir_fd < 0 ? -errno : write_files(dir_fd, path, job, bundle);
@@ -196,7 +196,7 @@ static int write_dir(const struct registry_bundle_dir_job *job, const char *path
         return err_set(err, -r, "cannot write the bundle into %.100s: %s", parent_path,
                        strerror(-r));
     if (renameat(parent_fd, TEMP_DIR_NAME, parent_fd, job->digest) < 0)
-        return err_errno(err, "cannot name the bundle in %.100s", parent_path);
+        return err_set_from_errno(err, "cannot name the bundle in %.100s", parent_path);
     remove_unused_dirs(job, parent_fd);
     return 0;
 }
@@ -299,12 +299,12 @@ static bool write_program(struct string_writer *string_writer, const struct bund
     for (size_t i = 0; i < bundle->count; i++) {
         const struct bundle_item *item = &bundle->items[i];
 
-        if (item->kind == BUNDLE_ENVIRONMENT &&
+        if (item->kind == BUNDLE_ITEM_ENV_VARIABLE &&
             !write_variable(string_writer, item, &program->environment))
             return false;
-        if (item->kind != BUNDLE_ARGUMENT)
+        if (item->kind != BUNDLE_ITEM_ARGUMENT)
             continue;
-        if (program->argc == REGISTRY_GOAL_STRINGS_MAX)
+        if (program->argc == REGISTRY_STRING_LIST_MAX)
             return false;
         program->argv[program->argc] = write_text(string_writer, item->data, item->data_bytes);
         if (program->argv[program->argc++] == NULL)

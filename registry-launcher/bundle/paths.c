@@ -28,7 +28,7 @@ void registry_bundle_paths_name(const struct bundle *bundle, size_t item_index,
                                 char ret_name[REGISTRY_BUNDLE_PATHS_NAME_BYTES])
 {
     const char *path = bundle->items[item_index].name, *slash = strrchr(path, '/');
-    struct strbuf name = strbuf_from(ret_name, REGISTRY_BUNDLE_PATHS_NAME_BYTES);
+    struct strbuf name = strbuf_from_buffer(ret_name, REGISTRY_BUNDLE_PATHS_NAME_BYTES);
 
     strbuf_format(&name, "%zu-", item_index);
     for (const char *base = slash ? slash + 1 : path; *base != '\0'; base++)
@@ -48,7 +48,7 @@ static size_t find_path(const struct bundle *bundle, const char *text, size_t le
     for (size_t i = 0; i < bundle->count; i++) {
         const struct bundle_item *item = &bundle->items[i];
 
-        if ((item->kind == BUNDLE_FILE || item->kind == BUNDLE_ABSENT) &&
+        if ((item->kind == BUNDLE_ITEM_FILE || item->kind == BUNDLE_ITEM_MISSING_FILE) &&
             starts_with(text, left_bytes, item->name, ret_length) &&
             (*ret_length == left_bytes || !is_path_char(text[*ret_length])))
             return i;
@@ -90,7 +90,7 @@ int64_t registry_bundle_paths_rewrite(const struct registry_bundle_paths *paths,
 
     if (size_bytes == 0)
         return -EMSGSIZE;
-    struct strbuf output = strbuf_from(output_text, size_bytes);
+    struct strbuf output = strbuf_from_buffer(output_text, size_bytes);
     while (offset < length_bytes) {
         const bool at_path_start = offset == 0 || !is_path_char(text[offset - 1]);
         const size_t consumed_bytes =

@@ -72,7 +72,7 @@ static void handle_command_exit(void *owner, const struct registry_runner_exit *
 static void start_command(struct command *command, struct monotime now)
 {
     static const char *const environment[] = {REGISTRY_RUNNER_PATH, NULL};
-    const char *argv[REGISTRY_GOAL_STRINGS_MAX + 1];
+    const char *argv[REGISTRY_STRING_LIST_MAX + 1];
     const struct registry_exec_goal *goal = &command->goal;
     struct registry_allowlist_entry allowlist_entry;
     struct err err;

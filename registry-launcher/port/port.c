@@ -321,7 +321,7 @@ static socklen_t to_socket_address(const char *host, uint16_t port,
     }
     ret_address->ipv4.sin_family = AF_INET;
     ret_address->ipv4.sin_port = htons(port);
-    ret_address->ipv4.sin_addr = address_ipv4(&address);
+    ret_address->ipv4.sin_addr = address_to_in_addr(&address);
     return sizeof(ret_address->ipv4);
 }
 

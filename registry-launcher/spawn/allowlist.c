@@ -42,11 +42,11 @@ static ssize_t load_file(const char *path, char text[REGISTRY_ALLOWLIST_FILE_BYT
     CLEANUP(cleanup_close)
     int fd = open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
     if (fd < 0 || fstat(fd, &stat) < 0)
-        return err_errno(err, "cannot read the local policy %s", path);
+        return err_set_from_errno(err, "cannot read the local policy %s", path);
     if (!S_ISREG(stat.st_mode) || stat.st_uid != 0 || (stat.st_mode & (S_IWGRP | S_IWOTH)) != 0)
         return err_set(err, EACCES, "the local policy %s is not root's alone to write", path);
     const ssize_t length = read(fd, text, REGISTRY_ALLOWLIST_FILE_BYTES + 1);
-    return length < 0 ? err_errno(err, "cannot read the local policy %s", path) : length;
+    return length < 0 ? err_set_from_errno(err, "cannot read the local policy %s", path) : length;
 }
 
 int registry_allowlist_lookup(const char *path, const char *name, const char *program,

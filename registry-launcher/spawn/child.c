@@ -64,16 +64,16 @@ static void reset_limits(void)
 
 int registry_child_reset(struct err *err)
 {
-    loop_signals_reset();
+    loop_reset_signals();
     /* EPERM: in a systemd unit the process is already a session leader. */
     if (setsid() < 0 && errno != EPERM)
-        return err_errno(err, "cannot make a session");
+        return err_set_from_errno(err, "cannot make a session");
     reset_oom_score();
     reset_scheduling();
     reset_limits();
     umask(S_IWGRP | S_IWOTH);
     if (chdir("/") < 0)
-        return err_errno(err, "cannot change to /");
+        return err_set_from_errno(err, "cannot change to /");
     return 0;
 }
 
@@ -84,7 +84,7 @@ static int find_user(const char *user, uid_t *ret_uid, gid_t *ret_gid, struct er
 
     errno = getpwnam_r(user, &entry, buffer, sizeof(buffer), &found_entry);
     if (found_entry == NULL && errno != 0)
-        return err_errno(err, "cannot look up the user %s", user);
+        return err_set_from_errno(err, "cannot look up the user %s", user);
     if (found_entry == NULL)
         return err_set(err, EACCES, "there is no user %s", user);
     if (entry.pw_uid == 0)
@@ -103,14 +103,14 @@ static int find_user(const char *user, uid_t *ret_uid, gid_t *ret_gid, struct er
 static int empty_bounding_set(struct err *err)
 {
     if (prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) < 0)
-        return err_errno(err, "cannot set no_new_privs");
+        return err_set_from_errno(err, "cannot set no_new_privs");
     for (unsigned long capability = 0; capability <= 63; capability++) {
         const int in_set = prctl(PR_CAPBSET_READ, capability, 0, 0, 0);
 
         if (in_set < 0)
             break; /* Past the last capability of this kernel. */
         if (in_set == 1 && prctl(PR_CAPBSET_DROP, capability, 0, 0, 0) < 0 && errno != EPERM)
-            return err_errno(err, "cannot empty the capability bounding set");
+            return err_set_from_errno(err, "cannot empty the capability bounding set");
     }
     return 0;
 }
@@ -122,9 +122,9 @@ static int drop_capabilities(struct err *err)
 
     /* A child that kept an ambient CAP_SETUID could become root. */
     if (prctl(PR_CAP_AMBIENT, PR_CAP_AMBIENT_CLEAR_ALL, 0, 0, 0) < 0)
-        return err_errno(err, "cannot clear the ambient capabilities");
+        return err_set_from_errno(err, "cannot clear the ambient capabilities");
     if (syscall(SYS_capset, &header, no_capabilities) < 0)
-        return err_errno(err, "cannot give up capabilities");
+        return err_set_from_errno(err, "cannot give up capabilities");
     return 0;
 }
 
@@ -139,9 +139,9 @@ int registry_child_switch_user(const char *user, struct err *err)
     if (r < 0)
         return r;
     if (initgroups(user, gid) < 0 || setresgid(gid, gid, gid) < 0)
-        return err_errno(err, "cannot take the groups of %s", user);
+        return err_set_from_errno(err, "cannot take the groups of %s", user);
     if (setresuid(uid, uid, uid) < 0)
-        return err_errno(err, "cannot become the user %s", user);
+        return err_set_from_errno(err, "cannot become the user %s", user);
     r = drop_capabilities(err);
     if (r < 0)
         return r;

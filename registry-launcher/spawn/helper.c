@@ -180,8 +180,8 @@ void registry_helper_init(struct registry_helper *helper, struct loop *loop, con
         .owner = owner,
         .replied = true,
         .process = REGISTRY_PROCESS_NONE,
-        .reply_io = {.name = name, .fd = -1, .handle = handle_reply, .owner = helper},
-        .exit_io = {.name = name, .fd = -1, .handle = handle_exit, .owner = helper},
+        .reply_io = {.name = name, .fd = -1, .handler = handle_reply, .owner = helper},
+        .exit_io = {.name = name, .fd = -1, .handler = handle_exit, .owner = helper},
     };
     loop_timer_init(&helper->deadline, name, handle_deadline, helper);
 }
@@ -197,7 +197,7 @@ int registry_helper_start(struct registry_helper *helper, const struct registry_
     int sockets[2];
 
     if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, sockets) < 0)
-        return err_errno(err, "cannot make a pair of sockets");
+        return err_set_from_errno(err, "cannot make a pair of sockets");
     CLEANUP(cleanup_close)
     int parent_socket = sockets[0];
     CLEANUP(cleanup_close)

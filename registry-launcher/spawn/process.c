@@ -32,7 +32,7 @@ _Static_assert(sizeof(struct pidfd_exit_info) == 64,
 /* Returns 0, which is never a valid start time, if the process is gone. */
 static uint64_t read_start_ticks(pid_t pid)
 {
-    const int64_t ticks = process_start_ticks(pid);
+    const int64_t ticks = process_read_start_ticks(pid);
 
     return ticks < 0 ? 0 : (uint64_t)ticks;
 }
@@ -43,7 +43,7 @@ int registry_process_start(int (*work)(void *argument), void *argument,
     const pid_t pid = fork();
 
     if (pid < 0)
-        return err_errno(err, "cannot start a process");
+        return err_set_from_errno(err, "cannot start a process");
     if (pid == 0)
         _exit(work(argument));
 
@@ -109,8 +109,8 @@ int registry_process_signal(const struct registry_process *process, int signal)
 {
     if (process->pid <= 0)
         return -ESRCH;
-    return process_watch_signal(process->pidfd, process->pid, (int64_t)process->start_ticks,
-                                signal);
+    return process_watch_send_signal(process->pidfd, process->pid, (int64_t)process->start_ticks,
+                                     signal);
 }
 
 void registry_process_signal_group(const struct registry_process *process, int signal)

@@ -24,7 +24,7 @@ static int set_streams(int output, struct err *err)
 
     if (null_fd < 0 || dup2(null_fd, STDIN_FILENO) < 0 || dup2(output, STDOUT_FILENO) < 0 ||
         dup2(output, STDERR_FILENO) < 0)
-        return err_errno(err, "cannot set its streams");
+        return err_set_from_errno(err, "cannot set its streams");
     return 0;
 }
 
@@ -146,8 +146,8 @@ void registry_runner_init(struct registry_runner *runner, struct loop *loop, con
         .name = name,
         .owner = owner,
         .process = REGISTRY_PROCESS_NONE,
-        .output_io = {.name = name, .fd = -1, .handle = handle_output, .owner = runner},
-        .exit_io = {.name = name, .fd = -1, .handle = handle_exit, .owner = runner},
+        .output_io = {.name = name, .fd = -1, .handler = handle_output, .owner = runner},
+        .exit_io = {.name = name, .fd = -1, .handler = handle_exit, .owner = runner},
     };
     loop_timer_init(&runner->deadline, name, handle_deadline, runner);
 }
@@ -175,7 +175,7 @@ int registry_runner_start(struct registry_runner *runner, const struct registry_
     int pipes[2];
 
     if (pipe2(pipes, O_CLOEXEC) < 0)
-        return err_errno(err, "cannot make a pipe");
+        return err_set_from_errno(err, "cannot make a pipe");
     CLEANUP(cleanup_close)
     int write_fd = pipes[1];
     struct start start = {job, write_fd};

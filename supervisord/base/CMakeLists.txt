@@ -1,9 +1,9 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-regha_pure(supervisord/base bundle net/certificate net/checksum duration edit event_id field heap
-  histogram registry_environment net/segment strbuf net/url ipc/wire)
+regha_pure(supervisord/base bundle net/certificate net/checksum duration edit_distance event_id
+  journald_field heap histogram registry_environment net/tcp_segment strbuf net/url ipc/wire)
 add_library(base STATIC net/address.c arena.c ipc/channel.c os/confine.c digest.c err.c file.c log.c
-  loop.c monotime.c os/options.c os/process.c net/proxy.c net/raw.c registry_environment_file.c
-  ipc/sealed.c os/service.c wall_clock.c os/work.c)
+  loop.c monotime.c os/options.c os/process.c net/proxy.c net/raw_sockets.c
+  registry_environment_file.c ipc/sealed_memfd.c os/systemd_notify.c wall_clock.c os/child_job.c)
 target_include_directories(base SYSTEM PRIVATE ${EV_INCLUDE})
 target_link_libraries(base PUBLIC supervisord_base_pure strict
   PRIVATE ${EV_LIBRARY} PkgConfig::CAPNG PkgConfig::SODIUM PkgConfig::SYSTEMD)

@@ -10,16 +10,17 @@
  * Format, little endian: "RGHA", the version and a 16-bit item count. Each item has its kind, a
  * 16-bit name length, a 32-bit data length, the name with a NUL and the data with a NUL.
  */
-#define VERSION            1
+#define FORMAT_VERSION     1
 #define HEADER_BYTES       7
 #define ITEM_HEADER_BYTES  7
 #define DATA_LENGTH_OFFSET 3
 
-static const uint8_t magic[] = {'R', 'G', 'H', 'A', VERSION};
+static const uint8_t magic[] = {'R', 'G', 'H', 'A', FORMAT_VERSION};
 
-bool bundle_is_file(enum bundle_kind kind)
+bool bundle_is_file_kind(enum bundle_item_kind kind)
 {
-    return kind == BUNDLE_FILE || kind == BUNDLE_ABSENT || kind == BUNDLE_DIR;
+    return kind == BUNDLE_ITEM_FILE || kind == BUNDLE_ITEM_MISSING_FILE ||
+           kind == BUNDLE_ITEM_DIRECTORY;
 }
 
 bool bundle_add(struct bundle *bundle, const struct bundle_item *item)
@@ -33,16 +34,16 @@ bool bundle_add(struct bundle *bundle, const struct bundle_item *item)
 /*
  * Returns the primary sort key of an item. Files, absent files and directories have the same key.
  */
-static int sort_class(enum bundle_kind kind)
+static int get_sort_key(enum bundle_item_kind kind)
 {
-    return bundle_is_file(kind) ? BUNDLE_FILE : (int)kind;
+    return bundle_is_file_kind(kind) ? BUNDLE_ITEM_FILE : (int)kind;
 }
 
 static int compare_items(const struct bundle_item *a, const struct bundle_item *b)
 {
-    const int a_class = sort_class(a->kind), b_class = sort_class(b->kind);
+    const int a_sort_key = get_sort_key(a->kind), b_sort_key = get_sort_key(b->kind);
 
-    return a_class != b_class ? a_class - b_class : strcmp(a->name, b->name);
+    return a_sort_key != b_sort_key ? a_sort_key - b_sort_key : strcmp(a->name, b->name);
 }
 
 /* Insertion sort: there are few items, and it is stable, so unnamed arguments keep their order. */
@@ -80,19 +81,19 @@ static bool is_valid_item(const struct bundle_item *item)
 {
     const size_t name_bytes = strlen(item->name);
 
-    if (name_bytes >= BUNDLE_NAME_BYTES || item->data_bytes > BUNDLE_BYTES_MAX)
+    if (name_bytes >= BUNDLE_ITEM_NAME_BYTES || item->data_bytes > BUNDLE_BYTES_MAX)
         return false;
     switch (item->kind) {
-    case BUNDLE_CONFIG:
+    case BUNDLE_ITEM_CONFIG_FILE:
         return name_bytes == 0;
-    case BUNDLE_FILE:
+    case BUNDLE_ITEM_FILE:
         return item->name[0] == '/';
-    case BUNDLE_ABSENT:
-    case BUNDLE_DIR:
+    case BUNDLE_ITEM_MISSING_FILE:
+    case BUNDLE_ITEM_DIRECTORY:
         return item->name[0] == '/' && item->data_bytes == 0;
-    case BUNDLE_ARGUMENT:
+    case BUNDLE_ITEM_ARGUMENT:
         return name_bytes == 0 && has_no_nul_bytes(item);
-    case BUNDLE_ENVIRONMENT:
+    case BUNDLE_ITEM_ENV_VARIABLE:
         return is_variable_name(item->name) && has_no_nul_bytes(item);
     }
     return false;
@@ -102,11 +103,11 @@ bool bundle_is_canonical(const struct bundle *bundle)
 {
     size_t argument_count = 0;
 
-    if (bundle->count == 0 || bundle->items[0].kind != BUNDLE_CONFIG)
+    if (bundle->count == 0 || bundle->items[0].kind != BUNDLE_ITEM_CONFIG_FILE)
         return false;
     for (size_t i = 0; i < bundle->count; i++) {
         const struct bundle_item *item = &bundle->items[i];
-        const bool is_argument = item->kind == BUNDLE_ARGUMENT;
+        const bool is_argument = item->kind == BUNDLE_ITEM_ARGUMENT;
 
         if (!is_valid_item(item))
             return false;
@@ -174,7 +175,7 @@ static size_t decode_item(const uint8_t *bytes, size_t remaining_bytes,
     const char *data = name + name_bytes + 1;
     if (name[name_bytes] != '\0' || data[data_bytes] != '\0')
         return 0;
-    *ret_item = (struct bundle_item){(enum bundle_kind)bytes[0], name, data, data_bytes};
+    *ret_item = (struct bundle_item){(enum bundle_item_kind)bytes[0], name, data, data_bytes};
     return strlen(name) == name_bytes ? ITEM_HEADER_BYTES + name_bytes + 1 + data_bytes + 1 : 0;
 }
 
@@ -207,7 +208,7 @@ int bundle_decode(const uint8_t *bytes, size_t length_bytes, struct bundle *ret_
     return -EPROTO;
 }
 
-const struct bundle_item *bundle_config(const struct bundle *bundle)
+const struct bundle_item *bundle_get_config_file(const struct bundle *bundle)
 {
     return &bundle->items[0];
 }

@@ -18,34 +18,34 @@
  * Maximum size of an encoded configuration bundle. It is small because reghad hashes the bundle in
  * its event loop: on a slow CPU, 1 MiB takes 3 ms and 4 MiB would take 27 ms.
  */
-#define BUNDLE_BYTES_MAX  (1024 * 1024)
-#define BUNDLE_ITEMS_MAX  400
-#define BUNDLE_NAME_BYTES 1024 /* Including the NUL. */
+#define BUNDLE_BYTES_MAX       (1024 * 1024)
+#define BUNDLE_ITEMS_MAX       400
+#define BUNDLE_ITEM_NAME_BYTES 1024 /* Including the NUL. */
 
 /* The kinds of item in a configuration bundle, in the order in which they are encoded. */
-enum bundle_kind {
-    BUNDLE_CONFIG = 1, /* The configuration file; exactly one, unnamed. */
+enum bundle_item_kind {
+    BUNDLE_ITEM_CONFIG_FILE = 1, /* The configuration file; exactly one, unnamed. */
     /*
      * A file that the configuration refers to. BUNDLE_FILE, BUNDLE_ABSENT and BUNDLE_DIR items are
      * sorted together by path, and each path occurs once.
      */
-    BUNDLE_FILE,
+    BUNDLE_ITEM_FILE,
     /* A referenced file that does not exist. Its absence also affects the registry's behaviour. */
-    BUNDLE_ABSENT,
-    BUNDLE_DIR, /* A referenced directory; its contents are not stored. */
+    BUNDLE_ITEM_MISSING_FILE,
+    BUNDLE_ITEM_DIRECTORY, /* A referenced directory; its contents are not stored. */
     /*
      * A command-line argument, without a name. There is at least one, and their order is preserved.
      */
-    BUNDLE_ARGUMENT,
+    BUNDLE_ITEM_ARGUMENT,
     /*
      * An environment variable and its value. Variables are sorted by name, and each name occurs
      * once.
      */
-    BUNDLE_ENVIRONMENT,
+    BUNDLE_ITEM_ENV_VARIABLE,
 };
 
 struct bundle_item {
-    enum bundle_kind kind;
+    enum bundle_item_kind kind;
     const char *name; /* NUL-terminated; "" for unnamed kinds. */
     const char *data; /* Followed by a NUL that `data_bytes` does not count. */
     size_t data_bytes;
@@ -78,9 +78,9 @@ int64_t bundle_encode(const struct bundle *bundle, uint8_t *bytes, size_t size_b
 int bundle_decode(const uint8_t *bytes, size_t length_bytes, struct bundle *ret_bundle);
 
 /* Returns the configuration file, which is the first item of a canonical bundle. */
-const struct bundle_item *bundle_config(const struct bundle *bundle);
+const struct bundle_item *bundle_get_config_file(const struct bundle *bundle);
 
 /* True for BUNDLE_FILE, BUNDLE_ABSENT and BUNDLE_DIR. */
-bool bundle_is_file(enum bundle_kind kind);
+bool bundle_is_file_kind(enum bundle_item_kind kind);
 
 #endif

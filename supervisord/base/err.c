@@ -16,7 +16,7 @@ int err_set(struct err *err, int code, const char *format, ...)
     return -code;
 }
 
-int err_errno(struct err *err, const char *format, ...)
+int err_set_from_errno(struct err *err, const char *format, ...)
 {
     const int code = errno;
     va_list args;

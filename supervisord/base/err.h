@@ -23,6 +23,7 @@ __attribute__((format(printf, 3, 4))) int err_set(struct err *err, int code, con
                                                   ...);
 
 /* Like err_set() for the current errno, with ": <strerror>" appended. */
-__attribute__((format(printf, 2, 3))) int err_errno(struct err *err, const char *format, ...);
+__attribute__((format(printf, 2, 3))) int err_set_from_errno(struct err *err, const char *format,
+                                                             ...);
 
 #endif

@@ -11,7 +11,7 @@ __extension__ typedef unsigned __int128 uint128;
 #define FNV_OFFSET (((uint128)0x6c62272e07bb0142 << 64) | 0x62b821756295c58d)
 #define FNV_PRIME  (((uint128)1 << 88) | 0x13b)
 
-int event_id_text_bytes(const char *message)
+int event_id_visible_message_length(const char *message)
 {
     return (int)strcspn(message, "\n");
 }

@@ -18,7 +18,7 @@
 #define EVENT_ID_BYTES 33 /* 32 hexadecimal digits and NUL */
 
 /* Returns the length of the displayed part of `message`, which precedes its LOG_ID(). */
-int event_id_text_bytes(const char *message);
+int event_id_visible_message_length(const char *message);
 
 const char *event_id_format(const char *message, char text[EVENT_ID_BYTES]);
 

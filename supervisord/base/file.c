@@ -12,7 +12,7 @@
 
 #include "base/cleanup.h"
 
-static int reject_file_type(mode_t mode, struct err *err)
+static int report_not_regular_file(mode_t mode, struct err *err)
 {
     if (S_ISDIR(mode))
         return err_set(err, EISDIR, "is a folder, must be a file");
@@ -54,7 +54,7 @@ static int read_contents(int fd, size_t max_bytes, struct file *file, struct err
         return err_set(err, ENOMEM, "cannot be read: no memory");
     const ssize_t read_bytes = read_all(fd, file->bytes, capacity_bytes);
     if (read_bytes < 0)
-        return err_errno(err, "cannot be read");
+        return err_set_from_errno(err, "cannot be read");
     if ((size_t)read_bytes >= capacity_bytes)
         return err_set(err, EBUSY, "grew while it was read");
     file->length_bytes = (size_t)read_bytes;
@@ -70,11 +70,11 @@ int file_read(const char *path, size_t max_bytes, struct file *ret_file, struct 
     CLEANUP(cleanup_close)
     int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY);
     if (fd < 0)
-        return err_errno(err, "cannot be opened");
+        return err_set_from_errno(err, "cannot be opened");
     if (fstat(fd, &file.stat) < 0)
-        return err_errno(err, "cannot be read");
+        return err_set_from_errno(err, "cannot be read");
     if (!S_ISREG(file.stat.st_mode))
-        return reject_file_type(file.stat.st_mode, err);
+        return report_not_regular_file(file.stat.st_mode, err);
 
     const int result = read_contents(fd, max_bytes, &file, err);
     if (result < 0) {
@@ -106,7 +106,7 @@ static int write_all(int fd, const char *bytes, size_t length)
     return 0;
 }
 
-static int write_contents(int fd, const struct file_target *target, const void *bytes,
+static int write_contents(int fd, const struct file_replace_params *target, const void *bytes,
                           size_t length)
 {
     if ((target->flags & FILE_SET_OWNER) && fchown(fd, target->owner, target->group) < 0)
@@ -117,7 +117,7 @@ static int write_contents(int fd, const struct file_target *target, const void *
     return r == 0 && (target->flags & FILE_SYNC) && fsync(fd) < 0 ? -errno : r;
 }
 
-static int sync_parent(int directory, const char *path)
+static int sync_parent_dir(int directory, const char *path)
 {
     char copy[PATH_MAX];
 
@@ -127,7 +127,8 @@ static int sync_parent(int directory, const char *path)
     return fd < 0 || fsync(fd) < 0 ? -errno : 0;
 }
 
-int file_replace(int directory, const struct file_target *target, const void *bytes, size_t length)
+int file_replace(int directory, const struct file_replace_params *target, const void *bytes,
+                 size_t length)
 {
     /* Until the owner is set, the group bits would apply to the wrong group. */
     const mode_t mode = target->flags & FILE_SET_OWNER ? target->mode & S_IRWXU : target->mode;
@@ -150,5 +151,5 @@ int file_replace(int directory, const struct file_target *target, const void *by
         (void)unlinkat(directory, temporary_path, 0);
         return r;
     }
-    return target->flags & FILE_SYNC_DIRECTORY ? sync_parent(directory, target->path) : 0;
+    return target->flags & FILE_SYNC_DIRECTORY ? sync_parent_dir(directory, target->path) : 0;
 }

@@ -39,7 +39,7 @@ enum file_flag {
     FILE_SET_OWNER = 1 << 3,
 };
 
-struct file_target {
+struct file_replace_params {
     const char *path;
     /* Path of the temporary file; NULL means `path` with ".new" appended. */
     const char *temporary_path;
@@ -57,6 +57,7 @@ struct file_target {
  * Returns 0 or a negative errno. After a failure before the rename, the old file is unchanged and
  * the temporary file is removed.
  */
-int file_replace(int directory, const struct file_target *target, const void *bytes, size_t length);
+int file_replace(int directory, const struct file_replace_params *target, const void *bytes,
+                 size_t length);
 
 #endif

@@ -6,7 +6,7 @@
 static void set_slot(struct heap *heap, struct heap_entry entry, size_t slot)
 {
     heap->entries[slot] = entry;
-    entry.timer->slot = slot;
+    entry.timer->heap_index = slot;
 }
 
 static bool is_earlier(const struct heap_entry *a, const struct heap_entry *b)
@@ -47,17 +47,17 @@ void heap_insert_or_update(struct heap *heap, struct loop_timer *timer)
 {
     const struct heap_entry entry = {timer->deadline, timer};
 
-    assert(timer->slot != HEAP_NO_SLOT || heap->count < heap->capacity);
-    reposition(heap, entry, timer->slot != HEAP_NO_SLOT ? timer->slot : heap->count++);
+    assert(timer->heap_index != HEAP_NO_SLOT || heap->count < heap->capacity);
+    reposition(heap, entry, timer->heap_index != HEAP_NO_SLOT ? timer->heap_index : heap->count++);
 }
 
 void heap_remove(struct heap *heap, struct loop_timer *timer)
 {
-    const size_t slot = timer->slot;
+    const size_t slot = timer->heap_index;
 
     assert(slot < heap->count && heap->entries[slot].timer == timer);
     heap->count--;
-    timer->slot = HEAP_NO_SLOT;
+    timer->heap_index = HEAP_NO_SLOT;
     if (slot < heap->count)
         reposition(heap, heap->entries[heap->count], slot);
 }

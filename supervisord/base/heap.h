@@ -20,10 +20,10 @@
  */
 struct loop_timer {
     const char *name;
-    void (*handle)(struct loop_timer *timer, struct monotime now);
+    void (*handler)(struct loop_timer *timer, struct monotime now);
     void *owner;
     struct monotime deadline; /* MONOTIME_NEVER while disarmed. */
-    size_t slot;              /* Index in the timer heap; private to the event loop. */
+    size_t heap_index;        /* Index in the timer heap; private to the event loop. */
 };
 
 #define HEAP_NO_SLOT ((size_t)-1)

@@ -1,13 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "base/histogram.h"
 
-#define US INT64_C(1000)
-#define MS INT64_C(1000000)
-#define S  INT64_C(1000000000)
+#define MICROSECOND INT64_C(1000)
+#define MILLISECOND INT64_C(1000000)
+#define SECOND      INT64_C(1000000000)
 
 const int64_t histogram_bounds_ns[HISTOGRAM_BUCKETS] = {
-    50 * US, 100 * US, 250 * US, 500 * US, 1 * MS,   2500 * US, 5 * MS,
-    10 * MS, 25 * MS,  50 * MS,  100 * MS, 250 * MS, 1 * S,     10 * S,
+    50 * MICROSECOND,   100 * MICROSECOND, 250 * MICROSECOND, 500 * MICROSECOND, 1 * MILLISECOND,
+    2500 * MICROSECOND, 5 * MILLISECOND,   10 * MILLISECOND,  25 * MILLISECOND,  50 * MILLISECOND,
+    100 * MILLISECOND,  250 * MILLISECOND, 1 * SECOND,        10 * SECOND,
 };
 
 void histogram_add(struct histogram *histogram, int64_t duration_ns)
@@ -16,7 +17,7 @@ void histogram_add(struct histogram *histogram, int64_t duration_ns)
 
     while (i < HISTOGRAM_BUCKETS && duration_ns > histogram_bounds_ns[i])
         i++;
-    histogram->counts[i]++;
+    histogram->bucket_counts[i]++;
     histogram->count++;
     histogram->sum_ns += duration_ns;
 }
@@ -29,7 +30,7 @@ int64_t histogram_quantile_ns(const struct histogram *histogram, int percent)
     if (histogram->count == 0)
         return 0;
     for (int i = 0; i < HISTOGRAM_BUCKETS; i++) {
-        cumulative_count += histogram->counts[i];
+        cumulative_count += histogram->bucket_counts[i];
         if (cumulative_count >= target_count)
             return histogram_bounds_ns[i];
     }

@@ -13,7 +13,7 @@
 
 struct histogram {
     /* Not cumulative; the last bucket counts values above every bound. */
-    uint64_t counts[HISTOGRAM_BUCKETS + 1];
+    uint64_t bucket_counts[HISTOGRAM_BUCKETS + 1];
     uint64_t count;
     int64_t sum_ns;
 };

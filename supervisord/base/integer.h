@@ -10,7 +10,7 @@
 #include <string.h>
 
 /* Returns the offset of the `size_bytes` least significant bytes within a native uint64_t. */
-static inline size_t integer_offset(size_t size_bytes)
+static inline size_t integer_low_bytes_offset(size_t size_bytes)
 {
     return __BYTE_ORDER__ == __ORDER_BIG_ENDIAN__ ? sizeof(uint64_t) - size_bytes : 0;
 }
@@ -19,13 +19,13 @@ static inline uint64_t integer_load(const void *field, size_t size_bytes)
 {
     uint64_t number = 0;
 
-    memcpy((uint8_t *)&number + integer_offset(size_bytes), field, size_bytes);
+    memcpy((uint8_t *)&number + integer_low_bytes_offset(size_bytes), field, size_bytes);
     return number;
 }
 
 static inline void integer_store(void *field, size_t size_bytes, uint64_t number)
 {
-    memcpy(field, (const uint8_t *)&number + integer_offset(size_bytes), size_bytes);
+    memcpy(field, (const uint8_t *)&number + integer_low_bytes_offset(size_bytes), size_bytes);
 }
 
 static inline void integer_put_le(uint8_t *bytes, size_t count, uint64_t number)

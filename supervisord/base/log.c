@@ -17,7 +17,7 @@
 #include <unistd.h>
 
 #include "base/event_id.h"
-#include "base/field.h"
+#include "base/journald_field.h"
 
 /*
  * The journal's native protocol is implemented here because sd_journal_sendv(3) blocks while the
@@ -30,9 +30,9 @@
 #define MESSAGE_BYTES 1024
 
 enum sink {
-    SINK_LINES_SOCKET,    /* stderr is a socket; lines are sent with MSG_DONTWAIT. */
-    SINK_LINES_REOPENED,  /* stderr's pipe or terminal, reopened in non-blocking mode. */
-    SINK_LINES_INHERITED, /* stderr as inherited; polled before each line. */
+    SINK_STDERR_SOCKET,    /* stderr is a socket; lines are sent with MSG_DONTWAIT. */
+    SINK_STDERR_REOPENED,  /* stderr's pipe or terminal, reopened in non-blocking mode. */
+    SINK_STDERR_INHERITED, /* stderr as inherited; polled before each line. */
     SINK_JOURNAL,
 };
 
@@ -43,9 +43,9 @@ static struct {
     enum log_level max_level;
     enum sink sink;
     int fd;
-    uint64_t dropped;
-    uint64_t reported; /* Dropped lines that have already been reported. */
-} log_state = {.max_level = LOG_LEVEL_INFO, .sink = SINK_LINES_INHERITED, .fd = STDERR_FILENO};
+    uint64_t dropped_count;
+    uint64_t reported_drop_count; /* Dropped lines that have already been reported. */
+} log_state = {.max_level = LOG_LEVEL_INFO, .sink = SINK_STDERR_INHERITED, .fd = STDERR_FILENO};
 
 /* A line being built; it is truncated if too long. */
 struct line {
@@ -57,7 +57,7 @@ struct line {
  * Whether stderr is connected to the journal. $JOURNAL_STREAM holds the device and inode of the
  * stream that systemd set up; they are compared because stderr may have been redirected since.
  */
-static bool is_journal(const struct stat *stderr_stat)
+static bool is_journal_stream(const struct stat *stderr_stat)
 {
     const char *stream = getenv("JOURNAL_STREAM");
     unsigned long long device;
@@ -92,26 +92,26 @@ static void choose_sink(void)
     struct stat stat;
     int fd;
 
-    set_sink(SINK_LINES_INHERITED, STDERR_FILENO);
+    set_sink(SINK_STDERR_INHERITED, STDERR_FILENO);
     if (fstat(STDERR_FILENO, &stat) < 0)
         return;
-    if (is_journal(&stat) && (fd = open_journal()) >= 0)
+    if (is_journal_stream(&stat) && (fd = open_journal()) >= 0)
         set_sink(SINK_JOURNAL, fd);
     else if (S_ISSOCK(stat.st_mode))
-        set_sink(SINK_LINES_SOCKET, STDERR_FILENO);
+        set_sink(SINK_STDERR_SOCKET, STDERR_FILENO);
     else if ((S_ISFIFO(stat.st_mode) || S_ISCHR(stat.st_mode)) && (fd = reopen_stderr()) >= 0)
-        set_sink(SINK_LINES_REOPENED, fd);
+        set_sink(SINK_STDERR_REOPENED, fd);
 }
 
 void log_open(const char *program, enum log_level max_level)
 {
-    const struct sigaction ignore = {.sa_handler = SIG_IGN};
+    const struct sigaction ignore_action = {.sa_handler = SIG_IGN};
 
     /*
      * Ignore SIGPIPE, which would kill this process when it writes to a log pipe that has no
      * reader.
      */
-    sigaction(SIGPIPE, &ignore, NULL);
+    sigaction(SIGPIPE, &ignore_action, NULL);
     if (log_state.fd != STDERR_FILENO)
         close(log_state.fd);
     log_state.program = program;
@@ -142,7 +142,8 @@ static const char *const level_names[LOG_LEVEL_DEBUG + 1] = {
 };
 
 /* Appends to the line, truncating what does not fit. */
-__attribute__((format(printf, 2, 3))) static void append(struct line *line, const char *format, ...)
+__attribute__((format(printf, 2, 3))) static void append_to_line(struct line *line,
+                                                                 const char *format, ...)
 {
     const size_t left_bytes = sizeof(line->text) - line->length_bytes;
     va_list args;
@@ -169,23 +170,24 @@ static struct iovec string_to_iovec(char *text)
     return (struct iovec){text, strlen(text)};
 }
 
-static bool send_journal(enum log_level level, const char *message, const char *pairs)
+static bool send_to_journal(enum log_level level, const char *message, const char *pairs)
 {
     struct sockaddr_un address = {.sun_family = AF_UNIX, .sun_path = JOURNAL_SOCKET};
     struct line head = {.length_bytes = 0};
-    char fields[FIELDS_MAX][FIELD_BYTES];
+    char fields[FIELDS_MAX][JOURNALD_FIELD_BYTES];
     struct iovec parts[FIELDS_MAX + 1];
     char id[EVENT_ID_BYTES];
     size_t count = 0;
 
     if (log_state.node[0] != '\0')
-        append(&head, "REGHA_NODE=%s\n", log_state.node);
-    append(&head, "PRIORITY=%d\nSYSLOG_IDENTIFIER=%s\nMESSAGE_ID=%s\nMESSAGE=%.*s%s%s\n",
-           (int)level, program_name(), event_id_format(message, id), event_id_text_bytes(message),
-           message, *pairs == '\0' ? "" : " ", pairs);
+        append_to_line(&head, "REGHA_NODE=%s\n", log_state.node);
+    append_to_line(&head, "PRIORITY=%d\nSYSLOG_IDENTIFIER=%s\nMESSAGE_ID=%s\nMESSAGE=%.*s%s%s\n",
+                   (int)level, program_name(), event_id_format(message, id),
+                   event_id_visible_message_length(message), message, *pairs == '\0' ? "" : " ",
+                   pairs);
     head.text[head.length_bytes - 1] = '\n'; /* Terminate the line even if it was truncated. */
     parts[0] = (struct iovec){head.text, head.length_bytes};
-    while (count < FIELDS_MAX && field_next(&pairs, fields[count])) {
+    while (count < FIELDS_MAX && journald_field_next(&pairs, fields[count])) {
         parts[count + 1] = string_to_iovec(fields[count]);
         count++;
     }
@@ -210,25 +212,26 @@ static bool write_line(enum log_level level, const char *message, const char *pa
 {
     struct line line = {.length_bytes = 0};
 
-    append(&line, "%s %s: %.*s%s%s\n", level_names[level], program_name(),
-           event_id_text_bytes(message), message, *pairs == '\0' ? "" : " ", pairs);
+    append_to_line(&line, "%s %s: %.*s%s%s\n", level_names[level], program_name(),
+                   event_id_visible_message_length(message), message, *pairs == '\0' ? "" : " ",
+                   pairs);
     if (line.length_bytes > LINE_BYTES)
         line.length_bytes = LINE_BYTES;
     line.text[line.length_bytes - 1] = '\n'; /* Terminate the line even if it was truncated. */
 
     const enum sink sink = log_state.sink;
-    if (sink == SINK_LINES_SOCKET)
+    if (sink == SINK_STDERR_SOCKET)
         return send(log_state.fd, line.text, line.length_bytes, MSG_DONTWAIT | MSG_NOSIGNAL) >= 0;
     /* A writable pipe accepts PIPE_BUF bytes without blocking; see pipe(7). */
     const int fd = sink == SINK_JOURNAL ? STDERR_FILENO : log_state.fd;
-    if (sink != SINK_LINES_REOPENED && !is_writable(fd))
+    if (sink != SINK_STDERR_REOPENED && !is_writable(fd))
         return false;
     return write(fd, line.text, line.length_bytes) >= 0;
 }
 
-static bool emit(enum log_level level, const char *message, const char *pairs)
+static bool write_to_sink(enum log_level level, const char *message, const char *pairs)
 {
-    if (log_state.sink == SINK_JOURNAL && send_journal(level, message, pairs))
+    if (log_state.sink == SINK_JOURNAL && send_to_journal(level, message, pairs))
         return true;
     /*
      * If the journal socket's queue is full, do not fall back to stderr, because journald reads
@@ -239,19 +242,19 @@ static bool emit(enum log_level level, const char *message, const char *pairs)
     return write_line(level, message, pairs);
 }
 
-static void report_dropped(void)
+static void report_dropped_lines(void)
 {
     char pairs[32];
 
-    if (log_state.dropped == log_state.reported)
+    if (log_state.dropped_count == log_state.reported_drop_count)
         return;
     snprintf(pairs, sizeof(pairs), "count=%llu",
-             (unsigned long long)(log_state.dropped - log_state.reported));
-    if (emit(LOG_LEVEL_WARNING,
-             "log lines were dropped, for stderr was not read" LOG_ID(
-                 "lines of the log were dropped, for nobody read them"),
-             pairs))
-        log_state.reported = log_state.dropped;
+             (unsigned long long)(log_state.dropped_count - log_state.reported_drop_count));
+    if (write_to_sink(LOG_LEVEL_WARNING,
+                      "log lines were dropped, for stderr was not read" LOG_ID(
+                          "lines of the log were dropped, for nobody read them"),
+                      pairs))
+        log_state.reported_drop_count = log_state.dropped_count;
 }
 
 void log_write(enum log_level level, const char *message, const char *fields, ...)
@@ -266,14 +269,14 @@ void log_write(enum log_level level, const char *message, const char *fields, ..
     vsnprintf(pairs, sizeof(pairs), fields, args);
     va_end(args);
     replace_control_chars(pairs);
-    report_dropped();
-    if (!emit(level, message, pairs))
-        log_state.dropped++;
+    report_dropped_lines();
+    if (!write_to_sink(level, message, pairs))
+        log_state.dropped_count++;
     errno = saved_errno;
 }
 
 /* Escapes `byte` so that it is readable and cannot control a terminal or parser. */
-static size_t escape(unsigned char byte, char escaped[5])
+static size_t escape_byte(unsigned char byte, char escaped[5])
 {
     if (byte == '"' || byte == '\\')
         return (size_t)snprintf(escaped, 5, "\\%c", byte);
@@ -299,7 +302,7 @@ const char *log_quote(const char *text, char *quoted, size_t size_bytes)
 
     for (; *text != '\0' && size_bytes > 0; text++) {
         char escaped[5];
-        const size_t length = escape((unsigned char)*text, escaped);
+        const size_t length = escape_byte((unsigned char)*text, escaped);
         if (used_bytes + length >= size_bytes)
             break;
         memcpy(quoted + used_bytes, escaped, length);
@@ -312,18 +315,18 @@ const char *log_quote(const char *text, char *quoted, size_t size_bytes)
 
 uint64_t log_dropped_count(void)
 {
-    return log_state.dropped;
+    return log_state.dropped_count;
 }
 
 bool log_limit_allows(struct log_limit *limit, int64_t interval_ns, struct monotime now,
                       uint64_t *ret_suppressed)
 {
     if (!monotime_reached(limit->next_allowed_at, now)) {
-        limit->suppressed++;
+        limit->suppressed_count++;
         return false;
     }
-    *ret_suppressed = limit->suppressed;
-    limit->suppressed = 0;
+    *ret_suppressed = limit->suppressed_count;
+    limit->suppressed_count = 0;
     limit->next_allowed_at = monotime_add(now, interval_ns);
     return true;
 }

@@ -68,7 +68,7 @@ uint64_t log_dropped_count(void);
 /* Rate limiter that allows one line per `interval_ns`. */
 struct log_limit {
     struct monotime next_allowed_at;
-    uint64_t suppressed;
+    uint64_t suppressed_count;
 };
 
 /*

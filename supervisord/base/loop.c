@@ -26,28 +26,28 @@ struct loop_watch {
 };
 
 /* A time earlier than every deadline, so that no timer counts as expired. */
-#define NO_CUTOFF ((struct monotime){INT64_MIN})
+#define BEFORE_ALL_DEADLINES ((struct monotime){INT64_MIN})
 
 struct loop {
-    struct ev_loop *ev;
+    struct ev_loop *libev_loop;
     ev_prepare prepare;
-    struct heap deadlines;
+    struct heap timer_heap;
     int timer_fd;
     struct loop_io timer_io;
     struct monotime armed_deadline;
     /* Timers with a deadline up to this time had expired when the descriptors were last polled. */
-    struct monotime expired_up_to;
+    struct monotime timers_expired_until;
     /*
      * Set while timer handlers are running: only timers with a deadline up to this time run in this
      * iteration.
      */
-    struct monotime pass_cutoff;
+    struct monotime iteration_cutoff;
     int status;
-    struct histogram lag;
+    struct histogram timer_lag;
     struct loop_stalls stalls;
-    int64_t stall_ns;
-    void (*pass_end)(void *owner, struct monotime now);
-    void *pass_end_owner;
+    int64_t stall_threshold_ns;
+    void (*on_iteration_end)(void *owner, struct monotime now);
+    void *iteration_end_owner;
     struct loop_io signal_io;
     loop_signal_handler *handle_signal;
     void *signal_owner;
@@ -57,26 +57,26 @@ static void count_stall_by_name(struct loop_stalls *stalls, const char *name)
 {
     uint8_t i = 0;
 
-    while (i < stalls->name_count && strcmp(stalls->by_name[i].name, name) != 0)
+    while (i < stalls->handler_count && strcmp(stalls->by_handler[i].name, name) != 0)
         i++;
-    if (i == LOOP_STALL_NAMES)
+    if (i == LOOP_STALLED_HANDLERS_MAX)
         return;
-    if (i == stalls->name_count)
-        stalls->by_name[stalls->name_count++].name = name;
-    stalls->by_name[i].count++;
+    if (i == stalls->handler_count)
+        stalls->by_handler[stalls->handler_count++].name = name;
+    stalls->by_handler[i].count++;
 }
 
-static void count_stall(struct loop *loop, const char *name, struct monotime started_at)
+static void count_stall_if_slow(struct loop *loop, const char *name, struct monotime started_at)
 {
     const int64_t elapsed_ns = monotime_since(started_at, monotime_now());
 
-    if (elapsed_ns <= loop->stall_ns)
+    if (elapsed_ns <= loop->stall_threshold_ns)
         return;
     loop->stalls.count++;
     count_stall_by_name(&loop->stalls, name);
-    if (elapsed_ns > loop->stalls.worst_ns) {
-        loop->stalls.worst_ns = elapsed_ns;
-        loop->stalls.worst_name = name;
+    if (elapsed_ns > loop->stalls.longest_ns) {
+        loop->stalls.longest_ns = elapsed_ns;
+        loop->stalls.longest_handler_name = name;
     }
 }
 
@@ -86,7 +86,7 @@ static void count_stall(struct loop *loop, const char *name, struct monotime sta
  */
 static void arm_timerfd(struct loop *loop)
 {
-    const struct loop_timer *first = heap_first(&loop->deadlines);
+    const struct loop_timer *first = heap_first(&loop->timer_heap);
     struct monotime deadline = first ? first->deadline : MONOTIME_NEVER;
     const struct monotime now = monotime_now();
     struct itimerspec timer_spec = {0};
@@ -123,36 +123,36 @@ static void run_expired_timers(struct loop *loop)
 {
     struct loop_timer *timer;
 
-    loop->pass_cutoff = loop->expired_up_to;
-    loop->expired_up_to = NO_CUTOFF;
-    while ((timer = heap_first(&loop->deadlines)) &&
-           monotime_reached(timer->deadline, loop->pass_cutoff)) {
+    loop->iteration_cutoff = loop->timers_expired_until;
+    loop->timers_expired_until = BEFORE_ALL_DEADLINES;
+    while ((timer = heap_first(&loop->timer_heap)) &&
+           monotime_reached(timer->deadline, loop->iteration_cutoff)) {
         const struct monotime now = monotime_now();
         const char *name = timer->name;
 
-        histogram_add(&loop->lag, monotime_since(timer->deadline, now));
-        heap_remove(&loop->deadlines, timer);
+        histogram_add(&loop->timer_lag, monotime_since(timer->deadline, now));
+        heap_remove(&loop->timer_heap, timer);
         timer->deadline = MONOTIME_NEVER;
-        timer->handle(timer, now);
-        count_stall(loop, name, now);
+        timer->handler(timer, now);
+        count_stall_if_slow(loop, name, now);
     }
-    loop->pass_cutoff = NO_CUTOFF;
+    loop->iteration_cutoff = BEFORE_ALL_DEADLINES;
 }
 
 /*
  * libev calls this at the end of each iteration, after all ready descriptors were handled and
  * before it blocks again.
  */
-static void handle_prepare(struct ev_loop *ev, ev_prepare *prepare, int events)
+static void handle_iteration_end(struct ev_loop *ev, ev_prepare *prepare, int events)
 {
     struct loop *loop = prepare->data;
 
     (void)events;
     run_expired_timers(loop);
-    if (loop->pass_end) {
+    if (loop->on_iteration_end) {
         const struct monotime now = monotime_now();
-        loop->pass_end(loop->pass_end_owner, now);
-        count_stall(loop, "pass end", now);
+        loop->on_iteration_end(loop->iteration_end_owner, now);
+        count_stall_if_slow(loop, "pass end", now);
     }
     arm_timerfd(loop);
     if (loop->status >= 0)
@@ -171,11 +171,11 @@ static void handle_timer_fd(struct loop_io *io, unsigned events, struct monotime
     (void)now;
     if (read(io->fd, &expirations, sizeof(expirations)) <= 0)
         return;
-    loop->expired_up_to = loop->armed_deadline;
+    loop->timers_expired_until = loop->armed_deadline;
     loop->armed_deadline = MONOTIME_NEVER;
 }
 
-static void handle_watch(struct ev_loop *ev, ev_io *watcher, int revents)
+static void handle_io_event(struct ev_loop *ev, ev_io *watcher, int revents)
 {
     struct loop_watch *watch = (struct loop_watch *)watcher;
     struct loop *loop = watch->loop;
@@ -186,11 +186,11 @@ static void handle_watch(struct ev_loop *ev, ev_io *watcher, int revents)
     const struct monotime now = monotime_now();
 
     (void)ev;
-    io->handle(io, events, now);
-    count_stall(loop, name, now);
+    io->handler(io, events, now);
+    count_stall_if_slow(loop, name, now);
 }
 
-int loop_new(int64_t stall_ns, struct loop **ret_loop, struct err *err)
+int loop_new(int64_t stall_threshold_ns, struct loop **ret_loop, struct err *err)
 {
     struct loop *loop = calloc(1, sizeof(*loop));
 
@@ -199,28 +199,28 @@ int loop_new(int64_t stall_ns, struct loop **ret_loop, struct err *err)
     *loop = (struct loop){
         .timer_fd = timerfd_create(CLOCK_MONOTONIC, TFD_CLOEXEC | TFD_NONBLOCK),
         .armed_deadline = MONOTIME_NEVER,
-        .expired_up_to = NO_CUTOFF,
-        .pass_cutoff = NO_CUTOFF,
+        .timers_expired_until = BEFORE_ALL_DEADLINES,
+        .iteration_cutoff = BEFORE_ALL_DEADLINES,
         .status = -1,
-        .stall_ns = stall_ns,
+        .stall_threshold_ns = stall_threshold_ns,
         .signal_io.fd = -1,
     };
     if (loop->timer_fd < 0) {
-        const int code = err_errno(err, "cannot make the timer of the event loop");
+        const int code = err_set_from_errno(err, "cannot make the timer of the event loop");
         free(loop);
         return code;
     }
-    loop->ev = ev_loop_new(EVFLAG_NOENV | EVBACKEND_EPOLL);
-    if (!loop->ev) {
+    loop->libev_loop = ev_loop_new(EVFLAG_NOENV | EVBACKEND_EPOLL);
+    if (!loop->libev_loop) {
         close(loop->timer_fd);
         free(loop);
         return err_set(err, EMFILE, "cannot make the event loop: epoll is not to be had");
     }
-    ev_prepare_init(&loop->prepare, handle_prepare);
+    ev_prepare_init(&loop->prepare, handle_iteration_end);
     loop->prepare.data = loop;
-    ev_prepare_start(loop->ev, &loop->prepare);
+    ev_prepare_start(loop->libev_loop, &loop->prepare);
     loop->timer_io = (struct loop_io){
-        .name = "deadlines", .fd = loop->timer_fd, .handle = handle_timer_fd, .owner = loop};
+        .name = "deadlines", .fd = loop->timer_fd, .handler = handle_timer_fd, .owner = loop};
     const int r = loop_io_start(loop, &loop->timer_io, LOOP_READ);
     if (r < 0) {
         loop_free(loop);
@@ -239,16 +239,16 @@ void loop_free(struct loop *loop)
         loop_io_stop(loop, &loop->signal_io);
         close(loop->signal_io.fd);
     }
-    ev_prepare_stop(loop->ev, &loop->prepare);
-    ev_loop_destroy(loop->ev);
+    ev_prepare_stop(loop->libev_loop, &loop->prepare);
+    ev_loop_destroy(loop->libev_loop);
     close(loop->timer_fd);
-    free(loop->deadlines.entries);
+    free(loop->timer_heap.entries);
     free(loop);
 }
 
 int loop_run(struct loop *loop)
 {
-    ev_run(loop->ev, 0);
+    ev_run(loop->libev_loop, 0);
 
     const int status = loop->status;
     loop->status = -1; /* Allow another run. */
@@ -270,13 +270,13 @@ int loop_io_start(struct loop *loop, struct loop_io *io, unsigned events)
             return -ENOMEM;
         io->watch->loop = loop;
         io->watch->io = io;
-        ev_init(&io->watch->watcher, handle_watch);
+        ev_init(&io->watch->watcher, handle_io_event);
     } else {
-        ev_io_stop(loop->ev, &io->watch->watcher);
+        ev_io_stop(loop->libev_loop, &io->watch->watcher);
     }
     ev_io_set(&io->watch->watcher, io->fd, ev_events);
     if (ev_events != 0)
-        ev_io_start(loop->ev, &io->watch->watcher);
+        ev_io_start(loop->libev_loop, &io->watch->watcher);
     return 0;
 }
 
@@ -284,7 +284,7 @@ void loop_io_stop(struct loop *loop, struct loop_io *io)
 {
     if (!io->watch)
         return;
-    ev_io_stop(loop->ev, &io->watch->watcher);
+    ev_io_stop(loop->libev_loop, &io->watch->watcher);
     free(io->watch);
     io->watch = NULL;
 }
@@ -294,10 +294,10 @@ void loop_timer_init(struct loop_timer *timer, const char *name,
 {
     *timer = (struct loop_timer){
         .name = name,
-        .handle = handle,
+        .handler = handle,
         .owner = owner,
         .deadline = MONOTIME_NEVER,
-        .slot = HEAP_NO_SLOT,
+        .heap_index = HEAP_NO_SLOT,
     };
 }
 
@@ -320,26 +320,27 @@ int loop_timer_set(struct loop *loop, struct loop_timer *timer, struct monotime 
         loop_timer_cancel(loop, timer);
         return 0;
     }
-    if (timer->slot == HEAP_NO_SLOT && grow_heap(&loop->deadlines) < 0)
+    if (timer->heap_index == HEAP_NO_SLOT && grow_heap(&loop->timer_heap) < 0)
         return -ENOMEM;
-    timer->deadline =
-        deadline.ns > loop->pass_cutoff.ns ? deadline : monotime_add(loop->pass_cutoff, 1);
-    heap_insert_or_update(&loop->deadlines, timer);
+    timer->deadline = deadline.ns > loop->iteration_cutoff.ns
+                          ? deadline
+                          : monotime_add(loop->iteration_cutoff, 1);
+    heap_insert_or_update(&loop->timer_heap, timer);
     return 0;
 }
 
 void loop_timer_cancel(struct loop *loop, struct loop_timer *timer)
 {
-    if (timer->slot != HEAP_NO_SLOT)
-        heap_remove(&loop->deadlines, timer);
+    if (timer->heap_index != HEAP_NO_SLOT)
+        heap_remove(&loop->timer_heap, timer);
     timer->deadline = MONOTIME_NEVER;
 }
 
-void loop_set_pass_end(struct loop *loop, void (*handle)(void *owner, struct monotime now),
-                       void *owner)
+void loop_set_iteration_end_callback(struct loop *loop,
+                                     void (*handle)(void *owner, struct monotime now), void *owner)
 {
-    loop->pass_end = handle;
-    loop->pass_end_owner = owner;
+    loop->on_iteration_end = handle;
+    loop->iteration_end_owner = owner;
 }
 
 static void handle_signal_fd(struct loop_io *io, unsigned events, struct monotime now)
@@ -352,7 +353,8 @@ static void handle_signal_fd(struct loop_io *io, unsigned events, struct monotim
         loop->handle_signal(loop->signal_owner, (int)info.ssi_signo, now);
 }
 
-int loop_signals(struct loop *loop, const int *signals, loop_signal_handler *handle, void *owner)
+int loop_watch_signals(struct loop *loop, const int *signals, loop_signal_handler *handle,
+                       void *owner)
 {
     sigset_t set;
 
@@ -367,13 +369,13 @@ int loop_signals(struct loop *loop, const int *signals, loop_signal_handler *han
     if (fd < 0)
         return -errno;
     loop->signal_io =
-        (struct loop_io){.name = "signals", .fd = fd, .handle = handle_signal_fd, .owner = loop};
+        (struct loop_io){.name = "signals", .fd = fd, .handler = handle_signal_fd, .owner = loop};
     loop->handle_signal = handle;
     loop->signal_owner = owner;
     return loop_io_start(loop, &loop->signal_io, LOOP_READ);
 }
 
-void loop_signals_reset(void)
+void loop_reset_signals(void)
 {
     const struct sigaction default_action = {.sa_handler = SIG_DFL};
     sigset_t empty_set;
@@ -385,9 +387,9 @@ void loop_signals_reset(void)
     (void)sigprocmask(SIG_SETMASK, &empty_set, NULL);
 }
 
-const struct histogram *loop_lag(const struct loop *loop)
+const struct histogram *loop_get_timer_lag(const struct loop *loop)
 {
-    return &loop->lag;
+    return &loop->timer_lag;
 }
 
 const struct loop_stalls *loop_stalls(const struct loop *loop)

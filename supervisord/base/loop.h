@@ -34,19 +34,19 @@ enum loop_events {
 struct loop_io {
     const char *name; /* Used in stall reports; must stay valid as long as the loop_io. */
     int fd;
-    void (*handle)(struct loop_io *io, unsigned events, struct monotime now);
+    void (*handler)(struct loop_io *io, unsigned events, struct monotime now);
     void *owner;
     struct loop_watch *watch; /* Private to the loop; NULL while stopped. */
 };
 
-#define LOOP_STALL_NAMES 8
+#define LOOP_STALLED_HANDLERS_MAX 8
 
 /* Statistics on handlers that ran longer than the loop's stall limit. */
 struct loop_stalls {
     uint64_t count;
-    int64_t worst_ns;
-    const char *worst_name; /* NULL if there was no stall. */
-    uint8_t name_count;
+    int64_t longest_ns;
+    const char *longest_handler_name; /* NULL if there was no stall. */
+    uint8_t handler_count;
     struct loop_stall {
         const char *name;
         uint64_t count;
@@ -54,11 +54,11 @@ struct loop_stalls {
          * Stall counts for the first LOOP_STALL_NAMES handlers that stalled. Further handlers are
          * counted only in the total.
          */
-    } by_name[LOOP_STALL_NAMES];
+    } by_handler[LOOP_STALLED_HANDLERS_MAX];
 };
 
 /* A callback that runs longer than `stall_ns` counts as a stall. */
-int loop_new(int64_t stall_ns, struct loop **ret_loop, struct err *err);
+int loop_new(int64_t stall_threshold_ns, struct loop **ret_loop, struct err *err);
 void loop_free(struct loop *loop);
 
 /*
@@ -88,8 +88,8 @@ void loop_timer_cancel(struct loop *loop, struct loop_timer *timer);
  * Sets the hook that runs at the end of each loop iteration, after the descriptor and timer
  * handlers.
  */
-void loop_set_pass_end(struct loop *loop, void (*handle)(void *owner, struct monotime now),
-                       void *owner);
+void loop_set_iteration_end_callback(struct loop *loop,
+                                     void (*handle)(void *owner, struct monotime now), void *owner);
 
 typedef void loop_signal_handler(void *owner, int signo, struct monotime now);
 
@@ -97,13 +97,14 @@ typedef void loop_signal_handler(void *owner, int signo, struct monotime now);
  * Blocks these signals (a 0-terminated list) and handles them through a signalfd. There is one
  * handler per loop. Children must call loop_signals_reset(). Returns 0 or a negative errno.
  */
-int loop_signals(struct loop *loop, const int *signals, loop_signal_handler *handle, void *owner);
+int loop_watch_signals(struct loop *loop, const int *signals, loop_signal_handler *handle,
+                       void *owner);
 
 /* Restores default signal dispositions and an empty mask; for a child between fork and exec. */
-void loop_signals_reset(void);
+void loop_reset_signals(void);
 
 /* Returns the histogram of timer lateness since the loop was created. */
-const struct histogram *loop_lag(const struct loop *loop);
+const struct histogram *loop_get_timer_lag(const struct loop *loop);
 const struct loop_stalls *loop_stalls(const struct loop *loop);
 
 #endif

@@ -11,12 +11,12 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#define NS_PER_US     INT64_C(1000)
-#define NS_PER_MS     INT64_C(1000000)
-#define NS_PER_CS     INT64_C(10000000)
-#define NS_PER_S      INT64_C(1000000000)
-#define NS_PER_MINUTE (60 * NS_PER_S)
-#define NS_PER_HOUR   (60 * NS_PER_MINUTE)
+#define NS_PER_US          INT64_C(1000)
+#define NS_PER_MS          INT64_C(1000000)
+#define NS_PER_CENTISECOND INT64_C(10000000)
+#define NS_PER_S           INT64_C(1000000000)
+#define NS_PER_MINUTE      (60 * NS_PER_S)
+#define NS_PER_HOUR        (60 * NS_PER_MINUTE)
 
 struct monotime {
     int64_t ns;
@@ -47,12 +47,12 @@ static inline bool monotime_reached(struct monotime deadline, struct monotime no
     return now.ns >= deadline.ns;
 }
 
-static inline struct monotime monotime_earlier(struct monotime a, struct monotime b)
+static inline struct monotime monotime_min(struct monotime a, struct monotime b)
 {
     return a.ns < b.ns ? a : b;
 }
 
-static inline struct monotime monotime_later(struct monotime a, struct monotime b)
+static inline struct monotime monotime_max(struct monotime a, struct monotime b)
 {
     return a.ns > b.ns ? a : b;
 }

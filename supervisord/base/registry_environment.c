@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-static bool is_letter(char byte)
+static bool is_letter_or_underscore(char byte)
 {
     return (byte >= 'a' && byte <= 'z') || (byte >= 'A' && byte <= 'Z') || byte == '_';
 }
@@ -12,12 +12,13 @@ static size_t name_length(const char *text)
 {
     size_t length = 0;
 
-    while (is_letter(text[length]) || (length > 0 && text[length] >= '0' && text[length] <= '9'))
+    while (is_letter_or_underscore(text[length]) ||
+           (length > 0 && text[length] >= '0' && text[length] <= '9'))
         length++;
     return length;
 }
 
-bool registry_environment_is_valid(const char *text)
+bool registry_environment_is_valid_variable(const char *text)
 {
     const size_t length = name_length(text);
 
@@ -52,12 +53,12 @@ bool registry_environment_has_prefix(const struct registry_environment *environm
 enum registry_environment_result registry_environment_add(struct registry_environment *environment,
                                                           const char *text)
 {
-    if (!registry_environment_is_valid(text))
+    if (!registry_environment_is_valid_variable(text))
         return REGISTRY_ENVIRONMENT_BAD_LINE;
     if (find_variable(environment, text) < environment->count)
         return REGISTRY_ENVIRONMENT_DUPLICATE;
-    if (environment->count == REGISTRY_GOAL_STRINGS_MAX)
-        return REGISTRY_ENVIRONMENT_TOO_MANY;
+    if (environment->count == REGISTRY_STRING_LIST_MAX)
+        return REGISTRY_ENVIRONMENT_TOO_MANY_VARIABLES;
     environment->variables[environment->count++] = text;
     environment->variables[environment->count] = NULL;
     return REGISTRY_ENVIRONMENT_OK;
@@ -110,12 +111,13 @@ static enum registry_environment_result add_line(struct registry_environment *en
                                                  const char *text, const char *file_start)
 {
     static const char prefix[] = REGISTRY_ENVIRONMENT_RESERVED_PREFIX;
-    const size_t i = registry_environment_is_valid(text) ? find_variable(environment, text) : 0;
+    const size_t i =
+        registry_environment_is_valid_variable(text) ? find_variable(environment, text) : 0;
 
-    if (!registry_environment_is_valid(text))
+    if (!registry_environment_is_valid_variable(text))
         return REGISTRY_ENVIRONMENT_BAD_LINE;
     if (name_length(text) >= sizeof(prefix) - 1 && memcmp(text, prefix, sizeof(prefix) - 1) == 0)
-        return REGISTRY_ENVIRONMENT_RESERVED;
+        return REGISTRY_ENVIRONMENT_RESERVED_NAME;
     if (i == environment->count)
         return registry_environment_add(environment, text);
     if (environment->variables[i] >= file_start && environment->variables[i] < text)

@@ -15,7 +15,7 @@
 #include <stddef.h>
 
 /* Maximum number of strings in one list of a struct registry_goal, such as the environment. */
-#define REGISTRY_GOAL_STRINGS_MAX 128
+#define REGISTRY_STRING_LIST_MAX 128
 
 #define REGISTRY_ENVIRONMENT_FILE_BYTES 8192
 
@@ -23,11 +23,11 @@
  * Returns true if `text` is NAME=value, and NAME consists of letters, digits and '_' and does not
  * start with "LD_".
  */
-bool registry_environment_is_valid(const char *text);
+bool registry_environment_is_valid_variable(const char *text);
 
 /* A list of NAME=value strings with unique names. It does not own the strings. */
 struct registry_environment {
-    const char *variables[REGISTRY_GOAL_STRINGS_MAX + 1]; /* NULL-terminated. */
+    const char *variables[REGISTRY_STRING_LIST_MAX + 1]; /* NULL-terminated. */
     size_t count;
 };
 
@@ -35,12 +35,12 @@ enum registry_environment_result {
     REGISTRY_ENVIRONMENT_OK,
     REGISTRY_ENVIRONMENT_BAD_LINE, /* Not NAME=value, or contains control characters. */
     REGISTRY_ENVIRONMENT_DUPLICATE,
-    REGISTRY_ENVIRONMENT_TOO_MANY,
+    REGISTRY_ENVIRONMENT_TOO_MANY_VARIABLES,
     /*
      * The name is reserved: the launcher sets it to make the registry read-only or to disable
      * upload purging.
      */
-    REGISTRY_ENVIRONMENT_RESERVED,
+    REGISTRY_ENVIRONMENT_RESERVED_NAME,
 };
 
 enum registry_environment_result registry_environment_add(struct registry_environment *environment,
@@ -79,19 +79,19 @@ registry_environment_add_file(struct registry_environment *environment, char *by
  * variable if the section exists.
  */
 #define REGISTRY_ENVIRONMENT_READONLY "REGISTRY_STORAGE_MAINTENANCE_READONLY={\"enabled\":true}"
-#define REGISTRY_ENVIRONMENT_NO_PURGING                                                            \
+#define REGISTRY_ENVIRONMENT_NO_UPLOAD_PURGING                                                     \
     "REGISTRY_STORAGE_MAINTENANCE_UPLOADPURGING={\"enabled\":false}"
 /*
  * By default Distribution 3 sends traces to a collector on localhost, and logs an error every few
  * seconds if there is none. Tracing is therefore disabled unless an OTEL_ variable is set.
  */
 #define REGISTRY_ENVIRONMENT_OTEL_PREFIX "OTEL_"
-#define REGISTRY_ENVIRONMENT_NO_TRACES   REGISTRY_ENVIRONMENT_OTEL_PREFIX "TRACES_EXPORTER=none"
+#define REGISTRY_ENVIRONMENT_NO_TRACING  REGISTRY_ENVIRONMENT_OTEL_PREFIX "TRACES_EXPORTER=none"
 /*
  * Variable that passes the path of the registry's executable to regha-gc, which uses it to find out
  * the registry's version.
  */
-#define REGISTRY_ENVIRONMENT_PROGRAM "REGHA_REGISTRY_PROGRAM"
+#define REGISTRY_ENVIRONMENT_BINARY_VARIABLE "REGHA_REGISTRY_PROGRAM"
 /* Names with this prefix are reserved for the read-only and no-purging modes. */
 #define REGISTRY_ENVIRONMENT_RESERVED_PREFIX "REGISTRY_STORAGE_MAINTENANCE"
 

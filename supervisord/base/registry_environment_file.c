@@ -18,12 +18,12 @@ static ssize_t read_environment(const char *path, char bytes[REGISTRY_ENVIRONMEN
     CLEANUP(cleanup_close)
     int fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC | O_NOCTTY);
     if (fd < 0 || fstat(fd, &stat) < 0)
-        return err_errno(err, "cannot read %.100s", path);
+        return err_set_from_errno(err, "cannot read %.100s", path);
     if (!S_ISREG(stat.st_mode) || (stat.st_mode & (S_IRWXG | S_IRWXO)) != 0)
         return err_set(err, EACCES, "%.100s must be a file of mode 0600", path);
     const ssize_t length = read(fd, bytes, REGISTRY_ENVIRONMENT_FILE_BYTES + 1);
     if (length < 0)
-        return err_errno(err, "cannot read %.100s", path);
+        return err_set_from_errno(err, "cannot read %.100s", path);
     if (length > REGISTRY_ENVIRONMENT_FILE_BYTES)
         return err_set(err, EFBIG, "%.100s is larger than %d bytes", path,
                        REGISTRY_ENVIRONMENT_FILE_BYTES);
@@ -37,8 +37,8 @@ const char *registry_environment_file_strerror(enum registry_environment_result 
         [REGISTRY_ENVIRONMENT_BAD_LINE] =
             "must be NAME=value without control characters, ended by LF or CRLF",
         [REGISTRY_ENVIRONMENT_DUPLICATE] = "names a variable again",
-        [REGISTRY_ENVIRONMENT_TOO_MANY] = "is one variable too many",
-        [REGISTRY_ENVIRONMENT_RESERVED] = "is for regha to say",
+        [REGISTRY_ENVIRONMENT_TOO_MANY_VARIABLES] = "is one variable too many",
+        [REGISTRY_ENVIRONMENT_RESERVED_NAME] = "is for regha to say",
     };
 
     return messages[result];

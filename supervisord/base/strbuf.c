@@ -5,14 +5,14 @@
 
 #include "base/macro.h"
 
-struct strbuf strbuf_from(char *data, size_t size)
+struct strbuf strbuf_from_buffer(char *data, size_t size)
 {
     data[0] = '\0';
     return (struct strbuf){.data = data, .size = size};
 }
 
 /* Extends the string by `length` bytes, or by as many as fit, and returns the number added. */
-static size_t advance(struct strbuf *buf, size_t length)
+static size_t extend_length(struct strbuf *buf, size_t length)
 {
     const size_t free_bytes = buf->size - 1 - buf->length;
     const size_t added_bytes = MIN(length, free_bytes);
@@ -27,7 +27,7 @@ void strbuf_add_bytes(struct strbuf *buf, const char *bytes, size_t length)
 {
     char *const end = buf->data + buf->length;
 
-    memcpy(end, bytes, advance(buf, length));
+    memcpy(end, bytes, extend_length(buf, length));
 }
 
 void strbuf_add(struct strbuf *buf, const char *string)
@@ -47,7 +47,7 @@ void strbuf_vformat(struct strbuf *buf, const char *format, va_list arguments)
         vsnprintf(buf->data + buf->length, buf->size - buf->length, format, arguments);
 
     buf->truncated |= length < 0;
-    advance(buf, length < 0 ? 0 : (size_t)length);
+    extend_length(buf, length < 0 ? 0 : (size_t)length);
 }
 
 void strbuf_format(struct strbuf *buf, const char *format, ...)
@@ -59,8 +59,8 @@ void strbuf_format(struct strbuf *buf, const char *format, ...)
     va_end(arguments);
 }
 
-void strbuf_add_encoded(struct strbuf *buf, const char *bytes, size_t length,
-                        const char *safe_chars)
+void strbuf_add_percent_encoded(struct strbuf *buf, const char *bytes, size_t length,
+                                const char *safe_chars)
 {
     for (size_t i = 0; i < length; i++) {
         const char c = bytes[i];

@@ -21,7 +21,7 @@ struct strbuf {
 };
 
 /* Returns an empty string buffer that writes to `data`. */
-struct strbuf strbuf_from(char *data, size_t size);
+struct strbuf strbuf_from_buffer(char *data, size_t size);
 void strbuf_add(struct strbuf *buf, const char *string);
 void strbuf_add_bytes(struct strbuf *buf, const char *bytes, size_t length);
 __attribute__((format(printf, 2, 3))) void strbuf_format(struct strbuf *buf, const char *format,
@@ -37,8 +37,8 @@ void strbuf_add_array(struct strbuf *buf, const char *const *strings);
  * Appends `bytes` percent-encoded. Unreserved characters (RFC 3986 section 2.3) and the characters
  * in `safe_chars` are not encoded.
  */
-void strbuf_add_encoded(struct strbuf *buf, const char *bytes, size_t length,
-                        const char *safe_chars);
+void strbuf_add_percent_encoded(struct strbuf *buf, const char *bytes, size_t length,
+                                const char *safe_chars);
 
 static inline bool string_has_prefix(const char *string, const char *prefix)
 {

@@ -10,8 +10,8 @@
 
 #include "base/bundle.h"
 #include "base/cleanup.h"
-#include "base/ipc/sealed.h"
-#include "base/texts.h"
+#include "base/ipc/sealed_memfd.h"
+#include "base/string_list.h"
 #include "supervisord/bundle/agreement.h"
 #include "supervisord/bundle/message.h"
 #include "supervisord/bundle/rollback.h"
@@ -337,7 +337,7 @@ static void fetch_bundle(struct agreement *agreement, const struct bundle_order_
 static bool has_file(const struct bundle *bundle, const char *path)
 {
     for (size_t i = 0; i < bundle->count; i++)
-        if (bundle_is_file(bundle->items[i].kind) && strcmp(bundle->items[i].name, path) == 0)
+        if (bundle_is_file_kind(bundle->items[i].kind) && strcmp(bundle->items[i].name, path) == 0)
             return true;
     return false;
 }
@@ -359,8 +359,8 @@ static bool lacks_referenced_file(const struct agreement *agreement)
         return false;
     for (size_t i = 0; i < entry->facts.files_bytes; i += strlen(entry->facts.files + i) + 1)
         if (!has_file(&bundle, entry->facts.files + i) &&
-            !texts_contain(settings->local_files, settings->local_files_bytes,
-                           entry->facts.files + i))
+            !string_list_contains(settings->local_files, settings->local_files_bytes,
+                                  entry->facts.files + i))
             return true;
     return false;
 }
@@ -723,7 +723,7 @@ void bundles_handle_capture(struct world_registry *registry, const struct regist
     if (!agreement || fd < 0 || length_bytes == 0 || length_bytes > BUNDLE_BYTES_MAX ||
         fstat(fd, &status) < 0 || status.st_size != (off_t)length_bytes)
         return;
-    void *bytes = sealed_map(fd, length_bytes);
+    void *bytes = sealed_memfd_map(fd, length_bytes);
     if (!bytes)
         return;
     struct blob *blob = blob_new(bytes, length_bytes);
@@ -743,7 +743,7 @@ int bundles_send_to_launcher(const struct world_registry *registry, struct chann
     if (!blob)
         return 0;
     CLEANUP(cleanup_close)
-    int fd = sealed_new(blob->bytes, blob->length_bytes);
+    int fd = sealed_memfd_new(blob->bytes, blob->length_bytes);
     if (fd < 0)
         return fd;
     memcpy(message.name, registry->settings.params.name, sizeof(message.name));

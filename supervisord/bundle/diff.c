@@ -8,18 +8,18 @@
 #define SHOWN_LINES_MAX    20
 #define COMPARED_BYTES_MAX 32768
 
-static const char *kind_text(enum bundle_kind kind)
+static const char *kind_text(enum bundle_item_kind kind)
 {
     switch (kind) {
-    case BUNDLE_CONFIG:
+    case BUNDLE_ITEM_CONFIG_FILE:
         return "configuration";
-    case BUNDLE_FILE:
-    case BUNDLE_ABSENT:
-    case BUNDLE_DIR:
+    case BUNDLE_ITEM_FILE:
+    case BUNDLE_ITEM_MISSING_FILE:
+    case BUNDLE_ITEM_DIRECTORY:
         return "file";
-    case BUNDLE_ARGUMENT:
+    case BUNDLE_ITEM_ARGUMENT:
         return "argument";
-    case BUNDLE_ENVIRONMENT:
+    case BUNDLE_ITEM_ENV_VARIABLE:
         return "variable";
     }
     return "";
@@ -27,7 +27,7 @@ static const char *kind_text(enum bundle_kind kind)
 
 static bool is_same_name(const struct bundle_item *a, const struct bundle_item *b)
 {
-    return (a->kind == b->kind || (bundle_is_file(a->kind) && bundle_is_file(b->kind))) &&
+    return (a->kind == b->kind || (bundle_is_file_kind(a->kind) && bundle_is_file_kind(b->kind))) &&
            strcmp(a->name, b->name) == 0;
 }
 
@@ -158,7 +158,7 @@ static size_t write_differing_items(const struct bundle *from, const struct bund
         if (other)
             fprintf(out, ", were %zu", other->data_bytes);
         fprintf(out, "\n");
-        if (other && item->kind == BUNDLE_CONFIG)
+        if (other && item->kind == BUNDLE_ITEM_CONFIG_FILE)
             write_differing_lines(item, other, out);
         count++;
     }
@@ -205,9 +205,9 @@ void bundle_diff_summarize(const struct bundle *local, const struct bundle *curr
         snprintf(more_suffix, sizeof(more_suffix), " and %zu more", count - 1);
     if (!item)
         summary[0] = '\0';
-    else if (item->kind == BUNDLE_CONFIG || bundle_is_file(item->kind))
-        snprintf(summary, size_bytes, "%.70s%s", item->kind == BUNDLE_CONFIG ? config : item->name,
-                 more_suffix);
+    else if (item->kind == BUNDLE_ITEM_CONFIG_FILE || bundle_is_file_kind(item->kind))
+        snprintf(summary, size_bytes, "%.70s%s",
+                 item->kind == BUNDLE_ITEM_CONFIG_FILE ? config : item->name, more_suffix);
     else
         snprintf(summary, size_bytes, "%s%s%.40s%s", kind_text(item->kind),
                  item->name[0] != '\0' ? " " : "", item->name, more_suffix);

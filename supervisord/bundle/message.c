@@ -31,7 +31,7 @@ static const struct wire_field trial_fields[] = {
 static const struct wire_field state_fields[] = {
     WIRE_TEXT(bundle_message_state, node_list_digest),
     WIRE_ARRAY(bundle_message_state, registries, count, registry_fields),
-    WIRE_GROWS,
+    WIRE_END_EXTENSIBLE,
 };
 
 static const struct wire_layout state_layout = {50, 2, sizeof(struct bundle_message_state),
@@ -39,7 +39,7 @@ static const struct wire_layout state_layout = {50, 2, sizeof(struct bundle_mess
 
 static const struct wire_field trials_fields[] = {
     WIRE_ARRAY(bundle_message_state, registries, count, trial_fields),
-    WIRE_GROWS,
+    WIRE_END_EXTENSIBLE,
 };
 
 static const struct wire_layout trials_layout = {53, 1, sizeof(struct bundle_message_state),
@@ -51,7 +51,7 @@ static const struct wire_field version_fields[] = {
     WIRE_TEXT(bundle_message_version, version.digest),
     WIRE_INT(bundle_message_version, store_id),
     WIRE_TEXT(bundle_message_version, node_list_digest),
-    WIRE_GROWS,
+    WIRE_END_EXTENSIBLE,
 };
 
 static const struct wire_layout version_layout = {51, 2, sizeof(struct bundle_message_version),

@@ -23,7 +23,7 @@
 static const struct wire_field history_entry_fields[] = {
     WIRE_INT(world_bundle_history_entry, generation),
     WIRE_TEXT(world_bundle_history_entry, digest),
-    WIRE_UPTO(world_bundle_history_entry, wall_ns, INT64_MAX),
+    WIRE_BOUNDED_INT(world_bundle_history_entry, wall_ns, INT64_MAX),
     WIRE_TEXT(world_bundle_history_entry, node),
     WIRE_END,
 };
@@ -43,7 +43,7 @@ static const struct wire_field state_fields[] = {
     WIRE_INT(bundle_store_state, own_report.trial.other_version.generation),
     WIRE_TEXT(bundle_store_state, own_report.trial.other_version.digest),
     WIRE_TEXT(bundle_store_state, own_report.trial.reason),
-    WIRE_GROWS,
+    WIRE_END_EXTENSIBLE,
 };
 
 /*
@@ -138,7 +138,7 @@ struct blob *bundle_store_read_bundle(const char *dir, const char *digest, struc
 
 static int write_file(int dir, const char *name, const void *bytes, size_t length_bytes)
 {
-    const struct file_target target = {
+    const struct file_replace_params target = {
         .path = name, .temporary_path = TEMP_FILE, .mode = 0600, .flags = FILE_SYNC};
 
     return file_replace(dir, &target, bytes, length_bytes);
@@ -263,18 +263,18 @@ static void handle_write_result(void *argument, int status, struct monotime now)
 void bundle_store_init(struct bundle_store *store, struct loop *loop, void *owner)
 {
     *store = (struct bundle_store){.owner = owner};
-    work_init(&store->work, loop, "bundle store");
+    child_job_init(&store->work, loop, "bundle store");
     store->work.run = write_job;
-    store->work.done = handle_write_result;
+    store->work.on_done = handle_write_result;
     store->work.argument = store;
 }
 
 int bundle_store_start_write(struct bundle_store *store, struct monotime now)
 {
-    return work_begin(&store->work, now);
+    return child_job_start(&store->work, now);
 }
 
 void bundle_store_fini(struct bundle_store *store)
 {
-    work_fini(&store->work);
+    child_job_fini(&store->work);
 }

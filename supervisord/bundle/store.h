@@ -10,7 +10,7 @@
 #define SUPERVISORD_BUNDLE_STORE_H
 
 #include "base/err.h"
-#include "base/os/work.h"
+#include "base/os/child_job.h"
 #include "supervisord/bundle/blob.h"
 #include "supervisord/policy/bundle_order.h"
 #include "supervisord/world/world.h"
@@ -52,7 +52,7 @@ int bundle_store_write(const struct bundle_store_job *job);
 
 /* Runs bundle_store_write() in a child process. `on_done` receives its return value. */
 struct bundle_store {
-    struct work work;
+    struct child_job work;
     struct bundle_store_job job;
     void *owner;
     void (*on_done)(void *owner, int result, struct monotime now);

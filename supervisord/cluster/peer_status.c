@@ -103,7 +103,7 @@ static uint64_t item_get_u64(struct item *item)
 static void item_put_address(struct item *item, const struct address *address)
 {
     item_put_number(item, address->family, 1);
-    item_put(item, address->bytes, address_bytes(address));
+    item_put(item, address->bytes, address_size_bytes(address));
 }
 
 static struct address item_get_address(struct item *item, uint8_t family)

@@ -90,9 +90,9 @@ static int open_socket(const struct request_pending *pending)
     const struct request_context *context = pending->client->context;
     struct sockaddr_storage local_address, remote_address;
     const socklen_t local_address_bytes =
-        address_to_socket(&context->nodes[context->self_index], 0, 0, &local_address);
+        address_to_sockaddr(&context->nodes[context->self_index], 0, 0, &local_address);
     const socklen_t remote_address_bytes =
-        address_to_socket(&pending->destination, context->port, 0, &remote_address);
+        address_to_sockaddr(&pending->destination, context->port, 0, &remote_address);
     const int fd = socket(remote_address.ss_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
 
     if (fd < 0)
@@ -150,12 +150,12 @@ static int start_connect(struct request_pending *pending, struct monotime now)
     const struct request_frame_header header = build_header(pending, now);
     request_link_send(&pending->link, &header, pending->body);
     pending->io = (struct loop_io){
-        .name = "request to a node", .fd = fd, .handle = handle_io, .owner = pending};
+        .name = "request to a node", .fd = fd, .handler = handle_io, .owner = pending};
     const int r = loop_io_start(get_loop(pending), &pending->io, LOOP_READ | LOOP_WRITE);
     if (r < 0)
         return r;
     return loop_timer_set(get_loop(pending), &pending->timer,
-                          monotime_earlier(handshake_deadline, pending->request.deadline));
+                          monotime_min(handshake_deadline, pending->request.deadline));
 }
 
 static int link_failure_to_errno(const struct request_link *link)

@@ -66,7 +66,7 @@ int request_crypto_compute_shared_secret(const struct request_crypto_keypair *ke
 static void hash_address(crypto_generichash_state *state, const struct address *address)
 {
     (void)crypto_generichash_update(state, &address->family, sizeof(address->family));
-    (void)crypto_generichash_update(state, address->bytes, address_bytes(address));
+    (void)crypto_generichash_update(state, address->bytes, address_size_bytes(address));
 }
 
 struct request_crypto_session

@@ -454,7 +454,7 @@ static struct request_connection *connection_new(struct request_server *server, 
     connection->server = server;
     connection->accepted_at = now;
     connection->io = (struct loop_io){
-        .name = "request of a node", .fd = fd, .handle = handle_connection, .owner = connection};
+        .name = "request of a node", .fd = fd, .handler = handle_connection, .owner = connection};
     loop_timer_init(&connection->timer, "request of a node", handle_timeout, connection);
     if (loop_timer_set(context->loop, &connection->timer,
                        monotime_add(now, server->handshake_timeout_ns)) < 0) {
@@ -470,7 +470,7 @@ static struct request_connection *connection_new(struct request_server *server, 
 static void accept_connection(struct request_server *server, int fd,
                               const struct sockaddr_storage *peer_address, struct monotime now)
 {
-    const struct address source = address_from_socket(peer_address);
+    const struct address source = address_from_sockaddr(peer_address);
     const size_t node = request_context_find_node(server->context, &source);
     struct request_connection *connection = NULL;
 
@@ -527,22 +527,22 @@ static int open_listener(const struct request_context *context, struct err *err)
     static const int on = 1;
     struct sockaddr_storage local_address;
     const socklen_t bytes =
-        address_to_socket(&context->nodes[context->self_index], context->port, 0, &local_address);
+        address_to_sockaddr(&context->nodes[context->self_index], context->port, 0, &local_address);
 
     CLEANUP(cleanup_close)
     int fd = socket(local_address.ss_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
     if (fd < 0)
-        return err_errno(err, "cannot open a socket for requests");
+        return err_set_from_errno(err, "cannot open a socket for requests");
     /*
      * Bind despite connections left by a previous reghad, and even if the address is not configured
      * yet; see ip(7).
      */
     if (setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof(on)) < 0 ||
         setsockopt(fd, IPPROTO_IP, IP_FREEBIND, &on, sizeof(on)) < 0)
-        return err_errno(err, "cannot prepare a socket for requests");
+        return err_set_from_errno(err, "cannot prepare a socket for requests");
     if (bind(fd, (const struct sockaddr *)&local_address, bytes) < 0 ||
         listen(fd, LISTEN_BACKLOG) < 0)
-        return err_errno(err, "cannot listen for requests on port %u", context->port);
+        return err_set_from_errno(err, "cannot listen for requests on port %u", context->port);
     return cleanup_take_fd(&fd);
 }
 
@@ -580,7 +580,7 @@ void request_server_init(struct request_server *server, struct request_context *
                                       .owner = owner,
                                       .handshake_timeout_ns = REQUEST_SERVER_HANDSHAKE_TIMEOUT_NS};
     server->io =
-        (struct loop_io){.name = "requests", .fd = -1, .handle = handle_accept, .owner = server};
+        (struct loop_io){.name = "requests", .fd = -1, .handler = handle_accept, .owner = server};
     loop_timer_init(&server->reopen_timer, "requests", handle_reopen, server);
 }
 

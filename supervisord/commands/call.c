@@ -3,7 +3,7 @@
 
 #include <stdarg.h>
 
-#include "base/edit.h"
+#include "base/edit_distance.h"
 
 int command_call_wait(struct command_call *call, command_handler *poll_result, int64_t timeout_ns,
                       const char *format, ...)
@@ -46,8 +46,8 @@ struct world_registry *command_call_find_registry(struct command_call *call, con
     if (registry)
         return registry;
     for (size_t i = 0; name && i < world->registry_count; i++)
-        nearest_name =
-            edit_pick_closer(name, nearest_name, world->registries[i]->settings.params.name);
+        nearest_name = edit_distance_pick_closer(name, nearest_name,
+                                                 world->registries[i]->settings.params.name);
     if (!name)
         fputs("which registry? see show registries\n", call->out);
     else

@@ -28,7 +28,7 @@ enum command_level {
     COMMAND_LEVEL_ADMIN,    /* May change the configuration. */
 };
 
-#define COMMAND_GROUP_USER     PROCESS_GROUP
+#define COMMAND_GROUP_USER     PROCESS_SOCKET_GROUP
 #define COMMAND_GROUP_OPERATOR "regha-operator"
 
 struct command_context {

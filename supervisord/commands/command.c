@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/edit.h"
+#include "base/edit_distance.h"
 #include "base/macro.h"
 #include "supervisord/commands/command_remote.h"
 #include "supervisord/commands/table.h"
@@ -85,8 +85,8 @@ static int report_unknown_command(struct command_call *call)
 
     for (size_t i = 0; i < command_table_count; i++) {
         const char *words = command_table_rows[i].name;
-        const size_t distance =
-            edit_distance(join_words(&call->command, count_words(words), input_words), words);
+        const size_t distance = edit_distance_compute(
+            join_words(&call->command, count_words(words), input_words), words);
 
         /* Suggest a command only if at most a third of its characters differ. */
         if (distance < best_distance && distance * 3 <= strlen(words)) {

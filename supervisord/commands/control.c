@@ -96,7 +96,7 @@ static int remove_stale_socket(const char *resolved_path, const struct sockaddr_
         return err_set(err, EADDRINUSE, "another reghad answers on %s; is one running?",
                        resolved_path);
     if (unlink(resolved_path) < 0)
-        return err_errno(err, "cannot remove the stale control socket %s", resolved_path);
+        return err_set_from_errno(err, "cannot remove the stale control socket %s", resolved_path);
     return 0;
 }
 
@@ -110,7 +110,8 @@ static int set_permissions(const char *resolved_path, gid_t group, struct err *e
         log_warning("the control socket cannot be given to its group", "group=%s error=\"%s\"",
                     COMMAND_GROUP_USER, strerror(errno));
     if (chmod(resolved_path, 0660) < 0)
-        return err_errno(err, "cannot set the mode of the control socket %s", resolved_path);
+        return err_set_from_errno(err, "cannot set the mode of the control socket %s",
+                                  resolved_path);
     return 0;
 }
 
@@ -136,17 +137,17 @@ static int control_socket_open(const char *path, gid_t group, struct control_soc
     CLEANUP(cleanup_close)
     int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
     if (fd < 0)
-        return err_errno(err, "cannot open a control socket");
+        return err_set_from_errno(err, "cannot open a control socket");
     if (bind(fd, (const struct sockaddr *)&address, sizeof(address)) < 0)
-        return err_errno(err, "cannot bind the control socket to %s", new_socket.path);
+        return err_set_from_errno(err, "cannot bind the control socket to %s", new_socket.path);
     /*
      * No client can connect before listen(), so the permissions already apply to the first client.
      */
     result = set_permissions(new_socket.path, group, err);
     if (result == 0 && listen(fd, LISTEN_BACKLOG) < 0)
-        result = err_errno(err, "cannot listen on %s", new_socket.path);
+        result = err_set_from_errno(err, "cannot listen on %s", new_socket.path);
     if (result == 0 && lstat(new_socket.path, &status) < 0)
-        result = err_errno(err, "the control socket %s has vanished", new_socket.path);
+        result = err_set_from_errno(err, "the control socket %s has vanished", new_socket.path);
     if (result < 0) {
         (void)unlink(new_socket.path); /* Best effort; the next start replaces a leftover socket. */
         return result;
@@ -332,7 +333,7 @@ static int start_accepting(struct control *control)
     control->listener = (struct loop_io){
         .name = "control socket",
         .fd = control->socket.fd,
-        .handle = handle_listener,
+        .handler = handle_listener,
         .owner = control,
     };
     return loop_io_start(control->loop, &control->listener, LOOP_READ);

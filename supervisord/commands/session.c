@@ -407,7 +407,7 @@ struct session *session_new(struct loop *loop, const struct session_params *para
     session->io = (struct loop_io){
         .name = "control client",
         .fd = params->fd,
-        .handle = handle_io,
+        .handler = handle_io,
         .owner = session,
     };
     loop_timer_init(&session->timer, "control client", handle_timer, session);

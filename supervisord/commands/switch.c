@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include <string.h>
 
-#include "base/edit.h"
+#include "base/edit_distance.h"
 #include "supervisord/commands/command_remote.h"
 #include "supervisord/commands/table.h"
 #include "supervisord/core/handover/handover.h"
@@ -91,7 +91,7 @@ static int report_no_router(struct command_call *call, const char *name)
 
     for (size_t i = 0; i < world->router_count; i++)
         nearest_name =
-            edit_pick_closer(name, nearest_name, world->routers[i]->settings.params.name);
+            edit_distance_pick_closer(name, nearest_name, world->routers[i]->settings.params.name);
     return command_call_end(call, WORLD_RESULT_USAGE_ERROR,
                             "there is no virtual router \"%.40s\"%s%s", name,
                             nearest_name ? ", the nearest name is " : "; see show routers",

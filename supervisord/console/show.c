@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/edit.h"
+#include "base/edit_distance.h"
 #include "base/macro.h"
 #include "supervisord/console/fields/fields.h"
 #include "supervisord/console/format/display.h"
@@ -74,7 +74,7 @@ static int check_probe_name(const struct show *show, struct err *err)
         return 0;
     for (size_t i = 0; probes && i < probe_set_count(probes); i++) {
         const char *name = probe_set_state(probes, i)->params.name;
-        const size_t distance = edit_distance(show->argument, name);
+        const size_t distance = edit_distance_compute(show->argument, name);
 
         if (distance < min_distance) {
             min_distance = distance;

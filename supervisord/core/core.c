@@ -246,20 +246,21 @@ static void notify_systemd_status(struct core *core)
     for (size_t i = 0; i < world->registry_count; i++)
         running_count += world->registries[i]->status.state == REGISTRY_RUNNING;
     if (world->waiting_for_address)
-        service_status(&core->service, "waits: none of the nodes' addresses is on this host");
+        systemd_notify_status(&core->service,
+                              "waits: none of the nodes' addresses is on this host");
     else
-        service_status(&core->service, "%s, %zu of %zu registries running", world_role_name(world),
-                       running_count, world->registry_count);
+        systemd_notify_status(&core->service, "%s, %zu of %zu registries running",
+                              world_role_name(world), running_count, world->registry_count);
 }
 
 static void handle_tick(struct loop_timer *timer, struct monotime now)
 {
     struct core *core = timer->owner;
-    struct process_state state;
+    struct process_stats state;
 
     core->world.wall_ns = wall_clock_ns();
     core_operator_tick(core, core->world.wall_ns, now);
-    process_state_read(core->loop, &state);
+    process_read_stats(core->loop, &state);
     core->world.processes[WORLD_PROCESS_REGHAD].state = state;
     host_watch_tick(core);
     store_watch_tick(core, now);
@@ -335,29 +336,29 @@ static int open_channels(struct core *core, struct err *err)
          PROCESS_VRRP_USER,
          {.path = PROCESS_VRRP_SOCKET,
           .state_layouts = reports_vrrp_message_layouts,
-          .received = reports_handle_vrrp,
-          .ready = handle_vrrp_ready,
-          .lost = handle_vrrp_lost}},
+          .on_state_received = reports_handle_vrrp,
+          .on_ready = handle_vrrp_ready,
+          .on_disconnected = handle_vrrp_lost}},
         {WORLD_PROCESS_NET,
          PROCESS_NET_USER,
          {.path = PROCESS_NET_SOCKET,
           .state_layouts = reports_net_message_layouts,
-          .received = reports_handle_net,
-          .ready = handle_net_ready,
-          .lost = handle_net_lost}},
+          .on_state_received = reports_handle_net,
+          .on_ready = handle_net_ready,
+          .on_disconnected = handle_net_lost}},
         {WORLD_PROCESS_LAUNCHER,
          PROCESS_LAUNCHER_USER,
          {.path = PROCESS_LAUNCHER_SOCKET,
           .state_layouts = reports_launcher_message_layouts,
-          .received = reports_handle_launcher,
-          .ready = handle_launcher_ready,
-          .lost = handle_launcher_lost}},
+          .on_state_received = reports_handle_launcher,
+          .on_ready = handle_launcher_ready,
+          .on_disconnected = handle_launcher_lost}},
     };
 
     for (size_t i = 0; i < ARRAY_SIZE(channel_specs); i++) {
         struct channel_client_params params = channel_specs[i].params;
         gid_t group;
-        int r = confine_lookup_user(channel_specs[i].user, &params.server_user, &group, err);
+        int r = confine_lookup_user(channel_specs[i].user, &params.server_uid, &group, err);
 
         params.owner = core;
         if (r == 0)
@@ -463,8 +464,8 @@ int core_open(struct core *core, struct loop *loop, const char *path, FILE *erro
     breakers_apply(core, core->probing_since);
     bundles_apply_settings(core->bundles, core->heartbeat_key_count > 0, core->probing_since);
     core->is_dirty = true;
-    loop_set_pass_end(loop, handle_loop_iteration_end, core);
-    service_start(&core->service, loop);
+    loop_set_iteration_end_callback(loop, handle_loop_iteration_end, core);
+    systemd_notify_init(&core->service, loop);
     (void)loop_timer_set(loop, &core->tick_timer, core->probing_since);
     return 0;
 }
@@ -480,7 +481,7 @@ void core_close(struct core *core)
     loop_timer_cancel(core->loop, &core->tick_timer);
     loop_timer_cancel(core->loop, &core->ready_poll_timer);
     host_watch_close(core);
-    loop_set_pass_end(core->loop, NULL, NULL);
+    loop_set_iteration_end_callback(core->loop, NULL, NULL);
     bundles_free(core->bundles);
     breakers_free(core);
     if (core->world.probes)

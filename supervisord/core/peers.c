@@ -497,6 +497,6 @@ struct monotime peers_check_drift(struct core *core, struct monotime now)
         if (world->nodes[i]->is_local)
             update_local_node(core, world->nodes[i], now);
     for (size_t i = 0; i < world->registry_count; i++)
-        next_check = monotime_earlier(next_check, update_drift(world, i, now));
+        next_check = monotime_min(next_check, update_drift(world, i, now));
     return next_check;
 }

@@ -384,7 +384,7 @@ static void schedule_linger_end(struct core *core, const struct world_router *ro
 
     if (!monotime_reached(linger_end, now))
         (void)loop_timer_set(core->loop, &core->recheck_timer,
-                             monotime_earlier(core->recheck_timer.deadline, linger_end));
+                             monotime_min(core->recheck_timer.deadline, linger_end));
 }
 
 /*
@@ -472,7 +472,7 @@ static void update_upload_purging(struct core *core, struct world_registry *regi
         .restarts_gracefully = registry->settings.params.handover,
         .is_busy = shares_are_busy(&core->world, registry, now),
         .is_paused = operator_is_paused(&core->world.operator, core->world.wall_ns),
-        .router_state_since = monotime_later(last_restart, router_state_since),
+        .router_state_since = monotime_max(last_restart, router_state_since),
     };
     struct monotime next_check;
 
@@ -484,7 +484,7 @@ static void update_upload_purging(struct core *core, struct world_registry *regi
                     is_active ? "this registry" : "that of another node");
     }
     (void)loop_timer_set(core->loop, &core->recheck_timer,
-                         monotime_earlier(core->recheck_timer.deadline, next_check));
+                         monotime_min(core->recheck_timer.deadline, next_check));
 }
 
 /*
@@ -508,7 +508,7 @@ static void apply_cache_setting(struct core *core, struct world_registry *regist
         const struct monotime retry_at = monotime_add(now, NS_PER_S);
 
         (void)loop_timer_set(core->loop, &core->recheck_timer,
-                             monotime_earlier(core->recheck_timer.deadline, retry_at));
+                             monotime_min(core->recheck_timer.deadline, retry_at));
         return;
     }
     registry->cache_restart_pid = status->pid;
@@ -548,7 +548,7 @@ static void evaluate_router(struct core *core, struct world_router *router, stru
     record_verdict(core, router, &gathered_inputs, &verdict, now);
     apply_verdict_to_registries(core, &gathered_inputs, &verdict, now);
     (void)loop_timer_set(core->loop, &core->recheck_timer,
-                         monotime_earlier(core->recheck_timer.deadline, verdict.next_check));
+                         monotime_min(core->recheck_timer.deadline, verdict.next_check));
     for (size_t index_in_group = 0; index_in_group < gathered_inputs.inputs.registry_count;
          index_in_group++) {
         update_should_run(core, gathered_inputs.registries[index_in_group], now);
@@ -620,8 +620,7 @@ void reconcile_run(struct core *core, struct monotime now)
     update_probe_schedules(core, now);
     shares_reconcile(core, now);
     holds_send(core, now);
-    (void)loop_timer_set(
-        core->loop, &core->recheck_timer,
-        monotime_earlier(core->recheck_timer.deadline, peers_check_drift(core, now)));
+    (void)loop_timer_set(core->loop, &core->recheck_timer,
+                         monotime_min(core->recheck_timer.deadline, peers_check_drift(core, now)));
     reconcile_goals_send(core, now);
 }

@@ -26,22 +26,22 @@
 #define ROUTER_STATUS_EXPIRY_NS (15 * NS_PER_S)
 
 const struct wire_layout *const reports_vrrp_message_layouts[] = {
-    &process_state_layout,          &vrrp_message_status,     &vrrp_message_transition,
+    &process_stats_layout,          &vrrp_message_status,     &vrrp_message_transition,
     &vrrp_message_counters,         &vrrp_message_strays,     &vrrp_message_peer,
     &vrrp_message_address_conflict, &vrrp_message_ring_state, NULL,
 };
 const struct wire_layout *const reports_net_message_layouts[] = {
-    &process_state_layout,        &kernel_message_status,
+    &process_stats_layout,        &kernel_message_status,
     &kernel_message_link,         &kernel_message_breaker_status,
     &kernel_message_hold_status,  &kernel_message_macs,
     &kernel_message_share_status, NULL,
 };
 const struct wire_layout *const reports_launcher_message_layouts[] = {
-    &process_state_layout,    &registry_message_hook_status, &registry_message_exec_status,
+    &process_stats_layout,    &registry_message_hook_status, &registry_message_exec_status,
     &registry_message_status, &registry_message_bundle,      NULL};
 
 static void handle_process_state(struct core *core, enum world_process_kind kind,
-                                 const struct process_state *state, struct monotime now)
+                                 const struct process_stats *state, struct monotime now)
 {
     struct world_process *process = &core->world.processes[kind];
 
@@ -197,7 +197,7 @@ void reports_handle_vrrp(void *owner, struct channel_message *message, struct mo
 {
     struct core *core = owner;
 
-    if (message->layout == &process_state_layout) {
+    if (message->layout == &process_stats_layout) {
         handle_process_state(core, WORLD_PROCESS_VRRP, message->value, now);
     } else if (message->layout == &vrrp_message_status) {
         handle_router_status(core, message->value, now);
@@ -267,7 +267,7 @@ void reports_handle_net(void *owner, struct channel_message *message, struct mon
 {
     struct core *core = owner;
 
-    if (message->layout == &process_state_layout)
+    if (message->layout == &process_stats_layout)
         handle_process_state(core, WORLD_PROCESS_NET, message->value, now);
     else if (message->layout == &kernel_message_status)
         handle_kernel_status(&core->world, message->value, now);
@@ -388,7 +388,7 @@ void reports_handle_launcher(void *owner, struct channel_message *message, struc
 {
     struct core *core = owner;
 
-    if (message->layout == &process_state_layout)
+    if (message->layout == &process_stats_layout)
         handle_process_state(core, WORLD_PROCESS_LAUNCHER, message->value, now);
     else if (message->layout == &registry_message_status)
         handle_registry_status(core, message->value, now);

@@ -64,7 +64,7 @@ static int connect_control_socket(const struct ctl_client_params *params, struct
     CLEANUP(cleanup_close)
     int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
     if (fd < 0)
-        return err_errno(err, "cannot open a socket");
+        return err_set_from_errno(err, "cannot open a socket");
     while (connect(fd, (const struct sockaddr *)&address, sizeof(address)) < 0) {
         if (errno != EAGAIN && errno != EINTR)
             return set_socket_error(err, errno, params->path);

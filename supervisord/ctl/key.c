@@ -41,7 +41,7 @@ static int generate_key(uint8_t key[KEY_BYTES], struct err *err)
         return err_set(err, EIO, "libsodium cannot be used");
     /* getrandom() never returns fewer bytes for a request this small; see getrandom(2). */
     if (getrandom(key, KEY_BYTES, 0) != KEY_BYTES)
-        return err_errno(err, "the kernel gives no random bytes");
+        return err_set_from_errno(err, "the kernel gives no random bytes");
     return 0;
 }
 
@@ -60,7 +60,7 @@ static int chown_to_daemon(int fd, struct err *err)
     if (confine_lookup_user(PROCESS_REGHAD_USER, &uid, &gid, &ignored_err) < 0)
         return 0;
     if (fchown(fd, uid, gid) < 0)
-        return err_errno(err, "cannot give the key to user %s", PROCESS_REGHAD_USER);
+        return err_set_from_errno(err, "cannot give the key to user %s", PROCESS_REGHAD_USER);
     return 0;
 }
 
@@ -72,14 +72,14 @@ static int write_key_file(int fd, const uint8_t key[KEY_BYTES], struct err *err)
     sodium_bin2hex(text, sizeof(text), key, KEY_BYTES);
     text[KEY_TEXT_BYTES - 1] = '\n';
     if (write(fd, text, sizeof(text)) != (ssize_t)sizeof(text))
-        result = err_errno(err, "cannot write the key");
+        result = err_set_from_errno(err, "cannot write the key");
     sodium_memzero(text, sizeof(text));
     if (result == 0 && fchmod(fd, 0600) < 0)
-        result = err_errno(err, "cannot set the mode of the key");
+        result = err_set_from_errno(err, "cannot set the mode of the key");
     if (result == 0)
         result = chown_to_daemon(fd, err);
     if (result == 0 && fsync(fd) < 0)
-        result = err_errno(err, "cannot bring the key to disk");
+        result = err_set_from_errno(err, "cannot bring the key to disk");
     return result;
 }
 
@@ -98,7 +98,7 @@ int ctl_key_create(const char *path, FILE *out, struct err *err)
                        "check %s",
                        path, path);
     if (fd < 0)
-        return err_errno(err, "cannot create %s", path);
+        return err_set_from_errno(err, "cannot create %s", path);
     result = write_key_file(fd, key, err);
     if (result < 0) {
         (void)unlink(path); /* Do not leave a partial key behind. */
@@ -115,7 +115,7 @@ static int check_file_mode(int fd, const char *path, struct err *err)
     struct stat status;
 
     if (fstat(fd, &status) < 0)
-        return err_errno(err, "cannot look at %s", path);
+        return err_set_from_errno(err, "cannot look at %s", path);
     if (!S_ISREG(status.st_mode))
         return err_set(err, EINVAL, "%s is no ordinary file", path);
     if (status.st_mode & 077)
@@ -160,13 +160,13 @@ int ctl_key_check(const char *path, FILE *out, struct err *err)
     CLEANUP(cleanup_close)
     int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
     if (fd < 0)
-        return err_errno(err, "cannot open %s", path);
+        return err_set_from_errno(err, "cannot open %s", path);
     result = check_file_mode(fd, path, err);
     if (result < 0)
         return result;
     const ssize_t bytes = read(fd, text, FILE_BYTES);
     if (bytes < 0)
-        return err_errno(err, "cannot read %s", path);
+        return err_set_from_errno(err, "cannot read %s", path);
     text[bytes] = '\0';
     result = decode_key(path, text, (size_t)bytes, key, err);
     sodium_memzero(text, sizeof(text));

@@ -175,7 +175,7 @@ static int exec_setup(char **args)
 
     if (process_find_program("", "regha-setup", path, &err) == 0) {
         execv(path, args);
-        err_errno(&err, "cannot run %s", path);
+        err_set_from_errno(&err, "cannot run %s", path);
     }
     fprintf(stderr, "reghactl: %s\n", err.text);
     return CTL_RESPONSE_FAILED;

@@ -20,7 +20,7 @@ static bool is_host(const char *host, size_t length)
 bool registry_endpoint_parse(const char *text, struct registry_endpoint *ret_endpoint)
 {
     const struct url_parts url = url_split(text);
-    const bool is_bare_ipv6 = url_has_bare_ipv6(&url);
+    const bool is_bare_ipv6 = url_has_unbracketed_ipv6(&url);
     const size_t length = is_bare_ipv6 ? (size_t)(url.rest - url.name.start) : url.name.length;
 
     if (!is_host(url.name.start, length))

@@ -182,13 +182,13 @@ static void extract_credentials(const struct extraction *extraction, struct s3_c
 static void extract_transport(const struct extraction *extraction, struct s3_config *s3)
 {
     s3->plain_http = !registry_option_bool(extraction->options, "secure", true);
-    s3->skip_verify = registry_option_bool(extraction->options, "skipverify", false);
+    s3->skip_tls_verify = registry_option_bool(extraction->options, "skipverify", false);
     COPY_VARIABLE(extraction, "AWS_CA_BUNDLE", "SSL_CERT_FILE", s3->ca_file);
     if (!*find_variable(extraction, "AWS_CA_BUNDLE"))
         COPY_VARIABLE(extraction, "SSL_CERT_DIR", NULL, s3->ca_directory);
     if (extraction->is_version_3 && *find_variable(extraction, "AWS_SDK_GO_CLIENT_TLS_CERT"))
         set_inaccessible(extraction, "regha does not support AWS_SDK_GO_CLIENT_TLS_CERT");
-    if (s3->skip_verify && !extraction->is_version_3)
+    if (s3->skip_tls_verify && !extraction->is_version_3)
         return; /* With skipverify, registry 2.8 uses an HTTP transport without proxy support. */
     COPY_VARIABLE(extraction, "HTTP_PROXY", "http_proxy", s3->http_proxy);
     COPY_VARIABLE(extraction, "HTTPS_PROXY", "https_proxy", s3->https_proxy);
@@ -213,11 +213,11 @@ static void extract_addressing(const struct extraction *extraction, struct s3_co
     if (s3->region[0] == '\0')
         set_inaccessible(extraction, "the storage option region is empty");
     if (!extraction->is_version_3) {
-        s3->virtual_host = s3->endpoint[0] == '\0';
+        s3->use_virtual_hosted_style = s3->endpoint[0] == '\0';
         return;
     }
-    s3->virtual_host = !is_enabled(extraction, "forcepathstyle", NULL);
-    s3->accelerate = is_enabled(extraction, "accelerate", NULL);
+    s3->use_virtual_hosted_style = !is_enabled(extraction, "forcepathstyle", NULL);
+    s3->use_acceleration = is_enabled(extraction, "accelerate", NULL);
     s3->dual_stack = is_enabled(extraction, "usedualstack", "AWS_USE_DUALSTACK_ENDPOINT");
     s3->fips = is_enabled(extraction, "usefipsendpoint", "AWS_USE_FIPS_ENDPOINT");
 }
@@ -227,7 +227,7 @@ static void extract_s3(const struct extraction *extraction, struct s3_config *s3
     extract_addressing(extraction, s3);
     extract_transport(extraction, s3);
     extract_credentials(extraction, s3);
-    s3->encrypt = registry_option_bool(extraction->options, "encrypt", false);
+    s3->server_side_encryption = registry_option_bool(extraction->options, "encrypt", false);
     COPY_OPTION(extraction, "keyid", "", s3->kms_key_id);
     COPY_OPTION(extraction, "objectacl", "private", s3->object_acl);
     COPY_OPTION(extraction, "storageclass", "STANDARD", s3->storage_class);
@@ -318,7 +318,7 @@ static void extract_for_version(const struct registry_validator *validator,
 static const char *find_difference(const struct registry_storage *v2,
                                    const struct registry_storage *v3)
 {
-    if (v2->s3.endpoint[0] && v3->s3.accelerate)
+    if (v2->s3.endpoint[0] && v3->s3.use_acceleration)
         return "storage.s3.accelerate";
     if (strcmp(v2->s3.http_proxy, v3->s3.http_proxy) != 0 ||
         strcmp(v2->s3.https_proxy, v3->s3.https_proxy) != 0)

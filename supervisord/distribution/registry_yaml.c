@@ -10,7 +10,7 @@
 #include "base/net/address.h"
 #include "base/net/proxy.h"
 #include "base/net/url.h"
-#include "base/texts.h"
+#include "base/string_list.h"
 #include "supervisord/distribution/registry_option.h"
 #include "supervisord/distribution/registry_overlay.h"
 #include "supervisord/distribution/registry_section.h"
@@ -54,7 +54,7 @@ static void add_file(struct extractor *extractor, const struct yaml_tree_node *n
     if (node->text[0] != '/')
         reject(extractor, node, "%s: is \"%.64s\", must be an absolute path", name, node->text);
     else if (strlen(node->text) >= REGISTRY_PATH_BYTES ||
-             !texts_add(facts->files, &facts->files_bytes, sizeof(facts->files), node->text))
+             !string_list_add(facts->files, &facts->files_bytes, sizeof(facts->files), node->text))
         reject(extractor, node, "%s: the files it names are too many or their paths too long",
                name);
 }

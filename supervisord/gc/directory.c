@@ -60,7 +60,9 @@ static int list_entry(struct gc_store *store, const struct gc_store_request *req
     if (strcmp(name, ".") == 0 || strcmp(name, "..") == 0)
         return 0;
     if (fstatat(fd, name, &status, AT_SYMLINK_NOFOLLOW) < 0)
-        return errno == ENOENT ? 0 : err_errno(store->err, "%.160s cannot be listed", request->key);
+        return errno == ENOENT
+                   ? 0
+                   : err_set_from_errno(store->err, "%.160s cannot be listed", request->key);
     const bool is_directory = S_ISDIR(status.st_mode);
     if (snprintf(key, sizeof(key), "%s%s%s", request->key, name, is_directory ? "/" : "") >=
         GC_KEY_BYTES)
@@ -96,7 +98,7 @@ static int list_directory(struct gc_store *store, const struct gc_store_request 
         if (!name && errno == 0)
             break;
         r = name ? list_entry(store, request, handlers, fd, name->d_name)
-                 : err_errno(store->err, "%.160s cannot be listed", request->key);
+                 : err_set_from_errno(store->err, "%.160s cannot be listed", request->key);
     }
     closedir(dir);
     return r;
@@ -133,7 +135,7 @@ static int peek_file(struct gc_store *store, const struct gc_store_request *requ
         return handlers->on_read(handlers->owner, request, NULL, 0);
     const ssize_t length = fd < 0 ? -1 : read(fd, bytes, sizeof(bytes));
     if (length < 0)
-        return err_errno(store->err, "%.160s cannot be read", request->key);
+        return err_set_from_errno(store->err, "%.160s cannot be read", request->key);
     return handlers->on_read(handlers->owner, request, bytes, (size_t)length);
 }
 
@@ -148,7 +150,8 @@ static int read_clock(struct gc_store *store, int64_t *ret_ns)
         return 0;
     }
     if (futimens(directory->lock_fd, NULL) < 0 || fstat(directory->lock_fd, &status) < 0)
-        return err_errno(store->err, "the time of the registry's directory cannot be read");
+        return err_set_from_errno(store->err,
+                                  "the time of the registry's directory cannot be read");
     *ret_ns = get_mtime_ns(&status);
     gc_store_record_time(store, *ret_ns);
     return 0;
@@ -183,7 +186,7 @@ static int delete_file(struct gc_store *store, char *key)
     if (unlink(key) < 0 && errno != ENOENT) {
         /* A soft NFS mount timed out; the server may still delete the file. */
         store->unanswered_deletes += errno == EIO || errno == ETIMEDOUT;
-        return err_errno(store->err, "%.160s cannot be deleted", key);
+        return err_set_from_errno(store->err, "%.160s cannot be deleted", key);
     }
     remove_empty_directories(key);
     return 0;
@@ -211,7 +214,7 @@ static int run_requests(struct gc_store *store, const struct gc_store_handlers *
 
 static int write_file(struct gc_store *store, const char *key, const char *content)
 {
-    const struct file_target target = {
+    const struct file_replace_params target = {
         .path = key, .temporary_path = TEMPORARY_PATH, .mode = 0644, .flags = FILE_SYNC};
     const int r = file_replace(AT_FDCWD, &target, content, strlen(content));
 
@@ -238,7 +241,7 @@ static int renew_lock(struct gc_store *store)
 
     if (futimens(directory->lock_fd, NULL) < 0 || fstat(directory->lock_fd, &locked_stat) < 0 ||
         stat(GC_STORE_LOCK_KEY, &path_stat) < 0)
-        return err_errno(store->err, "the lock cannot be renewed");
+        return err_set_from_errno(store->err, "the lock cannot be renewed");
     if (locked_stat.st_ino != path_stat.st_ino || try_lock(directory->lock_fd) < 0)
         return err_set(store->err, EBUSY, "another collector has taken the lock");
     gc_store_record_time(store, get_mtime_ns(&locked_stat));
@@ -259,7 +262,7 @@ static int acquire_lock(struct gc_store *store, const char *holder, int64_t life
             store->err, EROFS,
             "the registry's directory is read-only for the collector; under systemd add it to ReadWritePaths= of regha-launcher.service, see regha-gc(8)");
     if (directory->lock_fd < 0)
-        return err_errno(store->err, GC_STORE_LOCK_KEY " cannot be written");
+        return err_set_from_errno(store->err, GC_STORE_LOCK_KEY " cannot be written");
     CLEANUP(cleanup_close)
     int second_fd = open(GC_STORE_LOCK_KEY, O_RDWR | O_CLOEXEC);
     const int r = try_lock(directory->lock_fd);
@@ -295,7 +298,7 @@ int gc_directory_open(const char *root, struct gc_store **ret_store, struct err 
                                                   read_clock,   close_directory};
 
     if (chdir(root) < 0 || chdir("docker/registry/v2") < 0)
-        return err_errno(err, "%.160s/docker/registry/v2 cannot be entered", root);
+        return err_set_from_errno(err, "%.160s/docker/registry/v2 cannot be entered", root);
     struct directory *directory = malloc(sizeof(*directory));
     if (!directory)
         return err_set(err, ENOMEM, "out of memory");

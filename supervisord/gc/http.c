@@ -22,7 +22,7 @@ static void limit_lifetime(struct s3_request *s3, const struct gc_store *store)
 {
     const int64_t remaining_s = (store->time_limit_ns - store->time_ns) / NS_PER_S;
 
-    s3->time_s = store->time_ns / NS_PER_S;
+    s3->signing_time_s = store->time_ns / NS_PER_S;
     s3->expires_s = (unsigned)(remaining_s < 1 ? 1 : MIN(remaining_s, EXPIRES_MAX_S));
 }
 
@@ -68,7 +68,7 @@ static int set_request(struct gc_http *http, const struct gc_http_request *reque
         s3.key = key;
     if (request->must_expire && store->time_limit_ns != 0 && s3_uses_proxy(http->config))
         limit_lifetime(&s3, store);
-    const int r = s3_prepare(http->easy, http->config, &s3, &http->headers, store->err);
+    const int r = s3_prepare_request(http->easy, http->config, &s3, &http->headers, store->err);
     if (strcmp(s3.method, "HEAD") == 0)
         curl_easy_setopt(http->easy, CURLOPT_NOBODY, 1L);
     return r;

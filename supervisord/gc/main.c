@@ -55,7 +55,7 @@ static int check_storage(const struct registry_storage *storage, struct err *err
  */
 static int read_config(int argc, char **argv, struct registry_storage *ret_storage, struct err *err)
 {
-    const char *program = getenv(REGISTRY_ENVIRONMENT_PROGRAM);
+    const char *program = getenv(REGISTRY_ENVIRONMENT_BINARY_VARIABLE);
     struct file file;
     struct err cause;
 
@@ -111,10 +111,10 @@ int main(int argc, char **argv)
     if (fstat(STDIN_FILENO, &stdin_stat) < 0 || !S_ISSOCK(stdin_stat.st_mode)) {
         if (options_parse(argc, argv, PROGRAM,
                           "Collects the garbage in a registry's storage, for reghactl gc.",
-                          &unused) == OPTIONS_DONE)
+                          &unused) == OPTIONS_EXIT_SUCCESSFULLY)
             return EXIT_SUCCESS;
         fputs(PROGRAM ": is started by reghactl gc, see regha-gc(8)\n", stderr);
-        return OPTIONS_USAGE;
+        return OPTIONS_USAGE_ERROR;
     }
     /* Prevent core dumps, because the process holds the storage credentials. */
     (void)prctl(PR_SET_DUMPABLE, 0, 0, 0, 0);

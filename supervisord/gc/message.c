@@ -13,31 +13,31 @@ enum {
 };
 
 static const struct wire_field job_fields[] = {
-    WIRE_UPTO(gc_job, settings.untagged_ns, INT64_MAX),
-    WIRE_UPTO(gc_job, settings.grace_ns, INT64_MAX),
-    WIRE_UPTO(gc_job, settings.closed_ns, GC_MESSAGE_DURATION_MAX_NS),
-    WIRE_UPTO(gc_job, settings.settle_ns, GC_MESSAGE_DURATION_MAX_NS),
+    WIRE_BOUNDED_INT(gc_job, settings.untagged_ns, INT64_MAX),
+    WIRE_BOUNDED_INT(gc_job, settings.grace_ns, INT64_MAX),
+    WIRE_BOUNDED_INT(gc_job, settings.closed_ns, GC_MESSAGE_DURATION_MAX_NS),
+    WIRE_BOUNDED_INT(gc_job, settings.settle_ns, GC_MESSAGE_DURATION_MAX_NS),
     WIRE_INT(gc_job, settings.rate),
     WIRE_BOOL(gc_job, dry_run),
     WIRE_BOOL(gc_job, readonly),
     WIRE_BOOL(gc_job, has_peers),
-    WIRE_UPTO(gc_job, restart_timeout_ns, GC_MESSAGE_DURATION_MAX_NS),
+    WIRE_BOUNDED_INT(gc_job, restart_timeout_ns, GC_MESSAGE_DURATION_MAX_NS),
     WIRE_TEXT(gc_job, node_name),
     WIRE_TEXT(gc_job, cluster_digest),
     WIRE_BOOL(gc_job, settings.consistent_listing),
     WIRE_BOOL(gc_job, remove_dangling_tags),
-    WIRE_GROWS,
+    WIRE_END_EXTENSIBLE,
 };
 
 static const struct wire_field request_fields[] = {
-    WIRE_UPTO(gc_request, kind, GC_REQUEST_RESUME),
+    WIRE_BOUNDED_INT(gc_request, kind, GC_REQUEST_RESUME),
     WIRE_BOOL(gc_request, readonly),
     WIRE_INT(gc_request, pause_id),
-    WIRE_UPTO(gc_request, duration_ns, GC_MESSAGE_DURATION_MAX_NS),
+    WIRE_BOUNDED_INT(gc_request, duration_ns, GC_MESSAGE_DURATION_MAX_NS),
     WIRE_TEXT(gc_request, registry),
     WIRE_TEXT(gc_request, bundle_digest),
     WIRE_TEXT(gc_request, cluster_digest),
-    WIRE_GROWS,
+    WIRE_END_EXTENSIBLE,
 };
 
 static const struct wire_field reply_fields[] = {WIRE_TEXT(gc_reply, refusal), WIRE_END};
@@ -47,7 +47,7 @@ static const struct wire_field reply_fields[] = {WIRE_TEXT(gc_reply, refusal), W
         WIRE_INT(gc_report, name.manifests)
 
 static const struct wire_field report_fields[] = {
-    WIRE_UPTO(gc_report, phase, GC_PHASE_COUNT - 1),
+    WIRE_BOUNDED_INT(gc_report, phase, GC_PHASE_COUNT - 1),
     TOTALS_FIELDS(stored),
     TOTALS_FIELDS(garbage),
     TOTALS_FIELDS(deleted),
@@ -55,7 +55,7 @@ static const struct wire_field report_fields[] = {
     WIRE_INT(gc_report, untagged_manifests),
     WIRE_INT(gc_report, request_count),
     WIRE_INT(gc_report, pause_count),
-    WIRE_UPTO(gc_report, longest_pause_ns, INT64_MAX),
+    WIRE_BOUNDED_INT(gc_report, longest_pause_ns, INT64_MAX),
     WIRE_BOOL(gc_report, may_have_deleted),
     WIRE_BOOL(gc_report, is_versioned),
     WIRE_TEXT(gc_report, reason),
@@ -83,7 +83,7 @@ const struct wire_layout gc_message_offender = {
 
 int gc_message_send(int socket, const struct wire_layout *layout, const void *value)
 {
-    uint8_t bytes[WIRE_MESSAGE_BYTES];
+    uint8_t bytes[WIRE_MESSAGE_BYTES_MAX];
     const int length = wire_encode(layout, value, bytes, sizeof(bytes));
 
     if (length < 0)

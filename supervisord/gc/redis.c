@@ -75,7 +75,7 @@ static int connect_to(const struct addrinfo *address, const struct gc_job *job, 
     if (fd < 0 || setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &timeout, sizeof(timeout)) < 0 ||
         setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &timeout, sizeof(timeout)) < 0 ||
         connect(fd, address->ai_addr, address->ai_addrlen) < 0)
-        return err_errno(err, "Redis at %.64s cannot be reached", host);
+        return err_set_from_errno(err, "Redis at %.64s cannot be reached", host);
     return cleanup_take_fd(&fd);
 }
 

@@ -107,7 +107,7 @@ static int send_message(int socket, const struct wire_layout *layout, const void
 static int receive_message(int socket, const struct wire_layout *layout, void *value,
                            int64_t extra_timeout_ns, struct err *err)
 {
-    uint8_t bytes[WIRE_MESSAGE_BYTES];
+    uint8_t bytes[WIRE_MESSAGE_BYTES_MAX];
     const ssize_t length = wait_for_socket(socket, POLLIN, extra_timeout_ns)
                                ? recv(socket, bytes, sizeof(bytes), MSG_DONTWAIT)
                                : -1;
@@ -175,7 +175,7 @@ static int arm_kill_timer(const struct run *run, struct monotime when)
     const struct itimerspec expiry = {.it_value = {when.ns / NS_PER_S, when.ns % NS_PER_S}};
 
     return timer_settime(run->kill_timer, TIMER_ABSTIME, &expiry, NULL) < 0
-               ? err_errno(run->err, "cannot set a timer")
+               ? err_set_from_errno(run->err, "cannot set a timer")
                : 0;
 }
 
@@ -264,7 +264,7 @@ static int sleep_with_renewals(struct run *run, int64_t duration_ns)
     int r = 0;
 
     while (r == 0 && !monotime_reached(end, monotime_now())) {
-        gc_store_sleep_until(monotime_earlier(end, run->next_report));
+        gc_store_sleep_until(monotime_min(end, run->next_report));
         r = run_periodic_tasks(run);
     }
     return r;
@@ -672,7 +672,7 @@ int gc_run_execute(int socket, const struct gc_job *job, struct gc_store *store,
     };
 
     if (timer_create(CLOCK_MONOTONIC, &event, &run.kill_timer) < 0)
-        return err_errno(store->err, "cannot create a timer");
+        return err_set_from_errno(store->err, "cannot create a timer");
     store->on_progress = run_periodic_tasks;
     store->owner = &run;
     store->rate_limit = job->settings.rate;

@@ -44,18 +44,18 @@ static ssize_t read_secret(const char *path, char secret[SECRET_BYTES], struct e
         return -ENOENT;
     const ssize_t length = fd < 0 ? -1 : read(fd, secret, SECRET_BYTES);
     if (length < 0)
-        return err_errno(err, "cannot read %s", path);
+        return err_set_from_errno(err, "cannot read %s", path);
     return length;
 }
 
 static int write_copy(const struct target *target, const char *name, const char *secret,
                       ssize_t length)
 {
-    const struct file_target file = {.path = name,
-                                     .mode = 0400,
-                                     .flags = FILE_SET_OWNER,
-                                     .owner = target->uid,
-                                     .group = target->gid};
+    const struct file_replace_params file = {.path = name,
+                                             .mode = 0400,
+                                             .flags = FILE_SET_OWNER,
+                                             .owner = target->uid,
+                                             .group = target->gid};
 
     return file_replace(target->dir_fd, &file, secret, (size_t)length);
 }
@@ -101,7 +101,7 @@ static int check_mode(const char *path, struct err *err)
     struct stat st;
 
     if (stat(path, &st) < 0)
-        return err_errno(err, "cannot look at %s", path);
+        return err_set_from_errno(err, "cannot look at %s", path);
     if (!S_ISREG(st.st_mode))
         return err_set(err, EINVAL, "%s is no file", path);
     if (st.st_mode & (S_IWGRP | S_IRWXO))

@@ -41,12 +41,12 @@ int init_dirs_open(const char *path, const char *user, mode_t mode, struct err *
     if (r < 0)
         return r;
     if (mkdir(path, 0700) < 0 && errno != EEXIST)
-        return err_errno(err, "cannot make the folder %s", path);
+        return err_set_from_errno(err, "cannot make the folder %s", path);
     /* Use a descriptor, because the directory's owner could replace the path with a symlink. */
     CLEANUP(cleanup_close)
     int fd = open(path, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
     if (fd < 0 || fchown(fd, uid, gid) < 0 || fchmod(fd, mode) < 0)
-        return err_errno(err, "cannot set up the folder %s", path);
+        return err_set_from_errno(err, "cannot set up the folder %s", path);
     return cleanup_take_fd(&fd);
 }
 
@@ -58,9 +58,9 @@ static int make_control_link(struct err *err)
     if (length == sizeof(CONTROL_TARGET) - 1 && memcmp(target, CONTROL_TARGET, (size_t)length) == 0)
         return 0;
     if (unlink(CONTROL_LINK) < 0 && errno != ENOENT)
-        return err_errno(err, "cannot replace %s", CONTROL_LINK);
+        return err_set_from_errno(err, "cannot replace %s", CONTROL_LINK);
     if (symlink(CONTROL_TARGET, CONTROL_LINK) < 0)
-        return err_errno(err, "cannot make the link %s", CONTROL_LINK);
+        return err_set_from_errno(err, "cannot make the link %s", CONTROL_LINK);
     return 0;
 }
 

@@ -144,9 +144,9 @@ static int prepare_host(int *ret_pidfile_fd, struct err *err)
         return pidfile_fd;
     *ret_pidfile_fd = pidfile_fd; /* Stays open until exit, because it holds the lock. */
     if (chdir("/") < 0)
-        return err_errno(err, "cannot change to /");
+        return err_set_from_errno(err, "cannot change to /");
     if (prctl(PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0) < 0)
-        return err_errno(err, "cannot become the parent of orphans");
+        return err_set_from_errno(err, "cannot become the parent of orphans");
     return 0;
 }
 
@@ -200,7 +200,7 @@ static int generate_policy(struct loop *loop, struct options *options, struct er
         return err_set(err, ENOMEM, "memory is short");
     int status = process_find_program(options->dir, "reghad", path, err);
     if (status == 0) {
-        status = loop_signals(loop, signals, handle_sigchld, policy);
+        status = loop_watch_signals(loop, signals, handle_sigchld, policy);
         if (status < 0)
             err_set(err, -status, "cannot take signals: %s", strerror(-status));
     }

@@ -27,10 +27,10 @@ static void kill_leftover(pid_t pid, int64_t start_ticks)
     int fd = process_watch_open(pid);
     struct pollfd exit_poll = {.fd = fd, .events = POLLIN};
 
-    if (fd < 0 || process_start_ticks(pid) != start_ticks)
+    if (fd < 0 || process_read_start_ticks(pid) != start_ticks)
         return;
     log_warning("a program of a former regha-init still runs and is killed", "pid=%d", (int)pid);
-    if (process_watch_signal(fd, pid, start_ticks, SIGKILL) < 0 ||
+    if (process_watch_send_signal(fd, pid, start_ticks, SIGKILL) < 0 ||
         poll(&exit_poll, 1, KILL_TIMEOUT_MS) != 1)
         log_err("a program of a former regha-init does not end", "pid=%d", (int)pid);
 }
@@ -53,12 +53,12 @@ int init_pidfile_open(const char *path, struct err *err)
     CLEANUP(cleanup_close)
     int fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
     if (fd < 0)
-        return err_errno(err, "cannot open %s", path);
+        return err_set_from_errno(err, "cannot open %s", path);
     if (flock(fd, LOCK_EX | LOCK_NB) < 0 && errno == EWOULDBLOCK)
         return err_set(err, EBUSY, "another regha-init runs here: it holds %s", path);
     const ssize_t used_bytes = pread(fd, list, sizeof(list) - 1, 0);
     if (used_bytes < 0)
-        return err_errno(err, "cannot read %s", path);
+        return err_set_from_errno(err, "cannot read %s", path);
     list[used_bytes] = '\0';
     kill_listed_processes(list);
     return cleanup_take_fd(&fd);
@@ -73,7 +73,7 @@ void init_pidfile_write(int fd, const pid_t *pids, size_t count)
         if (pids[i] != 0)
             used_bytes +=
                 (size_t)snprintf(list + used_bytes, sizeof(list) - used_bytes, "%d %" PRId64 "\n",
-                                 (int)pids[i], process_start_ticks(pids[i]));
+                                 (int)pids[i], process_read_start_ticks(pids[i]));
     if (ftruncate(fd, 0) < 0 || pwrite(fd, list, used_bytes, 0) < 0)
         log_warning("cannot write the list of running programs" LOG_ID("cannot note what runs"),
                     "path=%s reason=\"%s\"", INIT_PIDFILE_PATH, strerror(errno));

@@ -22,10 +22,10 @@
 static int replace_file(const struct init_policy *policy, struct err *err)
 {
     char temp_path[PATH_MAX];
-    const struct file_target target = {.path = policy->path,
-                                       .temporary_path = temp_path,
-                                       .mode = 0644,
-                                       .flags = FILE_IGNORE_UMASK};
+    const struct file_replace_params target = {.path = policy->path,
+                                               .temporary_path = temp_path,
+                                               .mode = 0644,
+                                               .flags = FILE_IGNORE_UMASK};
 
     /*
      * Include the PID in the name, because several systemd units may write the policy at the same
@@ -142,7 +142,7 @@ void init_policy_start(struct init_policy *policy, bool is_quiet, struct monotim
     policy->used_bytes = 0;
     policy->pid = 0;
     policy->output =
-        (struct loop_io){.name = "policy", .fd = -1, .handle = handle_output, .owner = policy};
+        (struct loop_io){.name = "policy", .fd = -1, .handler = handle_output, .owner = policy};
     if (policy->deadline.name != NULL) /* An earlier start failed and has not been reported yet. */
         loop_timer_cancel(policy->loop, &policy->deadline);
     loop_timer_init(&policy->deadline, "policy", handle_deadline, policy);

@@ -153,7 +153,7 @@ static void begin_stop(struct init_tree *tree, int status, struct monotime now)
     tree->is_stopping = true;
     tree->status = status;
     tree->stop_phase = 0;
-    service_stopping(&tree->service);
+    systemd_notify_stopping(&tree->service);
     for (size_t i = 0; i < INIT_TREE_PROGRAMS; i++)
         loop_timer_cancel(tree->loop, &tree->programs[i].restart_timer);
     begin_stop_phase(tree, now);
@@ -184,7 +184,7 @@ static void start_programs(struct init_tree *tree, struct monotime now)
     for (size_t i = 0; i < INIT_TREE_PROGRAMS; i++)
         if (tree->is_selected[i])
             init_program_start(&tree->programs[i], now);
-    service_ready(&tree->service);
+    systemd_notify_ready(&tree->service);
 }
 
 /*
@@ -340,11 +340,11 @@ int init_tree_start(struct init_tree *tree, struct loop *loop,
                                  tree->reghad_path, err);
     if (r < 0)
         return r;
-    r = loop_signals(loop, signals, handle_signal, tree);
+    r = loop_watch_signals(loop, signals, handle_signal, tree);
     if (r < 0)
         return err_set(err, -r, "cannot take signals: %s", strerror(-r));
-    loop_set_pass_end(loop, handle_pass_end, tree);
-    service_start(&tree->service, loop);
+    loop_set_iteration_end_callback(loop, handle_pass_end, tree);
+    systemd_notify_init(&tree->service, loop);
     tree->policy = (struct init_policy){.loop = loop,
                                         .program = tree->reghad_path,
                                         .config = params->config,

@@ -13,7 +13,7 @@
 #include <stddef.h>
 
 #include "base/loop.h"
-#include "base/os/service.h"
+#include "base/os/systemd_notify.h"
 #include "supervisord/init/policy.h"
 #include "supervisord/init/program.h"
 
@@ -30,7 +30,7 @@ struct init_tree_params {
 
 struct init_tree {
     struct loop *loop;
-    struct service service;
+    struct systemd_notifier service;
     struct init_program programs[INIT_TREE_PROGRAMS];
     bool is_selected[INIT_TREE_PROGRAMS];
     struct init_policy policy;

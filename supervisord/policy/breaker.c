@@ -162,7 +162,7 @@ static bool has_responded(const struct breaker_peer *peer, struct monotime since
 
 static struct monotime last_response_time(const struct breaker_peer *peer)
 {
-    return monotime_later(peer->answered_at, peer->refused_at);
+    return monotime_max(peer->answered_at, peer->refused_at);
 }
 
 /*
@@ -501,7 +501,7 @@ static struct monotime earlier_if_future(struct monotime next_check_at, struct m
                                          struct monotime now)
 {
     return monotime_reached(candidate, now) ? next_check_at
-                                            : monotime_earlier(next_check_at, candidate);
+                                            : monotime_min(next_check_at, candidate);
 }
 
 /*
@@ -560,7 +560,7 @@ static void evaluate_peer(struct breaker *breaker, const struct breaker_inputs *
                           monotime_since(inputs->peers[i].unanswered_since, now) < URGENT_PERIOD_NS;
     verdict->has_suspect_peer |= peer->is_suspect && !inputs->peers[i].is_excluded;
     verdict->next_check =
-        monotime_earlier(verdict->next_check, schedule_next_check(breaker, inputs, i, peer, now));
+        monotime_min(verdict->next_check, schedule_next_check(breaker, inputs, i, peer, now));
 }
 
 struct breaker_verdict breaker_evaluate(struct breaker *breaker,
@@ -590,7 +590,7 @@ struct breaker_verdict breaker_evaluate(struct breaker *breaker,
     for (size_t i = 0; i < count; i++)
         verdict.peers[i].has_changed = previous_states[i] != breaker->peers[i].state;
     breaker->evaluated_at = now;
-    breaker->next_check = monotime_earlier(
+    breaker->next_check = monotime_min(
         verdict.next_check, monotime_add(now, verdict.is_urgent ? URGENT_EVALUATION_INTERVAL_NS
                                                                 : EVALUATION_INTERVAL_NS));
     verdict.next_check = breaker->next_check;

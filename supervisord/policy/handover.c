@@ -352,7 +352,7 @@ static struct monotime next_quiesce_check(const struct handover *handover, struc
         const struct monotime due_at = monotime_add(handover->syn_hold_since, delays_ns[i]);
 
         if (!monotime_reached(due_at, now))
-            next_check_at = monotime_earlier(next_check_at, due_at);
+            next_check_at = monotime_min(next_check_at, due_at);
     }
     return next_check_at;
 }
@@ -366,9 +366,8 @@ struct monotime handover_next_check(const struct handover *handover, struct mono
 
     switch (handover->phase) {
     case HANDOVER_PREPARING:
-        return monotime_reached(announce_end, now)
-                   ? prepare_deadline
-                   : monotime_earlier(announce_end, prepare_deadline);
+        return monotime_reached(announce_end, now) ? prepare_deadline
+                                                   : monotime_min(announce_end, prepare_deadline);
     case HANDOVER_QUIESCING:
         return next_quiesce_check(handover, now);
     case HANDOVER_RELEASING:

@@ -135,7 +135,7 @@ static void expire_recorded_failure(const struct role_inputs *inputs, struct rol
         memory->failed_until = monotime_add(now, failure_lifetime_ns);
         /* Keep reporting the failure, so that the next node to become Active sees it. */
         verdict->failed_mask |= UINT32_C(1) << registry;
-        verdict->next_check = monotime_earlier(
+        verdict->next_check = monotime_min(
             verdict->next_check, monotime_add(now, failure_lifetime_ns / FAILURE_RENEWAL_DIVISOR));
         return;
     }
@@ -290,7 +290,7 @@ static void evaluate_dependency_failure(const struct role_inputs *inputs,
         monotime_add(requirement->shared_probe.failure_started, ROLE_DEPENDENCY_GRACE_NS);
 
     if (!monotime_reached(due_at, now)) {
-        verdict->next_check = monotime_earlier(verdict->next_check, due_at);
+        verdict->next_check = monotime_min(verdict->next_check, due_at);
         return;
     }
     record_failure(inputs, memory, (size_t)requirement->registry_index, verdict, now);
@@ -423,7 +423,7 @@ static void apply_recorded_failure(const struct role_inputs *inputs, struct role
         memory->failed_until = (struct monotime){0};
     if (memory->failed_until.ns == 0)
         return;
-    verdict->next_check = monotime_earlier(verdict->next_check, memory->failed_until);
+    verdict->next_check = monotime_min(verdict->next_check, memory->failed_until);
     const bool stays_active =
         memory->is_dependency_failure && decide_stay_active(inputs, memory, registry);
     if (!stays_active &&
@@ -613,7 +613,7 @@ static struct monotime next_start_timeout(const struct role_inputs *inputs, stru
         const struct monotime deadline =
             monotime_add(registry->started_at, registry->start_timeout_ns);
         if (is_running(registry) && !monotime_reached(deadline, now))
-            earliest_deadline = monotime_earlier(earliest_deadline, deadline);
+            earliest_deadline = monotime_min(earliest_deadline, deadline);
     }
     return earliest_deadline;
 }
@@ -675,7 +675,7 @@ struct role_verdict role_evaluate(const struct role_inputs *inputs, struct role_
     verdict.is_stopped_for_storage = memory->is_stopped_for_storage;
     verdict.should_run_registries =
         (inputs->state == VRRP_ACTIVE || verdict.is_successor) && !memory->is_stopped_for_storage;
-    verdict.next_check = monotime_earlier(verdict.next_check, next_start_timeout(inputs, now));
+    verdict.next_check = monotime_min(verdict.next_check, next_start_timeout(inputs, now));
     return verdict;
 }
 

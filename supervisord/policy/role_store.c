@@ -31,7 +31,7 @@ bool role_store_is_unsettled(const struct role_inputs *inputs, struct role_memor
     }
     if (memory->storage_unsettled_at.ns == 0 || monotime_reached(settled_at, now))
         return false;
-    *ret_next_check = monotime_earlier(*ret_next_check, settled_at);
+    *ret_next_check = monotime_min(*ret_next_check, settled_at);
     return true;
 }
 
@@ -42,7 +42,7 @@ bool role_store_may_be_cause(const struct role_store_backend *backend,
     if (backend->health != PROBE_UP || backend->success_started.ns < failure_started.ns)
         return true;
     const struct monotime recovered_at =
-        monotime_later(backend->changed_at, backend->last_failure_at);
+        monotime_max(backend->changed_at, backend->last_failure_at);
     /*
      * Allow time to recover: after a storage outage, a probe may succeed once and then report an
      * older attempt that failed.
@@ -85,7 +85,7 @@ bool role_store_fails_only_locally(const struct role_shared_probe *shared_probe,
         return false;
     if (monotime_reached(due_at, now))
         return !is_storage_unsettled || shared_probe->failed_attempt_start.ns >= due_at.ns;
-    *ret_next_check = monotime_earlier(*ret_next_check, due_at);
+    *ret_next_check = monotime_min(*ret_next_check, due_at);
     return false;
 }
 
@@ -120,7 +120,7 @@ static struct monotime all_disabled_since(const struct role_inputs *inputs,
             continue;
         if (storage_probe->shared_probe.health != PROBE_NOT_APPLICABLE)
             return (struct monotime){0};
-        last_disabled_at = monotime_later(storage_probe->shared_probe.changed_at, last_disabled_at);
+        last_disabled_at = monotime_max(storage_probe->shared_probe.changed_at, last_disabled_at);
     }
     return last_disabled_at;
 }
@@ -167,7 +167,7 @@ static bool has_readonly_delay_elapsed(const struct role_inputs *inputs, struct 
 
     if (monotime_reached(due_at, now))
         return true;
-    *ret_next_check = monotime_earlier(*ret_next_check, due_at);
+    *ret_next_check = monotime_min(*ret_next_check, due_at);
     return false;
 }
 
@@ -222,7 +222,7 @@ static void handle_writes_down(const struct role_inputs *inputs, struct role_mem
         !has_readonly_delay_elapsed(inputs, since, now, ret_next_check))
         return;
     if (are_reads_stalled(inputs)) {
-        *ret_next_check = monotime_earlier(*ret_next_check, monotime_add(now, RECHECK_INTERVAL_NS));
+        *ret_next_check = monotime_min(*ret_next_check, monotime_add(now, RECHECK_INTERVAL_NS));
         return;
     }
     memory->readonly = policy == ROLE_ON_STORAGE_FAILURE_READONLY;
@@ -240,8 +240,8 @@ void role_store_evaluate(const struct role_inputs *inputs, struct role_memory *m
         return;
     }
     if (write_health.is_down) {
-        handle_writes_down(inputs, memory, monotime_later(write_health.since, read_health.since),
-                           now, ret_next_check);
+        handle_writes_down(inputs, memory, monotime_max(write_health.since, read_health.since), now,
+                           ret_next_check);
         return;
     }
     /* An UNKNOWN result changes nothing: registries stay read-only until a write probe succeeds. */
@@ -255,7 +255,7 @@ void role_store_evaluate(const struct role_inputs *inputs, struct role_memory *m
      * ran before that.
      */
     if (inputs->is_storage_unsettled)
-        *ret_next_check = monotime_earlier(*ret_next_check, monotime_add(now, RECHECK_INTERVAL_NS));
+        *ret_next_check = monotime_min(*ret_next_check, monotime_add(now, RECHECK_INTERVAL_NS));
     else
         memory->readonly = false;
 }

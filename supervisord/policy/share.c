@@ -21,12 +21,12 @@ enum share_state share_evaluate(const struct share_inputs *inputs)
 
 struct monotime share_leave_deadline(const struct share_leave *leave)
 {
-    const struct monotime last_activity_at = monotime_later(leave->last_busy_at, leave->since);
+    const struct monotime last_activity_at = monotime_max(leave->last_busy_at, leave->since);
 
     if (leave->since.ns == 0)
         return leave->since;
-    return monotime_earlier(monotime_add(last_activity_at, SHARE_DRAIN_IDLE_NS),
-                            monotime_add(leave->since, leave->timeout_ns));
+    return monotime_min(monotime_add(last_activity_at, SHARE_DRAIN_IDLE_NS),
+                        monotime_add(leave->since, leave->timeout_ns));
 }
 
 bool share_syn_backoff_update(struct share_syn_backoff *backoff, uint64_t unanswered_syns,

@@ -8,7 +8,7 @@
 #include <sys/stat.h>
 
 #include "base/bundle.h"
-#include "base/ipc/sealed.h"
+#include "base/ipc/sealed_memfd.h"
 #include "registry-launcher/message.h"
 #include "supervisord/distribution/registry_release.h"
 #include "supervisord/settings/host.h"
@@ -89,9 +89,9 @@ static bool fill_source_from_bundle(const struct bundle *bundle, struct arena *a
     for (size_t i = 0; environment && i < bundle->count; i++) {
         const struct bundle_item *item = &bundle->items[i];
 
-        if (item->kind == BUNDLE_ARGUMENT && !program)
+        if (item->kind == BUNDLE_ITEM_ARGUMENT && !program)
             program = item->data;
-        if (item->kind != BUNDLE_ENVIRONMENT)
+        if (item->kind != BUNDLE_ITEM_ENV_VARIABLE)
             continue;
         const size_t size_bytes = strlen(item->name) + item->data_bytes + sizeof("=");
         char *variable = arena_allocate(arena, 1, size_bytes);
@@ -112,7 +112,7 @@ static int parse_bundle(const uint8_t *bytes, size_t length_bytes, struct parsed
 
     if (bundle_decode(bytes, length_bytes, &bundle) < 0)
         return err_set(err, EPROTO, "what the launcher captured is no bundle");
-    const struct bundle_item *config = bundle_config(&bundle);
+    const struct bundle_item *config = bundle_get_config_file(&bundle);
     struct registry_source source = {.yaml = config->data, .yaml_bytes = config->data_bytes};
     struct arena *arena = arena_new();
     const int r =
@@ -136,9 +136,9 @@ static int parse_memfd(int fd, size_t length_bytes, struct parsed_config *ret_pa
         return err_set(err, EINVAL, "the captured configuration is empty");
     if (fstat(fd, &status) < 0 || status.st_size < (off_t)length_bytes)
         return err_set(err, EINVAL, "the captured configuration is shorter than announced");
-    void *bytes = sealed_map(fd, length_bytes);
+    void *bytes = sealed_memfd_map(fd, length_bytes);
     if (!bytes)
-        return err_errno(err, "cannot map the captured configuration");
+        return err_set_from_errno(err, "cannot map the captured configuration");
     const int r = parse_bundle(bytes, length_bytes, ret_parsed, err);
     (void)munmap(bytes, length_bytes);
     return r;

@@ -15,7 +15,7 @@
 #include "base/file.h"
 #include "base/macro.h"
 #include "base/registry_environment_file.h"
-#include "base/texts.h"
+#include "base/string_list.h"
 #include "probes/message.h"
 #include "supervisord/distribution/registry_release.h"
 #include "supervisord/settings/host_file.h"
@@ -174,7 +174,8 @@ static int read_facts(struct host_facts *entry, const struct registry_params *pa
     if (r != HOST_WITHOUT_ENVIRONMENT_FILE)
         return r == -EAGAIN ? -EIO : r;
     snprintf(warning, sizeof(warning), "checked without its environment_file: %s", entry->err.text);
-    (void)texts_add(facts->warnings, &facts->warnings_bytes, sizeof(facts->warnings), warning);
+    (void)string_list_add(facts->warnings, &facts->warnings_bytes, sizeof(facts->warnings),
+                          warning);
     return 0;
 }
 
@@ -374,7 +375,7 @@ static int find_credential(void *owner, const char *name, struct err *err)
 static int find_file(void *owner, const char *path, struct err *err)
 {
     (void)owner;
-    return access(path, R_OK) == 0 ? 0 : err_errno(err, "%s cannot be read", path);
+    return access(path, R_OK) == 0 ? 0 : err_set_from_errno(err, "%s cannot be read", path);
 }
 
 /*

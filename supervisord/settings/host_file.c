@@ -37,7 +37,7 @@ static int check_request(void *argument)
         return 1;
     reply.result = file_read(request->path, FILE_BYTES_MAX, &file, &err);
     const int64_t expiry_s =
-        reply.result == 0 ? certificate_expiry(file.bytes, file.length_bytes) : 0;
+        reply.result == 0 ? certificate_read_expiry(file.bytes, file.length_bytes) : 0;
     if (expiry_s != 0)
         reply.remaining_s = expiry_s - (int64_t)time(NULL);
     return write(request->reply_fd, &reply, sizeof(reply)) !=

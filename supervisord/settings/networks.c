@@ -30,7 +30,7 @@ static int compare_addresses(const void *a, const void *b)
     const int family_order = (int)left->family - (int)right->family;
 
     return family_order != 0 ? family_order
-                             : memcmp(left->bytes, right->bytes, address_bytes(left));
+                             : memcmp(left->bytes, right->bytes, address_size_bytes(left));
 }
 
 static bool address_from_sockaddr(const struct sockaddr *socket_address,
@@ -74,7 +74,7 @@ static void add_local_address(struct networks *networks, const struct ifaddrs *e
     local_address.is_virtual = is_regha_macvlan(entry->ifa_name);
     local_address.address.prefix_bits = 0;
     if (address_from_sockaddr(entry->ifa_netmask, &mask))
-        for (size_t i = 0; i < address_bytes(&mask); i++)
+        for (size_t i = 0; i < address_size_bytes(&mask); i++)
             local_address.address.prefix_bits += (uint8_t)__builtin_popcount(mask.bytes[i]);
     copy_interface_name(entry->ifa_name, local_address.interface);
     networks->addresses[networks->address_count++] = local_address;
@@ -88,7 +88,7 @@ int networks_new(struct networks **ret_networks, struct err *err)
     if (!networks)
         return err_set(err, ENOMEM, "no memory");
     if (getifaddrs(&networks->list) < 0) {
-        const int r = err_errno(err, "cannot list this host's addresses");
+        const int r = err_set_from_errno(err, "cannot list this host's addresses");
         networks_free(networks);
         return r;
     }
@@ -157,7 +157,7 @@ int networks_find_prefix(const struct networks *networks, const struct address *
         /* A host prefix (/32 or /128) is not a network. */
         if (local_address->is_virtual ||
             local_address->address.prefix_bits ==
-                address_bytes(&local_address->address) * BITS_PER_BYTE ||
+                address_size_bytes(&local_address->address) * BITS_PER_BYTE ||
             local_address->address.prefix_bits <= best_prefix_bits ||
             !address_network_contains(&local_address->address, address))
             continue;

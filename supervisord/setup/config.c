@@ -111,7 +111,7 @@ void setup_config_find_value(const char *yaml, const char *key, char *ret_value,
 /* Formats host:port as clients write it. */
 static void format_host_port(const struct setup_answers *answers, char host_port[80])
 {
-    struct strbuf text = strbuf_from(host_port, 80);
+    struct strbuf text = strbuf_from_buffer(host_port, 80);
     const bool is_ipv6 = strchr(answers->address, ':') != NULL;
 
     strbuf_add_all(&text, is_ipv6 ? "[" : "", answers->address, is_ipv6 ? "]:" : ":", answers->port,

@@ -25,7 +25,7 @@ static int make_backup(const char *path, char ret_backup[PATH_MAX], struct err *
         if (errno != EEXIST)
             break;
     }
-    return err_errno(err, "cannot keep a copy of %s", path);
+    return err_set_from_errno(err, "cannot keep a copy of %s", path);
 }
 
 static int make_parent_dirs(const char *path, struct err *err)
@@ -36,7 +36,7 @@ static int make_parent_dirs(const char *path, struct err *err)
     for (char *slash = strchr(dir + 1, '/'); slash; slash = strchr(slash + 1, '/')) {
         *slash = '\0';
         if (mkdir(dir, 0755) < 0 && errno != EEXIST)
-            return err_errno(err, "cannot make the folder %s", dir);
+            return err_set_from_errno(err, "cannot make the folder %s", dir);
         *slash = '/';
     }
     return 0;
@@ -44,11 +44,12 @@ static int make_parent_dirs(const char *path, struct err *err)
 
 int setup_file_write(const struct setup_file *file, char ret_backup[PATH_MAX], struct err *err)
 {
-    const struct file_target target = {.path = file->path,
-                                       .mode = file->mode,
-                                       .flags = FILE_SYNC | FILE_SET_OWNER | FILE_IGNORE_UMASK,
-                                       .owner = file->owner,
-                                       .group = file->group};
+    const struct file_replace_params target = {.path = file->path,
+                                               .mode = file->mode,
+                                               .flags =
+                                                   FILE_SYNC | FILE_SET_OWNER | FILE_IGNORE_UMASK,
+                                               .owner = file->owner,
+                                               .group = file->group};
     int r = make_parent_dirs(file->path, err);
 
     if (r == 0)

@@ -153,7 +153,7 @@ static void read_minio_config(struct setup_answers *answers)
         return;
     snprintf(line, sizeof(line), "%.*s", (int)strcspn(volumes + 1, "\n"), volumes + 1);
     const size_t count = setup_answers_expand_hosts(line, hosts, SETUP_ANSWERS_NODES_MAX);
-    struct strbuf text = strbuf_from(node_list, sizeof(node_list));
+    struct strbuf text = strbuf_from_buffer(node_list, sizeof(node_list));
     for (size_t i = 0; i < count; i++)
         strbuf_add_all(&text, hosts[i], " ", NULL);
     /* Fails harmlessly if MinIO uses host names instead of addresses. */

@@ -82,8 +82,9 @@ static void plan_file(struct setup_plan *plan, enum setup_part part, const char 
 static void plan_files(const struct setup_machine *machine, const struct setup_answers *answers,
                        struct setup_plan *plan)
 {
-    struct strbuf registry = strbuf_from(plan->registry_config, sizeof(plan->registry_config));
-    struct strbuf regha = strbuf_from(plan->regha_config, sizeof(plan->regha_config));
+    struct strbuf registry =
+        strbuf_from_buffer(plan->registry_config, sizeof(plan->registry_config));
+    struct strbuf regha = strbuf_from_buffer(plan->regha_config, sizeof(plan->regha_config));
 
     setup_config_format_registry(answers, &registry);
     setup_config_format_regha(answers, &regha);

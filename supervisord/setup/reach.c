@@ -11,7 +11,7 @@
 enum setup_reach setup_reach_check(const struct address *address, uint16_t port)
 {
     struct sockaddr_storage peer;
-    const socklen_t peer_bytes = address_to_socket(address, port, 0, &peer);
+    const socklen_t peer_bytes = address_to_sockaddr(address, port, 0, &peer);
     int error = 0;
     socklen_t error_bytes = sizeof(error);
 

@@ -241,7 +241,7 @@ static int print_next_steps(const struct setup_machine *machine,
                             const struct setup_answers *answers, bool tls, struct err *err)
 {
     char instructions[INSTRUCTIONS_BYTES];
-    struct strbuf text = strbuf_from(instructions, sizeof(instructions));
+    struct strbuf text = strbuf_from_buffer(instructions, sizeof(instructions));
     const int r = answers->node_count > 1 ? setup_parts_pack(err) : 0;
 
     setup_config_add_join_instructions(answers, setup_check_find_local_node(machine, answers),

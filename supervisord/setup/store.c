@@ -100,7 +100,7 @@ static int prepare_signed_request(CURL *easy, const struct request *request,
     snprintf(config.bucket, sizeof(config.bucket), "%s", answers->bucket);
     snprintf(config.access_key, sizeof(config.access_key), "%s", answers->access_key);
     snprintf(config.secret_key, sizeof(config.secret_key), "%s", answers->secret_key);
-    const int r = s3_prepare(easy, &config, request->s3, headers, err);
+    const int r = s3_prepare_request(easy, &config, request->s3, headers, err);
     explicit_bzero(&config, sizeof(config));
     return r;
 }

@@ -62,22 +62,22 @@ static void handle_scan_done(void *argument, int status, struct monotime now)
 void saved_rules_init(struct saved_rules *saved_rules, struct loop *loop)
 {
     *saved_rules = (struct saved_rules){.path = NULL};
-    work_init(&saved_rules->work, loop, "saved rules");
+    child_job_init(&saved_rules->work, loop, "saved rules");
     saved_rules->work.run = scan_files;
-    saved_rules->work.done = handle_scan_done;
+    saved_rules->work.on_done = handle_scan_done;
     saved_rules->work.argument = saved_rules;
-    saved_rules->work.limit_ns = SCAN_TIMEOUT_NS;
+    saved_rules->work.timeout_ns = SCAN_TIMEOUT_NS;
 }
 
 void saved_rules_fini(struct saved_rules *saved_rules)
 {
-    work_fini(&saved_rules->work);
+    child_job_fini(&saved_rules->work);
 }
 
 void saved_rules_poll(struct saved_rules *saved_rules, struct monotime now)
 {
-    if (work_is_busy(&saved_rules->work) || !monotime_reached(saved_rules->next_check, now))
+    if (child_job_is_busy(&saved_rules->work) || !monotime_reached(saved_rules->next_check, now))
         return;
     saved_rules->next_check = monotime_add(now, POLL_INTERVAL_NS);
-    (void)work_begin(&saved_rules->work, now); /* On failure, the next poll tries again. */
+    (void)child_job_start(&saved_rules->work, now); /* On failure, the next poll tries again. */
 }

@@ -9,10 +9,10 @@
 #ifndef SUPERVISORD_WORLD_SAVED_RULES_H
 #define SUPERVISORD_WORLD_SAVED_RULES_H
 
-#include "base/os/work.h"
+#include "base/os/child_job.h"
 
 struct saved_rules {
-    struct work work; /* Reads the files in a child process, because the disk may be slow. */
+    struct child_job work; /* Reads the files in a child process, because the disk may be slow. */
     struct monotime next_check;
     const char *path; /* The file that contains regha's tables; NULL if none does. */
 };

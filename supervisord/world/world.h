@@ -181,7 +181,7 @@ enum world_process_kind {
 
 struct world_process {
     bool connected; /* The channel to the process is ready; always true for reghad itself. */
-    struct process_state state; /* The last state received from the process. */
+    struct process_stats state; /* The last state received from the process. */
     uint64_t restarts;          /* Number of times the process has restarted and reconnected. */
     struct monotime changed_at; /* When `connected` last changed. */
 };

@@ -24,7 +24,7 @@
 #define MAX_PADDING_BYTES 32
 
 static const struct wire_layout *const layouts[] = {
-    &process_state_layout,          &vrrp_message_goal,
+    &process_stats_layout,          &vrrp_message_goal,
     &vrrp_message_status,           &vrrp_message_transition,
     &vrrp_message_counters,         &vrrp_message_strays,
     &kernel_message_goal,           &kernel_message_status,
@@ -63,7 +63,7 @@ static void check_texts(const struct wire_layout *layout, const char *value)
 static bool check_round_trip(const struct wire_layout *layout, const uint8_t *message,
                              size_t length)
 {
-    uint8_t encoded[WIRE_MESSAGE_BYTES];
+    uint8_t encoded[WIRE_MESSAGE_BYTES_MAX];
     char *const value = alloc_poisoned(layout->struct_bytes);
     char *const decoded_again = alloc_poisoned(layout->struct_bytes);
     const bool is_valid = wire_decode(layout, message, length, value, layout->struct_bytes) == 0;
@@ -105,7 +105,7 @@ static bool deliver(const struct wire_layout *layout, bool with_header, const ui
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
 {
-    if (size < HEAD_BYTES || size > WIRE_MESSAGE_BYTES - MAX_PADDING_BYTES)
+    if (size < HEAD_BYTES || size > WIRE_MESSAGE_BYTES_MAX - MAX_PADDING_BYTES)
         return 0;
 
     const struct wire_layout *const layout = layouts[bytes[0] % ARRAY_SIZE(layouts)];

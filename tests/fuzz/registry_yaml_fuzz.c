@@ -86,7 +86,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
     assert(copy != NULL);
     memcpy(copy, bytes, size);
     resolve(copy, size);
-    (void)certificate_expiry(copy, size); /* Also parse the input as a certificate file. */
+    (void)certificate_read_expiry(copy, size); /* Also parse the input as a certificate file. */
     free(copy);
     return 0;
 }

@@ -14,13 +14,13 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
 {
     struct vrrp_orphans orphans = {0};
     struct segment segment, reply, parsed_reply;
-    uint8_t written[SEGMENT_BYTES];
+    uint8_t written[TCP_SEGMENT_ENCODED_BYTES_MAX];
 
-    if (!segment_read(bytes, size, &segment) ||
+    if (!tcp_segment_parse(bytes, size, &segment) ||
         vrrp_orphan_build_reply(&orphans, &segment, &reply) == VRRP_ORPHAN_IGNORE)
         return 0;
-    const size_t length = segment_write(&reply, written);
-    const bool is_parsed = segment_read(written, length, &parsed_reply);
+    const size_t length = tcp_segment_encode(&reply, written);
+    const bool is_parsed = tcp_segment_parse(written, length, &parsed_reply);
     assert(is_parsed && length <= size && parsed_reply.data_bytes == 0 &&
            parsed_reply.flags == reply.flags);
     assert(address_is_same(&parsed_reply.to, &segment.from) &&

@@ -65,7 +65,7 @@ static inline struct vrrp_params vrrp_packet_input_params(uint8_t flags)
 static inline void vrrp_packet_input_fix_checksum(struct vrrp_datagram *datagram, uint8_t *message)
 {
     const size_t length = datagram->length_bytes;
-    const size_t address_length = address_bytes(&datagram->source);
+    const size_t address_length = address_size_bytes(&datagram->source);
     uint32_t sum = 0;
 
     if (length < INPUT_CHECKSUM_OFFSET + 2)

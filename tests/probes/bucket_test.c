@@ -17,9 +17,9 @@ static int find_settings(void *owner, const char *config, struct s3_config *ret_
     *ret_s3 = (struct s3_config){.endpoint = "store/",
                                  .plain_http = true,
                                  .bucket = "images",
-                                 .virtual_host = true,
+                                 .use_virtual_hosted_style = true,
                                  .access_key = "key",
-                                 .encrypt = true,
+                                 .server_side_encryption = true,
                                  .kms_key_id = "kms"};
     return 0;
 }
@@ -41,16 +41,16 @@ static const struct s3_config *load(const char *url, const char *bucket)
 static void another_scheme_is_another_endpoint(void **unused)
 {
     (void)unused;
-    assert_true(load("http://store", "images")->virtual_host);
-    assert_false(load("https://store", "images")->virtual_host);
+    assert_true(load("http://store", "images")->use_virtual_hosted_style);
+    assert_false(load("https://store", "images")->use_virtual_hosted_style);
     assert_memory_equal(load("https://store", "images")->endpoint, "https://store", 13);
 }
 
 static void write_options_apply_only_to_the_registrys_bucket(void **unused)
 {
     (void)unused;
-    assert_true(load("http://node2", "images")->encrypt);
-    assert_false(load("http://store", "health")->encrypt);
+    assert_true(load("http://node2", "images")->server_side_encryption);
+    assert_false(load("http://store", "health")->server_side_encryption);
     assert_string_equal(load("http://store", "health")->kms_key_id, "");
 }
 

@@ -125,7 +125,7 @@ static void the_registrys_directory_adds_to_the_system(void **state)
 
     (void)state;
     default_ca_dir = "/etc/ssl/certs";
-    assert_int_equal(s3_prepare(easy, &config, &request, &headers, &err), 0);
+    assert_int_equal(s3_prepare_request(easy, &config, &request, &headers, &err), 0);
     assert_string_equal(last_directories, "/etc/regha/cas:/etc/ssl/certs");
     curl_easy_cleanup(easy);
     curl_slist_free_all(headers);

@@ -180,7 +180,7 @@ static void handle_input(struct loop_io *io, unsigned events, struct monotime no
 int main(int argc, char **argv)
 {
     static struct probe_params params[PROBES_MAX];
-    struct loop_io input = {.name = "input", .fd = STDIN_FILENO, .handle = handle_input};
+    struct loop_io input = {.name = "input", .fd = STDIN_FILENO, .handler = handle_input};
     const size_t count = (size_t)argc - 1;
     struct probe_set *set;
     struct loop *loop;
@@ -206,8 +206,8 @@ int main(int argc, char **argv)
 
     const struct loop_stalls *stalls = loop_stalls(loop);
     printf("end %llu %lld %s\n", (unsigned long long)stalls->count,
-           (long long)(stalls->worst_ns / NS_PER_US),
-           stalls->worst_name != NULL ? stalls->worst_name : "none");
+           (long long)(stalls->longest_ns / NS_PER_US),
+           stalls->longest_handler_name != NULL ? stalls->longest_handler_name : "none");
     loop_free(loop);
     return 0;
 }

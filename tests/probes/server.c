@@ -204,7 +204,7 @@ static void handle_listener(struct loop_io *io, unsigned events, struct monotime
         assert(++connection < server->connections + SERVER_CONNECTIONS);
     *connection = (struct connection){
         .server = server,
-        .io = {.name = "server", .fd = fd, .handle = handle_connection, .owner = connection},
+        .io = {.name = "server", .fd = fd, .handler = handle_connection, .owner = connection},
     };
     server->accepted++;
     if (++server->open_count > server->max_open)
@@ -231,7 +231,7 @@ void server_open(struct server *server, struct loop *loop, enum behavior behavio
     assert(getsockname(fd, (struct sockaddr *)&address, &bytes) == 0);
     server->port = ntohs(address.sin_port);
     server->listener =
-        (struct loop_io){.name = "listener", .fd = fd, .handle = handle_listener, .owner = server};
+        (struct loop_io){.name = "listener", .fd = fd, .handler = handle_listener, .owner = server};
     loop_timer_init(&server->drip_timer, "drip", handle_drip, server);
     if (behavior != BEHAVIOR_NO_ACCEPT)
         loop_io_start(loop, &server->listener, LOOP_READ);

@@ -41,16 +41,16 @@ struct sample {
 static struct sample make_sample(const char *config)
 {
     static const struct bundle_item others[] = {
-        {BUNDLE_FILE, "/etc/docker/registry/htpasswd", "user:hash", 9},
-        {BUNDLE_ARGUMENT, "", "/usr/bin/registry", 17},
-        {BUNDLE_ARGUMENT, "", "{bundle}/registry.yml", 21},
-        {BUNDLE_ENVIRONMENT, "REGISTRY_A", "b", 1},
+        {BUNDLE_ITEM_FILE, "/etc/docker/registry/htpasswd", "user:hash", 9},
+        {BUNDLE_ITEM_ARGUMENT, "", "/usr/bin/registry", 17},
+        {BUNDLE_ITEM_ARGUMENT, "", "{bundle}/registry.yml", 21},
+        {BUNDLE_ITEM_ENV_VARIABLE, "REGISTRY_A", "b", 1},
     };
     struct bundle bundle = {.count = 0};
     struct sample sample;
 
-    assert_true(
-        bundle_add(&bundle, &(struct bundle_item){BUNDLE_CONFIG, "", config, strlen(config)}));
+    assert_true(bundle_add(
+        &bundle, &(struct bundle_item){BUNDLE_ITEM_CONFIG_FILE, "", config, strlen(config)}));
     for (size_t i = 0; i < ARRAY_SIZE(others); i++)
         assert_true(bundle_add(&bundle, &others[i]));
     const int64_t length = bundle_encode(&bundle, sample.bytes, sizeof(sample.bytes));

@@ -19,12 +19,12 @@
 
 static const struct bundle bundle = {
     .count = 6,
-    .items = {{BUNDLE_CONFIG, "", "", 0},
-              {BUNDLE_FILE, "/etc/docker/registry/htpasswd", "a:b", 3},
-              {BUNDLE_FILE, "/etc/tls/the key.pem", "k", 1},
-              {BUNDLE_ABSENT, "/etc/tls/none", "", 0},
-              {BUNDLE_DIR, "/etc/docker", "", 0},
-              {BUNDLE_ARGUMENT, "", "x", 1}},
+    .items = {{BUNDLE_ITEM_CONFIG_FILE, "", "", 0},
+              {BUNDLE_ITEM_FILE, "/etc/docker/registry/htpasswd", "a:b", 3},
+              {BUNDLE_ITEM_FILE, "/etc/tls/the key.pem", "k", 1},
+              {BUNDLE_ITEM_MISSING_FILE, "/etc/tls/none", "", 0},
+              {BUNDLE_ITEM_DIRECTORY, "/etc/docker", "", 0},
+              {BUNDLE_ITEM_ARGUMENT, "", "x", 1}},
 };
 
 static void test_rewrites_only_captured_paths(void **state)
@@ -75,7 +75,7 @@ static void test_truncates_long_file_names(void **state)
 {
     static const char path[] =
         "/etc/0123456789012345678901234567890123456789012345678901234567890123456789";
-    const struct bundle one = {.count = 1, .items = {{BUNDLE_FILE, path, "", 0}}};
+    const struct bundle one = {.count = 1, .items = {{BUNDLE_ITEM_FILE, path, "", 0}}};
     char name[REGISTRY_BUNDLE_PATHS_NAME_BYTES];
 
     (void)state;

@@ -15,7 +15,7 @@
 static void goal_survives_round_trip(void **state)
 {
     struct registry_goal goal, decoded;
-    uint8_t bytes[WIRE_MESSAGE_BYTES];
+    uint8_t bytes[WIRE_MESSAGE_BYTES_MAX];
 
     (void)state;
     memset(&goal, 0, sizeof(goal));
@@ -52,7 +52,7 @@ static void goal_survives_round_trip(void **state)
 static void status_survives_round_trip(void **state)
 {
     struct registry_status status, decoded;
-    uint8_t bytes[WIRE_MESSAGE_BYTES];
+    uint8_t bytes[WIRE_MESSAGE_BYTES_MAX];
 
     (void)state;
     memset(&status, 0, sizeof(status));
@@ -83,7 +83,7 @@ static void status_survives_round_trip(void **state)
 static void rejects_oversized_bundle(void **state)
 {
     struct registry_bundle capture = {.name = "registry", .path = "/etc/registry.yml"};
-    uint8_t bytes[WIRE_MESSAGE_BYTES];
+    uint8_t bytes[WIRE_MESSAGE_BYTES_MAX];
 
     (void)state;
     capture.bundle_bytes = BUNDLE_BYTES_MAX;

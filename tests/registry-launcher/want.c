@@ -235,8 +235,8 @@ static void print_capture(struct channel_message *state)
         printf("what was captured is no bundle\n");
     printf("capture\tname=%s\tpath=%s\tdigest=%s\twritable=%d\ttext=", capture->name, capture->path,
            capture->digest, writable);
-    for (size_t i = 0; bundle.count > 0 && i < bundle_config(&bundle)->data_bytes; i++)
-        printf("%02x", (unsigned char)bundle_config(&bundle)->data[i]);
+    for (size_t i = 0; bundle.count > 0 && i < bundle_get_config_file(&bundle)->data_bytes; i++)
+        printf("%02x", (unsigned char)bundle_get_config_file(&bundle)->data[i]);
     printf("\n");
     free(bytes);
 }
@@ -269,10 +269,10 @@ static void handle_received(void *owner, struct channel_message *state, struct m
         print_exec(state->value);
     else
         printf("process\tpid=%lld\tstalls=%llu\tworst=%s\tworst_ns=%lld\n",
-               (long long)((const struct process_state *)state->value)->pid,
-               (unsigned long long)((const struct process_state *)state->value)->stall_count,
-               ((const struct process_state *)state->value)->worst_stall_name,
-               (long long)((const struct process_state *)state->value)->worst_stall_ns);
+               (long long)((const struct process_stats *)state->value)->pid,
+               (unsigned long long)((const struct process_stats *)state->value)->stall_count,
+               ((const struct process_stats *)state->value)->longest_stall_handler,
+               (long long)((const struct process_stats *)state->value)->longest_stall_ns);
 }
 
 static void handle_ready(void *owner, struct monotime now)
@@ -292,7 +292,7 @@ static void handle_lost(void *owner, struct monotime now)
 int main(void)
 {
     static const struct wire_layout *const states[] = {
-        &process_state_layout,         &registry_message_status,      &registry_message_bundle,
+        &process_stats_layout,         &registry_message_status,      &registry_message_bundle,
         &registry_message_hook_status, &registry_message_exec_status, NULL};
     static struct program program;
     const struct passwd *server = getpwnam(PROCESS_LAUNCHER_USER);
@@ -301,15 +301,15 @@ int main(void)
     setvbuf(stdout, NULL, _IOLBF, 0);
     const struct channel_client_params params = {
         .path = PROCESS_LAUNCHER_SOCKET,
-        .server_user = server != NULL ? server->pw_uid : 0,
+        .server_uid = server != NULL ? server->pw_uid : 0,
         .state_layouts = states,
         .owner = &program,
-        .received = handle_received,
-        .ready = handle_ready,
-        .lost = handle_lost,
+        .on_state_received = handle_received,
+        .on_ready = handle_ready,
+        .on_disconnected = handle_lost,
     };
     program.input = (struct loop_io){
-        .name = "input", .fd = STDIN_FILENO, .handle = handle_input, .owner = &program};
+        .name = "input", .fd = STDIN_FILENO, .handler = handle_input, .owner = &program};
     if (loop_new(NS_PER_S, &program.loop, &err) < 0 ||
         loop_io_start(program.loop, &program.input, LOOP_READ) < 0 ||
         channel_client_open(program.loop, &params, &program.client, &err) < 0) {

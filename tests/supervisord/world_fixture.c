@@ -91,10 +91,10 @@ static void init_process(struct world_fixture *fixture, enum world_process_kind 
     process->state.started_ns = AGO(900.5).ns;
     process->state.cpu_ns = 1250 * (uint64_t)NS_PER_MS;
     process->state.resident_bytes = 5 * 1024 * 1024;
-    process->state.lag_counts[0] = 90;
-    process->state.lag_counts[4] = 10;
-    process->state.lag_count = 100;
-    process->state.lag_sum_ns = 12 * NS_PER_MS;
+    process->state.timer_lag_buckets[0] = 90;
+    process->state.timer_lag_buckets[4] = 10;
+    process->state.timer_lag_count = 100;
+    process->state.timer_lag_sum_ns = 12 * NS_PER_MS;
     SET_TEXT(process->state.version, REGHA_VERSION);
 }
 
@@ -395,8 +395,8 @@ void world_fixture_init(struct world_fixture *fixture)
     world->processes[WORLD_PROCESS_NET].state.stalled_callback_count = 1;
     world->processes[WORLD_PROCESS_NET].state.stalled_callbacks[0] =
         (struct process_stall){"netlink", 1};
-    world->processes[WORLD_PROCESS_NET].state.worst_stall_ns = 63 * NS_PER_MS;
-    SET_TEXT(world->processes[WORLD_PROCESS_NET].state.worst_stall_name, "netlink");
+    world->processes[WORLD_PROCESS_NET].state.longest_stall_ns = 63 * NS_PER_MS;
+    SET_TEXT(world->processes[WORLD_PROCESS_NET].state.longest_stall_handler, "netlink");
     init_routers(fixture);
     init_probes(fixture);
     init_registry(fixture);

@@ -188,7 +188,7 @@ static void run_for(struct simulation *simulation, int64_t duration_ns, int min_
 
     while (run_next_event(simulation, end)) {
         const int count = count_active(simulation);
-        since = count > max_active ? monotime_earlier(since, simulation->now) : MONOTIME_NEVER;
+        since = count > max_active ? monotime_min(since, simulation->now) : MONOTIME_NEVER;
         if (count < min_active || monotime_since(since, simulation->now) > ROUND_TRIP_NS)
             fail_msg("%d Actives of %d nodes on %d segments, %lld ms before the end", count,
                      simulation->node_count, simulation->segment_count,

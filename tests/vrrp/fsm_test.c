@@ -419,12 +419,12 @@ static void test_skew_and_down_intervals(void **state)
         uint8_t priority;
         int64_t interval_ns, skew_ns, down_ns;
     } timers[] = {
-        {254, 100 * NS_PER_CS, 7812500, 3007812500},
-        {200, 100 * NS_PER_CS, 218750000, 3218750000},
-        {1, 100 * NS_PER_CS, 996093750, 3996093750},
-        {254, 1 * NS_PER_CS, 78125, 30078125},
-        {150, 1 * NS_PER_CS, 4140625, 34140625},
-        {1, 4095 * NS_PER_CS, 40790039062, 163640039062},
+        {254, 100 * NS_PER_CENTISECOND, 7812500, 3007812500},
+        {200, 100 * NS_PER_CENTISECOND, 218750000, 3218750000},
+        {1, 100 * NS_PER_CENTISECOND, 996093750, 3996093750},
+        {254, 1 * NS_PER_CENTISECOND, 78125, 30078125},
+        {150, 1 * NS_PER_CENTISECOND, 4140625, 34140625},
+        {1, 4095 * NS_PER_CENTISECOND, 40790039062, 163640039062},
     };
 
     (void)state;
@@ -640,7 +640,7 @@ static void test_replies_are_rate_limited(void **state)
     assert_in_range(replies, 2, 2 + 8 + 3);
 
     fsm = make_fsm(VRRP_ACTIVE, DEFAULT);
-    fsm.conditions.advert_interval_ns = NS_PER_CS;
+    fsm.conditions.advert_interval_ns = NS_PER_CENTISECOND;
     fsm.last_sent_at = now;
     replies = 0;
     for (int i = 0; i < 30; i++)

@@ -150,7 +150,7 @@ static void open_net(struct fixture *fixture)
 static void open_reghad(struct fixture *fixture)
 {
     static const struct wire_layout *const states[] = {
-        &process_state_layout,
+        &process_stats_layout,
         &vrrp_message_status,
         &vrrp_message_transition,
         &vrrp_message_counters,
@@ -160,12 +160,12 @@ static void open_reghad(struct fixture *fixture)
     };
     const struct channel_client_params params = {
         .path = fixture->path[0],
-        .server_user = geteuid(),
+        .server_uid = geteuid(),
         .state_layouts = states,
         .owner = fixture,
-        .received = reghad_handle_state,
-        .ready = reghad_handle_ready,
-        .lost = reghad_handle_lost,
+        .on_state_received = reghad_handle_state,
+        .on_ready = reghad_handle_ready,
+        .on_disconnected = reghad_handle_lost,
     };
     struct err err;
 
@@ -185,7 +185,7 @@ static int setup(void **state)
         snprintf(fixture->path[i], sizeof(fixture->path[i]), "%s/%d.sock", fixture->dir, i);
     log_open("test", LOG_LEVEL_ERR);
     assert_int_equal(loop_new(NS_PER_S, &fixture->loop, &err), 0);
-    loop_set_pass_end(fixture->loop, handle_pass_end, fixture);
+    loop_set_iteration_end_callback(fixture->loop, handle_pass_end, fixture);
     loop_timer_init(&fixture->timeout_timer, "limit", handle_timeout, fixture);
     vrrp_routers_init(&fixture->routers, fixture->loop, fixture->dir);
     assert_int_equal(vrrp_peers_init(&fixture->peers, &fixture->routers, &err), 0);
@@ -289,7 +289,7 @@ static void test_sends_nothing_before_first_goals(void **state)
     open_reghad(fixture);
     run_until(fixture, both_ready);
     assert_int_equal(fixture->set_count, 0);
-    assert_int_equal(fixture->received_types[0], PROCESS_STATE_TYPE);
+    assert_int_equal(fixture->received_types[0], PROCESS_STATS_MESSAGE_TYPE);
     send_goals(fixture, 1, 2, false);
     run_until(fixture, has_goal_set);
     assert_int_equal(fixture->sets[0].count, 2);

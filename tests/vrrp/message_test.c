@@ -21,7 +21,7 @@ static const struct wire_layout *const layouts[] = {
 
 static void check_round_trip(const struct wire_layout *layout, const void *value)
 {
-    uint8_t bytes[WIRE_MESSAGE_BYTES];
+    uint8_t bytes[WIRE_MESSAGE_BYTES_MAX];
     void *decoded = calloc(1, layout->struct_bytes);
     const int length = wire_encode(layout, value, bytes, sizeof(bytes));
 
@@ -188,7 +188,7 @@ static void test_layout_change_requires_new_version(void **state)
     (void)state;
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
         const struct wire_layout *layout = rows[i].layout;
-        uint8_t bytes[WIRE_MESSAGE_BYTES];
+        uint8_t bytes[WIRE_MESSAGE_BYTES_MAX];
         void *zeros = calloc(1, layout->struct_bytes);
 
         assert_non_null(zeros);

@@ -12,7 +12,7 @@
 #include "base/macro.h"
 #include "vrrp/share/orphan.h"
 
-#define FIN (SEGMENT_FIN | SEGMENT_ACK)
+#define FIN (TCP_SEGMENT_FIN | TCP_SEGMENT_ACK)
 
 static void test_answers_orphans_with_fin_or_rst(void **state)
 {
@@ -25,18 +25,18 @@ static void test_answers_orphans_with_fin_or_rst(void **state)
         enum vrrp_orphan_verdict verdict;
         uint8_t reply;
     } steps[] = {
-        {"a client waits for data", 1, SEGMENT_ACK, 700, 0, VRRP_ORPHAN_REPLY_NEW, FIN},
-        {"it had got further", 1, SEGMENT_ACK, UINT32_MAX, 0, VRRP_ORPHAN_REPLY_REPEATED, FIN},
-        {"the FIN was lost", 1, SEGMENT_ACK, UINT32_MAX, 0, VRRP_ORPHAN_REPLY_REPEATED, FIN},
-        {"it acknowledges the FIN", 1, SEGMENT_ACK, 0, 0, VRRP_ORPHAN_IGNORE, 0},
-        {"it says more", 1, SEGMENT_ACK, 0, 24, VRRP_ORPHAN_REPLY_REPEATED, SEGMENT_RST},
-        {"it closes", 1, FIN, 0, 0, VRRP_ORPHAN_REPLY_REPEATED, SEGMENT_RST},
-        {"a window update of HTTP/2", 2, SEGMENT_ACK, 5, 48, VRRP_ORPHAN_REPLY_NEW, FIN},
-        {"an upload", 3, SEGMENT_ACK, 5, 1448, VRRP_ORPHAN_REPLY_NEW, SEGMENT_RST},
+        {"a client waits for data", 1, TCP_SEGMENT_ACK, 700, 0, VRRP_ORPHAN_REPLY_NEW, FIN},
+        {"it had got further", 1, TCP_SEGMENT_ACK, UINT32_MAX, 0, VRRP_ORPHAN_REPLY_REPEATED, FIN},
+        {"the FIN was lost", 1, TCP_SEGMENT_ACK, UINT32_MAX, 0, VRRP_ORPHAN_REPLY_REPEATED, FIN},
+        {"it acknowledges the FIN", 1, TCP_SEGMENT_ACK, 0, 0, VRRP_ORPHAN_IGNORE, 0},
+        {"it says more", 1, TCP_SEGMENT_ACK, 0, 24, VRRP_ORPHAN_REPLY_REPEATED, TCP_SEGMENT_RST},
+        {"it closes", 1, FIN, 0, 0, VRRP_ORPHAN_REPLY_REPEATED, TCP_SEGMENT_RST},
+        {"a window update of HTTP/2", 2, TCP_SEGMENT_ACK, 5, 48, VRRP_ORPHAN_REPLY_NEW, FIN},
+        {"an upload", 3, TCP_SEGMENT_ACK, 5, 1448, VRRP_ORPHAN_REPLY_NEW, TCP_SEGMENT_RST},
         {"a client that was done costs nothing", 4, FIN, 5, 0, VRRP_ORPHAN_REPLY_REPEATED,
-         SEGMENT_RST},
-        {"a reset", 5, SEGMENT_RST | SEGMENT_ACK, 5, 0, VRRP_ORPHAN_IGNORE, 0},
-        {"a SYN", 6, SEGMENT_SYN, 0, 0, VRRP_ORPHAN_IGNORE, 0},
+         TCP_SEGMENT_RST},
+        {"a reset", 5, TCP_SEGMENT_RST | TCP_SEGMENT_ACK, 5, 0, VRRP_ORPHAN_IGNORE, 0},
+        {"a SYN", 6, TCP_SEGMENT_SYN, 0, 0, VRRP_ORPHAN_IGNORE, 0},
     };
     static struct vrrp_orphans orphans;
     struct segment segment = {.from = {AF_INET, 32, {192, 0, 2, 1}},
@@ -70,8 +70,9 @@ static void test_stops_replying_to_repeated_acks(void **state)
 {
     static struct vrrp_orphans orphans;
     static bool is_ignored[2 * VRRP_ORPHAN_TABLE_SIZE];
-    struct segment reply,
-        segment = {.from = {AF_INET, 32, {192, 0, 2, 1}}, .flags = SEGMENT_ACK, .ack_number = 700};
+    struct segment reply, segment = {.from = {AF_INET, 32, {192, 0, 2, 1}},
+                                     .flags = TCP_SEGMENT_ACK,
+                                     .ack_number = 700};
 
     (void)state;
     for (int round = 0; round < 100; round++)

@@ -110,7 +110,7 @@ static void test_decodes_reference_packets(void **state)
         if (validate_packet(bytes, length, &params, &packet) != VRRP_ACCEPTED)
             fail_msg("%s is not accepted", vectors[i].description);
         assert_int_equal(packet.priority, vectors[i].priority);
-        assert_int_equal(packet.advert_interval_ns, vectors[i].interval_cs * NS_PER_CS);
+        assert_int_equal(packet.advert_interval_ns, vectors[i].interval_cs * NS_PER_CENTISECOND);
         assert_int_equal(packet.checksum, vectors[i].checksum_form);
     }
 }
@@ -130,7 +130,7 @@ static void test_encodes_reference_packets(void **state)
         const size_t length = packets_from_hex(vectors[i].hex, expected);
 
         params.vrid = vectors[i].vrid;
-        params.advert_interval_ns = vectors[i].interval_cs * NS_PER_CS;
+        params.advert_interval_ns = vectors[i].interval_cs * NS_PER_CENTISECOND;
         memcpy(params.source.bytes, expected + 12, ADDRESS_IPV4_BYTES);
         params.address_count = expected[23];
         for (size_t n = 0; n < params.address_count; n++) {

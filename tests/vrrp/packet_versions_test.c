@@ -194,7 +194,7 @@ static void put_checksum(const struct row *row, uint8_t *bytes, size_t length)
     for (size_t i = 0; i < length; i++)
         sum += (uint32_t)bytes[i] << (i % 2 ? 0 : 8);
     for (size_t j = 0; pseudo && j < 2; j++)
-        for (size_t i = 0; i < address_bytes(&endpoints[j]); i++)
+        for (size_t i = 0; i < address_size_bytes(&endpoints[j]); i++)
             sum += (uint32_t)endpoints[j].bytes[i] << (i % 2 ? 0 : 8);
     while (sum >> 16)
         sum = (sum & 0xffff) + (sum >> 16);
@@ -372,7 +372,7 @@ static const struct {
      3,
      7,
      255,
-     NS_PER_CS,
+     NS_PER_CENTISECOND,
      1,
      {"fe80::1"}},
     {"keepalived, IPv6",

@@ -298,7 +298,7 @@ static const struct wire_field newer_fields[] = {
     WIRE_INT(other_version_frame, known.next_us),
     /* The array is empty, so its element layout does not matter. */
     WIRE_ARRAY(other_version_frame, known.routers, known.router_count, wire_address_fields),
-    WIRE_BLOCK(other_version_frame, known.blob, known.blob_bytes),
+    WIRE_VARIABLE_BYTES(other_version_frame, known.blob, known.blob_bytes),
     WIRE_INT(other_version_frame, known.times.clock_ns),
     WIRE_INT(other_version_frame, known.times.returned_ns),
     WIRE_INT(other_version_frame, known.times.kept_ns),

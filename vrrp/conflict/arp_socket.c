@@ -43,11 +43,11 @@ static int open_arp_socket(struct vrrp_arp_socket *sockets, struct err *err)
      */
     sockets->arp_fd = socket(AF_PACKET, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
     if (sockets->arp_fd < 0)
-        return err_errno(err, "cannot open a packet socket for ARP");
+        return err_set_from_errno(err, "cannot open a packet socket for ARP");
     if (attach_filter(sockets->arp_fd, NULL, 0, ARP_SENDER_OFFSET) < 0 ||
         setsockopt(sockets->arp_fd, SOL_PACKET, PACKET_IGNORE_OUTGOING, &on, sizeof(on)) < 0 ||
         bind(sockets->arp_fd, (const struct sockaddr *)&all_interfaces, sizeof(all_interfaces)) < 0)
-        return err_errno(err, "cannot listen to ARP");
+        return err_set_from_errno(err, "cannot listen to ARP");
     return 0;
 }
 
@@ -63,14 +63,15 @@ static int open_na_socket(struct vrrp_arp_socket *sockets, struct err *err)
 
     sockets->na_fd = fd;
     if (fd < 0)
-        return errno == EAFNOSUPPORT ? 0 : err_errno(err, "cannot open a socket for ICMPv6");
+        return errno == EAFNOSUPPORT ? 0
+                                     : err_set_from_errno(err, "cannot open a socket for ICMPv6");
     ICMP6_FILTER_SETBLOCKALL(&icmp_filter);
     ICMP6_FILTER_SETPASS(ND_NEIGHBOR_ADVERT, &icmp_filter);
     if (attach_filter(fd, NULL, 0, NA_TARGET_TAIL_OFFSET) < 0 ||
         setsockopt(fd, IPPROTO_ICMPV6, ICMP6_FILTER, &icmp_filter, sizeof(icmp_filter)) < 0 ||
         setsockopt(fd, IPPROTO_IPV6, IPV6_RECVHOPLIMIT, &on, sizeof(on)) < 0 ||
         setsockopt(fd, IPPROTO_IPV6, IPV6_RECVPKTINFO, &on, sizeof(on)) < 0)
-        return err_errno(err, "cannot listen to Neighbor Advertisements");
+        return err_set_from_errno(err, "cannot listen to Neighbor Advertisements");
     return 0;
 }
 
@@ -106,7 +107,7 @@ static uint32_t filter_key(const struct address *address)
 {
     uint32_t address_bits;
 
-    memcpy(&address_bits, address->bytes + address_bytes(address) - sizeof(address_bits),
+    memcpy(&address_bits, address->bytes + address_size_bytes(address) - sizeof(address_bits),
            sizeof(address_bits));
     return ntohl(address_bits);
 }

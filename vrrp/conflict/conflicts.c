@@ -23,8 +23,9 @@ struct claims {
 
 static int compare_addresses(const struct address *left, const struct address *right)
 {
-    return left->family != right->family ? left->family - right->family
-                                         : memcmp(left->bytes, right->bytes, address_bytes(left));
+    return left->family != right->family
+               ? left->family - right->family
+               : memcmp(left->bytes, right->bytes, address_size_bytes(left));
 }
 
 static int compare_claims(const void *left, const void *right)

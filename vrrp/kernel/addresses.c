@@ -496,7 +496,7 @@ static struct monotime converge(struct kernel_addresses *addresses)
         return monotime_add(addresses->now, REPLY_POLL_NS);
     addresses->has_backlog = count == CHANGES_MAX;
     if (count > 0 && !addresses->has_backlog && !addresses->dirty)
-        return monotime_earlier(next, monotime_add(addresses->now, RENEW_MIN_NS));
+        return monotime_min(next, monotime_add(addresses->now, RENEW_MIN_NS));
     return count > 0 ? addresses->now : next;
 }
 
@@ -544,8 +544,8 @@ static void run_pass(struct kernel_addresses *addresses, struct monotime now)
     addresses->now = now;
     read_events(addresses);
     struct monotime next = kernel_macvlan_reconcile(addresses->macvlan, now);
-    next = monotime_earlier(next, check_replies(addresses) ? converge(addresses)
-                                                           : monotime_add(now, REPLY_POLL_NS));
+    next = monotime_min(next, check_replies(addresses) ? converge(addresses)
+                                                       : monotime_add(now, REPLY_POLL_NS));
     if (addresses->dirty || had_backlog ||
         monotime_reached(addresses->announce_timer.deadline, now))
         send_announcements(addresses);

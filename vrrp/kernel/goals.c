@@ -88,12 +88,12 @@ static void handle_connected(void *owner, struct channel_peer *peer)
 {
     struct kernel_goals *goals = owner;
     const struct kernel_listener listener = {peer, send_state};
-    struct process_state state;
+    struct process_stats state;
 
-    process_state_read(goals->loop, &state);
-    (void)channel_send(peer, &process_state_layout, &state, -1);
+    process_read_stats(goals->loop, &state);
+    (void)channel_send(peer, &process_stats_layout, &state, -1);
     kernel_addresses_send_snapshot(goals->addresses, &listener);
-    if (channel_peer_user(peer) == goals->params.reghad_user) {
+    if (channel_peer_get_uid(peer) == goals->params.reghad_user) {
         goals->reghad = peer;
         send_breaker_status(goals, kernel_breaker_status(goals->breaker));
     }
@@ -121,7 +121,7 @@ static void reject_goals(struct kernel_goals *goals, const struct channel_peer *
 
     if (log_limit_allows(&goals->rejection_log_limit, NS_PER_S, now, &suppressed))
         log_err("goals were refused, the former ones stay", "user=%u reason=\"%s\" suppressed=%llu",
-                (unsigned)channel_peer_user(peer), log_quote(reason, quoted, sizeof(quoted)),
+                (unsigned)channel_peer_get_uid(peer), log_quote(reason, quoted, sizeof(quoted)),
                 (unsigned long long)suppressed);
 }
 
@@ -133,7 +133,7 @@ static bool is_breaker_goal(const struct kernel_goals *goals, const struct chann
                             const struct channel_goals *received_goals)
 {
     if (received_goals->count == 0)
-        return channel_peer_user(peer) == goals->params.reghad_user;
+        return channel_peer_get_uid(peer) == goals->params.reghad_user;
     return received_goals->messages[0].layout == &kernel_message_breaker_goal;
 }
 
@@ -142,7 +142,7 @@ static void handle_breaker_goal(struct kernel_goals *goals, struct channel_peer 
 {
     static const struct kernel_breaker_goal empty_goal;
 
-    if (!may_set_rules(goals, channel_peer_user(peer)) || received_goals->count > 1) {
+    if (!may_set_rules(goals, channel_peer_get_uid(peer)) || received_goals->count > 1) {
         reject_goals(goals, peer, "one goal of the circuit breaker, from reghad", now);
         return;
     }
@@ -163,7 +163,7 @@ static void handle_hold_goal(struct kernel_goals *goals, struct channel_peer *pe
 {
     struct kernel_hold_status status;
 
-    if (!may_set_rules(goals, channel_peer_user(peer)) || received_goals->count > 1) {
+    if (!may_set_rules(goals, channel_peer_get_uid(peer)) || received_goals->count > 1) {
         reject_goals(goals, peer, "one goal of a hand-over, from reghad", now);
         return;
     }
@@ -174,7 +174,7 @@ static void handle_hold_goal(struct kernel_goals *goals, struct channel_peer *pe
 static void handle_share_goals(struct kernel_goals *goals, struct channel_peer *peer,
                                const struct kernel_share_goals *shares, struct monotime now)
 {
-    if (!may_set_rules(goals, channel_peer_user(peer))) {
+    if (!may_set_rules(goals, channel_peer_get_uid(peer))) {
         reject_goals(goals, peer, "goals of shared ports come from reghad", now);
         return;
     }
@@ -212,7 +212,7 @@ static void handle_goals(void *owner, struct channel_peer *peer,
         handle_hold_goal(goals, peer, received_goals, now);
         return;
     }
-    if (!may_set_addresses(goals, channel_peer_user(peer))) {
+    if (!may_set_addresses(goals, channel_peer_get_uid(peer))) {
         reject_goals(goals, peer, "this user only listens", now);
         return;
     }
@@ -259,21 +259,21 @@ static void handle_tick(struct loop_timer *timer, struct monotime now)
     struct kernel_goals *goals = timer->owner;
     const struct kernel_addresses_summary summary = kernel_addresses_summary(goals->addresses, now);
     const bool is_silent = summary.is_vrrp_silent && goals->address_client != NULL;
-    struct process_state state;
+    struct process_stats state;
 
     if (is_silent && !goals->is_silent)
         log_warning("regha-vrrp gives no sign of life, the addresses are no longer renewed" LOG_ID(
                         "regha-vrrp stands still, the addresses end"),
                     "");
     goals->is_silent = is_silent;
-    process_state_read(goals->loop, &state);
-    channel_broadcast(goals->server, &process_state_layout, &state);
+    process_read_stats(goals->loop, &state);
+    channel_broadcast(goals->server, &process_stats_layout, &state);
     kernel_addresses_report_counters(goals->addresses, now);
-    service_status(goals->params.service,
-                   "%zu addresses of %zu out of %zu virtual routers are here%s%s",
-                   summary.address_count, summary.active_router_count, summary.router_count,
-                   summary.unsettled_router_count > 0 ? ", not all as wanted" : "",
-                   summary.is_vrrp_silent ? ", regha-vrrp is away" : "");
+    systemd_notify_status(goals->params.service,
+                          "%zu addresses of %zu out of %zu virtual routers are here%s%s",
+                          summary.address_count, summary.active_router_count, summary.router_count,
+                          summary.unsettled_router_count > 0 ? ", not all as wanted" : "",
+                          summary.is_vrrp_silent ? ", regha-vrrp is away" : "");
     /* If the timer cannot be set (-ENOMEM), only the periodic reports stop. */
     (void)loop_timer_set(goals->loop, timer, monotime_add(now, TICK_NS));
 }
@@ -299,14 +299,14 @@ static int open_server(struct kernel_goals *goals, struct err *err)
 {
     const struct channel_server_params server = {
         .path = goals->params.socket_path,
-        .users = {goals->params.vrrp_user, goals->params.reghad_user},
-        .user_count = 2,
+        .allowed_uids = {goals->params.vrrp_user, goals->params.reghad_user},
+        .allowed_uid_count = 2,
         .group = goals->params.group,
         .goal_layouts = goal_layouts,
         .owner = goals,
         .on_connected = handle_connected,
         .on_goals_received = handle_goals,
-        .closed = handle_closed,
+        .on_disconnected = handle_closed,
     };
 
     return channel_server_open(goals->loop, &server, &goals->server, err);

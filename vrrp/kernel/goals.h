@@ -14,7 +14,7 @@
 
 #include "base/err.h"
 #include "base/loop.h"
-#include "base/os/service.h"
+#include "base/os/systemd_notify.h"
 
 struct kernel_goals;
 
@@ -23,7 +23,7 @@ struct kernel_goals_params {
     uid_t vrrp_user;
     uid_t reghad_user;
     gid_t group;
-    struct service *service;
+    struct systemd_notifier *service;
 };
 
 int kernel_goals_open(struct loop *loop, const struct kernel_goals_params *params,

@@ -21,7 +21,7 @@
 #include "base/os/confine.h"
 #include "base/os/options.h"
 #include "base/os/process.h"
-#include "base/os/service.h"
+#include "base/os/systemd_notify.h"
 #include "vrrp/kernel/goals.h"
 
 /*
@@ -37,7 +37,7 @@
 struct program {
     struct loop *loop;
     struct kernel_goals *goals;
-    struct service service;
+    struct systemd_notifier service;
 };
 
 static void handle_signal(void *owner, int signal, struct monotime now)
@@ -46,7 +46,7 @@ static void handle_signal(void *owner, int signal, struct monotime now)
 
     log_info("stopping, the addresses are removed" LOG_ID("stopping, the addresses go"),
              "signal=%d", signal);
-    service_stopping(&program->service);
+    systemd_notify_stopping(&program->service);
     kernel_goals_stop(program->goals, now);
     loop_stop(program->loop, EXIT_SUCCESS);
 }
@@ -75,7 +75,7 @@ static int drop_privileges(bool may_open_raw, struct err *err)
         .user = PROCESS_NET_USER,
         .capabilities = {CAP_NET_ADMIN, CAP_NET_RAW},
         .capability_count = may_open_raw ? 2 : 1,
-        .group = PROCESS_GROUP,
+        .group = PROCESS_SOCKET_GROUP,
     };
 
     return confine_self(&params, err);
@@ -98,13 +98,13 @@ static int start(struct program *program, struct err *err)
         r = loop_new(STALL_NS, &program->loop, err);
     if (r < 0)
         return r;
-    service_start(&program->service, program->loop);
+    systemd_notify_init(&program->service, program->loop);
     r = kernel_goals_open(program->loop, &params, monotime_now(), &program->goals, err);
     if (r == 0)
         r = drop_privileges(false, err);
     if (r < 0)
         return r;
-    r = loop_signals(program->loop, signals, handle_signal, program);
+    r = loop_watch_signals(program->loop, signals, handle_signal, program);
     return r < 0 ? err_set(err, -r, "cannot wait for signals: %s", strerror(-r)) : 0;
 }
 
@@ -118,13 +118,13 @@ int main(int argc, char **argv)
                       "Holds and announces the addresses that regha-vrrp asks for.", &level);
 
     if (status != 0)
-        return status == OPTIONS_DONE ? EXIT_SUCCESS : OPTIONS_USAGE;
+        return status == OPTIONS_EXIT_SUCCESSFULLY ? EXIT_SUCCESS : OPTIONS_USAGE_ERROR;
     log_open("regha-net", level);
     if (start(&program, &err) < 0) {
         log_err("regha-net cannot start", "reason=\"%s\"", err.text);
         status = EXIT_FAILURE;
     } else {
-        service_ready(&program.service);
+        systemd_notify_ready(&program.service);
         log_info("regha-net is ready", "version=%s", REGHA_VERSION);
         status = loop_run(program.loop);
     }

@@ -4,8 +4,8 @@
 #include "base/ipc/channel.h"
 
 #define ADDRESS(owner, name)                                                                       \
-    WIRE_UPTO(owner, name.family, AF_INET6), WIRE_UPTO(owner, name.prefix_bits, 128),              \
-        WIRE_BYTES(owner, name.bytes)
+    WIRE_BOUNDED_INT(owner, name.family, AF_INET6),                                                \
+        WIRE_BOUNDED_INT(owner, name.prefix_bits, 128), WIRE_BYTES(owner, name.bytes)
 
 /* One element of an array of booleans. */
 static const struct wire_field bool_fields[] = {
@@ -17,13 +17,13 @@ static const struct wire_field goal_fields[] = {
     WIRE_TEXT(kernel_goal, name),
     WIRE_TEXT(kernel_goal, interface),
     WIRE_INT(kernel_goal, vrid),
-    WIRE_UPTO(kernel_goal, family, AF_INET6),
+    WIRE_BOUNDED_INT(kernel_goal, family, AF_INET6),
     WIRE_BOOL(kernel_goal, should_own),
     WIRE_ARRAY(kernel_goal, addresses, address_count, wire_address_fields),
     WIRE_INT(kernel_goal, announce_repeat),
-    WIRE_UPTO(kernel_goal, announce_refresh_ns, INT64_MAX),
+    WIRE_BOUNDED_INT(kernel_goal, announce_refresh_ns, INT64_MAX),
     WIRE_INT(kernel_goal, announce_serial),
-    WIRE_UPTO(kernel_goal, guard_ns, INT64_MAX),
+    WIRE_BOUNDED_INT(kernel_goal, guard_ns, INT64_MAX),
     WIRE_BYTES(kernel_goal, defend_serials),
     WIRE_BOOL(kernel_goal, virtual_mac),
     WIRE_END,
@@ -34,7 +34,7 @@ static const struct wire_field status_fields[] = {
     WIRE_TEXT(kernel_status, name),
     WIRE_TEXT(kernel_status, interface),
     WIRE_INT(kernel_status, vrid),
-    WIRE_UPTO(kernel_status, family, AF_INET6),
+    WIRE_BOUNDED_INT(kernel_status, family, AF_INET6),
     WIRE_BOOL(kernel_status, should_own),
     WIRE_ARRAY(kernel_status, addresses, address_count, wire_address_fields),
     WIRE_ARRAY(kernel_status, present, address_count, bool_fields),
@@ -45,7 +45,7 @@ static const struct wire_field status_fields[] = {
     WIRE_INT(kernel_status, removed_strays),
     WIRE_BOOL(kernel_status, guarded),
     WIRE_INT(kernel_status, guard_rebuild_count),
-    WIRE_UPTO(kernel_status, changed_ns, INT64_MAX),
+    WIRE_BOUNDED_INT(kernel_status, changed_ns, INT64_MAX),
     WIRE_TEXT(kernel_status, device),
     WIRE_INT(kernel_status, device_index),
     WIRE_END,
@@ -59,7 +59,7 @@ static const struct wire_field link_fields[] = {
 };
 
 static const struct wire_field macs_fields[] = {
-    WIRE_BLOCK(kernel_macs, addresses, used_bytes),
+    WIRE_VARIABLE_BYTES(kernel_macs, addresses, used_bytes),
     WIRE_END,
 };
 
@@ -133,7 +133,7 @@ static const struct wire_field share_goal_fields[] = {
 
 static const struct wire_field share_status_fields[] = {
     WIRE_INT(kernel_share_status, id),
-    WIRE_UPTO(kernel_share_status, state, KERNEL_SHARE_STATE_COUNT - 1),
+    WIRE_BOUNDED_INT(kernel_share_status, state, KERNEL_SHARE_STATE_COUNT - 1),
     ADDRESS(kernel_share_status, address),
     WIRE_INT(kernel_share_status, unacked_connections),
     WIRE_INT(kernel_share_status, unanswered_syns),

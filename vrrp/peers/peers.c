@@ -230,7 +230,7 @@ static void send_frame(struct vrrp_peers *peers, size_t node_index, struct vrrp_
     };
     uint8_t plaintext[VRRP_PEER_FRAME_BYTES], ciphertext[CIPHERTEXT_BYTES_MAX];
     struct sockaddr_storage to;
-    const socklen_t to_bytes = address_to_socket(&endpoints.to, goal->port, 0, &to);
+    const socklen_t to_bytes = address_to_sockaddr(&endpoints.to, goal->port, 0, &to);
 
     frame->counter = ++peers->frame_counter;
     frame->leaving = peers->leaving;
@@ -302,7 +302,7 @@ static void check_liveness(struct vrrp_peers *peers, struct monotime now)
 
         node->reported_liveness = vrrp_liveness_evaluate(&node->peer.liveness, now);
         next_deadline =
-            monotime_earlier(next_deadline, vrrp_liveness_deadline(&node->peer.liveness, now));
+            monotime_min(next_deadline, vrrp_liveness_deadline(&node->peer.liveness, now));
         if (node->reported_liveness.missed_at.ns != previous_liveness.missed_at.ns ||
             node->reported_liveness.silent != previous_liveness.silent)
             mark_dirty(peers, i);
@@ -517,7 +517,7 @@ static void read_frames(void *owner, struct monotime now)
         /* Ignore the error for an earlier heartbeat: no process listens on the peer's port. */
         if (length < 0)
             continue;
-        const struct address source = address_from_socket(&from);
+        const struct address source = address_from_sockaddr(&from);
         handle_datagram(peers, bytes, (size_t)length, &source, now);
     }
     check_stall(peers, now);
@@ -544,7 +544,7 @@ static int bind_socket(const struct vrrp_cluster_goal *goal)
 {
     struct sockaddr_storage local_address;
     const socklen_t local_address_bytes =
-        address_to_socket(&goal->nodes[goal->self].address, goal->port, 0, &local_address);
+        address_to_sockaddr(&goal->nodes[goal->self].address, goal->port, 0, &local_address);
     const int fd = socket(local_address.ss_family, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
 
     if (fd < 0)
@@ -575,7 +575,7 @@ static void open_socket(struct vrrp_peers *peers, struct monotime now)
         return;
     }
     peers->io = (struct loop_io){
-        .name = "peer frames", .fd = fd, .handle = handle_readable, .owner = peers};
+        .name = "peer frames", .fd = fd, .handler = handle_readable, .owner = peers};
     if (loop_io_start(peers->routers->shared.loop, &peers->io, LOOP_READ) == 0)
         return;
     close(fd);

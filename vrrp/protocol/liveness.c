@@ -100,7 +100,7 @@ struct vrrp_liveness_result vrrp_liveness_evaluate(const struct vrrp_liveness *l
     if (monotime_reached(frame_late_at(liveness), now))
         missed_at = frame_due_at(liveness);
     if (monotime_reached(advert_late_at(liveness), now))
-        missed_at = monotime_earlier(missed_at, advert_due_at(liveness));
+        missed_at = monotime_min(missed_at, advert_due_at(liveness));
     return (struct vrrp_liveness_result){
         .missed_at.ns = missed_at.ns == MONOTIME_NEVER.ns ? 0 : missed_at.ns,
         .reachable = liveness->last_frame.ns != 0 && !frames_timed_out,
@@ -116,6 +116,6 @@ struct monotime vrrp_liveness_deadline(const struct vrrp_liveness *liveness, str
 
     for (size_t i = 0; i < ARRAY_SIZE(change_times); i++)
         if (!monotime_reached(change_times[i], now))
-            next_change_at = monotime_earlier(next_change_at, change_times[i]);
+            next_change_at = monotime_min(next_change_at, change_times[i]);
     return next_change_at;
 }

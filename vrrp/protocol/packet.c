@@ -120,8 +120,8 @@ static uint16_t fold_checksum(uint32_t sum)
 static uint32_t add_pseudo_header(uint32_t sum, const struct address *source,
                                   const struct address *destination, size_t length_bytes)
 {
-    sum = add_checksum_words(sum, source->bytes, address_bytes(source));
-    sum = add_checksum_words(sum, destination->bytes, address_bytes(destination));
+    sum = add_checksum_words(sum, source->bytes, address_size_bytes(source));
+    sum = add_checksum_words(sum, destination->bytes, address_size_bytes(destination));
     return sum + VRRP_PACKET_PROTOCOL + (uint32_t)length_bytes;
 }
 
@@ -251,7 +251,7 @@ static int64_t read_interval_ns(const uint8_t *bytes, const struct vrrp_params *
 {
     if (params->version == VERSION_2)
         return bytes[V2_INTERVAL_OFFSET] * NS_PER_S;
-    return (read_be16(bytes + INTERVAL_OFFSET) & INTERVAL_MASK) * NS_PER_CS;
+    return (read_be16(bytes + INTERVAL_OFFSET) & INTERVAL_MASK) * NS_PER_CENTISECOND;
 }
 
 /*
@@ -367,7 +367,7 @@ static void write_interval(const struct vrrp_params *params, uint8_t *bytes)
 {
     if (params->version != VERSION_2) {
         write_be16(bytes + INTERVAL_OFFSET,
-                   (unsigned)(params->advert_interval_ns / NS_PER_CS) & INTERVAL_MASK);
+                   (unsigned)(params->advert_interval_ns / NS_PER_CENTISECOND) & INTERVAL_MASK);
         return;
     }
     bytes[V2_AUTH_TYPE_OFFSET] = params->password_bytes > 0 ? V2_AUTH_PASSWORD : V2_AUTH_NONE;

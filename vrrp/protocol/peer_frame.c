@@ -18,8 +18,8 @@
 
 static const struct wire_field router_fields[] = {
     WIRE_INT(vrrp_peer_router, vrid),
-    WIRE_UPTO(vrrp_peer_router, family, AF_INET6),
-    WIRE_UPTO(vrrp_peer_router, state, VRRP_STATES - 1),
+    WIRE_BOUNDED_INT(vrrp_peer_router, family, AF_INET6),
+    WIRE_BOUNDED_INT(vrrp_peer_router, state, VRRP_STATES - 1),
     WIRE_INT(vrrp_peer_router, priority),
     WIRE_END,
 };
@@ -34,12 +34,12 @@ static const struct wire_field frame_fields[] = {
     WIRE_BOOL(vrrp_peer_frame, witness),
     WIRE_INT(vrrp_peer_frame, next_us),
     WIRE_ARRAY(vrrp_peer_frame, routers, router_count, router_fields),
-    WIRE_BLOCK(vrrp_peer_frame, blob, blob_bytes),
+    WIRE_VARIABLE_BYTES(vrrp_peer_frame, blob, blob_bytes),
     WIRE_INT(vrrp_peer_frame, times.clock_ns),
     WIRE_INT(vrrp_peer_frame, times.returned_ns),
     WIRE_INT(vrrp_peer_frame, times.kept_ns),
     WIRE_INT(vrrp_peer_frame, times.followed_ns),
-    WIRE_GROWS,
+    WIRE_END_EXTENSIBLE,
 };
 
 const struct wire_layout vrrp_peer_frame_layout = {

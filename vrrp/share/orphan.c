@@ -24,7 +24,7 @@ static uint32_t hash_endpoint(uint32_t hash, const struct address *address, uint
 {
     const uint8_t port_bytes[] = {(uint8_t)port, (uint8_t)(port >> 8)};
 
-    hash = fnv32_add(hash, address->bytes, address_bytes(address));
+    hash = fnv32_add(hash, address->bytes, address_size_bytes(address));
     return fnv32_add(hash, port_bytes, sizeof(port_bytes));
 }
 
@@ -36,12 +36,12 @@ enum vrrp_orphan_verdict vrrp_orphan_build_reply(struct vrrp_orphans *orphans,
         hash_endpoint(hash_endpoint(FNV32_INIT, &segment->from, segment->from_port), &segment->to,
                       segment->to_port);
     struct vrrp_orphan *entry = &orphans->entries[(hash ^ hash >> 16) % VRRP_ORPHAN_TABLE_SIZE];
-    const bool is_known = entry->hash == hash, is_client_closing = segment->flags & SEGMENT_FIN;
+    const bool is_known = entry->hash == hash, is_client_closing = segment->flags & TCP_SEGMENT_FIN;
     const bool is_fin_acked = is_known && segment->ack_number == entry->sequence + 1;
     const bool should_send_fin =
         !is_fin_acked && !is_client_closing && segment->data_bytes <= RECEIVER_DATA_BYTES_MAX;
 
-    if ((segment->flags & (SEGMENT_SYN | SEGMENT_RST | SEGMENT_ACK)) != SEGMENT_ACK)
+    if ((segment->flags & (TCP_SEGMENT_SYN | TCP_SEGMENT_RST | TCP_SEGMENT_ACK)) != TCP_SEGMENT_ACK)
         return VRRP_ORPHAN_IGNORE;
     entry->unacked_fins = should_send_fin && entry->unacked_fins < UNACKED_FINS_MAX
                               ? (uint8_t)(entry->unacked_fins + 1)
@@ -55,10 +55,10 @@ enum vrrp_orphan_verdict vrrp_orphan_build_reply(struct vrrp_orphans *orphans,
         .from_port = segment->to_port,
         .to_port = segment->from_port,
         .sequence = segment->ack_number,
-        .flags = SEGMENT_RST,
+        .flags = TCP_SEGMENT_RST,
     };
     if (should_send_fin) {
-        ret_reply->flags = SEGMENT_FIN | SEGMENT_ACK;
+        ret_reply->flags = TCP_SEGMENT_FIN | TCP_SEGMENT_ACK;
         ret_reply->ack_number = segment->sequence + segment->data_bytes;
         ret_reply->window = FIN_WINDOW_BYTES;
     }

@@ -11,7 +11,7 @@
 #ifndef VRRP_SHARE_ORPHAN_H
 #define VRRP_SHARE_ORPHAN_H
 
-#include "base/net/segment.h"
+#include "base/net/tcp_segment.h"
 
 #define VRRP_ORPHAN_TABLE_SIZE 2048
 

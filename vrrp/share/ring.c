@@ -70,15 +70,15 @@ static void terminate_orphan(struct vrrp_ring *ring, struct vrrp_ring_port *port
 
     /* A send error is ignored, because the client's next segment triggers another reply. */
     if (verdict != VRRP_ORPHAN_IGNORE)
-        (void)raw_send(&ring->raw_sockets, &reply, &reply.to);
+        (void)raw_sockets_send(&ring->raw_sockets, &reply, &reply.to);
     if (verdict != VRRP_ORPHAN_REPLY_NEW)
         return;
     port->state.terminated_count++;
     if (log_limit_allows(&ring->orphan_log_limit, NS_PER_S, now, &suppressed_count))
-        log_info("a connection that no node has is ended",
-                 "client=%s port=%u by=%s suppressed=%llu",
-                 address_format_host(&segment->from, client), segment->to_port,
-                 reply.flags & SEGMENT_FIN ? "FIN" : "RST", (unsigned long long)suppressed_count);
+        log_info(
+            "a connection that no node has is ended", "client=%s port=%u by=%s suppressed=%llu",
+            address_format_host(&segment->from, client), segment->to_port,
+            reply.flags & TCP_SEGMENT_FIN ? "FIN" : "RST", (unsigned long long)suppressed_count);
 }
 
 /*
@@ -122,7 +122,7 @@ static void handle_segment(struct vrrp_ring *ring, const struct segment *segment
 
 static void handle_readable(struct loop_io *io, unsigned events, struct monotime now)
 {
-    uint8_t bytes[SEGMENT_READ_BYTES];
+    uint8_t bytes[TCP_SEGMENT_PARSED_BYTES_MAX];
     struct segment segment;
 
     (void)events;
@@ -131,7 +131,7 @@ static void handle_readable(struct loop_io *io, unsigned events, struct monotime
 
         if (length < 0)
             return;
-        if (segment_read(bytes, (size_t)length, &segment))
+        if (tcp_segment_parse(bytes, (size_t)length, &segment))
             handle_segment(io->owner, &segment, now);
     }
 }
@@ -147,7 +147,7 @@ static int open_capture_socket(void)
     struct sock_filter program[] = {
         BPF_STMT(BPF_LD | BPF_W | BPF_ABS, (uint32_t)(SKF_AD_OFF + SKF_AD_MARK)),
         BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, KERNEL_SHARE_MARK_CAPTURED, 0, 1),
-        BPF_STMT(BPF_RET | BPF_K, SEGMENT_READ_BYTES),
+        BPF_STMT(BPF_RET | BPF_K, TCP_SEGMENT_PARSED_BYTES_MAX),
         BPF_STMT(BPF_RET | BPF_K, 0),
     };
     const struct sock_fprog filter = {ARRAY_SIZE(program), program};
@@ -173,7 +173,7 @@ static void close_sockets(struct vrrp_ring *ring)
     loop_io_stop(ring->loop, &ring->io);
     close(ring->io.fd);
     ring->io.fd = -1;
-    raw_close(&ring->raw_sockets);
+    raw_sockets_close(&ring->raw_sockets);
 }
 
 static void open_sockets(struct vrrp_ring *ring, struct monotime now)
@@ -183,7 +183,7 @@ static void open_sockets(struct vrrp_ring *ring, struct monotime now)
 
     if (result >= 0) {
         ring->io.fd = result;
-        raw_open(&ring->raw_sockets);
+        raw_sockets_open(&ring->raw_sockets);
         result = loop_io_start(ring->loop, &ring->io, LOOP_READ);
     }
     if (result == 0)
@@ -210,7 +210,8 @@ static void test_node(struct vrrp_ring *ring, struct vrrp_ring_port *port, size_
         .to_port = goal->port,
         .sequence = goal->nodes[goal->self_index].id,
         .ack_number = goal->nodes[node_index].id,
-        .flags = SEGMENT_RST, /* A host without the load-balancing rules does not reply to a RST. */
+        .flags =
+            TCP_SEGMENT_RST, /* A host without the load-balancing rules does not reply to a RST. */
     };
     const bool is_broken = port->unanswered_tests[node_index] >= PATH_BROKEN_TICKS;
 
@@ -222,7 +223,8 @@ static void test_node(struct vrrp_ring *ring, struct vrrp_ring_port *port, size_
      * A test that fails on a full local socket buffer does not count as unanswered. A test that a
      * firewall rejects does count.
      */
-    const int r = raw_send(&ring->raw_sockets, &test_packet, &goal->nodes[node_index].address);
+    const int r =
+        raw_sockets_send(&ring->raw_sockets, &test_packet, &goal->nodes[node_index].address);
     port->unanswered_tests[node_index] += !is_broken && r != -EAGAIN && r != -ENOBUFS;
 }
 
@@ -300,7 +302,7 @@ void vrrp_ring_set_goals(struct vrrp_ring *ring, const struct kernel_share_goals
 void vrrp_ring_init(struct vrrp_ring *ring)
 {
     ring->io = (struct loop_io){
-        .name = "shared ports", .fd = -1, .handle = handle_readable, .owner = ring};
+        .name = "shared ports", .fd = -1, .handler = handle_readable, .owner = ring};
     loop_timer_init(&ring->tick_timer, "test packets", handle_tick, ring);
 }
 

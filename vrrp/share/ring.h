@@ -23,7 +23,7 @@
 
 #include "base/log.h"
 #include "base/loop.h"
-#include "base/net/raw.h"
+#include "base/net/raw_sockets.h"
 #include "vrrp/message.h"
 #include "vrrp/peers/peers.h"
 #include "vrrp/share/orphan.h"
@@ -46,7 +46,7 @@ struct vrrp_ring {
     size_t port_count;
     struct vrrp_ring_port ports[KERNEL_SHARES_MAX];
     struct vrrp_orphans orphans;
-    struct raw raw_sockets;
+    struct raw_sockets raw_sockets;
     struct loop_io io; /* fd is -1 while all sockets are closed. */
     struct loop_timer tick_timer;
     unsigned tick_count;

@@ -35,7 +35,7 @@ struct queued_message;
 struct connection {
     struct loop *loop;
     struct loop_io io; /* fd is -1 while closed. */
-    struct loop_timer break_timer;
+    struct loop_timer disconnect_timer;
     struct queued_message *queue_head;
     struct queued_message **queue_tail;
     size_t queued_bytes;
@@ -46,10 +46,10 @@ struct connection {
      * Called for each received message. `*fd` is a descriptor passed with the message, or -1. It is
      * closed afterwards unless the callback sets `*fd` to -1.
      */
-    void (*received)(void *owner, const uint8_t *bytes, size_t length_bytes, int *fd,
-                     struct monotime now);
+    void (*on_message)(void *owner, const uint8_t *bytes, size_t length_bytes, int *fd,
+                       struct monotime now);
     /* Called when the connection has failed; the callback must close it. */
-    void (*broken)(void *owner, struct monotime now);
+    void (*on_broken)(void *owner, struct monotime now);
 };
 
 /*
@@ -65,7 +65,7 @@ struct queued_message {
     uint8_t bytes[];
 };
 
-union fd_control {
+union fd_cmsg_buffer {
     struct cmsghdr header;
     char bytes[CMSG_SPACE(sizeof(int))];
 };
@@ -103,7 +103,7 @@ static int get_peer_uid(int fd, uid_t *ret_user)
 static ssize_t send_now(int socket, const uint8_t *bytes, size_t length_bytes, int fd)
 {
     struct iovec iov = {.iov_len = length_bytes};
-    union fd_control control;
+    union fd_cmsg_buffer control;
     struct msghdr message = {.msg_iov = &iov, .msg_iovlen = 1};
 
     /*
@@ -140,7 +140,7 @@ static void connection_close(struct connection *connection)
     if (connection->io.fd < 0)
         return;
     loop_io_stop(connection->loop, &connection->io);
-    loop_timer_cancel(connection->loop, &connection->break_timer);
+    loop_timer_cancel(connection->loop, &connection->disconnect_timer);
     close(connection->io.fd);
     connection->io.fd = -1;
     while (connection->queue_head) {
@@ -153,7 +153,7 @@ static void connection_close(struct connection *connection)
 }
 
 /* Marks the connection as broken. The `broken` callback runs later, from the event loop. */
-static void connection_break(struct connection *connection)
+static void connection_mark_broken(struct connection *connection)
 {
     if (connection->is_broken || connection->io.fd < 0)
         return;
@@ -163,7 +163,7 @@ static void connection_break(struct connection *connection)
      * until `break_timer` runs.
      */
     (void)loop_io_start(connection->loop, &connection->io, 0);
-    (void)loop_timer_set(connection->loop, &connection->break_timer, monotime_now());
+    (void)loop_timer_set(connection->loop, &connection->disconnect_timer, monotime_now());
 }
 
 static int enqueue(struct connection *connection, const uint8_t *bytes, size_t length_bytes, int fd)
@@ -209,7 +209,7 @@ static int connection_send(struct connection *connection, const uint8_t *bytes, 
     else
         r = -errno;
     if (r < 0)
-        connection_break(connection);
+        connection_mark_broken(connection);
     return r;
 }
 
@@ -219,7 +219,7 @@ static void flush_queue(struct connection *connection)
         struct queued_message *message = connection->queue_head;
         if (send_now(connection->io.fd, message->bytes, message->length_bytes, message->fd) < 0) {
             if (errno != EAGAIN && errno != ENOBUFS)
-                connection_break(connection);
+                connection_mark_broken(connection);
             return;
         }
         connection->queue_head = message->next;
@@ -228,7 +228,7 @@ static void flush_queue(struct connection *connection)
     }
     connection->queue_tail = &connection->queue_head;
     if (loop_io_start(connection->loop, &connection->io, LOOP_READ) < 0)
-        connection_break(connection);
+        connection_mark_broken(connection);
 }
 
 /* Returns the descriptor passed with the message, or -1. */
@@ -247,11 +247,11 @@ static int extract_fd(struct msghdr *message)
  * Receives one message and passes it to the callback. Returns true if the caller should try to
  * receive another.
  */
-static bool receive_one(struct connection *connection, struct monotime now)
+static bool receive_message(struct connection *connection, struct monotime now)
 {
-    uint8_t bytes[WIRE_MESSAGE_BYTES];
+    uint8_t bytes[WIRE_MESSAGE_BYTES_MAX];
     struct iovec iov = {bytes, sizeof(bytes)};
-    union fd_control control;
+    union fd_cmsg_buffer control;
     struct msghdr message = {
         .msg_iov = &iov,
         .msg_iovlen = 1,
@@ -267,12 +267,12 @@ static bool receive_one(struct connection *connection, struct monotime now)
     if (length <= 0 || message.msg_flags & (MSG_TRUNC | MSG_CTRUNC)) {
         if (fd >= 0)
             close(fd);
-        connection_break(connection);
+        connection_mark_broken(connection);
         return false;
     }
     /* cppcheck-suppress autoVariables ; reset below, or the connection is gone with it */
     connection->closed_in_callback = &closed;
-    connection->received(connection->owner, bytes, (size_t)length, &fd, now);
+    connection->on_message(connection->owner, bytes, (size_t)length, &fd, now);
     if (fd >= 0)
         close(fd);
     if (closed)
@@ -290,15 +290,15 @@ static void handle_io(struct loop_io *io, unsigned events, struct monotime now)
     if (!(events & LOOP_READ))
         return;
     for (int i = 0; i < MESSAGES_PER_WAKEUP; i++)
-        if (!receive_one(connection, now))
+        if (!receive_message(connection, now))
             return;
 }
 
-static void handle_break(struct loop_timer *timer, struct monotime now)
+static void handle_disconnect_timer(struct loop_timer *timer, struct monotime now)
 {
     struct connection *connection = timer->owner;
 
-    connection->broken(connection->owner, now);
+    connection->on_broken(connection->owner, now);
 }
 
 /* Takes ownership of `fd`, even on failure. The caller sets the owner and the callbacks first. */
@@ -306,13 +306,14 @@ static int connection_open(struct connection *connection, struct loop *loop, int
 {
     connection->loop = loop;
     connection->io =
-        (struct loop_io){.name = "channel", .fd = fd, .handle = handle_io, .owner = connection};
+        (struct loop_io){.name = "channel", .fd = fd, .handler = handle_io, .owner = connection};
     connection->queue_head = NULL;
     connection->queue_tail = &connection->queue_head;
     connection->queued_bytes = 0;
     connection->is_broken = false;
     connection->closed_in_callback = NULL;
-    loop_timer_init(&connection->break_timer, "channel break", handle_break, connection);
+    loop_timer_init(&connection->disconnect_timer, "channel break", handle_disconnect_timer,
+                    connection);
     const int r = loop_io_start(loop, &connection->io, LOOP_READ);
     if (r < 0)
         connection_close(connection);
@@ -324,37 +325,37 @@ static int connection_open(struct connection *connection, struct loop *loop, int
  * Maximum number of desired-state messages per commit; enough for 255 virtual routers of both
  * families. A client that sends more is disconnected.
  */
-#define GOALS_MAX          1024
-#define RECONNECT_FIRST_NS (20 * NS_PER_MS)
-#define RECONNECT_MAX_NS   (1 * NS_PER_S) /* The backoff may overshoot this slightly. */
-#define ACCEPT_PAUSE_NS    (100 * NS_PER_MS)
+#define GOALS_MAX                  1024
+#define RECONNECT_INITIAL_DELAY_NS (20 * NS_PER_MS)
+#define RECONNECT_MAX_DELAY_NS     (1 * NS_PER_S) /* The backoff may overshoot this slightly. */
+#define ACCEPT_PAUSE_NS            (100 * NS_PER_MS)
 /* Size limit for a decoded message. */
-#define VALUE_BYTES_MAX 8192
+#define DECODED_MESSAGE_BYTES_MAX 8192
 
-struct end_marker {
-    uint32_t generation;
+struct batch_end_message {
+    uint32_t commit_sequence;
     uint16_t count;
     bool is_partial;
 };
 
-static const struct wire_field end_fields[] = {
-    WIRE_INT(end_marker, generation),
-    WIRE_INT(end_marker, count),
-    WIRE_BOOL(end_marker, is_partial),
+static const struct wire_field batch_end_fields[] = {
+    WIRE_INT(batch_end_message, commit_sequence),
+    WIRE_INT(batch_end_message, count),
+    WIRE_BOOL(batch_end_message, is_partial),
     WIRE_END,
 };
 
 /* The channel's own control messages. Message types below 16 are reserved for them. */
-static const struct wire_layout goal_end_layout = {1, 1, sizeof(struct end_marker), end_fields,
-                                                   "goal end"};
-static const struct wire_layout snapshot_end_layout = {2, 1, sizeof(struct end_marker), end_fields,
-                                                       "snapshot end"};
+static const struct wire_layout commit_layout = {1, 1, sizeof(struct batch_end_message),
+                                                 batch_end_fields, "goal end"};
+static const struct wire_layout snapshot_end_layout = {2, 1, sizeof(struct batch_end_message),
+                                                       batch_end_fields, "snapshot end"};
 
 struct channel_peer {
     struct channel_server *server;
     struct connection connection;
     uid_t user;
-    uint32_t generation; /* Sequence number of the client's last commit. */
+    uint32_t commit_sequence; /* Sequence number of the client's last commit. */
     struct channel_message goals[GOALS_MAX];
     size_t goal_count;
     struct channel_peer *next;
@@ -376,9 +377,9 @@ struct channel_client {
     struct connection connection;
     struct loop_timer reconnect_timer;
     int64_t reconnect_delay_ns;
-    bool ready;
+    bool is_ready;
     struct monotime ready_since;
-    uint32_t generation;
+    uint32_t commit_sequence;
     uint16_t goal_count; /* Desired-state messages sent since the last commit. */
     struct sockaddr_un address;
 };
@@ -399,7 +400,7 @@ static const struct wire_layout *find_layout(const struct wire_layout *const *la
 static int send_message(struct connection *connection, const struct wire_layout *layout,
                         const void *value, int fd)
 {
-    uint8_t bytes[WIRE_MESSAGE_BYTES];
+    uint8_t bytes[WIRE_MESSAGE_BYTES_MAX];
     const int length = wire_encode(layout, value, bytes, sizeof(bytes));
 
     if (length < 0)
@@ -432,8 +433,8 @@ static void peer_free(struct channel_peer *peer, struct monotime now)
     while (*link != peer)
         link = &(*link)->next;
     *link = peer->next;
-    if (server->params.closed)
-        server->params.closed(server->params.owner, peer, now);
+    if (server->params.on_disconnected)
+        server->params.on_disconnected(server->params.owner, peer, now);
     connection_close(&peer->connection);
     free_pending_goals(peer);
     free(peer);
@@ -444,8 +445,8 @@ static void handle_peer_broken(void *owner, struct monotime now)
     peer_free(owner, now);
 }
 
-static int collect_goal(struct channel_peer *peer, const uint8_t *bytes, size_t length_bytes,
-                        int *fd)
+static int queue_received_goal(struct channel_peer *peer, const uint8_t *bytes, size_t length_bytes,
+                               int *fd)
 {
     const struct wire_layout *layout = find_layout(peer->server->params.goal_layouts, bytes[0]);
     void *value;
@@ -468,14 +469,14 @@ static int apply_goals(struct channel_peer *peer, const uint8_t *bytes, size_t l
                        struct monotime now)
 {
     struct channel_server *server = peer->server;
-    struct end_marker end;
-    const int r = wire_decode(&goal_end_layout, bytes, length_bytes, &end, sizeof(end));
+    struct batch_end_message end;
+    const int r = wire_decode(&commit_layout, bytes, length_bytes, &end, sizeof(end));
 
     if (r < 0)
         return r;
-    if (end.count != peer->goal_count || end.generation <= peer->generation)
+    if (end.count != peer->goal_count || end.commit_sequence <= peer->commit_sequence)
         return -EPROTO;
-    peer->generation = end.generation;
+    peer->commit_sequence = end.commit_sequence;
     const struct channel_goals goals = {peer->goals, peer->goal_count, end.is_partial};
     server->params.on_goals_received(server->params.owner, peer, &goals, now);
     free_pending_goals(peer);
@@ -486,19 +487,20 @@ static void handle_peer_message(void *owner, const uint8_t *bytes, size_t length
                                 struct monotime now)
 {
     struct channel_peer *peer = owner;
-    const int r = bytes[0] == goal_end_layout.type ? apply_goals(peer, bytes, length_bytes, now)
-                                                   : collect_goal(peer, bytes, length_bytes, fd);
+    const int r = bytes[0] == commit_layout.type
+                      ? apply_goals(peer, bytes, length_bytes, now)
+                      : queue_received_goal(peer, bytes, length_bytes, fd);
 
     if (r < 0)
-        connection_break(&peer->connection);
+        connection_mark_broken(&peer->connection);
 }
 
 static bool may_connect(const struct channel_server *server, uid_t user)
 {
     if (user == 0 || user == geteuid())
         return true;
-    for (size_t i = 0; i < server->params.user_count; i++)
-        if (server->params.users[i] == user)
+    for (size_t i = 0; i < server->params.allowed_uid_count; i++)
+        if (server->params.allowed_uids[i] == user)
             return true;
     return false;
 }
@@ -533,8 +535,8 @@ static void accept_peer(struct channel_server *server, int fd, struct monotime n
     peer->server = server;
     peer->user = user;
     peer->connection.owner = peer;
-    peer->connection.received = handle_peer_message;
-    peer->connection.broken = handle_peer_broken;
+    peer->connection.on_message = handle_peer_message;
+    peer->connection.on_broken = handle_peer_broken;
     if (connection_open(&peer->connection, server->loop, fd) < 0) {
         free(peer);
         return;
@@ -543,10 +545,10 @@ static void accept_peer(struct channel_server *server, int fd, struct monotime n
     server->peers = peer;
     if (server->params.on_connected)
         server->params.on_connected(server->params.owner, peer);
-    (void)channel_send(peer, &snapshot_end_layout, &(struct end_marker){0}, -1);
+    (void)channel_send(peer, &snapshot_end_layout, &(struct batch_end_message){0}, -1);
 }
 
-static void handle_listen(struct loop_io *io, unsigned events, struct monotime now)
+static void accept_connections(struct loop_io *io, unsigned events, struct monotime now)
 {
     struct channel_server *server = io->owner;
     int fd;
@@ -578,11 +580,11 @@ static int remove_stale_socket(const struct sockaddr_un *address, struct err *er
     CLEANUP(cleanup_close) int fd = create_socket();
 
     if (fd < 0)
-        return err_errno(err, "cannot make a socket");
+        return err_set_from_errno(err, "cannot make a socket");
     if (connect(fd, (const struct sockaddr *)address, sizeof(*address)) == 0)
         return err_set(err, EADDRINUSE, "%s is served by another process", address->sun_path);
     if (errno == ECONNREFUSED && unlink(address->sun_path) < 0)
-        return err_errno(err, "cannot remove the stale socket %s", address->sun_path);
+        return err_set_from_errno(err, "cannot remove the stale socket %s", address->sun_path);
     return 0;
 }
 
@@ -596,16 +598,16 @@ static int start_listening(struct channel_server *server, struct err *err)
         return r;
     fd = create_socket();
     if (fd < 0)
-        return err_errno(err, "cannot make a socket");
+        return err_set_from_errno(err, "cannot make a socket");
     if (bind(fd, (const struct sockaddr *)&server->address, sizeof(server->address)) < 0)
-        return err_errno(err, "cannot bind %s", path);
+        return err_set_from_errno(err, "cannot bind %s", path);
     if (chmod(path, 0660) < 0 ||
         (server->params.group != (gid_t)-1 && chown(path, (uid_t)-1, server->params.group) < 0))
-        return err_errno(err, "cannot hand %s to its group", path);
+        return err_set_from_errno(err, "cannot hand %s to its group", path);
     if (listen(fd, BACKLOG) < 0)
-        return err_errno(err, "cannot listen on %s", path);
+        return err_set_from_errno(err, "cannot listen on %s", path);
     server->listen_io = (struct loop_io){
-        .name = "channel listen", .fd = fd, .handle = handle_listen, .owner = server};
+        .name = "channel listen", .fd = fd, .handler = accept_connections, .owner = server};
     r = loop_io_start(server->loop, &server->listen_io, LOOP_READ);
     if (r < 0)
         return err_set(err, -r, "no memory to listen on %s", path);
@@ -649,7 +651,7 @@ void channel_server_close(struct channel_server *server)
     free(server);
 }
 
-uid_t channel_peer_user(const struct channel_peer *peer)
+uid_t channel_peer_get_uid(const struct channel_peer *peer)
 {
     return peer->user;
 }
@@ -684,26 +686,26 @@ static void schedule_reconnect(struct channel_client *client, struct monotime no
     (void)loop_timer_set(client->loop, &client->reconnect_timer,
                          monotime_add(now, client->reconnect_delay_ns));
     /* Back off slowly, because a server that died restarts soon. */
-    if (client->reconnect_delay_ns < RECONNECT_MAX_NS)
+    if (client->reconnect_delay_ns < RECONNECT_MAX_DELAY_NS)
         client->reconnect_delay_ns += client->reconnect_delay_ns / 8;
 }
 
 static void handle_client_broken(void *owner, struct monotime now)
 {
     struct channel_client *client = owner;
-    const bool was_ready = client->ready;
+    const bool was_ready = client->is_ready;
 
     connection_close(&client->connection);
-    client->ready = false;
+    client->is_ready = false;
     /*
      * Reset the backoff only after a stable connection. A server of another version accepts and
      * then drops every connection, and the backoff must keep growing in that case.
      */
-    if (was_ready && monotime_since(client->ready_since, now) >= RECONNECT_MAX_NS)
-        client->reconnect_delay_ns = RECONNECT_FIRST_NS;
+    if (was_ready && monotime_since(client->ready_since, now) >= RECONNECT_MAX_DELAY_NS)
+        client->reconnect_delay_ns = RECONNECT_INITIAL_DELAY_NS;
     schedule_reconnect(client, now);
-    if (was_ready && client->params.lost)
-        client->params.lost(client->params.owner, now);
+    if (was_ready && client->params.on_disconnected)
+        client->params.on_disconnected(client->params.owner, now);
 }
 
 static void handle_client_message(void *owner, const uint8_t *bytes, size_t length_bytes, int *fd,
@@ -711,22 +713,22 @@ static void handle_client_message(void *owner, const uint8_t *bytes, size_t leng
 {
     struct channel_client *client = owner;
     const struct wire_layout *layout = find_layout(client->params.state_layouts, bytes[0]);
-    _Alignas(max_align_t) uint8_t value[VALUE_BYTES_MAX];
+    _Alignas(max_align_t) uint8_t value[DECODED_MESSAGE_BYTES_MAX];
     struct channel_message message = {layout, value, -1};
 
     if (bytes[0] == snapshot_end_layout.type) {
-        client->ready = true;
+        client->is_ready = true;
         client->ready_since = now;
-        if (client->params.ready)
-            client->params.ready(client->params.owner, now);
+        if (client->params.on_ready)
+            client->params.on_ready(client->params.owner, now);
         return;
     }
     if (!layout || wire_decode(layout, bytes, length_bytes, value, layout->struct_bytes) < 0) {
-        connection_break(&client->connection);
+        connection_mark_broken(&client->connection);
         return;
     }
     message.fd = cleanup_take_fd(fd);
-    client->params.received(client->params.owner, &message, now);
+    client->params.on_state_received(client->params.owner, &message, now);
     if (message.fd >= 0)
         close(message.fd);
 }
@@ -742,12 +744,12 @@ static int try_connect(struct channel_client *client)
         return -errno;
     if (get_peer_uid(fd, &user) < 0)
         return -errno;
-    if (user != client->params.server_user && user != 0)
+    if (user != client->params.server_uid && user != 0)
         return -EPERM;
     client->connection.owner = client;
-    client->connection.received = handle_client_message;
-    client->connection.broken = handle_client_broken;
-    client->generation = 0;
+    client->connection.on_message = handle_client_message;
+    client->connection.on_broken = handle_client_broken;
+    client->commit_sequence = 0;
     client->goal_count = 0;
     return connection_open(&client->connection, client->loop, cleanup_take_fd(&fd));
 }
@@ -769,7 +771,7 @@ int channel_client_open(struct loop *loop, const struct channel_client_params *p
         return err_set(err, ENOMEM, "no memory for %s", params->path);
     client->params = *params;
     client->loop = loop;
-    client->reconnect_delay_ns = RECONNECT_FIRST_NS;
+    client->reconnect_delay_ns = RECONNECT_INITIAL_DELAY_NS;
     client->connection.io.fd = -1;
     loop_timer_init(&client->reconnect_timer, "channel connect", handle_reconnect, client);
     int r = make_socket_address(&client->address, params->path);
@@ -780,7 +782,7 @@ int channel_client_open(struct loop *loop, const struct channel_client_params *p
         return err_set(err, -r, "cannot prepare to connect to %s", params->path);
     }
     for (const struct wire_layout *const *layout = params->state_layouts; *layout; layout++)
-        assert((*layout)->struct_bytes <= VALUE_BYTES_MAX);
+        assert((*layout)->struct_bytes <= DECODED_MESSAGE_BYTES_MAX);
     *ret_client = client;
     return 0;
 }
@@ -796,7 +798,7 @@ void channel_client_close(struct channel_client *client)
 
 bool channel_client_is_ready(const struct channel_client *client)
 {
-    return client->ready && !client->connection.is_broken;
+    return client->is_ready && !client->connection.is_broken;
 }
 
 int channel_client_send_goal_fd(struct channel_client *client, const struct wire_layout *layout,
@@ -812,11 +814,12 @@ int channel_client_send_goal_fd(struct channel_client *client, const struct wire
 
 int channel_client_commit(struct channel_client *client, bool is_partial)
 {
-    const struct end_marker end = {client->generation + 1, client->goal_count, is_partial};
+    const struct batch_end_message end = {client->commit_sequence + 1, client->goal_count,
+                                          is_partial};
 
     if (!channel_client_is_ready(client))
         return -ENOTCONN;
-    client->generation++;
+    client->commit_sequence++;
     client->goal_count = 0;
-    return send_message(&client->connection, &goal_end_layout, &end, -1);
+    return send_message(&client->connection, &commit_layout, &end, -1);
 }

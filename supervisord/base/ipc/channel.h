@@ -30,7 +30,7 @@
 #include "base/ipc/wire.h"
 #include "base/loop.h"
 
-#define CHANNEL_USERS_MAX 4
+#define CHANNEL_ALLOWED_UIDS_MAX 4
 
 /* One decoded message; valid only during the callback. */
 struct channel_message {
@@ -61,8 +61,8 @@ struct channel_peer; /* A server's connection to one client. */
 struct channel_server_params {
     const char *path;
     /* Users who may connect, in addition to root and the server's own user. */
-    uid_t users[CHANNEL_USERS_MAX];
-    size_t user_count;
+    uid_t allowed_uids[CHANNEL_ALLOWED_UIDS_MAX];
+    size_t allowed_uid_count;
     /* Group of the socket, whose mode is 0660; (gid_t)-1 means the server's own group. */
     gid_t group;
     /* NULL-terminated list of the message layouts that a client may send. */
@@ -79,14 +79,14 @@ struct channel_server_params {
      */
     void (*on_goals_received)(void *owner, struct channel_peer *peer,
                               const struct channel_goals *goals, struct monotime now);
-    void (*closed)(void *owner, struct channel_peer *peer, struct monotime now);
+    void (*on_disconnected)(void *owner, struct channel_peer *peer, struct monotime now);
 };
 
 int channel_server_open(struct loop *loop, const struct channel_server_params *params,
                         struct channel_server **ret_server, struct err *err);
 void channel_server_close(struct channel_server *server); /* Removes the socket. Accepts NULL. */
 
-uid_t channel_peer_user(const struct channel_peer *peer);
+uid_t channel_peer_get_uid(const struct channel_peer *peer);
 size_t channel_server_peer_count(const struct channel_server *server);
 
 /*
@@ -103,17 +103,17 @@ struct channel_client;
 
 struct channel_client_params {
     const char *path;
-    uid_t server_user; /* The server must run as this user or as root. */
+    uid_t server_uid; /* The server must run as this user or as root. */
     /* NULL-terminated list of the message layouts that the server may send. */
     const struct wire_layout *const *state_layouts;
     void *owner;
-    void (*received)(void *owner, struct channel_message *state, struct monotime now);
+    void (*on_state_received)(void *owner, struct channel_message *state, struct monotime now);
     /*
      * Called when the server's initial state has arrived completely. The client may now send its
      * desired state.
      */
-    void (*ready)(void *owner, struct monotime now);
-    void (*lost)(void *owner, struct monotime now);
+    void (*on_ready)(void *owner, struct monotime now);
+    void (*on_disconnected)(void *owner, struct monotime now);
 };
 
 /*

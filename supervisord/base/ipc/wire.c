@@ -9,8 +9,8 @@
 #include "base/net/address.h"
 
 const struct wire_field wire_address_fields[] = {
-    WIRE_UPTO(address, family, AF_INET6),
-    WIRE_UPTO(address, prefix_bits, 128),
+    WIRE_BOUNDED_INT(address, family, AF_INET6),
+    WIRE_BOUNDED_INT(address, prefix_bits, 128),
     WIRE_BYTES(address, bytes),
     WIRE_END,
 };
@@ -67,7 +67,8 @@ static uint64_t decode_number(struct cursor *cursor, size_t length_bytes)
 static void encode_fields(struct cursor *cursor, const struct wire_field *fields,
                           const void *value);
 
-static void encode_block(struct cursor *cursor, const struct wire_field *field, const void *value)
+static void encode_variable_bytes(struct cursor *cursor, const struct wire_field *field,
+                                  const void *value)
 {
     const char *source = (const char *)value + field->offset;
     uint16_t used_bytes;
@@ -91,7 +92,7 @@ static void encode_array(struct cursor *cursor, const struct wire_field *field, 
     }
     encode_number(cursor, count, sizeof(count));
     for (size_t i = 0; i < count; i++)
-        encode_fields(cursor, field->members,
+        encode_fields(cursor, field->element_fields,
                       (const char *)value + field->offset + i * field->size);
 }
 
@@ -133,8 +134,8 @@ static void encode_field(struct cursor *cursor, const struct wire_field *field, 
     case WIRE_KIND_ARRAY:
         encode_array(cursor, field, value);
         break;
-    case WIRE_KIND_BLOCK:
-        encode_block(cursor, field, value);
+    case WIRE_KIND_VARIABLE_BYTES:
+        encode_variable_bytes(cursor, field, value);
         break;
     }
 }
@@ -147,7 +148,8 @@ static void encode_fields(struct cursor *cursor, const struct wire_field *fields
 
 static void decode_fields(struct cursor *cursor, const struct wire_field *fields, void *value);
 
-static void decode_block(struct cursor *cursor, const struct wire_field *field, void *value)
+static void decode_variable_bytes(struct cursor *cursor, const struct wire_field *field,
+                                  void *value)
 {
     const uint16_t used_bytes = (uint16_t)decode_number(cursor, sizeof(used_bytes));
 
@@ -173,7 +175,8 @@ static void decode_array(struct cursor *cursor, const struct wire_field *field, 
         return;
     *stored_count = count;
     for (size_t i = 0; i < count; i++)
-        decode_fields(cursor, field->members, (char *)value + field->offset + i * field->size);
+        decode_fields(cursor, field->element_fields,
+                      (char *)value + field->offset + i * field->size);
 }
 
 static void decode_text(struct cursor *cursor, const struct wire_field *field, void *value)
@@ -214,8 +217,8 @@ static void decode_field(struct cursor *cursor, const struct wire_field *field, 
     case WIRE_KIND_ARRAY:
         decode_array(cursor, field, value);
         break;
-    case WIRE_KIND_BLOCK:
-        decode_block(cursor, field, value);
+    case WIRE_KIND_VARIABLE_BYTES:
+        decode_variable_bytes(cursor, field, value);
         break;
     }
 }
@@ -239,14 +242,14 @@ static bool is_extensible(const struct wire_field *fields)
  */
 static void decode_body(struct cursor *cursor, const struct wire_field *fields, void *value)
 {
-    const bool extensible = is_extensible(fields);
+    const bool may_have_more_fields = is_extensible(fields);
 
     for (const struct wire_field *field = fields; field->size > 0 && cursor->error == 0; field++) {
-        if (extensible && cursor->remaining_bytes == 0)
+        if (may_have_more_fields && cursor->remaining_bytes == 0)
             return;
         decode_field(cursor, field, value);
     }
-    if (!extensible && cursor->error == 0 && cursor->remaining_bytes > 0)
+    if (!may_have_more_fields && cursor->error == 0 && cursor->remaining_bytes > 0)
         cursor->error = -EPROTO;
 }
 

@@ -21,8 +21,8 @@
 
 #include "base/macro.h"
 
-#define WIRE_MESSAGE_BYTES 4096
-#define WIRE_HEADER_BYTES  4 /* Type, version and a 16-bit body length. */
+#define WIRE_MESSAGE_BYTES_MAX 4096
+#define WIRE_HEADER_BYTES      4 /* Type, version and a 16-bit body length. */
 
 enum wire_kind {
     WIRE_KIND_BOOL,  /* One byte, 0 or 1. */
@@ -35,7 +35,7 @@ enum wire_kind {
      * Like WIRE_KIND_BYTES, but of variable length: the uint16_t at `count_offset` is the number of
      * bytes in use.
      */
-    WIRE_KIND_BLOCK,
+    WIRE_KIND_VARIABLE_BYTES,
 };
 
 struct wire_field {
@@ -45,7 +45,7 @@ struct wire_field {
     uint64_t max;
     size_t count_offset;
     /* Element fields of a WIRE_KIND_ARRAY, terminated by a field of size 0. */
-    const struct wire_field *members;
+    const struct wire_field *element_fields;
 };
 
 struct wire_layout {
@@ -60,35 +60,38 @@ struct wire_layout {
     const char *name;
 };
 
-#define WIRE_FIELD_OF(owner, name) offsetof(struct owner, name), sizeof(((struct owner *)0)->name)
-#define WIRE_BOOL(owner, name)                                                                     \
+#define WIRE_OFFSET_AND_SIZE(struct_tag, name)                                                     \
+    offsetof(struct struct_tag, name), sizeof(((struct struct_tag *)0)->name)
+#define WIRE_BOOL(struct_tag, name)                                                                \
     {                                                                                              \
-        WIRE_KIND_BOOL, WIRE_FIELD_OF(owner, name), 1, 0, NULL                                     \
+        WIRE_KIND_BOOL, WIRE_OFFSET_AND_SIZE(struct_tag, name), 1, 0, NULL                         \
     }
-#define WIRE_INT(owner, name)                                                                      \
+#define WIRE_INT(struct_tag, name)                                                                 \
     {                                                                                              \
-        WIRE_KIND_INT, WIRE_FIELD_OF(owner, name), UINT64_MAX, 0, NULL                             \
+        WIRE_KIND_INT, WIRE_OFFSET_AND_SIZE(struct_tag, name), UINT64_MAX, 0, NULL                 \
     }
-#define WIRE_UPTO(owner, name, most)                                                               \
+#define WIRE_BOUNDED_INT(struct_tag, name, max_value)                                              \
     {                                                                                              \
-        WIRE_KIND_INT, WIRE_FIELD_OF(owner, name), most, 0, NULL                                   \
+        WIRE_KIND_INT, WIRE_OFFSET_AND_SIZE(struct_tag, name), max_value, 0, NULL                  \
     }
-#define WIRE_TEXT(owner, name)                                                                     \
+#define WIRE_TEXT(struct_tag, name)                                                                \
     {                                                                                              \
-        WIRE_KIND_TEXT, WIRE_FIELD_OF(owner, name), 0, 0, NULL                                     \
+        WIRE_KIND_TEXT, WIRE_OFFSET_AND_SIZE(struct_tag, name), 0, 0, NULL                         \
     }
-#define WIRE_BYTES(owner, name)                                                                    \
+#define WIRE_BYTES(struct_tag, name)                                                               \
     {                                                                                              \
-        WIRE_KIND_BYTES, WIRE_FIELD_OF(owner, name), 0, 0, NULL                                    \
+        WIRE_KIND_BYTES, WIRE_OFFSET_AND_SIZE(struct_tag, name), 0, 0, NULL                        \
     }
-#define WIRE_BLOCK(owner, name, used)                                                              \
+#define WIRE_VARIABLE_BYTES(struct_tag, name, count_member)                                        \
     {                                                                                              \
-        WIRE_KIND_BLOCK, WIRE_FIELD_OF(owner, name), 0, offsetof(struct owner, used), NULL         \
+        WIRE_KIND_VARIABLE_BYTES, WIRE_OFFSET_AND_SIZE(struct_tag, name), 0,                       \
+            offsetof(struct struct_tag, count_member), NULL                                        \
     }
-#define WIRE_ARRAY(owner, name, used, fields)                                                      \
+#define WIRE_ARRAY(struct_tag, name, count_member, fields)                                         \
     {                                                                                              \
-        WIRE_KIND_ARRAY, offsetof(struct owner, name), sizeof(((struct owner *)0)->name[0]),       \
-            ARRAY_SIZE(((struct owner *)0)->name), offsetof(struct owner, used), fields            \
+        WIRE_KIND_ARRAY, offsetof(struct struct_tag, name),                                        \
+            sizeof(((struct struct_tag *)0)->name[0]), ARRAY_SIZE(((struct struct_tag *)0)->name), \
+            offsetof(struct struct_tag, count_member), fields                                      \
     }
 #define WIRE_END                                                                                   \
     {                                                                                              \
@@ -99,7 +102,7 @@ struct wire_layout {
  * Terminates a field list to which later versions may append fields. Not allowed for the fields of
  * an array element.
  */
-#define WIRE_GROWS                                                                                 \
+#define WIRE_END_EXTENSIBLE                                                                        \
     {                                                                                              \
         WIRE_KIND_BOOL, 0, 0, 1, 0, NULL                                                           \
     }

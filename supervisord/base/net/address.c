@@ -9,13 +9,13 @@
 #define IPV4_BITS 32
 #define IPV6_BITS 128
 
-static int family_bits(int family)
+static int max_prefix_length(int family)
 {
     return family == AF_INET6 ? IPV6_BITS : IPV4_BITS;
 }
 
 /* Parses a prefix length of 0 to `max_bits`, digits only. Returns -1 for anything else. */
-static int parse_bits(const char *text, int max_bits)
+static int parse_prefix_length(const char *text, int max_bits)
 {
     int bits = 0;
 
@@ -37,14 +37,14 @@ int address_parse(const char *text, struct address *ret_address)
     const char *slash = strchr(text, '/');
     const size_t host_bytes = slash ? (size_t)(slash - text) : strlen(text);
     char host[INET6_ADDRSTRLEN];
-    int bits = family_bits(address.family);
+    int bits = max_prefix_length(address.family);
 
     if (host_bytes >= sizeof(host))
         return -EINVAL;
     memcpy(host, text, host_bytes);
     host[host_bytes] = '\0';
     if (slash)
-        bits = parse_bits(slash + 1, bits);
+        bits = parse_prefix_length(slash + 1, bits);
     if (bits < 0 || inet_pton(address.family, host, address.bytes) != 1)
         return -EINVAL;
     address.prefix_bits = (uint8_t)bits;
@@ -63,7 +63,7 @@ const char *address_format_host(const struct address *address, char text[ADDRESS
 const char *address_format(const struct address *address, char text[ADDRESS_TEXT_BYTES])
 {
     address_format_host(address, text);
-    if (address->family != 0 && address->prefix_bits != family_bits(address->family)) {
+    if (address->family != 0 && address->prefix_bits != max_prefix_length(address->family)) {
         const size_t used_bytes = strlen(text);
         snprintf(text + used_bytes, ADDRESS_TEXT_BYTES - used_bytes, "/%u", address->prefix_bits);
     }
@@ -75,12 +75,12 @@ struct address address_from_ipv4(struct in_addr ipv4)
     return address_from_bytes(AF_INET, &ipv4);
 }
 
-socklen_t address_to_socket(const struct address *address, uint16_t port, unsigned scope,
-                            struct sockaddr_storage *ret_storage)
+socklen_t address_to_sockaddr(const struct address *address, uint16_t port, unsigned scope_id,
+                              struct sockaddr_storage *ret_storage)
 {
     struct sockaddr_in ipv4 = {.sin_family = AF_INET, .sin_port = htons(port)};
     struct sockaddr_in6 ipv6 = {
-        .sin6_family = AF_INET6, .sin6_port = htons(port), .sin6_scope_id = scope};
+        .sin6_family = AF_INET6, .sin6_port = htons(port), .sin6_scope_id = scope_id};
 
     memset(ret_storage, 0, sizeof(*ret_storage));
     if (address->family == AF_INET6) {
@@ -88,12 +88,12 @@ socklen_t address_to_socket(const struct address *address, uint16_t port, unsign
         memcpy(ret_storage, &ipv6, sizeof(ipv6));
         return sizeof(ipv6);
     }
-    ipv4.sin_addr = address_ipv4(address);
+    ipv4.sin_addr = address_to_in_addr(address);
     memcpy(ret_storage, &ipv4, sizeof(ipv4));
     return sizeof(ipv4);
 }
 
-struct address address_from_socket(const struct sockaddr_storage *storage)
+struct address address_from_sockaddr(const struct sockaddr_storage *storage)
 {
     struct sockaddr_in ipv4;
     struct sockaddr_in6 ipv6;

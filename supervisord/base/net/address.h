@@ -41,11 +41,11 @@ struct address address_from_ipv4(struct in_addr ipv4);
  * Converts to a socket address and returns its length. `scope` is the interface index for a
  * link-local IPv6 address, or 0; the kernel ignores it for other addresses.
  */
-socklen_t address_to_socket(const struct address *address, uint16_t port, unsigned scope,
-                            struct sockaddr_storage *ret_storage);
+socklen_t address_to_sockaddr(const struct address *address, uint16_t port, unsigned scope_id,
+                              struct sockaddr_storage *ret_storage);
 
 /* Returns the address of an IPv4 or IPv6 socket address, without the port. */
-struct address address_from_socket(const struct sockaddr_storage *storage);
+struct address address_from_sockaddr(const struct sockaddr_storage *storage);
 
 /* Builds a host address from `bytes`, which are in network order, as in a packet. */
 static inline struct address address_from_bytes(uint8_t family, const void *bytes)
@@ -57,12 +57,12 @@ static inline struct address address_from_bytes(uint8_t family, const void *byte
     return address;
 }
 
-static inline size_t address_bytes(const struct address *address)
+static inline size_t address_size_bytes(const struct address *address)
 {
     return address->family == AF_INET6 ? ADDRESS_IPV6_BYTES : ADDRESS_IPV4_BYTES;
 }
 
-static inline struct in_addr address_ipv4(const struct address *address)
+static inline struct in_addr address_to_in_addr(const struct address *address)
 {
     struct in_addr ipv4;
 
@@ -89,20 +89,22 @@ static inline bool address_is_loopback(const struct address *address)
 /* Compares host addresses, ignoring prefix lengths. */
 static inline bool address_is_same(const struct address *a, const struct address *b)
 {
-    return a->family == b->family && memcmp(a->bytes, b->bytes, address_bytes(a)) == 0;
+    return a->family == b->family && memcmp(a->bytes, b->bytes, address_size_bytes(a)) == 0;
 }
 
 /* Whether `address` is within the prefix `network`. */
 static inline bool address_network_contains(const struct address *network,
                                             const struct address *address)
 {
-    const size_t full_bytes = network->prefix_bits / 8;
-    const int extra_bits = network->prefix_bits % 8;
+    const size_t whole_prefix_bytes = network->prefix_bits / 8;
+    const int remaining_prefix_bits = network->prefix_bits % 8;
 
     return network->family == address->family &&
-           memcmp(network->bytes, address->bytes, full_bytes) == 0 &&
-           (extra_bits == 0 ||
-            (network->bytes[full_bytes] ^ address->bytes[full_bytes]) >> (8 - extra_bits) == 0);
+           memcmp(network->bytes, address->bytes, whole_prefix_bytes) == 0 &&
+           (remaining_prefix_bits == 0 ||
+            (network->bytes[whole_prefix_bytes] ^ address->bytes[whole_prefix_bytes]) >>
+                    (8 - remaining_prefix_bits) ==
+                0);
 }
 
 #endif

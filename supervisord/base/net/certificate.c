@@ -9,19 +9,19 @@
 #define PEM_BEGIN "-----BEGIN CERTIFICATE-----"
 
 /* Maximum size of a decoded certificate; enough for several hundred host names. */
-#define DER_BYTES 16384
+#define DER_BYTES_MAX 16384
 
 enum tag {
-    TAG_INTEGER = 0x02,
-    TAG_OCTETS = 0x04,
-    TAG_OBJECT = 0x06,
-    TAG_UTC_TIME = 0x17,
-    TAG_GENERAL_TIME = 0x18,
-    TAG_SEQUENCE = 0x30,
-    TAG_DNS_NAME = 0x82,
-    TAG_IP_ADDRESS = 0x87,
-    TAG_VERSION = 0xa0,
-    TAG_EXTENSIONS = 0xa3,
+    DER_TAG_INTEGER = 0x02,
+    DER_TAG_OCTET_STRING = 0x04,
+    DER_TAG_OBJECT_ID = 0x06,
+    DER_TAG_UTC_TIME = 0x17,
+    DER_TAG_GENERALIZED_TIME = 0x18,
+    DER_TAG_SEQUENCE = 0x30,
+    DER_TAG_DNS_NAME = 0x82,
+    DER_TAG_IP_ADDRESS = 0x87,
+    DER_TAG_VERSION = 0xa0,
+    DER_TAG_EXTENSIONS = 0xa3,
 };
 
 /* The unread part of a DER value. */
@@ -30,7 +30,7 @@ struct der {
     const uint8_t *end;
 };
 
-static const char *find_after(const char *bytes, size_t length_bytes, const char *text)
+static const char *find_end_of_substring(const char *bytes, size_t length_bytes, const char *text)
 {
     const char *const found =
         length_bytes > 0 ? memmem(bytes, length_bytes, text, strlen(text)) : NULL;
@@ -54,12 +54,12 @@ static unsigned base64_value(char byte)
  * Decodes Base64 up to the next '-' (the PEM end line), or until `der` is full. Returns the number
  * of decoded bytes.
  */
-static size_t decode_base64(const char *text, const char *end, uint8_t der[DER_BYTES])
+static size_t decode_base64(const char *text, const char *end, uint8_t der[DER_BYTES_MAX])
 {
     uint32_t bits = 0;
     size_t bit_count = 0, length = 0;
 
-    for (; text < end && *text != '-' && length < DER_BYTES; text++) {
+    for (; text < end && *text != '-' && length < DER_BYTES_MAX; text++) {
         const unsigned digit = base64_value(*text);
         if (digit == 64)
             continue;
@@ -101,7 +101,7 @@ static bool der_read(struct der *from, uint8_t tag, struct der *ret_value)
 }
 
 /* Parses an ASN.1 UTCTime (YYMMDDhhmmssZ) or GeneralizedTime (YYYYMMDDhhmmssZ) to Unix time. */
-static int64_t read_time(const struct der *time, bool is_generalized_time)
+static int64_t parse_asn1_time(const struct der *time, bool is_generalized_time)
 {
     int64_t fields[7];
     const size_t digit_pairs = is_generalized_time ? 7 : 6;
@@ -114,48 +114,49 @@ static int64_t read_time(const struct der *time, bool is_generalized_time)
             return 0;
         fields[i] = (tens - '0') * 10 + (ones - '0');
     }
-    const int64_t *rest = fields + (is_generalized_time ? 2 : 1);
+    const int64_t *month_to_second = fields + (is_generalized_time ? 2 : 1);
     const int64_t year = is_generalized_time ? fields[0] * 100 + fields[1]
                                              : fields[0] + (fields[0] < 50 ? 2000 : 1900);
     struct tm utc = {.tm_year = (int)year - 1900,
-                     .tm_mon = (int)rest[0] - 1,
-                     .tm_mday = (int)rest[1],
-                     .tm_hour = (int)rest[2],
-                     .tm_min = (int)rest[3],
-                     .tm_sec = (int)rest[4]};
+                     .tm_mon = (int)month_to_second[0] - 1,
+                     .tm_mday = (int)month_to_second[1],
+                     .tm_hour = (int)month_to_second[2],
+                     .tm_min = (int)month_to_second[3],
+                     .tm_sec = (int)month_to_second[4]};
     const time_t seconds = timegm(&utc);
 
     /* A 32-bit time_t cannot represent the far-future dates of certificates that never expire. */
     return seconds == -1 && year >= 2038 ? INT32_MAX : seconds;
 }
 
-int64_t certificate_expiry(const char *bytes, size_t length_bytes)
+int64_t certificate_read_expiry(const char *bytes, size_t length_bytes)
 {
-    const char *text = find_after(bytes, length_bytes, PEM_BEGIN);
-    uint8_t decoded[DER_BYTES];
+    const char *text = find_end_of_substring(bytes, length_bytes, PEM_BEGIN);
+    uint8_t decoded[DER_BYTES_MAX];
     struct der document, certificate, signed_part, validity, value;
 
     if (!text)
         return 0;
     document = (struct der){decoded, decoded + decode_base64(text, bytes + length_bytes, decoded)};
-    if (!der_read(&document, TAG_SEQUENCE, &certificate) ||
-        !der_read(&certificate, TAG_SEQUENCE, &signed_part))
+    if (!der_read(&document, DER_TAG_SEQUENCE, &certificate) ||
+        !der_read(&certificate, DER_TAG_SEQUENCE, &signed_part))
         return 0;
-    if (signed_part.pos < signed_part.end && *signed_part.pos == TAG_VERSION)
-        (void)der_read(&signed_part, TAG_VERSION, &value);
+    if (signed_part.pos < signed_part.end && *signed_part.pos == DER_TAG_VERSION)
+        (void)der_read(&signed_part, DER_TAG_VERSION, &value);
     /*
      * Skip the serial number, algorithm, issuer and notBefore, which may have either time format.
      */
-    if (!der_read(&signed_part, TAG_INTEGER, &value) ||
-        !der_read(&signed_part, TAG_SEQUENCE, &value) ||
-        !der_read(&signed_part, TAG_SEQUENCE, &value) ||
-        !der_read(&signed_part, TAG_SEQUENCE, &validity) ||
-        (!der_read(&validity, TAG_UTC_TIME, &value) &&
-         !der_read(&validity, TAG_GENERAL_TIME, &value)))
+    if (!der_read(&signed_part, DER_TAG_INTEGER, &value) ||
+        !der_read(&signed_part, DER_TAG_SEQUENCE, &value) ||
+        !der_read(&signed_part, DER_TAG_SEQUENCE, &value) ||
+        !der_read(&signed_part, DER_TAG_SEQUENCE, &validity) ||
+        (!der_read(&validity, DER_TAG_UTC_TIME, &value) &&
+         !der_read(&validity, DER_TAG_GENERALIZED_TIME, &value)))
         return 0;
-    if (der_read(&validity, TAG_UTC_TIME, &value))
-        return read_time(&value, false);
-    return der_read(&validity, TAG_GENERAL_TIME, &value) ? read_time(&value, true) : 0;
+    if (der_read(&validity, DER_TAG_UTC_TIME, &value))
+        return parse_asn1_time(&value, false);
+    return der_read(&validity, DER_TAG_GENERALIZED_TIME, &value) ? parse_asn1_time(&value, true)
+                                                                 : 0;
 }
 
 /* Reads the next value with this tag, skipping others. */
@@ -176,16 +177,16 @@ static bool der_equals(struct der value, const void *bytes, size_t length_bytes)
 static bool find_alt_names(struct der signed_part, struct der *ret_names)
 {
     static const uint8_t subject_alt_name[] = {0x55, 0x1d, 0x11};
-    struct der wrapper, extensions, extension, id;
+    struct der outer_value, extensions, extension, id;
 
-    if (!der_seek(&signed_part, TAG_EXTENSIONS, &wrapper) ||
-        !der_read(&wrapper, TAG_SEQUENCE, &extensions))
+    if (!der_seek(&signed_part, DER_TAG_EXTENSIONS, &outer_value) ||
+        !der_read(&outer_value, DER_TAG_SEQUENCE, &extensions))
         return false;
-    while (der_read(&extensions, TAG_SEQUENCE, &extension))
-        if (der_read(&extension, TAG_OBJECT, &id) &&
+    while (der_read(&extensions, DER_TAG_SEQUENCE, &extension))
+        if (der_read(&extension, DER_TAG_OBJECT_ID, &id) &&
             der_equals(id, subject_alt_name, sizeof(subject_alt_name)))
-            return der_seek(&extension, TAG_OCTETS, &wrapper) &&
-                   der_read(&wrapper, TAG_SEQUENCE, ret_names);
+            return der_seek(&extension, DER_TAG_OCTET_STRING, &outer_value) &&
+                   der_read(&outer_value, DER_TAG_SEQUENCE, ret_names);
     return false;
 }
 
@@ -207,10 +208,10 @@ static bool has_host(struct der names, const struct certificate_host *host)
 {
     struct der rest = names, value;
 
-    while (der_seek(&rest, TAG_DNS_NAME, &value))
+    while (der_seek(&rest, DER_TAG_DNS_NAME, &value))
         if (host->name ? name_matches(value, host->name) : !name_matches(value, "localhost"))
             return true;
-    while (host->address_bytes > 0 && der_seek(&names, TAG_IP_ADDRESS, &value))
+    while (host->address_bytes > 0 && der_seek(&names, DER_TAG_IP_ADDRESS, &value))
         if (der_equals(value, host->address, host->address_bytes))
             return true;
     return false;
@@ -219,16 +220,17 @@ static bool has_host(struct der names, const struct certificate_host *host)
 bool certificate_lacks_host(const char *bytes, size_t length_bytes,
                             const struct certificate_host *host)
 {
-    const char *text = find_after(bytes, length_bytes, PEM_BEGIN);
-    uint8_t decoded[DER_BYTES];
+    const char *text = find_end_of_substring(bytes, length_bytes, PEM_BEGIN);
+    uint8_t decoded[DER_BYTES_MAX];
     struct der document, certificate, signed_part, names;
 
     if (!text)
         return false;
     document = (struct der){decoded, decoded + decode_base64(text, bytes + length_bytes, decoded)};
     /* If no signature follows, the signed part may be truncated. */
-    if (!der_read(&document, TAG_SEQUENCE, &certificate) ||
-        !der_read(&certificate, TAG_SEQUENCE, &signed_part) || certificate.pos == certificate.end)
+    if (!der_read(&document, DER_TAG_SEQUENCE, &certificate) ||
+        !der_read(&certificate, DER_TAG_SEQUENCE, &signed_part) ||
+        certificate.pos == certificate.end)
         return false;
     return !find_alt_names(signed_part, &names) || !has_host(names, host);
 }

@@ -21,7 +21,7 @@
 /*
  * Returns the expiry in seconds since 1970, or 0 if there is no certificate or it cannot be parsed.
  */
-int64_t certificate_expiry(const char *bytes, size_t length_bytes);
+int64_t certificate_read_expiry(const char *bytes, size_t length_bytes);
 
 struct certificate_host {
     const char *name; /* DNS name to look for; NULL matches any name except "localhost". */

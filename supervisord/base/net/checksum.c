@@ -3,7 +3,7 @@
 
 #define IPV6_HEADER_BYTES     40
 #define IPV6_ADDRESSES_OFFSET 8
-#define ICMPV6                58
+#define NEXT_HEADER_ICMPV6    58
 
 uint32_t checksum_add(uint32_t sum, const uint8_t *bytes, size_t length_bytes)
 {
@@ -26,8 +26,9 @@ uint16_t checksum_fold(uint32_t sum)
 void checksum_write_icmpv6(uint8_t *packet, uint8_t message_bytes)
 {
     const size_t summed_bytes = IPV6_HEADER_BYTES - IPV6_ADDRESSES_OFFSET + (size_t)message_bytes;
-    const uint16_t checksum = checksum_fold(checksum_add(
-        (uint32_t)message_bytes + ICMPV6, packet + IPV6_ADDRESSES_OFFSET, summed_bytes));
+    const uint16_t checksum =
+        checksum_fold(checksum_add((uint32_t)message_bytes + NEXT_HEADER_ICMPV6,
+                                   packet + IPV6_ADDRESSES_OFFSET, summed_bytes));
 
     packet[IPV6_HEADER_BYTES + 2] = (uint8_t)(checksum >> 8);
     packet[IPV6_HEADER_BYTES + 3] = (uint8_t)checksum;

@@ -8,14 +8,14 @@
 #include <strings.h>
 
 /* Size of one NO_PROXY entry: a DNS name with a wildcard and a port. */
-#define ENTRY_BYTES      320
-#define IPV4_MAPPED_BITS 96
+#define NO_PROXY_ENTRY_BYTES    320
+#define IPV4_MAPPED_PREFIX_BITS 96
 
 /* An IPv4 address is returned in its IPv4-mapped form. */
 static bool parse_address(const char *host, struct in6_addr *ret_address)
 {
     const bool has_brackets = host[0] == '[';
-    char bare_host[ENTRY_BYTES];
+    char bare_host[NO_PROXY_ENTRY_BYTES];
 
     snprintf(bare_host, sizeof(bare_host), "%.*s", (int)strcspn(host + has_brackets, "]"),
              host + has_brackets);
@@ -24,7 +24,7 @@ static bool parse_address(const char *host, struct in6_addr *ret_address)
            inet_pton(AF_INET6, bare_host, ret_address) == 1;
 }
 
-static bool range_matches(char *entry, const char *host)
+static bool cidr_matches(char *entry, const char *host)
 {
     const char *const network_text = strsep(&entry, "/");
     struct in6_addr network, address;
@@ -34,7 +34,7 @@ static bool range_matches(char *entry, const char *host)
         IN6_IS_ADDR_V4MAPPED(&network) != IN6_IS_ADDR_V4MAPPED(&address))
         return false;
     const unsigned long bits =
-        strtoul(entry, NULL, 10) + (strchr(network_text, ':') ? 0 : IPV4_MAPPED_BITS);
+        strtoul(entry, NULL, 10) + (strchr(network_text, ':') ? 0 : IPV4_MAPPED_PREFIX_BITS);
     for (unsigned long i = 0; i < bits; i++)
         if (i >= 128 || ((network.s6_addr[i / 8] ^ address.s6_addr[i / 8]) & (0x80 >> (i % 8))))
             return false;
@@ -63,7 +63,7 @@ static bool entry_matches(char *entry, const char *host, const char *port)
     if (strcmp(entry, "*") == 0)
         return true;
     if (strchr(entry, '/'))
-        return range_matches(entry, host);
+        return cidr_matches(entry, host);
     /* In an IPv6 address without brackets the last colon does not start a port. */
     if (colon && (colon == strchr(entry, ':') || colon[-1] == ']')) {
         if (colon[1] && strcmp(colon + 1, port) != 0)
@@ -92,7 +92,7 @@ bool proxy_is_bypassed(const char *no_proxy, const char *host, const char *port)
     for (const char *next = no_proxy; *next;) {
         const char *const start = next + strspn(next, ", \t");
         size_t length = strcspn(start, ",");
-        char entry[ENTRY_BYTES];
+        char entry[NO_PROXY_ENTRY_BYTES];
 
         next = start + length;
         while (length > 0 && strchr(" \t", start[length - 1]))

@@ -18,12 +18,12 @@
 #include "base/net/url.h"
 #include "base/strbuf.h"
 
-#define ALGORITHM  "AWS4-HMAC-SHA256"
-#define FIELDS_MAX (S3_QUERY_MAX + 8)
-#define HOST_BYTES (S3_NAME_BYTES + S3_URL_BYTES)
+#define SIGV4_ALGORITHM "AWS4-HMAC-SHA256"
+#define FIELDS_MAX      (S3_QUERY_PARAMETERS_MAX + 8)
+#define HOST_BYTES      (S3_NAME_BYTES + S3_URL_BYTES)
 /* Large enough for a presigned URL, which contains the percent-encoded session token. */
-#define TEXT_BYTES  (3 * S3_TOKEN_BYTES + 8192)
-#define DATE_LENGTH 8 /* YYYYMMDD */
+#define SCRATCH_BYTES (3 * S3_TOKEN_BYTES + 8192)
+#define DATE_LENGTH   8 /* YYYYMMDD */
 
 /* The server address to which the requests for a bucket are sent. */
 struct target {
@@ -52,7 +52,7 @@ struct message {
     char authority[HOST_BYTES + 8];
     char timestamp[sizeof("YYYYMMDDTHHMMSSZ")];
     char scope[S3_NAME_BYTES + 32];
-    char credential[S3_KEY_BYTES + S3_NAME_BYTES + 32];
+    char credential[S3_CREDENTIAL_BYTES + S3_NAME_BYTES + 32];
     char expires[16];
     char payload_hash[DIGEST_TEXT_BYTES];
     char content_md5[sodium_base64_ENCODED_LEN(MD5_DIGEST_LENGTH, sodium_base64_VARIANT_ORIGINAL)];
@@ -60,7 +60,7 @@ struct message {
     char signed_headers[512];
     char signature[DIGEST_TEXT_BYTES];
     /* Scratch buffer for the canonical request, then the URL, then each header line. */
-    char text[TEXT_BYTES];
+    char text[SCRATCH_BYTES];
 };
 
 /* Resolving the S3 endpoint. */
@@ -83,18 +83,21 @@ static const char *aws_domain(const char *region)
 
 static void add_aws_host(struct strbuf *url, const struct s3_config *config)
 {
-    const bool is_global = config->accelerate || (strcmp(config->region, "us-east-1") == 0 &&
-                                                  !config->dual_stack && !config->fips);
+    const bool is_global_endpoint =
+        config->use_acceleration ||
+        (strcmp(config->region, "us-east-1") == 0 && !config->dual_stack && !config->fips);
 
-    strbuf_add(url, config->accelerate ? "s3-accelerate." : config->fips ? "s3-fips." : "s3.");
+    strbuf_add(url, config->use_acceleration ? "s3-accelerate."
+                    : config->fips           ? "s3-fips."
+                                             : "s3.");
     if (config->dual_stack)
         strbuf_add(url, "dualstack.");
-    if (!is_global)
+    if (!is_global_endpoint)
         strbuf_format(url, "%s.", config->region);
     strbuf_add(url, aws_domain(config->region));
 }
 
-static bool is_ipv4_form(const char *name)
+static bool looks_like_ipv4_address(const char *name)
 {
     int length = 0;
 
@@ -113,7 +116,7 @@ static bool is_dns_compatible_bucket(const char *bucket, bool is_tls)
     return length >= 3 && length <= 63 &&
            strspn(bucket, "abcdefghijklmnopqrstuvwxyz0123456789.-") == length &&
            !strchr(".-", bucket[0]) && !strchr(".-", bucket[length - 1]) &&
-           !strstr(bucket, is_tls ? "." : "..") && !is_ipv4_form(bucket);
+           !strstr(bucket, is_tls ? "." : "..") && !looks_like_ipv4_address(bucket);
 }
 
 static bool get_url_part(CURLU *url, CURLUPart part, unsigned flags, char *ret_value, size_t size)
@@ -146,10 +149,10 @@ static bool parse_endpoint(const char *text, struct target *target)
     return target->is_tls || strcmp(scheme, "http") == 0;
 }
 
-static int find_target(const struct s3_config *config, struct target *target, struct err *err)
+static int resolve_endpoint(const struct s3_config *config, struct target *target, struct err *err)
 {
     char text[S3_URL_BYTES + 16];
-    struct strbuf buf = strbuf_from(text, sizeof(text));
+    struct strbuf buf = strbuf_from_buffer(text, sizeof(text));
 
     if (!strstr(config->endpoint, "://"))
         strbuf_add(&buf, config->plain_http ? "http://" : "https://");
@@ -159,7 +162,7 @@ static int find_target(const struct s3_config *config, struct target *target, st
         add_aws_host(&buf, config);
     if (!parse_endpoint(text, target))
         return err_set(err, EINVAL, "the S3 endpoint is not a valid http or https URL");
-    target->has_bucket_in_host = (config->virtual_host || config->accelerate) &&
+    target->has_bucket_in_host = (config->use_virtual_hosted_style || config->use_acceleration) &&
                                  is_dns_compatible_bucket(config->bucket, target->is_tls);
     if (!target->has_bucket_in_host)
         return 0;
@@ -167,12 +170,12 @@ static int find_target(const struct s3_config *config, struct target *target, st
      * BUCKET.IP-ADDRESS is not a valid host. The AWS SDK does not fall back to path style in this
      * case, so the registry fails, too.
      */
-    if (target->host[0] == '[' || is_ipv4_form(target->host))
+    if (target->host[0] == '[' || looks_like_ipv4_address(target->host))
         return err_set(err, EINVAL,
                        "an S3 endpoint with an IP address needs forcepathstyle: true in the "
                        "registry's configuration");
     memcpy(text, target->host, S3_URL_BYTES);
-    buf = strbuf_from(target->host, sizeof(target->host));
+    buf = strbuf_from_buffer(target->host, sizeof(target->host));
     strbuf_format(&buf, "%s.%s", config->bucket, text);
     return 0;
 }
@@ -188,10 +191,10 @@ static const char *select_proxy(const struct s3_config *config, const struct tar
 bool s3_uses_proxy(const struct s3_config *config)
 {
     struct target target;
-    struct err unused;
+    struct err ignored_err;
 
     return (config->http_proxy[0] || config->https_proxy[0]) &&
-           find_target(config, &target, &unused) == 0 && select_proxy(config, &target)[0];
+           resolve_endpoint(config, &target, &ignored_err) == 0 && select_proxy(config, &target)[0];
 }
 
 /* Headers and query parameters. */
@@ -238,7 +241,7 @@ static void add_write_headers(struct message *message)
     if (!message->request->key)
         return;
     add_field(headers, "x-amz-acl", null_if_empty(config->object_acl));
-    if (config->encrypt)
+    if (config->server_side_encryption)
         add_field(headers, "x-amz-server-side-encryption",
                   config->kms_key_id[0] ? "aws:kms" : "AES256");
     add_field(headers, "x-amz-server-side-encryption-aws-kms-key-id",
@@ -262,9 +265,10 @@ static bool has_body(const struct s3_request *request)
     return request->body || strcmp(request->method, "PUT") == 0;
 }
 
-static void set_scope(struct message *message)
+static void set_credential_scope(struct message *message)
 {
-    const time_t now = message->request->time_s ? (time_t)message->request->time_s : time(NULL);
+    const time_t now =
+        message->request->signing_time_s ? (time_t)message->request->signing_time_s : time(NULL);
     struct tm utc = {0};
 
     gmtime_r(&now, &utc);
@@ -281,7 +285,7 @@ static void collect_headers(struct message *message)
     const struct target *const target = &message->target;
     const char *const body = request->body ? request->body : "";
     struct fields *const headers = &message->headers;
-    struct strbuf buf = strbuf_from(message->authority, sizeof(message->authority));
+    struct strbuf buf = strbuf_from_buffer(message->authority, sizeof(message->authority));
 
     strbuf_add(&buf, target->host);
     if (strcmp(target->port, target->is_tls ? "443" : "80") != 0)
@@ -297,7 +301,7 @@ static void collect_headers(struct message *message)
         add_field(headers, "x-amz-date", message->timestamp);
         add_field(headers, "x-amz-security-token", null_if_empty(message->config->session_token));
     }
-    buf = strbuf_from(message->signed_headers, sizeof(message->signed_headers));
+    buf = strbuf_from_buffer(message->signed_headers, sizeof(message->signed_headers));
     for (size_t i = 0; i < headers->count; i++)
         strbuf_format(&buf, "%s%s", i > 0 ? ";" : "", headers->items[i].name);
 }
@@ -307,12 +311,12 @@ static void collect_query(struct message *message)
     const struct s3_request *const request = message->request;
     struct fields *const query = &message->query;
 
-    for (size_t i = 0; i < S3_QUERY_MAX; i++)
+    for (size_t i = 0; i < S3_QUERY_PARAMETERS_MAX; i++)
         add_field(query, request->query[i].name, request->query[i].value);
     if (request->expires_s == 0)
         return;
     snprintf(message->expires, sizeof(message->expires), "%u", request->expires_s);
-    add_field(query, "X-Amz-Algorithm", ALGORITHM);
+    add_field(query, "X-Amz-Algorithm", SIGV4_ALGORITHM);
     add_field(query, "X-Amz-Credential", message->credential);
     add_field(query, "X-Amz-Date", message->timestamp);
     add_field(query, "X-Amz-Expires", message->expires);
@@ -337,9 +341,9 @@ static int validate_headers(const struct message *message, struct err *err)
  * encoding.
  */
 
-static void add_encoded(struct strbuf *buf, const char *string, const char *safe_chars)
+static void add_percent_encoded(struct strbuf *buf, const char *string, const char *safe_chars)
 {
-    strbuf_add_encoded(buf, string, strlen(string), safe_chars);
+    strbuf_add_percent_encoded(buf, string, strlen(string), safe_chars);
 }
 
 static void add_path(struct strbuf *buf, const struct message *message)
@@ -347,23 +351,23 @@ static void add_path(struct strbuf *buf, const struct message *message)
     const char *const key = message->request->key;
     const size_t start = buf->length;
 
-    add_encoded(buf, message->target.path, "/");
+    add_percent_encoded(buf, message->target.path, "/");
     if (!message->target.has_bucket_in_host) {
         strbuf_add(buf, "/");
-        add_encoded(buf, message->config->bucket, "");
+        add_percent_encoded(buf, message->config->bucket, "");
     }
     if (key || buf->length == start)
         strbuf_add(buf, "/");
-    add_encoded(buf, key ? key : "", "/");
+    add_percent_encoded(buf, key ? key : "", "/");
 }
 
 static void add_query(struct strbuf *buf, const struct fields *query)
 {
     for (size_t i = 0; i < query->count; i++) {
         strbuf_add(buf, i > 0 ? "&" : "");
-        add_encoded(buf, query->items[i].name, "");
+        add_percent_encoded(buf, query->items[i].name, "");
         strbuf_add(buf, "=");
-        add_encoded(buf, query->items[i].value, "");
+        add_percent_encoded(buf, query->items[i].value, "");
     }
 }
 
@@ -396,23 +400,23 @@ static size_t chain_hmac(unsigned char *key, size_t key_length, const char *data
 static void sign_hash(struct message *message, const char *request_hash)
 {
     const struct s3_config *const config = message->config;
-    const char *const steps[] = {config->region, "s3", "aws4_request", message->text, NULL};
-    unsigned char key[sizeof("AWS4") + S3_KEY_BYTES];
+    const char *const hmac_inputs[] = {config->region, "s3", "aws4_request", message->text, NULL};
+    unsigned char key[sizeof("AWS4") + S3_CREDENTIAL_BYTES];
     size_t length = (size_t)snprintf((char *)key, sizeof(key), "AWS4%s", config->secret_key);
 
-    snprintf(message->text, sizeof(message->text), ALGORITHM "\n%s\n%s\n%s", message->timestamp,
-             message->scope, request_hash);
+    snprintf(message->text, sizeof(message->text), SIGV4_ALGORITHM "\n%s\n%s\n%s",
+             message->timestamp, message->scope, request_hash);
     length = chain_hmac(key, length, message->timestamp, DATE_LENGTH);
-    for (size_t i = 0; steps[i]; i++)
-        length = chain_hmac(key, length, steps[i], strlen(steps[i]));
+    for (size_t i = 0; hmac_inputs[i]; i++)
+        length = chain_hmac(key, length, hmac_inputs[i], strlen(hmac_inputs[i]));
     sodium_bin2hex(message->signature, sizeof(message->signature), key, length);
     explicit_bzero(key, sizeof(key));
 }
 
-static int sign(struct message *message, struct err *err)
+static int sign_request(struct message *message, struct err *err)
 {
     char hash[DIGEST_TEXT_BYTES];
-    struct strbuf buf = strbuf_from(message->text, sizeof(message->text));
+    struct strbuf buf = strbuf_from_buffer(message->text, sizeof(message->text));
 
     strbuf_format(&buf, "%s\n", message->request->method);
     add_path(&buf, message);
@@ -442,7 +446,7 @@ static int sign(struct message *message, struct err *err)
 
 static bool set_url(CURL *easy, struct message *message)
 {
-    struct strbuf buf = strbuf_from(message->text, sizeof(message->text));
+    struct strbuf buf = strbuf_from_buffer(message->text, sizeof(message->text));
 
     strbuf_format(&buf, "%s://%s", message->target.is_tls ? "https" : "http", message->authority);
     add_path(&buf, message);
@@ -472,14 +476,14 @@ static bool set_headers(CURL *easy, struct message *message, struct curl_slist *
     curl_slist_free_all(*headers);
     *headers = NULL;
     for (size_t i = 0; i < message->headers.count; i++) {
-        buf = strbuf_from(message->text, sizeof(message->text));
+        buf = strbuf_from_buffer(message->text, sizeof(message->text));
         strbuf_format(&buf, "%s: ", message->headers.items[i].name);
         add_header_value(&buf, message->headers.items[i].value);
         if (!append_line(headers, buf.data))
             return false;
     }
     snprintf(message->text, sizeof(message->text),
-             "Authorization: " ALGORITHM " Credential=%s, SignedHeaders=%s, Signature=%s",
+             "Authorization: " SIGV4_ALGORITHM " Credential=%s, SignedHeaders=%s, Signature=%s",
              message->credential, message->signed_headers, message->signature);
     return (message->request->expires_s || append_line(headers, message->text)) &&
            curl_easy_setopt(easy, CURLOPT_HTTPHEADER, *headers) == CURLE_OK;
@@ -539,12 +543,12 @@ static bool set_proxy(CURL *easy, const char *proxy)
     curl_easy_setopt(easy, CURLOPT_PROXYTYPE,
                      (long)(is_socks ? CURLPROXY_SOCKS5_HOSTNAME : CURLPROXY_HTTP));
     curl_easy_setopt(easy, CURLOPT_SUPPRESS_CONNECT_HEADERS, 1L);
-    const bool is_set =
+    const bool are_options_set =
         curl_easy_setopt(easy, CURLOPT_NOPROXY, "") == CURLE_OK &&
         curl_easy_setopt(easy, CURLOPT_PROXY, server) == CURLE_OK &&
         curl_easy_setopt(easy, CURLOPT_PROXYUSERPWD, url.has_user ? credentials : NULL) == CURLE_OK;
     explicit_bzero(credentials, sizeof(credentials));
-    return is_set;
+    return are_options_set;
 }
 
 /*
@@ -553,23 +557,23 @@ static bool set_proxy(CURL *easy, const char *proxy)
  */
 static void set_ca_directory(CURL *easy, const struct s3_config *config)
 {
-    const char *const system = curl_version_info(CURLVERSION_NOW)->capath;
+    const char *const system_ca_dir = curl_version_info(CURLVERSION_NOW)->capath;
     char directories[2 * S3_PATH_BYTES];
-    struct strbuf buf = strbuf_from(directories, sizeof(directories));
+    struct strbuf buf = strbuf_from_buffer(directories, sizeof(directories));
 
     strbuf_add(&buf, config->ca_directory);
-    if (system && !config->ca_file[0])
-        strbuf_format(&buf, ":%s", system);
+    if (system_ca_dir && !config->ca_file[0])
+        strbuf_format(&buf, ":%s", system_ca_dir);
     curl_easy_setopt(easy, CURLOPT_CAPATH, directories);
     curl_easy_setopt(easy, CURLOPT_PROXY_CAPATH, directories);
 }
 
 static void set_tls_trust(CURL *easy, const struct s3_config *config)
 {
-    curl_easy_setopt(easy, CURLOPT_SSL_VERIFYPEER, config->skip_verify ? 0L : 1L);
-    curl_easy_setopt(easy, CURLOPT_SSL_VERIFYHOST, config->skip_verify ? 0L : 2L);
-    curl_easy_setopt(easy, CURLOPT_PROXY_SSL_VERIFYPEER, config->skip_verify ? 0L : 1L);
-    curl_easy_setopt(easy, CURLOPT_PROXY_SSL_VERIFYHOST, config->skip_verify ? 0L : 2L);
+    curl_easy_setopt(easy, CURLOPT_SSL_VERIFYPEER, config->skip_tls_verify ? 0L : 1L);
+    curl_easy_setopt(easy, CURLOPT_SSL_VERIFYHOST, config->skip_tls_verify ? 0L : 2L);
+    curl_easy_setopt(easy, CURLOPT_PROXY_SSL_VERIFYPEER, config->skip_tls_verify ? 0L : 1L);
+    curl_easy_setopt(easy, CURLOPT_PROXY_SSL_VERIFYHOST, config->skip_tls_verify ? 0L : 2L);
     if (config->ca_file[0]) {
         curl_easy_setopt(easy, CURLOPT_CAINFO, config->ca_file);
         curl_easy_setopt(easy, CURLOPT_PROXY_CAINFO, config->ca_file);
@@ -583,22 +587,22 @@ static void wipe_message(struct message *message)
     explicit_bzero(message, sizeof(*message));
 }
 
-int s3_prepare(void *easy, const struct s3_config *config, const struct s3_request *request,
-               struct curl_slist **headers, struct err *err)
+int s3_prepare_request(void *easy, const struct s3_config *config, const struct s3_request *request,
+                       struct curl_slist **headers, struct err *err)
 {
     CLEANUP(wipe_message) struct message message = {.config = config, .request = request};
-    int r = find_target(config, &message.target, err);
+    int r = resolve_endpoint(config, &message.target, err);
 
     if (r < 0)
         return r;
-    set_scope(&message);
+    set_credential_scope(&message);
     collect_headers(&message);
     collect_query(&message);
     r = validate_headers(&message, err);
     if (r == 0)
         r = validate_proxy(select_proxy(config, &message.target), err);
     if (r == 0)
-        r = sign(&message, err);
+        r = sign_request(&message, err);
     if (r < 0)
         return r;
     set_tls_trust(easy, config);

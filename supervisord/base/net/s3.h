@@ -15,12 +15,12 @@
 
 #include "base/err.h"
 
-#define S3_URL_BYTES   1024
-#define S3_NAME_BYTES  256
-#define S3_PATH_BYTES  1024
-#define S3_KEY_BYTES   512
-#define S3_TOKEN_BYTES 8192
-#define S3_LIST_BYTES  8192 /* as large as an environment file */
+#define S3_URL_BYTES        1024
+#define S3_NAME_BYTES       256
+#define S3_PATH_BYTES       1024
+#define S3_CREDENTIAL_BYTES 512
+#define S3_TOKEN_BYTES      8192
+#define S3_NO_PROXY_BYTES   8192 /* as large as an environment file */
 
 /*
  * The registry's S3 settings with the driver's defaults applied. An empty string means "not set".
@@ -36,25 +36,25 @@ struct s3_config {
     /* Set by `secure: false` in config.yml; a scheme in `endpoint` overrides it. */
     bool plain_http;
     /* Use BUCKET.HOST URLs if the bucket name allows it; false means path-style URLs. */
-    bool virtual_host;
-    bool accelerate, dual_stack, fips; /* variants of the AWS endpoint (Distribution 3) */
+    bool use_virtual_hosted_style;
+    bool use_acceleration, dual_stack, fips; /* variants of the AWS endpoint (Distribution 3) */
 
-    bool skip_verify;
+    bool skip_tls_verify;
     char ca_file[S3_PATH_BYTES];      /* AWS_CA_BUNDLE or SSL_CERT_FILE */
     char ca_directory[S3_PATH_BYTES]; /* SSL_CERT_DIR */
 
     /* From the registry's environment, unparsed. Proxy URLs can contain a password. */
     char http_proxy[S3_URL_BYTES];
     char https_proxy[S3_URL_BYTES];
-    char no_proxy[S3_LIST_BYTES];
+    char no_proxy[S3_NO_PROXY_BYTES];
 
-    char access_key[S3_KEY_BYTES];
-    char secret_key[S3_KEY_BYTES];
+    char access_key[S3_CREDENTIAL_BYTES];
+    char secret_key[S3_CREDENTIAL_BYTES];
     char session_token[S3_TOKEN_BYTES];
 
     /* The following settings are sent as headers when an object is written. */
-    bool encrypt;
-    char kms_key_id[S3_KEY_BYTES];
+    bool server_side_encryption;
+    char kms_key_id[S3_CREDENTIAL_BYTES];
     char object_acl[S3_NAME_BYTES];    /* the driver's default is "private" */
     char storage_class[S3_NAME_BYTES]; /* the driver's default is "STANDARD"; "NONE" is not sent */
 };
@@ -65,12 +65,12 @@ struct s3_parameter {
     const char *value; /* "" means no value, as in ?versions; NULL omits the parameter. */
 };
 
-#define S3_QUERY_MAX 12
+#define S3_QUERY_PARAMETERS_MAX 12
 
 struct s3_request {
     const char *method;
     const char *key; /* Full object key, not percent-encoded; NULL addresses the bucket itself. */
-    struct s3_parameter query[S3_QUERY_MAX]; /* in any order; unused entries are zero */
+    struct s3_parameter query[S3_QUERY_PARAMETERS_MAX]; /* in any order; unused entries are zero */
     /* Request body, or NULL. The string must stay valid until the response arrives. */
     const char *body;
     const char *header; /* An additional header such as "If-Match: VALUE", or NULL. */
@@ -79,7 +79,7 @@ struct s3_request {
      * would accept the write responds with BadDigest.
      */
     bool is_dry_run;
-    int64_t time_s; /* Unix time of the signature; 0 means the current time. */
+    int64_t signing_time_s; /* Unix time of the signature; 0 means the current time. */
     /*
      * If not 0, the request is presigned, and the S3 server rejects it this many seconds after
      * `time_s`.
@@ -97,8 +97,8 @@ struct curl_slist;
  * caller frees it with curl_slist_free_all(). Returns 0 or a negative errno; the message in `err`
  * contains no secret.
  */
-int s3_prepare(void *easy, const struct s3_config *config, const struct s3_request *request,
-               struct curl_slist **headers, struct err *err);
+int s3_prepare_request(void *easy, const struct s3_config *config, const struct s3_request *request,
+                       struct curl_slist **headers, struct err *err);
 
 /* True if the registry's proxy settings apply to the bucket's host. */
 bool s3_uses_proxy(const struct s3_config *config);

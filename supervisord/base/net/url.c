@@ -25,14 +25,14 @@ struct url_parts url_split(const char *text)
     const bool has_scheme = strncmp(separator, "://", strlen("://")) == 0;
     const char *const authority = has_scheme ? separator + strlen("://") : text;
     const char *const end = authority + strcspn(authority, "/?#");
-    const char *const user_end = memrchr(authority, '@', (size_t)(end - authority));
-    const char *const host = user_end ? user_end + 1 : authority;
+    const char *const at_sign = memrchr(authority, '@', (size_t)(end - authority));
+    const char *const host = at_sign ? at_sign + 1 : authority;
     const char *const bracket = *host == '[' ? memchr(host, ']', (size_t)(end - host)) : NULL;
     const char *const port_search_start = bracket ? bracket : host;
     const char *const colon = memchr(port_search_start, ':', (size_t)(end - port_search_start));
     struct url_parts parts = {
         .authority = make_span(authority, end),
-        .has_user = user_end != NULL,
+        .has_user = at_sign != NULL,
         .host = make_span(host, colon ? colon : end),
         .has_brackets = bracket != NULL,
         .rest = end,
@@ -46,7 +46,7 @@ struct url_parts url_split(const char *text)
     return parts;
 }
 
-bool url_has_bare_ipv6(const struct url_parts *parts)
+bool url_has_unbracketed_ipv6(const struct url_parts *parts)
 {
     return !parts->has_brackets && parts->port.start &&
            memchr(parts->port.start, ':', parts->port.length);
@@ -76,7 +76,7 @@ static bool is_host_char(char byte, bool is_ipv6)
            byte == '_';
 }
 
-static enum url_fault parse_host(const char *text, size_t length_bytes, struct url *url)
+static enum url_error parse_host(const char *text, size_t length_bytes, struct url *url)
 {
     if (length_bytes == 0)
         return URL_NO_HOST;
@@ -89,14 +89,14 @@ static enum url_fault parse_host(const char *text, size_t length_bytes, struct u
     return URL_OK;
 }
 
-static enum url_fault parse_authority(const struct url_parts *parts, struct url *url)
+static enum url_error parse_authority(const struct url_parts *parts, struct url *url)
 {
     if (parts->has_user)
         return URL_HAS_USER;
     url->is_ipv6 = parts->has_brackets;
-    const enum url_fault fault = parse_host(parts->name.start, parts->name.length, url);
-    if (fault != URL_OK)
-        return fault;
+    const enum url_error parse_error = parse_host(parts->name.start, parts->name.length, url);
+    if (parse_error != URL_OK)
+        return parse_error;
     if (parts->has_brackets && parts->host.length > parts->name.length + strlen("[]"))
         return URL_BAD_PORT;
     if (!parts->port.start)
@@ -105,7 +105,7 @@ static enum url_fault parse_authority(const struct url_parts *parts, struct url 
     return url->port > 0 ? URL_OK : URL_BAD_PORT;
 }
 
-static enum url_fault parse_scheme(const char *text, size_t length_bytes, struct url *url)
+static enum url_error parse_scheme(const char *text, size_t length_bytes, struct url *url)
 {
     for (size_t i = 0; i < SCHEME_COUNT; i++) {
         if (strlen(schemes[i].name) == length_bytes &&
@@ -118,18 +118,18 @@ static enum url_fault parse_scheme(const char *text, size_t length_bytes, struct
     return URL_UNKNOWN_SCHEME;
 }
 
-enum url_fault url_parse(const char *text, struct url *ret_url)
+enum url_error url_parse(const char *text, struct url *ret_url)
 {
     const struct url_parts parts = url_split(text);
     struct url url = {.port = 0};
 
     if (!parts.scheme.start)
         return URL_NO_SCHEME;
-    enum url_fault fault = parse_scheme(parts.scheme.start, parts.scheme.length, &url);
-    if (fault == URL_OK)
-        fault = parse_authority(&parts, &url);
-    if (fault != URL_OK)
-        return fault;
+    enum url_error parse_error = parse_scheme(parts.scheme.start, parts.scheme.length, &url);
+    if (parse_error == URL_OK)
+        parse_error = parse_authority(&parts, &url);
+    if (parse_error != URL_OK)
+        return parse_error;
     if (strpbrk(parts.rest, "?#"))
         return URL_HAS_QUERY;
     url.has_path = strlen(parts.rest) > 1;

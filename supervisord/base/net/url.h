@@ -40,7 +40,7 @@ struct url_parts url_split(const char *text);
  * Whether the URL has an IPv6 address without brackets, recognized by further colons in the port
  * part.
  */
-bool url_has_bare_ipv6(const struct url_parts *parts);
+bool url_has_unbracketed_ipv6(const struct url_parts *parts);
 
 struct url {
     char scheme[URL_SCHEME_BYTES]; /* "http", "https" or "tcp". */
@@ -50,7 +50,7 @@ struct url {
     bool has_path; /* The URL has a path other than "/". */
 };
 
-enum url_fault {
+enum url_error {
     URL_OK,
     URL_NO_SCHEME,
     URL_UNKNOWN_SCHEME,
@@ -59,14 +59,14 @@ enum url_fault {
     URL_BAD_PORT,
     URL_HAS_USER,
     URL_HAS_QUERY,
-    URL_FAULT_COUNT,
+    URL_ERROR_COUNT,
 };
 
 /*
  * Parses scheme://host[:port][/path]. A user and password are rejected because URLs are displayed
  * to operators. `ret_url` is written only on success.
  */
-enum url_fault url_parse(const char *text, struct url *ret_url);
+enum url_error url_parse(const char *text, struct url *ret_url);
 
 /* Parses a decimal port from 1 to 65535. Returns 0 if it is invalid. */
 uint16_t url_parse_port(const char *text, size_t length_bytes);

@@ -16,14 +16,14 @@
  * Equivalent of CAPNG_SELECT_ALL, which libcap-ng lacks before 0.8. Older versions ignore the bit
  * for the ambient set (64).
  */
-#define SELECT_ALL ((capng_select_t)(CAPNG_SELECT_BOTH | 64))
+#define SELECT_ALL_CAPABILITY_SETS ((capng_select_t)(CAPNG_SELECT_BOTH | 64))
 
 int confine_lookup_user(const char *user, uid_t *ret_uid, gid_t *ret_gid, struct err *err)
 {
     errno = 0;
     const struct passwd *entry = getpwnam(user);
     if (entry == NULL && errno != 0 && errno != ENOENT && errno != ESRCH)
-        return err_errno(err, "cannot look up the user %s", user);
+        return err_set_from_errno(err, "cannot look up the user %s", user);
     if (entry == NULL)
         return err_set(err, ENOENT,
                        "there is no user %s: systemd-sysusers makes it of sysusers.d/regha.conf",
@@ -38,7 +38,7 @@ static int find_group(const char *group, gid_t *ret_gid, struct err *err)
     errno = 0;
     const struct group *entry = getgrnam(group);
     if (entry == NULL && errno != 0 && errno != ENOENT && errno != ESRCH)
-        return err_errno(err, "cannot look up the group %s", group);
+        return err_set_from_errno(err, "cannot look up the group %s", group);
     if (entry == NULL)
         return err_set(err, ENOENT,
                        "there is no group %s: systemd-sysusers makes it of sysusers.d/regha.conf",
@@ -70,14 +70,14 @@ static int choose_capabilities(const struct confine_params *params, struct err *
         if (!is_permitted(params->capabilities[i]))
             return err_set(err, EPERM, "the capability %s is missing: start as root or by the unit",
                            capng_capability_to_name((unsigned)params->capabilities[i]));
-    for (size_t i = 0; i < params->optional_count; i++)
+    for (size_t i = 0; i < params->optional_capability_count; i++)
         has_optional[i] = is_permitted(params->optional_capabilities[i]);
 
-    capng_clear(SELECT_ALL);
+    capng_clear(SELECT_ALL_CAPABILITY_SETS);
     for (size_t i = 0; i < params->capability_count; i++)
         capng_update(CAPNG_ADD, CAPNG_EFFECTIVE | CAPNG_PERMITTED,
                      (unsigned)params->capabilities[i]);
-    for (size_t i = 0; i < params->optional_count; i++)
+    for (size_t i = 0; i < params->optional_capability_count; i++)
         if (has_optional[i])
             capng_update(CAPNG_ADD, CAPNG_EFFECTIVE | CAPNG_PERMITTED,
                          (unsigned)params->optional_capabilities[i]);
@@ -103,7 +103,7 @@ static int switch_user(const struct confine_params *params, struct err *err)
     if (r < 0)
         return r;
     if (setgroups(group_count, &group) < 0)
-        return err_errno(err, "cannot change the supplementary groups");
+        return err_set_from_errno(err, "cannot change the supplementary groups");
     const int change_result = capng_change_id((int)uid, (int)gid, CAPNG_CLEAR_BOUNDING);
     if (change_result < 0)
         return err_set(err, EPERM, "cannot become the user %s: libcap-ng step %d", params->user,
@@ -112,8 +112,8 @@ static int switch_user(const struct confine_params *params, struct err *err)
 }
 
 struct capability_state {
-    bool has_any;           /* The process has at least one capability. */
-    bool may_drop_bounding; /* The process may reduce its bounding set. */
+    bool has_any_capability;    /* The process has at least one capability. */
+    bool may_drop_bounding_set; /* The process may reduce its bounding set. */
 };
 
 /* Drops capabilities without changing user: the process is not root, or stays root. */
@@ -123,12 +123,12 @@ static int drop_capabilities(const struct capability_state *capability_state, st
      * Skip capset(2) if there is nothing to drop, because the unit's system call filter may forbid
      * it.
      */
-    if (!capability_state->has_any)
+    if (!capability_state->has_any_capability)
         return 0;
     if (prctl(PR_CAP_AMBIENT, PR_CAP_AMBIENT_CLEAR_ALL, 0, 0, 0) < 0)
-        return err_errno(err, "cannot clear the ambient capabilities");
-    if (capng_apply(capability_state->may_drop_bounding ? CAPNG_SELECT_BOTH : CAPNG_SELECT_CAPS) <
-        0)
+        return err_set_from_errno(err, "cannot clear the ambient capabilities");
+    if (capng_apply(capability_state->may_drop_bounding_set ? CAPNG_SELECT_BOTH
+                                                            : CAPNG_SELECT_CAPS) < 0)
         return err_set(err, EPERM, "cannot give up capabilities");
     return 0;
 }
@@ -138,10 +138,10 @@ static int apply_restrictions(const struct confine_params *params, struct err *e
     const struct rlimit zero_limit = {0, 0};
 
     if (!params->allow_new_privileges && prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) < 0)
-        return err_errno(err, "cannot set no_new_privs");
+        return err_set_from_errno(err, "cannot set no_new_privs");
     /* A core dump, or a debugger of the same user, would expose the cluster key. */
     if (setrlimit(RLIMIT_CORE, &zero_limit) < 0 || prctl(PR_SET_DUMPABLE, 0, 0, 0, 0) < 0)
-        return err_errno(err, "cannot forbid core dumps");
+        return err_set_from_errno(err, "cannot forbid core dumps");
     umask(0077);
     return 0;
 }
@@ -151,8 +151,8 @@ int confine_self(const struct confine_params *params, struct err *err)
     if (capng_get_caps_process() < 0)
         return err_set(err, EPERM, "cannot read the capabilities of this process");
     const struct capability_state capability_state = {
-        .has_any = has_any_capability(),
-        .may_drop_bounding = capng_have_capability(CAPNG_EFFECTIVE, CAP_SETPCAP) == 1,
+        .has_any_capability = has_any_capability(),
+        .may_drop_bounding_set = capng_have_capability(CAPNG_EFFECTIVE, CAP_SETPCAP) == 1,
     };
     int r = choose_capabilities(params, err);
     if (r == 0 && geteuid() == 0 && !IS_EMPTY(params->user))

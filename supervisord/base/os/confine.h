@@ -22,7 +22,7 @@ struct confine_params {
     size_t capability_count;
     int optional_capabilities
         [CONFINE_CAPABILITIES_MAX]; /* Capabilities to keep if they are available. */
-    size_t optional_count;
+    size_t optional_capability_count;
     const char *group; /* A supplementary group to keep, or NULL. */
     /* Do not set no_new_privs. Only the launcher needs this, because its children change user. */
     bool allow_new_privileges;

@@ -8,14 +8,14 @@ enum long_option {
     OPTION_LOG_LEVEL = 256,
 };
 
-static void print_help(const char *program, const char *purpose)
+static void print_help(const char *program, const char *description)
 {
     printf("usage: %s [--log-level err|warning|info|debug]\n\n"
            "%s\n\n"
            "      --log-level LEVEL  the least grave lines to log, info by default\n"
            "  -h, --help             print this\n"
            "  -V, --version          print the version\n",
-           program, purpose);
+           program, description);
 }
 
 static int parse_level(const char *program, enum log_level *ret_level)
@@ -24,10 +24,10 @@ static int parse_level(const char *program, enum log_level *ret_level)
         return 0;
     fprintf(stderr, "%s: --log-level is \"%s\", must be err, warning, info or debug\n", program,
             optarg);
-    return OPTIONS_USAGE;
+    return OPTIONS_USAGE_ERROR;
 }
 
-int options_parse(int argc, char **argv, const char *program, const char *purpose,
+int options_parse(int argc, char **argv, const char *program, const char *description,
                   enum log_level *ret_level)
 {
     static const struct option long_options[] = {
@@ -43,18 +43,18 @@ int options_parse(int argc, char **argv, const char *program, const char *purpos
         if (option == OPTION_LOG_LEVEL) {
             r = parse_level(program, ret_level);
         } else if (option == 'h') {
-            print_help(program, purpose);
-            return OPTIONS_DONE;
+            print_help(program, description);
+            return OPTIONS_EXIT_SUCCESSFULLY;
         } else if (option == 'V') {
             printf("%s %s\n", program, REGHA_VERSION);
-            return OPTIONS_DONE;
+            return OPTIONS_EXIT_SUCCESSFULLY;
         } else {
-            r = OPTIONS_USAGE;
+            r = OPTIONS_USAGE_ERROR;
         }
     }
     if (r == 0 && optind < argc) {
         fprintf(stderr, "%s: \"%s\" is no option\n", program, argv[optind]);
-        r = OPTIONS_USAGE;
+        r = OPTIONS_USAGE_ERROR;
     }
     if (r != 0)
         fprintf(stderr, "%s: see %s --help\n", program, program);

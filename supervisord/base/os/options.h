@@ -10,14 +10,14 @@
 
 #include "base/log.h"
 
-#define OPTIONS_DONE  1 /* --help or --version was handled; exit successfully. */
-#define OPTIONS_USAGE 2 /* Exit status for an invalid command line. */
+#define OPTIONS_EXIT_SUCCESSFULLY 1 /* --help or --version was handled; exit successfully. */
+#define OPTIONS_USAGE_ERROR       2 /* Exit status for an invalid command line. */
 
 /*
  * Parses the command line of `program`; `purpose` is its one-line description. Returns 0 to
  * continue, OPTIONS_DONE, or OPTIONS_USAGE after printing the error to stderr.
  */
-int options_parse(int argc, char **argv, const char *program, const char *purpose,
+int options_parse(int argc, char **argv, const char *program, const char *description,
                   enum log_level *ret_level);
 
 #endif

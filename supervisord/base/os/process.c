@@ -24,46 +24,46 @@ static const struct wire_field process_stall_fields[] = {
     WIRE_END,
 };
 
-static const struct wire_field process_state_fields[] = {
-    WIRE_INT(process_state, pid),
-    WIRE_INT(process_state, started_ns),
-    WIRE_BYTES(process_state, lag_counts),
-    WIRE_INT(process_state, lag_count),
-    WIRE_INT(process_state, lag_sum_ns),
-    WIRE_INT(process_state, stall_count),
-    WIRE_ARRAY(process_state, stalled_callbacks, stalled_callback_count, process_stall_fields),
-    WIRE_TEXT(process_state, worst_stall_name),
-    WIRE_INT(process_state, worst_stall_ns),
-    WIRE_INT(process_state, cpu_ns),
-    WIRE_INT(process_state, resident_bytes),
-    WIRE_TEXT(process_state, version),
+static const struct wire_field process_stats_fields[] = {
+    WIRE_INT(process_stats, pid),
+    WIRE_INT(process_stats, started_ns),
+    WIRE_BYTES(process_stats, timer_lag_buckets),
+    WIRE_INT(process_stats, timer_lag_count),
+    WIRE_INT(process_stats, timer_lag_sum_ns),
+    WIRE_INT(process_stats, stall_count),
+    WIRE_ARRAY(process_stats, stalled_callbacks, stalled_callback_count, process_stall_fields),
+    WIRE_TEXT(process_stats, longest_stall_handler),
+    WIRE_INT(process_stats, longest_stall_ns),
+    WIRE_INT(process_stats, cpu_ns),
+    WIRE_INT(process_stats, resident_bytes),
+    WIRE_TEXT(process_stats, version),
     WIRE_END,
 };
 
-const struct wire_layout process_state_layout = {
-    .type = PROCESS_STATE_TYPE,
+const struct wire_layout process_stats_layout = {
+    .type = PROCESS_STATS_MESSAGE_TYPE,
     .version = 2,
-    .struct_bytes = sizeof(struct process_state),
-    .fields = process_state_fields,
+    .struct_bytes = sizeof(struct process_stats),
+    .fields = process_stats_fields,
     .name = "process_state",
 };
 
-#define FILE_BYTES       1024
-#define FILES_MAX        65536
+#define PROC_FILE_BYTES  1024
+#define OPEN_FILES_MAX   65536
 #define POLL_INTERVAL_MS 20
 
 /* Returns whether anything was read. `text` is always NUL-terminated. */
-static bool read_text(const char *path, char text[FILE_BYTES])
+static bool read_text(const char *path, char text[PROC_FILE_BYTES])
 {
     CLEANUP(cleanup_close)
     int fd = open(path, O_RDONLY | O_CLOEXEC);
-    const ssize_t read_bytes = fd >= 0 ? read(fd, text, FILE_BYTES - 1) : 0;
+    const ssize_t read_bytes = fd >= 0 ? read(fd, text, PROC_FILE_BYTES - 1) : 0;
 
     text[read_bytes > 0 ? read_bytes : 0] = '\0';
     return read_bytes > 0;
 }
 
-static int64_t clock_ns(clockid_t clock)
+static int64_t read_clock_ns(clockid_t clock)
 {
     struct timespec now;
 
@@ -78,7 +78,7 @@ static int64_t clock_ns(clockid_t clock)
 static int64_t read_stat(pid_t pid, char *ret_state)
 {
     char path[64] = "/proc/self/stat";
-    char text[FILE_BYTES];
+    char text[PROC_FILE_BYTES];
     long long ticks;
 
     if (pid != 0)
@@ -95,7 +95,7 @@ static int64_t read_stat(pid_t pid, char *ret_state)
     return ticks;
 }
 
-int64_t process_start_ticks(pid_t pid)
+int64_t process_read_start_ticks(pid_t pid)
 {
     char state;
 
@@ -109,8 +109,8 @@ int64_t process_start_ticks(pid_t pid)
 static int64_t started_ns(void)
 {
     const int64_t tick_ns = NS_PER_S / sysconf(_SC_CLK_TCK);
-    const int64_t suspended_ns = clock_ns(CLOCK_BOOTTIME) - clock_ns(CLOCK_MONOTONIC);
-    const int64_t ticks = process_start_ticks(0);
+    const int64_t suspended_ns = read_clock_ns(CLOCK_BOOTTIME) - read_clock_ns(CLOCK_MONOTONIC);
+    const int64_t ticks = process_read_start_ticks(0);
 
     return ticks < 0 ? 0 : (ticks - (suspended_ns + tick_ns / 2) / tick_ns) * tick_ns;
 }
@@ -118,7 +118,7 @@ static int64_t started_ns(void)
 /* The second number in /proc/PID/statm is the count of resident pages; see proc(5). */
 static uint64_t resident_bytes(void)
 {
-    char text[FILE_BYTES];
+    char text[PROC_FILE_BYTES];
     unsigned long long pages;
 
     if (!read_text("/proc/self/statm", text) || sscanf(text, "%*u %llu", &pages) != 1)
@@ -126,7 +126,7 @@ static uint64_t resident_bytes(void)
     return pages * (uint64_t)sysconf(_SC_PAGESIZE);
 }
 
-static uint64_t timeval_ns(struct timeval duration)
+static uint64_t timeval_to_ns(struct timeval duration)
 {
     return (uint64_t)(duration.tv_sec * NS_PER_S + duration.tv_usec * NS_PER_US);
 }
@@ -137,35 +137,35 @@ static uint64_t cpu_ns(void)
 
     if (getrusage(RUSAGE_SELF, &usage) < 0)
         return 0;
-    return timeval_ns(usage.ru_utime) + timeval_ns(usage.ru_stime);
+    return timeval_to_ns(usage.ru_utime) + timeval_to_ns(usage.ru_stime);
 }
 
-void process_state_read(const struct loop *loop, struct process_state *ret_state)
+void process_read_stats(const struct loop *loop, struct process_stats *ret_state)
 {
-    const struct histogram *lag = loop_lag(loop);
+    const struct histogram *lag = loop_get_timer_lag(loop);
     const struct loop_stalls *stalls = loop_stalls(loop);
 
-    *ret_state = (struct process_state){
+    *ret_state = (struct process_stats){
         .pid = getpid(),
         .started_ns = started_ns(),
-        .lag_count = lag->count,
-        .lag_sum_ns = lag->sum_ns,
+        .timer_lag_count = lag->count,
+        .timer_lag_sum_ns = lag->sum_ns,
         .stall_count = stalls->count,
-        .worst_stall_ns = stalls->worst_ns,
+        .longest_stall_ns = stalls->longest_ns,
         .cpu_ns = cpu_ns(),
         .resident_bytes = resident_bytes(),
         .version = REGHA_VERSION,
     };
-    memcpy(ret_state->lag_counts, lag->counts, sizeof(ret_state->lag_counts));
-    ret_state->stalled_callback_count = stalls->name_count;
-    for (uint8_t i = 0; i < stalls->name_count; i++) {
+    memcpy(ret_state->timer_lag_buckets, lag->bucket_counts, sizeof(ret_state->timer_lag_buckets));
+    ret_state->stalled_callback_count = stalls->handler_count;
+    for (uint8_t i = 0; i < stalls->handler_count; i++) {
         struct process_stall *stall = &ret_state->stalled_callbacks[i];
-        snprintf(stall->name, sizeof(stall->name), "%s", stalls->by_name[i].name);
-        stall->count = stalls->by_name[i].count;
+        snprintf(stall->name, sizeof(stall->name), "%s", stalls->by_handler[i].name);
+        stall->count = stalls->by_handler[i].count;
     }
-    if (stalls->worst_name != NULL)
-        snprintf(ret_state->worst_stall_name, sizeof(ret_state->worst_stall_name), "%s",
-                 stalls->worst_name);
+    if (stalls->longest_handler_name != NULL)
+        snprintf(ret_state->longest_stall_handler, sizeof(ret_state->longest_stall_handler), "%s",
+                 stalls->longest_handler_name);
 }
 
 /*
@@ -177,7 +177,7 @@ static int find_own_dir(char dir[PATH_MAX], struct err *err)
     const ssize_t length = readlink("/proc/self/exe", dir, PATH_MAX - 1);
 
     if (length < 0)
-        return err_errno(err, "cannot find the folder of this program");
+        return err_set_from_errno(err, "cannot find the folder of this program");
     dir[length] = '\0';
     *strrchr(dir, '/') = '\0';
     return 0;
@@ -228,7 +228,7 @@ void process_raise_file_limit(void)
 
     if (getrlimit(RLIMIT_NOFILE, &file_limit) < 0)
         return;
-    file_limit.rlim_cur = MIN(file_limit.rlim_max, FILES_MAX);
+    file_limit.rlim_cur = MIN(file_limit.rlim_max, OPEN_FILES_MAX);
     /* Ignore failure: callers report the error if they later run out of descriptors. */
     (void)setrlimit(RLIMIT_NOFILE, &file_limit);
 }
@@ -258,7 +258,7 @@ static void close_other_fds(int fd)
     if (dup2(fd, STDIN_FILENO) < 0)
         _exit(1);
     if (close_range(STDIN_FILENO + 1, UINT_MAX, 0) < 0) /* Fallback for Linux before 5.9. */
-        for (int other_fd = STDIN_FILENO + 1; other_fd < FILES_MAX; other_fd++)
+        for (int other_fd = STDIN_FILENO + 1; other_fd < OPEN_FILES_MAX; other_fd++)
             (void)close(other_fd);
 }
 
@@ -266,24 +266,24 @@ static void close_other_fds(int fd)
  * Main function of the helper process that replaces a pidfd. It writes `pid` to the pipe `fd` when
  * that process has exited, and exits early if the pipe's reader is closed.
  */
-static void run_watcher(int fd, pid_t pid, int64_t start_ticks)
+static void run_exit_watcher(int fd, pid_t pid, int64_t start_ticks)
 {
     static const int ignored_signals[] = {SIGHUP, SIGINT, SIGQUIT, SIGTERM, SIGUSR1, SIGUSR2};
-    const struct sigaction ignore = {.sa_handler = SIG_IGN};
-    struct pollfd reader = {.fd = STDIN_FILENO};
+    const struct sigaction ignore_action = {.sa_handler = SIG_IGN};
+    struct pollfd pipe_poll_fd = {.fd = STDIN_FILENO};
 
     /* Ignore the signals that systemd sends to all processes of a unit. */
     for (size_t i = 0; i < ARRAY_SIZE(ignored_signals); i++)
-        (void)sigaction(ignored_signals[i], &ignore, NULL);
+        (void)sigaction(ignored_signals[i], &ignore_action, NULL);
     close_other_fds(fd);
     while (!has_exited(pid, start_ticks))
-        if (poll(&reader, 1, POLL_INTERVAL_MS) > 0)
+        if (poll(&pipe_poll_fd, 1, POLL_INTERVAL_MS) > 0)
             _exit(0);
     _exit(write(STDIN_FILENO, &pid, sizeof(pid)) != sizeof(pid));
 }
 
 /* Double-forks so that init reaps the watcher. Returns whether it was started. */
-static bool start_watcher(int fd, pid_t pid, int64_t start_ticks)
+static bool start_exit_watcher(int fd, pid_t pid, int64_t start_ticks)
 {
     const pid_t child = fork();
     int status = 1;
@@ -292,7 +292,7 @@ static bool start_watcher(int fd, pid_t pid, int64_t start_ticks)
         const pid_t watcher = fork();
 
         if (watcher == 0)
-            run_watcher(fd, pid, start_ticks);
+            run_exit_watcher(fd, pid, start_ticks);
         _exit(watcher < 0);
     }
     if (child > 0)
@@ -300,9 +300,9 @@ static bool start_watcher(int fd, pid_t pid, int64_t start_ticks)
     return status == 0;
 }
 
-static int open_watcher(pid_t pid)
+static int open_exit_watcher_pipe(pid_t pid)
 {
-    const int64_t start_ticks = process_start_ticks(pid);
+    const int64_t start_ticks = process_read_start_ticks(pid);
     int pipe_fds[2];
 
     if (start_ticks < 0)
@@ -311,7 +311,7 @@ static int open_watcher(pid_t pid)
         return -errno;
     const bool is_watched = has_exited(pid, start_ticks)
                                 ? write(pipe_fds[1], &pid, sizeof(pid)) == sizeof(pid)
-                                : start_watcher(pipe_fds[1], pid, start_ticks);
+                                : start_exit_watcher(pipe_fds[1], pid, start_ticks);
     close(pipe_fds[1]);
     if (is_watched)
         return pipe_fds[0];
@@ -325,14 +325,14 @@ int process_watch_open(pid_t pid)
 
     if (pidfd >= 0)
         return pidfd;
-    return errno == ENOSYS || errno == EPERM ? open_watcher(pid) : -errno;
+    return errno == ENOSYS || errno == EPERM ? open_exit_watcher_pipe(pid) : -errno;
 }
 
-int process_watch_signal(int fd, pid_t pid, int64_t start_ticks, int signal)
+int process_watch_send_signal(int fd, pid_t pid, int64_t start_ticks, int signal)
 {
     if (pidfd_send_signal(fd, signal, NULL, 0) == 0)
         return 0;
-    if (errno == ESRCH || process_start_ticks(pid) != start_ticks)
+    if (errno == ESRCH || process_read_start_ticks(pid) != start_ticks)
         return -ESRCH;
     return kill(pid, signal) < 0 ? -errno : 0;
 }

@@ -22,7 +22,7 @@
 #define PROCESS_LAUNCHER_SOCKET "/run/regha/launcher/goals.sock"
 
 /* Members of this group may connect to the sockets above. The four users below are members. */
-#define PROCESS_GROUP         "regha"
+#define PROCESS_SOCKET_GROUP  "regha"
 #define PROCESS_REGHAD_USER   "regha"
 #define PROCESS_VRRP_USER     "regha-vrrp"
 #define PROCESS_NET_USER      "regha-net"
@@ -32,34 +32,34 @@
  * Statistics of a daemon's process and event loop. The daemon sends them to each IPC client as its
  * first message, and then every second.
  */
-struct process_state {
+struct process_stats {
     int64_t pid;
     int64_t started_ns; /* CLOCK_MONOTONIC */
-    uint64_t lag_counts[HISTOGRAM_BUCKETS + 1];
-    uint64_t lag_count;
-    int64_t lag_sum_ns;
+    uint64_t timer_lag_buckets[HISTOGRAM_BUCKETS + 1];
+    uint64_t timer_lag_count;
+    int64_t timer_lag_sum_ns;
     uint64_t stall_count;
     uint8_t stalled_callback_count;
     struct process_stall {
         char name[32]; /* Name of the callback. */
         uint64_t count;
-    } stalled_callbacks[LOOP_STALL_NAMES];
-    char worst_stall_name[32];
-    int64_t worst_stall_ns;
+    } stalled_callbacks[LOOP_STALLED_HANDLERS_MAX];
+    char longest_stall_handler[32];
+    int64_t longest_stall_ns;
     uint64_t cpu_ns; /* User and system time used. */
     uint64_t resident_bytes;
     char version[32];
 };
 
-#define PROCESS_STATE_TYPE 16
-extern const struct wire_layout process_state_layout;
+#define PROCESS_STATS_MESSAGE_TYPE 16
+extern const struct wire_layout process_stats_layout;
 
 /*
  * Returns the start time of `pid` (0 for this process) in ticks since boot, or -1 if there is no
  * such process. With the PID it identifies a process uniquely. See proc(5), /proc/PID/stat field
  * 22.
  */
-int64_t process_start_ticks(pid_t pid);
+int64_t process_read_start_ticks(pid_t pid);
 
 /*
  * Sets the nice value to `nice` (-20 to -1), unless the priority is already that high. Call it
@@ -91,7 +91,7 @@ bool process_has_pidfd(void);
  * Signals the process watched by `fd`. Without a pidfd it uses `pid`, if that process still has the
  * given start time. Returns 0, -ESRCH or another negative errno.
  */
-int process_watch_signal(int fd, pid_t pid, int64_t start_ticks, int signal);
+int process_watch_send_signal(int fd, pid_t pid, int64_t start_ticks, int signal);
 
 /*
  * Runs `run` in a child process, for work that may block, such as disk I/O. The return value of
@@ -114,6 +114,6 @@ int process_find_program(const char *dir, const char *name, char ret_path[PATH_M
                          struct err *err);
 
 /* Collects this process's current statistics. */
-void process_state_read(const struct loop *loop, struct process_state *ret_state);
+void process_read_stats(const struct loop *loop, struct process_stats *ret_state);
 
 #endif

@@ -27,10 +27,11 @@ static void label_process(const struct field_context *ctx, struct metric_labels 
 static struct histogram build_lag_histogram(const struct field_context *ctx)
 {
     const struct world_process *process = ctx->object;
-    struct histogram histogram = {.count = process->state.lag_count,
-                                  .sum_ns = process->state.lag_sum_ns};
+    struct histogram histogram = {.count = process->state.timer_lag_count,
+                                  .sum_ns = process->state.timer_lag_sum_ns};
 
-    memcpy(histogram.counts, process->state.lag_counts, sizeof(histogram.counts));
+    memcpy(histogram.bucket_counts, process->state.timer_lag_buckets,
+           sizeof(histogram.bucket_counts));
     return histogram;
 }
 
@@ -85,9 +86,9 @@ static const struct field fields[] = {
     {FIELD_COUNTER("regha_loop_stalled_callbacks_total", "callback",
                    .emit = emit_stalled_callbacks),
      .help = "Blocking callbacks by name, for the first eight of each process."},
-    {"worst_stall_seconds", "WORST", FIELD_VALUE(DURATION, world_process, state.worst_stall_ns),
+    {"worst_stall_seconds", "WORST", FIELD_VALUE(DURATION, world_process, state.longest_stall_ns),
      .help = "Duration of the longest blocking callback."},
-    {"worst_stall", "IN", FIELD_VALUE(TEXT, world_process, state.worst_stall_name),
+    {"worst_stall", "IN", FIELD_VALUE(TEXT, world_process, state.longest_stall_handler),
      .help = "Name of the longest blocking callback."},
     {"version", "VERSION", FIELD_VALUE(TEXT, world_process, state.version),
      .help = "Version of the program."},

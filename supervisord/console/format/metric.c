@@ -187,7 +187,7 @@ void metric_write_histogram(const struct metric *metric, const struct metric_lab
     uint64_t cumulative_count = 0;
 
     for (int i = 0; i < HISTOGRAM_BUCKETS; i++) {
-        cumulative_count += histogram->counts[i];
+        cumulative_count += histogram->bucket_counts[i];
         write_bucket(metric, labels, histogram_bounds_ns[i], cumulative_count);
     }
     write_bucket(metric, labels, INT64_MAX, histogram->count);

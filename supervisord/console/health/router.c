@@ -68,7 +68,7 @@ static void check_split_brain(struct health_report *report, const struct world_r
     const struct vrrp_params *params = &router->settings.params;
     const struct monotime peer_active_since = world_node_active_since(node, params);
     const struct monotime own_active_since = {router->status.since_ns};
-    const struct monotime both_active_since = monotime_later(peer_active_since, own_active_since);
+    const struct monotime both_active_since = monotime_max(peer_active_since, own_active_since);
     char duration_text[DISPLAY_DURATION_BYTES + 8], hint[256];
 
     if (router->status.state != VRRP_ACTIVE || peer_active_since.ns == 0 ||
@@ -262,7 +262,6 @@ void health_router_report(struct health_report *report, const struct world_route
     const struct vrrp_status *status = &router->status;
     const char *name = router->settings.params.name;
     char duration_text[DISPLAY_DURATION_BYTES + 8], hint[64], reason_buffer[128];
-
     health_report_set_object(report, "router", name);
     snprintf(hint, sizeof(hint), "ip link show %s; journalctl -u regha-vrrp", status->interface);
     if (!router->is_reported) {

@@ -23,26 +23,26 @@ int http_server_listen(const struct address *address, uint16_t port, struct err 
 {
     static const int on = 1;
     struct sockaddr_storage storage;
-    const socklen_t bytes = address_to_socket(address, port, 0, &storage);
+    const socklen_t bytes = address_to_sockaddr(address, port, 0, &storage);
     char text[ADDRESS_TEXT_BYTES];
 
     CLEANUP(cleanup_close)
     int fd = socket(address->family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
     if (fd < 0)
-        return err_errno(err, "cannot open a socket for metrics");
+        return err_set_from_errno(err, "cannot open a socket for metrics");
     /*
      * Bind even if connections of a previous reghad linger or the address is not configured yet;
      * see ip(7).
      */
     if (setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof(on)) < 0 ||
         setsockopt(fd, IPPROTO_IP, IP_FREEBIND, &on, sizeof(on)) < 0)
-        return err_errno(err, "cannot prepare a socket for metrics");
+        return err_set_from_errno(err, "cannot prepare a socket for metrics");
     if (bind(fd, (const struct sockaddr *)&storage, bytes) < 0)
-        return err_errno(err, "cannot bind metrics to %s port %u",
-                         address_format_host(address, text), port);
+        return err_set_from_errno(err, "cannot bind metrics to %s port %u",
+                                  address_format_host(address, text), port);
     if (listen(fd, BACKLOG) < 0)
-        return err_errno(err, "cannot listen for metrics on %s port %u",
-                         address_format_host(address, text), port);
+        return err_set_from_errno(err, "cannot listen for metrics on %s port %u",
+                                  address_format_host(address, text), port);
     return cleanup_take_fd(&fd);
 }
 
@@ -229,7 +229,7 @@ static struct monotime shut_down_expired(struct listener *listener, struct monot
             (void)shutdown(client->fd, SHUT_RDWR); /* The library sees EOF and closes the socket. */
             client->deadline = MONOTIME_NEVER;
         }
-        next_deadline = monotime_earlier(next_deadline, client->deadline);
+        next_deadline = monotime_min(next_deadline, client->deadline);
     }
     return next_deadline;
 }
@@ -246,10 +246,10 @@ static void run_daemon(struct listener *listener, struct monotime now)
     /*
      * Check again, so that the next deadline includes the connections that MHD_run() just accepted.
      */
-    next_deadline = monotime_earlier(next_deadline, shut_down_expired(listener, now));
+    next_deadline = monotime_min(next_deadline, shut_down_expired(listener, now));
     if (MHD_get_timeout(listener->daemon, &timeout_ms) == MHD_YES)
         next_deadline =
-            monotime_earlier(next_deadline, monotime_add(now, (int64_t)timeout_ms * NS_PER_MS));
+            monotime_min(next_deadline, monotime_add(now, (int64_t)timeout_ms * NS_PER_MS));
     /* If the timer cannot be allocated, the next I/O event sets it again. */
     (void)loop_timer_set(listener->server->loop, &listener->timer, next_deadline);
 }
@@ -305,7 +305,7 @@ static int watch_daemon(struct listener *listener, struct err *err)
     listener->io = (struct loop_io){
         .name = "http",
         .fd = info->epoll_fd,
-        .handle = handle_io,
+        .handler = handle_io,
         .owner = listener,
     };
     result = loop_io_start(listener->server->loop, &listener->io, LOOP_READ);

@@ -138,7 +138,7 @@ static socklen_t build_socket_address(const struct breaker_probe *probe,
         memcpy(ret, &ipv6, sizeof(ipv6));
         return sizeof(ipv6);
     }
-    ipv4.sin_addr = address_ipv4(&probe->address);
+    ipv4.sin_addr = address_to_in_addr(&probe->address);
     memcpy(ret, &ipv4, sizeof(ipv4));
     return sizeof(ipv4);
 }
@@ -190,7 +190,7 @@ void breaker_probe_start(struct breaker_probe *probe, struct monotime now)
     if (fd < 0)
         return; /* A local error: nothing was sent, so it does not count against the peer. */
     attempt->io =
-        (struct loop_io){.name = "breaker", .fd = fd, .handle = handle_io, .owner = attempt};
+        (struct loop_io){.name = "breaker", .fd = fd, .handler = handle_io, .owner = attempt};
     attempt->started_at = now;
     const int error = connect(fd, (const struct sockaddr *)&peer_address, peer_address_bytes) < 0 &&
                               errno != EINPROGRESS

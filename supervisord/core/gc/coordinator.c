@@ -148,7 +148,7 @@ static void handle_order(struct gc_coordinator *coordinator,
 static void handle_message(struct loop_io *io, unsigned events, struct monotime now)
 {
     struct gc_coordinator *coordinator = io->owner;
-    uint8_t bytes[WIRE_MESSAGE_BYTES];
+    uint8_t bytes[WIRE_MESSAGE_BYTES_MAX];
     struct gc_report report;
     struct gc_offender offender;
     struct gc_request order;
@@ -181,7 +181,7 @@ static int launch_collector(struct gc_coordinator *coordinator, const struct gc_
     int sockets[2];
 
     if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, sockets) < 0)
-        return err_errno(err, "cannot make a pair of sockets");
+        return err_set_from_errno(err, "cannot make a pair of sockets");
     CLEANUP(cleanup_close)
     int collector_fd = sockets[1];
     coordinator->io.fd = sockets[0];
@@ -305,7 +305,7 @@ int gc_coordinator_new(struct core *core, struct err *err)
         *coordinator = (struct gc_coordinator){
             .core = core,
             .gate = gc_gate_new(core, PROCESS_STATE_DIR, monotime_now()),
-            .io = {.name = "collector", .fd = -1, .handle = handle_message, .owner = coordinator},
+            .io = {.name = "collector", .fd = -1, .handler = handle_message, .owner = coordinator},
             .round_client = {.on_done = reply_to_collector, .owner = coordinator},
         };
     core->gc_coordinator = coordinator;

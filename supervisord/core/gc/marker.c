@@ -15,10 +15,10 @@
 /* Writes or removes the marker file. Runs in a child process. Returns 0 or a positive errno. */
 static int write_file(void *argument)
 {
-    static const struct file_target target = {
+    static const struct file_replace_params target = {
         .path = MARKER_FILE, .mode = 0600, .flags = FILE_SYNC | FILE_SYNC_DIRECTORY};
     const struct gc_marker *marker = argument;
-    uint8_t bytes[WIRE_MESSAGE_BYTES];
+    uint8_t bytes[WIRE_MESSAGE_BYTES_MAX];
     const int length =
         wire_encode(&gc_message_request, &marker->pending_order, bytes, sizeof(bytes));
     CLEANUP(cleanup_close)
@@ -33,17 +33,17 @@ static int write_file(void *argument)
 
 bool gc_marker_is_written(const struct gc_marker *marker)
 {
-    return !work_is_busy(&marker->work) &&
+    return !child_job_is_busy(&marker->work) &&
            marker->written_order.pause_id == marker->desired_order.pause_id &&
            marker->written_order.duration_ns >= marker->desired_order.duration_ns;
 }
 
 static void write_if_needed(struct gc_marker *marker, struct monotime now)
 {
-    if (work_is_busy(&marker->work) || gc_marker_is_written(marker))
+    if (child_job_is_busy(&marker->work) || gc_marker_is_written(marker))
         return;
     marker->pending_order = marker->desired_order;
-    marker->error = -work_begin(&marker->work, now);
+    marker->error = -child_job_start(&marker->work, now);
 }
 
 static void handle_write_result(void *argument, int status, struct monotime now)
@@ -71,12 +71,12 @@ void gc_marker_init(struct gc_marker *marker, struct loop *loop, const char *dir
     struct err ignored_error;
 
     *marker = (struct gc_marker){.dir = dir};
-    work_init(&marker->work, loop, "gc's file");
+    child_job_init(&marker->work, loop, "gc's file");
     marker->work.run = write_file;
-    marker->work.done = handle_write_result;
+    marker->work.on_done = handle_write_result;
     marker->work.argument = marker;
     snprintf(path, sizeof(path), "%s/" MARKER_FILE, dir);
-    int r = file_read(path, WIRE_MESSAGE_BYTES, &file, &ignored_error);
+    int r = file_read(path, WIRE_MESSAGE_BYTES_MAX, &file, &ignored_error);
     if (r == 0) {
         r = wire_decode(&gc_message_request, (const uint8_t *)file.bytes, file.length_bytes,
                         &marker->written_order, sizeof(marker->written_order));
@@ -89,5 +89,5 @@ void gc_marker_init(struct gc_marker *marker, struct loop *loop, const char *dir
 
 void gc_marker_fini(struct gc_marker *marker)
 {
-    work_fini(&marker->work);
+    child_job_fini(&marker->work);
 }

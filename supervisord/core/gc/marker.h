@@ -9,12 +9,12 @@
 #ifndef SUPERVISORD_CORE_GC_MARKER_H
 #define SUPERVISORD_CORE_GC_MARKER_H
 
-#include "base/os/work.h"
+#include "base/os/child_job.h"
 #include "supervisord/gc/message.h"
 
 struct gc_marker {
     const char *dir;
-    struct work work;
+    struct child_job work;
     /* File contents: desired, being written, and on disk. A token of 0 means no file. */
     struct gc_request desired_order, pending_order, written_order;
     int error; /* errno of the last attempt to write or remove the file; 0 on success. */

@@ -65,7 +65,7 @@ static void handle_reply(void *owner, const struct requests_reply *reply, struct
 static void send_to_node(struct gc_round *round, struct requests *requests, size_t node,
                          const struct gc_request *order, struct monotime now)
 {
-    uint8_t bytes[WIRE_MESSAGE_BYTES];
+    uint8_t bytes[WIRE_MESSAGE_BYTES_MAX];
     const int length = wire_encode(&gc_message_request, order, bytes, sizeof(bytes));
     const struct requests_outgoing request = {
         .node = node,

@@ -237,7 +237,7 @@ static void advance_handover(struct core *core, struct world_router *router, str
     }
     (void)loop_timer_set(
         core->loop, &core->recheck_timer,
-        monotime_earlier(core->recheck_timer.deadline, handover_next_check(handover, now)));
+        monotime_min(core->recheck_timer.deadline, handover_next_check(handover, now)));
 }
 
 /*
@@ -310,7 +310,7 @@ static void update_pinning(struct core *core, struct world_router *router, bool 
     gathered_inputs->inputs.is_pinned = !monotime_reached(leader->pinned_until, now);
     if (gathered_inputs->inputs.is_pinned)
         (void)loop_timer_set(core->loop, &core->recheck_timer,
-                             monotime_earlier(core->recheck_timer.deadline, leader->pinned_until));
+                             monotime_min(core->recheck_timer.deadline, leader->pinned_until));
 }
 
 void core_handover_advance(struct core *core, struct world_router *router,

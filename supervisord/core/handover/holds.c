@@ -162,7 +162,7 @@ void holds_send(struct core *core, struct monotime now)
     }
     if (goal.endpoint_count > 0)
         (void)loop_timer_set(core->loop, &core->recheck_timer,
-                             monotime_earlier(core->recheck_timer.deadline, next_goal_time(core)));
+                             monotime_min(core->recheck_timer.deadline, next_goal_time(core)));
 }
 
 void holds_handle_status(struct core *core, const struct kernel_hold_status *status)

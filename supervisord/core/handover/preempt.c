@@ -125,5 +125,5 @@ void core_preempt_evaluate(struct core *core, struct world_router *router, struc
         start_handover(core, router, node, now);
     else
         (void)loop_timer_set(core->loop, &core->recheck_timer,
-                             monotime_earlier(core->recheck_timer.deadline, handover_due_at));
+                             monotime_min(core->recheck_timer.deadline, handover_due_at));
 }

@@ -446,7 +446,7 @@ void shares_handle_ring_state(struct core *core, const struct vrrp_ring_state *s
 static void schedule_recheck(struct core *core, struct monotime recheck_at)
 {
     (void)loop_timer_set(core->loop, &core->recheck_timer,
-                         monotime_earlier(core->recheck_timer.deadline, recheck_at));
+                         monotime_min(core->recheck_timer.deadline, recheck_at));
 }
 
 void shares_evaluate_drain(struct core *core, struct monotime now)

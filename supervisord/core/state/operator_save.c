@@ -197,7 +197,7 @@ static size_t format_state(const struct operator_state *state, char *text, size_
 
 int operator_save_write(const char *path, const struct operator_state *state, struct err *err)
 {
-    const struct file_target target = {
+    const struct file_replace_params target = {
         .path = path, .mode = 0600, .flags = FILE_SYNC | FILE_SYNC_DIRECTORY};
     char text[FILE_BYTES_MAX];
     const int r = file_replace(AT_FDCWD, &target, text, format_state(state, text, sizeof(text)));
@@ -219,7 +219,7 @@ static int write_state(void *argument)
 static int start_write(struct operator_save *save, struct monotime now)
 {
     save->is_dirty = false;
-    return work_begin(&save->work, now);
+    return child_job_start(&save->work, now);
 }
 
 static void report_result(struct operator_save *save, int result, struct monotime now)
@@ -237,7 +237,7 @@ static void report_result(struct operator_save *save, int result, struct monotim
 static void handle_retry(struct loop_timer *timer, struct monotime now)
 {
     struct operator_save *save = timer->owner;
-    const int r = work_is_busy(&save->work) ? 0 : start_write(save, now);
+    const int r = child_job_is_busy(&save->work) ? 0 : start_write(save, now);
 
     if (r < 0)
         report_result(save, r, now);
@@ -250,7 +250,7 @@ static void handle_write_result(void *argument, int status, struct monotime now)
 
     if (save->is_dirty)
         result = start_write(save, now);
-    if (!work_is_busy(&save->work))
+    if (!child_job_is_busy(&save->work))
         report_result(save, result, now);
 }
 
@@ -258,9 +258,9 @@ void operator_save_init(struct operator_save *save, struct loop *loop, const cha
 {
     *save = (struct operator_save){.loop = loop};
     snprintf(save->path, sizeof(save->path), "%s", path);
-    work_init(&save->work, loop, "operator's file");
+    child_job_init(&save->work, loop, "operator's file");
     save->work.run = write_state;
-    save->work.done = handle_write_result;
+    save->work.on_done = handle_write_result;
     save->work.argument = save;
     loop_timer_init(&save->retry_timer, "operator's file again", handle_retry, save);
 }
@@ -270,7 +270,7 @@ void operator_save_fini(struct operator_save *save)
     if (!save->loop)
         return;
     loop_timer_cancel(save->loop, &save->retry_timer);
-    work_fini(&save->work);
+    child_job_fini(&save->work);
 }
 
 void operator_save_submit(struct operator_save *save, const struct operator_state *state,
@@ -281,7 +281,7 @@ void operator_save_submit(struct operator_save *save, const struct operator_stat
     save->state = *state;
     save->is_dirty = true;
     save->has_failed = false;
-    if (!work_is_busy(&save->work))
+    if (!child_job_is_busy(&save->work))
         r = start_write(save, now);
     if (r < 0)
         report_result(save, r, now);

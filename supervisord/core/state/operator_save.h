@@ -9,7 +9,7 @@
 #ifndef SUPERVISORD_CORE_STATE_OPERATOR_SAVE_H
 #define SUPERVISORD_CORE_STATE_OPERATOR_SAVE_H
 
-#include "base/os/work.h"
+#include "base/os/child_job.h"
 #include "supervisord/policy/operator.h"
 
 #define OPERATOR_SAVE_PATH_BYTES 256
@@ -17,7 +17,7 @@
 struct operator_save {
     struct loop *loop;
     char path[OPERATOR_SAVE_PATH_BYTES];
-    struct work work;
+    struct child_job work;
     bool is_dirty;   /* `state` has changed since the writing child process started. */
     bool has_failed; /* The last write failed, and on_done() has been called with the error. */
     struct loop_timer retry_timer;

@@ -13,7 +13,7 @@
 
 #include "base/ipc/channel.h"
 #include "base/monotime.h"
-#include "base/os/service.h"
+#include "base/os/systemd_notify.h"
 #include "supervisord/cluster/requests.h"
 #include "supervisord/core/state/maint_query.h"
 #include "supervisord/core/state/operator_save.h"
@@ -50,7 +50,7 @@ struct gc_coordinator;
 
 struct core {
     struct loop *loop;
-    struct service service;
+    struct systemd_notifier service;
     struct world world;
     struct facts facts;
     /* The allowlist file, in which root lists what regha-launcher may run. */

@@ -451,7 +451,7 @@ static const struct address *find_earlier_address(const struct settings *setting
  */
 static bool maybe_seen_before(struct settings_check *check, const struct address *address)
 {
-    const uint32_t hash = fnv32_add(FNV32_INIT, address->bytes, address_bytes(address));
+    const uint32_t hash = fnv32_add(FNV32_INIT, address->bytes, address_size_bytes(address));
     uint8_t *const byte = &check->seen_address_bits[hash / 8 % sizeof(check->seen_address_bits)];
     const uint8_t old_bits = *byte;
     *byte |= (uint8_t)(1u << hash % 8);
@@ -524,7 +524,7 @@ static void check_router(struct settings_check *check, size_t router_index)
 
     check_router_vrrp_rules(check, router_index);
     check_unique_name(check, routers->params.name, sizeof(*routers), router_index);
-    if (router->params.advert_interval_ns % NS_PER_CS != 0)
+    if (router->params.advert_interval_ns % NS_PER_CENTISECOND != 0)
         settings_check_add_finding(check, SETTINGS_FAULT_INTERVAL_STEP,
                                    &router->params.advert_interval_ns, NULL);
     if (router->params.transport == VRRP_TRANSPORT_UNICAST && check->settings->node_count == 1 &&

@@ -238,7 +238,7 @@ void settings_check_probe_keys(struct settings_check *check, const struct probe_
         settings_check_add_finding(check, SETTINGS_FAULT_NO_TLS, &probe->tls_verify, NULL);
 }
 
-static const enum settings_fault url_faults[URL_FAULT_COUNT] = {
+static const enum settings_fault url_faults[URL_ERROR_COUNT] = {
     [URL_NO_SCHEME] = SETTINGS_FAULT_URL_SCHEME_MISSING,
     [URL_UNKNOWN_SCHEME] = SETTINGS_FAULT_URL_SCHEME_MISSING,
     [URL_NO_HOST] = SETTINGS_FAULT_URL_HOST,
@@ -268,7 +268,7 @@ void settings_check_probe_url(struct settings_check *check, const struct probe_p
     const enum settings_fault own = type_specific_url_fault(probe);
 
     struct url url;
-    const enum url_fault fault = url_parse(probe->url, &url);
+    const enum url_error fault = url_parse(probe->url, &url);
 
     if (probe->url[0] == '\0')
         return;

@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/edit.h"
+#include "base/edit_distance.h"
 #include "supervisord/settings/check/check.h"
 #include "supervisord/settings/check/probe.h"
 #include "supervisord/settings/keys.h"
@@ -89,7 +89,7 @@ static void write_nearest_name(const char *names, size_t count, size_t stride, c
     const char *nearest = names;
 
     for (size_t i = 1; i < count; i++)
-        if (edit_distance(name, names + i * stride) < edit_distance(name, nearest))
+        if (edit_distance_compute(name, names + i * stride) < edit_distance_compute(name, nearest))
             nearest = names + i * stride;
     if (count > 0 && *nearest)
         fprintf(out, ", the nearest is \"%s\"", nearest);

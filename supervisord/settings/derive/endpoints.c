@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#include "base/texts.h"
+#include "base/string_list.h"
 #include "supervisord/distribution/registry_key.h"
 #include "supervisord/settings/derive/endpoint_rule.h"
 
@@ -186,8 +186,8 @@ static void check_redirects(const struct context *context)
         return;
     }
     context->registry->redirects_disabled =
-        texts_add(params->environment, &params->environment_bytes, sizeof(params->environment),
-                  DISABLE_REDIRECT_VARIABLE);
+        string_list_add(params->environment, &params->environment_bytes,
+                        sizeof(params->environment), DISABLE_REDIRECT_VARIABLE);
     if (!context->registry->redirects_disabled)
         derive_error(context->derive, context->registry->environment,
                      "leaves no room for " DISABLE_REDIRECT_VARIABLE);

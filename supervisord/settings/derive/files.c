@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "base/net/certificate.h"
-#include "base/texts.h"
+#include "base/string_list.h"
 
 #define DAY_S (24 * 3600)
 
@@ -25,7 +25,7 @@ static void warn_cert_expiry(struct derive *derive, const struct settings_regist
 static void warn_file_too_large(struct derive *derive, const struct settings_registry *registry,
                                 const char *path)
 {
-    if (!texts_contain(registry->local_files, registry->local_files_bytes, path))
+    if (!string_list_contains(registry->local_files, registry->local_files_bytes, path))
         derive_warn(derive, registry->params.config,
                     "%s is larger than the 1 MiB of a bundle: name it in local_files", path);
 }

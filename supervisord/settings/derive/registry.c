@@ -6,7 +6,7 @@
 
 #include <sodium.h>
 
-#include "base/texts.h"
+#include "base/string_list.h"
 
 #define SECRET_HEX_BYTES     (2 * DERIVE_KEY_BYTES + 1)
 #define SECRET_SUBKEY        1
@@ -108,10 +108,10 @@ static bool complete_command(struct derive *derive, struct settings_registry *re
                    : host->find_binary(host->owner, binary);
 
     if (is_default) {
-        (void)texts_add(params->argv, &params->argv_bytes, sizeof(params->argv), binary);
-        (void)texts_add(params->argv, &params->argv_bytes, sizeof(params->argv), "serve");
-        (void)texts_add(params->argv, &params->argv_bytes, sizeof(params->argv),
-                        REGISTRY_BUNDLE_CONFIG);
+        (void)string_list_add(params->argv, &params->argv_bytes, sizeof(params->argv), binary);
+        (void)string_list_add(params->argv, &params->argv_bytes, sizeof(params->argv), "serve");
+        (void)string_list_add(params->argv, &params->argv_bytes, sizeof(params->argv),
+                              REGISTRY_BUNDLE_CONFIG);
         derive_record_origin(derive, registry, "command",
                              r < 0 ? "Debian's package" : "what exists here");
     }
@@ -147,8 +147,8 @@ static void complete_files(struct derive *derive, struct settings_registry *regi
 
     for (size_t i = 0; i < facts->files_bytes; i += strlen(facts->files + i) + 1) {
         const char *path = facts->files + i;
-        if (texts_contain(registry->local_files, registry->local_files_bytes, path) ||
-            texts_add(params->files, &params->files_bytes, sizeof(params->files), path))
+        if (string_list_contains(registry->local_files, registry->local_files_bytes, path) ||
+            string_list_add(params->files, &params->files_bytes, sizeof(params->files), path))
             continue;
         derive_error(derive, params->config, "%s names too many files", params->config);
         return;
@@ -186,7 +186,7 @@ static void complete_environment(struct derive *derive, struct settings_registry
     memcpy(params->environment, registry->environment, registry->environment_bytes);
     params->environment_bytes = registry->environment_bytes;
     if (path[0] == '\0' ||
-        texts_add(params->files, &params->files_bytes, sizeof(params->files), path))
+        string_list_add(params->files, &params->files_bytes, sizeof(params->files), path))
         return;
     derive_error(derive, path, "is one file too many, must be one of fewer");
 }
@@ -244,8 +244,8 @@ static void complete_secret(struct derive *derive, struct settings_registry *reg
                                      derive->key);
     sodium_bin2hex(hex, sizeof(hex), secret, sizeof(secret));
     snprintf(variable, sizeof(variable), "REGISTRY_HTTP_SECRET=%s", hex);
-    registry->secret_derived = texts_add(params->environment, &params->environment_bytes,
-                                         sizeof(params->environment), variable);
+    registry->secret_derived = string_list_add(params->environment, &params->environment_bytes,
+                                               sizeof(params->environment), variable);
     if (!registry->secret_derived)
         derive_error(derive, registry->environment,
                      "leaves no room for the derived REGISTRY_HTTP_SECRET");

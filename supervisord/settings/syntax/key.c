@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "base/duration.h"
-#include "base/edit.h"
+#include "base/edit_distance.h"
 #include "base/integer.h"
 
 /*
@@ -80,7 +80,7 @@ static const struct key *find_nearest(const struct key *keys, const char *name)
     const struct key *nearest = keys;
 
     for (const struct key *key = keys; key->name; key++)
-        if (edit_distance(name, key->name) < edit_distance(name, nearest->name))
+        if (edit_distance_compute(name, key->name) < edit_distance_compute(name, nearest->name))
             nearest = key;
     return nearest;
 }
@@ -93,7 +93,7 @@ static size_t find_nearest_in_tree(const struct key *keys, const char *name, siz
                                    const char *prefix, char path[PREFIX_BYTES])
 {
     for (const struct key *key = keys; key->name; key++) {
-        const size_t key_distance = edit_distance(name, key->name);
+        const size_t key_distance = edit_distance_compute(name, key->name);
         char member_prefix[PREFIX_BYTES];
         if (key_distance < distance) {
             distance = key_distance;
@@ -112,7 +112,7 @@ void key_write_nearest(const struct key *keys, const struct key *root, const cha
     const size_t max_typos = strlen(name) / LETTERS_PER_TYPO;
     char path[PREFIX_BYTES] = "";
 
-    if (edit_distance(name, nearest->name) > max_typos)
+    if (edit_distance_compute(name, nearest->name) > max_typos)
         (void)find_nearest_in_tree(root, name, max_typos + 1, "", path);
     fprintf(out, "unknown%s, the nearest key is %s", *path ? " here" : "",
             *path ? path : nearest->name);

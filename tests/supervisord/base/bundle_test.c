@@ -20,16 +20,16 @@
     }
 
 static const struct bundle_item items[] = {
-    ITEM(BUNDLE_CONFIG, "", "version: 0.1\n\0x"),
-    ITEM(BUNDLE_FILE, "/etc/htpasswd", "user:hash"),
-    ITEM(BUNDLE_ABSENT, "/etc/none", ""),
-    ITEM(BUNDLE_DIR, "/etc/registry", ""),
-    ITEM(BUNDLE_ARGUMENT, "", "/usr/bin/registry"),
-    ITEM(BUNDLE_ARGUMENT, "", "serve"),
-    ITEM(BUNDLE_ARGUMENT, "", ""),
-    ITEM(BUNDLE_ARGUMENT, "", "{bundle}/registry.yml"),
-    ITEM(BUNDLE_ENVIRONMENT, "A", "1"),
-    ITEM(BUNDLE_ENVIRONMENT, "REGISTRY_HTTP_SECRET", ""),
+    ITEM(BUNDLE_ITEM_CONFIG_FILE, "", "version: 0.1\n\0x"),
+    ITEM(BUNDLE_ITEM_FILE, "/etc/htpasswd", "user:hash"),
+    ITEM(BUNDLE_ITEM_MISSING_FILE, "/etc/none", ""),
+    ITEM(BUNDLE_ITEM_DIRECTORY, "/etc/registry", ""),
+    ITEM(BUNDLE_ITEM_ARGUMENT, "", "/usr/bin/registry"),
+    ITEM(BUNDLE_ITEM_ARGUMENT, "", "serve"),
+    ITEM(BUNDLE_ITEM_ARGUMENT, "", ""),
+    ITEM(BUNDLE_ITEM_ARGUMENT, "", "{bundle}/registry.yml"),
+    ITEM(BUNDLE_ITEM_ENV_VARIABLE, "A", "1"),
+    ITEM(BUNDLE_ITEM_ENV_VARIABLE, "REGISTRY_HTTP_SECRET", ""),
 };
 
 #define COUNT ARRAY_SIZE(items)
@@ -71,7 +71,7 @@ static void test_round_trip(void **state)
     }
     assert_int_equal(encode(&decoded, reencoded, sizeof(reencoded)), length);
     assert_memory_equal(reencoded, bytes, length);
-    assert_int_equal(bundle_config(&decoded)->data_bytes, items[0].data_bytes);
+    assert_int_equal(bundle_get_config_file(&decoded)->data_bytes, items[0].data_bytes);
     for (size_t size = 0; size < length; size++)
         assert_int_equal(bundle_encode(&bundle, reencoded, size), -EMSGSIZE);
 }
@@ -101,22 +101,22 @@ static void test_rejects_non_canonical_items(void **state)
         size_t position;
         struct bundle_item item;
     } rows[] = {
-        {"a configuration comes first", 0, ITEM(BUNDLE_FILE, "/a", "")},
-        {"and has no name", 0, ITEM(BUNDLE_CONFIG, "/a", "")},
-        {"there is one of it", 1, ITEM(BUNDLE_CONFIG, "", "")},
-        {"a path is absolute", 1, ITEM(BUNDLE_FILE, "etc/htpasswd", "")},
-        {"files are in order", 1, ITEM(BUNDLE_FILE, "/var", "")},
-        {"each is there once", 1, ITEM(BUNDLE_FILE, "/etc/none", "")},
-        {"what is absent has no content", 2, ITEM(BUNDLE_ABSENT, "/etc/none", "x")},
-        {"nor has a folder", 3, ITEM(BUNDLE_DIR, "/etc/registry", "x")},
-        {"an argument has no name", 4, ITEM(BUNDLE_ARGUMENT, "a", "b")},
-        {"and no NUL", 4, ITEM(BUNDLE_ARGUMENT, "", "a\0b")},
-        {"a variable has a name", 8, ITEM(BUNDLE_ENVIRONMENT, "", "b")},
-        {"without =", 8, ITEM(BUNDLE_ENVIRONMENT, "A=B", "b")},
-        {"and no NUL in its value", 8, ITEM(BUNDLE_ENVIRONMENT, "A", "a\0b")},
-        {"variables are in order", 8, ITEM(BUNDLE_ENVIRONMENT, "S", "")},
-        {"each is there once, too", 8, ITEM(BUNDLE_ENVIRONMENT, "REGISTRY_HTTP_SECRET", "")},
-        {"a kind that there is not", 9, {(enum bundle_kind)7, "Z", "", 0}},
+        {"a configuration comes first", 0, ITEM(BUNDLE_ITEM_FILE, "/a", "")},
+        {"and has no name", 0, ITEM(BUNDLE_ITEM_CONFIG_FILE, "/a", "")},
+        {"there is one of it", 1, ITEM(BUNDLE_ITEM_CONFIG_FILE, "", "")},
+        {"a path is absolute", 1, ITEM(BUNDLE_ITEM_FILE, "etc/htpasswd", "")},
+        {"files are in order", 1, ITEM(BUNDLE_ITEM_FILE, "/var", "")},
+        {"each is there once", 1, ITEM(BUNDLE_ITEM_FILE, "/etc/none", "")},
+        {"what is absent has no content", 2, ITEM(BUNDLE_ITEM_MISSING_FILE, "/etc/none", "x")},
+        {"nor has a folder", 3, ITEM(BUNDLE_ITEM_DIRECTORY, "/etc/registry", "x")},
+        {"an argument has no name", 4, ITEM(BUNDLE_ITEM_ARGUMENT, "a", "b")},
+        {"and no NUL", 4, ITEM(BUNDLE_ITEM_ARGUMENT, "", "a\0b")},
+        {"a variable has a name", 8, ITEM(BUNDLE_ITEM_ENV_VARIABLE, "", "b")},
+        {"without =", 8, ITEM(BUNDLE_ITEM_ENV_VARIABLE, "A=B", "b")},
+        {"and no NUL in its value", 8, ITEM(BUNDLE_ITEM_ENV_VARIABLE, "A", "a\0b")},
+        {"variables are in order", 8, ITEM(BUNDLE_ITEM_ENV_VARIABLE, "S", "")},
+        {"each is there once, too", 8, ITEM(BUNDLE_ITEM_ENV_VARIABLE, "REGISTRY_HTTP_SECRET", "")},
+        {"a kind that there is not", 9, {(enum bundle_item_kind)7, "Z", "", 0}},
     };
     uint8_t bytes[1024];
 
@@ -128,7 +128,8 @@ static void test_rejects_non_canonical_items(void **state)
         if (bundle_encode(&bundle, bytes, sizeof(bytes)) != -EINVAL)
             fail_msg("%s", rows[i].description);
     }
-    const struct bundle config_only = {.count = 1, .items = {ITEM(BUNDLE_CONFIG, "", "")}};
+    const struct bundle config_only = {.count = 1,
+                                       .items = {ITEM(BUNDLE_ITEM_CONFIG_FILE, "", "")}};
     assert_false(bundle_is_canonical(&config_only));
 }
 

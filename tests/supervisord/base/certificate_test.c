@@ -60,7 +60,7 @@ static void test_parses_expiry_time(void **state)
 
     (void)state;
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
-        const int64_t expiry_s = certificate_expiry(rows[i].text, strlen(rows[i].text));
+        const int64_t expiry_s = certificate_read_expiry(rows[i].text, strlen(rows[i].text));
         if (expiry_s != rows[i].expiry_s)
             fail_msg("%s: %lld", rows[i].description, (long long)expiry_s);
     }
@@ -74,9 +74,9 @@ static void test_tolerates_truncated_certificate(void **state)
 {
     (void)state;
     for (size_t length = 0; length < sizeof(cert_until_2027); length++) {
-        const int64_t expiry_s = certificate_expiry(cert_until_2027, length);
+        const int64_t expiry_s = certificate_read_expiry(cert_until_2027, length);
         assert_true(expiry_s == 0 ||
-                    expiry_s == certificate_expiry(cert_until_2027, strlen(cert_until_2027)));
+                    expiry_s == certificate_read_expiry(cert_until_2027, strlen(cert_until_2027)));
     }
 }
 

@@ -157,7 +157,7 @@ static void open_server(struct fixture *fixture)
         .owner = fixture,
         .on_connected = handle_connected,
         .on_goals_received = handle_goals,
-        .closed = handle_closed,
+        .on_disconnected = handle_closed,
     };
     struct err err;
 
@@ -169,12 +169,12 @@ static void open_client(struct fixture *fixture, uid_t server_user)
 {
     const struct channel_client_params params = {
         .path = fixture->path,
-        .server_user = server_user,
+        .server_uid = server_user,
         .state_layouts = state_layouts,
         .owner = fixture,
-        .received = handle_state,
-        .ready = handle_ready,
-        .lost = handle_lost,
+        .on_state_received = handle_state,
+        .on_ready = handle_ready,
+        .on_disconnected = handle_lost,
     };
     struct err err;
 

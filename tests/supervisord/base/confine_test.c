@@ -137,7 +137,7 @@ static void root_drops_to_user_with_listed_caps(void **state)
                    .capabilities = {CAP_NET_RAW},
                    .capability_count = 1,
                    .optional_capabilities = {CAP_SYS_NICE},
-                   .optional_count = 1,
+                   .optional_capability_count = 1,
                    .group = GROUP},
     };
     struct child_state child_state;
@@ -203,7 +203,7 @@ static void non_root_keeps_ambient_capabilities(void **state)
                    .capabilities = {CAP_NET_RAW},
                    .capability_count = 1,
                    .optional_capabilities = {CAP_SYS_NICE},
-                   .optional_count = 1},
+                   .optional_capability_count = 1},
     };
     struct child_state child_state;
 

@@ -34,8 +34,8 @@ static void ids_match_hash_test_vectors(void **state)
 static void log_id_suffix_is_not_displayed(void **state)
 {
     (void)state;
-    assert_int_equal(event_id_text_bytes("new" LOG_ID("foobar")), 3);
-    assert_int_equal(event_id_text_bytes("foobar"), 6);
+    assert_int_equal(event_id_visible_message_length("new" LOG_ID("foobar")), 3);
+    assert_int_equal(event_id_visible_message_length("foobar"), 6);
 }
 
 int main(void)

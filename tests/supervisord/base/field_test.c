@@ -9,7 +9,7 @@
 
 #include <cmocka.h>
 
-#include "base/field.h"
+#include "base/journald_field.h"
 #include "base/macro.h"
 
 struct row {
@@ -44,11 +44,11 @@ static void converts_pairs_to_journal_fields(void **state)
     (void)state;
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
         const char *pairs = rows[i].pairs;
-        char fields[4 * FIELD_BYTES] = "";
-        char field[FIELD_BYTES];
+        char fields[4 * JOURNALD_FIELD_BYTES] = "";
+        char field[JOURNALD_FIELD_BYTES];
         size_t used = 0;
 
-        while (field_next(&pairs, field))
+        while (journald_field_next(&pairs, field))
             used += (size_t)snprintf(fields + used, sizeof(fields) - used, "%s", field);
         if (strcmp(fields, rows[i].fields) != 0)
             fail_msg("%s: \"%s\", want \"%s\"", rows[i].description, fields, rows[i].fields);
@@ -57,17 +57,17 @@ static void converts_pairs_to_journal_fields(void **state)
 
 static void truncated_value_keeps_its_newline(void **state)
 {
-    char pairs[2 * FIELD_BYTES] = "a=";
-    char field[FIELD_BYTES];
+    char pairs[2 * JOURNALD_FIELD_BYTES] = "a=";
+    char field[JOURNALD_FIELD_BYTES];
     const char *cursor = pairs;
 
     (void)state;
-    memset(pairs + 2, 'x', FIELD_BYTES);
-    pairs[2 + FIELD_BYTES] = '\0';
-    assert_true(field_next(&cursor, field));
-    assert_int_equal(strlen(field), FIELD_BYTES - 1);
-    assert_string_equal(field + FIELD_BYTES - 3, "x\n");
-    assert_false(field_next(&cursor, field));
+    memset(pairs + 2, 'x', JOURNALD_FIELD_BYTES);
+    pairs[2 + JOURNALD_FIELD_BYTES] = '\0';
+    assert_true(journald_field_next(&cursor, field));
+    assert_int_equal(strlen(field), JOURNALD_FIELD_BYTES - 1);
+    assert_string_equal(field + JOURNALD_FIELD_BYTES - 3, "x\n");
+    assert_false(journald_field_next(&cursor, field));
 }
 
 int main(void)

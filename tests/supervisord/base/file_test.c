@@ -85,7 +85,7 @@ static void expect_file(const char *path, const char *text, mode_t mode)
 static void test_replace(void **state)
 {
     char directory[] = "/tmp/regha-file-XXXXXX";
-    struct file_target target = {
+    struct file_replace_params target = {
         .path = "file", .mode = 0664, .flags = FILE_SYNC | FILE_SYNC_DIRECTORY};
     struct rlimit limit;
 

@@ -20,7 +20,7 @@ static struct monotime earliest_of(const struct loop_timer *timers)
     struct monotime earliest = MONOTIME_NEVER;
 
     for (size_t i = 0; i < TIMERS; i++)
-        if (timers[i].slot != HEAP_NO_SLOT && timers[i].deadline.ns < earliest.ns)
+        if (timers[i].heap_index != HEAP_NO_SLOT && timers[i].deadline.ns < earliest.ns)
             earliest = timers[i].deadline;
     return earliest;
 }
@@ -38,7 +38,7 @@ static void earliest_deadline_is_always_first(void **unused)
     for (size_t step = 0; step < STEPS; step++) {
         struct loop_timer *timer = &timers[rand() % TIMERS];
 
-        if (rand() % 4 == 0 && timer->slot != HEAP_NO_SLOT) {
+        if (rand() % 4 == 0 && timer->heap_index != HEAP_NO_SLOT) {
             heap_remove(&heap, timer);
         } else {
             timer->deadline = (struct monotime){rand() % DEADLINE_RANGE};

@@ -84,7 +84,7 @@ static void timers_run_in_deadline_order(void **unused)
         assert_true(rank > last);
         last = rank;
     }
-    assert_int_equal(loop_lag(fixture->loop)->count, TIMERS);
+    assert_int_equal(loop_get_timer_lag(fixture->loop)->count, TIMERS);
     fixture_free(fixture);
 }
 
@@ -115,7 +115,7 @@ static void io_runs_before_timers(void **unused)
 
     (void)unused;
     fixture->io = (struct loop_io){
-        .name = "pipe", .fd = fixture->pipe[0], .handle = handle_readable, .owner = fixture};
+        .name = "pipe", .fd = fixture->pipe[0], .handler = handle_readable, .owner = fixture};
     loop_io_start(fixture->loop, &fixture->io, LOOP_READ);
     assert_int_equal(write(fixture->pipe[1], "x", 1), 1);
     loop_timer_init(&fixture->timers[0], "stop", record_and_stop, fixture);
@@ -153,8 +153,10 @@ static void polls_io_again_before_late_timer(void **unused)
     struct fixture *fixture = fixture_new();
 
     (void)unused;
-    fixture->io = (struct loop_io){
-        .name = "pipe", .fd = fixture->pipe[0], .handle = handle_readable_slowly, .owner = fixture};
+    fixture->io = (struct loop_io){.name = "pipe",
+                                   .fd = fixture->pipe[0],
+                                   .handler = handle_readable_slowly,
+                                   .owner = fixture};
     loop_io_start(fixture->loop, &fixture->io, LOOP_READ);
     assert_int_equal(write(fixture->pipe[1], "x", 1), 1);
     loop_timer_init(&fixture->timers[0], "stop", record_and_stop, fixture);
@@ -221,7 +223,7 @@ static void signals_arrive_through_the_loop(void **unused)
     const int signals[] = {SIGUSR1, 0};
 
     (void)unused;
-    assert_int_equal(loop_signals(fixture->loop, signals, handle_signal, fixture), 0);
+    assert_int_equal(loop_watch_signals(fixture->loop, signals, handle_signal, fixture), 0);
     raise(SIGUSR1);
     loop_run(fixture->loop);
     assert_int_equal(fixture->signal, SIGUSR1);
@@ -249,10 +251,10 @@ static void a_slow_handler_is_counted_by_name(void **unused)
     loop_timer_set(fixture->loop, &fixture->timers[0], monotime_now());
     loop_run(fixture->loop);
     assert_true(loop_stalls(fixture->loop)->count >= 1);
-    assert_string_equal(loop_stalls(fixture->loop)->worst_name, "slow one");
-    assert_true(loop_stalls(fixture->loop)->worst_ns >= 2 * NS_PER_MS);
-    assert_true(loop_stalls(fixture->loop)->name_count >= 1);
-    assert_non_null(loop_stalls(fixture->loop)->by_name[0].name);
+    assert_string_equal(loop_stalls(fixture->loop)->longest_handler_name, "slow one");
+    assert_true(loop_stalls(fixture->loop)->longest_ns >= 2 * NS_PER_MS);
+    assert_true(loop_stalls(fixture->loop)->handler_count >= 1);
+    assert_non_null(loop_stalls(fixture->loop)->by_handler[0].name);
     fixture_free(fixture);
 }
 

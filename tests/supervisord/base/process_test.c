@@ -20,22 +20,22 @@
 
 static void reports_own_process_statistics(void **state)
 {
-    struct process_state current;
-    struct process_state later;
+    struct process_stats current;
+    struct process_stats later;
     struct loop *loop;
     struct err err;
 
     (void)state;
     assert_int_equal(loop_new(NS_PER_S, &loop, &err), 0);
-    process_state_read(loop, &current);
+    process_read_stats(loop, &current);
     assert_int_equal(current.pid, getpid());
     assert_in_range(current.resident_bytes, 256 * 1024, INT64_C(4) << 30);
     assert_string_equal(current.version, REGHA_VERSION);
-    assert_string_equal(current.worst_stall_name, "");
+    assert_string_equal(current.longest_stall_handler, "");
     /* The start time is in the past, but not by more than the test's maximum run time. */
     const int64_t age_ns = monotime_now().ns - current.started_ns;
     assert_in_range(age_ns + NS_PER_S, 0, 120 * NS_PER_S);
-    process_state_read(loop, &later);
+    process_read_stats(loop, &later);
     assert_int_equal(later.started_ns, current.started_ns);
     assert_true(later.cpu_ns >= current.cpu_ns);
     loop_free(loop);
@@ -43,16 +43,16 @@ static void reports_own_process_statistics(void **state)
 
 static void parses_stat_with_parentheses_in_name(void **state)
 {
-    struct process_state before;
-    struct process_state after;
+    struct process_stats before;
+    struct process_stats after;
     struct loop *loop;
     struct err err;
 
     (void)state;
     assert_int_equal(loop_new(NS_PER_S, &loop, &err), 0);
-    process_state_read(loop, &before);
+    process_read_stats(loop, &before);
     prctl(PR_SET_NAME, ") 1 (2");
-    process_state_read(loop, &after);
+    process_read_stats(loop, &after);
     assert_int_equal(after.started_ns, before.started_ns);
     loop_free(loop);
 }
@@ -72,25 +72,25 @@ static void raises_open_file_limit(void **state)
 
 static void state_survives_round_trip(void **state)
 {
-    struct process_state sent = {
+    struct process_stats sent = {
         .pid = 7,
         .started_ns = INT64_C(1) << 40,
-        .lag_counts = {1, 2, 3},
-        .lag_count = 6,
+        .timer_lag_buckets = {1, 2, 3},
+        .timer_lag_count = 6,
         .stall_count = 2,
         .stalled_callback_count = 1,
         .stalled_callbacks = {{"netlink", 2}},
-        .worst_stall_name = "watchdog",
+        .longest_stall_handler = "watchdog",
         .version = "1.2.3",
     };
-    struct process_state received;
-    uint8_t bytes[WIRE_MESSAGE_BYTES];
+    struct process_stats received;
+    uint8_t bytes[WIRE_MESSAGE_BYTES_MAX];
 
     (void)state;
-    const int length = wire_encode(&process_state_layout, &sent, bytes, sizeof(bytes));
+    const int length = wire_encode(&process_stats_layout, &sent, bytes, sizeof(bytes));
     assert_true(length > 0);
     assert_int_equal(
-        wire_decode(&process_state_layout, bytes, (size_t)length, &received, sizeof(received)), 0);
+        wire_decode(&process_stats_layout, bytes, (size_t)length, &received, sizeof(received)), 0);
     assert_memory_equal(&received, &sent, sizeof(sent));
 }
 

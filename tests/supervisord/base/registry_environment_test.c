@@ -35,7 +35,7 @@ static void validates_assignments(void **state)
     (void)state;
     for (size_t i = 0; i < ARRAY_SIZE(assignments); i++) {
         print_message("%s\n", assignments[i].text);
-        assert_int_equal(registry_environment_is_valid(assignments[i].text),
+        assert_int_equal(registry_environment_is_valid_variable(assignments[i].text),
                          assignments[i].is_valid);
     }
 }
@@ -69,7 +69,7 @@ static const struct {
      "FIRST=there"},
     {"replaced twice", "FIRST=there\nFIRST=again\n", 0, REGISTRY_ENVIRONMENT_DUPLICATE, 2, NULL},
     {"what only a start says", "REGISTRY_STORAGE_MAINTENANCE_READONLY={}\n", 0,
-     REGISTRY_ENVIRONMENT_RESERVED, 1, NULL},
+     REGISTRY_ENVIRONMENT_RESERVED_NAME, 1, NULL},
     {"a longer name is another one", "FIRST1=x\n", 0, REGISTRY_ENVIRONMENT_OK, 0,
      "FIRST=here|FIRST1=x"},
 };
@@ -116,12 +116,12 @@ static void limits_variable_count(void **state)
     size_t used = 0, line = 0;
 
     (void)state;
-    for (int i = 0; i <= REGISTRY_GOAL_STRINGS_MAX; i++)
+    for (int i = 0; i <= REGISTRY_STRING_LIST_MAX; i++)
         used += (size_t)snprintf(bytes + used, sizeof(bytes) - used, "A%d=\n", i);
     assert_int_equal(registry_environment_add_file(&environment, bytes, used, &line),
-                     REGISTRY_ENVIRONMENT_TOO_MANY);
-    assert_int_equal(line, REGISTRY_GOAL_STRINGS_MAX + 1);
-    assert_int_equal(environment.count, REGISTRY_GOAL_STRINGS_MAX);
+                     REGISTRY_ENVIRONMENT_TOO_MANY_VARIABLES);
+    assert_int_equal(line, REGISTRY_STRING_LIST_MAX + 1);
+    assert_int_equal(environment.count, REGISTRY_STRING_LIST_MAX);
 }
 
 /* Any variable with the OTEL_ prefix counts as a tracing setting. */

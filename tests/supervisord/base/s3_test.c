@@ -19,7 +19,7 @@
 static const struct s3_config example = {
     .region = "us-east-1",
     .bucket = "examplebucket",
-    .virtual_host = true,
+    .use_virtual_hosted_style = true,
     .access_key = "AKIAIOSFODNN7EXAMPLE",
     .secret_key = "wJalrXUtnFEMI/K7MDENG/bPxRfiCYEXAMPLEKEY",
 };
@@ -34,8 +34,8 @@ static const char *render(const struct s3_config *config, struct s3_request requ
     struct err err;
     char *url = err.text;
 
-    request.time_s = EXAMPLE_TIME_S;
-    if (s3_prepare(easy, config, &request, &headers, &err) == 0)
+    request.signing_time_s = EXAMPLE_TIME_S;
+    if (s3_prepare_request(easy, config, &request, &headers, &err) == 0)
         assert_int_equal(curl_easy_getinfo(easy, CURLINFO_EFFECTIVE_URL, &url), CURLE_OK);
     fprintf(out, "%s\n", url);
     for (const struct curl_slist *line = headers; line; line = line->next)
@@ -101,9 +101,9 @@ static void test_addresses_the_bucket_as_the_sdk_does(void **unused)
 
     (void)unused;
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
-        struct s3_config config = {.virtual_host = strchr(rows[i].flags, 'v'),
+        struct s3_config config = {.use_virtual_hosted_style = strchr(rows[i].flags, 'v'),
                                    .plain_http = strchr(rows[i].flags, 'p'),
-                                   .accelerate = strchr(rows[i].flags, 'a'),
+                                   .use_acceleration = strchr(rows[i].flags, 'a'),
                                    .dual_stack = strchr(rows[i].flags, 'd'),
                                    .fips = strchr(rows[i].flags, 'f')};
 
@@ -132,7 +132,7 @@ static void test_sends_the_write_headers_only_with_objects(void **unused)
     strcpy(config.storage_class, "NONE");
     expect(render(&config, put), "content-md5: kAFQmDzST7DWlj99KOF/cg==\n"); /* RFC 1321 */
     assert_null(strstr(render(&config, put), "x-amz-s"));
-    config.encrypt = true;
+    config.server_side_encryption = true;
     expect(render(&config, put), "x-amz-server-side-encryption: AES256\n");
     strcpy(config.kms_key_id, "key");
     strcpy(config.object_acl, "private");
@@ -223,7 +223,7 @@ static void test_keeps_the_proxy_password_out_of_errors(void **unused)
 
     (void)unused;
     curl_easy_setopt(easy, CURLOPT_ERRORBUFFER, detail);
-    assert_int_equal(s3_prepare(easy, &config, &request, &headers, &err), 0);
+    assert_int_equal(s3_prepare_request(easy, &config, &request, &headers, &err), 0);
     assert_int_equal(curl_easy_perform(easy), CURLE_COULDNT_RESOLVE_PROXY);
     assert_null(strstr(detail, "hidden"));
     curl_easy_cleanup(easy);

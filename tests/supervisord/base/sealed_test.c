@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "base/ipc/sealed.h"
+#include "base/ipc/sealed_memfd.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -21,12 +21,12 @@
 
 static void sealed_memfd_is_immutable(void **state)
 {
-    const int fd = sealed_new("text", 4);
+    const int fd = sealed_memfd_new("text", 4);
     char text[8];
 
     (void)state;
-    assert_true(sealed_is_valid(fd, 4));
-    assert_false(sealed_is_valid(fd, 3));
+    assert_true(sealed_memfd_is_valid(fd, 4));
+    assert_false(sealed_memfd_is_valid(fd, 3));
     assert_int_equal(pread(fd, text, sizeof(text), 0), 4);
     assert_memory_equal(text, "text", 4);
     assert_int_equal(pwrite(fd, "x", 1, 0), -1);
@@ -52,7 +52,7 @@ static void accepts_additional_seal(void **state)
 
     (void)state;
     assert_true(fcntl(fd, F_GET_SEALS) > ALL_SEALS);
-    assert_true(sealed_is_valid(fd, 4));
+    assert_true(sealed_memfd_is_valid(fd, 4));
     close(fd);
 }
 
@@ -64,19 +64,19 @@ static void each_seal_is_needed(void **state)
     for (size_t i = 0; i < ARRAY_SIZE(seals); i++) {
         const int fd = make_memfd(0, ALL_SEALS & ~seals[i]);
 
-        assert_false(sealed_is_valid(fd, 4));
+        assert_false(sealed_memfd_is_valid(fd, 4));
         close(fd);
     }
 }
 
 static void rejects_empty_and_non_memfd_files(void **state)
 {
-    const int empty = sealed_new("", 0), null = open("/dev/null", O_RDONLY | O_CLOEXEC);
+    const int empty = sealed_memfd_new("", 0), null = open("/dev/null", O_RDONLY | O_CLOEXEC);
 
     (void)state;
-    assert_false(sealed_is_valid(empty, 0));
-    assert_false(sealed_is_valid(null, 1));
-    assert_false(sealed_is_valid(-1, 1));
+    assert_false(sealed_memfd_is_valid(empty, 0));
+    assert_false(sealed_memfd_is_valid(null, 1));
+    assert_false(sealed_memfd_is_valid(-1, 1));
     close(empty);
     close(null);
 }
@@ -87,8 +87,8 @@ static void rejects_empty_and_non_memfd_files(void **state)
  */
 static void maps_read_only_and_private(void **state)
 {
-    const int fd = sealed_new("text", 4);
-    char *bytes = sealed_map(fd, 4);
+    const int fd = sealed_memfd_new("text", 4);
+    char *bytes = sealed_memfd_map(fd, 4);
     char line[512], mode[5] = "";
     FILE *const maps = fopen("/proc/self/maps", "re");
 
@@ -103,7 +103,7 @@ static void maps_read_only_and_private(void **state)
     assert_string_equal(mode, "r--p");
     assert_int_equal(munmap(bytes, 4), 0);
     close(fd);
-    assert_null(sealed_map(-1, 4));
+    assert_null(sealed_memfd_map(-1, 4));
 }
 
 int main(void)

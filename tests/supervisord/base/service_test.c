@@ -17,11 +17,11 @@
 
 #include <cmocka.h>
 
-#include "base/os/service.h"
+#include "base/os/systemd_notify.h"
 
 struct fixture {
     struct loop *loop;
-    struct service service;
+    struct systemd_notifier service;
     struct loop_timer stop_timer;
     int manager_fd;
     char text[512];
@@ -91,12 +91,12 @@ static void notifies_each_state_change(void **state)
 
     (void)state;
     fixture_open(&fixture, NULL);
-    service_start(&fixture.service, fixture.loop);
-    service_ready(&fixture.service);
+    systemd_notify_init(&fixture.service, fixture.loop);
+    systemd_notify_ready(&fixture.service);
     assert_string_equal(receive_notification(&fixture), "READY=1");
-    service_reloading(&fixture.service, (struct monotime){5000000});
+    systemd_notify_reloading(&fixture.service, (struct monotime){5000000});
     assert_string_equal(receive_notification(&fixture), "RELOADING=1\nMONOTONIC_USEC=5000");
-    service_stopping(&fixture.service);
+    systemd_notify_stopping(&fixture.service);
     assert_string_equal(receive_notification(&fixture), "STOPPING=1");
     assert_string_equal(receive_notification(&fixture), "");
     fixture_close(&fixture);
@@ -108,12 +108,12 @@ static void sends_status_only_on_change(void **state)
 
     (void)state;
     fixture_open(&fixture, NULL);
-    service_start(&fixture.service, fixture.loop);
-    service_status(&fixture.service, "active on %d", 2);
-    service_status(&fixture.service, "active on %d", 2);
+    systemd_notify_init(&fixture.service, fixture.loop);
+    systemd_notify_status(&fixture.service, "active on %d", 2);
+    systemd_notify_status(&fixture.service, "active on %d", 2);
     assert_string_equal(receive_notification(&fixture), "STATUS=active on 2");
     assert_string_equal(receive_notification(&fixture), "");
-    service_status(&fixture.service, "active on %d", 3);
+    systemd_notify_status(&fixture.service, "active on %d", 3);
     assert_string_equal(receive_notification(&fixture), "STATUS=active on 3");
     fixture_close(&fixture);
 }
@@ -125,8 +125,8 @@ static void pings_watchdog_three_times_per_period(void **state)
 
     (void)state;
     fixture_open(&fixture, "30000");
-    service_start(&fixture.service, fixture.loop);
-    assert_int_equal(fixture.service.watchdog_ns, 30 * NS_PER_MS);
+    systemd_notify_init(&fixture.service, fixture.loop);
+    assert_int_equal(fixture.service.watchdog_timeout_ns, 30 * NS_PER_MS);
     run_for(&fixture, 95 * NS_PER_MS);
     while (strcmp(receive_notification(&fixture), "WATCHDOG=1") == 0)
         count++;
@@ -141,8 +141,8 @@ static void without_a_watchdog_no_timer_runs(void **state)
 
     (void)state;
     fixture_open(&fixture, NULL);
-    service_start(&fixture.service, fixture.loop);
-    assert_true(fixture.service.watchdog.deadline.ns == MONOTIME_NEVER.ns);
+    systemd_notify_init(&fixture.service, fixture.loop);
+    assert_true(fixture.service.watchdog_timer.deadline.ns == MONOTIME_NEVER.ns);
     assert_string_equal(receive_notification(&fixture), "");
     fixture_close(&fixture);
 }
@@ -156,10 +156,10 @@ static void retries_later_if_socket_is_full(void **state)
 
     (void)state;
     fixture_open(&fixture, NULL);
-    service_start(&fixture.service, fixture.loop);
+    systemd_notify_init(&fixture.service, fixture.loop);
     for (int i = 0; i < 100000 && fixture.service.pending_notification[0] == '\0'; i++)
-        service_ready(&fixture.service);
-    service_stopping(&fixture.service);
+        systemd_notify_ready(&fixture.service);
+    systemd_notify_stopping(&fixture.service);
     assert_string_equal(fixture.service.pending_notification, "STOPPING=1");
     while (*receive_notification(&fixture) != '\0')
         ;
@@ -178,13 +178,13 @@ static void works_without_service_manager(void **state)
     (void)state;
     fixture_open(&fixture, NULL);
     unsetenv("NOTIFY_SOCKET");
-    service_start(&fixture.service, fixture.loop);
-    service_ready(&fixture.service);
-    service_status(&fixture.service, "alone");
+    systemd_notify_init(&fixture.service, fixture.loop);
+    systemd_notify_ready(&fixture.service);
+    systemd_notify_status(&fixture.service, "alone");
     setenv("NOTIFY_SOCKET", "/nowhere/at/all", 1);
-    service_stopping(&fixture.service);
+    systemd_notify_stopping(&fixture.service);
     setenv("NOTIFY_SOCKET", "no path", 1);
-    service_stopping(&fixture.service);
+    systemd_notify_stopping(&fixture.service);
     assert_string_equal(fixture.service.pending_notification, "");
     fixture_close(&fixture);
 }

@@ -14,7 +14,7 @@
 
 struct url_row {
     const char *text;
-    enum url_fault fault;
+    enum url_error fault;
     const char *scheme;
     const char *host;
     uint16_t port;
@@ -62,7 +62,7 @@ static void test_parses_valid_and_rejects_invalid_urls(void **state)
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
         const struct url_row *row = &rows[i];
         struct url url = {.port = 0};
-        const enum url_fault fault = url_parse(row->text, &url);
+        const enum url_error fault = url_parse(row->text, &url);
         if (fault != row->fault || strcmp(url.scheme, row->scheme) != 0 ||
             strcmp(url.host, row->host) != 0 || url.port != row->port ||
             url.has_path != row->has_path)

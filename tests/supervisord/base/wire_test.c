@@ -31,14 +31,14 @@ struct sample {
 
 static const struct wire_field sample_fields[] = {
     WIRE_BOOL(sample, flag),
-    WIRE_UPTO(sample, small, 9),
+    WIRE_BOUNDED_INT(sample, small, 9),
     WIRE_INT(sample, medium),
     WIRE_INT(sample, large),
     WIRE_INT(sample, signed_value),
     WIRE_TEXT(sample, text),
     WIRE_BYTES(sample, bytes),
     WIRE_ARRAY(sample, addresses, address_count, wire_address_fields),
-    WIRE_BLOCK(sample, block, block_bytes),
+    WIRE_VARIABLE_BYTES(sample, block, block_bytes),
     WIRE_END,
 };
 
@@ -69,7 +69,7 @@ static void message_survives_round_trip(void **unused)
 {
     const struct sample sample = sample_make();
     struct sample decoded;
-    uint8_t bytes[WIRE_MESSAGE_BYTES];
+    uint8_t bytes[WIRE_MESSAGE_BYTES_MAX];
     const int length = wire_encode(&sample_layout, &sample, bytes, sizeof(bytes));
 
     (void)unused;
@@ -84,7 +84,7 @@ static void every_truncation_is_refused(void **unused)
 {
     const struct sample sample = sample_make();
     struct sample decoded;
-    uint8_t bytes[WIRE_MESSAGE_BYTES];
+    uint8_t bytes[WIRE_MESSAGE_BYTES_MAX];
     const int length = wire_encode(&sample_layout, &sample, bytes, sizeof(bytes));
 
     (void)unused;
@@ -128,7 +128,7 @@ static void wrong_values_are_refused(void **unused)
 
     (void)unused;
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
-        uint8_t bytes[WIRE_MESSAGE_BYTES];
+        uint8_t bytes[WIRE_MESSAGE_BYTES_MAX];
         const int length = wire_encode(&sample_layout, &sample, bytes, sizeof(bytes));
         if (bytes[rows[i].offset] == rows[i].byte)
             fail_msg("%s: the row changes nothing", rows[i].description);
@@ -158,14 +158,14 @@ static const struct wire_field added_member_fields[] = {WIRE_INT(member, added),
 static const struct wire_field older_fields[] = {
     WIRE_INT(extensible, number),
     WIRE_ARRAY(extensible, members, member_count, member_fields),
-    WIRE_GROWS,
+    WIRE_END_EXTENSIBLE,
 };
 static const struct wire_field newer_fields[] = {
     WIRE_INT(extensible, number),
     WIRE_ARRAY(extensible, members, member_count, member_fields),
     WIRE_TEXT(extensible, added),
     WIRE_ARRAY(extensible, members, member_count, added_member_fields),
-    WIRE_GROWS,
+    WIRE_END_EXTENSIBLE,
 };
 static const struct wire_layout older_layout = {41, 1, sizeof(struct extensible), older_fields,
                                                 "older"};
@@ -177,7 +177,7 @@ static const struct extensible extensible = {7, 2, {{1, 1000}, {2, 2000}, {0, 0}
 static int encode_and_decode(const struct wire_layout *writer, const struct wire_layout *reader,
                              struct extensible *ret_decoded)
 {
-    uint8_t bytes[WIRE_MESSAGE_BYTES];
+    uint8_t bytes[WIRE_MESSAGE_BYTES_MAX];
     const int length = wire_encode(writer, &extensible, bytes, sizeof(bytes));
 
     assert_true(length > 0);
@@ -207,7 +207,7 @@ static void rejects_partial_field(void **unused)
 {
     /* End offsets of: header, number, members with count, text with length, members with count. */
     static const int field_ends[] = {4, 6, 9, 14, 19};
-    uint8_t bytes[WIRE_MESSAGE_BYTES];
+    uint8_t bytes[WIRE_MESSAGE_BYTES_MAX];
     const int length = wire_encode(&newer_layout, &extensible, bytes, sizeof(bytes));
     struct extensible decoded;
     size_t field = 0;
@@ -238,7 +238,7 @@ static void reports_unsupported_version(void **unused)
 static void encoder_rejects_invalid_values(void **unused)
 {
     struct sample sample = sample_make();
-    uint8_t bytes[WIRE_MESSAGE_BYTES];
+    uint8_t bytes[WIRE_MESSAGE_BYTES_MAX];
 
     (void)unused;
     sample.address_count = 3;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Tests worker processes that exit, that hang, and that are still running at shutdown. */
-#include "base/os/work.h"
+#include "base/os/child_job.h"
 
 #include <errno.h>
 #include <setjmp.h>
@@ -15,7 +15,7 @@
 
 struct fixture {
     struct loop *loop;
-    struct work work;
+    struct child_job work;
     int pipe_fds[2]; /* A pipe that the child writes to. */
     int calls, status;
 };
@@ -27,7 +27,7 @@ static void handle_done(void *argument, int status, struct monotime now)
     (void)now;
     fixture->calls++;
     fixture->status = status;
-    assert_false(work_is_busy(&fixture->work));
+    assert_false(child_job_is_busy(&fixture->work));
     loop_stop(fixture->loop, 0);
 }
 
@@ -60,19 +60,19 @@ static void start_work(struct fixture *fixture, int (*run)(void *argument), int6
     memset(fixture, 0, sizeof(*fixture));
     assert_int_equal(loop_new(NS_PER_S, &fixture->loop, &err), 0);
     assert_int_equal(pipe(fixture->pipe_fds), 0);
-    work_init(&fixture->work, fixture->loop, "test");
+    child_job_init(&fixture->work, fixture->loop, "test");
     fixture->work.run = run;
-    fixture->work.done = handle_done;
+    fixture->work.on_done = handle_done;
     fixture->work.argument = fixture;
-    fixture->work.limit_ns = limit_ns;
-    assert_int_equal(work_begin(&fixture->work, monotime_now()), 0);
-    assert_true(work_is_busy(&fixture->work));
+    fixture->work.timeout_ns = limit_ns;
+    assert_int_equal(child_job_start(&fixture->work, monotime_now()), 0);
+    assert_true(child_job_is_busy(&fixture->work));
 }
 
 static void fixture_close(struct fixture *fixture)
 {
-    work_fini(&fixture->work);
-    assert_false(work_is_busy(&fixture->work));
+    child_job_fini(&fixture->work);
+    assert_false(child_job_is_busy(&fixture->work));
     loop_free(fixture->loop);
     close(fixture->pipe_fds[0]);
     close(fixture->pipe_fds[1]);
@@ -89,7 +89,7 @@ static void reports_status_and_can_run_again(void **state)
         assert_int_equal(fixture.calls, round);
         assert_int_equal(fixture.status, 7);
         if (round == 1)
-            assert_int_equal(work_begin(&fixture.work, monotime_now()), 0);
+            assert_int_equal(child_job_start(&fixture.work, monotime_now()), 0);
     }
     fixture_close(&fixture);
     assert_int_equal(waitpid(-1, NULL, WNOHANG), -1);
@@ -115,7 +115,7 @@ static void fini_waits_only_for_unlimited_work(void **state)
     char byte = 0;
 
     (void)state;
-    start_work(&fixture, write_late, WORK_NO_LIMIT);
+    start_work(&fixture, write_late, CHILD_JOB_NO_TIMEOUT);
     const int read_fd = dup(fixture.pipe_fds[0]);
     fixture_close(&fixture);
     assert_int_equal(read(read_fd, &byte, 1), 1);
@@ -129,10 +129,10 @@ static void fini_waits_only_for_unlimited_work(void **state)
 
 static void fini_without_init_is_safe(void **state)
 {
-    struct work work = {.loop = NULL};
+    struct child_job work = {.loop = NULL};
 
     (void)state;
-    work_fini(&work);
+    child_job_fini(&work);
 }
 
 int main(void)

@@ -16,8 +16,9 @@ static struct bundle make_bundle(const char *config, const char *users)
 {
     struct bundle bundle = {0};
 
-    bundle_add(&bundle, &(struct bundle_item){BUNDLE_CONFIG, "", config, strlen(config)});
-    bundle_add(&bundle, &(struct bundle_item){BUNDLE_FILE, "/etc/users", users, strlen(users)});
+    bundle_add(&bundle, &(struct bundle_item){BUNDLE_ITEM_CONFIG_FILE, "", config, strlen(config)});
+    bundle_add(&bundle,
+               &(struct bundle_item){BUNDLE_ITEM_FILE, "/etc/users", users, strlen(users)});
     return bundle;
 }
 

@@ -17,7 +17,7 @@
 #include <cmocka.h>
 
 #include "base/bundle.h"
-#include "base/ipc/sealed.h"
+#include "base/ipc/sealed_memfd.h"
 #include "supervisord/bundle/agreement.h"
 #include "supervisord/bundle/bundles.h"
 #include "supervisord/bundle/message.h"
@@ -90,7 +90,8 @@ static int find_free_port(const struct address *address)
     socklen_t bytes = sizeof(ipv4);
     const int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
 
-    assert_int_equal(bind(fd, (struct sockaddr *)&own, address_to_socket(address, 0, 0, &own)), 0);
+    assert_int_equal(bind(fd, (struct sockaddr *)&own, address_to_sockaddr(address, 0, 0, &own)),
+                     0);
     assert_int_equal(getsockname(fd, (struct sockaddr *)&ipv4, &bytes), 0);
     close(fd);
     return ntohs(ipv4.sin_port);
@@ -229,15 +230,15 @@ static void await(struct fixture *fixture, const char *what,
 static void capture(struct fixture *fixture, int node_index, const char *text)
 {
     struct bundle bundle = {.count = 0};
-    const struct bundle_item config = {BUNDLE_CONFIG, "", text, strlen(text)};
-    const struct bundle_item argument = {BUNDLE_ARGUMENT, "", "registry", 8};
+    const struct bundle_item config = {BUNDLE_ITEM_CONFIG_FILE, "", text, strlen(text)};
+    const struct bundle_item argument = {BUNDLE_ITEM_ARGUMENT, "", "registry", 8};
     uint8_t bytes[512];
 
     assert_true(bundle_add(&bundle, &config) && bundle_add(&bundle, &argument));
     const int64_t length = bundle_encode(&bundle, bytes, sizeof(bytes));
     assert_true(length > 0);
     const struct registry_bundle capture = {.bundle_bytes = (uint32_t)length};
-    const int fd = sealed_new(bytes, (size_t)length);
+    const int fd = sealed_memfd_new(bytes, (size_t)length);
     assert_true(fd >= 0);
     bundles_handle_capture(&fixture->nodes[node_index].world_registry, &capture, fd);
     close(fd);
@@ -253,7 +254,7 @@ static int set_up(void **state)
     assert_non_null(mkdtemp(fixture->root));
     assert_int_equal(loop_new(NS_PER_S, &fixture->loop, &err), 0);
     loop_timer_init(&fixture->step, "step", handle_step, fixture);
-    loop_set_pass_end(fixture->loop, handle_pass_end, fixture);
+    loop_set_iteration_end_callback(fixture->loop, handle_pass_end, fixture);
     for (int i = 0; i < NODES; i++) {
         init_node(fixture, i);
         start_node(fixture, i);

@@ -103,7 +103,7 @@ static int find_free_port(void)
     const struct address first = loopback_address(1);
     const int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
 
-    assert_int_equal(bind(fd, (struct sockaddr *)&own, address_to_socket(&first, 0, 0, &own)), 0);
+    assert_int_equal(bind(fd, (struct sockaddr *)&own, address_to_sockaddr(&first, 0, 0, &own)), 0);
     assert_int_equal(getsockname(fd, (struct sockaddr *)&ipv4, &bytes), 0);
     close(fd);
     return ntohs(ipv4.sin_port);
@@ -270,7 +270,7 @@ static void detects_major_version_mismatch(void **unused)
 
     (void)unused;
     assert_int_equal(bind(listen_fd, (struct sockaddr *)&own,
-                          address_to_socket(&third, (uint16_t)fixture->port, 0, &own)),
+                          address_to_sockaddr(&third, (uint16_t)fixture->port, 0, &own)),
                      0);
     assert_int_equal(listen(listen_fd, 1), 0);
     const pid_t child = fork();
@@ -310,9 +310,9 @@ static int connect_from(const struct fixture *fixture, int last_octet)
     struct sockaddr_storage own, other;
     const int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
 
-    assert_int_equal(bind(fd, (struct sockaddr *)&own, address_to_socket(&from, 0, 0, &own)), 0);
+    assert_int_equal(bind(fd, (struct sockaddr *)&own, address_to_sockaddr(&from, 0, 0, &own)), 0);
     assert_int_equal(connect(fd, (struct sockaddr *)&other,
-                             address_to_socket(&to, (uint16_t)fixture->port, 0, &other)),
+                             address_to_sockaddr(&to, (uint16_t)fixture->port, 0, &other)),
                      0);
     return fd;
 }

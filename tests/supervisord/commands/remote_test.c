@@ -62,7 +62,8 @@ static int find_free_port(const struct address *address)
     socklen_t bytes = sizeof(ipv4);
     const int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
 
-    assert_int_equal(bind(fd, (struct sockaddr *)&own, address_to_socket(address, 0, 0, &own)), 0);
+    assert_int_equal(bind(fd, (struct sockaddr *)&own, address_to_sockaddr(address, 0, 0, &own)),
+                     0);
     assert_int_equal(getsockname(fd, (struct sockaddr *)&ipv4, &bytes), 0);
     close(fd);
     return ntohs(ipv4.sin_port);

@@ -101,7 +101,7 @@ static int connect_to(const char *host)
     struct sockaddr_in ipv4 = {.sin_family = AF_INET, .sin_port = htons(port)};
     const int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
 
-    ipv4.sin_addr = address_ipv4(&address);
+    ipv4.sin_addr = address_to_in_addr(&address);
     assert_true(fd >= 0);
     assert_int_equal(connect(fd, (const struct sockaddr *)&ipv4, sizeof(ipv4)), 0);
     return fd;

@@ -193,7 +193,7 @@ DEFINE_CHANGE(lost_vrrp, fixture.world.processes[WORLD_PROCESS_VRRP].connected =
 DEFINE_CHANGE(restarted, LAUNCHER.restarts++)
 DEFINE_CHANGE(cpu, LAUNCHER.state.cpu_ns += 1000)
 DEFINE_CHANGE(resident, LAUNCHER.state.resident_bytes++)
-DEFINE_CHANGE(lag, LAUNCHER.state.lag_count++)
+DEFINE_CHANGE(lag, LAUNCHER.state.timer_lag_count++)
 DEFINE_CHANGE(stalled, LAUNCHER.state.stall_count++)
 DEFINE_CHANGE(stalled_callback,
               fixture.world.processes[WORLD_PROCESS_NET].state.stalled_callbacks[0].count++)

@@ -85,7 +85,7 @@ static void fixture_init(struct fixture *fixture, const char *answer)
         getsockname(fixture->listener, (struct sockaddr *)&own, &(socklen_t){sizeof(own)}), 0);
     assert_int_equal(listen(fixture->listener, 8), 0);
     fixture->accept_io = (struct loop_io){
-        .name = "accept", .fd = fixture->listener, .handle = handle_accept, .owner = fixture};
+        .name = "accept", .fd = fixture->listener, .handler = handle_accept, .owner = fixture};
     assert_int_equal(loop_io_start(fixture->loop, &fixture->accept_io, LOOP_READ), 0);
     fixture->prober.loop = fixture->loop;
     fixture->prober.address = address_from_ipv4(own.sin_addr);

@@ -192,9 +192,9 @@ static void run_on_bucket(const char *config, const char *bucket, const char *ov
                                 bucket);
     const struct bundle bundle = {
         3,
-        {{BUNDLE_CONFIG, "", yaml, (size_t)length},
-         {BUNDLE_ARGUMENT, "", "/none", strlen("/none")},
-         {BUNDLE_ENVIRONMENT, "REGISTRY_STORAGE_S3_BUCKET", override, strlen(override)}}};
+        {{BUNDLE_ITEM_CONFIG_FILE, "", yaml, (size_t)length},
+         {BUNDLE_ITEM_ARGUMENT, "", "/none", strlen("/none")},
+         {BUNDLE_ITEM_ENV_VARIABLE, "REGISTRY_STORAGE_S3_BUCKET", override, strlen(override)}}};
     const int64_t encoded = bundle_encode(&bundle, bytes, sizeof(bytes));
 
     assert_true(encoded > 0);

@@ -128,11 +128,11 @@ static void open_client(struct fixture *fixture, enum world_process_kind kind, c
 {
     const struct channel_client_params params = {
         .path = path,
-        .server_user = geteuid(),
+        .server_uid = geteuid(),
         .state_layouts = reports_launcher_message_layouts,
         .owner = fixture,
-        .received = handle_received,
-        .ready = handle_ready,
+        .on_state_received = handle_received,
+        .on_ready = handle_ready,
     };
     struct err err;
 
@@ -178,7 +178,7 @@ static int setup(void **ret_fixture)
     loop_timer_init(&fixture->timeout_timer, "give up", handle_timeout, fixture);
     loop_timer_set(fixture->loop, &fixture->timeout_timer,
                    monotime_add(monotime_now(), TIMEOUT_NS));
-    loop_set_pass_end(fixture->loop, handle_pass_end, fixture);
+    loop_set_iteration_end_callback(fixture->loop, handle_pass_end, fixture);
     fixture->router.is_reported = true;
     fixture->router.status.state = VRRP_ACTIVE;
     fixture->router.is_decided = true;

@@ -81,15 +81,15 @@ static void unknown_version_is_reported_only_if_it_matters(void **unused)
 {
     (void)unused;
     resolve(S3(NAMED), NULL, 0);
-    assert_true(!storage.ambiguous_setting && !storage.s3.virtual_host);
+    assert_true(!storage.ambiguous_setting && !storage.s3.use_virtual_hosted_style);
     resolve(S3(NAMED), NULL, 3);
-    assert_true(!storage.ambiguous_setting && storage.s3.virtual_host);
+    assert_true(!storage.ambiguous_setting && storage.s3.use_virtual_hosted_style);
     resolve(S3(NAMED), NULL, 2);
-    assert_true(!storage.ambiguous_setting && !storage.s3.virtual_host);
+    assert_true(!storage.ambiguous_setting && !storage.s3.use_virtual_hosted_style);
     resolve(S3(NAMED "forcepathstyle: true"), NULL, 0);
     assert_null(storage.ambiguous_setting);
     resolve(S3("regionendpoint: 'http://192.0.2.1'"), NULL, 0);
-    assert_true(!storage.ambiguous_setting && !storage.s3.virtual_host);
+    assert_true(!storage.ambiguous_setting && !storage.s3.use_virtual_hosted_style);
     resolve(S3("skipverify: true"), ENV("https_proxy=proxy:3128"), 0);
     assert_non_null(strstr(storage.ambiguous_setting, "skipverify"));
 }

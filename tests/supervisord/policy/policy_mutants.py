@@ -33,7 +33,7 @@ MUTANTS = (
      "if (policy == ROLE_ON_STORAGE_FAILURE_KEEP ||\n        !has_readonly_delay_elapsed(inputs, since, now, ret_next_check))",
      "if (policy == ROLE_ON_STORAGE_FAILURE_KEEP)", "read-only only"),
     ("reads that have just come back count as working", "role_store.c",
-     "monotime_later(write_health.since, read_health.since)", "write_health.since", "read-only only"),
+     "monotime_max(write_health.since, read_health.since)", "write_health.since", "read-only only"),
     ("read-write at once", "role_store.c",
      "!write_health.is_up || !memory->readonly ||\n        !has_readonly_delay_elapsed(inputs, write_health.since, now, ret_next_check)",
      "!write_health.is_up || !memory->readonly", "back only"),

@@ -55,8 +55,8 @@ int __wrap_getifaddrs(struct ifaddrs **ret_list)
         mask = address_from_bytes(address.family, (uint8_t[ADDRESS_IPV6_BYTES]){0});
         for (unsigned bit = 0; bit < rows[i].prefix_bits; bit++)
             mask.bytes[bit / 8] |= (uint8_t)(0x80 >> bit % 8);
-        (void)address_to_socket(&address, 0, 0, &addresses[i]);
-        (void)address_to_socket(&mask, 0, 0, &masks[i]);
+        (void)address_to_sockaddr(&address, 0, 0, &addresses[i]);
+        (void)address_to_sockaddr(&mask, 0, 0, &masks[i]);
         entries[i] = (struct ifaddrs){.ifa_next = last,
                                       .ifa_name = (char *)(uintptr_t)rows[i].interface,
                                       .ifa_addr = (struct sockaddr *)&addresses[i],

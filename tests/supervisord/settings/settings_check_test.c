@@ -78,7 +78,7 @@ static void init_valid_settings(struct fixture *fixture)
         struct vrrp_params *params = &fixture->routers[i].params;
         params->name[0] = (char)('a' + i);
         params->vrid = (uint8_t)(i + 1);
-        params->advert_interval_ns = NS_PER_CS;
+        params->advert_interval_ns = NS_PER_CENTISECOND;
         params->address_count = 1;
         params->addresses[0] = ipv4((uint8_t)(100 + i));
         params->foreign_count = 1;
@@ -353,7 +353,7 @@ static void duplicate_priority(struct fixture *fixture)
 
 static void interval_not_in_centiseconds(struct fixture *fixture)
 {
-    fixture->routers[0].params.advert_interval_ns = NS_PER_CS + NS_PER_MS;
+    fixture->routers[0].params.advert_interval_ns = NS_PER_CENTISECOND + NS_PER_MS;
 }
 
 static void short_guard(struct fixture *fixture)

@@ -30,7 +30,7 @@ static char output[SETUP_CONFIG_BYTES];
 
 static const char *render_registry_config(const struct setup_answers *answers)
 {
-    struct strbuf text = strbuf_from(output, sizeof(output));
+    struct strbuf text = strbuf_from_buffer(output, sizeof(output));
 
     setup_config_format_registry(answers, &text);
     assert_false(text.truncated);
@@ -116,7 +116,7 @@ static void test_finds_yaml_value_by_key(void **state)
 static void test_prints_join_and_client_instructions(void **state)
 {
     struct setup_answers answers = sample_answers;
-    struct strbuf text = strbuf_from(output, sizeof(output));
+    struct strbuf text = strbuf_from_buffer(output, sizeof(output));
 
     (void)state;
     setup_config_add_join_instructions(&answers, 2, "/run/join", "",
@@ -128,11 +128,11 @@ static void test_prints_join_and_client_instructions(void **state)
     setup_config_add_client_instructions(&answers, false, &text);
     assert_non_null(strstr(output, "\"insecure-registries\": [ \"10.0.0.100:5000\" ]"));
     snprintf(answers.address, sizeof(answers.address), "%s", "fd00::100");
-    text = strbuf_from(output, sizeof(output));
+    text = strbuf_from_buffer(output, sizeof(output));
     setup_config_add_client_instructions(&answers, true, &text);
     assert_null(strstr(output, "insecure"));
     assert_non_null(strstr(output, "docker pull [fd00::100]:5000/library/debian"));
-    text = strbuf_from(output, 8);
+    text = strbuf_from_buffer(output, 8);
     strbuf_add_all(&text, "seven b", "x", NULL);
     assert_true(text.truncated);
     assert_string_equal(output, "seven b");

@@ -39,13 +39,13 @@ static void segments_match_reference_bytes(void **state)
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
         struct kernel_challenge_connection path = {.target_port = rows[i].client_port,
                                                    .peer_port = rows[i].peer_port};
-        uint8_t bytes[SEGMENT_BYTES];
+        uint8_t bytes[TCP_SEGMENT_ENCODED_BYTES_MAX];
 
         print_message("%s\n", rows[i].description);
         assert_int_equal(address_parse(rows[i].client, &path.target), 0);
         assert_int_equal(address_parse(rows[i].peer, &path.peer), 0);
         const struct segment segment = kernel_challenge_segment(&path);
-        assert_int_equal(segment_write(&segment, bytes), rows[i].length);
+        assert_int_equal(tcp_segment_encode(&segment, bytes), rows[i].length);
         assert_memory_equal(bytes, rows[i].bytes, rows[i].length);
     }
 }

@@ -45,7 +45,7 @@ static void goal_and_status_survive_round_trip(void **unused)
         .serial = 7, .is_installed = true, .error = 95, .unacked_connections = 3};
     struct kernel_hold_goal decoded_goal;
     struct kernel_hold_status decoded_status;
-    uint8_t bytes[WIRE_MESSAGE_BYTES];
+    uint8_t bytes[WIRE_MESSAGE_BYTES_MAX];
 
     (void)unused;
     assert_int_equal(address_parse("192.0.2.100/32", &goal.endpoints[0].address), 0);

@@ -39,7 +39,7 @@ static void goal_survives_round_trip(void **state)
 {
     const struct kernel_goal goal = full_goal();
     struct kernel_goal decoded;
-    uint8_t bytes[WIRE_MESSAGE_BYTES];
+    uint8_t bytes[WIRE_MESSAGE_BYTES_MAX];
     const int length = wire_encode(&kernel_message_goal, &goal, bytes, sizeof(bytes));
 
     (void)state;
@@ -70,7 +70,7 @@ static void status_survives_round_trip(void **state)
         .changed_ns = INT64_MAX,
     };
     struct kernel_status decoded;
-    uint8_t bytes[WIRE_MESSAGE_BYTES];
+    uint8_t bytes[WIRE_MESSAGE_BYTES_MAX];
 
     (void)state;
     for (uint8_t i = 0; i < status.address_count; i++)
@@ -99,7 +99,7 @@ static void link_survives_round_trip(void **state)
         .ipv4 = ipv4(1),
     };
     struct kernel_link decoded;
-    uint8_t bytes[WIRE_MESSAGE_BYTES];
+    uint8_t bytes[WIRE_MESSAGE_BYTES_MAX];
     const int length = wire_encode(&kernel_message_link, &link, bytes, sizeof(bytes));
 
     (void)state;
@@ -118,7 +118,7 @@ static void rejects_truncated_message(void **state)
 {
     const struct kernel_goal goal = full_goal();
     struct kernel_goal decoded;
-    uint8_t bytes[WIRE_MESSAGE_BYTES];
+    uint8_t bytes[WIRE_MESSAGE_BYTES_MAX];
     const int length = wire_encode(&kernel_message_goal, &goal, bytes, sizeof(bytes));
 
     (void)state;
@@ -131,7 +131,7 @@ static void rejects_truncated_message(void **state)
 static void rejects_out_of_range_values(void **state)
 {
     struct kernel_goal goal = full_goal();
-    uint8_t bytes[WIRE_MESSAGE_BYTES];
+    uint8_t bytes[WIRE_MESSAGE_BYTES_MAX];
 
     (void)state;
     goal.address_count = KERNEL_ADDRESSES_MAX + 1;
@@ -151,7 +151,7 @@ static void rejects_mismatched_array_counts(void **state)
 {
     const size_t second_count_offset = WIRE_HEADER_BYTES + 2 + 1 + 2 + 1 + 3 + 1 + 3 * 18;
     struct kernel_status status = {.name = "r", .interface = "i", .address_count = 3}, decoded;
-    uint8_t bytes[WIRE_MESSAGE_BYTES];
+    uint8_t bytes[WIRE_MESSAGE_BYTES_MAX];
     int length = wire_encode(&kernel_message_status, &status, bytes, sizeof(bytes));
 
     (void)state;

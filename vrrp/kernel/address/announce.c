@@ -43,7 +43,7 @@ int kernel_announce_open(struct kernel_announce *announce, struct err *err)
     /* With protocol 0 the socket receives nothing. */
     announce->fd = socket(AF_PACKET, SOCK_RAW | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
     if (announce->fd < 0)
-        return err_errno(err, "cannot open a packet socket for announcements");
+        return err_set_from_errno(err, "cannot open a packet socket for announcements");
     return 0;
 }
 
@@ -197,7 +197,7 @@ static void announce_if_due(struct batch *batch, uint32_t desired_index)
     }
     if (kernel_pace_try_send(schedule, limits, batch->now))
         write_packet(batch, desired_index, link);
-    batch->next = monotime_earlier(batch->next, kernel_pace_next_time(schedule, limits));
+    batch->next = monotime_min(batch->next, kernel_pace_next_time(schedule, limits));
 }
 
 static struct monotime send_due_announcements(struct kernel_announce *announce,
@@ -214,7 +214,7 @@ static struct monotime send_due_announcements(struct kernel_announce *announce,
         send_batch(&batch);
     const struct monotime earliest_call =
         monotime_add(now, is_initial ? FIRST_CALL_INTERVAL_NS : REPEAT_CALL_INTERVAL_NS);
-    return monotime_later(batch.next, earliest_call);
+    return monotime_max(batch.next, earliest_call);
 }
 
 struct monotime kernel_announce_first(struct kernel_announce *announce, struct kernel_state *state,
@@ -228,5 +228,5 @@ struct monotime kernel_announce_all(struct kernel_announce *announce, struct ker
 {
     const struct monotime next_initial_at = send_due_announcements(announce, state, true, now);
 
-    return monotime_earlier(next_initial_at, send_due_announcements(announce, state, false, now));
+    return monotime_min(next_initial_at, send_due_announcements(announce, state, false, now));
 }

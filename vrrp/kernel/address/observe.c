@@ -147,9 +147,9 @@ static bool read_address(struct nlattr *const attributes[], struct address *addr
     const struct nlattr *attribute =
         attributes[IFA_LOCAL] != NULL ? attributes[IFA_LOCAL] : attributes[IFA_ADDRESS];
 
-    if (attribute == NULL || nla_len(attribute) != (int)address_bytes(address))
+    if (attribute == NULL || nla_len(attribute) != (int)address_size_bytes(address))
         return false;
-    memcpy(address->bytes, nla_data(attribute), address_bytes(address));
+    memcpy(address->bytes, nla_data(attribute), address_size_bytes(address));
     return true;
 }
 
@@ -349,7 +349,7 @@ static int subscribe(struct kernel_observe *observe, struct err *err)
     observe->io = (struct loop_io){
         .name = "netlink events",
         .fd = kernel_netlink_fd(observe->socket),
-        .handle = handle_readable,
+        .handler = handle_readable,
         .owner = observe,
     };
     const int r = loop_io_start(observe->loop, &observe->io, LOOP_READ);

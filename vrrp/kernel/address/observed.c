@@ -11,7 +11,8 @@
  */
 static size_t hash_address(uint32_t ifindex, const struct address *address)
 {
-    const uint64_t sum = fnv64_add(FNV64_INIT ^ ifindex, address->bytes, address_bytes(address));
+    const uint64_t sum =
+        fnv64_add(FNV64_INIT ^ ifindex, address->bytes, address_size_bytes(address));
 
     return (size_t)(sum ^ sum >> 32);
 }

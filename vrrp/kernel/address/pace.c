@@ -63,7 +63,7 @@ static struct monotime next_due_time(const struct kernel_pace *pace, struct mono
         return earliest_next;
 
     const struct monotime next = monotime_add(pace->started_at, bursts_ns[burst]);
-    return monotime_later(next, earliest_next);
+    return monotime_max(next, earliest_next);
 }
 
 bool kernel_pace_try_send(struct kernel_pace *pace, struct kernel_pace_limits *limits,
@@ -93,5 +93,5 @@ struct monotime kernel_pace_next_time(const struct kernel_pace *pace,
         pace->sent_count == 0
             ? next_token_time(&limits->first, NS_PER_S / KERNEL_PACE_FIRST_RATE)
             : next_token_time(&limits->repeat, NS_PER_S / KERNEL_PACE_REPEAT_RATE);
-    return monotime_later(token_at, pace->due_at);
+    return monotime_max(token_at, pace->due_at);
 }

@@ -42,7 +42,7 @@ struct output {
 
 static void schedule_next_call(struct output *output, struct monotime deadline)
 {
-    output->next = monotime_earlier(output->next, deadline);
+    output->next = monotime_min(output->next, deadline);
 }
 
 static bool is_guarded(const struct kernel_reconcile *reconcile, uint32_t desired_index)
@@ -357,8 +357,7 @@ size_t kernel_reconcile_diff(struct kernel_reconcile *reconcile, struct monotime
         reconcile_desired_addresses(reconcile, &output);
     reconcile->is_unchanged = false;
     reconcile_entries(reconcile, &output);
-    *ret_next =
-        is_orphaned ? MONOTIME_NEVER : monotime_earlier(output.next, reconcile->orphaned_at);
+    *ret_next = is_orphaned ? MONOTIME_NEVER : monotime_min(output.next, reconcile->orphaned_at);
     return output.count;
 }
 

@@ -100,7 +100,7 @@ int kernel_address_request_open(struct loop *loop,
     requester->io = (struct loop_io){
         .name = "netlink answers",
         .fd = kernel_netlink_fd(requester->socket),
-        .handle = handle_readable,
+        .handler = handle_readable,
         .owner = requester,
     };
     const int r = loop_io_start(loop, &requester->io, LOOP_READ);
@@ -145,7 +145,7 @@ static int append_lifetime_and_tag(struct nl_msg *message, const struct kernel_c
 {
     const struct address *address = &change->address;
     const bool ipv6 = address->family == AF_INET6;
-    const bool is_host_prefix = address->prefix_bits == 8 * address_bytes(address);
+    const bool is_host_prefix = address->prefix_bits == 8 * address_size_bytes(address);
     const uint32_t flags = (is_host_prefix ? IFA_F_NOPREFIXROUTE : 0U) | (ipv6 ? IFA_F_NODAD : 0U);
     const struct ifa_cacheinfo lifetime = {
         .ifa_prefered = ipv6 && is_host_prefix ? 0 : change->valid_s,
@@ -171,7 +171,7 @@ static int build_address_request(struct nl_msg *message, const struct kernel_cha
         .ifa_scope = RT_SCOPE_UNIVERSE,
         .ifa_index = change->ifindex,
     };
-    const int length = (int)address_bytes(&change->address);
+    const int length = (int)address_size_bytes(&change->address);
 
     if (nlmsg_put(message, port, sequence, is_removal ? RTM_DELADDR : RTM_NEWADDR, sizeof(header),
                   flags) == NULL)

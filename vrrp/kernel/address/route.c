@@ -39,7 +39,7 @@ int kernel_route_build_request(struct nl_msg *message, const struct kernel_chang
     const bool is_add = change->kind == KERNEL_CHANGE_ROUTE;
     const int flags = NLM_F_REQUEST | (sequence != 0 ? NLM_F_ACK : 0) |
                       (is_add ? NLM_F_CREATE | NLM_F_APPEND : 0);
-    const int length = (int)address_bytes(&change->address);
+    const int length = (int)address_size_bytes(&change->address);
 
     if (nlmsg_put(message, port, sequence, is_add ? RTM_NEWROUTE : RTM_DELROUTE,
                   sizeof(local_route), flags) == NULL)

@@ -32,7 +32,7 @@ struct kernel_breaker {
     struct loop *loop;
     struct kernel_nft *nft;
     struct nl_sock *query_socket; /* Netlink socket, used only to update nftables set elements. */
-    struct raw raw;
+    struct raw_sockets raw;
     struct kernel_breaker_goal goal;
     /* Per peer: when the nftables set element that blocks it expires. */
     struct monotime cut_until[KERNEL_BREAKER_PEERS_MAX];
@@ -287,7 +287,7 @@ static void schedule_expiry(struct kernel_breaker *breaker, struct monotime now)
 
     for (size_t i = 0; i < breaker->goal.peer_count; i++)
         if (!monotime_reached(breaker->cut_until[i], now))
-            earliest_expiry = monotime_earlier(earliest_expiry, breaker->cut_until[i]);
+            earliest_expiry = monotime_min(earliest_expiry, breaker->cut_until[i]);
     /* On -ENOMEM, the status is updated later. */
     (void)loop_timer_set(breaker->loop, &breaker->expiry_timer, earliest_expiry);
 }
@@ -494,7 +494,7 @@ int kernel_breaker_open(struct loop *loop, const struct kernel_breaker_params *p
     breaker->loop = loop;
     loop_timer_init(&breaker->expiry_timer, "breaker lapse", handle_expiry, breaker);
     loop_timer_init(&breaker->survey_timer, "breaker sockets", handle_survey, breaker);
-    raw_open(&breaker->raw);
+    raw_sockets_open(&breaker->raw);
     breaker->query_socket = kernel_nft_query_open(err);
     if (breaker->query_socket == NULL) {
         kernel_breaker_close(breaker);
@@ -512,7 +512,7 @@ void kernel_breaker_close(struct kernel_breaker *breaker)
     loop_timer_cancel(breaker->loop, &breaker->survey_timer);
     kernel_nft_close(breaker->nft);
     kernel_netlink_close(breaker->query_socket);
-    raw_close(&breaker->raw);
+    raw_sockets_close(&breaker->raw);
     free(breaker);
 }
 

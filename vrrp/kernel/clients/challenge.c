@@ -8,11 +8,11 @@ struct segment kernel_challenge_segment(const struct kernel_challenge_connection
         .to = connection->target,
         .from_port = connection->peer_port,
         .to_port = connection->target_port,
-        .flags = SEGMENT_SYN | SEGMENT_ACK,
+        .flags = TCP_SEGMENT_SYN | TCP_SEGMENT_ACK,
     };
 }
 
-size_t kernel_challenge_send(const struct raw *raw,
+size_t kernel_challenge_send(const struct raw_sockets *raw,
                              const struct kernel_challenge_connection connections[], size_t count,
                              int *ret_error)
 {
@@ -21,7 +21,7 @@ size_t kernel_challenge_send(const struct raw *raw,
     *ret_error = 0;
     for (size_t i = 0; i < count; i++) {
         const struct segment segment = kernel_challenge_segment(&connections[i]);
-        const int r = raw_send(raw, &segment, &segment.to);
+        const int r = raw_sockets_send(raw, &segment, &segment.to);
 
         if (r < 0)
             *ret_error = -r;

@@ -16,7 +16,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "base/net/raw.h"
+#include "base/net/raw_sockets.h"
 
 /*
  * A TCP connection to challenge. `target` receives the challenge segment, which has `peer` as its
@@ -30,7 +30,7 @@ struct kernel_challenge_connection {
 };
 
 /* Returns the number of segments sent. `*ret_error` is the errno of the last failure, or 0. */
-size_t kernel_challenge_send(const struct raw *raw,
+size_t kernel_challenge_send(const struct raw_sockets *raw,
                              const struct kernel_challenge_connection connections[], size_t count,
                              int *ret_error);
 

@@ -52,7 +52,7 @@ struct connection_list {
 struct kernel_stale_clients {
     struct loop *loop;
     const struct kernel_share_goals *shared_ports;
-    struct raw raw;
+    struct raw_sockets raw;
     struct address_move moves[ADDRESSES_MAX];
     size_t move_count;
     uint32_t sequence;
@@ -67,8 +67,9 @@ static int compare_by_address(const void *a, const void *b)
     const struct address *left = &((const struct address_move *)a)->address;
     const struct address *right = &((const struct address_move *)b)->address;
 
-    return left->family != right->family ? left->family - right->family
-                                         : memcmp(left->bytes, right->bytes, address_bytes(left));
+    return left->family != right->family
+               ? left->family - right->family
+               : memcmp(left->bytes, right->bytes, address_size_bytes(left));
 }
 
 /* Orders moves by address, and the moves of one address newest first. */
@@ -175,7 +176,7 @@ void kernel_stale_clients_record_move(struct kernel_stale_clients *clients,
         (struct address_move){*address, was_added, ++clients->sequence};
     clients->round_count = 0;
     (void)loop_timer_set(clients->loop, &clients->timer,
-                         monotime_earlier(clients->timer.deadline, due_at));
+                         monotime_min(clients->timer.deadline, due_at));
 }
 
 int kernel_stale_clients_open(struct loop *loop, const struct kernel_share_goals *shared_ports,
@@ -187,7 +188,7 @@ int kernel_stale_clients_open(struct loop *loop, const struct kernel_share_goals
         return err_set(err, ENOMEM, "no memory for clients of addresses that move");
     clients->loop = loop;
     clients->shared_ports = shared_ports;
-    raw_open(&clients->raw);
+    raw_sockets_open(&clients->raw);
     loop_timer_init(&clients->timer, "stale clients", handle_timer, clients);
     *ret_clients = clients;
     return 0;
@@ -215,6 +216,6 @@ void kernel_stale_clients_close(struct kernel_stale_clients *clients)
         return;
     loop_timer_cancel(clients->loop, &clients->timer);
     flush_challenges(clients);
-    raw_close(&clients->raw);
+    raw_sockets_close(&clients->raw);
     free(clients);
 }

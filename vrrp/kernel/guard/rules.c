@@ -259,7 +259,8 @@ static int compare_hosts(const struct guarded_address *left, const struct guarde
         return left->ifindex < right->ifindex ? -1 : 1;
     if (left->goal->family != right->goal->family)
         return left->goal->family < right->goal->family ? -1 : 1;
-    return memcmp(address->bytes, right->desired_address->address.bytes, address_bytes(address));
+    return memcmp(address->bytes, right->desired_address->address.bytes,
+                  address_size_bytes(address));
 }
 
 /* Sorts by interface and address. Duplicates stay in the order of their virtual routers. */

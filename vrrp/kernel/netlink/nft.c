@@ -255,7 +255,7 @@ static int subscribe(struct kernel_nft *nft, struct err *err)
     nft->io = (struct loop_io){
         .name = "nftables events",
         .fd = kernel_netlink_fd(nft->event_socket),
-        .handle = handle_readable,
+        .handler = handle_readable,
         .owner = nft,
     };
     const int r = loop_io_start(nft->loop, &nft->io, LOOP_READ);

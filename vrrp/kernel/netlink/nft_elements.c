@@ -26,7 +26,7 @@
 void kernel_nft_elements_set_key(struct kernel_nft_element *element, const struct address *address,
                                  uint16_t port)
 {
-    const size_t bytes = address_bytes(address);
+    const size_t bytes = address_size_bytes(address);
     const uint16_t port_be = htons(port);
 
     memset(element->key, 0, sizeof(element->key));

@@ -12,7 +12,7 @@
 
 #include "base/log.h"
 #include "base/net/address.h"
-#include "base/net/raw.h"
+#include "base/net/raw_sockets.h"
 #include "vrrp/kernel/address/route.h"
 #include "vrrp/kernel/clients/challenge.h"
 #include "vrrp/kernel/message.h"
@@ -65,7 +65,7 @@ static int request_rule(struct nl_sock *socket, int type, uint8_t family)
 static int request_route(struct nl_sock *socket, int type, const struct address *address,
                          uint32_t table)
 {
-    const size_t length = address_bytes(address);
+    const size_t length = address_size_bytes(address);
     struct rtmsg header = {.rtm_family = address->family,
                            .rtm_dst_len = (uint8_t)(8 * length),
                            .rtm_protocol = ROUTE_PROTOCOL,
@@ -150,7 +150,7 @@ static void sweep_route(void *owner, struct nlmsghdr *message)
     const struct nlattr *destination = nlmsg_find_attr(message, sizeof(*route), RTA_DST);
     struct address address = {.family = route->rtm_family};
 
-    if (destination == NULL || nla_len(destination) != (int)address_bytes(&address))
+    if (destination == NULL || nla_len(destination) != (int)address_size_bytes(&address))
         return;
     address = address_from_bytes(address.family, nla_data(destination));
     if (sweep->is_address_in_use(sweep->owner, &address)) {
@@ -219,7 +219,7 @@ static void parse_key(void *owner, const uint8_t *key, size_t key_bytes)
 {
     struct connection_list *connections = owner;
     const uint8_t family = connections->goal->addresses[0].family;
-    const size_t length = address_bytes(&connections->goal->addresses[0]);
+    const size_t length = address_size_bytes(&connections->goal->addresses[0]);
 
     if (key_bytes != 2 * (length + PORT_BYTES) || connections->count == CONNECTIONS_MAX)
         return;
@@ -260,7 +260,7 @@ static struct connection_list *list_connections(const struct kernel_share_table 
  */
 static size_t challenge_recorded_clients(const struct kernel_share_table *table,
                                          const struct kernel_share_goal *goal,
-                                         const struct raw *raw)
+                                         const struct raw_sockets *raw)
 {
     struct connection_list *clients = list_connections(table, goal, KERNEL_SHARE_RULES_CLIENT_SET);
     struct connection_list *senders = list_connections(table, goal, KERNEL_SHARE_RULES_SENDER_SET);
@@ -314,7 +314,7 @@ struct kernel_share {
     struct kernel_share_params params;
     struct loop *loop;
     struct nl_sock *query_socket, *route_socket;
-    struct raw raw;
+    struct raw_sockets raw;
     size_t count;
     struct kernel_share_binding bindings[KERNEL_SHARES_MAX];
     struct port ports[KERNEL_SHARES_MAX]; /* Parallel to `bindings`. */
@@ -339,7 +339,7 @@ static bool reaches_clients(const struct address *own_address, const struct kern
     for (size_t i = 0; i < goal->address_count; i++) {
         const struct address *address = &goal->addresses[i];
 
-        if (address->prefix_bits < 8 * address_bytes(address) &&
+        if (address->prefix_bits < 8 * address_size_bytes(address) &&
             !address_network_contains(own_address, address))
             return false;
     }
@@ -659,7 +659,7 @@ static struct port carry_over_port(struct kernel_share *share, const struct kern
             return port;
         (void)loop_timer_set(
             share->loop, &share->challenge_timer,
-            monotime_later(monotime_add(now, CHALLENGE_DELAY_NS), share->next_challenge_at));
+            monotime_max(monotime_add(now, CHALLENGE_DELAY_NS), share->next_challenge_at));
         return port;
     }
     return (struct port){.status.id = goal->id};
@@ -718,7 +718,7 @@ int kernel_share_open(struct loop *loop, const struct kernel_share_params *param
     share->loop = loop;
     loop_timer_init(&share->tick_timer, "shared ports", handle_tick, share);
     loop_timer_init(&share->challenge_timer, "clients of a lost node", handle_challenge, share);
-    raw_open(&share->raw);
+    raw_sockets_open(&share->raw);
     share->query_socket = kernel_nft_query_open(err);
     share->route_socket = kernel_netlink_open(NETLINK_ROUTE, KERNEL_NETLINK_DATAGRAM_BYTES, err);
     if (share->query_socket == NULL || share->route_socket == NULL) {
@@ -741,7 +741,7 @@ void kernel_share_close(struct kernel_share *share)
         for (unsigned kind = 0; kind < KERNEL_SHARE_RULES_KIND_COUNT; kind++)
             kernel_share_table_close(&share->tables[i][kind]);
     }
-    raw_close(&share->raw);
+    raw_sockets_close(&share->raw);
     kernel_netlink_close(share->query_socket);
     kernel_netlink_close(share->route_socket);
     free(share);

@@ -162,7 +162,7 @@ static size_t list_addresses(const struct kernel_share_rules *rules,
         for (size_t i = 0; i < goal->address_count; i++, count++) {
             elements[count] = (struct kernel_nft_element){
                 .set = KERNEL_SHARE_RULES_ADDRESS_SET,
-                .key_bytes = address_bytes(&goal->addresses[i]),
+                .key_bytes = address_size_bytes(&goal->addresses[i]),
                 .timeout_ms = KERNEL_SHARE_RULES_VALID_S * 1000,
             };
             memcpy(elements[count].key, goal->addresses[i].bytes, elements[count].key_bytes);

@@ -241,13 +241,13 @@ struct kernel_macvlan {
  */
 static int save_sysctls(struct kernel_macvlan *macvlan, struct err *err)
 {
-    const struct file_target target = {.path = macvlan->params.path, .mode = 0600};
+    const struct file_replace_params target = {.path = macvlan->params.path, .mode = 0600};
     const size_t length =
         kernel_saved_sysctls_format(&macvlan->saved_sysctls, macvlan->boot_id, macvlan->text);
 
     if (macvlan->saved_sysctls.count == 0) {
         if (unlink(macvlan->params.path) < 0 && errno != ENOENT)
-            return err_errno(err, "cannot remove %s", macvlan->params.path);
+            return err_set_from_errno(err, "cannot remove %s", macvlan->params.path);
         return 0;
     }
     const int r = file_replace(AT_FDCWD, &target, macvlan->text, length);
@@ -274,7 +274,7 @@ static int read_boot_id(char boot_id[BOOT_ID_BYTES], struct err *err)
 
     memset(boot_id, 0, BOOT_ID_BYTES);
     if (fd < 0 || read(fd, boot_id, BOOT_ID_BYTES - 1) <= 0)
-        return err_errno(err, "cannot read %s", BOOT_ID_PATH);
+        return err_set_from_errno(err, "cannot read %s", BOOT_ID_PATH);
     boot_id[strcspn(boot_id, "\n")] = '\0';
     return 0;
 }
@@ -622,8 +622,7 @@ static void reconcile_devices(struct kernel_macvlan *macvlan, const struct kerne
             reconcile_device(macvlan, state, &desired_goal->goal, &err) < 0)
             desired_goal->device_not_before = log_and_get_retry_time(macvlan, &err);
         if (!monotime_reached(desired_goal->device_not_before, macvlan->now))
-            macvlan->retry_at =
-                monotime_earlier(macvlan->retry_at, desired_goal->device_not_before);
+            macvlan->retry_at = monotime_min(macvlan->retry_at, desired_goal->device_not_before);
     }
 }
 
@@ -636,7 +635,7 @@ static void clean_up(struct kernel_macvlan *macvlan, const struct kernel_state *
          restore_unused_parents(macvlan, state, false, &err) < 0))
         macvlan->cleanup_not_before = log_and_get_retry_time(macvlan, &err);
     if (!monotime_reached(macvlan->cleanup_not_before, macvlan->now))
-        macvlan->retry_at = monotime_earlier(macvlan->retry_at, macvlan->cleanup_not_before);
+        macvlan->retry_at = monotime_min(macvlan->retry_at, macvlan->cleanup_not_before);
 }
 
 struct monotime kernel_macvlan_reconcile(struct kernel_macvlan *macvlan, struct monotime now)

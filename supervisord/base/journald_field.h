@@ -5,17 +5,17 @@
  * Pure: no I/O, clock or global state. Names follow systemd.journal-fields(7). Values keep the
  * escapes of log_quote(), so that none contains a line break.
  */
-#ifndef BASE_FIELD_H
-#define BASE_FIELD_H
+#ifndef SUPERVISORD_BASE_JOURNALD_FIELD_H
+#define SUPERVISORD_BASE_JOURNALD_FIELD_H
 
 #include <stdbool.h>
 
-#define FIELD_BYTES 512
+#define JOURNALD_FIELD_BYTES 512
 
 /*
  * Consumes the next pair from `*pairs` and writes it as "REGHA_NAME=value\n", truncated if
  * necessary. Returns false, with `text` unchanged, if no pair follows.
  */
-bool field_next(const char **pairs, char text[FIELD_BYTES]);
+bool journald_field_next(const char **pairs, char text[JOURNALD_FIELD_BYTES]);
 
 #endif

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "base/field.h"
+#include "base/journald_field.h"
 
 #include <stddef.h>
 #include <string.h>
 
-#define PREFIX         "REGHA_"
-#define PREFIX_BYTES   (sizeof(PREFIX) - 1)
-#define FIELD_NAME_MAX (64 - PREFIX_BYTES) /* The journal drops longer names. */
+#define FIELD_PREFIX       "REGHA_"
+#define FIELD_PREFIX_BYTES (sizeof(FIELD_PREFIX) - 1)
+#define FIELD_NAME_MAX     (64 - FIELD_PREFIX_BYTES) /* The journal drops longer names. */
 
 static bool is_name_byte(char byte)
 {
@@ -43,13 +43,13 @@ static size_t value_length(const char *value, char terminator)
 }
 
 static void format_field(const char *name, size_t name_bytes, const char *value, size_t value_bytes,
-                         char text[FIELD_BYTES])
+                         char text[JOURNALD_FIELD_BYTES])
 {
-    const size_t value_max = FIELD_BYTES - PREFIX_BYTES - name_bytes - sizeof("=\n");
+    const size_t value_max = JOURNALD_FIELD_BYTES - FIELD_PREFIX_BYTES - name_bytes - sizeof("=\n");
     char *out = text;
 
-    memcpy(out, PREFIX, PREFIX_BYTES);
-    out += PREFIX_BYTES;
+    memcpy(out, FIELD_PREFIX, FIELD_PREFIX_BYTES);
+    out += FIELD_PREFIX_BYTES;
     for (size_t i = 0; i < name_bytes; i++)
         *out++ = ascii_upper(name[i]);
     *out++ = '=';
@@ -59,7 +59,7 @@ static void format_field(const char *name, size_t name_bytes, const char *value,
     memcpy(out + value_bytes, "\n", sizeof("\n"));
 }
 
-bool field_next(const char **pairs, char text[FIELD_BYTES])
+bool journald_field_next(const char **pairs, char text[JOURNALD_FIELD_BYTES])
 {
     const char *name = *pairs;
 

@@ -4,23 +4,23 @@
  *
  * Pure: no I/O, clock or global state. Source: V. I. Levenshtein, 1966.
  */
-#ifndef BASE_EDIT_H
-#define BASE_EDIT_H
+#ifndef SUPERVISORD_BASE_EDIT_DISTANCE_H
+#define SUPERVISORD_BASE_EDIT_DISTANCE_H
 
 #include <stddef.h>
 
-#define EDIT_WORD_BYTES 64
+#define EDIT_DISTANCE_WORD_BYTES_MAX 64
 
 /*
  * Returns the minimum number of insertions, deletions and substitutions that turn `from` into `to`.
  * Only the first EDIT_WORD_BYTES of each word count.
  */
-size_t edit_distance(const char *from, const char *to);
+size_t edit_distance_compute(const char *from, const char *to);
 
 /*
  * Compares the candidates `best` (the best match so far, or NULL) and `name`, and returns the one
  * that is closer to `input`. Returns NULL if neither is within three edits of `input`.
  */
-const char *edit_pick_closer(const char *input, const char *best, const char *name);
+const char *edit_distance_pick_closer(const char *input, const char *best_match, const char *name);
 
 #endif

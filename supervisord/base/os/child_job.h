@@ -6,45 +6,45 @@
  * One job runs at a time. A job that may be abandoned has a time limit, after which the child is
  * killed. A job that must complete has none, and the program waits for it before exiting.
  */
-#ifndef SUPERVISORD_BASE_OS_WORK_H
-#define SUPERVISORD_BASE_OS_WORK_H
+#ifndef SUPERVISORD_BASE_OS_CHILD_JOB_H
+#define SUPERVISORD_BASE_OS_CHILD_JOB_H
 
 #include <stdbool.h>
 
 #include "base/loop.h"
 
-#define WORK_NO_LIMIT 0
+#define CHILD_JOB_NO_TIMEOUT 0
 
-struct work {
+struct child_job {
     struct loop *loop;    /* NULL until initialised. */
     struct loop_io child; /* A pidfd; fd is -1 while no job is running. */
-    struct loop_timer limit_timer;
-    int64_t limit_ns;
+    struct loop_timer timeout_timer;
+    int64_t timeout_ns;
     int (*run)(void *argument); /* Runs in the child; the result (0 to 255) is its exit status. */
     void *argument;
     /*
      * Receives the exit status, or a negative errno (-EINTR if the child was killed). It may start
      * the next job.
      */
-    void (*done)(void *argument, int status, struct monotime now);
+    void (*on_done)(void *argument, int status, struct monotime now);
 };
 
 /*
  * Initializes `work`; the caller must then set `run`, `done` and `argument`. `name` is not copied.
  */
-void work_init(struct work *work, struct loop *loop, const char *name);
-void work_fini(struct work *work); /* Also accepts a zeroed struct. */
+void child_job_init(struct child_job *child_job, struct loop *loop, const char *name);
+void child_job_fini(struct child_job *child_job); /* Also accepts a zeroed struct. */
 
 /*
  * Whether the child process still exists. A child that was killed at its time limit can remain for
  * a while if it is stuck in the kernel.
  */
-bool work_is_busy(const struct work *work);
+bool child_job_is_busy(const struct child_job *child_job);
 
 /*
  * Starts the job; no other job may be running. Returns 0, or a negative errno, in which case `done`
  * is not called.
  */
-int work_begin(struct work *work, struct monotime now);
+int child_job_start(struct child_job *child_job, struct monotime now);
 
 #endif

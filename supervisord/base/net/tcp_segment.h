@@ -5,21 +5,22 @@
  * Pure: no I/O, clock or global state. Source: RFC 791 section 3.1, RFC 8200 section 3, RFC 9293
  * section 3.1.
  */
-#ifndef SUPERVISORD_BASE_NET_SEGMENT_H
-#define SUPERVISORD_BASE_NET_SEGMENT_H
+#ifndef SUPERVISORD_BASE_NET_TCP_SEGMENT_H
+#define SUPERVISORD_BASE_NET_TCP_SEGMENT_H
 
 #include <stddef.h>
 
 #include "base/net/address.h"
 
-#define SEGMENT_BYTES      60 /* Size of a segment built for IPv6; 40 for IPv4. */
-#define SEGMENT_READ_BYTES 80 /* The longest IPv4 header plus a TCP header without options. */
+#define TCP_SEGMENT_ENCODED_BYTES_MAX 60 /* Size of a segment built for IPv6; 40 for IPv4. */
+#define TCP_SEGMENT_PARSED_BYTES_MAX                                                               \
+    80 /* The longest IPv4 header plus a TCP header without options. */
 
-enum segment_flag {
-    SEGMENT_FIN = 0x01,
-    SEGMENT_SYN = 0x02,
-    SEGMENT_RST = 0x04,
-    SEGMENT_ACK = 0x10,
+enum tcp_segment_flag {
+    TCP_SEGMENT_FIN = 0x01,
+    TCP_SEGMENT_SYN = 0x02,
+    TCP_SEGMENT_RST = 0x04,
+    TCP_SEGMENT_ACK = 0x10,
 };
 
 struct segment {
@@ -33,13 +34,14 @@ struct segment {
 };
 
 /* Builds the headers and returns their length. */
-size_t segment_write(const struct segment *segment, uint8_t bytes[SEGMENT_BYTES]);
+size_t tcp_segment_encode(const struct segment *segment,
+                          uint8_t bytes[TCP_SEGMENT_ENCODED_BYTES_MAX]);
 
 /*
  * Parses the IP and TCP headers. `bytes` may end after the fixed TCP header, so no checksum is
  * verified. Returns false for other protocols, fragments, extension headers and inconsistent
  * lengths.
  */
-bool segment_read(const uint8_t *bytes, size_t length_bytes, struct segment *ret_segment);
+bool tcp_segment_parse(const uint8_t *bytes, size_t length_bytes, struct segment *ret_segment);
 
 #endif

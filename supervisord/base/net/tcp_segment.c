@@ -1,21 +1,21 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "base/net/segment.h"
+#include "base/net/tcp_segment.h"
 
 #include "base/net/checksum.h"
 
-#define IPV4_HEADER_BYTES 20U
-#define IPV6_HEADER_BYTES 40U
-#define TCP_HEADER_BYTES  20U
-#define HOP_LIMIT         64
-#define FRAGMENT_BITS     0x3fff /* The More Fragments flag and the fragment offset. */
+#define IPV4_HEADER_BYTES  20U
+#define IPV6_HEADER_BYTES  40U
+#define TCP_HEADER_BYTES   20U
+#define HOP_LIMIT          64
+#define IPV4_FRAGMENT_MASK 0x3fff /* The More Fragments flag and the fragment offset. */
 
-static void put_be(uint8_t *out, size_t count, uint32_t value)
+static void put_big_endian(uint8_t *out, size_t count, uint32_t value)
 {
     for (; count > 0; value >>= 8)
         out[--count] = (uint8_t)value;
 }
 
-static uint32_t get_be(const uint8_t *in, size_t count)
+static uint32_t get_big_endian(const uint8_t *in, size_t count)
 {
     uint32_t value = 0;
 
@@ -37,34 +37,35 @@ static size_t write_ip_header(const struct segment *segment, uint8_t *bytes)
         0x60, 0, 0, 0, 0, TCP_HEADER_BYTES, IPPROTO_TCP, HOP_LIMIT};
     const bool is_ipv6 = segment->from.family == AF_INET6;
     const size_t length = is_ipv6 ? IPV6_HEADER_BYTES : IPV4_HEADER_BYTES,
-                 address_size = address_bytes(&segment->from);
+                 address_size = address_size_bytes(&segment->from);
 
     memcpy(bytes, is_ipv6 ? ipv6 : ipv4, length);
     memcpy(bytes + length - 2 * address_size, segment->from.bytes, address_size);
     memcpy(bytes + length - address_size, segment->to.bytes, address_size);
     if (!is_ipv6)
-        put_be(bytes + 10, 2, checksum_fold(checksum_add(0, bytes, length)));
+        put_big_endian(bytes + 10, 2, checksum_fold(checksum_add(0, bytes, length)));
     return length;
 }
 
-size_t segment_write(const struct segment *segment, uint8_t bytes[SEGMENT_BYTES])
+size_t tcp_segment_encode(const struct segment *segment,
+                          uint8_t bytes[TCP_SEGMENT_ENCODED_BYTES_MAX])
 {
     const size_t ip_header_bytes = write_ip_header(segment, bytes);
-    const size_t addresses_bytes = 2 * address_bytes(&segment->from);
+    const size_t addresses_bytes = 2 * address_size_bytes(&segment->from);
     uint8_t *const tcp = bytes + ip_header_bytes;
 
     memset(tcp, 0, TCP_HEADER_BYTES);
-    put_be(tcp, 2, segment->from_port);
-    put_be(tcp + 2, 2, segment->to_port);
-    put_be(tcp + 4, 4, segment->sequence);
-    put_be(tcp + 8, 4, segment->ack_number);
+    put_big_endian(tcp, 2, segment->from_port);
+    put_big_endian(tcp + 2, 2, segment->to_port);
+    put_big_endian(tcp + 4, 4, segment->sequence);
+    put_big_endian(tcp + 8, 4, segment->ack_number);
     tcp[12] = TCP_HEADER_BYTES / 4 << 4;
     tcp[13] = segment->flags;
-    put_be(tcp + 14, 2, segment->window);
+    put_big_endian(tcp + 14, 2, segment->window);
     /* The checksum includes the pseudo-header: both addresses, the protocol and the length. */
-    put_be(tcp + 16, 2,
-           checksum_fold(checksum_add(IPPROTO_TCP + TCP_HEADER_BYTES, tcp - addresses_bytes,
-                                      addresses_bytes + TCP_HEADER_BYTES)));
+    put_big_endian(tcp + 16, 2,
+                   checksum_fold(checksum_add(IPPROTO_TCP + TCP_HEADER_BYTES, tcp - addresses_bytes,
+                                              addresses_bytes + TCP_HEADER_BYTES)));
     return ip_header_bytes + TCP_HEADER_BYTES;
 }
 
@@ -77,19 +78,19 @@ static size_t read_ip_header(const uint8_t *bytes, struct segment *segment, size
     if (bytes[0] >> 4 == 6) {
         segment->from = address_from_bytes(AF_INET6, bytes + 8);
         segment->to = address_from_bytes(AF_INET6, bytes + 24);
-        *ret_total_bytes = IPV6_HEADER_BYTES + get_be(bytes + 4, 2);
+        *ret_total_bytes = IPV6_HEADER_BYTES + get_big_endian(bytes + 4, 2);
         return bytes[6] == IPPROTO_TCP ? IPV6_HEADER_BYTES : 0;
     }
     segment->from = address_from_bytes(AF_INET, bytes + 12);
     segment->to = address_from_bytes(AF_INET, bytes + 16);
-    *ret_total_bytes = get_be(bytes + 2, 2);
+    *ret_total_bytes = get_big_endian(bytes + 2, 2);
     if (bytes[0] >> 4 != 4 || bytes[9] != IPPROTO_TCP ||
-        (get_be(bytes + 6, 2) & FRAGMENT_BITS) != 0)
+        (get_big_endian(bytes + 6, 2) & IPV4_FRAGMENT_MASK) != 0)
         return 0;
     return 4 * (size_t)(bytes[0] & 0x0f);
 }
 
-bool segment_read(const uint8_t *bytes, size_t length_bytes, struct segment *ret_segment)
+bool tcp_segment_parse(const uint8_t *bytes, size_t length_bytes, struct segment *ret_segment)
 {
     size_t total_bytes;
 
@@ -99,15 +100,15 @@ bool segment_read(const uint8_t *bytes, size_t length_bytes, struct segment *ret
     if (ip_header_bytes < IPV4_HEADER_BYTES || ip_header_bytes + TCP_HEADER_BYTES > length_bytes)
         return false;
     const uint8_t *const tcp = bytes + ip_header_bytes;
-    const size_t tcp_bytes = 4 * (size_t)(tcp[12] >> 4);
-    if (tcp_bytes < TCP_HEADER_BYTES || ip_header_bytes + tcp_bytes > total_bytes)
+    const size_t tcp_header_bytes = 4 * (size_t)(tcp[12] >> 4);
+    if (tcp_header_bytes < TCP_HEADER_BYTES || ip_header_bytes + tcp_header_bytes > total_bytes)
         return false;
-    ret_segment->from_port = (uint16_t)get_be(tcp, 2);
-    ret_segment->to_port = (uint16_t)get_be(tcp + 2, 2);
-    ret_segment->sequence = get_be(tcp + 4, 4);
-    ret_segment->ack_number = get_be(tcp + 8, 4);
+    ret_segment->from_port = (uint16_t)get_big_endian(tcp, 2);
+    ret_segment->to_port = (uint16_t)get_big_endian(tcp + 2, 2);
+    ret_segment->sequence = get_big_endian(tcp + 4, 4);
+    ret_segment->ack_number = get_big_endian(tcp + 8, 4);
     ret_segment->flags = tcp[13];
-    ret_segment->window = (uint16_t)get_be(tcp + 14, 2);
-    ret_segment->data_bytes = (uint16_t)(total_bytes - ip_header_bytes - tcp_bytes);
+    ret_segment->window = (uint16_t)get_big_endian(tcp + 14, 2);
+    ret_segment->data_bytes = (uint16_t)(total_bytes - ip_header_bytes - tcp_header_bytes);
     return true;
 }

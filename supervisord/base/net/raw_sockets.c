@@ -1,0 +1,44 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "base/net/raw_sockets.h"
+
+#include <errno.h>
+#include <unistd.h>
+
+/* With IPPROTO_RAW the caller supplies the IP header in both families, and nothing is received. */
+static int open_raw_socket(int family)
+{
+    const int fd = socket(family, SOCK_RAW | SOCK_CLOEXEC, IPPROTO_RAW);
+
+    return fd < 0 ? -errno : fd;
+}
+
+void raw_sockets_open(struct raw_sockets *raw_sockets)
+{
+    *raw_sockets = (struct raw_sockets){open_raw_socket(AF_INET), open_raw_socket(AF_INET6)};
+}
+
+void raw_sockets_close(struct raw_sockets *raw_sockets)
+{
+    if (raw_sockets->ipv4_fd >= 0)
+        close(raw_sockets->ipv4_fd);
+    if (raw_sockets->ipv6_fd >= 0)
+        close(raw_sockets->ipv6_fd);
+    *raw_sockets = (struct raw_sockets){-EBADF, -EBADF};
+}
+
+int raw_sockets_send(const struct raw_sockets *raw_sockets, const struct segment *segment,
+                     const struct address *next_hop)
+{
+    const int fd = next_hop->family == AF_INET6 ? raw_sockets->ipv6_fd : raw_sockets->ipv4_fd;
+    uint8_t bytes[TCP_SEGMENT_ENCODED_BYTES_MAX];
+    struct sockaddr_storage destination;
+    const size_t length = tcp_segment_encode(segment, bytes);
+    const socklen_t destination_bytes = address_to_sockaddr(next_hop, 0, 0, &destination);
+
+    if (fd < 0)
+        return fd;
+    return sendto(fd, bytes, length, MSG_DONTWAIT, (const struct sockaddr *)&destination,
+                  destination_bytes) < 0
+               ? -errno
+               : 0;
+}

@@ -1,0 +1,86 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "base/os/child_job.h"
+
+#include <assert.h>
+#include <signal.h>
+#include <unistd.h>
+
+#include "base/os/process.h"
+#include "base/os/system.h"
+
+static int reap_child(struct child_job *child_job)
+{
+    const int fd = child_job->child.fd;
+
+    loop_io_stop(child_job->loop, &child_job->child);
+    loop_timer_cancel(child_job->loop, &child_job->timeout_timer);
+    child_job->child.fd = -1;
+    return process_child_reap(fd);
+}
+
+static void handle_child_exit(struct loop_io *io, unsigned events, struct monotime now)
+{
+    struct child_job *child_job = io->owner;
+    const int status = reap_child(child_job);
+
+    (void)events;
+    child_job->on_done(child_job->argument, status, now);
+}
+
+static void handle_time_limit(struct loop_timer *timer, struct monotime now)
+{
+    const struct child_job *child_job = timer->owner;
+
+    (void)now;
+    /* Kill the child; handle_child_exit() reaps it and reports the result. */
+    (void)pidfd_send_signal(child_job->child.fd, SIGKILL, NULL, 0);
+}
+
+void child_job_init(struct child_job *child_job, struct loop *loop, const char *name)
+{
+    *child_job = (struct child_job){.loop = loop};
+    child_job->child =
+        (struct loop_io){.name = name, .fd = -1, .handler = handle_child_exit, .owner = child_job};
+    loop_timer_init(&child_job->timeout_timer, name, handle_time_limit, child_job);
+}
+
+void child_job_fini(struct child_job *child_job)
+{
+    if (!child_job->loop || !child_job_is_busy(child_job))
+        return;
+    if (child_job->timeout_ns == CHILD_JOB_NO_TIMEOUT) {
+        (void)reap_child(child_job);
+        return;
+    }
+    (void)pidfd_send_signal(child_job->child.fd, SIGKILL, NULL, 0);
+    loop_io_stop(child_job->loop, &child_job->child);
+    loop_timer_cancel(child_job->loop, &child_job->timeout_timer);
+    close(child_job->child.fd); /* Do not wait for the killed child; init reaps it. */
+    child_job->child.fd = -1;
+}
+
+bool child_job_is_busy(const struct child_job *child_job)
+{
+    return child_job->child.fd >= 0;
+}
+
+int child_job_start(struct child_job *child_job, struct monotime now)
+{
+    assert(!child_job_is_busy(child_job));
+    const int fd = process_child_start(child_job->run, child_job->argument);
+
+    if (fd < 0)
+        return fd;
+    child_job->child.fd = fd;
+    int r = loop_io_start(child_job->loop, &child_job->child, LOOP_READ);
+    if (r == 0 && child_job->timeout_ns != CHILD_JOB_NO_TIMEOUT)
+        r = loop_timer_set(child_job->loop, &child_job->timeout_timer,
+                           monotime_add(now, child_job->timeout_ns));
+    if (r < 0) {
+        if (child_job->timeout_ns != CHILD_JOB_NO_TIMEOUT)
+            (void)pidfd_send_signal(fd, SIGKILL, NULL, 0);
+        /* Block until the child exits, because the event loop is not watching it. */
+        (void)reap_child(child_job);
+    }
+    return r;
+}
