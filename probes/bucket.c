@@ -13,7 +13,7 @@
 
 #define CANARY_CONTENT "regha canary\n"
 
-static size_t length_without_slashes(const char *string)
+static size_t length_without_trailing_slashes(const char *string)
 {
     size_t length = strlen(string);
 
@@ -29,7 +29,7 @@ static size_t length_without_slashes(const char *string)
 static bool has_registry_endpoint(const struct probe_params *params, const struct s3_config *config)
 {
     const char *const scheme = config->plain_http ? "http://" : "https://";
-    const size_t length = length_without_slashes(params->url);
+    const size_t length = length_without_trailing_slashes(params->url);
     char endpoint[S3_URL_BYTES + sizeof("https://")];
 
     if (params->server_name[0] != '\0' || strcmp(params->bucket.name, config->bucket) != 0)
@@ -38,7 +38,8 @@ static bool has_registry_endpoint(const struct probe_params *params, const struc
         return strstr(params->url, ".amazonaws.com") != NULL;
     (void)snprintf(endpoint, sizeof(endpoint), "%s%s",
                    strstr(config->endpoint, "://") != NULL ? "" : scheme, config->endpoint);
-    return length_without_slashes(endpoint) == length && memcmp(params->url, endpoint, length) == 0;
+    return length_without_trailing_slashes(endpoint) == length &&
+           memcmp(params->url, endpoint, length) == 0;
 }
 
 /* Another bucket may reject the registry's encryption, ACL or storage class. */
@@ -49,11 +50,11 @@ static void clear_write_options(struct s3_config *config)
 }
 
 /* Points the S3 configuration at the probe's own URL, with path-style requests and no proxy. */
-static void set_own_endpoint(struct s3_config *config, const struct probe_params *params)
+static void use_probe_endpoint(struct s3_config *config, const struct probe_params *params)
 {
     char url[PROBE_REQUEST_URL_BYTES];
 
-    probe_request_url(params, PROBE_REQUEST_PING, url);
+    probe_request_build_url(params, PROBE_STEP_INITIAL, url);
     (void)snprintf(config->endpoint, sizeof(config->endpoint), "%.1000s", url);
     (void)snprintf(config->region, sizeof(config->region), "%s", params->bucket.region);
     (void)snprintf(config->bucket, sizeof(config->bucket), "%s", params->bucket.name);
@@ -75,24 +76,26 @@ static int read_credentials(struct s3_config *config, const char *name, struct e
     return r;
 }
 
-int probe_bucket_load(struct probe_bucket_state *state, const struct probe_params *params,
-                      const struct probe_key_source *key_source, struct err *err)
+int probe_bucket_load_s3_config(struct probe_bucket_state *state, const struct probe_params *params,
+                                const struct probe_s3_config_source *s3_config_source,
+                                struct err *err)
 {
     struct s3_config config = {.endpoint = ""};
     int r = 0;
 
     if (params->registry_config_path[0] == '\0')
-        r = read_credentials(&config, params->credentials, err);
-    else if (key_source->find == NULL ||
-             key_source->find(key_source->owner, params->registry_config_path, &config) < 0)
+        r = read_credentials(&config, params->credential_name, err);
+    else if (s3_config_source->find == NULL ||
+             s3_config_source->find(s3_config_source->owner, params->registry_config_path,
+                                    &config) < 0)
         r = err_set(err, ENOENT, "%.80s names no keys of the store", params->registry_config_path);
     if (strcmp(params->bucket.name, config.bucket) != 0)
         clear_write_options(&config);
     if (!has_registry_endpoint(params, &config))
-        set_own_endpoint(&config, params);
+        use_probe_endpoint(&config, params);
     if (params->ca_file[0] != '\0')
         config.ca_file[0] = config.ca_directory[0] = '\0';
-    if (probe_http_tls_is_redundant(config.ca_file))
+    if (probe_http_tls_is_ca_file_redundant(config.ca_file))
         config.ca_file[0] = '\0';
     config.skip_tls_verify = !params->tls_verify;
     if (r == 0)
@@ -107,10 +110,10 @@ struct s3_request probe_bucket_build_request(const struct probe_bucket_state *st
     const char *const version =
         state->undeleted_version[0] != '\0' ? state->undeleted_version : NULL;
 
-    if (step == PROBE_REQUEST_WRITE)
+    if (step == PROBE_STEP_S3_WRITE)
         return (struct s3_request){"PUT", params->bucket.write_key, .body = CANARY_CONTENT,
                                    .is_dry_run = version != NULL};
-    if (step == PROBE_REQUEST_DELETE)
+    if (step == PROBE_STEP_S3_DELETE)
         return (struct s3_request){"DELETE", params->bucket.write_key,
                                    .query = {{"versionId", version}}};
     return (struct s3_request){params->method == PROBE_METHOD_HEAD ? "HEAD" : "GET",

@@ -16,15 +16,16 @@
 struct probe_bucket_state {
     struct s3_config config;
     /* ID of the object version that the probe wrote and has not deleted yet; "" if none. */
-    char undeleted_version[PROBE_REPLY_VERSION_BYTES];
+    char undeleted_version[PROBE_REPLY_VERSION_ID_BYTES];
 };
 
 /*
  * Loads the S3 credentials and settings. On failure the previous ones stay. Returns 0 or a negative
  * errno.
  */
-int probe_bucket_load(struct probe_bucket_state *state, const struct probe_params *params,
-                      const struct probe_key_source *key_source, struct err *err);
+int probe_bucket_load_s3_config(struct probe_bucket_state *state, const struct probe_params *params,
+                                const struct probe_s3_config_source *s3_config_source,
+                                struct err *err);
 
 /*
  * Builds the S3 request for `step`, an enum probe_request_step. The result points into `state` and

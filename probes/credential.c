@@ -28,7 +28,7 @@ void probe_credential_wipe(struct probe_credential *credential)
 }
 
 /* Returns the length of the file's content without a trailing line ending. */
-static size_t line_length(const struct file *file)
+static size_t length_without_newline(const struct file *file)
 {
     size_t bytes = file->length_bytes;
 
@@ -53,7 +53,7 @@ static bool is_printable(const char *text, size_t bytes)
  */
 static bool split_user_password(const struct file *file, struct probe_credential *credential)
 {
-    const size_t bytes = line_length(file);
+    const size_t bytes = length_without_newline(file);
     const char *const colon = bytes > 0 ? memchr(file->bytes, ':', bytes) : NULL;
     size_t user_bytes, password_bytes;
 
@@ -89,7 +89,7 @@ static int read_file(const char *path, struct probe_credential *ret_credential, 
 }
 
 /* Stores the first existing candidate path in `path`. Returns false if none exists. */
-static bool find_file(const char *name, char path[PATH_MAX])
+static bool find_credential_file(const char *name, char path[PATH_MAX])
 {
     static const char *const prefixes[] = {"", "probe_"};
     const char *const dir = getenv("CREDENTIALS_DIRECTORY");
@@ -115,7 +115,7 @@ int probe_credential_read(const char *name, struct probe_credential *ret_credent
      */
     if (name[0] == '\0' || name[0] == '.' || strchr(name, '/') != NULL)
         return err_set(err, EINVAL, "\"%s\" is no name of a credential", name);
-    if (!find_file(name, path))
+    if (!find_credential_file(name, path))
         return err_set(err, ENOENT, "%s does not exist", path);
     return read_file(path, ret_credential, err);
 }

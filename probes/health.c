@@ -13,16 +13,17 @@ static void set_health(struct probe_state *state, enum probe_health health, stru
 
 void probe_health_reset(struct probe_state *state, bool applicable, struct monotime now)
 {
-    state->applicable = applicable;
-    state->streak = state->misconfigured_streak = state->blocked_streak = 0;
-    state->blocker = PROBE_BLOCKER_NONE;
-    state->streak_outcome = PROBE_OUTCOME_UNKNOWN;
+    state->is_applicable = applicable;
+    state->consecutive_count = state->consecutive_config_errors = state->consecutive_pull_errors =
+        0;
+    state->pull_error = PROBE_PULL_ERROR_NONE;
+    state->consecutive_outcome = PROBE_OUTCOME_UNKNOWN;
     state->outcome = PROBE_OUTCOME_UNKNOWN;
     state->reason = PROBE_REASON_NONE;
     state->text[0] = '\0';
-    state->cause_offset = 0;
-    state->fault = PROBE_FAULT_UNKNOWN;
-    state->readable = state->writable = PROBE_ABILITY_UNKNOWN;
+    state->cause_text_offset = 0;
+    state->failure_origin = PROBE_ORIGIN_UNKNOWN;
+    state->readable = state->writable = PROBE_ACCESS_UNKNOWN;
     /* Results from before the probe was stopped do not count. */
     state->success_started_at = state->failure_started_at = (struct monotime){0};
     set_health(state, applicable ? PROBE_UNKNOWN : PROBE_NOT_APPLICABLE, now);
@@ -36,7 +37,7 @@ static bool is_misconfigured(const struct probe_verdict *verdict)
 {
     return verdict->outcome != PROBE_OUTCOME_FAILURE &&
            (verdict->reason == PROBE_REASON_DENIED || verdict->reason == PROBE_REASON_OTHER ||
-            verdict->reason == PROBE_REASON_CONTENT);
+            verdict->reason == PROBE_REASON_BAD_CONTENT);
 }
 
 static void store_result(struct probe_state *state, const struct probe_verdict *verdict,
@@ -45,28 +46,29 @@ static void store_result(struct probe_state *state, const struct probe_verdict *
     state->outcome = verdict->outcome;
     state->reason = verdict->reason;
     memcpy(state->text, verdict->text, sizeof(state->text));
-    state->cause_offset = verdict->cause_offset;
+    state->cause_text_offset = verdict->cause_text_offset;
     if (verdict->outcome == PROBE_OUTCOME_FAILURE) {
-        state->fault = verdict->fault;
+        state->failure_origin = verdict->failure_origin;
         state->is_storage_full = verdict->is_storage_full;
     }
     state->started_at = started;
     state->ended_at = ended;
     state->duration_ns = monotime_since(started, ended);
     state->attempts++;
-    state->misconfigured_streak = is_misconfigured(verdict) ? state->misconfigured_streak + 1 : 0;
+    state->consecutive_config_errors =
+        is_misconfigured(verdict) ? state->consecutive_config_errors + 1 : 0;
     if (verdict->outcome != PROBE_OUTCOME_SUCCESS)
         state->failures[verdict->reason]++;
-    histogram_add(&state->durations, state->duration_ns);
-    state->history[state->history_next] = (uint8_t)verdict->outcome;
+    histogram_add(&state->duration_histogram, state->duration_ns);
+    state->outcome_history[state->history_next] = (uint8_t)verdict->outcome;
     state->history_next = (state->history_next + 1) % PROBE_HISTORY_LENGTH;
     if (state->history_count < PROBE_HISTORY_LENGTH)
         state->history_count++;
-    if (verdict->readable != PROBE_ABILITY_UNKNOWN && verdict->readable != state->readable) {
+    if (verdict->readable != PROBE_ACCESS_UNKNOWN && verdict->readable != state->readable) {
         state->readable = verdict->readable;
         state->readable_changed_at = ended;
     }
-    if (verdict->writable != PROBE_ABILITY_UNKNOWN)
+    if (verdict->writable != PROBE_ACCESS_UNKNOWN)
         state->writable = verdict->writable;
     if (!verdict->server_responded)
         return;
@@ -79,10 +81,12 @@ static void store_result(struct probe_state *state, const struct probe_verdict *
 
 static void record_blocker(struct probe_state *state, const struct probe_verdict *verdict)
 {
-    state->blocked_streak = verdict->blocker != PROBE_BLOCKER_NONE ? state->blocked_streak + 1 : 0;
-    state->blocker = state->blocked_streak >= state->params.fall || state->health == PROBE_DOWN
-                         ? verdict->blocker
-                         : PROBE_BLOCKER_NONE;
+    state->consecutive_pull_errors =
+        verdict->pull_error != PROBE_PULL_ERROR_NONE ? state->consecutive_pull_errors + 1 : 0;
+    state->pull_error =
+        state->consecutive_pull_errors >= state->params.fall || state->health == PROBE_DOWN
+            ? verdict->pull_error
+            : PROBE_PULL_ERROR_NONE;
 }
 
 static void record_success(struct probe_state *state, struct monotime started,
@@ -90,7 +94,7 @@ static void record_success(struct probe_state *state, struct monotime started,
 {
     state->success_started_at = started;
     state->failure_started_at = (struct monotime){0};
-    if (state->health == PROBE_UNKNOWN || state->streak >= state->params.rise)
+    if (state->health == PROBE_UNKNOWN || state->consecutive_count >= state->params.rise)
         set_health(state, PROBE_UP, ended);
 }
 
@@ -99,7 +103,7 @@ static void record_failure(struct probe_state *state, struct monotime started,
 {
     if (state->failure_started_at.ns == 0)
         state->failure_started_at = started;
-    if (state->streak >= state->params.fall)
+    if (state->consecutive_count >= state->params.fall)
         set_health(state, PROBE_DOWN, ended);
 }
 
@@ -111,11 +115,11 @@ static void record_failure(struct probe_state *state, struct monotime started,
 static void record_inconclusive(struct probe_state *state, struct monotime ended)
 {
     if (state->health != PROBE_DOWN || state->reason == PROBE_REASON_OTHER ||
-        state->misconfigured_streak < state->params.fall)
+        state->consecutive_config_errors < state->params.fall)
         return;
     state->failure_started_at = (struct monotime){0};
-    state->streak = 0;
-    state->streak_outcome = PROBE_OUTCOME_UNKNOWN;
+    state->consecutive_count = 0;
+    state->consecutive_outcome = PROBE_OUTCOME_UNKNOWN;
     set_health(state, PROBE_UNKNOWN, ended);
 }
 
@@ -142,8 +146,9 @@ bool probe_health_record(struct probe_state *state, const struct probe_verdict *
         record_inconclusive(state, ended);
     if (verdict->outcome == PROBE_OUTCOME_UNKNOWN || is_in_grace_period(state, verdict, started))
         return state->health != old_health;
-    state->streak = verdict->outcome == state->streak_outcome ? state->streak + 1 : 1;
-    state->streak_outcome = verdict->outcome;
+    state->consecutive_count =
+        verdict->outcome == state->consecutive_outcome ? state->consecutive_count + 1 : 1;
+    state->consecutive_outcome = verdict->outcome;
     if (verdict->outcome == PROBE_OUTCOME_SUCCESS)
         record_success(state, started, ended);
     else
@@ -157,9 +162,9 @@ bool probe_health_change_is_pending(const struct probe_state *state)
     switch (state->health) {
     case PROBE_UNKNOWN:
     case PROBE_UP:
-        return state->streak_outcome == PROBE_OUTCOME_FAILURE;
+        return state->consecutive_outcome == PROBE_OUTCOME_FAILURE;
     case PROBE_DOWN:
-        return state->streak_outcome == PROBE_OUTCOME_SUCCESS;
+        return state->consecutive_outcome == PROBE_OUTCOME_SUCCESS;
     case PROBE_NOT_APPLICABLE:
     case PROBE_HEALTH_COUNT:
         return false;

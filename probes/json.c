@@ -8,8 +8,8 @@
 
 #include "base/cleanup.h"
 
-#define DEPTH_MAX                16
-#define COMPONENTS_MAX           64
+#define JSON_DEPTH_MAX           16
+#define HARBOR_COMPONENTS_MAX    64
 #define TOKEN_LIFETIME_DEFAULT_S 60
 #define TOKEN_LIFETIME_MAX_S     86400
 
@@ -21,11 +21,11 @@ static void cleanup_json(json_object **json)
 /* Returns NULL if the body is not valid JSON or is followed by anything but whitespace. */
 static json_object *parse_body(const char *body, size_t bytes)
 {
-    json_tokener *const tokener = json_tokener_new_ex(DEPTH_MAX);
+    json_tokener *const tokener = json_tokener_new_ex(JSON_DEPTH_MAX);
     json_object *json = NULL;
     size_t used_bytes;
 
-    if (tokener == NULL || bytes > PROBE_JSON_INPUT_BYTES) {
+    if (tokener == NULL || bytes > PROBE_JSON_INPUT_BYTES_MAX) {
         json_tokener_free(tokener);
         return NULL;
     }
@@ -58,9 +58,9 @@ static const char *get_value_text(json_object *json)
     return json_object_to_json_string_ext(json, JSON_C_TO_STRING_PLAIN);
 }
 
-enum probe_json_result probe_json_find(const char *body, size_t bytes,
-                                       const struct probe_expectation *expected,
-                                       char ret_found[PROBE_JSON_TEXT_BYTES])
+enum probe_json_result probe_json_check_value(const char *body, size_t bytes,
+                                              const struct probe_expectation *expected,
+                                              char ret_found[PROBE_JSON_TEXT_BYTES])
 {
     json_object *found = NULL;
     const char *text;
@@ -70,13 +70,13 @@ enum probe_json_result probe_json_find(const char *body, size_t bytes,
     json_object *json = parse_body(body, bytes);
     if (json == NULL)
         return PROBE_JSON_INVALID;
-    if (json_pointer_get(json, expected->json, &found) < 0)
+    if (json_pointer_get(json, expected->json_pointer, &found) < 0)
         return PROBE_JSON_MISSING;
     text = get_value_text(found);
     copy_printable(text, ret_found);
     return expected->json_value[0] == '\0' || strcmp(text, expected->json_value) == 0
                ? PROBE_JSON_MATCH
-               : PROBE_JSON_DIFFERS;
+               : PROBE_JSON_MISMATCH;
 }
 
 /* Returns the value of a string member, or "" if it is missing or not a string. */
@@ -103,7 +103,7 @@ static bool has_component(json_object *list, const char *name)
 {
     const size_t count = json_object_array_length(list);
 
-    for (size_t i = 0; i < count && i < COMPONENTS_MAX; i++)
+    for (size_t i = 0; i < count && i < HARBOR_COMPONENTS_MAX; i++)
         if (strcmp(get_string_member(json_object_array_get_idx(list, i), "name"), name) == 0)
             return true;
     return false;
@@ -125,7 +125,7 @@ static const char *find_missing_component(json_object *list, const struct probe_
  * Builds a list such as "database (connection refused), redis". An unnamed component appears as
  * "?".
  */
-static void append_unhealthy(char *text, json_object *component)
+static void append_unhealthy_component(char *text, json_object *component)
 {
     const char *const error = get_string_member(component, "error");
     const char *const raw_name = get_string_member(component, "name");
@@ -144,9 +144,9 @@ enum probe_json_result probe_json_check_harbor_health(const char *body, size_t b
                                                       const struct probe_params *params,
                                                       char ret_unhealthy[PROBE_JSON_TEXT_BYTES])
 {
-    char unhealthy[PROBE_JSON_TEXT_BYTES] = "";
+    char unhealthy_names[PROBE_JSON_TEXT_BYTES] = "";
     json_object *list = NULL;
-    const char *missing;
+    const char *missing_component;
 
     ret_unhealthy[0] = '\0';
     CLEANUP(cleanup_json)
@@ -157,23 +157,23 @@ enum probe_json_result probe_json_check_harbor_health(const char *body, size_t b
         !json_object_object_get_ex(json, "components", &list) ||
         !json_object_is_type(list, json_type_array) || json_object_array_length(list) == 0)
         return PROBE_JSON_MISSING;
-    missing = find_missing_component(list, params);
-    copy_printable(missing != NULL ? missing : "", ret_unhealthy);
-    if (missing != NULL)
+    missing_component = find_missing_component(list, params);
+    copy_printable(missing_component != NULL ? missing_component : "", ret_unhealthy);
+    if (missing_component != NULL)
         return PROBE_JSON_MISSING;
-    for (size_t i = 0; i < json_object_array_length(list) && i < COMPONENTS_MAX; i++) {
+    for (size_t i = 0; i < json_object_array_length(list) && i < HARBOR_COMPONENTS_MAX; i++) {
         json_object *const component = json_object_array_get_idx(list, i);
 
         if (is_selected_component(params, get_string_member(component, "name")) &&
             strcmp(get_string_member(component, "status"), "healthy") != 0)
-            append_unhealthy(unhealthy, component);
+            append_unhealthy_component(unhealthy_names, component);
     }
-    copy_printable(unhealthy, ret_unhealthy);
-    return unhealthy[0] == '\0' ? PROBE_JSON_MATCH : PROBE_JSON_DIFFERS;
+    copy_printable(unhealthy_names, ret_unhealthy);
+    return unhealthy_names[0] == '\0' ? PROBE_JSON_MATCH : PROBE_JSON_MISMATCH;
 }
 
 /* Checks the b64token syntax of RFC 6750 section 2.1. */
-static bool is_token(const char *text)
+static bool is_valid_bearer_token(const char *text)
 {
     const size_t length_bytes = strspn(text, "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz"
                                              "0123456789-._~+/=");
@@ -181,7 +181,7 @@ static bool is_token(const char *text)
     return length_bytes > 0 && length_bytes < PROBE_JSON_TOKEN_BYTES && text[length_bytes] == '\0';
 }
 
-static int token_lifetime_s(json_object *json)
+static int get_token_lifetime_s(json_object *json)
 {
     json_object *member = NULL;
     int64_t lifetime_s = TOKEN_LIFETIME_DEFAULT_S;
@@ -210,10 +210,10 @@ bool probe_json_parse_token(const char *body, size_t bytes, char ret_token[PROBE
     token = get_string_member(json, "token");
     if (token[0] == '\0') /* Fall back to the OAuth 2.0 name. */
         token = get_string_member(json, "access_token");
-    if (!is_token(token))
+    if (!is_valid_bearer_token(token))
         return false;
     memcpy(ret_token, token, strlen(token) + 1);
-    *ret_lifetime_s = token_lifetime_s(json);
+    *ret_lifetime_s = get_token_lifetime_s(json);
     return true;
 }
 
@@ -230,25 +230,27 @@ static bool read_digest(json_object *json, const char *pointer,
         return false;
     const char *const text = get_string_member(descriptor, "digest");
     const size_t prefix_bytes = strlen("sha256:");
-    const size_t digits = strncmp(text, "sha256:", prefix_bytes) == 0   ? 64
-                          : strncmp(text, "sha512:", prefix_bytes) == 0 ? 128
-                                                                        : 0;
-    if (digits == 0 || strspn(text + prefix_bytes, "0123456789abcdef") != digits ||
-        text[prefix_bytes + digits] != '\0')
+    const size_t hex_digit_count = strncmp(text, "sha256:", prefix_bytes) == 0   ? 64
+                                   : strncmp(text, "sha512:", prefix_bytes) == 0 ? 128
+                                                                                 : 0;
+    if (hex_digit_count == 0 ||
+        strspn(text + prefix_bytes, "0123456789abcdef") != hex_digit_count ||
+        text[prefix_bytes + hex_digit_count] != '\0')
         return false;
-    memcpy(digest, text, prefix_bytes + digits + 1);
+    memcpy(digest, text, prefix_bytes + hex_digit_count + 1);
     return true;
 }
 
-enum probe_json_part probe_json_find_next_part(const char *body, size_t bytes,
-                                               char ret_digest[PROBE_JSON_DIGEST_BYTES])
+enum probe_json_pull_target probe_json_find_pull_target(const char *body, size_t bytes,
+                                                        char ret_digest[PROBE_JSON_DIGEST_BYTES])
 {
     ret_digest[0] = '\0';
     CLEANUP(cleanup_json)
     json_object *json = parse_body(body, bytes);
     if (json == NULL)
-        return PROBE_JSON_NO_PART;
+        return PROBE_JSON_PULL_NOTHING;
     if (read_digest(json, "/config", ret_digest))
-        return PROBE_JSON_BLOB;
-    return read_digest(json, "/manifests/0", ret_digest) ? PROBE_JSON_IMAGE : PROBE_JSON_NO_PART;
+        return PROBE_JSON_PULL_BLOB;
+    return read_digest(json, "/manifests/0", ret_digest) ? PROBE_JSON_PULL_MANIFEST
+                                                         : PROBE_JSON_PULL_NOTHING;
 }

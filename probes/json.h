@@ -13,17 +13,17 @@
 
 #include "probes/params.h"
 
-#define PROBE_JSON_TOKEN_BYTES  8192
-#define PROBE_JSON_TEXT_BYTES   96
-#define PROBE_JSON_DIGEST_BYTES 136   /* Large enough for a SHA-512 digest. */
-#define PROBE_JSON_INPUT_BYTES  65536 /* Longer input is not parsed. */
+#define PROBE_JSON_TOKEN_BYTES     8192
+#define PROBE_JSON_TEXT_BYTES      96
+#define PROBE_JSON_DIGEST_BYTES    136   /* Large enough for a SHA-512 digest. */
+#define PROBE_JSON_INPUT_BYTES_MAX 65536 /* Longer input is not parsed. */
 
 /* Result of looking up a JSON pointer (RFC 6901). */
 enum probe_json_result {
     PROBE_JSON_MATCH,
     PROBE_JSON_INVALID, /* Not valid JSON, or nested too deeply. */
     PROBE_JSON_MISSING, /* The pointer refers to nothing. */
-    PROBE_JSON_DIFFERS,
+    PROBE_JSON_MISMATCH,
 };
 
 /*
@@ -31,9 +31,9 @@ enum probe_json_result {
  * string is compared as is, any other value in serialized form; "" matches everything. `ret_found`
  * receives the value, truncated and without control characters, or "" if there is none.
  */
-enum probe_json_result probe_json_find(const char *body, size_t bytes,
-                                       const struct probe_expectation *expected,
-                                       char ret_found[PROBE_JSON_TEXT_BYTES]);
+enum probe_json_result probe_json_check_value(const char *body, size_t bytes,
+                                              const struct probe_expectation *expected,
+                                              char ret_found[PROBE_JSON_TEXT_BYTES]);
 
 /*
  * Evaluates Harbor's health response. Returns:
@@ -54,17 +54,17 @@ enum probe_json_result probe_json_check_harbor_health(const char *body, size_t b
 bool probe_json_parse_token(const char *body, size_t bytes, char ret_token[PROBE_JSON_TOKEN_BYTES],
                             int *ret_lifetime_s);
 
-enum probe_json_part {
-    PROBE_JSON_NO_PART,
-    PROBE_JSON_IMAGE, /* The first manifest of an index. */
-    PROBE_JSON_BLOB,  /* The configuration blob of an image, which is small. */
+enum probe_json_pull_target {
+    PROBE_JSON_PULL_NOTHING,
+    PROBE_JSON_PULL_MANIFEST, /* The first manifest of an index. */
+    PROBE_JSON_PULL_BLOB,     /* The configuration blob of an image, which is small. */
 };
 
 /*
  * Returns the part of a manifest that a client would fetch next. `ret_digest` is safe to use in a
  * URL, or "" if there is no such part.
  */
-enum probe_json_part probe_json_find_next_part(const char *body, size_t bytes,
-                                               char ret_digest[PROBE_JSON_DIGEST_BYTES]);
+enum probe_json_pull_target probe_json_find_pull_target(const char *body, size_t bytes,
+                                                        char ret_digest[PROBE_JSON_DIGEST_BYTES]);
 
 #endif

@@ -47,50 +47,50 @@ enum probe_outcome {
 };
 
 /* Why an attempt did not succeed. Used as the `reason` label of regha_probe_failures_total. */
-enum probe_reason {
+enum probe_failure_reason {
     PROBE_REASON_NONE,
     PROBE_REASON_TIMEOUT,
     PROBE_REASON_REFUSED,
     PROBE_REASON_UNREACHABLE,
-    PROBE_REASON_RESOLVE,
+    PROBE_REASON_DNS_ERROR,
     PROBE_REASON_TLS,
-    PROBE_REASON_RESET,   /* The connection broke before the response was complete. */
-    PROBE_REASON_STATUS,  /* Unexpected status code. */
-    PROBE_REASON_CONTENT, /* Expected status code, but a wrong header or body. */
-    PROBE_REASON_DENIED,  /* The credentials were rejected. */
+    PROBE_REASON_RESET,       /* The connection broke before the response was complete. */
+    PROBE_REASON_BAD_STATUS,  /* Unexpected status code. */
+    PROBE_REASON_BAD_CONTENT, /* Expected status code, but a wrong header or body. */
+    PROBE_REASON_DENIED,      /* The credentials were rejected. */
     PROBE_REASON_OTHER,
     PROBE_REASON_COUNT,
 };
 
 /* Where a registry's failure originates, as far as its responses show. */
-enum probe_fault {
-    PROBE_FAULT_UNKNOWN,
-    PROBE_FAULT_SERVER,     /* The registry fails even requests that need no storage. */
-    PROBE_FAULT_READ_FAILS, /* The registry responds, but reports a backend failure. */
-    PROBE_FAULT_READ_HANGS, /* The registry responds, but a read hangs. */
+enum probe_failure_origin {
+    PROBE_ORIGIN_UNKNOWN,
+    PROBE_ORIGIN_REGISTRY_SERVER, /* The registry fails even requests that need no storage. */
+    PROBE_ORIGIN_STORAGE_ERROR,   /* The registry responds, but reports a backend failure. */
+    PROBE_ORIGIN_STORAGE_TIMEOUT, /* The registry responds, but a read hangs. */
 };
 
 /* Why an image pull fails although the registry responds. These values are sent between nodes. */
-enum probe_blocker {
-    PROBE_BLOCKER_NONE,
-    PROBE_BLOCKER_BLOB,     /* The registry does not serve the blob. */
-    PROBE_BLOCKER_REDIRECT, /* The server that the registry redirects to does not serve the blob. */
-    PROBE_BLOCKER_LOOPBACK, /* The registry redirects clients to a loopback address. */
-    PROBE_BLOCKER_CERT_NAME, /* The registry's certificate does not match the name that clients use. */
-    PROBE_BLOCKER_TOKEN_SERVER, /* The token server is unreachable or fails. */
-    PROBE_BLOCKER_COUNT,
+enum probe_pull_error {
+    PROBE_PULL_ERROR_NONE,
+    PROBE_PULL_ERROR_BLOB,     /* The registry does not serve the blob. */
+    PROBE_PULL_ERROR_REDIRECT, /* The server that the registry redirects to does not serve the blob. */
+    PROBE_PULL_ERROR_LOOPBACK, /* The registry redirects clients to a loopback address. */
+    PROBE_PULL_ERROR_CERT_NAME, /* The registry's certificate does not match the name that clients use. */
+    PROBE_PULL_ERROR_TOKEN_SERVER, /* The token server is unreachable or fails. */
+    PROBE_PULL_ERROR_COUNT,
 };
 
 /* A probe's finding on one capability of the storage: reading or writing. */
-enum probe_ability {
-    PROBE_ABILITY_UNKNOWN,
-    PROBE_ABILITY_YES,
-    PROBE_ABILITY_NO,
+enum probe_storage_access {
+    PROBE_ACCESS_UNKNOWN,
+    PROBE_ACCESS_WORKS,
+    PROBE_ACCESS_FAILS,
 };
 
 /* Size of the message that describes a probe result. */
 
-#define PROBE_TEXT_BYTES 128
+#define PROBE_RESULT_TEXT_BYTES 128
 
 #define PROBE_HISTORY_LENGTH 32
 
@@ -98,29 +98,30 @@ struct probe_state {
     struct probe_params params;
     enum probe_health health;
     enum probe_outcome outcome; /* Outcome of the last attempt. */
-    enum probe_reason reason;
+    enum probe_failure_reason reason;
     /* Description of the last result, such as "200 in 2 ms" or "connection refused". */
-    char text[PROBE_TEXT_BYTES];
-    size_t cause_offset;    /* After a failure: offset in `text` at which the cause starts. */
-    enum probe_fault fault; /* Registry probes: where the last failure originated. */
+    char text[PROBE_RESULT_TEXT_BYTES];
+    size_t cause_text_offset; /* After a failure: offset in `text` at which the cause starts. */
+    enum probe_failure_origin
+        failure_origin; /* Registry probes: where the last failure originated. */
     /*
      * What blocks image pulls. Set after `fall` consecutive blocked attempts, or at once while the
      * probe is down. While the probe is up, the problem may affect only this node and not the
      * clients.
      */
-    enum probe_blocker blocker;
-    unsigned blocked_streak; /* Consecutive attempts in which an image pull was blocked. */
-    bool storage_untested;   /* The registry required credentials, so its storage was not tested. */
-    bool applicable;
+    enum probe_pull_error pull_error;
+    unsigned consecutive_pull_errors; /* Consecutive attempts in which an image pull was blocked. */
+    bool storage_untested; /* The registry required credentials, so its storage was not tested. */
+    bool is_applicable;
     /* Consecutive equal outcomes. Unknown outcomes neither extend nor break the streak. */
-    unsigned streak;
+    unsigned consecutive_count;
     /* Outcome of the current streak; UNKNOWN if there is none yet. */
-    enum probe_outcome streak_outcome;
+    enum probe_outcome consecutive_outcome;
     /*
      * Consecutive attempts that were inconclusive because the probe is misconfigured, for example
      * with wrong credentials.
      */
-    unsigned misconfigured_streak;
+    unsigned consecutive_config_errors;
     struct monotime health_changed_at; /* When the health last changed; 0 if never. */
     struct monotime started_at;        /* Start of the last completed attempt. */
     struct monotime ended_at;
@@ -133,7 +134,7 @@ struct probe_state {
     int64_t start_delay_ns; /* How late the last attempt started, relative to its schedule. */
     uint64_t attempts;
     uint64_t failures[PROBE_REASON_COUNT];
-    struct histogram durations;
+    struct histogram duration_histogram;
     int write_quorum, read_quorum; /* As reported by MinIO; 0 if not reported. */
     int healing_drives;
     char server_status[32]; /* Value of X-Minio-Server-Status, or "". */
@@ -142,27 +143,27 @@ struct probe_state {
      * cluster check. Storage that is only readable still serves pulls. Unlike `health`, these are
      * not debounced.
      */
-    enum probe_ability readable, writable;
+    enum probe_storage_access readable, writable;
     /* When `readable` last changed; meaningless while it is UNKNOWN. */
     struct monotime readable_changed_at;
     /* The last failure was caused by a lack of space in the registry's bucket or directory. */
     bool is_storage_full;
     /* Ring buffer of recent outcomes. The latest is at history_next - 1 (modulo PROBE_HISTORY_LENGTH). */
-    uint8_t history[PROBE_HISTORY_LENGTH];
+    uint8_t outcome_history[PROBE_HISTORY_LENGTH];
     unsigned history_next, history_count;
 };
 
 /* How the command of an exec probe terminated. */
-enum probe_exec_kind {
-    PROBE_EXEC_NONE,   /* No result yet. */
-    PROBE_EXEC_STATUS, /* Exited with status `code`. */
-    PROBE_EXEC_SIGNAL, /* Killed by signal `code`. */
+enum probe_exec_termination {
+    PROBE_EXEC_NO_RESULT,        /* No result yet. */
+    PROBE_EXEC_EXITED,           /* Exited with status `code`. */
+    PROBE_EXEC_KILLED_BY_SIGNAL, /* Killed by signal `code`. */
     PROBE_EXEC_TIMEOUT,
-    PROBE_EXEC_REFUSED, /* Not permitted, or could not be started. */
+    PROBE_EXEC_NOT_STARTED, /* Not permitted, or could not be started. */
 };
 
 struct probe_exec_result {
-    enum probe_exec_kind kind;
+    enum probe_exec_termination termination;
     int code;
     char output[96]; /* First line of the command's output. */
 };
@@ -181,7 +182,7 @@ struct probe_exec_runner {
  * Callback that supplies a registry's S3 settings to the s3 probes that use its credentials. find()
  * returns 0, or -ENOENT if the registry's configuration has no S3 credentials or is not loaded yet.
  */
-struct probe_key_source {
+struct probe_s3_config_source {
     void *owner;
     int (*find)(void *owner, const char *config, struct s3_config *ret_s3);
 };
@@ -196,7 +197,7 @@ typedef void probe_set_changed_fn(void *owner, const struct probe_state *state, 
                                   struct monotime now);
 
 /* Creates an empty set. Also makes the process ignore SIGPIPE. */
-int probe_set_new(struct loop *loop, probe_set_changed_fn *changed, void *owner,
+int probe_set_new(struct loop *loop, probe_set_changed_fn *on_changed, void *owner,
                   struct probe_set **ret_set, struct err *err);
 void probe_set_free(struct probe_set *set); /* Accepts NULL. */
 
@@ -205,8 +206,8 @@ void probe_set_free(struct probe_set *set); /* Accepts NULL. */
  * schedule and connection. New and changed probes start as UNKNOWN and run right away, slightly
  * staggered. Returns 0, or a negative errno with the set unchanged.
  */
-int probe_set_apply(struct probe_set *set, const struct probe_params *params, size_t count,
-                    struct err *err);
+int probe_set_apply_params(struct probe_set *set, const struct probe_params *params, size_t count,
+                           struct err *err);
 
 /*
  * Sets whether the probed service is meant to run on this node. If false, the probe stops and
@@ -214,14 +215,14 @@ int probe_set_apply(struct probe_set *set, const struct probe_params *params, si
  * callback is not called. The probe is identified by index for speed, because reghad calls this
  * often.
  */
-void probe_set_applicable(struct probe_set *set, size_t probe_index, bool applicable,
-                          struct monotime now);
+void probe_set_mark_applicable(struct probe_set *set, size_t probe_index, bool applicable,
+                               struct monotime now);
 
 /*
  * Sets a grace period for a target that has just been started. Until the target has responded once,
  * failures of attempts that start before `until` are ignored.
  */
-void probe_set_grace_period(struct probe_set *set, const char *name, struct monotime until);
+void probe_set_start_grace_period(struct probe_set *set, const char *name, struct monotime until);
 
 /*
  * Runs the probe ahead of schedule because the state of its target has changed. A running attempt
@@ -233,34 +234,35 @@ void probe_set_run_now(struct probe_set *set, const char *name, struct monotime 
  * Sets the callback that supplies S3 credentials at each attempt. Call this before
  * probe_set_apply().
  */
-void probe_set_key_source(struct probe_set *set, struct probe_key_source keys);
+void probe_set_use_s3_config_source(struct probe_set *set, struct probe_s3_config_source source);
 
 /*
  * Sets the callback that runs the commands of exec probes. Without it, their results are unknown.
  */
-void probe_set_exec_runner(struct probe_set *set, struct probe_exec_runner runner);
+void probe_set_use_exec_runner(struct probe_set *set, struct probe_exec_runner runner);
 
 /*
  * Delivers the result of attempt `serial` of exec probe `name`. Ignored if that attempt is already
  * over.
  */
-void probe_set_exec_result(struct probe_set *set, const char *name, uint32_t serial,
-                           const struct probe_exec_result *result, struct monotime now);
+void probe_set_deliver_exec_result(struct probe_set *set, const char *name, uint32_t serial,
+                                   const struct probe_exec_result *result, struct monotime now);
 
 /*
  * Returns the serial number of the probe's running attempt, or 0 if it is idle or not an exec
  * probe.
  */
-uint32_t probe_set_exec_serial(const struct probe_set *set, size_t probe_index);
+uint32_t probe_set_get_exec_serial(const struct probe_set *set, size_t probe_index);
 
 size_t probe_set_count(const struct probe_set *set);
-const struct probe_state *probe_set_state(const struct probe_set *set, size_t probe_index);
+const struct probe_state *probe_set_get_state(const struct probe_set *set, size_t probe_index);
 const struct probe_state *probe_set_find(const struct probe_set *set, const char *name);
 
 /* Returns a histogram of how late attempts started, over all probes since the set was created. */
-const struct histogram *probe_set_lateness(const struct probe_set *set);
+const struct histogram *probe_set_get_start_delays(const struct probe_set *set);
 
-const char *probe_health_name(enum probe_health health);         /* For example "up". */
-const char *probe_verdict_reason_name(enum probe_reason reason); /* For example "refused". */
+const char *probe_health_name(enum probe_health health); /* For example "up". */
+const char *
+probe_verdict_reason_name(enum probe_failure_reason reason); /* For example "refused". */
 
 #endif

@@ -5,56 +5,56 @@
 
 #include "base/macro.h"
 
-#define OFFSET(name) offsetof(struct probe_params, name)
-#define SCALAR(name)                                                                               \
+#define MEMBER_OFFSET(name) offsetof(struct probe_params, name)
+#define SCALAR_MEMBER(name)                                                                        \
     {                                                                                              \
-        OFFSET(name), sizeof(((struct probe_params *)0)->name)                                     \
+        MEMBER_OFFSET(name), sizeof(((struct probe_params *)0)->name)                              \
     }
 
 /* Offsets of the string members, which are compared up to their NUL. */
 static const size_t string_offsets[] = {
-    OFFSET(name),
-    OFFSET(url),
-    OFFSET(read),
-    OFFSET(debug_url),
-    OFFSET(expected.header),
-    OFFSET(expected.body),
-    OFFSET(expected.json),
-    OFFSET(expected.json_value),
-    OFFSET(host),
-    OFFSET(bucket.name),
-    OFFSET(bucket.region),
-    OFFSET(bucket.read_key),
-    OFFSET(bucket.write_key),
-    OFFSET(credentials),
-    OFFSET(registry_config_path),
-    OFFSET(ca_file),
-    OFFSET(cert_file),
-    OFFSET(key_file),
-    OFFSET(server_name),
-    OFFSET(depends),
+    MEMBER_OFFSET(name),
+    MEMBER_OFFSET(url),
+    MEMBER_OFFSET(read_reference),
+    MEMBER_OFFSET(debug_url),
+    MEMBER_OFFSET(expected.header),
+    MEMBER_OFFSET(expected.body_pattern),
+    MEMBER_OFFSET(expected.json_pointer),
+    MEMBER_OFFSET(expected.json_value),
+    MEMBER_OFFSET(host),
+    MEMBER_OFFSET(bucket.name),
+    MEMBER_OFFSET(bucket.region),
+    MEMBER_OFFSET(bucket.read_key),
+    MEMBER_OFFSET(bucket.write_key),
+    MEMBER_OFFSET(credential_name),
+    MEMBER_OFFSET(registry_config_path),
+    MEMBER_OFFSET(ca_file),
+    MEMBER_OFFSET(cert_file),
+    MEMBER_OFFSET(key_file),
+    MEMBER_OFFSET(server_name),
+    MEMBER_OFFSET(storage_probe_name),
 };
 
 static const struct {
     size_t offset, size_bytes;
 } scalar_members[] = {
-    SCALAR(type),
-    SCALAR(scope),
-    SCALAR(check),
-    SCALAR(method),
-    SCALAR(pull),
-    SCALAR(tls_verify),
-    SCALAR(adds_ca),
-    SCALAR(interval_ns),
-    SCALAR(timeout_ns),
-    SCALAR(rise),
-    SCALAR(fall),
-    SCALAR(file.max_age_ns),
-    SCALAR(file.require_mount),
-    SCALAR(file.require_space),
-    SCALAR(status_count),
-    SCALAR(components_bytes),
-    SCALAR(arguments_bytes),
+    SCALAR_MEMBER(type),
+    SCALAR_MEMBER(scope),
+    SCALAR_MEMBER(minio_check),
+    SCALAR_MEMBER(method),
+    SCALAR_MEMBER(test_pull),
+    SCALAR_MEMBER(tls_verify),
+    SCALAR_MEMBER(keep_system_cas),
+    SCALAR_MEMBER(interval_ns),
+    SCALAR_MEMBER(timeout_ns),
+    SCALAR_MEMBER(rise),
+    SCALAR_MEMBER(fall),
+    SCALAR_MEMBER(file.max_age_ns),
+    SCALAR_MEMBER(file.require_mount),
+    SCALAR_MEMBER(file.require_space),
+    SCALAR_MEMBER(status_range_count),
+    SCALAR_MEMBER(components_bytes),
+    SCALAR_MEMBER(arguments_bytes),
 };
 
 bool probe_params_are_equal(const struct probe_params *a, const struct probe_params *b)
@@ -68,7 +68,8 @@ bool probe_params_are_equal(const struct probe_params *a, const struct probe_par
         if (memcmp(left + scalar_members[i].offset, right + scalar_members[i].offset,
                    scalar_members[i].size_bytes) != 0)
             return false;
-    return memcmp(a->status, b->status, a->status_count * sizeof(a->status[0])) == 0 &&
+    return memcmp(a->status_ranges, b->status_ranges,
+                  a->status_range_count * sizeof(a->status_ranges[0])) == 0 &&
            memcmp(a->components, b->components, a->components_bytes) == 0 &&
            memcmp(a->arguments, b->arguments, a->arguments_bytes) == 0;
 }
@@ -92,7 +93,7 @@ const char *probe_params_type_name(enum probe_type type)
     return (unsigned)type < PROBE_TYPE_COUNT ? names[type] : "unknown";
 }
 
-const char *probe_params_scope_name(enum probe_scope scope)
+const char *probe_params_scope_name(enum probe_failure_scope scope)
 {
     switch (scope) {
     case PROBE_SCOPE_LOCAL:

@@ -13,12 +13,12 @@
 
 #include "base/err.h"
 
-#define PROBE_NAME_BYTES 32
-#define PROBE_URL_BYTES  256
-#define PROBE_PATH_BYTES 256
-#define PROBE_READ_BYTES 128
+#define PROBE_NAME_BYTES            32
+#define PROBE_URL_BYTES             256
+#define PROBE_PATH_BYTES            256
+#define PROBE_IMAGE_REFERENCE_BYTES 128
 /* Size of an expected header, pattern or value, and of an object key. */
-#define PROBE_VALUE_BYTES       128
+#define PROBE_PARAM_VALUE_BYTES 128
 #define PROBE_HOST_BYTES        128
 #define PROBE_STATUS_RANGES_MAX 8
 
@@ -40,17 +40,17 @@ enum probe_type {
  * Whether a probe's failure affects only this node (local) or all nodes (shared). A shared failure
  * causes no failover, because the other nodes would not serve clients any better.
  */
-enum probe_scope {
+enum probe_failure_scope {
     PROBE_SCOPE_LOCAL,
     PROBE_SCOPE_SHARED,
 };
 
 enum probe_minio_check {
-    PROBE_CHECK_LIVE,
-    PROBE_CHECK_READY,
-    PROBE_CHECK_CLUSTER,
-    PROBE_CHECK_CLUSTER_READ,
-    PROBE_CHECK_MAINTENANCE,
+    PROBE_MINIO_CHECK_LIVE,
+    PROBE_MINIO_CHECK_READY,
+    PROBE_MINIO_CHECK_CLUSTER,
+    PROBE_MINIO_CHECK_CLUSTER_READ,
+    PROBE_MINIO_CHECK_MAINTENANCE,
 };
 
 enum probe_method {
@@ -65,18 +65,20 @@ struct probe_status_range {
 
 /* Additional conditions on the response to an http probe. An empty string disables a condition. */
 struct probe_expectation {
-    char header[PROBE_VALUE_BYTES]; /* Required header: "Name" or "Name: value". */
-    char body[PROBE_VALUE_BYTES];   /* Extended regular expression that the body must match. */
-    char json[PROBE_VALUE_BYTES];   /* JSON pointer (RFC 6901) that must exist in the body. */
-    char json_value[PROBE_VALUE_BYTES];
+    char header[PROBE_PARAM_VALUE_BYTES]; /* Required header: "Name" or "Name: value". */
+    char body_pattern
+        [PROBE_PARAM_VALUE_BYTES]; /* Extended regular expression that the body must match. */
+    char json_pointer
+        [PROBE_PARAM_VALUE_BYTES]; /* JSON pointer (RFC 6901) that must exist in the body. */
+    char json_value[PROBE_PARAM_VALUE_BYTES];
 };
 
 /* The objects that an s3 probe reads and writes. It does not write if write_key is "". */
-struct probe_bucket {
+struct probe_bucket_params {
     char name[64];
     char region[32];
-    char read_key[PROBE_VALUE_BYTES];
-    char write_key[PROBE_VALUE_BYTES];
+    char read_key[PROBE_PARAM_VALUE_BYTES];
+    char write_key[PROBE_PARAM_VALUE_BYTES];
 };
 
 /* Conditions that a file probe checks in addition to the existence of its path. */
@@ -98,7 +100,7 @@ struct probe_params {
     char name[PROBE_NAME_BYTES];
     uint8_t type;
     uint8_t scope;
-    uint8_t check; /* minio probes: an enum probe_minio_check. */
+    uint8_t minio_check; /* minio probes: an enum probe_minio_check. */
     /* For example "http://127.0.0.1:9000", "tcp://host:port" or "file:///path". */
     char url[PROBE_URL_BYTES];
     uint8_t method; /* http and s3 probes: an enum probe_method. */
@@ -106,18 +108,19 @@ struct probe_params {
      * Registry probes: what to read, "repository:tag" for a manifest or "repository@digest" for a
      * blob.
      */
-    char read[PROBE_READ_BYTES];
-    bool pull;                       /* Registry probes: also fetch a blob, as a client does. */
+    char read_reference[PROBE_IMAGE_REFERENCE_BYTES];
+    bool test_pull;                  /* Registry probes: also fetch a blob, as a client does. */
     char debug_url[PROBE_URL_BYTES]; /* Registry probes: URL of the debug server; "" to skip it. */
-    uint8_t status_count; /* http probes: number of accepted status ranges; 0 means 200 to 399. */
-    struct probe_status_range status[PROBE_STATUS_RANGES_MAX];
+    uint8_t
+        status_range_count; /* http probes: number of accepted status ranges; 0 means 200 to 399. */
+    struct probe_status_range status_ranges[PROBE_STATUS_RANGES_MAX];
     struct probe_expectation expected;
     char host[PROBE_HOST_BYTES]; /* http probes: overrides the Host header, unless "". */
-    struct probe_bucket bucket;
+    struct probe_bucket_params bucket;
     /* Harbor probes: bytes used in `components`; 0 selects all components. */
     size_t components_bytes;
-    char components[PROBE_PATH_BYTES];  /* Consecutive NUL-terminated names. */
-    char credentials[PROBE_NAME_BYTES]; /* Name of a secret file, or "". */
+    char components[PROBE_PATH_BYTES];      /* Consecutive NUL-terminated names. */
+    char credential_name[PROBE_NAME_BYTES]; /* Name of a secret file, or "". */
     /*
      * s3 probes: path of the registry configuration whose S3 credentials to use; "" to use
      * `credentials`.
@@ -131,9 +134,10 @@ struct probe_params {
     /* TLS server name that overrides the URL's host, unless "". */
     char server_name[PROBE_HOST_BYTES];
     bool tls_verify;
-    bool adds_ca; /* `ca_file` is trusted in addition to the system's CAs, as SSL_CERT_FILE is */
+    bool
+        keep_system_cas; /* `ca_file` is trusted in addition to the system's CAs, as SSL_CERT_FILE is */
     /* Name of the probe that checks the storage behind the probed service, or "". */
-    char depends[PROBE_NAME_BYTES];
+    char storage_probe_name[PROBE_NAME_BYTES];
     int64_t interval_ns;
     int64_t timeout_ns;
     uint16_t rise, fall;
@@ -147,7 +151,7 @@ struct probe_params {
  * Validates the parameters. Returns the error as a sentence fragment ("its url has no port"), or
  * NULL. A probe set accepts only valid parameters. `timeout_ns` may exceed `interval_ns`.
  */
-const char *probe_request_validate(const struct probe_params *params);
+const char *probe_request_validate_params(const struct probe_params *params);
 /* Validates only the URL. */
 const char *probe_request_validate_url(const struct probe_params *params);
 
@@ -158,7 +162,7 @@ int probe_credential_check(const char *name, struct err *err);
 bool probe_params_are_equal(const struct probe_params *a, const struct probe_params *b);
 
 /* Returns the program of an exec probe: "/usr/bin/check" for "exec:///usr/bin/check". */
-const char *probe_locator_program(const struct probe_params *params);
+const char *probe_target_url_program(const struct probe_params *params);
 
 /* Returns the worst-case time from now until `attempts` consecutive new attempts have completed. */
 int64_t probe_schedule_worst_case_ns(const struct probe_params *params, unsigned attempts);
@@ -166,6 +170,6 @@ int64_t probe_schedule_worst_case_ns(const struct probe_params *params, unsigned
 const char *probe_params_type_name(enum probe_type type);
 /* True if the probe checks a registry's storage. */
 bool probe_params_is_storage_probe(const struct probe_params *params);
-const char *probe_params_scope_name(enum probe_scope scope);
+const char *probe_params_scope_name(enum probe_failure_scope scope);
 
 #endif

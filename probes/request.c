@@ -5,8 +5,8 @@
 
 #include "base/net/url.h"
 #include "base/strbuf.h"
-#include "probes/locator.h"
 #include "probes/message.h"
+#include "probes/target_url.h"
 
 /*
  * Returns true for tcp and redis probes, for which libcurl only opens the connection. Their URLs
@@ -59,7 +59,7 @@ const char *probe_request_validate_url(const struct probe_params *params)
         if (*p <= ' ' || *p > '~')
             return "its url has a space or a character that is not ASCII";
     if (type == PROBE_TYPE_EXEC || type == PROBE_TYPE_FILE || type == PROBE_TYPE_PING)
-        return probe_locator_validate(params);
+        return probe_target_url_validate(params);
     if (validate_scheme(type, params->url) != NULL)
         return validate_scheme(type, params->url);
     if (type != PROBE_TYPE_HTTP &&
@@ -82,7 +82,7 @@ static bool is_reference_char(char c)
  * Returns the separator in "repository:tag" or "repository@digest", or the end of the string if
  * there is none.
  */
-static const char *reference_separator(const char *reference)
+static const char *find_reference_separator(const char *reference)
 {
     const char *const end = reference + strlen(reference);
     const char *const digest = strchr(reference, '@');
@@ -94,9 +94,9 @@ static const char *reference_separator(const char *reference)
     return tag != NULL ? tag : end;
 }
 
-static const char *validate_reference(const char *reference)
+static const char *validate_image_reference(const char *reference)
 {
-    const char *const separator = reference_separator(reference);
+    const char *const separator = find_reference_separator(reference);
 
     for (const char *p = reference; *p != '\0'; p++)
         if (!is_reference_char(*p) || (p[0] == '.' && p[1] == '.'))
@@ -122,7 +122,7 @@ static bool is_safe_object_name(const char *text)
 
 static const char *validate_bucket(const struct probe_params *params)
 {
-    const struct probe_bucket *const bucket = &params->bucket;
+    const struct probe_bucket_params *const bucket = &params->bucket;
 
     if (!is_safe_object_name(bucket->name) || strchr(bucket->name, '/') != NULL)
         return "its bucket is missing or has other characters than letters, digits, '.' and '-'";
@@ -137,36 +137,36 @@ static const char *validate_bucket(const struct probe_params *params)
      */
     if (strcmp(bucket->read_key, bucket->write_key) == 0)
         return "its write_key is its read_key";
-    if (params->credentials[0] == '\0' && params->registry_config_path[0] == '\0')
+    if (params->credential_name[0] == '\0' && params->registry_config_path[0] == '\0')
         return "it has no credentials";
     return NULL;
 }
 
 static const char *validate_status_ranges(const struct probe_params *params)
 {
-    if (params->status_count > PROBE_STATUS_RANGES_MAX)
+    if (params->status_range_count > PROBE_STATUS_RANGES_MAX)
         return "it has too many ranges of status codes";
-    for (size_t i = 0; i < params->status_count; i++)
-        if (params->status[i].min < 100 || params->status[i].max > 599 ||
-            params->status[i].min > params->status[i].max)
+    for (size_t i = 0; i < params->status_range_count; i++)
+        if (params->status_ranges[i].min < 100 || params->status_ranges[i].max > 599 ||
+            params->status_ranges[i].min > params->status_ranges[i].max)
             return "its range of status codes is empty or not within 100 to 599";
     return NULL;
 }
 
 static const char *validate_type_params(const struct probe_params *params)
 {
-    if (params->type == PROBE_TYPE_MINIO && params->check > PROBE_CHECK_MAINTENANCE)
+    if (params->type == PROBE_TYPE_MINIO && params->minio_check > PROBE_MINIO_CHECK_MAINTENANCE)
         return "its check is unknown";
     if (params->type == PROBE_TYPE_HTTP)
         return validate_status_ranges(params);
     if (params->type == PROBE_TYPE_REGISTRY)
-        return validate_reference(params->read);
+        return validate_image_reference(params->read_reference);
     if (params->type == PROBE_TYPE_S3)
         return validate_bucket(params);
     return NULL;
 }
 
-const char *probe_request_validate(const struct probe_params *params)
+const char *probe_request_validate_params(const struct probe_params *params)
 {
     if (params->name[0] == '\0')
         return "it has no name";
@@ -181,13 +181,13 @@ const char *probe_request_validate(const struct probe_params *params)
     return probe_request_validate_url(params);
 }
 
-bool probe_request_is_blob(const struct probe_params *params)
+bool probe_request_reads_blob(const struct probe_params *params)
 {
-    return params->type == PROBE_TYPE_REGISTRY && strchr(params->read, '@') != NULL;
+    return params->type == PROBE_TYPE_REGISTRY && strchr(params->read_reference, '@') != NULL;
 }
 
 /* Appends `name`, or `host` if `name` is "". */
-static void add_host(struct strbuf *out, struct url_span host, const char *name)
+static void append_host(struct strbuf *out, struct url_span host, const char *name)
 {
     if (name[0] != '\0')
         strbuf_add(out, name);
@@ -195,25 +195,25 @@ static void add_host(struct strbuf *out, struct url_span host, const char *name)
         strbuf_add_bytes(out, host.start, host.length);
 }
 
-void probe_request_host(const struct probe_params *params, char host[PROBE_HOST_BYTES])
+void probe_request_get_host(const struct probe_params *params, char host[PROBE_HOST_BYTES])
 {
     struct strbuf out = strbuf_from_buffer(host, PROBE_HOST_BYTES);
 
-    add_host(&out, url_split(params->url).name, params->server_name);
+    append_host(&out, url_split(params->url).name, params->server_name);
 }
 
 /* Appends the probe's URL, with the host replaced by server_name if that is set. */
-static void add_url(struct strbuf *out, const struct probe_params *params)
+static void append_url(struct strbuf *out, const struct probe_params *params)
 {
     const struct url_span host = url_split(params->url).host;
 
     strbuf_add_bytes(out, params->url, (size_t)(host.start - params->url));
-    add_host(out, host, params->server_name);
+    append_host(out, host, params->server_name);
     strbuf_add(out, host.start + host.length);
 }
 
 /* `path` starts with a slash, so a trailing slash in the URL is dropped. */
-static void add_path(struct strbuf *out, const char *path)
+static void append_path(struct strbuf *out, const char *path)
 {
     if (out->length > 0 && out->data[out->length - 1] == '/')
         out->length--;
@@ -221,26 +221,27 @@ static void add_path(struct strbuf *out, const char *path)
 }
 
 /* Appends "HOST:PORT" of an http(s) or redis(s) URL. `name` replaces the host unless it is "". */
-static void add_server(struct strbuf *out, const char *url, const char *name)
+static void append_host_and_port(struct strbuf *out, const char *url, const char *name)
 {
     const struct url_parts parts = url_split(url);
 
-    add_host(out, parts.host, name);
+    append_host(out, parts.host, name);
     if (parts.port.start != NULL)
         strbuf_format(out, ":%.*s", (int)parts.port.length, parts.port.start);
     else
         strbuf_add(out, string_has_prefix(url, "https") ? ":443" : ":80");
 }
 
-void probe_request_connect_to(const struct probe_params *params, char text[PROBE_REQUEST_URL_BYTES])
+void probe_request_build_connect_to(const struct probe_params *params,
+                                    char text[PROBE_REQUEST_URL_BYTES])
 {
     struct strbuf out = strbuf_from_buffer(text, PROBE_REQUEST_URL_BYTES);
 
     if (params->server_name[0] == '\0')
         return;
-    add_server(&out, params->url, params->server_name);
+    append_host_and_port(&out, params->url, params->server_name);
     strbuf_add(&out, ":");
-    add_server(&out, params->url, "");
+    append_host_and_port(&out, params->url, "");
 }
 
 bool probe_request_is_same_server(const struct probe_params *params, const char *url)
@@ -248,9 +249,9 @@ bool probe_request_is_same_server(const struct probe_params *params, const char 
     char own_server[PROBE_REQUEST_URL_BYTES], other_server[PROBE_REQUEST_URL_BYTES];
     struct strbuf out = strbuf_from_buffer(own_server, sizeof(own_server));
 
-    add_server(&out, params->url, params->server_name);
+    append_host_and_port(&out, params->url, params->server_name);
     out = strbuf_from_buffer(other_server, sizeof(other_server));
-    add_server(&out, url, "");
+    append_host_and_port(&out, url, "");
     return !url_split(url).has_user && strcmp(own_server, other_server) == 0;
 }
 
@@ -258,16 +259,16 @@ bool probe_request_is_same_server(const struct probe_params *params, const char 
  * By default the probe reads an image that does not exist, which still makes the registry query its
  * storage.
  */
-const char *probe_request_reference(const struct probe_params *params)
+const char *probe_request_image_reference(const struct probe_params *params)
 {
-    return params->read[0] != '\0' ? params->read : "regha/probe:latest";
+    return params->read_reference[0] != '\0' ? params->read_reference : "regha/probe:latest";
 }
 
-bool probe_request_token_url(const struct probe_params *params,
-                             const struct probe_challenge *challenge,
-                             char url[PROBE_REQUEST_URL_BYTES])
+bool probe_request_build_token_url(const struct probe_params *params,
+                                   const struct probe_auth_challenge *challenge,
+                                   char url[PROBE_REQUEST_URL_BYTES])
 {
-    const char *const reference = probe_request_reference(params);
+    const char *const reference = probe_request_image_reference(params);
     struct strbuf out = strbuf_from_buffer(url, PROBE_REQUEST_URL_BYTES);
 
     strbuf_format(&out, "%s%s", challenge->realm,
@@ -279,82 +280,84 @@ bool probe_request_token_url(const struct probe_params *params,
     }
     strbuf_add(&out, "scope=repository%3A");
     strbuf_add_percent_encoded(&out, reference,
-                               (size_t)(reference_separator(reference) - reference), "");
+                               (size_t)(find_reference_separator(reference) - reference), "");
     strbuf_add(&out, "%3Apull");
     return !out.truncated;
 }
 
-static void add_reference_path(struct strbuf *out, const struct probe_params *params)
+static void append_reference_path(struct strbuf *out, const struct probe_params *params)
 {
-    const char *const reference = probe_request_reference(params);
-    const char *const separator = reference_separator(reference);
+    const char *const reference = probe_request_image_reference(params);
+    const char *const separator = find_reference_separator(reference);
 
     strbuf_add_bytes(out, reference, (size_t)(separator - reference));
-    strbuf_format(out, "/%s/%s", probe_request_is_blob(params) ? "blobs" : "manifests",
+    strbuf_format(out, "/%s/%s", probe_request_reads_blob(params) ? "blobs" : "manifests",
                   *separator != '\0' ? separator + 1 : "latest");
 }
 
-bool probe_request_is_pull(unsigned step)
+bool probe_request_is_pull_step(unsigned step)
 {
-    return step == PROBE_REQUEST_IMAGE || step == PROBE_REQUEST_BLOB ||
-           step == PROBE_REQUEST_REDIRECT;
+    return step == PROBE_STEP_PULL_MANIFEST || step == PROBE_STEP_PULL_BLOB ||
+           step == PROBE_STEP_PULL_REDIRECT;
 }
 
-void probe_request_part_url(const struct probe_params *params, unsigned step, const char *digest,
-                            char url[PROBE_REQUEST_URL_BYTES])
+void probe_request_build_digest_url(const struct probe_params *params, unsigned step,
+                                    const char *digest, char url[PROBE_REQUEST_URL_BYTES])
 {
-    const char *const reference = probe_request_reference(params);
+    const char *const reference = probe_request_image_reference(params);
     struct strbuf out = strbuf_from_buffer(url, PROBE_REQUEST_URL_BYTES);
 
-    add_url(&out, params);
-    add_path(&out, "/v2/");
-    strbuf_add_bytes(&out, reference, (size_t)(reference_separator(reference) - reference));
-    strbuf_format(&out, "/%s/%s", step == PROBE_REQUEST_BLOB ? "blobs" : "manifests", digest);
+    append_url(&out, params);
+    append_path(&out, "/v2/");
+    strbuf_add_bytes(&out, reference, (size_t)(find_reference_separator(reference) - reference));
+    strbuf_format(&out, "/%s/%s", step == PROBE_STEP_PULL_BLOB ? "blobs" : "manifests", digest);
 }
 
 /* Uses an http(s) URL so that libcurl makes the connection. No HTTP request is sent over it. */
-static void add_connect_only_url(struct strbuf *out, const struct probe_params *params)
+static void append_connect_only_url(struct strbuf *out, const struct probe_params *params)
 {
     strbuf_add(out, string_has_prefix(params->url, "rediss://") ? "https://" : "http://");
-    add_server(out, params->url, params->server_name);
+    append_host_and_port(out, params->url, params->server_name);
 }
 
-static void add_registry_url(struct strbuf *out, const struct probe_params *params, unsigned step)
+static void append_registry_url(struct strbuf *out, const struct probe_params *params,
+                                unsigned step)
 {
-    if (step == PROBE_REQUEST_HEALTH) {
+    if (step == PROBE_STEP_DEBUG_HEALTH) {
         strbuf_add(out, params->debug_url);
-        add_path(out, "/debug/health");
+        append_path(out, "/debug/health");
         return;
     }
-    add_url(out, params);
-    add_path(out, "/v2/");
-    if (step != PROBE_REQUEST_PING)
-        add_reference_path(out, params);
+    append_url(out, params);
+    append_path(out, "/v2/");
+    if (step != PROBE_STEP_INITIAL)
+        append_reference_path(out, params);
 }
 
-void probe_request_url(const struct probe_params *params, unsigned step,
-                       char url[PROBE_REQUEST_URL_BYTES])
+void probe_request_build_url(const struct probe_params *params, unsigned step,
+                             char url[PROBE_REQUEST_URL_BYTES])
 {
     static const char *const minio_paths[] = {
-        [PROBE_CHECK_LIVE] = "/minio/health/live",
-        [PROBE_CHECK_READY] = "/minio/health/ready",
-        [PROBE_CHECK_CLUSTER] = "/minio/health/cluster",
-        [PROBE_CHECK_CLUSTER_READ] = "/minio/health/cluster/read",
-        [PROBE_CHECK_MAINTENANCE] = "/minio/health/cluster?maintenance=true",
+        [PROBE_MINIO_CHECK_LIVE] = "/minio/health/live",
+        [PROBE_MINIO_CHECK_READY] = "/minio/health/ready",
+        [PROBE_MINIO_CHECK_CLUSTER] = "/minio/health/cluster",
+        [PROBE_MINIO_CHECK_CLUSTER_READ] = "/minio/health/cluster/read",
+        [PROBE_MINIO_CHECK_MAINTENANCE] = "/minio/health/cluster?maintenance=true",
     };
     struct strbuf out = strbuf_from_buffer(url, PROBE_REQUEST_URL_BYTES);
 
     if (params->type == PROBE_TYPE_REGISTRY) {
-        add_registry_url(&out, params, step);
+        append_registry_url(&out, params, step);
         return;
     }
     if (is_connect_only(params)) {
-        add_connect_only_url(&out, params);
+        append_connect_only_url(&out, params);
         return;
     }
-    add_url(&out, params); /* The URL of an http probe is used as is, including a trailing slash. */
+    append_url(&out,
+               params); /* The URL of an http probe is used as is, including a trailing slash. */
     if (params->type == PROBE_TYPE_HARBOR)
-        add_path(&out, "/api/v2.0/health");
+        append_path(&out, "/api/v2.0/health");
     if (params->type == PROBE_TYPE_MINIO)
-        add_path(&out, minio_paths[params->check]);
+        append_path(&out, minio_paths[params->minio_check]);
 }

@@ -4,11 +4,11 @@
 #include "base/macro.h"
 #include "probes/message.h"
 
-#define FRACTION_SCALE  1024
-#define JITTER_FRACTION 102 /* 10 % of FRACTION_SCALE. */
-#define GRID_NS         (4 * NS_PER_MS)
+#define FRACTION_SCALE            1024
+#define JITTER_FRACTION           102 /* 10 % of FRACTION_SCALE. */
+#define START_TIME_GRANULARITY_NS (4 * NS_PER_MS)
 /* The minimum pause between two attempts is the interval divided by this. */
-#define PAUSE_DIVISOR 20
+#define INTERVAL_TO_MIN_PAUSE_RATIO 20
 
 /* SplitMix64 (Steele, Lea, Flood 2014): every input bit affects every output bit. */
 static uint64_t splitmix64(uint64_t state)
@@ -19,9 +19,9 @@ static uint64_t splitmix64(uint64_t state)
     return state ^ (state >> 31);
 }
 
-uint64_t probe_schedule_seed(uint64_t run_seed, const char *name)
+uint64_t probe_schedule_jitter_seed(uint64_t process_seed, const char *name)
 {
-    uint64_t seed = splitmix64(run_seed);
+    uint64_t seed = splitmix64(process_seed);
 
     for (; *name != '\0'; name++)
         seed = splitmix64(seed ^ (uint8_t)*name);
@@ -41,39 +41,40 @@ static int64_t scale_randomly(int64_t duration_ns, int64_t min_fraction, int64_t
     return duration_ns / FRACTION_SCALE * fraction;
 }
 
-static int64_t period_ns(const struct probe_params *params, bool is_change_pending)
+static int64_t attempt_period_ns(const struct probe_params *params, bool health_change_pending)
 {
-    const int64_t half_ns = params->interval_ns / 2;
+    const int64_t half_interval_ns = params->interval_ns / 2;
     int64_t min_ns = params->timeout_ns;
 
-    if (!is_change_pending)
+    if (!health_change_pending)
         return params->interval_ns;
     if (min_ns > params->interval_ns)
         min_ns = params->interval_ns;
-    return MAX(half_ns, min_ns);
+    return MAX(half_interval_ns, min_ns);
 }
 
 /* Rounds down to the grid, so that probes due at almost the same time run in one loop iteration. */
-static struct monotime align_to_grid(struct monotime when)
+static struct monotime round_start_time(struct monotime when)
 {
-    return (struct monotime){when.ns - when.ns % GRID_NS};
+    return (struct monotime){when.ns - when.ns % START_TIME_GRANULARITY_NS};
 }
 
-struct monotime probe_schedule_next(const struct probe_params *params, uint64_t seed,
-                                    const struct probe_schedule_last *last)
+struct monotime probe_schedule_next_start(const struct probe_params *params, uint64_t seed,
+                                          const struct probe_schedule_last_attempt *last_attempt)
 {
-    const uint64_t random_bits = splitmix64(seed ^ last->attempt_number);
-    const int64_t nominal_ns = period_ns(params, last->is_change_pending);
-    const struct monotime earliest =
-        monotime_add(last->ended_at, params->interval_ns / PAUSE_DIVISOR);
+    const uint64_t random_bits = splitmix64(seed ^ last_attempt->attempt_number);
+    const int64_t nominal_ns = attempt_period_ns(params, last_attempt->health_change_pending);
+    const struct monotime earliest_start =
+        monotime_add(last_attempt->ended_at, params->interval_ns / INTERVAL_TO_MIN_PAUSE_RATIO);
     int64_t duration_ns;
 
-    if (last->attempt_number == 1 && !last->is_change_pending)
+    if (last_attempt->attempt_number == 1 && !last_attempt->health_change_pending)
         duration_ns = scale_randomly(nominal_ns, FRACTION_SCALE / 2, FRACTION_SCALE, random_bits);
     else
         duration_ns = scale_randomly(nominal_ns, FRACTION_SCALE - JITTER_FRACTION,
                                      FRACTION_SCALE + JITTER_FRACTION, random_bits);
-    return monotime_max(align_to_grid(monotime_add(last->started_at, duration_ns)), earliest);
+    return monotime_max(round_start_time(monotime_add(last_attempt->started_at, duration_ns)),
+                        earliest_start);
 }
 
 /*
@@ -83,20 +84,21 @@ struct monotime probe_schedule_next(const struct probe_params *params, uint64_t 
 int64_t probe_schedule_worst_case_ns(const struct probe_params *params, unsigned attempts)
 {
     const int64_t period_after_timeout_ns =
-        params->timeout_ns + params->interval_ns / PAUSE_DIVISOR;
+        params->timeout_ns + params->interval_ns / INTERVAL_TO_MIN_PAUSE_RATIO;
     const int64_t max_fraction = FRACTION_SCALE + JITTER_FRACTION;
-    const int64_t normal_ns =
-        MAX(period_ns(params, false) / FRACTION_SCALE * max_fraction, period_after_timeout_ns);
-    const int64_t pending_ns =
-        MAX(period_ns(params, true) / FRACTION_SCALE * max_fraction, period_after_timeout_ns);
+    const int64_t normal_ns = MAX(attempt_period_ns(params, false) / FRACTION_SCALE * max_fraction,
+                                  period_after_timeout_ns);
+    const int64_t pending_ns = MAX(attempt_period_ns(params, true) / FRACTION_SCALE * max_fraction,
+                                   period_after_timeout_ns);
 
     return normal_ns + (int64_t)(attempts - 1) * pending_ns + params->timeout_ns;
 }
 
-struct monotime probe_schedule_earliest(const struct probe_params *params,
-                                        struct monotime last_ended, struct monotime now)
+struct monotime probe_schedule_earliest_start(const struct probe_params *params,
+                                              struct monotime last_ended, struct monotime now)
 {
     if (last_ended.ns == 0)
         return now;
-    return monotime_max(monotime_add(last_ended, params->interval_ns / PAUSE_DIVISOR), now);
+    return monotime_max(monotime_add(last_ended, params->interval_ns / INTERVAL_TO_MIN_PAUSE_RATIO),
+                        now);
 }

@@ -21,29 +21,29 @@
 #include "probes/params.h"
 
 /* Describes the attempt that has just completed. */
-struct probe_schedule_last {
+struct probe_schedule_last_attempt {
     uint64_t attempt_number; /* Attempt number, starting at 1. */
     struct monotime started_at;
     struct monotime ended_at;
     /* The latest results contradict the probe's health, but `rise` or `fall` is not reached yet. */
-    bool is_change_pending;
+    bool health_change_pending;
 };
 
 /*
  * Returns the start time of the next attempt. It is always somewhat after the end of the last one,
  * so attempts never overlap.
  */
-struct monotime probe_schedule_next(const struct probe_params *params, uint64_t seed,
-                                    const struct probe_schedule_last *last);
+struct monotime probe_schedule_next_start(const struct probe_params *params, uint64_t seed,
+                                          const struct probe_schedule_last_attempt *last_attempt);
 
 /*
  * Returns the start time of an unscheduled attempt: now, but at least 1/20 of the interval after
  * `last_ended`.
  */
-struct monotime probe_schedule_earliest(const struct probe_params *params,
-                                        struct monotime last_ended, struct monotime now);
+struct monotime probe_schedule_earliest_start(const struct probe_params *params,
+                                              struct monotime last_ended, struct monotime now);
 
 /* Derives a probe's jitter seed from the process-wide random seed and the probe's name. */
-uint64_t probe_schedule_seed(uint64_t run_seed, const char *name);
+uint64_t probe_schedule_jitter_seed(uint64_t process_seed, const char *name);
 
 #endif

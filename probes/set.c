@@ -20,9 +20,9 @@ struct probe {
     struct probe_prober *prober;
     /* Fires at the start of the next attempt, or at the deadline of the running one. */
     struct loop_timer timer;
-    uint64_t seed;          /* Seed for the schedule's jitter. */
+    uint64_t jitter_seed;   /* Seed for the schedule's jitter. */
     uint64_t attempt_count; /* Number of attempts since the probe became applicable. */
-    bool running;
+    bool attempt_running;
     bool rerun_requested; /* Run another attempt right after the current one. */
     unsigned step;
     struct monotime started_at;
@@ -31,13 +31,13 @@ struct probe {
 
 struct probe_set {
     struct loop *loop;
-    struct probe_curl_loop *curl;
-    probe_set_changed_fn *changed;
+    struct probe_curl_loop *curl_loop;
+    probe_set_changed_fn *on_changed;
     void *owner;
     struct probe_exec_runner exec_runner;
-    struct probe_key_source key_source;
-    struct histogram lateness;
-    uint64_t run_seed; /* Random seed from which the probes' seeds are derived. */
+    struct probe_s3_config_source s3_config_source;
+    struct histogram start_delays;
+    uint64_t process_seed; /* Random seed from which the probes' seeds are derived. */
     struct probe **probes;
     size_t count;
 };
@@ -51,44 +51,45 @@ static void set_timer(struct probe *probe, struct monotime deadline)
 
 static struct monotime next_start_time(const struct probe *probe, struct monotime now)
 {
-    const struct probe_schedule_last last = {
+    const struct probe_schedule_last_attempt last = {
         .attempt_number = probe->attempt_count,
         .started_at = probe->started_at,
         .ended_at = now,
-        .is_change_pending = probe_health_change_is_pending(&probe->state),
+        .health_change_pending = probe_health_change_is_pending(&probe->state),
     };
     const struct monotime planned_start =
-        probe_schedule_next(&probe->state.params, probe->seed, &last);
+        probe_schedule_next_start(&probe->state.params, probe->jitter_seed, &last);
 
     if (!probe->rerun_requested)
         return planned_start;
-    return monotime_min(planned_start, probe_schedule_earliest(&probe->state.params, now, now));
+    return monotime_min(planned_start,
+                        probe_schedule_earliest_start(&probe->state.params, now, now));
 }
 
 /* Evaluates the result of a step. Returns true if the attempt is finished. */
-static bool end_step(struct probe *probe, enum probe_transfer transfer, struct monotime now)
+static bool end_step(struct probe *probe, enum probe_transfer_result transfer, struct monotime now)
 {
     struct probe_set *const set = probe->set;
     const int64_t elapsed_ns = monotime_since(probe->started_at, now);
-    struct probe_facts facts = {
+    struct probe_observation observation = {
         .params = &probe->state.params,
         .step = probe->step,
         .transfer = transfer,
         .elapsed_ns = elapsed_ns,
-        .stall_ns = elapsed_ns - probe->state.params.timeout_ns,
+        .timer_delay_ns = elapsed_ns - probe->state.params.timeout_ns,
     };
     struct probe_verdict verdict;
 
-    probe->prober->ops->report(probe->prober, &facts);
-    if (!probe_verdict_evaluate(&facts, &verdict)) {
+    probe->prober->ops->get_observation(probe->prober, &observation);
+    if (!probe_verdict_evaluate(&observation, &verdict)) {
         probe->step = verdict.next_step;
         return false;
     }
     probe->prober->ops->stop(probe->prober, now);
-    probe->running = false;
+    probe->attempt_running = false;
     const bool has_changed = probe_health_record(&probe->state, &verdict, probe->started_at, now);
     set_timer(probe, next_start_time(probe, now));
-    set->changed(set->owner, &probe->state, has_changed, now);
+    set->on_changed(set->owner, &probe->state, has_changed, now);
     return true; /* The callback may have freed `probe`. */
 }
 
@@ -102,12 +103,12 @@ static void begin_step(struct probe *probe, struct monotime now)
 static void begin_attempt(struct probe *probe, struct monotime now)
 {
     probe->attempt_count++;
-    probe->running = true;
+    probe->attempt_running = true;
     probe->rerun_requested = false;
     probe->step = 0;
     probe->started_at = now;
     probe->state.start_delay_ns = monotime_since(probe->due_at, now);
-    histogram_add(&probe->set->lateness, probe->state.start_delay_ns);
+    histogram_add(&probe->set->start_delays, probe->state.start_delay_ns);
     set_timer(probe, monotime_add(now, probe->state.params.timeout_ns));
     begin_step(probe, now);
 }
@@ -117,13 +118,13 @@ static void handle_timer(struct loop_timer *timer, struct monotime now)
     struct probe *const probe = timer->owner;
 
     /* A timeout always finishes the attempt. */
-    if (probe->running)
+    if (probe->attempt_running)
         (void)end_step(probe, PROBE_TRANSFER_TIMEOUT, now);
     else
         begin_attempt(probe, now);
 }
 
-static void handle_step_done(void *owner, enum probe_transfer transfer, struct monotime now)
+static void handle_step_done(void *owner, enum probe_transfer_result transfer, struct monotime now)
 {
     if (!end_step(owner, transfer, now))
         begin_step(owner, now);
@@ -159,25 +160,25 @@ static int create_prober(struct probe *probe)
     *probe->prober = (struct probe_prober){.ops = ops,
                                            .params = &probe->state.params,
                                            .loop = probe->set->loop,
-                                           .curl = probe->set->curl,
+                                           .curl_loop = probe->set->curl_loop,
                                            .exec_runner = &probe->set->exec_runner,
-                                           .key_source = &probe->set->key_source,
+                                           .s3_config_source = &probe->set->s3_config_source,
                                            .on_step_done = handle_step_done,
                                            .owner = probe};
     return ops->open != NULL ? ops->open(probe->prober) : 0;
 }
 
 /* Schedules the first attempt at `first_due`. Returns 0 or -ENOMEM. */
-static int start_probe(struct probe *probe, struct monotime first_due)
+static int start_probe(struct probe *probe, struct monotime first_start)
 {
     probe->attempt_count = 0;
-    probe->due_at = first_due;
-    probe_health_reset(&probe->state, true, first_due);
-    return loop_timer_set(probe->set->loop, &probe->timer, first_due);
+    probe->due_at = first_start;
+    probe_health_reset(&probe->state, true, first_start);
+    return loop_timer_set(probe->set->loop, &probe->timer, first_start);
 }
 
 static int new_probe(struct probe_set *set, const struct probe_params *params,
-                     struct monotime first_due, struct probe **ret_probe)
+                     struct monotime first_start, struct probe **ret_probe)
 {
     struct probe *const probe = calloc(1, sizeof(*probe));
 
@@ -185,13 +186,13 @@ static int new_probe(struct probe_set *set, const struct probe_params *params,
         return -ENOMEM;
     probe->state.params = *params;
     probe->set = set;
-    probe->seed = probe_schedule_seed(set->run_seed, params->name);
+    probe->jitter_seed = probe_schedule_jitter_seed(set->process_seed, params->name);
     loop_timer_init(&probe->timer, "probe", handle_timer, probe);
     *ret_probe = probe; /* Returned even if setup fails below; the caller frees it. */
-    return create_prober(probe) < 0 ? -ENOMEM : start_probe(probe, first_due);
+    return create_prober(probe) < 0 ? -ENOMEM : start_probe(probe, first_start);
 }
 
-int probe_set_new(struct loop *loop, probe_set_changed_fn *changed, void *owner,
+int probe_set_new(struct loop *loop, probe_set_changed_fn *on_changed, void *owner,
                   struct probe_set **ret_set, struct err *err)
 {
     struct probe_set *const set = calloc(1, sizeof(*set));
@@ -199,14 +200,14 @@ int probe_set_new(struct loop *loop, probe_set_changed_fn *changed, void *owner,
     if (set == NULL)
         return err_set(err, ENOMEM, "no memory for the probes");
     set->loop = loop;
-    set->changed = changed;
+    set->on_changed = on_changed;
     set->owner = owner;
     /*
      * If getrandom() fails, the seed stays 0. That is harmless, because it only affects the jitter
      * of the probe schedule.
      */
-    (void)!getrandom(&set->run_seed, sizeof(set->run_seed), GRND_NONBLOCK);
-    const int r = probe_curl_loop_new(loop, &set->curl, err);
+    (void)!getrandom(&set->process_seed, sizeof(set->process_seed), GRND_NONBLOCK);
+    const int r = probe_curl_loop_new(loop, &set->curl_loop, err);
     if (r < 0) {
         free(set);
         return r;
@@ -229,7 +230,7 @@ void probe_set_free(struct probe_set *set)
     if (set == NULL)
         return;
     free_probes(set->probes, set->count);
-    probe_curl_loop_free(set->curl);
+    probe_curl_loop_free(set->curl_loop);
     free(set);
 }
 
@@ -253,7 +254,7 @@ static struct probe *find_probe(const struct probe_set *set, const char *name)
 static int validate_params(const struct probe_params *params, size_t count, struct err *err)
 {
     for (size_t i = 0; i < count; i++) {
-        const char *const error = probe_request_validate(&params[i]);
+        const char *const error = probe_request_validate_params(&params[i]);
 
         if (error != NULL)
             return err_set(err, EINVAL, "probe \"%s\": %s", params[i].name, error);
@@ -292,22 +293,22 @@ static int create_probes(struct probe_set *set, const struct probe_params *param
      * Read the clock here, because the caller passes no current time and the first attempts are due
      * now.
      */
-    struct monotime first_due = monotime_now();
+    struct monotime first_start = monotime_now();
 
     for (size_t i = 0; i < count; i++) {
         const struct probe *const old_probe = find_probe(set, params[i].name);
 
         if (old_probe != NULL && probe_params_are_equal(&old_probe->state.params, &params[i]))
             continue;
-        if (new_probe(set, &params[i], first_due, &probes[i]) < 0)
+        if (new_probe(set, &params[i], first_start, &probes[i]) < 0)
             return -ENOMEM;
-        first_due = monotime_add(first_due, START_STAGGER_NS);
+        first_start = monotime_add(first_start, START_STAGGER_NS);
     }
     return 0;
 }
 
-int probe_set_apply(struct probe_set *set, const struct probe_params *params, size_t count,
-                    struct err *err)
+int probe_set_apply_params(struct probe_set *set, const struct probe_params *params, size_t count,
+                           struct err *err)
 {
     const int r = validate_params(params, count, err);
 
@@ -326,12 +327,12 @@ int probe_set_apply(struct probe_set *set, const struct probe_params *params, si
     return 0;
 }
 
-void probe_set_applicable(struct probe_set *set, size_t probe_index, bool applicable,
-                          struct monotime now)
+void probe_set_mark_applicable(struct probe_set *set, size_t probe_index, bool applicable,
+                               struct monotime now)
 {
     struct probe *const probe = set->probes[probe_index];
 
-    if (probe->state.applicable == applicable)
+    if (probe->state.is_applicable == applicable)
         return;
     if (applicable) {
         (void)start_probe(probe, now); /* Cannot fail: the loop has capacity for the timer. */
@@ -339,11 +340,11 @@ void probe_set_applicable(struct probe_set *set, size_t probe_index, bool applic
     }
     probe->prober->ops->stop(probe->prober, now);
     loop_timer_cancel(set->loop, &probe->timer);
-    probe->running = probe->rerun_requested = false;
+    probe->attempt_running = probe->rerun_requested = false;
     probe_health_reset(&probe->state, false, now);
 }
 
-void probe_set_grace_period(struct probe_set *set, const char *name, struct monotime until)
+void probe_set_start_grace_period(struct probe_set *set, const char *name, struct monotime until)
 {
     struct probe *const probe = find_probe(set, name);
 
@@ -355,14 +356,14 @@ void probe_set_run_now(struct probe_set *set, const char *name, struct monotime 
 {
     struct probe *const probe = find_probe(set, name);
 
-    if (probe == NULL || !probe->state.applicable)
+    if (probe == NULL || !probe->state.is_applicable)
         return;
-    if (probe->running)
+    if (probe->attempt_running)
         probe->rerun_requested = true;
     else
         set_timer(probe, monotime_min(probe->timer.deadline,
-                                      probe_schedule_earliest(&probe->state.params,
-                                                              probe->state.ended_at, now)));
+                                      probe_schedule_earliest_start(&probe->state.params,
+                                                                    probe->state.ended_at, now)));
 }
 
 size_t probe_set_count(const struct probe_set *set)
@@ -370,7 +371,7 @@ size_t probe_set_count(const struct probe_set *set)
     return set->count;
 }
 
-const struct probe_state *probe_set_state(const struct probe_set *set, size_t probe_index)
+const struct probe_state *probe_set_get_state(const struct probe_set *set, size_t probe_index)
 {
     return &set->probes[probe_index]->state;
 }
@@ -382,23 +383,23 @@ const struct probe_state *probe_set_find(const struct probe_set *set, const char
     return probe != NULL ? &probe->state : NULL;
 }
 
-const struct histogram *probe_set_lateness(const struct probe_set *set)
+const struct histogram *probe_set_get_start_delays(const struct probe_set *set)
 {
-    return &set->lateness;
+    return &set->start_delays;
 }
 
-void probe_set_key_source(struct probe_set *set, struct probe_key_source keys)
+void probe_set_use_s3_config_source(struct probe_set *set, struct probe_s3_config_source source)
 {
-    set->key_source = keys;
+    set->s3_config_source = source;
 }
 
-void probe_set_exec_runner(struct probe_set *set, struct probe_exec_runner runner)
+void probe_set_use_exec_runner(struct probe_set *set, struct probe_exec_runner runner)
 {
     set->exec_runner = runner;
 }
 
-void probe_set_exec_result(struct probe_set *set, const char *name, uint32_t serial,
-                           const struct probe_exec_result *result, struct monotime now)
+void probe_set_deliver_exec_result(struct probe_set *set, const char *name, uint32_t serial,
+                                   const struct probe_exec_result *result, struct monotime now)
 {
     struct probe *const probe = find_probe(set, name);
 
@@ -406,7 +407,7 @@ void probe_set_exec_result(struct probe_set *set, const char *name, uint32_t ser
         probe_exec_handle_result(probe->prober, serial, result, now);
 }
 
-uint32_t probe_set_exec_serial(const struct probe_set *set, size_t probe_index)
+uint32_t probe_set_get_exec_serial(const struct probe_set *set, size_t probe_index)
 {
     const struct probe *const probe = set->probes[probe_index];
 

@@ -3,7 +3,7 @@
 
 #include <errno.h>
 
-enum probe_transfer probe_transfer_from_errno(int error)
+enum probe_transfer_result probe_transfer_from_errno(int error)
 {
     switch (error) {
     case ECONNREFUSED:
@@ -22,6 +22,6 @@ enum probe_transfer probe_transfer_from_errno(int error)
     case EPIPE:
         return PROBE_TRANSFER_RESET;
     default:
-        return PROBE_TRANSFER_OTHER;
+        return PROBE_TRANSFER_OTHER_ERROR;
     }
 }

@@ -10,6 +10,6 @@
 #include "probes/verdict/verdict.h"
 
 /* Errors that the remote side did not cause map to PROBE_TRANSFER_OTHER. */
-enum probe_transfer probe_transfer_from_errno(int error);
+enum probe_transfer_result probe_transfer_from_errno(int error);
 
 #endif

@@ -8,13 +8,13 @@
 #include "base/strbuf.h"
 
 /* One `name = value` parameter of a challenge, or a bare token such as the scheme. */
-struct item {
+struct header_item {
     const char *name;
     size_t name_bytes;
     bool has_value;
     const char *value; /* Without the quotes, if it is quoted. */
     size_t value_bytes;
-    bool quoted;
+    bool is_quoted;
 };
 
 static bool is_blank(char c)
@@ -39,24 +39,25 @@ static const char *skip_blanks(const char *text)
     return text;
 }
 
-static bool is_named(const struct item *item, const char *name)
+static bool has_name(const struct header_item *header_item, const char *name)
 {
-    return strlen(name) == item->name_bytes && strncasecmp(item->name, name, item->name_bytes) == 0;
+    return strlen(name) == header_item->name_bytes &&
+           strncasecmp(header_item->name, name, header_item->name_bytes) == 0;
 }
 
 /*
  * `text` points just past the opening quote. Returns the position after the closing quote, or NULL
  * if there is none.
  */
-static const char *read_quoted(const char *text, struct item *item)
+static const char *read_quoted_value(const char *text, struct header_item *header_item)
 {
-    item->quoted = true;
-    item->value = text;
+    header_item->is_quoted = true;
+    header_item->value = text;
     while (*text != '"' && *text != '\0')
         text += text[0] == '\\' && text[1] != '\0' ? 2 : 1;
     if (*text == '\0')
         return NULL;
-    item->value_bytes = (size_t)(text - item->value);
+    header_item->value_bytes = (size_t)(text - header_item->value);
     return text + 1;
 }
 
@@ -64,27 +65,27 @@ static const char *read_quoted(const char *text, struct item *item)
  * Parses one item. Returns the position after it, or NULL at the end of the input or on a syntax
  * error.
  */
-static const char *read_item(const char *text, struct item *item)
+static const char *read_item(const char *text, struct header_item *header_item)
 {
     const char *after_name;
 
-    *item = (struct item){.name = text};
+    *header_item = (struct header_item){.name = text};
     while (is_token_char(*text))
         text++;
-    item->name_bytes = (size_t)(text - item->name);
+    header_item->name_bytes = (size_t)(text - header_item->name);
     after_name = skip_blanks(text);
-    if (item->name_bytes == 0)
+    if (header_item->name_bytes == 0)
         return NULL;
     if (*after_name != '=')
         return text;
-    item->has_value = true;
+    header_item->has_value = true;
     text = skip_blanks(after_name + 1);
     if (*text == '"')
-        return read_quoted(text + 1, item);
-    item->value = text;
+        return read_quoted_value(text + 1, header_item);
+    header_item->value = text;
     while (is_token_char(*text))
         text++;
-    item->value_bytes = (size_t)(text - item->value);
+    header_item->value_bytes = (size_t)(text - header_item->value);
     while (*text == '=') /* Skip the '=' padding of a token68 value (RFC 9110 section 11.2). */
         text++;
     return text;
@@ -94,41 +95,43 @@ static const char *read_item(const char *text, struct item *item)
  * Copies the value and removes backslash escapes. Yields "" if the value does not fit, because a
  * truncated URL is a different URL.
  */
-static void copy_value(const struct item *item, char *dest, size_t capacity_bytes)
+static void copy_value(const struct header_item *header_item, char *dest, size_t capacity_bytes)
 {
     size_t used = 0;
 
     dest[0] = '\0';
-    for (size_t i = 0; i < item->value_bytes; i++) {
-        if (item->quoted && item->value[i] == '\\' && i + 1 < item->value_bytes)
+    for (size_t i = 0; i < header_item->value_bytes; i++) {
+        if (header_item->is_quoted && header_item->value[i] == '\\' &&
+            i + 1 < header_item->value_bytes)
             i++;
         if (used + 1 >= capacity_bytes)
             break;
-        dest[used++] = item->value[i];
+        dest[used++] = header_item->value[i];
         dest[used] = '\0';
-        if (i + 1 == item->value_bytes)
+        if (i + 1 == header_item->value_bytes)
             return;
     }
     dest[0] = '\0';
 }
 
-static enum probe_auth_scheme parse_scheme(const struct item *item)
+static enum probe_auth_scheme parse_scheme(const struct header_item *header_item)
 {
-    if (is_named(item, "bearer"))
-        return PROBE_SCHEME_BEARER;
-    return is_named(item, "basic") ? PROBE_SCHEME_BASIC : PROBE_SCHEME_NONE;
+    if (has_name(header_item, "bearer"))
+        return PROBE_AUTH_SCHEME_BEARER;
+    return has_name(header_item, "basic") ? PROBE_AUTH_SCHEME_BASIC : PROBE_AUTH_SCHEME_NONE;
 }
 
-static void apply_parameter(const struct item *item, struct probe_challenge *challenge)
+static void apply_parameter(const struct header_item *header_item,
+                            struct probe_auth_challenge *challenge)
 {
-    if (is_named(item, "realm"))
-        copy_value(item, challenge->realm, sizeof(challenge->realm));
-    else if (is_named(item, "service"))
-        copy_value(item, challenge->service, sizeof(challenge->service));
+    if (has_name(header_item, "realm"))
+        copy_value(header_item, challenge->realm, sizeof(challenge->realm));
+    else if (has_name(header_item, "service"))
+        copy_value(header_item, challenge->service, sizeof(challenge->service));
 }
 
-static void keep_preferred_scheme(const struct probe_challenge *candidate,
-                                  struct probe_challenge *best)
+static void keep_preferred_scheme(const struct probe_auth_challenge *candidate,
+                                  struct probe_auth_challenge *best)
 {
     if (candidate->scheme > best->scheme)
         *best = *candidate;
@@ -138,38 +141,38 @@ static void keep_preferred_scheme(const struct probe_challenge *candidate,
  * Commas separate both challenges and their parameters, so a token without '=' starts a new
  * challenge.
  */
-void probe_challenge_decode(const char *text, struct probe_challenge *ret_challenge)
+void probe_challenge_decode(const char *text, struct probe_auth_challenge *ret_challenge)
 {
-    struct probe_challenge candidate = {.scheme = PROBE_SCHEME_NONE};
+    struct probe_auth_challenge candidate = {.scheme = PROBE_AUTH_SCHEME_NONE};
 
     memset(ret_challenge, 0, sizeof(*ret_challenge));
     while (text != NULL) {
-        struct item item;
+        struct header_item header_item;
 
         while (is_blank(*text) || *text == ',')
             text++;
-        text = read_item(text, &item);
+        text = read_item(text, &header_item);
         if (text == NULL)
             break;
-        if (item.has_value) {
-            apply_parameter(&item, &candidate);
+        if (header_item.has_value) {
+            apply_parameter(&header_item, &candidate);
             continue;
         }
         keep_preferred_scheme(&candidate, ret_challenge);
-        candidate = (struct probe_challenge){.scheme = parse_scheme(&item)};
+        candidate = (struct probe_auth_challenge){.scheme = parse_scheme(&header_item)};
     }
     keep_preferred_scheme(&candidate, ret_challenge);
 }
 
-const char *probe_challenge_validate_realm(const struct probe_challenge *challenge,
+const char *probe_challenge_validate_realm(const struct probe_auth_challenge *challenge,
                                            const char *registry_url)
 {
-    const bool is_secure = string_has_prefix(challenge->realm, "https://");
+    const bool is_https = string_has_prefix(challenge->realm, "https://");
     const struct url_parts realm = url_split(challenge->realm);
 
-    if (!is_secure && !string_has_prefix(challenge->realm, "http://"))
+    if (!is_https && !string_has_prefix(challenge->realm, "http://"))
         return "is no http(s) URL";
-    if (!is_secure && string_has_prefix(registry_url, "https://"))
+    if (!is_https && string_has_prefix(registry_url, "https://"))
         return "is http, while the registry is https";
     for (const char *p = challenge->realm; *p != '\0'; p++)
         if (*p <= ' ' || *p > '~' || *p == '#' || *p == '"')

@@ -17,25 +17,25 @@
 #define PROBE_CHALLENGE_SERVICE_BYTES 128
 
 enum probe_auth_scheme {
-    PROBE_SCHEME_NONE, /* No challenge, or only unsupported schemes. */
-    PROBE_SCHEME_BASIC,
-    PROBE_SCHEME_BEARER,
+    PROBE_AUTH_SCHEME_NONE, /* No challenge, or only unsupported schemes. */
+    PROBE_AUTH_SCHEME_BASIC,
+    PROBE_AUTH_SCHEME_BEARER,
 };
 
-struct probe_challenge {
+struct probe_auth_challenge {
     enum probe_auth_scheme scheme;
     char realm[PROBE_CHALLENGE_REALM_BYTES]; /* Bearer only: URL of the token server. */
     char service[PROBE_CHALLENGE_SERVICE_BYTES];
 };
 
 /* Parses the comma-separated challenges in `text`, which is "" if the header was absent. */
-void probe_challenge_decode(const char *text, struct probe_challenge *ret_challenge);
+void probe_challenge_decode(const char *text, struct probe_auth_challenge *ret_challenge);
 
 /*
  * Checks whether the password may be sent to the realm. Returns NULL if so, otherwise the reason as
  * a sentence fragment ("names no host"). An HTTPS registry must not refer to a plain HTTP realm.
  */
-const char *probe_challenge_validate_realm(const struct probe_challenge *challenge,
+const char *probe_challenge_validate_realm(const struct probe_auth_challenge *challenge,
                                            const char *registry_url);
 
 #endif

@@ -14,9 +14,9 @@
  * A socket watched on behalf of libcurl. Entries are recycled through a free list and freed with
  * the loop.
  */
-struct watch {
+struct socket_watch {
     struct loop_io io;
-    struct watch *next_free;
+    struct socket_watch *next_free;
 };
 
 /*
@@ -34,7 +34,7 @@ struct watch {
 #define CACHED_CONNECTIONS_MAX 2048L
 
 struct shard {
-    struct probe_curl_loop *curl;
+    struct probe_curl_loop *curl_loop;
     CURLM *multi; /* Created on first use. */
     int transfer_count;
     struct loop_timer timer;
@@ -43,28 +43,28 @@ struct shard {
 struct probe_curl_loop {
     struct loop *loop;
     struct monotime now; /* Current time of the event loop callback that entered libcurl. */
-    struct watch *free_watches;
+    struct socket_watch *free_watches;
     struct shard shards[SHARD_COUNT];
 };
 
-static struct watch *alloc_watch(struct probe_curl_loop *curl)
+static struct socket_watch *alloc_watch(struct probe_curl_loop *curl)
 {
-    struct watch *watch = curl->free_watches;
+    struct socket_watch *socket_watch = curl->free_watches;
 
-    if (watch == NULL)
-        return calloc(1, sizeof(*watch));
-    curl->free_watches = watch->next_free;
-    return watch;
+    if (socket_watch == NULL)
+        return calloc(1, sizeof(*socket_watch));
+    curl->free_watches = socket_watch->next_free;
+    return socket_watch;
 }
 
-static void release_watch(struct probe_curl_loop *curl, struct watch *watch)
+static void release_watch(struct probe_curl_loop *curl, struct socket_watch *socket_watch)
 {
-    loop_io_stop(curl->loop, &watch->io);
-    watch->next_free = curl->free_watches;
-    curl->free_watches = watch;
+    loop_io_stop(curl->loop, &socket_watch->io);
+    socket_watch->next_free = curl->free_watches;
+    curl->free_watches = socket_watch;
 }
 
-static void report_completed(struct shard *shard)
+static void report_completed_transfers(struct shard *shard)
 {
     const CURLMsg *message;
     int messages_left;
@@ -76,14 +76,14 @@ static void report_completed(struct shard *shard)
             continue;
         curl_easy_getinfo(message->easy_handle, CURLINFO_PRIVATE, &transfer);
         /* The callback may add and remove transfers, which frees `message`. */
-        transfer->on_done(transfer, (int)message->data.result, shard->curl->now);
+        transfer->on_done(transfer, (int)message->data.result, shard->curl_loop->now);
     }
 }
 
 static void run_socket_action(struct shard *shard, curl_socket_t fd, int events,
                               struct monotime now)
 {
-    struct probe_curl_loop *const curl = shard->curl;
+    struct probe_curl_loop *const curl = shard->curl_loop;
     int running_count;
 
     curl->now = now;
@@ -94,7 +94,7 @@ static void run_socket_action(struct shard *shard, curl_socket_t fd, int events,
      * understate the response time.
      */
     curl->now = monotime_now();
-    report_completed(shard);
+    report_completed_transfers(shard);
 }
 
 static void handle_socket(struct loop_io *io, unsigned events, struct monotime now)
@@ -113,25 +113,25 @@ static void handle_timer(struct loop_timer *timer, struct monotime now)
 static int watch_socket(CURL *easy, curl_socket_t fd, int what, void *owner, void *socket_data)
 {
     struct shard *const shard = owner;
-    struct probe_curl_loop *const curl = shard->curl;
-    struct watch *watch = socket_data;
+    struct probe_curl_loop *const curl = shard->curl_loop;
+    struct socket_watch *socket_watch = socket_data;
 
     (void)easy;
     if (what == CURL_POLL_REMOVE) {
-        if (watch != NULL)
-            release_watch(curl, watch);
+        if (socket_watch != NULL)
+            release_watch(curl, socket_watch);
         curl_multi_assign(shard->multi, fd, NULL);
         return 0;
     }
-    if (watch == NULL) {
-        watch = alloc_watch(curl);
-        if (watch == NULL)
+    if (socket_watch == NULL) {
+        socket_watch = alloc_watch(curl);
+        if (socket_watch == NULL)
             return -1;
-        watch->io = (struct loop_io){
+        socket_watch->io = (struct loop_io){
             .name = "probe transfer", .fd = fd, .handler = handle_socket, .owner = shard};
-        curl_multi_assign(shard->multi, fd, watch);
+        curl_multi_assign(shard->multi, fd, socket_watch);
     }
-    return loop_io_start(curl->loop, &watch->io,
+    return loop_io_start(curl->loop, &socket_watch->io,
                          (what & CURL_POLL_IN ? (unsigned)LOOP_READ : 0) |
                              (what & CURL_POLL_OUT ? (unsigned)LOOP_WRITE : 0));
 }
@@ -140,7 +140,7 @@ static int watch_socket(CURL *easy, curl_socket_t fd, int what, void *owner, voi
 static int set_timer(CURLM *multi, long timeout_ms, void *owner)
 {
     struct shard *const shard = owner;
-    struct probe_curl_loop *const curl = shard->curl;
+    struct probe_curl_loop *const curl = shard->curl_loop;
 
     (void)multi;
     if (timeout_ms >= 0)
@@ -201,7 +201,7 @@ int probe_curl_loop_new(struct loop *loop, struct probe_curl_loop **ret_curl, st
     }
     curl->loop = loop;
     for (size_t i = 0; i < SHARD_COUNT; i++) {
-        curl->shards[i].curl = curl;
+        curl->shards[i].curl_loop = curl;
         loop_timer_init(&curl->shards[i].timer, "probe transfers", handle_timer, &curl->shards[i]);
     }
     *ret_curl = curl;
@@ -216,9 +216,10 @@ void probe_curl_loop_free(struct probe_curl_loop *curl)
         curl_multi_cleanup(curl->shards[i].multi); /* Harmless if the handle is NULL. */
         loop_timer_cancel(curl->loop, &curl->shards[i].timer);
     }
-    for (struct watch *watch = curl->free_watches, *next; watch != NULL; watch = next) {
-        next = watch->next_free;
-        free(watch);
+    for (struct socket_watch *socket_watch = curl->free_watches, *next; socket_watch != NULL;
+         socket_watch = next) {
+        next = socket_watch->next_free;
+        free(socket_watch);
     }
     free(curl);
     curl_global_cleanup();
@@ -253,14 +254,14 @@ static int open_shard(struct shard *shard)
  * iteration. If the transfer already completes here, it is reported in the next iteration, after
  * the caller has returned.
  */
-static void start_immediately(struct shard *shard, struct monotime now)
+static void start_transfer_immediately(struct shard *shard, struct monotime now)
 {
     int running_count = 0;
 
     (void)curl_multi_socket_action(shard->multi, CURL_SOCKET_TIMEOUT, 0, &running_count);
     /* Cannot fail: the loop already has capacity for this timer. */
     if (running_count < shard->transfer_count)
-        (void)loop_timer_set(shard->curl->loop, &shard->timer, now);
+        (void)loop_timer_set(shard->curl_loop->loop, &shard->timer, now);
 }
 
 int probe_curl_loop_add(struct probe_curl_loop *curl, void *easy, struct monotime now)
@@ -273,7 +274,7 @@ int probe_curl_loop_add(struct probe_curl_loop *curl, void *easy, struct monotim
     if (curl_multi_add_handle(shard->multi, easy) != CURLM_OK)
         return -ENOMEM;
     shard->transfer_count++;
-    start_immediately(shard, now);
+    start_transfer_immediately(shard, now);
     return 0;
 }
 

@@ -18,10 +18,10 @@
  */
 #define CONNECTION_LIFETIME_MIN_S 6L
 #define CONNECTION_LIFETIME_MAX_S 10L
-#define BUFFER_BYTES              4096L
-#define FULL_BODY_BYTES           16384 /* Maximum size of a body that is searched or parsed. */
+#define CURL_RECEIVE_BUFFER_BYTES 4096L
+#define BODY_BUFFER_BYTES         16384 /* Maximum size of a body that is searched or parsed. */
 
-struct probe_http {
+struct probe_http_client {
     /* Must be first: the completion callback casts it to this struct. */
     struct probe_curl_transfer transfer;
     struct probe_prober *prober;
@@ -32,11 +32,13 @@ struct probe_http {
     struct curl_slist *connect_to;
     struct probe_http_request request;
     bool connect_only;
-    bool has_s3_ca; /* The last S3 request replaced the trusted CAs with those of the registry. */
+    bool
+        uses_s3_ca_settings; /* The last S3 request replaced the trusted CAs with those of the registry. */
     /* The last request was an anonymous GET, and libcurl's options are still set for that. */
-    bool last_was_plain_get;
-    bool is_in_curl_loop;      /* The handle is added to the curl loop. */
-    bool has_abandoned_lookup; /* The request was stopped, but its name lookup is still running. */
+    bool last_was_anonymous_get;
+    bool is_in_curl_loop; /* The handle is added to the curl loop. */
+    bool
+        has_abandoned_dns_lookup; /* The request was stopped, but its name lookup is still running. */
     /* A new request is waiting for the name lookup of a stopped request to finish. */
     bool request_queued;
     bool is_resolving;      /* A name lookup is in progress. */
@@ -51,7 +53,7 @@ struct probe_http {
 
 static size_t receive_header(char *line, size_t item_size, size_t bytes, void *owner)
 {
-    struct probe_http *const http = owner;
+    struct probe_http_client *const http = owner;
 
     (void)item_size; /* Always 1. */
     http->headers_too_long = !probe_reply_add_header(&http->reply, line, bytes);
@@ -60,16 +62,16 @@ static size_t receive_header(char *line, size_t item_size, size_t bytes, void *o
 
 static size_t receive_body(char *chunk, size_t item_size, size_t bytes, void *owner)
 {
-    struct probe_http *const http = owner;
+    struct probe_http_client *const http = owner;
 
     (void)item_size;
     http->body_truncated = !probe_reply_add_body(&http->reply, chunk, bytes);
     return http->body_truncated ? 0 : bytes;
 }
 
-static int begin_lookup(void *resolver, void *reserved, void *owner)
+static int handle_dns_lookup_start(void *resolver, void *reserved, void *owner)
 {
-    struct probe_http *const http = owner;
+    struct probe_http_client *const http = owner;
 
     (void)resolver;
     (void)reserved;
@@ -80,7 +82,7 @@ static int begin_lookup(void *resolver, void *reserved, void *owner)
 /* libcurl calls this after the name lookup, once for each address that it tries. */
 static curl_socket_t open_socket(void *owner, curlsocktype purpose, struct curl_sockaddr *address)
 {
-    struct probe_http *const http = owner;
+    struct probe_http_client *const http = owner;
 
     (void)purpose;
     http->is_resolving = false;
@@ -89,14 +91,14 @@ static curl_socket_t open_socket(void *owner, curlsocktype purpose, struct curl_
      * The request was stopped during its name lookup, so do not connect. libcurl caches the
      * lookup's result.
      */
-    if (http->has_abandoned_lookup)
+    if (http->has_abandoned_dns_lookup)
         return CURL_SOCKET_BAD;
     http->fd = socket(address->family, address->socktype | SOCK_CLOEXEC, address->protocol);
     http->out_of_sockets = http->fd < 0 && errno != EAFNOSUPPORT;
     return http->fd;
 }
 
-static enum probe_transfer classify_result(const struct probe_http *http, int code)
+static enum probe_transfer_result classify_result(const struct probe_http_client *http, int code)
 {
     long error = 0;
 
@@ -123,7 +125,7 @@ static int add_header(struct curl_slist **headers, const char *line)
     return 0;
 }
 
-static void set_method(struct probe_http *http)
+static void set_method(struct probe_http_client *http)
 {
     /* CURLOPT_HTTPGET resets the options of a previous HEAD request. */
     curl_easy_setopt(http->easy, CURLOPT_HTTPGET, 1L);
@@ -132,7 +134,7 @@ static void set_method(struct probe_http *http)
 }
 
 /* libcurl copies the strings. The copies are wiped when they are freed; see http/curl_loop.c. */
-static CURLcode set_auth(struct probe_http *http)
+static CURLcode set_auth(struct probe_http_client *http)
 {
     static const long schemes[] = {
         [PROBE_HTTP_ANONYMOUS] = (long)CURLAUTH_NONE,
@@ -154,7 +156,7 @@ static CURLcode set_auth(struct probe_http *http)
     return code;
 }
 
-static void set_tls_verification(struct probe_http *http)
+static void set_tls_verification(struct probe_http_client *http)
 {
     const bool verify = http->prober->params->tls_verify || http->request.force_tls_verify;
 
@@ -167,16 +169,16 @@ static void set_tls_verification(struct probe_http *http)
  * Sets the per-request options. Skips the work in the common case of one anonymous GET after
  * another.
  */
-static int set_request_options(struct probe_http *http)
+static int set_request_options(struct probe_http_client *http)
 {
     const struct probe_http_request *const request = &http->request;
-    const bool is_plain = request->auth == PROBE_HTTP_ANONYMOUS &&
-                          request->method == PROBE_HTTP_GET && !request->force_tls_verify &&
-                          !request->is_third_party;
+    const bool is_anonymous_get = request->auth == PROBE_HTTP_ANONYMOUS &&
+                                  request->method == PROBE_HTTP_GET && !request->force_tls_verify &&
+                                  !request->is_third_party;
 
-    if (http->connect_only || (is_plain && http->last_was_plain_get))
+    if (http->connect_only || (is_anonymous_get && http->last_was_anonymous_get))
         return 0;
-    http->last_was_plain_get = is_plain;
+    http->last_was_anonymous_get = is_anonymous_get;
     if (probe_http_tls_use_client_cert(http->easy, http->prober->params, !request->is_third_party) <
         0)
         return -ENOMEM;
@@ -186,18 +188,18 @@ static int set_request_options(struct probe_http *http)
     return set_auth(http) == CURLE_OK ? 0 : -ENOMEM;
 }
 
-static int set_s3_request(struct probe_http *http)
+static int set_s3_request(struct probe_http_client *http)
 {
-    const struct s3_config *const config = http->request.s3;
+    const struct s3_config *const config = http->request.s3_config;
     struct err err;
 
     /*
      * Restore the default CAs first, because the registry's CA settings can change between two
      * attempts.
      */
-    if (http->has_s3_ca && probe_http_tls_reset(http->easy, http->prober->params) < 0)
+    if (http->uses_s3_ca_settings && probe_http_tls_reset_cas(http->easy, http->prober->params) < 0)
         return -ENOMEM;
-    http->has_s3_ca = config->ca_file[0] != '\0' || config->ca_directory[0] != '\0';
+    http->uses_s3_ca_settings = config->ca_file[0] != '\0' || config->ca_directory[0] != '\0';
     const int r =
         s3_prepare_request(http->easy, config, &http->request.s3_request, &http->s3_headers, &err);
     if (r < 0)
@@ -205,9 +207,9 @@ static int set_s3_request(struct probe_http *http)
     return r;
 }
 
-static int set_request(struct probe_http *http)
+static int set_request(struct probe_http_client *http)
 {
-    if (http->request.s3 != NULL)
+    if (http->request.s3_config != NULL)
         return set_s3_request(http);
     if (set_request_options(http) < 0 ||
         curl_easy_setopt(http->easy, CURLOPT_URL, http->request.url) != CURLE_OK)
@@ -215,7 +217,7 @@ static int set_request(struct probe_http *http)
     return 0;
 }
 
-static int start_transfer(struct probe_http *http, struct monotime now)
+static int start_transfer(struct probe_http_client *http, struct monotime now)
 {
     int r;
 
@@ -224,7 +226,7 @@ static int start_transfer(struct probe_http *http, struct monotime now)
     http->error_detail[0] = '\0';
     r = set_request(http);
     if (r == 0)
-        r = probe_curl_loop_add(http->prober->curl, http->easy, now);
+        r = probe_curl_loop_add(http->prober->curl_loop, http->easy, now);
     http->is_in_curl_loop = r == 0;
     return r;
 }
@@ -232,22 +234,22 @@ static int start_transfer(struct probe_http *http, struct monotime now)
 static void handle_transfer_done(struct probe_curl_transfer *transfer, int code,
                                  struct monotime now)
 {
-    struct probe_http *const http = (struct probe_http *)transfer;
-    const bool was_abandoned = http->has_abandoned_lookup, was_queued = http->request_queued;
-    enum probe_transfer result = classify_result(http, code);
+    struct probe_http_client *const http = (struct probe_http_client *)transfer;
+    const bool was_abandoned = http->has_abandoned_dns_lookup, was_queued = http->request_queued;
+    enum probe_transfer_result result = classify_result(http, code);
 
     /*
      * Keep a successful connect-only transfer in the curl loop until it is stopped, so that its
      * connection stays usable.
      */
     if (!http->connect_only || was_abandoned || result != PROBE_TRANSFER_DONE) {
-        probe_curl_loop_remove(http->prober->curl, http->easy, now);
+        probe_curl_loop_remove(http->prober->curl_loop, http->easy, now);
         http->is_in_curl_loop = false;
     }
-    http->has_abandoned_lookup = http->request_queued = false;
+    http->has_abandoned_dns_lookup = http->request_queued = false;
     if (was_abandoned && !was_queued)
         return;
-    if (was_abandoned && result != PROBE_TRANSFER_RESOLVE) {
+    if (was_abandoned && result != PROBE_TRANSFER_DNS_ERROR) {
         if (start_transfer(http, now) == 0)
             return;
         result = PROBE_TRANSFER_LOCAL_ERROR;
@@ -255,7 +257,7 @@ static void handle_transfer_done(struct probe_curl_transfer *transfer, int code,
     http->on_done(http->prober, result, now);
 }
 
-static int build_headers(struct probe_http *http, const struct probe_params *params)
+static int build_headers(struct probe_http_client *http, const struct probe_params *params)
 {
     char line[sizeof("Host: ") + PROBE_HOST_BYTES];
 
@@ -275,19 +277,19 @@ static int build_headers(struct probe_http *http, const struct probe_params *par
     return add_header(&http->headers, line);
 }
 
-static long connection_lifetime_s(const struct probe_http *http)
+static long connection_lifetime_s(const struct probe_http_client *http)
 {
-    const uintptr_t slot = (uintptr_t)http / sizeof(*http);
+    const uintptr_t client_number = (uintptr_t)http / sizeof(*http);
 
     return CONNECTION_LIFETIME_MIN_S +
-           (long)(slot % (CONNECTION_LIFETIME_MAX_S - CONNECTION_LIFETIME_MIN_S + 1));
+           (long)(client_number % (CONNECTION_LIFETIME_MAX_S - CONNECTION_LIFETIME_MIN_S + 1));
 }
 
 /*
  * Return values are ignored: each option only stores a number or a pointer, or copies a short
  * string.
  */
-static void set_options(struct probe_http *http)
+static void set_options(struct probe_http_client *http)
 {
     CURL *const easy = http->easy;
 
@@ -303,7 +305,7 @@ static void set_options(struct probe_http *http)
     curl_easy_setopt(easy, CURLOPT_FOLLOWLOCATION, 0L);
     curl_easy_setopt(easy, CURLOPT_HTTP_VERSION, CURL_HTTP_VERSION_1_1);
     curl_easy_setopt(easy, CURLOPT_USERAGENT, "regha/" REGHA_VERSION);
-    curl_easy_setopt(easy, CURLOPT_BUFFERSIZE, BUFFER_BYTES);
+    curl_easy_setopt(easy, CURLOPT_BUFFERSIZE, CURL_RECEIVE_BUFFER_BYTES);
     curl_easy_setopt(easy, CURLOPT_MAXLIFETIME_CONN, connection_lifetime_s(http));
     curl_easy_setopt(easy, CURLOPT_CONNECT_ONLY, http->connect_only ? 1L : 0L);
     /* No ALPN if the connection will not carry HTTP. */
@@ -312,18 +314,18 @@ static void set_options(struct probe_http *http)
     curl_easy_setopt(easy, CURLOPT_HEADERDATA, http);
     curl_easy_setopt(easy, CURLOPT_WRITEFUNCTION, receive_body);
     curl_easy_setopt(easy, CURLOPT_WRITEDATA, http);
-    curl_easy_setopt(easy, CURLOPT_RESOLVER_START_FUNCTION, begin_lookup);
+    curl_easy_setopt(easy, CURLOPT_RESOLVER_START_FUNCTION, handle_dns_lookup_start);
     curl_easy_setopt(easy, CURLOPT_RESOLVER_START_DATA, http);
     curl_easy_setopt(easy, CURLOPT_OPENSOCKETFUNCTION, open_socket);
     curl_easy_setopt(easy, CURLOPT_OPENSOCKETDATA, http);
 }
 
-static int set_connect_to(struct probe_http *http, const struct probe_params *params)
+static int set_connect_to(struct probe_http_client *http, const struct probe_params *params)
 {
     char text[PROBE_REQUEST_URL_BYTES] = "";
 
     if (params->type != PROBE_TYPE_TCP)
-        probe_request_connect_to(params, text);
+        probe_request_build_connect_to(params, text);
     if (text[0] == '\0')
         return 0;
     if (add_header(&http->connect_to, text) < 0)
@@ -336,33 +338,33 @@ static int set_connect_to(struct probe_http *http, const struct probe_params *pa
  * Returns true if the probe parses or searches the response body. Other probes need only its first
  * bytes.
  */
-static bool needs_full_body(const struct probe_params *params)
+static bool needs_body_buffer(const struct probe_params *params)
 {
-    return params->type == PROBE_TYPE_HARBOR || params->pull ||
-           (params->type == PROBE_TYPE_HTTP &&
-            (params->expected.body[0] != '\0' || params->expected.json[0] != '\0')) ||
-           (params->type == PROBE_TYPE_REGISTRY && params->credentials[0] != '\0');
+    return params->type == PROBE_TYPE_HARBOR || params->test_pull ||
+           (params->type == PROBE_TYPE_HTTP && (params->expected.body_pattern[0] != '\0' ||
+                                                params->expected.json_pointer[0] != '\0')) ||
+           (params->type == PROBE_TYPE_REGISTRY && params->credential_name[0] != '\0');
 }
 
-static int setup_reply(struct probe_http *http, const struct probe_params *params)
+static int setup_reply(struct probe_http_client *http, const struct probe_params *params)
 {
     if (params->type == PROBE_TYPE_HTTP && params->expected.header[0] != '\0')
         http->reply.expected_header = params->expected.header;
-    if (!needs_full_body(params))
+    if (!needs_body_buffer(params))
         return 0;
     /*
      * Add a trailing NUL, because sanitizers read up to it even though REG_STARTEND sets the end.
      */
-    http->reply.full_body = calloc(1, FULL_BODY_BYTES + 1);
-    http->reply.full_body_capacity_bytes = FULL_BODY_BYTES;
-    return http->reply.full_body != NULL ? 0 : -ENOMEM;
+    http->reply.body_buffer = calloc(1, BODY_BUFFER_BYTES + 1);
+    http->reply.body_buffer_capacity_bytes = BODY_BUFFER_BYTES;
+    return http->reply.body_buffer != NULL ? 0 : -ENOMEM;
 }
 
 int probe_http_new(struct probe_prober *prober, probe_http_done_fn *on_done,
-                   struct probe_http **ret_http)
+                   struct probe_http_client **ret_http)
 {
     const struct probe_params *const params = prober->params;
-    struct probe_http *const http = calloc(1, sizeof(*http));
+    struct probe_http_client *const http = calloc(1, sizeof(*http));
 
     if (http == NULL)
         return -ENOMEM;
@@ -382,46 +384,46 @@ int probe_http_new(struct probe_prober *prober, probe_http_done_fn *on_done,
                : 0;
 }
 
-void probe_http_free(struct probe_http *http, struct monotime now)
+void probe_http_free(struct probe_http_client *http, struct monotime now)
 {
     if (http == NULL)
         return;
     if (http->is_in_curl_loop)
-        probe_curl_loop_remove(http->prober->curl, http->easy, now);
+        probe_curl_loop_remove(http->prober->curl_loop, http->easy, now);
     curl_easy_cleanup(http->easy);
     curl_slist_free_all(http->headers);
     curl_slist_free_all(http->s3_headers);
     curl_slist_free_all(http->connect_to);
-    free(http->reply.full_body);
+    free(http->reply.body_buffer);
     free(http);
 }
 
-int probe_http_start(struct probe_http *http, const struct probe_http_request *request,
+int probe_http_start(struct probe_http_client *http, const struct probe_http_request *request,
                      struct monotime now)
 {
     http->request = *request;
     probe_reply_clear(&http->reply);
-    if (!http->has_abandoned_lookup)
+    if (!http->has_abandoned_dns_lookup)
         return start_transfer(http, now);
     http->request_queued = true;
     return 0;
 }
 
-void probe_http_stop(struct probe_http *http, struct monotime now)
+void probe_http_stop(struct probe_http_client *http, struct monotime now)
 {
     http->request_queued = false;
     if (!http->is_in_curl_loop)
         return;
     if (http->is_resolving) {
-        http->has_abandoned_lookup = true;
+        http->has_abandoned_dns_lookup = true;
         return;
     }
-    probe_curl_loop_remove(http->prober->curl, http->easy, now);
+    probe_curl_loop_remove(http->prober->curl_loop, http->easy, now);
     http->is_in_curl_loop = false;
 }
 
 /* Checks the socket directly, because libcurl reports a connection only after the TLS handshake. */
-static bool is_connected(const struct probe_http *http)
+static bool is_connected(const struct probe_http_client *http)
 {
     struct sockaddr_storage peer;
     socklen_t bytes = sizeof(peer);
@@ -429,27 +431,27 @@ static bool is_connected(const struct probe_http *http)
     return getpeername(http->fd, (struct sockaddr *)&peer, &bytes) == 0;
 }
 
-enum probe_stage probe_http_stage(const struct probe_http *http)
+enum probe_transfer_stage probe_http_get_stage(const struct probe_http_client *http)
 {
     curl_off_t handshake_us = 0;
 
     if (http->is_resolving)
-        return PROBE_STAGE_LOOKUP;
+        return PROBE_STAGE_DNS_LOOKUP;
     curl_easy_getinfo(http->easy, CURLINFO_APPCONNECT_TIME_T, &handshake_us);
     if (http->is_new_connection && !is_connected(http))
         return PROBE_STAGE_CONNECT;
     if (http->is_new_connection && handshake_us == 0 &&
         strncmp(http->request.url, "https:", 6) == 0)
-        return PROBE_STAGE_HANDSHAKE;
-    return http->reply.status >= 200 ? PROBE_STAGE_BODY : PROBE_STAGE_RESPONSE;
+        return PROBE_STAGE_TLS_HANDSHAKE;
+    return http->reply.status >= 200 ? PROBE_STAGE_READ_BODY : PROBE_STAGE_AWAIT_RESPONSE;
 }
 
-const struct probe_reply *probe_http_reply(const struct probe_http *http)
+const struct probe_reply *probe_http_get_reply(const struct probe_http_client *http)
 {
     return &http->reply;
 }
 
-const char *probe_http_location(const struct probe_http *http)
+const char *probe_http_get_redirect_url(const struct probe_http_client *http)
 {
     char *url = NULL;
 
@@ -457,25 +459,25 @@ const char *probe_http_location(const struct probe_http *http)
     return url != NULL ? url : "";
 }
 
-const char *probe_http_certificate(const struct probe_http *http)
+const char *probe_http_get_certificate(const struct probe_http_client *http)
 {
-    return probe_http_tls_certificate(http->easy);
+    return probe_http_tls_get_certificate(http->easy);
 }
 
-void probe_http_wipe_body(struct probe_http *http)
+void probe_http_wipe_body(struct probe_http_client *http)
 {
     explicit_bzero(http->reply.body_prefix, http->reply.body_prefix_bytes);
-    explicit_bzero(http->reply.full_body, http->reply.full_body_bytes);
+    explicit_bzero(http->reply.body_buffer, http->reply.body_buffer_used_bytes);
 }
 
-const char *probe_http_error_detail(const struct probe_http *http)
+const char *probe_http_error_detail(const struct probe_http_client *http)
 {
-    const char *const marker = strstr(http->error_detail, "SSL routines::");
+    const char *const openssl_prefix = strstr(http->error_detail, "SSL routines::");
 
-    return marker != NULL ? strstr(marker, "::") + 2 : http->error_detail;
+    return openssl_prefix != NULL ? strstr(openssl_prefix, "::") + 2 : http->error_detail;
 }
 
-void *probe_http_connection(struct probe_http *http)
+void *probe_http_get_connection(struct probe_http_client *http)
 {
     return http->easy;
 }

@@ -18,7 +18,7 @@
 #include "base/net/s3.h"
 #include "probes/prober/prober.h"
 
-struct probe_http;
+struct probe_http_client;
 
 /* Authentication method of a request. */
 enum probe_http_auth {
@@ -44,48 +44,49 @@ struct probe_http_request {
      * If not NULL, `s3_request` is signed with these settings and sent. The members above are then
      * ignored, except for the scheme of `url`.
      */
-    const struct s3_config *s3;
+    const struct s3_config *s3_config;
     struct s3_request s3_request;
 };
 
-typedef void probe_http_done_fn(void *prober, enum probe_transfer transfer, struct monotime now);
+typedef void probe_http_done_fn(void *prober, enum probe_transfer_result transfer,
+                                struct monotime now);
 
 /*
  * Creates an HTTP client for the prober's parameters. `on_done` is called when a request completes
  * without being stopped. For a tcp or redis probe the client only connects. Returns 0 or -ENOMEM.
  */
 int probe_http_new(struct probe_prober *prober, probe_http_done_fn *on_done,
-                   struct probe_http **ret_http);
-void probe_http_free(struct probe_http *http, struct monotime now); /* Accepts NULL. */
+                   struct probe_http_client **ret_http);
+void probe_http_free(struct probe_http_client *http, struct monotime now); /* Accepts NULL. */
 
 /* Starts a request; no other request may be running. Returns 0 or a negative errno. */
-int probe_http_start(struct probe_http *http, const struct probe_http_request *request,
+int probe_http_start(struct probe_http_client *http, const struct probe_http_request *request,
                      struct monotime now);
 
 /*
  * Cancels the request if it is still running. If you need probe_http_stage(), call it before this.
  */
-void probe_http_stop(struct probe_http *http, struct monotime now);
+void probe_http_stop(struct probe_http_client *http, struct monotime now);
 
-enum probe_stage probe_http_stage(const struct probe_http *http);
-const struct probe_reply *probe_http_reply(const struct probe_http *http);
+enum probe_transfer_stage probe_http_get_stage(const struct probe_http_client *http);
+const struct probe_reply *probe_http_get_reply(const struct probe_http_client *http);
 
 /* Returns the absolute URL that the response redirects to, or "". Valid until the next request. */
-const char *probe_http_location(const struct probe_http *http);
+const char *probe_http_get_redirect_url(const struct probe_http_client *http);
 
 /* Returns the server's certificate as PEM, or NULL; see probe_http_tls_certificate(). */
-const char *probe_http_certificate(const struct probe_http *http);
+const char *probe_http_get_certificate(const struct probe_http_client *http);
 
 /* Wipes a response body that contains a secret. */
-void probe_http_wipe_body(struct probe_http *http);
+void probe_http_wipe_body(struct probe_http_client *http);
 
 /*
  * Returns the connection of a redis probe, for probe_curl_loop_send(). Valid until the request is
  * stopped.
  */
-void *probe_http_connection(struct probe_http *http);
+void *probe_http_get_connection(struct probe_http_client *http);
 
 /* Returns libcurl's error message for a failed request, or "". */
-const char *probe_http_error_detail(const struct probe_http *http);
+const char *probe_http_error_detail(const struct probe_http_client *http);
 
 #endif

@@ -37,7 +37,8 @@ struct probe_redirect probe_redirect_classify(const struct probe_params *params,
         strspn(server.start, HOST_PORT_CHARS) != server.length ||
         strlen(url) >= PROBE_REDIRECT_URL_BYTES)
         return target;
-    snprintf(target.server, sizeof(target.server), "%.*s", (int)server.length, server.start);
+    snprintf(target.host_and_port, sizeof(target.host_and_port), "%.*s", (int)server.length,
+             server.start);
     if (url_split(url).scheme.length == url_split(params->url).scheme.length &&
         probe_request_is_same_server(params, url))
         target.kind = PROBE_REDIRECT_SAME_ORIGIN;

@@ -25,7 +25,7 @@ struct probe_redirect {
         PROBE_REDIRECT_SAME_ORIGIN,
         PROBE_REDIRECT_THIRD_PARTY,
     } kind;
-    char server[64]; /* Host and port, possibly truncated; "" for an invalid target. */
+    char host_and_port[64]; /* Host and port, possibly truncated; "" for an invalid target. */
 };
 
 /*

@@ -53,10 +53,10 @@ static struct slice trim(struct slice slice)
     return slice;
 }
 
-static void copy_value(struct slice slice, char dest[PROBE_REPLY_VALUE_BYTES])
+static void copy_value(struct slice slice, char dest[PROBE_REPLY_HEADER_VALUE_BYTES])
 {
-    if (slice.bytes > PROBE_REPLY_VALUE_BYTES - 1)
-        slice.bytes = PROBE_REPLY_VALUE_BYTES - 1;
+    if (slice.bytes > PROBE_REPLY_HEADER_VALUE_BYTES - 1)
+        slice.bytes = PROBE_REPLY_HEADER_VALUE_BYTES - 1;
     memcpy(dest, slice.data, slice.bytes);
     dest[slice.bytes] = '\0';
 }
@@ -99,23 +99,23 @@ static void parse_status_line(struct probe_reply *reply, struct slice line)
 }
 
 /* Repeated header lines form one comma-separated list (RFC 9110 section 5.3). */
-static void add_challenge(struct probe_reply *reply, struct slice value)
+static void append_www_authenticate(struct probe_reply *reply, struct slice value)
 {
-    const size_t used = strlen(reply->challenge);
+    const size_t used = strlen(reply->www_authenticate);
     const size_t separator_bytes = used > 0 ? 2 : 0;
 
-    if (used + separator_bytes + value.bytes >= sizeof(reply->challenge))
+    if (used + separator_bytes + value.bytes >= sizeof(reply->www_authenticate))
         return;
-    memcpy(reply->challenge + used, ", ", separator_bytes);
-    memcpy(reply->challenge + used + separator_bytes, value.data, value.bytes);
-    reply->challenge[used + separator_bytes + value.bytes] = '\0';
+    memcpy(reply->www_authenticate + used, ", ", separator_bytes);
+    memcpy(reply->www_authenticate + used + separator_bytes, value.data, value.bytes);
+    reply->www_authenticate[used + separator_bytes + value.bytes] = '\0';
 }
 
 /*
  * Stores the S3 version ID. The ID "null" is ignored, because the next write replaces that version
  * anyway.
  */
-static void store_version(struct probe_reply *reply, struct slice value)
+static void store_version_id(struct probe_reply *reply, struct slice value)
 {
     if (value.bytes >= sizeof(reply->version_id) ||
         (value.bytes == 4 && starts_with(value, "null")))
@@ -168,21 +168,22 @@ static void store_header(struct probe_reply *reply, struct slice line, struct sl
 {
     static const struct {
         const char *name;
-        enum { FLAG, NUMBER, STRING, CHALLENGE, VERSION } kind;
+        enum { HEADER_FLAG, HEADER_NUMBER, HEADER_STRING, HEADER_WWW_AUTH, HEADER_VERSION_ID } kind;
         size_t offset;
         const char *prefix; /* For a FLAG: the prefix that the value must have. */
     } fields[] = {
-        {"docker-distribution-api-version:", FLAG, OFFSET(has_registry_api_header), "registry/2."},
-        {"docker-content-digest:", FLAG, OFFSET(has_content_digest), ""},
-        {"content-type:", FLAG, OFFSET(is_html), "text/html"},
-        {"x-minio-write-quorum:", NUMBER, OFFSET(write_quorum), ""},
-        {"x-minio-read-quorum:", NUMBER, OFFSET(read_quorum), ""},
-        {"x-minio-healing-drives:", NUMBER, OFFSET(healing_drives), ""},
-        {"x-minio-server-status:", STRING, OFFSET(server_status), ""},
-        {"x-minio-error-code:", STRING, OFFSET(error_code), ""},
-        {"server:", STRING, OFFSET(server), ""},
-        {"www-authenticate:", CHALLENGE, OFFSET(challenge), ""},
-        {"x-amz-version-id:", VERSION, OFFSET(version_id), ""},
+        {"docker-distribution-api-version:", HEADER_FLAG, OFFSET(has_registry_api_header),
+         "registry/2."},
+        {"docker-content-digest:", HEADER_FLAG, OFFSET(has_content_digest), ""},
+        {"content-type:", HEADER_FLAG, OFFSET(is_html), "text/html"},
+        {"x-minio-write-quorum:", HEADER_NUMBER, OFFSET(write_quorum), ""},
+        {"x-minio-read-quorum:", HEADER_NUMBER, OFFSET(read_quorum), ""},
+        {"x-minio-healing-drives:", HEADER_NUMBER, OFFSET(healing_drives), ""},
+        {"x-minio-server-status:", HEADER_STRING, OFFSET(server_status), ""},
+        {"x-minio-error-code:", HEADER_STRING, OFFSET(error_code), ""},
+        {"server:", HEADER_STRING, OFFSET(server_header), ""},
+        {"www-authenticate:", HEADER_WWW_AUTH, OFFSET(www_authenticate), ""},
+        {"x-amz-version-id:", HEADER_VERSION_ID, OFFSET(version_id), ""},
     };
     size_t i = 0;
 
@@ -192,20 +193,20 @@ static void store_header(struct probe_reply *reply, struct slice line, struct sl
         return;
     void *const member = (char *)reply + fields[i].offset;
     switch (fields[i].kind) {
-    case FLAG:
+    case HEADER_FLAG:
         *(bool *)member = value.bytes > 0 && starts_with(value, fields[i].prefix);
         break;
-    case NUMBER:
+    case HEADER_NUMBER:
         *(int *)member = parse_number(value);
         break;
-    case STRING:
+    case HEADER_STRING:
         copy_value(value, member);
         break;
-    case CHALLENGE:
-        add_challenge(reply, value);
+    case HEADER_WWW_AUTH:
+        append_www_authenticate(reply, value);
         break;
-    case VERSION:
-        store_version(reply, value);
+    case HEADER_VERSION_ID:
+        store_version_id(reply, value);
         break;
     }
 }
@@ -216,7 +217,7 @@ bool probe_reply_add_header(struct probe_reply *reply, const char *line, size_t 
     size_t colon = 0;
 
     reply->header_bytes += bytes;
-    if (reply->header_bytes > PROBE_REPLY_HEADERS_BYTES)
+    if (reply->header_bytes > PROBE_REPLY_HEADERS_BYTES_MAX)
         return false;
     if (starts_with(header, "http/")) {
         parse_status_line(reply, header);
@@ -231,19 +232,19 @@ bool probe_reply_add_header(struct probe_reply *reply, const char *line, size_t 
     return true;
 }
 
-static void append_full_body(struct probe_reply *reply, const char *chunk, size_t bytes)
+static void append_to_body_buffer(struct probe_reply *reply, const char *chunk, size_t bytes)
 {
-    const size_t free_bytes = reply->full_body_capacity_bytes - reply->full_body_bytes;
+    const size_t free_bytes = reply->body_buffer_capacity_bytes - reply->body_buffer_used_bytes;
 
-    if (reply->full_body == NULL || bytes == 0)
+    if (reply->body_buffer == NULL || bytes == 0)
         return;
-    memcpy(reply->full_body + reply->full_body_bytes, chunk, MIN(bytes, free_bytes));
-    reply->full_body_bytes += MIN(bytes, free_bytes);
+    memcpy(reply->body_buffer + reply->body_buffer_used_bytes, chunk, MIN(bytes, free_bytes));
+    reply->body_buffer_used_bytes += MIN(bytes, free_bytes);
 }
 
 bool probe_reply_is_truncated(const struct probe_reply *reply)
 {
-    return reply->body_bytes > reply->full_body_capacity_bytes;
+    return reply->body_bytes > reply->body_buffer_capacity_bytes;
 }
 
 bool probe_reply_add_body(struct probe_reply *reply, const char *chunk, size_t bytes)
@@ -254,16 +255,16 @@ bool probe_reply_add_body(struct probe_reply *reply, const char *chunk, size_t b
     if (copy_bytes > 0)
         memcpy(reply->body_prefix + reply->body_prefix_bytes, chunk, copy_bytes);
     reply->body_prefix_bytes += copy_bytes;
-    append_full_body(reply, chunk, bytes);
+    append_to_body_buffer(reply, chunk, bytes);
     reply->body_bytes += bytes;
-    return reply->body_bytes <= PROBE_REPLY_BODY_BYTES;
+    return reply->body_bytes <= PROBE_REPLY_BODY_BYTES_MAX;
 }
 
 /*
  * Returns the string that follows `"code" : "` at the start of `body`, or an empty slice if there
  * is no match.
  */
-static struct slice parse_code_member(struct slice body)
+static struct slice parse_json_error_code(struct slice body)
 {
     struct slice code;
 
@@ -281,7 +282,8 @@ static struct slice parse_code_member(struct slice body)
     return (struct slice){code.data, body.bytes > 0 ? code.bytes - body.bytes : 0};
 }
 
-bool probe_reply_error_code(const struct probe_reply *reply, char ret_code[PROBE_REPLY_VALUE_BYTES])
+bool probe_reply_get_registry_error(const struct probe_reply *reply,
+                                    char ret_code[PROBE_REPLY_HEADER_VALUE_BYTES])
 {
     struct slice body = trim((struct slice){reply->body_prefix, reply->body_prefix_bytes});
 
@@ -291,7 +293,7 @@ bool probe_reply_error_code(const struct probe_reply *reply, char ret_code[PROBE
     while (body.bytes > 0 && !starts_with(body, "\"errors\""))
         body = skip_bytes(body, 1);
     for (; body.bytes > 0; body = skip_bytes(body, 1)) {
-        const struct slice code = parse_code_member(body);
+        const struct slice code = parse_json_error_code(body);
 
         if (code.bytes == 0)
             continue;
@@ -301,14 +303,15 @@ bool probe_reply_error_code(const struct probe_reply *reply, char ret_code[PROBE
     return false;
 }
 
-bool probe_reply_starts_with(const struct probe_reply *reply, const char *text)
+bool probe_reply_body_starts_with(const struct probe_reply *reply, const char *text)
 {
     const size_t bytes = strlen(text);
 
     return reply->body_prefix_bytes >= bytes && memcmp(reply->body_prefix, text, bytes) == 0;
 }
 
-bool probe_reply_s3_code(const struct probe_reply *reply, char ret_code[PROBE_REPLY_VALUE_BYTES])
+bool probe_reply_get_s3_error(const struct probe_reply *reply,
+                              char ret_code[PROBE_REPLY_HEADER_VALUE_BYTES])
 {
     struct slice body = {reply->body_prefix, reply->body_prefix_bytes}, code;
 

@@ -13,15 +13,15 @@
 #include <stddef.h>
 
 /* Limit on the total header size. Exceeding it is a server error. */
-#define PROBE_REPLY_HEADERS_BYTES 32768
+#define PROBE_REPLY_HEADERS_BYTES_MAX 32768
 /*
  * Up to this much of a body is read even if it is not needed, so that the connection can be reused.
  */
-#define PROBE_REPLY_BODY_BYTES    65536
-#define PROBE_REPLY_PREFIX_BYTES  1024
-#define PROBE_REPLY_VALUE_BYTES   32
-#define PROBE_REPLY_LINE_BYTES    512
-#define PROBE_REPLY_VERSION_BYTES 128
+#define PROBE_REPLY_BODY_BYTES_MAX     65536
+#define PROBE_REPLY_BODY_PREFIX_BYTES  1024
+#define PROBE_REPLY_HEADER_VALUE_BYTES 32
+#define PROBE_REPLY_AUTH_HEADER_BYTES  512
+#define PROBE_REPLY_VERSION_ID_BYTES   128
 
 struct probe_reply {
     int status;                   /* HTTP status code; 0 if none was received yet. */
@@ -31,28 +31,29 @@ struct probe_reply {
     int write_quorum;             /* X-Minio-Write-Quorum; 0 if absent. */
     int read_quorum;              /* X-Minio-Read-Quorum; 0 if absent. */
     int healing_drives;           /* X-Minio-Healing-Drives; 0 if absent. */
-    char server_status[PROBE_REPLY_VALUE_BYTES]; /* The X-Minio-Server-Status header. */
-    char server[PROBE_REPLY_VALUE_BYTES];        /* The Server header. */
-    char error_code[PROBE_REPLY_VALUE_BYTES]; /* X-Minio-Error-Code, sent in responses to HEAD. */
+    char server_status[PROBE_REPLY_HEADER_VALUE_BYTES]; /* The X-Minio-Server-Status header. */
+    char server_header[PROBE_REPLY_HEADER_VALUE_BYTES]; /* The Server header. */
+    char error_code
+        [PROBE_REPLY_HEADER_VALUE_BYTES]; /* X-Minio-Error-Code, sent in responses to HEAD. */
     /*
      * X-Amz-Version-Id, set if the bucket keeps old versions. "" if it does not, or if the ID is
      * too long.
      */
-    char version_id[PROBE_REPLY_VERSION_BYTES];
+    char version_id[PROBE_REPLY_VERSION_ID_BYTES];
     /* All WWW-Authenticate values, joined by commas. A value that does not fit is omitted. */
-    char challenge[PROBE_REPLY_LINE_BYTES];
+    char www_authenticate[PROBE_REPLY_AUTH_HEADER_BYTES];
     bool has_expected_header; /* The header named in `expected_header` is present. */
     bool header_matches;      /* That header also has the expected value, if one is specified. */
     size_t header_bytes;
     size_t body_bytes; /* Body bytes received so far. */
     size_t body_prefix_bytes;
-    size_t full_body_bytes;
+    size_t body_buffer_used_bytes;
     /* probe_reply_clear() preserves the members from here on. */
-    char body_prefix[PROBE_REPLY_PREFIX_BYTES]; /* Start of the body; not NUL-terminated. */
+    char body_prefix[PROBE_REPLY_BODY_PREFIX_BYTES]; /* Start of the body; not NUL-terminated. */
     /* The caller sets the following members before the first response. */
     const char *expected_header; /* "Name" or "Name: value"; NULL if no header is expected. */
-    char *full_body;             /* Buffer for a larger part of the body; NULL if not needed. */
-    size_t full_body_capacity_bytes;
+    char *body_buffer;           /* Buffer for a larger part of the body; NULL if not needed. */
+    size_t body_buffer_capacity_bytes;
 };
 
 void probe_reply_clear(struct probe_reply *reply);
@@ -71,19 +72,20 @@ bool probe_reply_add_body(struct probe_reply *reply, const char *chunk, size_t b
  * {"errors":[{"code":"NAME_UNKNOWN",...}]}, to `ret_code`. Returns false and "" if there is none.
  * Source: the distribution specification, "Error Codes".
  */
-bool probe_reply_error_code(const struct probe_reply *reply,
-                            char ret_code[PROBE_REPLY_VALUE_BYTES]);
+bool probe_reply_get_registry_error(const struct probe_reply *reply,
+                                    char ret_code[PROBE_REPLY_HEADER_VALUE_BYTES]);
 
 /*
  * Copies the content of the first <Code> element of an S3 error body. Returns false and "" if there
  * is none.
  */
-bool probe_reply_s3_code(const struct probe_reply *reply, char ret_code[PROBE_REPLY_VALUE_BYTES]);
+bool probe_reply_get_s3_error(const struct probe_reply *reply,
+                              char ret_code[PROBE_REPLY_HEADER_VALUE_BYTES]);
 
 /* Returns true if the body did not fit into `full_body`. */
 bool probe_reply_is_truncated(const struct probe_reply *reply);
 
 /* Returns true if the body starts with `text`. */
-bool probe_reply_starts_with(const struct probe_reply *reply, const char *text);
+bool probe_reply_body_starts_with(const struct probe_reply *reply, const char *text);
 
 #endif

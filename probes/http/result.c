@@ -18,7 +18,7 @@ static bool is_tls_alert(const struct probe_http_result *result)
     return strstr(result->detail, " alert ") != NULL;
 }
 
-enum probe_transfer probe_http_result_classify(const struct probe_http_result *result)
+enum probe_transfer_result probe_http_result_classify(const struct probe_http_result *result)
 {
     /* Switch on an int, because -Wswitch-enum would require all of the roughly 100 codes. */
     switch (result->code) {
@@ -31,7 +31,7 @@ enum probe_transfer probe_http_result_classify(const struct probe_http_result *r
     case CURLE_COULDNT_RESOLVE_HOST:
         /* libcurl's message if it cannot get a thread or descriptor for the lookup. */
         return strstr(result->detail, "thread failed") ? PROBE_TRANSFER_LOCAL_ERROR
-                                                       : PROBE_TRANSFER_RESOLVE;
+                                                       : PROBE_TRANSFER_DNS_ERROR;
     case CURLE_OPERATION_TIMEDOUT:
         return PROBE_TRANSFER_TIMEOUT;
     case CURLE_SSL_CONNECT_ERROR:
@@ -40,9 +40,9 @@ enum probe_transfer probe_http_result_classify(const struct probe_http_result *r
     case CURLE_PEER_FAILED_VERIFICATION:
     case CURLE_SSL_ISSUER_ERROR:
     case CURLE_SSL_INVALIDCERTSTATUS:
-        return PROBE_TRANSFER_TLS;
+        return PROBE_TRANSFER_TLS_ERROR;
     case CURLE_RECV_ERROR:
-        return is_tls_alert(result) ? PROBE_TRANSFER_TLS : PROBE_TRANSFER_RESET;
+        return is_tls_alert(result) ? PROBE_TRANSFER_TLS_ERROR : PROBE_TRANSFER_RESET;
     case CURLE_SEND_ERROR:
     case CURLE_GOT_NOTHING:
     case CURLE_PARTIAL_FILE:
@@ -61,8 +61,8 @@ enum probe_transfer probe_http_result_classify(const struct probe_http_result *r
     case CURLE_WRITE_ERROR:
         if (result->headers_too_long)
             return PROBE_TRANSFER_HEADERS_TOO_LONG;
-        return result->body_truncated ? PROBE_TRANSFER_DONE : PROBE_TRANSFER_OTHER;
+        return result->body_truncated ? PROBE_TRANSFER_DONE : PROBE_TRANSFER_OTHER_ERROR;
     default:
-        return PROBE_TRANSFER_OTHER;
+        return PROBE_TRANSFER_OTHER_ERROR;
     }
 }

@@ -18,6 +18,6 @@ struct probe_http_result {
     bool out_of_sockets;   /* This process could not open a socket. */
 };
 
-enum probe_transfer probe_http_result_classify(const struct probe_http_result *result);
+enum probe_transfer_result probe_http_result_classify(const struct probe_http_result *result);
 
 #endif

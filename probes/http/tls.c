@@ -12,17 +12,18 @@
 static bool set_trusted_cas(CURL *easy, const struct probe_params *params)
 {
     const char *const directory = curl_version_info(CURLVERSION_NOW)->capath;
-    const bool has_file = params->ca_file[0] != '\0' &&
-                          !(params->adds_ca && probe_http_tls_is_redundant(params->ca_file));
+    const bool has_file =
+        params->ca_file[0] != '\0' &&
+        !(params->keep_system_cas && probe_http_tls_is_ca_file_redundant(params->ca_file));
 
     if (!has_file && directory == NULL)
         return true;
     return curl_easy_setopt(easy, CURLOPT_CAINFO, has_file ? params->ca_file : NULL) == CURLE_OK &&
            curl_easy_setopt(easy, CURLOPT_CAPATH,
-                            has_file && !params->adds_ca ? NULL : directory) == CURLE_OK;
+                            has_file && !params->keep_system_cas ? NULL : directory) == CURLE_OK;
 }
 
-bool probe_http_tls_is_redundant(const char *ca_file)
+bool probe_http_tls_is_ca_file_redundant(const char *ca_file)
 {
     const curl_version_info_data *const defaults = curl_version_info(CURLVERSION_NOW);
 
@@ -31,7 +32,7 @@ bool probe_http_tls_is_redundant(const char *ca_file)
 
 int probe_http_tls_setup(CURL *easy, const struct probe_params *params)
 {
-    if (params->pull) {
+    if (params->test_pull) {
         curl_easy_setopt(easy, CURLOPT_CERTINFO, 1L);
         /*
          * Disable TLS session resumption, because the server does not send its certificate in a
@@ -43,7 +44,7 @@ int probe_http_tls_setup(CURL *easy, const struct probe_params *params)
                                          : -ENOMEM;
 }
 
-int probe_http_tls_reset(CURL *easy, const struct probe_params *params)
+int probe_http_tls_reset_cas(CURL *easy, const struct probe_params *params)
 {
     const curl_version_info_data *const defaults = curl_version_info(CURLVERSION_NOW);
 
@@ -68,7 +69,7 @@ int probe_http_tls_use_client_cert(CURL *easy, const struct probe_params *params
     return curl_easy_setopt(easy, CURLOPT_SSLKEY, enable ? key : NULL) == CURLE_OK ? 0 : -ENOMEM;
 }
 
-const char *probe_http_tls_certificate(CURL *easy)
+const char *probe_http_tls_get_certificate(CURL *easy)
 {
     struct curl_certinfo *chain = NULL;
 

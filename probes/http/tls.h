@@ -16,10 +16,10 @@ int probe_http_tls_setup(CURL *easy, const struct probe_params *params);
  * True for the system's CA bundle if libcurl also has a directory of the same CAs. Parsing the bundle
  * for each connection would stall the event loop.
  */
-bool probe_http_tls_is_redundant(const char *ca_file);
+bool probe_http_tls_is_ca_file_redundant(const char *ca_file);
 
 /* Restores the trusted CAs that probe_http_tls_setup() set. Returns 0 or -ENOMEM. */
-int probe_http_tls_reset(CURL *easy, const struct probe_params *params);
+int probe_http_tls_reset_cas(CURL *easy, const struct probe_params *params);
 
 /* Sets whether subsequent requests present the probe's client certificate. Returns 0 or -ENOMEM. */
 int probe_http_tls_use_client_cert(CURL *easy, const struct probe_params *params, bool enable);
@@ -28,6 +28,6 @@ int probe_http_tls_use_client_cert(CURL *easy, const struct probe_params *params
  * Returns the server's certificate as PEM. Available only for probes with `pull` set; NULL if the
  * last request made no TLS handshake.
  */
-const char *probe_http_tls_certificate(CURL *easy);
+const char *probe_http_tls_get_certificate(CURL *easy);
 
 #endif

@@ -3,10 +3,10 @@
 
 #include <string.h>
 
-#define IPV4_REPLY   0
-#define IPV4_REQUEST 8
-#define IPV6_REQUEST 128
-#define IPV6_REPLY   129
+#define ICMPV4_TYPE_ECHO_REPLY   0
+#define ICMPV4_TYPE_ECHO_REQUEST 8
+#define ICMPV6_TYPE_ECHO_REQUEST 128
+#define ICMPV6_TYPE_ECHO_REPLY   129
 
 /* The header holds type, code, checksum, identifier and sequence number. Our payload follows. */
 #define SEQUENCE_OFFSET 6
@@ -19,10 +19,10 @@ static void encode_token(const struct probe_echo *echo, uint8_t token[TOKEN_BYTE
         token[i] = (uint8_t)(echo->token >> (8 * (TOKEN_BYTES - 1 - i)));
 }
 
-void probe_echo_encode(const struct probe_echo *echo, uint8_t ret_request[PROBE_ECHO_BYTES])
+void probe_echo_encode(const struct probe_echo *echo, uint8_t ret_request[PROBE_ECHO_PACKET_BYTES])
 {
-    memset(ret_request, 0, PROBE_ECHO_BYTES);
-    ret_request[0] = echo->is_ipv6 ? IPV6_REQUEST : IPV4_REQUEST;
+    memset(ret_request, 0, PROBE_ECHO_PACKET_BYTES);
+    ret_request[0] = echo->is_ipv6 ? ICMPV6_TYPE_ECHO_REQUEST : ICMPV4_TYPE_ECHO_REQUEST;
     ret_request[SEQUENCE_OFFSET] = (uint8_t)(echo->sequence >> 8);
     ret_request[SEQUENCE_OFFSET + 1] = (uint8_t)echo->sequence;
     encode_token(echo, ret_request + HEADER_BYTES);
@@ -34,8 +34,8 @@ bool probe_echo_is_reply(const struct probe_echo *echo, const uint8_t *bytes, si
 
     encode_token(echo, token);
     return size >= HEADER_BYTES + TOKEN_BYTES &&
-           bytes[0] == (echo->is_ipv6 ? IPV6_REPLY : IPV4_REPLY) && bytes[1] == 0 &&
-           bytes[SEQUENCE_OFFSET] == (uint8_t)(echo->sequence >> 8) &&
+           bytes[0] == (echo->is_ipv6 ? ICMPV6_TYPE_ECHO_REPLY : ICMPV4_TYPE_ECHO_REPLY) &&
+           bytes[1] == 0 && bytes[SEQUENCE_OFFSET] == (uint8_t)(echo->sequence >> 8) &&
            bytes[SEQUENCE_OFFSET + 1] == (uint8_t)echo->sequence &&
            memcmp(bytes + HEADER_BYTES, token, TOKEN_BYTES) == 0;
 }

@@ -13,7 +13,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#define PROBE_ECHO_BYTES 64
+#define PROBE_ECHO_PACKET_BYTES 64
 
 struct probe_echo {
     bool is_ipv6;
@@ -21,7 +21,7 @@ struct probe_echo {
     uint64_t token;
 };
 
-void probe_echo_encode(const struct probe_echo *echo, uint8_t ret_request[PROBE_ECHO_BYTES]);
+void probe_echo_encode(const struct probe_echo *echo, uint8_t ret_request[PROBE_ECHO_PACKET_BYTES]);
 
 /* Returns true if the packet is the reply to this echo request. */
 bool probe_echo_is_reply(const struct probe_echo *echo, const uint8_t *bytes, size_t size);

@@ -7,9 +7,9 @@
 
 #include "probes/prober/prober.h"
 
-struct exec {
+struct exec_prober {
     struct probe_prober prober;
-    bool is_waiting;
+    bool awaits_result;
     /*
      * Serial number of the attempt. It starts at an arbitrary value, so that results meant for a
      * previous reghad process do not match.
@@ -20,54 +20,55 @@ struct exec {
 
 static int exec_start(struct probe_prober *prober, unsigned step, struct monotime now)
 {
-    struct exec *const exec = (struct exec *)prober;
+    struct exec_prober *const exec_prober = (struct exec_prober *)prober;
 
     (void)step;
-    if (exec->serial == 0)
-        exec->serial = (uint32_t)(now.ns / NS_PER_MS);
-    exec->serial++;
-    exec->result = (struct probe_exec_result){.kind = PROBE_EXEC_NONE};
+    if (exec_prober->serial == 0)
+        exec_prober->serial = (uint32_t)(now.ns / NS_PER_MS);
+    exec_prober->serial++;
+    exec_prober->result = (struct probe_exec_result){.termination = PROBE_EXEC_NO_RESULT};
     if (prober->exec_runner->run == NULL)
         return -EOPNOTSUPP;
     const int r =
-        prober->exec_runner->run(prober->exec_runner->owner, prober->params, exec->serial);
-    exec->is_waiting = r == 0;
+        prober->exec_runner->run(prober->exec_runner->owner, prober->params, exec_prober->serial);
+    exec_prober->awaits_result = r == 0;
     return r;
 }
 
-static void exec_report(const struct probe_prober *prober, struct probe_facts *facts)
+static void exec_get_observation(const struct probe_prober *prober,
+                                 struct probe_observation *observation)
 {
-    facts->stage = PROBE_STAGE_COMMAND;
-    facts->detail = "regha-launcher, which runs it, is away";
-    facts->exec = &((const struct exec *)prober)->result;
+    observation->stage = PROBE_STAGE_RUN_COMMAND;
+    observation->detail = "regha-launcher, which runs it, is away";
+    observation->exec = &((const struct exec_prober *)prober)->result;
 }
 
 static void exec_stop(struct probe_prober *prober, struct monotime now)
 {
     (void)now;
-    ((struct exec *)prober)->is_waiting = false;
+    ((struct exec_prober *)prober)->awaits_result = false;
 }
 
-const struct probe_prober_ops probe_exec_ops = {.size_bytes = sizeof(struct exec),
+const struct probe_prober_ops probe_exec_ops = {.size_bytes = sizeof(struct exec_prober),
                                                 .start = exec_start,
-                                                .report = exec_report,
+                                                .get_observation = exec_get_observation,
                                                 .stop = exec_stop};
 
 void probe_exec_handle_result(struct probe_prober *prober, uint32_t serial,
                               const struct probe_exec_result *result, struct monotime now)
 {
-    struct exec *const exec = (struct exec *)prober;
+    struct exec_prober *const exec_prober = (struct exec_prober *)prober;
 
-    if (!exec->is_waiting || serial != exec->serial)
+    if (!exec_prober->awaits_result || serial != exec_prober->serial)
         return;
-    exec->is_waiting = false;
-    exec->result = *result;
+    exec_prober->awaits_result = false;
+    exec_prober->result = *result;
     prober->on_step_done(prober->owner, PROBE_TRANSFER_DONE, now);
 }
 
 uint32_t probe_exec_serial(const struct probe_prober *prober)
 {
-    const struct exec *const exec = (const struct exec *)prober;
+    const struct exec_prober *const exec_prober = (const struct exec_prober *)prober;
 
-    return exec->is_waiting ? exec->serial : 0;
+    return exec_prober->awaits_result ? exec_prober->serial : 0;
 }

@@ -27,8 +27,8 @@
 #include "base/cleanup.h"
 #include "base/os/process.h"
 #include "base/os/system.h"
-#include "probes/locator.h"
 #include "probes/prober/prober.h"
+#include "probes/target_url.h"
 
 /* With less free space than this, a file system counts as full. */
 #define FREE_SPACE_MIN_BYTES (1024 * 1024)
@@ -40,16 +40,16 @@ struct request {
 
 struct reply {
     uint32_t serial; /* Serial number of the request being answered. */
-    struct probe_file_facts facts;
+    struct probe_file_observation observation;
 };
 
-struct file {
+struct file_prober {
     struct probe_prober prober;
     struct loop_io io; /* Socket to the helper; fd < 0 if there is no helper. */
     struct request request;
-    bool helper_busy; /* The helper is working on a request, possibly from a previous attempt. */
-    bool is_waiting;  /* An attempt is waiting for the reply to `request`. */
-    struct probe_file_facts facts;
+    bool helper_busy;  /* The helper is working on a request, possibly from a previous attempt. */
+    bool awaits_reply; /* An attempt is waiting for the reply to `request`. */
+    struct probe_file_observation observation;
     char detail[64];
 };
 
@@ -110,28 +110,28 @@ static bool is_readonly(const struct statx *status, const struct statvfs *fs)
  * Examines the path, bypassing the attribute cache of network file systems. Detecting a mount point
  * needs Linux 5.8.
  */
-static void check_path(const char *path, struct probe_file_facts *ret_facts)
+static void check_path(const char *path, struct probe_file_observation *ret_observation)
 {
     struct timespec now;
     struct statx status;
     struct statvfs fs;
 
-    *ret_facts = (struct probe_file_facts){0};
+    *ret_observation = (struct probe_file_observation){0};
     if (statx(AT_FDCWD, path, AT_STATX_FORCE_SYNC, STATX_MTIME | STATX_MNT_ID, &status) < 0) {
-        ret_facts->error = errno;
+        ret_observation->error = errno;
         return;
     }
     if (statvfs(path, &fs) == 0) {
         /* Use the limits for unprivileged users. Some file systems report no inode counts. */
-        ret_facts->is_full = fs.f_bavail * fs.f_frsize < FREE_SPACE_MIN_BYTES ||
-                             (fs.f_files > 0 && fs.f_favail == 0);
-        ret_facts->is_readonly = is_readonly(&status, &fs);
+        ret_observation->is_full = fs.f_bavail * fs.f_frsize < FREE_SPACE_MIN_BYTES ||
+                                   (fs.f_files > 0 && fs.f_favail == 0);
+        ret_observation->is_readonly = is_readonly(&status, &fs);
     }
     clock_gettime(CLOCK_REALTIME, &now); /* File timestamps use the wall clock. */
-    ret_facts->is_mount =
+    ret_observation->is_mount_point =
         (status.stx_attributes & status.stx_attributes_mask & STATX_ATTR_MOUNT_ROOT) != 0;
-    ret_facts->age_ns = (now.tv_sec - status.stx_mtime.tv_sec) * NS_PER_S +
-                        (now.tv_nsec - (int64_t)status.stx_mtime.tv_nsec);
+    ret_observation->age_ns = (now.tv_sec - status.stx_mtime.tv_sec) * NS_PER_S +
+                              (now.tv_nsec - (int64_t)status.stx_mtime.tv_nsec);
 }
 
 /*
@@ -148,7 +148,7 @@ static int helper_main(void *unused)
     loop_reset_signals();
     while (recv(STDIN_FILENO, &request, sizeof(request), 0) == (ssize_t)sizeof(request)) {
         reply = (struct reply){.serial = request.serial};
-        check_path(request.path, &reply.facts);
+        check_path(request.path, &reply.observation);
         if (send(STDIN_FILENO, &reply, sizeof(reply), MSG_NOSIGNAL) < 0)
             break;
     }
@@ -189,42 +189,45 @@ static int start_helper(void)
     return r < 0 ? r : -EAGAIN;
 }
 
-static void disconnect_helper(struct file *file)
+static void disconnect_helper(struct file_prober *file_prober)
 {
-    if (file->io.fd < 0)
+    if (file_prober->io.fd < 0)
         return;
-    loop_io_stop(file->prober.loop, &file->io);
-    close(file->io.fd);
-    file->io.fd = -1;
-    file->helper_busy = false;
+    loop_io_stop(file_prober->prober.loop, &file_prober->io);
+    close(file_prober->io.fd);
+    file_prober->io.fd = -1;
+    file_prober->helper_busy = false;
 }
 
-static int send_request(struct file *file)
+static int send_request(struct file_prober *file_prober)
 {
-    if (send(file->io.fd, &file->request, sizeof(file->request), MSG_NOSIGNAL) < 0)
+    if (send(file_prober->io.fd, &file_prober->request, sizeof(file_prober->request),
+             MSG_NOSIGNAL) < 0)
         return -errno;
-    file->helper_busy = true;
+    file_prober->helper_busy = true;
     return 0;
 }
 
-static void finish_step(struct file *file, enum probe_transfer transfer, struct monotime now)
+static void finish_step(struct file_prober *file_prober, enum probe_transfer_result transfer,
+                        struct monotime now)
 {
-    file->is_waiting = false;
-    file->prober.on_step_done(file->prober.owner, transfer, now);
+    file_prober->awaits_reply = false;
+    file_prober->prober.on_step_done(file_prober->prober.owner, transfer, now);
 }
 
-static void handle_helper_lost(struct file *file, struct monotime now)
+static void handle_helper_lost(struct file_prober *file_prober, struct monotime now)
 {
-    disconnect_helper(file);
-    if (!file->is_waiting)
+    disconnect_helper(file_prober);
+    if (!file_prober->awaits_reply)
         return;
-    snprintf(file->detail, sizeof(file->detail), "the process that looks at files ended");
-    finish_step(file, PROBE_TRANSFER_LOCAL_ERROR, now);
+    snprintf(file_prober->detail, sizeof(file_prober->detail),
+             "the process that looks at files ended");
+    finish_step(file_prober, PROBE_TRANSFER_LOCAL_ERROR, now);
 }
 
 static void handle_helper_reply(struct loop_io *io, unsigned events, struct monotime now)
 {
-    struct file *const file = io->owner;
+    struct file_prober *const file_prober = io->owner;
     struct reply reply;
     const ssize_t bytes = recv(io->fd, &reply, sizeof(reply), 0);
 
@@ -232,92 +235,93 @@ static void handle_helper_reply(struct loop_io *io, unsigned events, struct mono
     if (bytes < 0 && (errno == EAGAIN || errno == EINTR))
         return;
     if (bytes != (ssize_t)sizeof(reply)) {
-        handle_helper_lost(file, now);
+        handle_helper_lost(file_prober, now);
         return;
     }
-    file->helper_busy = false;
-    if (!file->is_waiting)
+    file_prober->helper_busy = false;
+    if (!file_prober->awaits_reply)
         return;
     /* The helper was stuck, and this reply belongs to a previous attempt. */
-    if (reply.serial != file->request.serial) {
-        if (send_request(file) < 0)
-            handle_helper_lost(file, now);
+    if (reply.serial != file_prober->request.serial) {
+        if (send_request(file_prober) < 0)
+            handle_helper_lost(file_prober, now);
         return;
     }
-    file->facts = reply.facts;
-    finish_step(file, PROBE_TRANSFER_DONE, now);
+    file_prober->observation = reply.observation;
+    finish_step(file_prober, PROBE_TRANSFER_DONE, now);
 }
 
-static int attach_helper(struct file *file)
+static int attach_helper(struct file_prober *file_prober)
 {
     const int fd = start_helper();
     int r;
 
     if (fd < 0)
         return fd;
-    file->io.fd = fd;
-    r = loop_io_start(file->prober.loop, &file->io, LOOP_READ);
+    file_prober->io.fd = fd;
+    r = loop_io_start(file_prober->prober.loop, &file_prober->io, LOOP_READ);
     if (r < 0)
-        disconnect_helper(file);
+        disconnect_helper(file_prober);
     return r;
 }
 
-static int file_start(struct probe_prober *prober, unsigned step, struct monotime now)
+static int file_prober_start(struct probe_prober *prober, unsigned step, struct monotime now)
 {
-    struct file *const file = (struct file *)prober;
-    int r = file->io.fd < 0 ? attach_helper(file) : 0;
+    struct file_prober *const file_prober = (struct file_prober *)prober;
+    int r = file_prober->io.fd < 0 ? attach_helper(file_prober) : 0;
 
     (void)step;
     (void)now;
-    file->detail[0] = '\0';
-    file->request.serial++;
-    snprintf(file->request.path, sizeof(file->request.path), "%s",
-             probe_locator_path(prober->params));
-    if (r == 0 && !file->helper_busy)
-        r = send_request(file);
+    file_prober->detail[0] = '\0';
+    file_prober->request.serial++;
+    snprintf(file_prober->request.path, sizeof(file_prober->request.path), "%s",
+             probe_target_url_path(prober->params));
+    if (r == 0 && !file_prober->helper_busy)
+        r = send_request(file_prober);
     if (r < 0) {
-        disconnect_helper(file);
-        snprintf(file->detail, sizeof(file->detail), "no process to look at files: %s",
-                 strerror(-r));
+        disconnect_helper(file_prober);
+        snprintf(file_prober->detail, sizeof(file_prober->detail),
+                 "no process to look at files: %s", strerror(-r));
         return r;
     }
-    file->is_waiting = true;
+    file_prober->awaits_reply = true;
     return 0;
 }
 
-static void file_report(const struct probe_prober *prober, struct probe_facts *facts)
+static void file_get_observation(const struct probe_prober *prober,
+                                 struct probe_observation *observation)
 {
-    const struct file *const file = (const struct file *)prober;
+    const struct file_prober *const file_prober = (const struct file_prober *)prober;
 
-    facts->stage = PROBE_STAGE_FILE;
-    facts->detail = file->detail;
-    facts->file = &file->facts;
+    observation->stage = PROBE_STAGE_ACCESS_FILE;
+    observation->detail = file_prober->detail;
+    observation->file = &file_prober->observation;
 }
 
-static void file_stop(struct probe_prober *prober, struct monotime now)
+static void file_prober_stop(struct probe_prober *prober, struct monotime now)
 {
     (void)now;
-    ((struct file *)prober)->is_waiting = false;
+    ((struct file_prober *)prober)->awaits_reply = false;
 }
 
-static void file_close(struct probe_prober *prober, struct monotime now)
+static void file_prober_close(struct probe_prober *prober, struct monotime now)
 {
     (void)now;
-    disconnect_helper((struct file *)prober);
+    disconnect_helper((struct file_prober *)prober);
 }
 
-static int file_open(struct probe_prober *prober)
+static int file_prober_open(struct probe_prober *prober)
 {
-    struct file *const file = (struct file *)prober;
+    struct file_prober *const file_prober = (struct file_prober *)prober;
 
-    file->io = (struct loop_io){
-        .name = "probe file", .fd = -1, .handler = handle_helper_reply, .owner = file};
+    file_prober->io = (struct loop_io){
+        .name = "probe file", .fd = -1, .handler = handle_helper_reply, .owner = file_prober};
     return 0;
 }
 
-const struct probe_prober_ops probe_file_ops = {.size_bytes = sizeof(struct file),
-                                                .open = file_open,
-                                                .start = file_start,
-                                                .report = file_report,
-                                                .stop = file_stop,
-                                                .close = file_close};
+const struct probe_prober_ops probe_file_ops = {.size_bytes = sizeof(struct file_prober),
+                                                .open = file_prober_open,
+                                                .start = file_prober_start,
+                                                .get_observation = file_get_observation,
+                                                .stop = file_prober_stop,
+                                                .close = file_prober_close};

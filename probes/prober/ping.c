@@ -24,19 +24,19 @@
 #include <unistd.h>
 
 #include "base/cleanup.h"
-#include "probes/locator.h"
 #include "probes/prober/echo.h"
 #include "probes/prober/prober.h"
+#include "probes/target_url.h"
 #include "probes/transfer.h"
 
-#define DATAGRAM_BYTES 512 /* Receive buffer size. A longer packet is not a reply to our request. */
-#define DATAGRAMS_MAX  16  /* Maximum number read in one callback. */
+#define DATAGRAM_BYTES             512 /* Receive buffer size. A longer packet is not a reply to our request. */
+#define DATAGRAMS_PER_CALLBACK_MAX 16 /* Maximum number read in one callback. */
 
 /*
  * If the host answered a ping within this time, a missing reply is a failure. Otherwise the host
  * may be dropping pings, and an ARP entry counts as success.
  */
-#define ECHO_EXPECTED_NS (60 * NS_PER_S)
+#define RECENT_REPLY_WINDOW_NS (60 * NS_PER_S)
 
 /* Not /proc/net, because a sandboxed service may see only the process directories in /proc. */
 #define ARP_TABLE_PATH "/proc/self/net/arp"
@@ -48,7 +48,8 @@ struct ping {
     struct monotime last_reply_at; /* Time of the last echo reply; 0 if none. */
     struct loop_io io;             /* The ping socket; fd < 0 if closed. */
     struct probe_echo echo;
-    enum probe_transfer start_error; /* Result to report if the attempt could not be started. */
+    enum probe_transfer_result
+        start_error; /* Result to report if the attempt could not be started. */
     char detail[128];
 };
 
@@ -68,14 +69,14 @@ static void handle_socket(struct loop_io *io, unsigned events, struct monotime n
     uint8_t datagram[DATAGRAM_BYTES];
 
     (void)events;
-    for (int count = 0; count < DATAGRAMS_MAX; count++) {
+    for (int count = 0; count < DATAGRAMS_PER_CALLBACK_MAX; count++) {
         const ssize_t bytes = recv(io->fd, datagram, sizeof(datagram), 0);
 
         if (bytes < 0 && (errno == EAGAIN || errno == EINTR))
             return;
         if (bytes < 0) {
             /* A router sent an ICMP error, or there is no route. */
-            const enum probe_transfer transfer = probe_transfer_from_errno(errno);
+            const enum probe_transfer_result transfer = probe_transfer_from_errno(errno);
 
             snprintf(ping->detail, sizeof(ping->detail), "%s", strerror(errno));
             close_socket(ping);
@@ -96,10 +97,10 @@ static int parse_address(const struct probe_params *params, struct sockaddr_stor
                          socklen_t *ret_bytes)
 {
     const struct addrinfo hints = {.ai_flags = AI_NUMERICHOST, .ai_socktype = SOCK_DGRAM};
-    char host[PROBE_LOCATOR_HOST_BYTES];
+    char host[PROBE_TARGET_URL_HOST_BYTES];
     struct addrinfo *addresses = NULL;
 
-    probe_locator_host(params, host);
+    probe_target_url_host(params, host);
     if (getaddrinfo(host, NULL, &hints, &addresses) != 0)
         return -ENODEV; /* The address was validated, so most likely its interface is missing. */
     memcpy(ret_address, addresses->ai_addr, addresses->ai_addrlen);
@@ -148,7 +149,7 @@ static int set_error_detail(struct ping *ping, int code)
 static int send_echo(struct ping *ping, int fd, const struct sockaddr_storage *address,
                      socklen_t bytes)
 {
-    uint8_t request[PROBE_ECHO_BYTES];
+    uint8_t request[PROBE_ECHO_PACKET_BYTES];
 
     probe_echo_encode(&ping->echo, request);
     /* A connected socket reports errors and receives only from its target. */
@@ -203,40 +204,42 @@ static int ping_start(struct probe_prober *prober, unsigned step, struct monotim
 static bool has_arp_entry(struct in_addr address)
 {
     char text[INET_ADDRSTRLEN], line[256];
-    bool is_known = false;
+    bool has_entry = false;
     FILE *const table = fopen(ARP_TABLE_PATH, "re");
 
-    while (table != NULL && !is_known && fgets(line, sizeof(line), table) != NULL) {
+    while (table != NULL && !has_entry && fgets(line, sizeof(line), table) != NULL) {
         struct in_addr entry_address;
         unsigned flags;
 
-        is_known = sscanf(line, "%15s %*s %x", text, &flags) == 2 &&
-                   inet_pton(AF_INET, text, &entry_address) == 1 &&
-                   entry_address.s_addr == address.s_addr && flags == ATF_COM;
+        has_entry = sscanf(line, "%15s %*s %x", text, &flags) == 2 &&
+                    inet_pton(AF_INET, text, &entry_address) == 1 &&
+                    entry_address.s_addr == address.s_addr && flags == ATF_COM;
     }
     if (table != NULL)
         (void)fclose(table); /* Read-only stream: a close error loses nothing. */
-    return is_known;
+    return has_entry;
 }
 
-static void ping_report(const struct probe_prober *prober, struct probe_facts *facts)
+static void ping_get_observation(const struct probe_prober *prober,
+                                 struct probe_observation *observation)
 {
     const struct ping *const ping = (const struct ping *)prober;
-    const bool reply_expected =
+    const bool replied_recently =
         ping->last_reply_at.ns != 0 &&
-        monotime_since(ping->last_reply_at, ping->started_at) < ECHO_EXPECTED_NS;
+        monotime_since(ping->last_reply_at, ping->started_at) < RECENT_REPLY_WINDOW_NS;
 
-    facts->stage = PROBE_STAGE_ECHO;
+    observation->stage = PROBE_STAGE_AWAIT_ECHO_REPLY;
     /*
      * Trust the ARP table only if an echo request was sent, because only that makes the kernel
      * refresh the entry.
      */
-    facts->answers_arp = facts->transfer != PROBE_TRANSFER_DONE &&
-                         facts->transfer != PROBE_TRANSFER_LOCAL_ERROR && !ping->echo.is_ipv6 &&
-                         !reply_expected && has_arp_entry(ping->target);
-    if (facts->transfer == PROBE_TRANSFER_LOCAL_ERROR)
-        facts->transfer = ping->start_error;
-    facts->detail = ping->detail;
+    observation->has_arp_entry = observation->transfer != PROBE_TRANSFER_DONE &&
+                                 observation->transfer != PROBE_TRANSFER_LOCAL_ERROR &&
+                                 !ping->echo.is_ipv6 && !replied_recently &&
+                                 has_arp_entry(ping->target);
+    if (observation->transfer == PROBE_TRANSFER_LOCAL_ERROR)
+        observation->transfer = ping->start_error;
+    observation->detail = ping->detail;
 }
 
 static void ping_stop(struct probe_prober *prober, struct monotime now)
@@ -259,5 +262,5 @@ static int ping_open(struct probe_prober *prober)
 const struct probe_prober_ops probe_ping_ops = {.size_bytes = sizeof(struct ping),
                                                 .open = ping_open,
                                                 .start = ping_start,
-                                                .report = ping_report,
+                                                .get_observation = ping_get_observation,
                                                 .stop = ping_stop};

@@ -20,14 +20,14 @@ struct probe_prober {
     const struct probe_prober_ops *ops;
     const struct probe_params *params; /* Already validated. */
     struct loop *loop;
-    struct probe_curl_loop *curl;
+    struct probe_curl_loop *curl_loop;
     const struct probe_exec_runner *exec_runner;
-    const struct probe_key_source *key_source;
+    const struct probe_s3_config_source *s3_config_source;
     /*
      * The prober calls this when a step completes without being stopped. The callback may start the
      * next step.
      */
-    void (*on_step_done)(void *owner, enum probe_transfer transfer, struct monotime now);
+    void (*on_step_done)(void *owner, enum probe_transfer_result transfer, struct monotime now);
     void *owner;
 };
 
@@ -44,7 +44,8 @@ struct probe_prober_ops {
      * Fills in how far the step got, its error message and the response received so far. Call it
      * before stop().
      */
-    void (*report)(const struct probe_prober *prober, struct probe_facts *facts);
+    void (*get_observation)(const struct probe_prober *prober,
+                            struct probe_observation *observation);
     /* Cancels the step if it is still running. */
     void (*stop)(struct probe_prober *prober, struct monotime now);
     /* Releases resources. NULL if stop() is sufficient. */

@@ -22,17 +22,19 @@
 
 struct redis {
     struct probe_prober prober;
-    struct probe_http *http;
+    struct probe_http_client *http;
     struct loop_io io; /* The Redis socket, watched while waiting for the reply. */
     bool request_sent;
     bool has_credential;
     struct probe_credential credential;
     struct probe_redis_reply reply;
-    char credential_error[PROBE_TEXT_BYTES]; /* Why the credentials could not be read, or "". */
+    char credential_error
+        [PROBE_RESULT_TEXT_BYTES]; /* Why the credentials could not be read, or "". */
     char url[PROBE_REQUEST_URL_BYTES];
 };
 
-static void finish_step(struct redis *redis, enum probe_transfer transfer, struct monotime now)
+static void finish_step(struct redis *redis, enum probe_transfer_result transfer,
+                        struct monotime now)
 {
     loop_io_stop(redis->prober.loop, &redis->io);
     redis->prober.on_step_done(redis->prober.owner, transfer, now);
@@ -44,13 +46,13 @@ static void finish_step(struct redis *redis, enum probe_transfer transfer, struc
 static void handle_reply(struct loop_io *io, unsigned events, struct monotime now)
 {
     struct redis *const redis = io->owner;
-    enum probe_redis_progress progress = PROBE_REDIS_NEED_MORE;
+    enum probe_redis_parse_status progress = PROBE_REDIS_NEED_MORE;
     char chunk[CHUNK_BYTES];
 
     (void)events;
     while (progress == PROBE_REDIS_NEED_MORE) {
         const ssize_t bytes =
-            probe_curl_loop_receive(probe_http_connection(redis->http), chunk, sizeof(chunk));
+            probe_curl_loop_receive(probe_http_get_connection(redis->http), chunk, sizeof(chunk));
 
         if (bytes == -EAGAIN)
             return;
@@ -87,7 +89,7 @@ static size_t format_request(const struct redis *redis, char request[REQUEST_BYT
 
 static int send_request(struct redis *redis)
 {
-    void *const connection = probe_http_connection(redis->http);
+    void *const connection = probe_http_get_connection(redis->http);
     char request[REQUEST_BYTES];
     const size_t bytes = format_request(redis, request);
     int r = probe_curl_loop_send(connection, request, bytes);
@@ -100,7 +102,7 @@ static int send_request(struct redis *redis)
 }
 
 /* Called when the connect has succeeded or failed. */
-static void handle_connected(void *owner, enum probe_transfer transfer, struct monotime now)
+static void handle_connected(void *owner, enum probe_transfer_result transfer, struct monotime now)
 {
     struct redis *const redis = owner;
     int r;
@@ -124,18 +126,20 @@ static int redis_start(struct probe_prober *prober, unsigned step, struct monoti
         return -EACCES;
     redis->request_sent = false;
     probe_redis_reply_clear(&redis->reply, redis->has_credential);
-    probe_request_url(prober->params, step, redis->url);
+    probe_request_build_url(prober->params, step, redis->url);
     return probe_http_start(redis->http, &request, now);
 }
 
-static void redis_report(const struct probe_prober *prober, struct probe_facts *facts)
+static void redis_get_observation(const struct probe_prober *prober,
+                                  struct probe_observation *observation)
 {
     const struct redis *const redis = (const struct redis *)prober;
 
-    facts->stage = redis->request_sent ? PROBE_STAGE_RESPONSE : probe_http_stage(redis->http);
-    facts->detail = redis->credential_error[0] != '\0' ? redis->credential_error
-                                                       : probe_http_error_detail(redis->http);
-    facts->redis = &redis->reply;
+    observation->stage =
+        redis->request_sent ? PROBE_STAGE_AWAIT_RESPONSE : probe_http_get_stage(redis->http);
+    observation->detail = redis->credential_error[0] != '\0' ? redis->credential_error
+                                                             : probe_http_error_detail(redis->http);
+    observation->redis = &redis->reply;
 }
 
 static void redis_stop(struct probe_prober *prober, struct monotime now)
@@ -159,13 +163,13 @@ static void redis_close(struct probe_prober *prober, struct monotime now)
  * Rereads the credentials. If they are unreadable the probe does not run, because Redis would treat
  * it as an anonymous client.
  */
-static void redis_reload(struct probe_prober *prober)
+static void redis_reload_credentials(struct probe_prober *prober)
 {
     struct redis *const redis = (struct redis *)prober;
     struct err err = {.text = ""};
 
-    if (prober->params->credentials[0] != '\0' &&
-        probe_credential_read(prober->params->credentials, &redis->credential, &err) == 0)
+    if (prober->params->credential_name[0] != '\0' &&
+        probe_credential_read(prober->params->credential_name, &redis->credential, &err) == 0)
         redis->has_credential = true;
     (void)snprintf(redis->credential_error, sizeof(redis->credential_error), "%.*s",
                    (int)sizeof(redis->credential_error) - 1, err.text);
@@ -177,14 +181,14 @@ static int redis_open(struct probe_prober *prober)
 
     redis->io =
         (struct loop_io){.name = "probe answer", .fd = -1, .handler = handle_reply, .owner = redis};
-    redis_reload(prober);
+    redis_reload_credentials(prober);
     return probe_http_new(prober, handle_connected, &redis->http);
 }
 
 const struct probe_prober_ops probe_redis_ops = {.size_bytes = sizeof(struct redis),
                                                  .open = redis_open,
                                                  .start = redis_start,
-                                                 .report = redis_report,
+                                                 .get_observation = redis_get_observation,
                                                  .stop = redis_stop,
                                                  .close = redis_close,
-                                                 .reload = redis_reload};
+                                                 .reload = redis_reload_credentials};

@@ -50,7 +50,7 @@ bool probe_redis_reply_starts_with_word(const struct probe_redis_reply *reply, c
            (reply->text[bytes] == '\0' || reply->text[bytes] == ' ');
 }
 
-static enum probe_redis_progress end_line(struct probe_redis_reply *reply)
+static enum probe_redis_parse_status end_line(struct probe_redis_reply *reply)
 {
     reply->lines_left--;
     if (reply->lines_left == 0 || reply->is_error ||
@@ -60,8 +60,8 @@ static enum probe_redis_progress end_line(struct probe_redis_reply *reply)
     return PROBE_REDIS_NEED_MORE;
 }
 
-enum probe_redis_progress probe_redis_reply_feed(struct probe_redis_reply *reply, const char *bytes,
-                                                 size_t size)
+enum probe_redis_parse_status probe_redis_reply_feed(struct probe_redis_reply *reply,
+                                                     const char *bytes, size_t size)
 {
     for (size_t i = 0; i < size; i++) {
         if (!reply->has_type_byte) {

@@ -15,7 +15,7 @@
 #define PROBE_REDIS_LINE_BYTES 512 /* Maximum length of a reply. A longer one is not from Redis. */
 #define PROBE_REDIS_TEXT_BYTES 96
 
-enum probe_redis_progress {
+enum probe_redis_parse_status {
     PROBE_REDIS_NEED_MORE, /* The reply is incomplete. */
     PROBE_REDIS_DONE, /* All replies are complete, or the first one already decides the result. */
     PROBE_REDIS_BAD_PROTOCOL, /* The server does not speak the Redis protocol. */
@@ -36,8 +36,8 @@ struct probe_redis_reply {
 /* Resets the parser before a request: PING, preceded by AUTH if `with_auth` is set. */
 void probe_redis_reply_clear(struct probe_redis_reply *reply, bool with_auth);
 
-enum probe_redis_progress probe_redis_reply_feed(struct probe_redis_reply *reply, const char *bytes,
-                                                 size_t size);
+enum probe_redis_parse_status probe_redis_reply_feed(struct probe_redis_reply *reply,
+                                                     const char *bytes, size_t size);
 
 /* Returns true if the line equals `word` or has it as its first word. */
 bool probe_redis_reply_starts_with_word(const struct probe_redis_reply *reply, const char *word);

@@ -22,12 +22,12 @@ struct probe_outcome_string probe_outcome_format_duration(int64_t duration_ns)
     return string;
 }
 
-struct probe_outcome_string probe_outcome_sanitize(const char *untrusted)
+struct probe_outcome_string probe_outcome_sanitize_text(const char *untrusted_text)
 {
     struct probe_outcome_string string = {""};
 
-    for (size_t i = 0; i < sizeof(string.text) - 1 && untrusted[i] != '\0'; i++) {
-        const char c = untrusted[i];
+    for (size_t i = 0; i < sizeof(string.text) - 1 && untrusted_text[i] != '\0'; i++) {
+        const char c = untrusted_text[i];
 
         string.text[i] = (char)(c >= ' ' && c <= '~' && c != '"' ? c : '?');
     }
@@ -51,20 +51,20 @@ __attribute__((format(printf, 2, 0))) static void append_message(struct probe_ve
         va_end(args);                                                                              \
     } while (0)
 
-void probe_outcome_append(struct probe_verdict *verdict, const char *format, ...)
+void probe_outcome_append_text(struct probe_verdict *verdict, const char *format, ...)
 {
     APPEND_VARARGS(verdict, format);
 }
 
-bool probe_outcome_success(struct probe_verdict *verdict, const char *format, ...)
+bool probe_outcome_set_success(struct probe_verdict *verdict, const char *format, ...)
 {
     APPEND_VARARGS(verdict, format);
     verdict->outcome = PROBE_OUTCOME_SUCCESS;
     return true;
 }
 
-bool probe_outcome_failure(struct probe_verdict *verdict, enum probe_reason reason,
-                           const char *format, ...)
+bool probe_outcome_set_failure(struct probe_verdict *verdict, enum probe_failure_reason reason,
+                               const char *format, ...)
 {
     APPEND_VARARGS(verdict, format);
     verdict->outcome = PROBE_OUTCOME_FAILURE;
@@ -72,8 +72,8 @@ bool probe_outcome_failure(struct probe_verdict *verdict, enum probe_reason reas
     return true;
 }
 
-bool probe_outcome_unknown(struct probe_verdict *verdict, enum probe_reason reason,
-                           const char *format, ...)
+bool probe_outcome_set_unknown(struct probe_verdict *verdict, enum probe_failure_reason reason,
+                               const char *format, ...)
 {
     APPEND_VARARGS(verdict, format);
     verdict->outcome = PROBE_OUTCOME_UNKNOWN;
@@ -84,20 +84,21 @@ bool probe_outcome_unknown(struct probe_verdict *verdict, enum probe_reason reas
 void probe_outcome_append_wrong_server(struct probe_verdict *verdict,
                                        const struct probe_reply *reply, const char *expected)
 {
-    probe_outcome_append(verdict, "%d", reply->status);
-    if (reply->server[0] != '\0')
-        probe_outcome_append(verdict, " from \"%s\"", probe_outcome_sanitize(reply->server).text);
+    probe_outcome_append_text(verdict, "%d", reply->status);
+    if (reply->server_header[0] != '\0')
+        probe_outcome_append_text(verdict, " from \"%s\"",
+                                  probe_outcome_sanitize_text(reply->server_header).text);
     if (reply->is_html)
-        probe_outcome_append(verdict, " with a web page");
+        probe_outcome_append_text(verdict, " with a web page");
     /* This message comes from Go's net/http, which MinIO and registries use. */
-    if (probe_reply_starts_with(reply, "Client sent an HTTP request to an HTTPS server"))
-        probe_outcome_append(verdict, ", which wants https");
-    probe_outcome_append(verdict, ", not %s", expected);
+    if (probe_reply_body_starts_with(reply, "Client sent an HTTP request to an HTTPS server"))
+        probe_outcome_append_text(verdict, ", which wants https");
+    probe_outcome_append_text(verdict, ", not %s", expected);
 }
 
 bool probe_outcome_fail_wrong_server(struct probe_verdict *verdict, const struct probe_reply *reply,
                                      const char *expected)
 {
     probe_outcome_append_wrong_server(verdict, reply, expected);
-    return probe_outcome_failure(verdict, PROBE_REASON_CONTENT, "");
+    return probe_outcome_set_failure(verdict, PROBE_REASON_BAD_CONTENT, "");
 }

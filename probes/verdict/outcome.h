@@ -10,7 +10,7 @@
 #ifndef PROBES_VERDICT_OUTCOME_H
 #define PROBES_VERDICT_OUTCOME_H
 
-#include "probes/verdict/facts.h"
+#include "probes/verdict/observation.h"
 
 /* A short string that is returned by value, so that `.text` can be passed directly to "%s". */
 struct probe_outcome_string {
@@ -27,19 +27,19 @@ struct probe_outcome_string probe_outcome_format_duration(int64_t duration_ns);
  * Makes an untrusted string safe to display: keeps at most 100 bytes, and replaces quotes and
  * unprintable characters with '?'.
  */
-struct probe_outcome_string probe_outcome_sanitize(const char *untrusted);
+struct probe_outcome_string probe_outcome_sanitize_text(const char *untrusted_text);
 
-__attribute__((format(printf, 2, 3))) bool probe_outcome_success(struct probe_verdict *verdict,
-                                                                 const char *format, ...);
-__attribute__((format(printf, 3, 4))) bool probe_outcome_failure(struct probe_verdict *verdict,
-                                                                 enum probe_reason reason,
-                                                                 const char *format, ...);
-__attribute__((format(printf, 3, 4))) bool probe_outcome_unknown(struct probe_verdict *verdict,
-                                                                 enum probe_reason reason,
-                                                                 const char *format, ...);
+__attribute__((format(printf, 2, 3))) bool probe_outcome_set_success(struct probe_verdict *verdict,
+                                                                     const char *format, ...);
+__attribute__((format(printf, 3, 4))) bool
+probe_outcome_set_failure(struct probe_verdict *verdict, enum probe_failure_reason reason,
+                          const char *format, ...);
+__attribute__((format(printf, 3, 4))) bool
+probe_outcome_set_unknown(struct probe_verdict *verdict, enum probe_failure_reason reason,
+                          const char *format, ...);
 
-__attribute__((format(printf, 2, 3))) void probe_outcome_append(struct probe_verdict *verdict,
-                                                                const char *format, ...);
+__attribute__((format(printf, 2, 3))) void probe_outcome_append_text(struct probe_verdict *verdict,
+                                                                     const char *format, ...);
 
 /*
  * Appends a message that the response comes from the wrong kind of server. `expected` describes the

@@ -23,9 +23,10 @@
 #ifndef PROBES_VERDICT_VERDICT_H
 #define PROBES_VERDICT_VERDICT_H
 
-#include "probes/verdict/facts.h"
+#include "probes/verdict/observation.h"
 
 /* Returns true if the verdict is final, or false if step `next_step` has to run first. */
-bool probe_verdict_evaluate(const struct probe_facts *facts, struct probe_verdict *ret_verdict);
+bool probe_verdict_evaluate(const struct probe_observation *observation,
+                            struct probe_verdict *ret_verdict);
 
 #endif

@@ -12,7 +12,7 @@
 static bool is_error_reply(const struct probe_state *probe)
 {
     return probe->outcome == PROBE_OUTCOME_FAILURE &&
-           (probe->reason == PROBE_REASON_STATUS || probe->reason == PROBE_REASON_CONTENT ||
+           (probe->reason == PROBE_REASON_BAD_STATUS || probe->reason == PROBE_REASON_BAD_CONTENT ||
             probe->reason == PROBE_REASON_DENIED);
 }
 

@@ -353,7 +353,7 @@ static void add_blocker(struct writer *writer, const struct peer_status_probe *p
 
     item_put_number(&item, probe->name_hash, 4);
     item_put_number(&item, probe->blocker, 1);
-    if (probe->blocker != PROBE_BLOCKER_NONE)
+    if (probe->blocker != PROBE_PULL_ERROR_NONE)
         add_item(writer, TAG_BLOCKER, &item);
 }
 

@@ -31,7 +31,7 @@ static void write_table_with_details(const struct command_call *call, const stru
     snprintf(event_limit, sizeof(event_limit), "%d", WORLD_EVENTS_MAX);
     write_show_table(call, row, row->topic == SHOW_EVENTS ? event_limit : NULL, out);
     for (size_t i = 0; row->topic == SHOW_PROBES && probes && i < probe_set_count(probes); i++)
-        write_show_table(call, row, probe_set_state(probes, i)->params.name, out);
+        write_show_table(call, row, probe_set_get_state(probes, i)->params.name, out);
 }
 
 static void write_support_dump(const struct command_call *call, const struct command_row *rows,

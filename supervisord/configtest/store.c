@@ -34,14 +34,15 @@ static void probe_bucket_once(const struct probe_params *probe, struct s3_config
 
     if (loop_new(NS_PER_S, &loop, &cause) == 0 &&
         probe_set_new(loop, handle_result, loop, &probe_set, &cause) == 0)
-        probe_set_key_source(probe_set,
-                             (struct probe_key_source){.owner = s3, .find = get_s3_credentials});
-    if (!probe_set || probe_set_apply(probe_set, probe, 1, &cause) < 0)
+        probe_set_use_s3_config_source(
+            probe_set, (struct probe_s3_config_source){.owner = s3, .find = get_s3_credentials});
+    if (!probe_set || probe_set_apply_params(probe_set, probe, 1, &cause) < 0)
         fprintf(err, "warning: bucket %s is not tried: %s\n", probe->bucket.name, cause.text);
-    else if (loop_run(loop) == 0 && probe_set_state(probe_set, 0)->outcome == PROBE_OUTCOME_FAILURE)
+    else if (loop_run(loop) == 0 &&
+             probe_set_get_state(probe_set, 0)->outcome == PROBE_OUTCOME_FAILURE)
         fprintf(err, "warning: bucket %s at %s cannot be read with the keys of %s: %s\n",
                 probe->bucket.name, probe->url, probe->registry_config_path,
-                probe_set_state(probe_set, 0)->text);
+                probe_set_get_state(probe_set, 0)->text);
     probe_set_free(probe_set);
     loop_free(loop);
 }

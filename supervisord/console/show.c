@@ -73,7 +73,7 @@ static int check_probe_name(const struct show *show, struct err *err)
     if (probes && probe_set_find(probes, show->argument))
         return 0;
     for (size_t i = 0; probes && i < probe_set_count(probes); i++) {
-        const char *name = probe_set_state(probes, i)->params.name;
+        const char *name = probe_set_get_state(probes, i)->params.name;
         const size_t distance = edit_distance_compute(show->argument, name);
 
         if (distance < min_distance) {

@@ -286,7 +286,7 @@ int assemble_apply(struct core *core, struct settings *settings, struct err *err
                 : err_set(err, ENOMEM, "no memory for %zu virtual routers", settings->router_count);
 
     if (r == 0)
-        r = probe_set_apply(world->probes, settings->probes, settings->probe_count, err);
+        r = probe_set_apply_params(world->probes, settings->probes, settings->probe_count, err);
     if (r < 0) {
         free_unused_objects(&next_world, world);
         return r;

@@ -17,7 +17,7 @@
 static bool build_exec_goal(const struct probe_params *params, uint32_t serial,
                             struct registry_exec_goal *ret_goal)
 {
-    const char *program = probe_locator_program(params);
+    const char *program = probe_target_url_program(params);
     const size_t program_bytes = strlen(program) + 1;
 
     memset(ret_goal, 0, sizeof(*ret_goal));
@@ -43,8 +43,8 @@ static int request_run(void *owner, const struct probe_params *params, uint32_t 
 
 void exec_probes_open(struct core *core)
 {
-    probe_set_exec_runner(core->world.probes,
-                          (struct probe_exec_runner){.owner = core, .run = request_run});
+    probe_set_use_exec_runner(core->world.probes,
+                              (struct probe_exec_runner){.owner = core, .run = request_run});
 }
 
 int exec_probes_send(struct core *core)
@@ -54,8 +54,8 @@ int exec_probes_send(struct core *core)
     int sent_count = 0;
 
     for (size_t i = 0; i < probe_set_count(probes); i++) {
-        const struct probe_params *params = &probe_set_state(probes, i)->params;
-        const uint32_t serial = probe_set_exec_serial(probes, i);
+        const struct probe_params *params = &probe_set_get_state(probes, i)->params;
+        const uint32_t serial = probe_set_get_exec_serial(probes, i);
 
         if (serial == 0 || !build_exec_goal(params, serial, &goal))
             continue;
@@ -70,15 +70,15 @@ int exec_probes_send(struct core *core)
 void exec_probes_handle_status(struct core *core, const struct registry_exec_status *status,
                                struct monotime now)
 {
-    static const enum probe_exec_kind kind_by_outcome[REGISTRY_EXEC_OUTCOMES] = {
-        [REGISTRY_EXEC_OUTCOME_STATUS] = PROBE_EXEC_STATUS,
-        [REGISTRY_EXEC_OUTCOME_SIGNAL] = PROBE_EXEC_SIGNAL,
+    static const enum probe_exec_termination kind_by_outcome[REGISTRY_EXEC_OUTCOMES] = {
+        [REGISTRY_EXEC_OUTCOME_STATUS] = PROBE_EXEC_EXITED,
+        [REGISTRY_EXEC_OUTCOME_SIGNAL] = PROBE_EXEC_KILLED_BY_SIGNAL,
         [REGISTRY_EXEC_OUTCOME_TIMEOUT] = PROBE_EXEC_TIMEOUT,
-        [REGISTRY_EXEC_OUTCOME_REFUSED] = PROBE_EXEC_REFUSED,
+        [REGISTRY_EXEC_OUTCOME_REFUSED] = PROBE_EXEC_NOT_STARTED,
     };
-    struct probe_exec_result result = {.kind = kind_by_outcome[status->outcome],
+    struct probe_exec_result result = {.termination = kind_by_outcome[status->outcome],
                                        .code = status->code};
 
     snprintf(result.output, sizeof(result.output), "%.95s", status->output);
-    probe_set_exec_result(core->world.probes, status->name, status->serial, &result, now);
+    probe_set_deliver_exec_result(core->world.probes, status->name, status->serial, &result, now);
 }

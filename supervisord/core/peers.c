@@ -115,7 +115,7 @@ static void collect_probes(const struct probe_set *probes, struct peer_status *s
                            struct monotime now)
 {
     for (size_t i = 0; probes && i < probe_set_count(probes); i++) {
-        const struct probe_state *state = probe_set_state(probes, i);
+        const struct probe_state *state = probe_set_get_state(probes, i);
 
         if (state->params.scope != PROBE_SCOPE_SHARED ||
             status->probe_count == PEER_STATUS_PROBES_MAX)
@@ -125,7 +125,7 @@ static void collect_probes(const struct probe_set *probes, struct peer_status *s
             .health = (uint8_t)state->health,
             .success_age_ns = age_ns(state->success_started_at, now),
             .failure_age_ns = age_ns(state->failure_started_at, now),
-            .blocker = (uint8_t)state->blocker,
+            .blocker = (uint8_t)state->pull_error,
         };
     }
 }
@@ -211,13 +211,13 @@ static struct monotime local_failure_start(const struct probe_set *probes, uint3
     struct monotime dependent_failure = {0};
 
     for (size_t i = 0; probes && i < probe_set_count(probes); i++) {
-        const struct probe_state *state = probe_set_state(probes, i);
+        const struct probe_state *state = probe_set_get_state(probes, i);
 
         if (peer_status_hash_name(state->params.name) == name_hash &&
             state->health != PROBE_NOT_APPLICABLE)
             return state->failure_started_at;
         if (state->failure_started_at.ns > dependent_failure.ns &&
-            peer_status_hash_name(state->params.depends) == name_hash)
+            peer_status_hash_name(state->params.storage_probe_name) == name_hash)
             dependent_failure = state->failure_started_at;
     }
     return dependent_failure;

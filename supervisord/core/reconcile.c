@@ -564,12 +564,12 @@ static void update_probe_schedules(struct core *core, struct monotime now)
     struct probe_set *probes = core->world.probes;
 
     for (size_t i = 0; i < probe_set_count(probes); i++) {
-        const struct probe_params *params = &probe_set_state(probes, i)->params;
+        const struct probe_params *params = &probe_set_get_state(probes, i)->params;
 
-        probe_set_applicable(probes, i,
-                             world_ready_should_run_probe(&core->world, params->name) &&
-                                 world_ready_may_write(&core->world, params),
-                             now);
+        probe_set_mark_applicable(probes, i,
+                                  world_ready_should_run_probe(&core->world, params->name) &&
+                                      world_ready_may_write(&core->world, params),
+                                  now);
     }
     for (size_t i = 0; i < core->world.registry_count; i++) {
         const struct world_registry *registry = core->world.registries[i];
@@ -578,14 +578,14 @@ static void update_probe_schedules(struct core *core, struct monotime now)
          * Tolerate failures of the virtual address probe at first, because a starting cluster does
          * not serve clients yet.
          */
-        probe_set_grace_period(
+        probe_set_start_grace_period(
             probes, registry->settings.vip_probe,
             monotime_add(core->world.started_at, registry->settings.start_timeout_ns));
         if (registry->settings.ready[0] == '\0')
             continue;
-        probe_set_grace_period(core->world.probes, registry->settings.ready,
-                               monotime_add((struct monotime){registry->status.started_ns},
-                                            registry->settings.start_timeout_ns));
+        probe_set_start_grace_period(core->world.probes, registry->settings.ready,
+                                     monotime_add((struct monotime){registry->status.started_ns},
+                                                  registry->settings.start_timeout_ns));
         /* Without a readiness probe, a registry counts as ready once it is in the running state. */
         if (registry->status.state == REGISTRY_RUNNING &&
             !world_ready_probe(&core->world, registry))

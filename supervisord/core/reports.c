@@ -478,9 +478,9 @@ void reports_handle_probe(void *owner, const struct probe_state *state, bool hea
      * changes. Unexpected response content is not logged, because the storage may be a product
      * other than MinIO.
      */
-    const bool is_inconclusive = state->misconfigured_streak > 0 &&
-                                 state->misconfigured_streak == state->params.fall &&
-                                 state->reason != PROBE_REASON_CONTENT;
+    const bool is_inconclusive = state->consecutive_config_errors > 0 &&
+                                 state->consecutive_config_errors == state->params.fall &&
+                                 state->reason != PROBE_REASON_BAD_CONTENT;
     if (!health_changed && !is_inconclusive)
         return;
     find_previous_health(&core->world, state->params.name, previous_health,

@@ -29,8 +29,8 @@
  */
 static bool is_caused_by_dependency(const struct role_requirement *requirement)
 {
-    return requirement->fault == PROBE_FAULT_READ_FAILS ||
-           (requirement->fault == PROBE_FAULT_READ_HANGS && !requirement->reads_storage);
+    return requirement->fault == PROBE_ORIGIN_STORAGE_ERROR ||
+           (requirement->fault == PROBE_ORIGIN_STORAGE_TIMEOUT && !requirement->reads_storage);
 }
 
 static bool has_failed_elsewhere(const struct role_inputs *inputs, size_t registry)

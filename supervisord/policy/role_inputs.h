@@ -42,7 +42,7 @@ struct role_shared_probe {
 /* Current state of a probe that the virtual router requires to be UP. */
 struct role_requirement {
     enum probe_health health;
-    enum probe_scope scope;
+    enum probe_failure_scope scope;
     bool is_storage; /* The probe queries the object storage directly. */
     /* The probe's target, such as a registry, reads from the storage to answer. */
     bool reads_storage;
@@ -50,7 +50,7 @@ struct role_requirement {
     bool is_storage_suspected;
     int registry_index; /* Index of the probed registry, or ROLE_NO_REGISTRY. */
     struct role_shared_probe shared_probe;
-    enum probe_fault fault; /* Kind of the last failure. */
+    enum probe_failure_origin fault; /* Kind of the last failure. */
 };
 
 /* Times of the last attempts to recover a registry. Kept as long as the registry is configured. */

@@ -13,7 +13,7 @@ bool role_store_is_local_fault(const struct role_requirement *requirement,
     if (requirement->health != PROBE_DOWN || requirement->scope != PROBE_SCOPE_LOCAL)
         return false;
     /* The registry fails even requests that need no storage, so the storage is not the cause. */
-    if (requirement->fault == PROBE_FAULT_SERVER)
+    if (requirement->fault == PROBE_ORIGIN_REGISTRY_SERVER)
         return true;
     return !requirement->reads_storage ||
            (!requirement->is_storage_suspected && !is_storage_unsettled);

@@ -24,11 +24,11 @@ static const char *const probe_scopes[] = {
 };
 
 static const char *const probe_checks[] = {
-    [PROBE_CHECK_LIVE] = "live",
-    [PROBE_CHECK_READY] = "ready",
-    [PROBE_CHECK_CLUSTER] = "cluster",
-    [PROBE_CHECK_CLUSTER_READ] = "cluster-read",
-    [PROBE_CHECK_MAINTENANCE] = "maintenance",
+    [PROBE_MINIO_CHECK_LIVE] = "live",
+    [PROBE_MINIO_CHECK_READY] = "ready",
+    [PROBE_MINIO_CHECK_CLUSTER] = "cluster",
+    [PROBE_MINIO_CHECK_CLUSTER_READ] = "cluster-read",
+    [PROBE_MINIO_CHECK_MAINTENANCE] = "maintenance",
 };
 
 static const char *const methods[] = {
@@ -45,20 +45,22 @@ const struct key settings_keys_probe[] = {
      KEY_HELP(
          "http://host:port or https://host:port; of other types tcp://host:port, "
          "redis://host:port, rediss://host:port, ping://address, file:///path, exec:///program")},
-    {"check", KEY_ENUM(probe_params, check), KEY_CHOICES(probe_checks),
+    {"check", KEY_ENUM(probe_params, minio_check), KEY_CHOICES(probe_checks),
      KEY_DEFAULT_RULE("live, of a minio probe"),
      KEY_HELP("the health page that MinIO is asked for, of a minio probe only")},
-    {"read", KEY_TEXTUAL(KEY_KIND_TEXT, probe_params, read, 3, KEY_MAX_LENGTH(probe_params, read)),
+    {"read",
+     KEY_TEXTUAL(KEY_KIND_TEXT, probe_params, read_reference, 3,
+                 KEY_MAX_LENGTH(probe_params, read_reference)),
      KEY_DEFAULT_RULE("regha/any:latest, of a registry probe"),
      KEY_HELP("repository:tag of the manifest or repository@digest of the blob to ask for, of a "
               "registry probe only")},
-    {"pull", KEY_BOOL(probe_params, pull), KEY_DEFAULT_RULE("false, of a registry probe"),
+    {"pull", KEY_BOOL(probe_params, test_pull), KEY_DEFAULT_RULE("false, of a registry probe"),
      KEY_OMIT_IF_UNSET,
      KEY_HELP("whether to go on to a blob as a client does, of a registry probe only")},
     {"debug_url", KEY_TEXT(probe_params, debug_url), KEY_DEFAULT_RULE("none"), KEY_OMIT_IF_UNSET,
      KEY_HELP("the registry's debug server, whose /debug/health must be well, too, of a registry "
               "probe only")},
-    {"status", KEY_ARRAY(KEY_KIND_RANGE, probe_params, status, status_count),
+    {"status", KEY_ARRAY(KEY_KIND_RANGE, probe_params, status_ranges, status_range_count),
      KEY_COUNT(1, PROBE_STATUS_RANGES_MAX), KEY_RANGE(100, 599),
      KEY_DEFAULT_RULE("200-399, of an http probe"), KEY_OMIT_IF_UNSET,
      KEY_HELP("the status codes that are up, of an http probe only")},
@@ -70,9 +72,11 @@ const struct key settings_keys_probe[] = {
     {"header", KEY_TEXT(probe_params, expected.header), KEY_DEFAULT_RULE("none"), KEY_OMIT_IF_UNSET,
      KEY_HELP("a header that the answer must have, as \"Name\" or \"Name: value\", of an http "
               "probe only")},
-    {"body", KEY_PATTERN(probe_params, expected.body), KEY_DEFAULT_RULE("none"), KEY_OMIT_IF_UNSET,
+    {"body", KEY_PATTERN(probe_params, expected.body_pattern), KEY_DEFAULT_RULE("none"),
+     KEY_OMIT_IF_UNSET,
      KEY_HELP("a pattern to be found in the first 16 KB of the body, of an http probe only")},
-    {"json", KEY_TEXT(probe_params, expected.json), KEY_DEFAULT_RULE("none"), KEY_OMIT_IF_UNSET,
+    {"json", KEY_TEXT(probe_params, expected.json_pointer), KEY_DEFAULT_RULE("none"),
+     KEY_OMIT_IF_UNSET,
      KEY_HELP("a JSON pointer to what must be in the body, as in \"/status\", of an http probe "
               "only")},
     {"json_value", KEY_TEXT(probe_params, expected.json_value), KEY_DEFAULT_RULE("anything"),
@@ -95,7 +99,7 @@ const struct key settings_keys_probe[] = {
      KEY_DEFAULT_RULE("none: nothing is written"), KEY_OMIT_IF_UNSET,
      KEY_HELP("the object to write at each attempt, another one than read_key, of an s3 probe "
               "only")},
-    {"credentials", KEY_NAME(probe_params, credentials), KEY_DEFAULT_RULE("none"),
+    {"credentials", KEY_NAME(probe_params, credential_name), KEY_DEFAULT_RULE("none"),
      KEY_OMIT_IF_UNSET,
      KEY_HELP(
          "name of the secret file with user:password, of an http, redis, registry or s3 probe")},
@@ -128,7 +132,7 @@ const struct key settings_keys_probe[] = {
      KEY_OMIT_IF_UNSET, KEY_HELP("the name to ask for in TLS, which the certificate must have")},
     {"tls_verify", KEY_BOOL(probe_params, tls_verify), KEY_DEFAULT("true"),
      KEY_HELP("whether a certificate must be right")},
-    {"depends", KEY_NAME(probe_params, depends), KEY_DEFAULT_RULE("none"),
+    {"depends", KEY_NAME(probe_params, storage_probe_name), KEY_DEFAULT_RULE("none"),
      KEY_HELP("the probe of the storage behind it, which may be to blame")},
     {"interval", KEY_DURATION(probe_params, interval_ns), KEY_RANGE(100 * NS_PER_MS, NS_PER_HOUR),
      KEY_DEFAULT_RULE("1s; 5s for harbor; 10s for s3; 15s for the cluster checks of MinIO"),

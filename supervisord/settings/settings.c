@@ -202,7 +202,7 @@ static void write_policy(const struct settings *settings, struct policy *policy)
     allow_hooks(policy, settings->hooks.on_transition, settings->hooks.on_transition_bytes);
     for (size_t i = 0; i < settings->probe_count; i++)
         if (settings->probes[i].type == PROBE_TYPE_EXEC)
-            allow_program(policy, "exec", probe_locator_program(&settings->probes[i]));
+            allow_program(policy, "exec", probe_target_url_program(&settings->probes[i]));
 }
 
 void settings_write_policy(const struct settings *settings, FILE *out)

@@ -29,7 +29,7 @@ enum world_clients_status world_clients_evaluate(const struct world *world,
                 : NULL;
 
         served_count += result && result->health == PROBE_UP;
-        blocked_count += result && result->blocker != PROBE_BLOCKER_NONE;
+        blocked_count += result && result->blocker != PROBE_PULL_ERROR_NONE;
         unserved_count += result && result->health == PROBE_DOWN;
         if (result && result->health == PROBE_DOWN)
             append_name(names, node->settings.name);
@@ -45,12 +45,13 @@ const struct world_node *world_clients_find_blocked(const struct world *world,
                                                     const struct world_registry *registry,
                                                     struct monotime now, const char **ret_reason)
 {
-    static const char *const reasons[PROBE_BLOCKER_COUNT] = {
-        [PROBE_BLOCKER_BLOB] = "a manifest is read, but not its blob",
-        [PROBE_BLOCKER_REDIRECT] = "blobs are redirected to a server that does not hand them out",
-        [PROBE_BLOCKER_LOOPBACK] = "blobs are redirected to the loopback, the client itself",
-        [PROBE_BLOCKER_CERT_NAME] = "its certificate lacks the name or address that clients use",
-        [PROBE_BLOCKER_TOKEN_SERVER] = "its token server is away, or fails",
+    static const char *const reasons[PROBE_PULL_ERROR_COUNT] = {
+        [PROBE_PULL_ERROR_BLOB] = "a manifest is read, but not its blob",
+        [PROBE_PULL_ERROR_REDIRECT] =
+            "blobs are redirected to a server that does not hand them out",
+        [PROBE_PULL_ERROR_LOOPBACK] = "blobs are redirected to the loopback, the client itself",
+        [PROBE_PULL_ERROR_CERT_NAME] = "its certificate lacks the name or address that clients use",
+        [PROBE_PULL_ERROR_TOKEN_SERVER] = "its token server is away, or fails",
     };
 
     for (size_t i = 0; i < world->node_count; i++) {
@@ -58,10 +59,10 @@ const struct world_node *world_clients_find_blocked(const struct world *world,
         const struct peer_status_probe *result =
             peer_status_probe(&node->status, registry->settings.vip_probe);
 
-        if (!result || result->blocker == PROBE_BLOCKER_NONE || !world_node_is_fresh(node, now))
+        if (!result || result->blocker == PROBE_PULL_ERROR_NONE || !world_node_is_fresh(node, now))
             continue;
         *ret_reason =
-            result->blocker < PROBE_BLOCKER_COUNT ? reasons[result->blocker] : "see its probe";
+            result->blocker < PROBE_PULL_ERROR_COUNT ? reasons[result->blocker] : "see its probe";
         return node;
     }
     return NULL;

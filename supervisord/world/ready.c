@@ -68,7 +68,7 @@ const struct probe_state *world_ready_bucket_probe(const struct world *world,
         (ready_probe->params.type == PROBE_TYPE_REGISTRY && !ready_probe->storage_untested))
         return NULL;
     for (size_t i = 0; i < probe_set_count(world->probes); i++) {
-        const struct probe_state *probe = probe_set_state(world->probes, i);
+        const struct probe_state *probe = probe_set_get_state(world->probes, i);
 
         if (probe->params.type == PROBE_TYPE_S3 && probe->params.bucket.write_key[0] == '\0' &&
             strcmp(probe->params.registry_config_path, registry->settings.params.config) == 0 &&

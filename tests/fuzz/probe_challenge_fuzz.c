@@ -11,9 +11,9 @@
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size);
 
-static void check_token_url(const struct probe_challenge *challenge, const char *registry_url)
+static void check_token_url(const struct probe_auth_challenge *challenge, const char *registry_url)
 {
-    struct probe_params params = {.type = PROBE_TYPE_REGISTRY, .read = "a/b:c"};
+    struct probe_params params = {.type = PROBE_TYPE_REGISTRY, .read_reference = "a/b:c"};
     char url[PROBE_REQUEST_URL_BYTES];
 
     memcpy(params.url, registry_url, strlen(registry_url) + 1);
@@ -21,7 +21,7 @@ static void check_token_url(const struct probe_challenge *challenge, const char 
         return;
     assert(strncmp(challenge->realm, registry_url, 5) == 0 ||
            strncmp(registry_url, "https", 5) != 0);
-    assert(probe_request_token_url(&params, challenge, url));
+    assert(probe_request_build_token_url(&params, challenge, url));
     assert(strncmp(url, "http", 4) == 0 && strstr(url, "scope=repository%3Aa%2Fb%3Apull"));
     for (const char *cursor = url; *cursor != '\0'; cursor++)
         assert(*cursor > ' ' && *cursor <= '~');
@@ -30,7 +30,7 @@ static void check_token_url(const struct probe_challenge *challenge, const char 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
 {
     char *const text = malloc(size + 1);
-    struct probe_challenge challenge;
+    struct probe_auth_challenge challenge;
 
     assert(text != NULL);
     memcpy(text, bytes, size);
@@ -38,7 +38,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
     probe_challenge_decode(text, &challenge);
     assert(memchr(challenge.realm, '\0', sizeof(challenge.realm)) != NULL);
     assert(memchr(challenge.service, '\0', sizeof(challenge.service)) != NULL);
-    assert(challenge.scheme <= PROBE_SCHEME_BEARER);
+    assert(challenge.scheme <= PROBE_AUTH_SCHEME_BEARER);
     check_token_url(&challenge, "http://h:5000");
     check_token_url(&challenge, "https://h:5000");
     free(text);

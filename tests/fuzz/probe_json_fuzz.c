@@ -28,7 +28,7 @@ static void check_lookups(const char *body, size_t bytes, struct probe_params *p
     char display_text[PROBE_JSON_TEXT_BYTES], token[PROBE_JSON_TOKEN_BYTES];
     int lifetime_s;
 
-    (void)probe_json_find(body, bytes, &params->expected, display_text);
+    (void)probe_json_check_value(body, bytes, &params->expected, display_text);
     check_printable(display_text);
     (void)probe_json_check_harbor_health(body, bytes, params, display_text);
     check_printable(display_text);
@@ -49,9 +49,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
     struct probe_params params = {.type = 0};
     char *body;
 
-    if (separator == NULL || pointer_bytes >= sizeof(params.expected.json))
+    if (separator == NULL || pointer_bytes >= sizeof(params.expected.json_pointer))
         return 0;
-    memcpy(params.expected.json, bytes, pointer_bytes);
+    memcpy(params.expected.json_pointer, bytes, pointer_bytes);
     size -= pointer_bytes + 1;
     /* Allocate exactly this size, so that ASan detects over-reads. */
     body = malloc(size != 0 ? size : 1);

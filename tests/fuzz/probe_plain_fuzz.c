@@ -15,10 +15,10 @@
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size);
 
-static enum probe_redis_progress feed_in_chunks(struct probe_redis_reply *reply, const char *input,
-                                                size_t size, size_t chunk_bytes)
+static enum probe_redis_parse_status
+feed_in_chunks(struct probe_redis_reply *reply, const char *input, size_t size, size_t chunk_bytes)
 {
-    enum probe_redis_progress progress = PROBE_REDIS_NEED_MORE;
+    enum probe_redis_parse_status progress = PROBE_REDIS_NEED_MORE;
 
     for (size_t from = 0; from < size && progress == PROBE_REDIS_NEED_MORE; from += chunk_bytes)
         progress = probe_redis_reply_feed(reply, input + from, MIN(size - from, chunk_bytes));

@@ -8,9 +8,9 @@
 #include <assert.h>
 #include <string.h>
 
-#include "probes/locator.h"
 #include "probes/message.h"
 #include "probes/request.h"
+#include "probes/target_url.h"
 
 #define HEAD_BYTES 3
 
@@ -26,13 +26,13 @@ static void copy_truncated(char *text, size_t capacity, const uint8_t *bytes, si
 
 static void check_locator(const struct probe_params *params)
 {
-    char host[PROBE_LOCATOR_HOST_BYTES];
+    char host[PROBE_TARGET_URL_HOST_BYTES];
 
     if (params->type == PROBE_TYPE_FILE) {
-        assert(probe_locator_path(params)[0] == '/');
+        assert(probe_target_url_path(params)[0] == '/');
         return;
     }
-    probe_locator_host(params, host);
+    probe_target_url_host(params, host);
     assert(host[0] != '\0' && strpbrk(host, "[]/") == NULL);
 }
 
@@ -49,9 +49,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
     struct probe_params params = {
         .name = "probe",
         .type = types[bytes[0] % sizeof(types)],
-        .check = bytes[1] % (PROBE_CHECK_MAINTENANCE + 1),
+        .minio_check = bytes[1] % (PROBE_MINIO_CHECK_MAINTENANCE + 1),
         .bucket = {.name = "registry", .region = "us-east-1", .read_key = "a/b", .write_key = "c"},
-        .credentials = "store",
+        .credential_name = "store",
         .interval_ns = 1,
         .timeout_ns = 1,
         .rise = 1,
@@ -61,9 +61,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
 
     copy_truncated(params.url, sizeof(params.url), bytes + HEAD_BYTES, url_bytes);
     if (separator != NULL)
-        copy_truncated(params.read, sizeof(params.read), separator + 1,
+        copy_truncated(params.read_reference, sizeof(params.read_reference), separator + 1,
                        size - HEAD_BYTES - url_bytes - 1);
-    if (probe_request_validate(&params) != NULL)
+    if (probe_request_validate_params(&params) != NULL)
         return 0;
     if (params.type == PROBE_TYPE_FILE || params.type == PROBE_TYPE_PING) {
         check_locator(&params);
@@ -73,8 +73,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
         memcpy(params.server_name, "name.example", sizeof("name.example"));
     memcpy(params.debug_url, "http://h:1/", sizeof("http://h:1/"));
     if (params.type != PROBE_TYPE_TCP)
-        probe_request_connect_to(&params, connect_to);
-    probe_request_url(&params, bytes[2] % PROBE_REQUEST_STEP_COUNT, url);
+        probe_request_build_connect_to(&params, connect_to);
+    probe_request_build_url(&params, bytes[2] % PROBE_STEP_COUNT, url);
     assert(strncmp(url, "http", 4) == 0 && strstr(url, "://") != NULL);
     assert(strlen(url) < sizeof(url) - 1); /* Not truncated. */
     for (const char *cursor = url; *cursor != '\0'; cursor++)

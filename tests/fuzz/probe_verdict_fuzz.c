@@ -57,7 +57,8 @@ static void feed_response(struct probe_reply *reply, const uint8_t *bytes, size_
     }
 }
 
-static void check_verdict(const struct probe_facts *facts, const struct probe_verdict *verdict)
+static void check_verdict(const struct probe_observation *facts,
+                          const struct probe_verdict *verdict)
 {
     const size_t length = strnlen(verdict->text, sizeof(verdict->text));
 
@@ -70,7 +71,7 @@ static void check_verdict(const struct probe_facts *facts, const struct probe_ve
      * if its cleanup fails.
      */
     assert(verdict->outcome != PROBE_OUTCOME_SUCCESS || verdict->storage_untested ||
-           verdict->blocker != PROBE_BLOCKER_NONE || facts->step == PROBE_REQUEST_DELETE ||
+           verdict->pull_error != PROBE_PULL_ERROR_NONE || facts->step == PROBE_STEP_S3_DELETE ||
            (verdict->reason == PROBE_REASON_NONE && facts->transfer == PROBE_TRANSFER_DONE));
     assert(memchr(verdict->server_status, '\0', sizeof(verdict->server_status)) != NULL);
     assert(verdict->write_quorum >= 0 && verdict->read_quorum >= 0);
@@ -85,25 +86,25 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
                                     PROBE_TYPE_REGISTRY, PROBE_TYPE_S3,   PROBE_TYPE_TCP};
     const struct probe_params params = {
         .type = types[bytes[0] % sizeof(types)],
-        .check = bytes[1] % (PROBE_CHECK_MAINTENANCE + 1),
-        .pull = bytes[3] & 0x80,
-        .status_count = 1,
-        .status = {{200, 299}},
+        .minio_check = bytes[1] % (PROBE_MINIO_CHECK_MAINTENANCE + 1),
+        .test_pull = bytes[3] & 0x80,
+        .status_range_count = 1,
+        .status_ranges = {{200, 299}},
         .timeout_ns = NS_PER_S,
         .rise = 1,
         .fall = 1,
     };
-    static const uint8_t steps[] = {PROBE_REQUEST_PING, PROBE_REQUEST_WRITE, PROBE_REQUEST_DELETE};
-    struct probe_web_facts web = {
+    static const uint8_t steps[] = {PROBE_STEP_INITIAL, PROBE_STEP_S3_WRITE, PROBE_STEP_S3_DELETE};
+    struct probe_web_observation web = {
         .credentials = bytes[4] % (PROBE_WEB_CREDENTIALS_LOADED + 1),
         .token = bytes[4] / 4 % (PROBE_WEB_TOKEN_VALID + 1),
         .token_requested = bytes[4] & 0x80,
         .body = bytes[4] % (PROBE_WEB_BODY_UNCHECKED + 1),
         .read_status = 404,
-        .read_code = "NoSuchKey",
-        .version = {(char)(bytes[4] & 1)},
-        .found_value = "found",
-        .next_part = bytes[0] / 8 % (PROBE_JSON_BLOB + 1),
+        .read_error_code = "NoSuchKey",
+        .version_id = {(char)(bytes[4] & 1)},
+        .found_json_value = "found",
+        .pull_target = bytes[0] / 8 % (PROBE_JSON_PULL_BLOB + 1),
         .redirect = {bytes[0] / 64, {(char)bytes[4]}},
         .redirect_count = bytes[2] / 16,
     };
@@ -111,19 +112,19 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
     struct probe_reply reply = {.status = 0};
     struct probe_verdict verdict;
     struct probe_redis_reply redis;
-    const struct probe_file_facts file = {.error = bytes[1],
-                                          .is_mount = bytes[4] & 1,
-                                          .is_readonly = bytes[4] & 2,
-                                          .is_full = bytes[4] & 4,
-                                          .age_ns = bytes[4] * NS_PER_S};
-    const struct probe_facts facts = {
+    const struct probe_file_observation file = {.error = bytes[1],
+                                                .is_mount_point = bytes[4] & 1,
+                                                .is_readonly = bytes[4] & 2,
+                                                .is_full = bytes[4] & 4,
+                                                .age_ns = bytes[4] * NS_PER_S};
+    const struct probe_observation facts = {
         .params = &params,
         .step = params.type == PROBE_TYPE_REGISTRY
-                    ? bytes[1] % (params.pull ? PROBE_REQUEST_STEP_COUNT : PROBE_REQUEST_WRITE)
+                    ? bytes[1] % (params.test_pull ? PROBE_STEP_COUNT : PROBE_STEP_S3_WRITE)
                 : params.type == PROBE_TYPE_S3 ? steps[bytes[1] % sizeof(steps)]
                                                : 0,
-        .transfer = bytes[2] % (PROBE_TRANSFER_OTHER + 1),
-        .stage = bytes[3] % (PROBE_STAGE_FILE + 1),
+        .transfer = bytes[2] % (PROBE_TRANSFER_OTHER_ERROR + 1),
+        .stage = bytes[3] % (PROBE_STAGE_ACCESS_FILE + 1),
         .elapsed_ns = NS_PER_MS,
         .detail = "words of the library",
         .reply = &reply,
@@ -135,7 +136,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
     probe_redis_reply_clear(&redis, bytes[1] & 1);
     (void)probe_redis_reply_feed(&redis, (const char *)bytes + HEAD_BYTES, size - HEAD_BYTES);
     feed_response(&reply, bytes + HEAD_BYTES, size - HEAD_BYTES);
-    probe_challenge_decode(reply.challenge, &web.challenge);
+    probe_challenge_decode(reply.www_authenticate, &web.challenge);
     if (probe_verdict_evaluate(&facts, &verdict)) {
         check_verdict(&facts, &verdict);
         probe_health_reset(&state, true, (struct monotime){1});

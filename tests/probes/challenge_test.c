@@ -10,9 +10,9 @@
 #include "base/macro.h"
 #include "probes/http/challenge.h"
 
-#define NONE   PROBE_SCHEME_NONE
-#define BASIC  PROBE_SCHEME_BASIC
-#define BEARER PROBE_SCHEME_BEARER
+#define NONE   PROBE_AUTH_SCHEME_NONE
+#define BASIC  PROBE_AUTH_SCHEME_BASIC
+#define BEARER PROBE_AUTH_SCHEME_BEARER
 
 static const struct {
     const char *description, *text;
@@ -41,7 +41,7 @@ static void test_parses_challenges(void **unused)
 {
     (void)unused;
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
-        struct probe_challenge got;
+        struct probe_auth_challenge got;
 
         probe_challenge_decode(rows[i].text, &got);
         if (got.scheme != rows[i].scheme || strcmp(got.realm, rows[i].realm) != 0 ||
@@ -55,7 +55,7 @@ static void test_parses_challenges(void **unused)
 static void test_drops_overlong_realm(void **unused)
 {
     char text[PROBE_CHALLENGE_REALM_BYTES + 40];
-    struct probe_challenge got;
+    struct probe_auth_challenge got;
 
     (void)unused;
     memset(text, 'a', sizeof(text));
@@ -87,7 +87,7 @@ static void test_rejects_invalid_realms(void **unused)
 {
     (void)unused;
     for (size_t i = 0; i < ARRAY_SIZE(realm_cases); i++) {
-        struct probe_challenge challenge = {.scheme = BEARER};
+        struct probe_auth_challenge challenge = {.scheme = BEARER};
         const char *got;
 
         memcpy(challenge.realm, realm_cases[i].realm, strlen(realm_cases[i].realm) + 1);

@@ -16,7 +16,7 @@ static const struct probe_echo echo6 = {true, 0x1234, UINT64_C(0x010203040506070
 static void test_encodes_echo_request(void **unused)
 {
     static const uint8_t expected[] = {8, 0, 0, 0, 0, 0, 0x12, 0x34, 1, 2, 3, 4, 5, 6, 7, 8, 0};
-    uint8_t request[PROBE_ECHO_BYTES];
+    uint8_t request[PROBE_ECHO_PACKET_BYTES];
 
     (void)unused;
     probe_echo_encode(&echo4, request);
@@ -34,24 +34,24 @@ static const struct {
     size_t size;
     bool expected;
 } rows[] = {
-    {"the answer", PROBE_ECHO_BYTES, 0, PROBE_ECHO_BYTES, true},
-    {"the least that can be told", PROBE_ECHO_BYTES, 0, 16, true},
-    {"too short", PROBE_ECHO_BYTES, 0, 15, false},
-    {"nothing", PROBE_ECHO_BYTES, 0, 0, false},
-    {"a request", 0, 8, PROBE_ECHO_BYTES, false},
-    {"unreachable", 0, 3, PROBE_ECHO_BYTES, false},
-    {"a code", 1, 1, PROBE_ECHO_BYTES, false},
-    {"the checksum is the kernel's", 2, 99, PROBE_ECHO_BYTES, true},
-    {"the identifier is the kernel's", 4, 99, PROBE_ECHO_BYTES, true},
-    {"of a former attempt", 7, 0x33, PROBE_ECHO_BYTES, false},
-    {"of another one by 256", 6, 0x11, PROBE_ECHO_BYTES, false},
-    {"who guesses", 15, 9, PROBE_ECHO_BYTES, false},
-    {"what follows does not count", 16, 1, PROBE_ECHO_BYTES, true},
+    {"the answer", PROBE_ECHO_PACKET_BYTES, 0, PROBE_ECHO_PACKET_BYTES, true},
+    {"the least that can be told", PROBE_ECHO_PACKET_BYTES, 0, 16, true},
+    {"too short", PROBE_ECHO_PACKET_BYTES, 0, 15, false},
+    {"nothing", PROBE_ECHO_PACKET_BYTES, 0, 0, false},
+    {"a request", 0, 8, PROBE_ECHO_PACKET_BYTES, false},
+    {"unreachable", 0, 3, PROBE_ECHO_PACKET_BYTES, false},
+    {"a code", 1, 1, PROBE_ECHO_PACKET_BYTES, false},
+    {"the checksum is the kernel's", 2, 99, PROBE_ECHO_PACKET_BYTES, true},
+    {"the identifier is the kernel's", 4, 99, PROBE_ECHO_PACKET_BYTES, true},
+    {"of a former attempt", 7, 0x33, PROBE_ECHO_PACKET_BYTES, false},
+    {"of another one by 256", 6, 0x11, PROBE_ECHO_PACKET_BYTES, false},
+    {"who guesses", 15, 9, PROBE_ECHO_PACKET_BYTES, false},
+    {"what follows does not count", 16, 1, PROBE_ECHO_PACKET_BYTES, true},
 };
 
 static void test_accepts_only_matching_replies(void **unused)
 {
-    uint8_t reply[PROBE_ECHO_BYTES];
+    uint8_t reply[PROBE_ECHO_PACKET_BYTES];
 
     (void)unused;
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
@@ -67,7 +67,7 @@ static void test_accepts_only_matching_replies(void **unused)
 /* IPv4 and IPv6 use different ICMP types for the echo reply. */
 static void test_reply_type_depends_on_family(void **unused)
 {
-    uint8_t reply[PROBE_ECHO_BYTES];
+    uint8_t reply[PROBE_ECHO_PACKET_BYTES];
 
     (void)unused;
     probe_echo_encode(&echo6, reply);

@@ -59,7 +59,7 @@ static struct probe_verdict verdict_of(char letter)
         verdict.outcome = PROBE_OUTCOME_FAILURE;
     if (letter != 'S')
         verdict.reason = letter == 'R'   ? PROBE_REASON_DENIED
-                         : letter == 'P' ? PROBE_REASON_CONTENT
+                         : letter == 'P' ? PROBE_REASON_BAD_CONTENT
                                          : PROBE_REASON_TIMEOUT;
     return verdict;
 }
@@ -102,7 +102,7 @@ static void test_rise_and_fall_thresholds(void **unused)
             before = state.health;
         }
         assert_int_equal(state.attempts, strlen(rows[row].results));
-        assert_int_equal(state.durations.count, state.attempts);
+        assert_int_equal(state.duration_histogram.count, state.attempts);
     }
 }
 
@@ -121,7 +121,7 @@ static void test_records_success_and_failure_times(void **unused)
     assert_int_equal(state.failure_started_at.ns, time_at(2, 0).ns);
     assert_int_equal(state.failures[PROBE_REASON_TIMEOUT], 3);
     assert_int_equal(state.duration_ns, DURATION_NS);
-    assert_int_equal(state.streak, 2);
+    assert_int_equal(state.consecutive_count, 2);
     record_result(&state, 'S', 4);
     assert_int_equal(state.success_started_at.ns, time_at(4, 0).ns);
     assert_int_equal(state.failure_started_at.ns, 0);
@@ -226,7 +226,7 @@ static void test_enum_names(void **unused)
     assert_string_equal(probe_health_name(PROBE_HEALTH_COUNT), "unknown");
     assert_string_equal(probe_params_type_name(PROBE_TYPE_REGISTRY), "registry");
     assert_string_equal(probe_params_scope_name(PROBE_SCOPE_SHARED), "shared");
-    for (enum probe_reason reason = 0; reason < PROBE_REASON_COUNT; reason++)
+    for (enum probe_failure_reason reason = 0; reason < PROBE_REASON_COUNT; reason++)
         assert_non_null(probe_verdict_reason_name(reason));
 }
 
@@ -238,30 +238,30 @@ static void test_history_wraps_and_keeps_abilities(void **unused)
 {
     struct probe_state state = {.params = {.rise = 1, .fall = 1}};
     struct probe_verdict verdict = {.outcome = PROBE_OUTCOME_SUCCESS,
-                                    .readable = PROBE_ABILITY_YES,
-                                    .writable = PROBE_ABILITY_NO};
+                                    .readable = PROBE_ACCESS_WORKS,
+                                    .writable = PROBE_ACCESS_FAILS};
 
     (void)unused;
     probe_health_reset(&state, true, (struct monotime){1});
     for (unsigned i = 0; i < PROBE_HISTORY_LENGTH + 2; i++) {
         verdict.outcome = i == PROBE_HISTORY_LENGTH ? PROBE_OUTCOME_FAILURE : PROBE_OUTCOME_SUCCESS;
-        verdict.reason = i == PROBE_HISTORY_LENGTH ? PROBE_REASON_STATUS : PROBE_REASON_NONE;
+        verdict.reason = i == PROBE_HISTORY_LENGTH ? PROBE_REASON_BAD_STATUS : PROBE_REASON_NONE;
         (void)probe_health_record(&state, &verdict, (struct monotime){i + 2},
                                   (struct monotime){i + 3});
-        verdict.readable = verdict.writable = PROBE_ABILITY_UNKNOWN;
+        verdict.readable = verdict.writable = PROBE_ACCESS_UNKNOWN;
     }
     assert_int_equal(state.history_count, PROBE_HISTORY_LENGTH);
     assert_int_equal(state.history_next, 2);
-    assert_int_equal(state.history[0], PROBE_OUTCOME_FAILURE);
-    assert_int_equal(state.history[1], PROBE_OUTCOME_SUCCESS);
-    assert_int_equal(state.readable, PROBE_ABILITY_YES);
-    assert_int_equal(state.writable, PROBE_ABILITY_NO);
+    assert_int_equal(state.outcome_history[0], PROBE_OUTCOME_FAILURE);
+    assert_int_equal(state.outcome_history[1], PROBE_OUTCOME_SUCCESS);
+    assert_int_equal(state.readable, PROBE_ACCESS_WORKS);
+    assert_int_equal(state.writable, PROBE_ACCESS_FAILS);
     assert_int_equal(state.readable_changed_at.ns, 3);
-    verdict.readable = PROBE_ABILITY_NO;
+    verdict.readable = PROBE_ACCESS_FAILS;
     (void)probe_health_record(&state, &verdict, (struct monotime){98}, (struct monotime){99});
     assert_int_equal(state.readable_changed_at.ns, 99);
     probe_health_reset(&state, true, (struct monotime){100});
-    assert_int_equal(state.writable, PROBE_ABILITY_UNKNOWN);
+    assert_int_equal(state.writable, PROBE_ACCESS_UNKNOWN);
 }
 
 int main(void)

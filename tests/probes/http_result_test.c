@@ -15,7 +15,7 @@
 
 static const struct {
     struct probe_http_result end;
-    enum probe_transfer transfer;
+    enum probe_transfer_result transfer;
 } rows[] = {
     {{.code = 0, .detail = ""}, PROBE_TRANSFER_DONE},
     /*

@@ -62,7 +62,7 @@ static void open_probe(const char *curl_ca_dir, const char *ca_file)
 {
     struct probe_params params = {.type = PROBE_TYPE_HTTP, .tls_verify = true};
     struct probe_prober prober = {.params = &params};
-    struct probe_http *http;
+    struct probe_http_client *http;
 
     default_ca_dir = curl_ca_dir;
     ca_options[0] = ca_options[1] = untouched;
@@ -101,7 +101,7 @@ static void ca_file_replaces_system_trust(void **state)
 
 static void the_registrys_file_adds_to_the_system(void **state)
 {
-    struct probe_params params = {.ca_file = "/etc/regha/ca.pem", .adds_ca = true};
+    struct probe_params params = {.ca_file = "/etc/regha/ca.pem", .keep_system_cas = true};
     CURL *const easy = curl_easy_init();
 
     (void)state;

@@ -16,7 +16,7 @@
 #define MATCHES   PROBE_JSON_MATCH
 #define MALFORMED PROBE_JSON_INVALID
 #define MISSING   PROBE_JSON_MISSING
-#define DIFFERS   PROBE_JSON_DIFFERS
+#define DIFFERS   PROBE_JSON_MISMATCH
 
 static const struct {
     const char *description, *body, *pointer, *value;
@@ -51,10 +51,11 @@ static void test_matches_json_pointer_values(void **unused)
         char found[PROBE_JSON_TEXT_BYTES];
         enum probe_json_result got;
 
-        memcpy(criteria.json, pointer_cases[i].pointer, strlen(pointer_cases[i].pointer) + 1);
+        memcpy(criteria.json_pointer, pointer_cases[i].pointer,
+               strlen(pointer_cases[i].pointer) + 1);
         memcpy(criteria.json_value, pointer_cases[i].value, strlen(pointer_cases[i].value) + 1);
-        got =
-            probe_json_find(pointer_cases[i].body, strlen(pointer_cases[i].body), &criteria, found);
+        got = probe_json_check_value(pointer_cases[i].body, strlen(pointer_cases[i].body),
+                                     &criteria, found);
         if (got != pointer_cases[i].expected || strcmp(found, pointer_cases[i].found) != 0)
             fail_msg("%s: %d, \"%s\"", pointer_cases[i].description, (int)got, found);
     }

@@ -9,7 +9,7 @@
 #include <cmocka.h>
 
 #include "base/macro.h"
-#include "probes/locator.h"
+#include "probes/target_url.h"
 
 #define PING PROBE_TYPE_PING
 #define FILE PROBE_TYPE_FILE
@@ -51,7 +51,7 @@ static const struct {
 
 static void test_validates_urls_and_extracts_target(void **unused)
 {
-    char host[PROBE_LOCATOR_HOST_BYTES];
+    char host[PROBE_TARGET_URL_HOST_BYTES];
 
     (void)unused;
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
@@ -59,11 +59,11 @@ static void test_validates_urls_and_extracts_target(void **unused)
 
         print_message("%s\n", rows[i].url);
         snprintf(params.url, sizeof(params.url), "%s", rows[i].url);
-        assert_int_equal(probe_locator_validate(&params) == NULL, rows[i].host_or_path != NULL);
+        assert_int_equal(probe_target_url_validate(&params) == NULL, rows[i].host_or_path != NULL);
         if (rows[i].host_or_path == NULL)
             continue;
-        probe_locator_host(&params, host);
-        assert_string_equal(rows[i].type == PING ? host : probe_locator_path(&params),
+        probe_target_url_host(&params, host);
+        assert_string_equal(rows[i].type == PING ? host : probe_target_url_path(&params),
                             rows[i].host_or_path);
     }
 }

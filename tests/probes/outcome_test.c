@@ -43,11 +43,11 @@ static void test_truncates_long_messages(void **unused)
     struct probe_verdict verdict = {.text = "status"};
 
     (void)unused;
-    probe_outcome_append(&verdict, " %d", 200);
+    probe_outcome_append_text(&verdict, " %d", 200);
     assert_string_equal(verdict.text, "status 200");
-    probe_outcome_append(&verdict, "%*s", PROBE_TEXT_BYTES, "");
-    probe_outcome_append(&verdict, "more");
-    assert_int_equal(strlen(verdict.text), PROBE_TEXT_BYTES - 1);
+    probe_outcome_append_text(&verdict, "%*s", PROBE_RESULT_TEXT_BYTES, "");
+    probe_outcome_append_text(&verdict, "more");
+    assert_int_equal(strlen(verdict.text), PROBE_RESULT_TEXT_BYTES - 1);
 }
 
 static void test_sanitizes_untrusted_strings(void **unused)
@@ -55,9 +55,9 @@ static void test_sanitizes_untrusted_strings(void **unused)
     char many[150] = "";
 
     (void)unused;
-    assert_string_equal(probe_outcome_sanitize("a\x1b[31m\n\"\xff z").text, "a?[31m??? z");
+    assert_string_equal(probe_outcome_sanitize_text("a\x1b[31m\n\"\xff z").text, "a?[31m??? z");
     memset(many, 'x', sizeof(many) - 1);
-    assert_int_equal(strlen(probe_outcome_sanitize(many).text), 100);
+    assert_int_equal(strlen(probe_outcome_sanitize_text(many).text), 100);
 }
 
 int main(void)

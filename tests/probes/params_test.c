@@ -18,29 +18,29 @@ static void fill_all_fields(struct probe_params *params)
     memset(params, 'x', sizeof(*params));
     params->tls_verify = true;
     params->file.require_mount = true;
-    params->status_count = PROBE_STATUS_RANGES_MAX;
+    params->status_range_count = PROBE_STATUS_RANGES_MAX;
     params->components_bytes = sizeof(params->components);
     params->arguments_bytes = sizeof(params->arguments);
 #define TERMINATE(field) params->field[sizeof(params->field) - 1] = '\0'
     TERMINATE(name);
     TERMINATE(url);
-    TERMINATE(read);
+    TERMINATE(read_reference);
     TERMINATE(debug_url);
     TERMINATE(expected.header);
-    TERMINATE(expected.body);
-    TERMINATE(expected.json);
+    TERMINATE(expected.body_pattern);
+    TERMINATE(expected.json_pointer);
     TERMINATE(expected.json_value);
     TERMINATE(host);
     TERMINATE(bucket.name);
     TERMINATE(bucket.region);
     TERMINATE(bucket.read_key);
     TERMINATE(bucket.write_key);
-    TERMINATE(credentials);
+    TERMINATE(credential_name);
     TERMINATE(ca_file);
     TERMINATE(cert_file);
     TERMINATE(key_file);
     TERMINATE(server_name);
-    TERMINATE(depends);
+    TERMINATE(storage_probe_name);
 }
 
 static bool is_in_range(size_t offset, size_t begin, size_t bytes)
@@ -66,7 +66,7 @@ static void test_compares_every_field(void **unused)
         if (i == offsetof(struct probe_params, tls_verify) ||
             i == offsetof(struct probe_params, file.require_mount))
             *byte = 0;
-        else if (i == offsetof(struct probe_params, status_count))
+        else if (i == offsetof(struct probe_params, status_range_count))
             *byte = 1;
         else if (is_in_range(i, offsetof(struct probe_params, components_bytes),
                              sizeof(a.components_bytes)))
@@ -87,13 +87,13 @@ static void test_compares_every_field(void **unused)
 
 static void test_ignores_unused_bytes(void **unused)
 {
-    struct probe_params a = {.name = "a", .url = "u", .status = {{1, 2}}}, b = a;
+    struct probe_params a = {.name = "a", .url = "u", .status_ranges = {{1, 2}}}, b = a;
 
     (void)unused;
     assert_true(probe_params_are_equal(&a, &b));
     memset(b.name + 2, 'x', sizeof(b.name) - 2);
-    memset(b.expected.json + 1, 'x', sizeof(b.expected.json) - 1);
-    b.status[0].max = 3;
+    memset(b.expected.json_pointer + 1, 'x', sizeof(b.expected.json_pointer) - 1);
+    b.status_ranges[0].max = 3;
     b.components[0] = 'x';
     assert_true(probe_params_are_equal(&a, &b));
     b.name[1] = 'x';

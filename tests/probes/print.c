@@ -65,20 +65,20 @@ struct text_key {
 static const struct text_key text_keys[] = {
     TEXT("name", name),
     TEXT("url", url),
-    TEXT("read", read),
+    TEXT("read", read_reference),
     TEXT("ca_file", ca_file),
     TEXT("cert_file", cert_file),
     TEXT("key_file", key_file),
     TEXT("server_name", server_name),
-    TEXT("credentials", credentials),
+    TEXT("credentials", credential_name),
     TEXT("debug_url", debug_url),
     TEXT("bucket", bucket.name),
     TEXT("read_key", bucket.read_key),
     TEXT("write_key", bucket.write_key),
     TEXT("region", bucket.region),
     TEXT("header", expected.header),
-    TEXT("body", expected.body),
-    TEXT("json", expected.json),
+    TEXT("body", expected.body_pattern),
+    TEXT("json", expected.json_pointer),
     TEXT("json_value", expected.json_value),
     TEXT("host", host),
 };
@@ -105,7 +105,7 @@ static int set_key(struct probe_params *params, const char *key, const char *val
     if (strcmp(key, "type") == 0)
         return parse_type(value, &params->type);
     if (strcmp(key, "check") == 0)
-        return index_of(checks, value, &params->check);
+        return index_of(checks, value, &params->minio_check);
     if (strcmp(key, "method") == 0)
         return index_of(methods, value, &params->method);
     if (strcmp(key, "component") == 0)
@@ -121,7 +121,7 @@ static int set_key(struct probe_params *params, const char *key, const char *val
     else if (strcmp(key, "mount") == 0)
         params->file.require_mount = strcmp(value, "true") == 0;
     else if (strcmp(key, "pull") == 0)
-        params->pull = strcmp(value, "true") == 0;
+        params->test_pull = strcmp(value, "true") == 0;
     else if (strcmp(key, "tls_verify") == 0)
         params->tls_verify = strcmp(value, "true") == 0;
     else
@@ -194,7 +194,7 @@ int main(int argc, char **argv)
     }
     if (loop_new(STALL_NS, &loop, &err) < 0 ||
         probe_set_new(loop, print_state, NULL, &set, &err) < 0 ||
-        probe_set_apply(set, params, count, &err) < 0) {
+        probe_set_apply_params(set, params, count, &err) < 0) {
         fprintf(stderr, "print: %s\n", err.text);
         return 1;
     }

@@ -22,7 +22,7 @@ static const struct {
     const char *description;
     bool with_login;
     const char *wire;
-    enum probe_redis_progress progress;
+    enum probe_redis_parse_status progress;
     bool is_error, is_login;
     const char *stored_line;
 } rows[] = {
@@ -47,7 +47,7 @@ static const struct {
 static void check_row(size_t row, size_t chunk_bytes)
 {
     const size_t size = strlen(rows[row].wire);
-    enum probe_redis_progress progress = MORE;
+    enum probe_redis_parse_status progress = MORE;
     struct probe_redis_reply reply;
 
     probe_redis_reply_clear(&reply, rows[row].with_login);

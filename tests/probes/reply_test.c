@@ -33,7 +33,7 @@ static void test_extracts_known_headers(void **unused)
     assert_true(feed_header(&reply, "no colon\r\n"));
     assert_true(feed_header(&reply, "\r\n"));
     assert_int_equal(reply.status, 200);
-    assert_string_equal(reply.server, "MinIO");
+    assert_string_equal(reply.server_header, "MinIO");
     assert_string_equal(reply.server_status, "iam-offline");
     assert_int_equal(reply.write_quorum, 3);
     assert_int_equal(reply.read_quorum, 2);
@@ -57,7 +57,7 @@ static void test_discards_headers_of_1xx_responses(void **unused)
     assert_true(feed_header(&reply, "\r\n"));
     assert_true(feed_header(&reply, "HTTP/2 404\r\n"));
     assert_int_equal(reply.status, 404);
-    assert_string_equal(reply.server, "");
+    assert_string_equal(reply.server_header, "");
     assert_int_equal(reply.header_bytes, 26 + 15 + 2 + 12);
 }
 
@@ -88,7 +88,7 @@ static void test_truncates_long_header_values(void **unused)
     (void)unused;
     probe_reply_clear(&reply);
     feed_header(&reply, "Server: 0123456789012345678901234567890123456789");
-    assert_string_equal(reply.server, "0123456789012345678901234567890");
+    assert_string_equal(reply.server_header, "0123456789012345678901234567890");
 }
 
 static void test_limits_total_header_size(void **unused)
@@ -99,7 +99,7 @@ static void test_limits_total_header_size(void **unused)
     (void)unused;
     probe_reply_clear(&reply);
     /* Each line starts a new response, but all of them count towards the size limit. */
-    while (bytes + 23 <= PROBE_REPLY_HEADERS_BYTES) {
+    while (bytes + 23 <= PROBE_REPLY_HEADERS_BYTES_MAX) {
         assert_true(feed_header(&reply, "HTTP/1.1 100 Continue\r\n"));
         bytes += 23;
     }
@@ -113,9 +113,9 @@ static void test_limits_body_size(void **unused)
 
     (void)unused;
     probe_reply_clear(&reply);
-    for (size_t bytes = 0; bytes < PROBE_REPLY_BODY_BYTES; bytes += sizeof(chunk))
+    for (size_t bytes = 0; bytes < PROBE_REPLY_BODY_BYTES_MAX; bytes += sizeof(chunk))
         assert_true(probe_reply_add_body(&reply, chunk, sizeof(chunk)));
-    assert_int_equal(reply.body_prefix_bytes, PROBE_REPLY_PREFIX_BYTES);
+    assert_int_equal(reply.body_prefix_bytes, PROBE_REPLY_BODY_PREFIX_BYTES);
     assert_false(probe_reply_add_body(&reply, chunk, 1));
 }
 
@@ -144,11 +144,11 @@ static void test_extracts_registry_error_code(void **unused)
     (void)unused;
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
         struct probe_reply reply = {.status = 0};
-        char code[PROBE_REPLY_VALUE_BYTES] = "untouched";
+        char code[PROBE_REPLY_HEADER_VALUE_BYTES] = "untouched";
 
         probe_reply_clear(&reply);
         probe_reply_add_body(&reply, rows[i].body, strlen(rows[i].body));
-        assert_int_equal(probe_reply_error_code(&reply, code), rows[i].expected[0] != '\0');
+        assert_int_equal(probe_reply_get_registry_error(&reply, code), rows[i].expected[0] != '\0');
         assert_string_equal(code, rows[i].expected);
     }
 }
@@ -157,18 +157,18 @@ static void test_extracts_registry_error_code(void **unused)
 static void test_joins_repeated_challenge_headers(void **unused)
 {
     struct probe_reply reply = {.status = 0};
-    char overlong[PROBE_REPLY_LINE_BYTES + 32] = "WWW-Authenticate: ";
+    char overlong[PROBE_REPLY_AUTH_HEADER_BYTES + 32] = "WWW-Authenticate: ";
 
     (void)unused;
     probe_reply_clear(&reply);
     assert_true(feed_header(&reply, "WWW-Authenticate: Basic realm=a\r\n"));
     assert_true(feed_header(&reply, "www-authenticate: Bearer realm=b\r\n"));
-    assert_string_equal(reply.challenge, "Basic realm=a, Bearer realm=b");
+    assert_string_equal(reply.www_authenticate, "Basic realm=a, Bearer realm=b");
     memset(overlong + 18, 'x', sizeof(overlong) - 19);
     assert_true(feed_header(&reply, overlong));
-    assert_string_equal(reply.challenge, "Basic realm=a, Bearer realm=b");
+    assert_string_equal(reply.www_authenticate, "Basic realm=a, Bearer realm=b");
     assert_true(feed_header(&reply, "HTTP/1.1 200 OK\r\n"));
-    assert_string_equal(reply.challenge, "");
+    assert_string_equal(reply.www_authenticate, "");
 }
 
 static void test_extracts_s3_error_code(void **unused)
@@ -187,11 +187,11 @@ static void test_extracts_s3_error_code(void **unused)
     (void)unused;
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
         struct probe_reply reply = {.status = 0};
-        char code[PROBE_REPLY_VALUE_BYTES];
+        char code[PROBE_REPLY_HEADER_VALUE_BYTES];
 
         probe_reply_clear(&reply);
         assert_true(probe_reply_add_body(&reply, rows[i].body, strlen(rows[i].body)));
-        assert_int_equal(probe_reply_s3_code(&reply, code), rows[i].code[0] != '\0');
+        assert_int_equal(probe_reply_get_s3_error(&reply, code), rows[i].code[0] != '\0');
         assert_string_equal(code, rows[i].code);
     }
 }
@@ -200,7 +200,7 @@ static void test_extracts_s3_error_code(void **unused)
 static void test_stores_body_in_caller_buffer(void **unused)
 {
     char body_buffer[8] = "#######";
-    struct probe_reply reply = {.full_body = body_buffer, .full_body_capacity_bytes = 6};
+    struct probe_reply reply = {.body_buffer = body_buffer, .body_buffer_capacity_bytes = 6};
 
     (void)unused;
     probe_reply_clear(&reply);
@@ -209,7 +209,7 @@ static void test_stores_body_in_caller_buffer(void **unused)
     assert_false(probe_reply_is_truncated(&reply));
     assert_true(probe_reply_add_body(&reply, "ghi", 3));
     assert_true(probe_reply_is_truncated(&reply));
-    assert_int_equal(reply.full_body_bytes, 6);
+    assert_int_equal(reply.body_buffer_used_bytes, 6);
     assert_memory_equal(body_buffer, "abcdef#", 7);
 }
 

@@ -25,11 +25,11 @@ static struct probe_params make_params(enum probe_type type, const char *url, co
                                   .timeout_ns = 1,
                                   .rise = 1,
                                   .fall = 1,
-                                  .status_count = 1,
-                                  .status = {{200, 399}}};
+                                  .status_range_count = 1,
+                                  .status_ranges = {{200, 399}}};
 
     snprintf(params.url, sizeof(params.url), "%s", url);
-    snprintf(params.read, sizeof(params.read), "%s", read);
+    snprintf(params.read_reference, sizeof(params.read_reference), "%s", read);
     return params;
 }
 
@@ -40,18 +40,20 @@ static const struct {
     const char *url, *read, *expected;
 } urls[] = {
     {HTTP, 0, 0, "http://h/a?b=c", "", "http://h/a?b=c"},
-    {MINIO, PROBE_CHECK_LIVE, 0, "http://h:9000", "", "http://h:9000/minio/health/live"},
-    {MINIO, PROBE_CHECK_READY, 0, "http://h:9000/", "", "http://h:9000/minio/health/ready"},
-    {MINIO, PROBE_CHECK_CLUSTER, 0, "https://h", "", "https://h/minio/health/cluster"},
-    {MINIO, PROBE_CHECK_CLUSTER_READ, 0, "http://h", "", "http://h/minio/health/cluster/read"},
-    {MINIO, PROBE_CHECK_MAINTENANCE, 0, "http://h", "",
+    {MINIO, PROBE_MINIO_CHECK_LIVE, 0, "http://h:9000", "", "http://h:9000/minio/health/live"},
+    {MINIO, PROBE_MINIO_CHECK_READY, 0, "http://h:9000/", "", "http://h:9000/minio/health/ready"},
+    {MINIO, PROBE_MINIO_CHECK_CLUSTER, 0, "https://h", "", "https://h/minio/health/cluster"},
+    {MINIO, PROBE_MINIO_CHECK_CLUSTER_READ, 0, "http://h", "",
+     "http://h/minio/health/cluster/read"},
+    {MINIO, PROBE_MINIO_CHECK_MAINTENANCE, 0, "http://h", "",
      "http://h/minio/health/cluster?maintenance=true"},
-    {REGISTRY, 0, PROBE_REQUEST_PING, "http://h:5000/", "a/b:c", "http://h:5000/v2/"},
-    {REGISTRY, 0, PROBE_REQUEST_READ, "http://h:5000/", "a/b:c",
+    {REGISTRY, 0, PROBE_STEP_INITIAL, "http://h:5000/", "a/b:c", "http://h:5000/v2/"},
+    {REGISTRY, 0, PROBE_STEP_REGISTRY_READ, "http://h:5000/", "a/b:c",
      "http://h:5000/v2/a/b/manifests/c"},
-    {REGISTRY, 0, PROBE_REQUEST_READ, "http://h", "a/b", "http://h/v2/a/b/manifests/latest"},
-    {REGISTRY, 0, PROBE_REQUEST_READ, "http://h", "a@sha256:00", "http://h/v2/a/blobs/sha256:00"},
-    {REGISTRY, 0, PROBE_REQUEST_READ, "http://h/base", "",
+    {REGISTRY, 0, PROBE_STEP_REGISTRY_READ, "http://h", "a/b", "http://h/v2/a/b/manifests/latest"},
+    {REGISTRY, 0, PROBE_STEP_REGISTRY_READ, "http://h", "a@sha256:00",
+     "http://h/v2/a/blobs/sha256:00"},
+    {REGISTRY, 0, PROBE_STEP_REGISTRY_READ, "http://h/base", "",
      "http://h/base/v2/regha/probe/manifests/latest"},
     {TCP, 0, 0, "tcp://h:5000", "", "http://h:5000"},
     {TCP, 0, 0, "tcp://[fd00::1]:5000/", "", "http://[fd00::1]:5000"},
@@ -66,9 +68,9 @@ static void test_builds_request_urls(void **unused)
         struct probe_params params = make_params(urls[i].type, urls[i].url, urls[i].read);
         char url[PROBE_REQUEST_URL_BYTES];
 
-        params.check = (uint8_t)urls[i].check;
-        assert_null(probe_request_validate(&params));
-        probe_request_url(&params, urls[i].step, url);
+        params.minio_check = (uint8_t)urls[i].check;
+        assert_null(probe_request_validate_params(&params));
+        probe_request_build_url(&params, urls[i].step, url);
         assert_string_equal(url, urls[i].expected);
     }
 }
@@ -122,12 +124,14 @@ static void test_rejects_invalid_urls_and_images(void **unused)
     for (size_t i = 0; i < ARRAY_SIZE(validation_cases); i++) {
         const struct probe_params params = make_params(
             validation_cases[i].type, validation_cases[i].url, validation_cases[i].read);
-        const char *const got = probe_request_validate(&params), *const expected =
-                                                                     validation_cases[i].expected;
+        const char *const got = probe_request_validate_params(&params), *const expected =
+                                                                            validation_cases[i]
+                                                                                .expected;
 
         if ((got == NULL) != (expected == NULL) ||
             (expected != NULL && strstr(got, expected) == NULL))
-            fail_msg("%s %s: %s", params.url, params.read, got != NULL ? got : "no mistake");
+            fail_msg("%s %s: %s", params.url, params.read_reference,
+                     got != NULL ? got : "no mistake");
     }
 }
 
@@ -136,29 +140,30 @@ static void test_rejects_out_of_range_numbers(void **unused)
     struct probe_params params = make_params(HTTP, "http://h", "");
 
     (void)unused;
-    assert_null(probe_request_validate(&params));
+    assert_null(probe_request_validate_params(&params));
     params.rise = 0;
-    assert_non_null(probe_request_validate(&params));
+    assert_non_null(probe_request_validate_params(&params));
     params = make_params(HTTP, "http://h", "");
     params.timeout_ns = 0;
-    assert_non_null(probe_request_validate(&params));
+    assert_non_null(probe_request_validate_params(&params));
     params = make_params(HTTP, "http://h", "");
-    params.status[0].min = 400;
-    assert_non_null(probe_request_validate(&params));
+    params.status_ranges[0].min = 400;
+    assert_non_null(probe_request_validate_params(&params));
     params = make_params(HTTP, "http://h", "");
     params.type = PROBE_TYPE_COUNT;
-    assert_non_null(probe_request_validate(&params));
+    assert_non_null(probe_request_validate_params(&params));
     params = make_params(MINIO, "http://h", "");
-    params.check = PROBE_CHECK_MAINTENANCE + 1;
-    assert_non_null(probe_request_validate(&params));
+    params.minio_check = PROBE_MINIO_CHECK_MAINTENANCE + 1;
+    assert_non_null(probe_request_validate_params(&params));
 }
 
 static struct probe_params make_s3_params(void)
 {
     struct probe_params params = make_params(PROBE_TYPE_S3, "https://[fd00::1]:9000/", "");
 
-    params.bucket = (struct probe_bucket){"registry", "us-east-1", "regha/read", "regha/write"};
-    memcpy(params.credentials, "store", sizeof("store"));
+    params.bucket =
+        (struct probe_bucket_params){"registry", "us-east-1", "regha/read", "regha/write"};
+    memcpy(params.credential_name, "store", sizeof("store"));
     return params;
 }
 
@@ -168,24 +173,24 @@ static void test_builds_and_validates_s3_requests(void **unused)
     char url[PROBE_REQUEST_URL_BYTES];
 
     (void)unused;
-    assert_null(probe_request_validate(&params));
-    probe_request_url(&params, PROBE_REQUEST_PING, url);
+    assert_null(probe_request_validate_params(&params));
+    probe_request_build_url(&params, PROBE_STEP_INITIAL, url);
     assert_string_equal(url, "https://[fd00::1]:9000/");
-    params.credentials[0] = '\0';
-    assert_string_equal(probe_request_validate(&params), "it has no credentials");
+    params.credential_name[0] = '\0';
+    assert_string_equal(probe_request_validate_params(&params), "it has no credentials");
     params = make_s3_params();
     params.bucket.write_key[6] = params.bucket.read_key[6] = '\0';
     params.bucket.write_key[5] = params.bucket.read_key[5] = 'x';
-    assert_string_equal(probe_request_validate(&params), "its write_key is its read_key");
+    assert_string_equal(probe_request_validate_params(&params), "its write_key is its read_key");
     params = make_s3_params();
     params.bucket.name[3] = '/';
-    assert_non_null(strstr(probe_request_validate(&params), "its bucket"));
+    assert_non_null(strstr(probe_request_validate_params(&params), "its bucket"));
     params = make_s3_params();
     params.bucket.read_key[0] = '/';
-    assert_non_null(strstr(probe_request_validate(&params), "its read_key"));
+    assert_non_null(strstr(probe_request_validate_params(&params), "its read_key"));
     params = make_s3_params();
     params.bucket.write_key[2] = '?';
-    assert_non_null(strstr(probe_request_validate(&params), "its write_key"));
+    assert_non_null(strstr(probe_request_validate_params(&params), "its write_key"));
 }
 
 static const struct {
@@ -213,9 +218,9 @@ static void test_server_name_replaces_url_host(void **unused)
 
         memcpy(params.server_name, server_name_cases[i].name,
                strlen(server_name_cases[i].name) + 1);
-        probe_request_url(&params, 0, text);
+        probe_request_build_url(&params, 0, text);
         assert_string_equal(text, server_name_cases[i].expected);
-        probe_request_connect_to(&params, text);
+        probe_request_build_connect_to(&params, text);
         assert_string_equal(text, server_name_cases[i].connect_to);
     }
 }
@@ -223,22 +228,23 @@ static void test_server_name_replaces_url_host(void **unused)
 static void test_builds_escaped_token_urls(void **unused)
 {
     struct probe_params params = make_params(REGISTRY, "http://h", "lib.rary/a_b-c:1.0");
-    struct probe_challenge challenge = {PROBE_SCHEME_BEARER, "https://auth/t", "a registry&x=1"};
+    struct probe_auth_challenge challenge = {PROBE_AUTH_SCHEME_BEARER, "https://auth/t",
+                                             "a registry&x=1"};
     char url[PROBE_REQUEST_URL_BYTES];
 
     (void)unused;
-    assert_true(probe_request_token_url(&params, &challenge, url));
+    assert_true(probe_request_build_token_url(&params, &challenge, url));
     assert_string_equal(url, "https://auth/t?service=a%20registry%26x%3D1&"
                              "scope=repository%3Alib.rary%2Fa_b-c%3Apull");
-    challenge = (struct probe_challenge){PROBE_SCHEME_BEARER, "https://auth/t?a=b", ""};
-    params.read[0] = '\0';
-    assert_true(probe_request_token_url(&params, &challenge, url));
+    challenge = (struct probe_auth_challenge){PROBE_AUTH_SCHEME_BEARER, "https://auth/t?a=b", ""};
+    params.read_reference[0] = '\0';
+    assert_true(probe_request_build_token_url(&params, &challenge, url));
     assert_string_equal(url, "https://auth/t?a=b&scope=repository%3Aregha%2Fprobe%3Apull");
     /* The URL must fit even if every part has its maximum length. */
     memset(challenge.realm, 'a', sizeof(challenge.realm) - 1);
     memset(challenge.service, '&', sizeof(challenge.service) - 1);
-    memset(params.read, '/', sizeof(params.read) - 1);
-    assert_true(probe_request_token_url(&params, &challenge, url));
+    memset(params.read_reference, '/', sizeof(params.read_reference) - 1);
+    assert_true(probe_request_build_token_url(&params, &challenge, url));
 }
 
 static const struct {
@@ -279,7 +285,7 @@ static void test_builds_debug_health_url(void **unused)
 
     (void)unused;
     memcpy(params.debug_url, "http://127.0.0.1:5001/", sizeof("http://127.0.0.1:5001/"));
-    probe_request_url(&params, PROBE_REQUEST_HEALTH, url);
+    probe_request_build_url(&params, PROBE_STEP_DEBUG_HEALTH, url);
     assert_string_equal(url, "http://127.0.0.1:5001/debug/health");
 }
 

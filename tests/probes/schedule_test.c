@@ -44,16 +44,16 @@ static void test_next_start_is_within_jitter_bounds(void **unused)
     for (size_t row = 0; row < ARRAY_SIZE(rows); row++) {
         const struct probe_params params = {.interval_ns = rows[row].interval_ms * NS_PER_MS,
                                             .timeout_ns = rows[row].timeout_ms * NS_PER_MS};
-        const struct probe_schedule_last last = {
+        const struct probe_schedule_last_attempt last = {
             .attempt_number = rows[row].number,
             .started_at = {NOW},
             .ended_at = {NOW + rows[row].duration_ms * NS_PER_MS},
-            .is_change_pending = rows[row].pending,
+            .health_change_pending = rows[row].pending,
         };
         int64_t min_ns = INT64_MAX, max_ns = 0;
 
         for (uint64_t seed = 0; seed < SEEDS; seed++) {
-            const struct monotime next = probe_schedule_next(&params, seed, &last);
+            const struct monotime next = probe_schedule_next_start(&params, seed, &last);
             const int64_t delay_ns = monotime_since(last.started_at, next);
 
             min_ns = MIN(delay_ns, min_ns);
@@ -74,31 +74,32 @@ static void test_next_start_is_within_jitter_bounds(void **unused)
 static void test_starts_are_aligned_to_grid(void **unused)
 {
     const struct probe_params params = {.interval_ns = NS_PER_S, .timeout_ns = NS_PER_S};
-    struct probe_schedule_last last = {
+    struct probe_schedule_last_attempt last = {
         .attempt_number = 7, .started_at = {NOW + 12345}, .ended_at = {NOW + NS_PER_MS}};
 
     (void)unused;
     for (uint64_t seed = 0; seed < SEEDS; seed++)
-        assert_int_equal(probe_schedule_next(&params, seed, &last).ns % GRID_NS, 0);
+        assert_int_equal(probe_schedule_next_start(&params, seed, &last).ns % GRID_NS, 0);
     last.ended_at.ns = NOW + 2 * NS_PER_S + 1;
-    assert_int_equal(probe_schedule_next(&params, 1, &last).ns, last.ended_at.ns + NS_PER_S / 20);
+    assert_int_equal(probe_schedule_next_start(&params, 1, &last).ns,
+                     last.ended_at.ns + NS_PER_S / 20);
 }
 
 static void test_same_seed_same_time(void **unused)
 {
     const struct probe_params params = {.interval_ns = NS_PER_S, .timeout_ns = NS_PER_S};
-    struct probe_schedule_last last = {
+    struct probe_schedule_last_attempt last = {
         .attempt_number = 3, .started_at = {NOW}, .ended_at = {NOW + 1}};
-    const struct monotime first_result = probe_schedule_next(&params, 42, &last);
+    const struct monotime first_result = probe_schedule_next_start(&params, 42, &last);
 
     (void)unused;
-    assert_int_equal(first_result.ns, probe_schedule_next(&params, 42, &last).ns);
-    assert_int_not_equal(first_result.ns, probe_schedule_next(&params, 43, &last).ns);
+    assert_int_equal(first_result.ns, probe_schedule_next_start(&params, 42, &last).ns);
+    assert_int_not_equal(first_result.ns, probe_schedule_next_start(&params, 43, &last).ns);
     last.attempt_number = 4;
-    assert_int_not_equal(first_result.ns, probe_schedule_next(&params, 42, &last).ns);
-    assert_int_not_equal(probe_schedule_seed(1, "a"), probe_schedule_seed(1, "b"));
-    assert_int_not_equal(probe_schedule_seed(1, "a"), probe_schedule_seed(2, "a"));
-    assert_int_equal(probe_schedule_seed(1, "a"), probe_schedule_seed(1, "a"));
+    assert_int_not_equal(first_result.ns, probe_schedule_next_start(&params, 42, &last).ns);
+    assert_int_not_equal(probe_schedule_jitter_seed(1, "a"), probe_schedule_jitter_seed(1, "b"));
+    assert_int_not_equal(probe_schedule_jitter_seed(1, "a"), probe_schedule_jitter_seed(2, "a"));
+    assert_int_equal(probe_schedule_jitter_seed(1, "a"), probe_schedule_jitter_seed(1, "a"));
 }
 
 static void test_probe_now_is_rate_limited(void **unused)
@@ -107,12 +108,13 @@ static void test_probe_now_is_rate_limited(void **unused)
     const struct monotime now = {NOW};
 
     (void)unused;
-    assert_int_equal(probe_schedule_earliest(&params, (struct monotime){0}, now).ns, NOW);
-    assert_int_equal(probe_schedule_earliest(&params, (struct monotime){NOW - NS_PER_S}, now).ns,
-                     NOW);
+    assert_int_equal(probe_schedule_earliest_start(&params, (struct monotime){0}, now).ns, NOW);
+    assert_int_equal(
+        probe_schedule_earliest_start(&params, (struct monotime){NOW - NS_PER_S}, now).ns, NOW);
     /* Immediate probes are rate-limited, however often they are requested. */
-    assert_int_equal(probe_schedule_earliest(&params, (struct monotime){NOW - NS_PER_MS}, now).ns,
-                     NOW + 49 * NS_PER_MS);
+    assert_int_equal(
+        probe_schedule_earliest_start(&params, (struct monotime){NOW - NS_PER_MS}, now).ns,
+        NOW + 49 * NS_PER_MS);
 }
 
 /* The reported worst-case detection time holds for any jitter and any response time. */
@@ -134,11 +136,11 @@ static void test_worst_case_bound_holds(void **unused)
             /*
              * Worst case: the server fails just after the start of a slow but successful attempt.
              */
-            struct probe_schedule_last last = {7, {NOW}, {NOW + params.timeout_ns}, false};
+            struct probe_schedule_last_attempt last = {7, {NOW}, {NOW + params.timeout_ns}, false};
             for (unsigned attempt = 0; attempt < cases[i].attempts; attempt++) {
-                last.started_at = probe_schedule_next(&params, seed, &last);
+                last.started_at = probe_schedule_next_start(&params, seed, &last);
                 last.ended_at = monotime_add(last.started_at, params.timeout_ns);
-                last.is_change_pending = true;
+                last.health_change_pending = true;
                 last.attempt_number++;
             }
             if (last.ended_at.ns - NOW > longest_ns)

@@ -38,7 +38,7 @@ static void handle_test_timeout(struct loop_timer *timer, struct monotime now)
 
     (void)now;
     for (size_t i = 0; i < probe_set_count(fixture->set); i++) {
-        const struct probe_state *const state = probe_set_state(fixture->set, i);
+        const struct probe_state *const state = probe_set_get_state(fixture->set, i);
         print_message("%s: %s, %lu attempts: %s\n", state->params.name,
                       probe_health_name(state->health), (unsigned long)state->attempts,
                       state->text);
@@ -89,8 +89,8 @@ __attribute__((format(printf, 3, 4))) static struct probe_params
 make_params(const char *name, enum probe_type type, const char *url, ...)
 {
     struct probe_params params = {.type = (uint8_t)type,
-                                  .status_count = 1,
-                                  .status = {{200, 299}},
+                                  .status_range_count = 1,
+                                  .status_ranges = {{200, 299}},
                                   .tls_verify = true,
                                   .interval_ns = 60 * NS_PER_S,
                                   .timeout_ns = 300 * NS_PER_MS,
@@ -109,7 +109,7 @@ static void apply_params(struct fixture *fixture, const struct probe_params *par
 {
     struct err err;
 
-    if (probe_set_apply(fixture->set, params, count, &err) < 0)
+    if (probe_set_apply_params(fixture->set, params, count, &err) < 0)
         fail_msg("%s", err.text);
 }
 
@@ -153,27 +153,28 @@ static const struct {
     enum probe_minio_check check;
     const char *scheme;
     enum probe_outcome outcome;
-    enum probe_reason reason;
+    enum probe_failure_reason reason;
     const char *text; /* Expected prefix of the verdict's text. */
 } rows[] = {
     {"a registry", BEHAVIOR_RESPOND, registry_pages, PROBE_TYPE_REGISTRY, 0, "http",
      PROBE_OUTCOME_SUCCESS, PROBE_REASON_NONE, "404 in "},
-    {"MinIO, write quorum", BEHAVIOR_RESPOND, minio_pages, PROBE_TYPE_MINIO, PROBE_CHECK_CLUSTER,
-     "http", PROBE_OUTCOME_SUCCESS, PROBE_REASON_NONE, "200 in "},
-    {"MinIO, offline", BEHAVIOR_RESPOND, minio_pages, PROBE_TYPE_MINIO, PROBE_CHECK_LIVE, "http",
-     PROBE_OUTCOME_FAILURE, PROBE_REASON_CONTENT, "200 in "},
+    {"MinIO, write quorum", BEHAVIOR_RESPOND, minio_pages, PROBE_TYPE_MINIO,
+     PROBE_MINIO_CHECK_CLUSTER, "http", PROBE_OUTCOME_SUCCESS, PROBE_REASON_NONE, "200 in "},
+    {"MinIO, offline", BEHAVIOR_RESPOND, minio_pages, PROBE_TYPE_MINIO, PROBE_MINIO_CHECK_LIVE,
+     "http", PROBE_OUTCOME_FAILURE, PROBE_REASON_BAD_CONTENT, "200 in "},
     {"MinIO, read quorum lost", BEHAVIOR_RESPOND, minio_pages, PROBE_TYPE_MINIO,
-     PROBE_CHECK_CLUSTER_READ, "http", PROBE_OUTCOME_FAILURE, PROBE_REASON_STATUS, "503 in "},
+     PROBE_MINIO_CHECK_CLUSTER_READ, "http", PROBE_OUTCOME_FAILURE, PROBE_REASON_BAD_STATUS,
+     "503 in "},
     {"no registry", BEHAVIOR_RESPOND, minio_pages, PROBE_TYPE_REGISTRY, 0, "http",
-     PROBE_OUTCOME_FAILURE, PROBE_REASON_STATUS, "503 in "},
+     PROBE_OUTCOME_FAILURE, PROBE_REASON_BAD_STATUS, "503 in "},
     {"a port", BEHAVIOR_SILENCE, NULL, PROBE_TYPE_TCP, 0, "tcp", PROBE_OUTCOME_SUCCESS,
      PROBE_REASON_NONE, "connected in "},
     {"a redirect is not followed", BEHAVIOR_RESPOND, redirect_page, PROBE_TYPE_HTTP, 0, "http",
-     PROBE_OUTCOME_FAILURE, PROBE_REASON_STATUS, "302 in "},
+     PROBE_OUTCOME_FAILURE, PROBE_REASON_BAD_STATUS, "302 in "},
     {"silence", BEHAVIOR_SILENCE, NULL, PROBE_TYPE_HTTP, 0, "http", PROBE_OUTCOME_FAILURE,
      PROBE_REASON_TIMEOUT, "connected, but no answer in 300 ms"},
     {"silence says nothing of a cluster", BEHAVIOR_SILENCE, NULL, PROBE_TYPE_MINIO,
-     PROBE_CHECK_CLUSTER, "http", PROBE_OUTCOME_UNKNOWN, PROBE_REASON_TIMEOUT,
+     PROBE_MINIO_CHECK_CLUSTER, "http", PROBE_OUTCOME_UNKNOWN, PROBE_REASON_TIMEOUT,
      "connected, but no answer in 300 ms; "},
     {"not even accepted", BEHAVIOR_NO_ACCEPT, NULL, PROBE_TYPE_REGISTRY, 0, "http",
      PROBE_OUTCOME_FAILURE, PROBE_REASON_TIMEOUT, "connected, but no answer in 300 ms"},
@@ -182,11 +183,11 @@ static const struct {
     {"cut in the middle", BEHAVIOR_TRUNCATE, NULL, PROBE_TYPE_HTTP, 0, "http",
      PROBE_OUTCOME_FAILURE, PROBE_REASON_RESET, "the connection ended before the answer did"},
     {"headers without end", BEHAVIOR_ENDLESS_HEADERS, NULL, PROBE_TYPE_HTTP, 0, "http",
-     PROBE_OUTCOME_FAILURE, PROBE_REASON_CONTENT, "the answer's headers do not end"},
+     PROBE_OUTCOME_FAILURE, PROBE_REASON_BAD_CONTENT, "the answer's headers do not end"},
     {"a header line without end", BEHAVIOR_ENDLESS_LINE, NULL, PROBE_TYPE_HTTP, 0, "http",
-     PROBE_OUTCOME_FAILURE, PROBE_REASON_CONTENT, "the answer's headers do not end"},
+     PROBE_OUTCOME_FAILURE, PROBE_REASON_BAD_CONTENT, "the answer's headers do not end"},
     {"1xx without end", BEHAVIOR_ENDLESS_1XX, NULL, PROBE_TYPE_HTTP, 0, "http",
-     PROBE_OUTCOME_FAILURE, PROBE_REASON_CONTENT, "the answer's headers do not end"},
+     PROBE_OUTCOME_FAILURE, PROBE_REASON_BAD_CONTENT, "the answer's headers do not end"},
     {"a long body is not read to its end", BEHAVIOR_ENDLESS_BODY, NULL, PROBE_TYPE_HTTP, 0, "http",
      PROBE_OUTCOME_SUCCESS, PROBE_REASON_NONE, "200 in "},
     {"headers byte by byte", BEHAVIOR_DRIP_HEADERS, NULL, PROBE_TYPE_HTTP, 0, "http",
@@ -194,7 +195,7 @@ static const struct {
     {"a body byte by byte", BEHAVIOR_DRIP_BODY, NULL, PROBE_TYPE_HTTP, 0, "http",
      PROBE_OUTCOME_FAILURE, PROBE_REASON_TIMEOUT, "200, but its end did not come in 300 ms"},
     {"another protocol", BEHAVIOR_SSH_BANNER, NULL, PROBE_TYPE_HTTP, 0, "http",
-     PROBE_OUTCOME_FAILURE, PROBE_REASON_CONTENT, "what answers is not an HTTP server"},
+     PROBE_OUTCOME_FAILURE, PROBE_REASON_BAD_CONTENT, "what answers is not an HTTP server"},
     {"no TLS", BEHAVIOR_GARBAGE, NULL, PROBE_TYPE_HTTP, 0, "https", PROBE_OUTCOME_FAILURE,
      PROBE_REASON_TLS, "TLS failed: "},
     {"a handshake that hangs", BEHAVIOR_SILENCE, NULL, PROBE_TYPE_HTTP, 0, "https",
@@ -206,7 +207,7 @@ static const struct {
 static bool have_all_run(struct fixture *fixture)
 {
     for (size_t i = 0; i < probe_set_count(fixture->set); i++)
-        if (probe_set_state(fixture->set, i)->attempts == 0)
+        if (probe_set_get_state(fixture->set, i)->attempts == 0)
             return false;
     return true;
 }
@@ -238,12 +239,12 @@ static struct loop_stalls run_rows(void)
         snprintf(name, sizeof(name), "row-%zu", i);
         params[i] =
             make_params(name, rows[i].type, "%s://127.0.0.1:%d", rows[i].scheme, servers[i].port);
-        params[i].check = (uint8_t)rows[i].check;
+        params[i].minio_check = (uint8_t)rows[i].check;
     }
     apply_params(&fixture, params, ROWS);
     fixture_run(&fixture, have_all_run);
     for (size_t i = 0; i < ROWS; i++) {
-        check_row(i, probe_set_state(fixture.set, i));
+        check_row(i, probe_set_get_state(fixture.set, i));
         assert_true(servers[i].max_open <= 1);
         server_close(&servers[i]);
     }
@@ -286,7 +287,7 @@ static void test_reports_refused_and_unreachable(void **unused)
     apply_params(&fixture, params, 5);
     fixture_run(&fixture, have_all_run);
     for (size_t i = 0; i < 5; i++) {
-        const struct probe_state *const state = probe_set_state(fixture.set, i);
+        const struct probe_state *const state = probe_set_get_state(fixture.set, i);
         assert_int_equal(state->outcome, PROBE_OUTCOME_FAILURE);
         assert_int_equal(state->failures[state->reason], 1);
         if (strcmp(state->params.name, "broadcast") == 0)
@@ -325,7 +326,7 @@ static void test_staggers_initial_attempts(void **unused)
     }
     assert_int_equal(monotime_since(due[0], due[1]), 200 * NS_PER_US);
     assert_int_equal(monotime_since(due[1], due[2]), 200 * NS_PER_US);
-    assert_int_equal(probe_set_lateness(fixture.set)->count, 3);
+    assert_int_equal(probe_set_get_start_delays(fixture.set)->count, 3);
     fixture_close(&fixture);
 }
 
@@ -347,9 +348,10 @@ static void test_fd_exhaustion_is_inconclusive(void **unused)
     assert_int_equal(setrlimit(RLIMIT_NOFILE, &no_files), 0);
     fixture_run(&fixture, have_all_run);
     assert_int_equal(setrlimit(RLIMIT_NOFILE, &before), 0);
-    assert_int_equal(probe_set_state(fixture.set, 0)->outcome, PROBE_OUTCOME_UNKNOWN);
-    assert_int_equal(probe_set_state(fixture.set, 0)->health, PROBE_UNKNOWN);
-    assert_memory_equal(probe_set_state(fixture.set, 0)->text, "regha itself could not ask", 26);
+    assert_int_equal(probe_set_get_state(fixture.set, 0)->outcome, PROBE_OUTCOME_UNKNOWN);
+    assert_int_equal(probe_set_get_state(fixture.set, 0)->health, PROBE_UNKNOWN);
+    assert_memory_equal(probe_set_get_state(fixture.set, 0)->text, "regha itself could not ask",
+                        26);
     server_close(&server);
     fixture_close(&fixture);
 }
@@ -375,8 +377,8 @@ static void test_reuses_connections(void **unused)
     fixture_run(&fixture, have_ten_ended);
     assert_int_equal(server.requests, 20);
     assert_int_equal(server.accepted, 1);
-    assert_int_equal(probe_set_state(fixture.set, 0)->health, PROBE_UP);
-    assert_int_equal(probe_set_state(fixture.set, 0)->streak, 10);
+    assert_int_equal(probe_set_get_state(fixture.set, 0)->health, PROBE_UP);
+    assert_int_equal(probe_set_get_state(fixture.set, 0)->consecutive_count, 10);
     assert_int_equal(fixture.health_changes, 1);
     server_close(&server);
     fixture_close(&fixture);
@@ -398,8 +400,8 @@ static void test_reconnects_after_idle_close(void **unused)
     apply_params(&fixture, params, 2);
     fixture_run(&fixture, have_ten_ended);
     assert_int_equal(fixture.health_changes, 2);
-    assert_int_equal(probe_set_state(fixture.set, 0)->health, PROBE_UP);
-    assert_int_equal(probe_set_state(fixture.set, 1)->health, PROBE_UP);
+    assert_int_equal(probe_set_get_state(fixture.set, 0)->health, PROBE_UP);
+    assert_int_equal(probe_set_get_state(fixture.set, 1)->health, PROBE_UP);
     assert_true(server.max_open <= 2);
     server_close(&server);
     fixture_close(&fixture);
@@ -407,12 +409,12 @@ static void test_reconnects_after_idle_close(void **unused)
 
 static bool is_down(struct fixture *fixture)
 {
-    return probe_set_state(fixture->set, 0)->health == PROBE_DOWN;
+    return probe_set_get_state(fixture->set, 0)->health == PROBE_DOWN;
 }
 
 static bool is_up(struct fixture *fixture)
 {
-    return probe_set_state(fixture->set, 0)->health == PROBE_UP;
+    return probe_set_get_state(fixture->set, 0)->health == PROBE_UP;
 }
 
 static void test_down_and_up_again(void **unused)
@@ -429,16 +431,16 @@ static void test_down_and_up_again(void **unused)
     params.interval_ns = 40 * NS_PER_MS;
     params.timeout_ns = 20 * NS_PER_MS;
     apply_params(&fixture, &params, 1);
-    state = probe_set_state(fixture.set, 0);
+    state = probe_set_get_state(fixture.set, 0);
     fixture_run(&fixture, is_up);
     server.behavior = BEHAVIOR_RESET;
     fixture_run(&fixture, is_down);
-    assert_int_equal(state->streak, params.fall);
+    assert_int_equal(state->consecutive_count, params.fall);
     assert_true(state->failure_started_at.ns > state->success_started_at.ns);
     assert_int_equal(state->health_changed_at.ns, state->ended_at.ns);
     server.behavior = BEHAVIOR_RESPOND;
     fixture_run(&fixture, is_up);
-    assert_int_equal(state->streak, params.rise);
+    assert_int_equal(state->consecutive_count, params.rise);
     assert_int_equal(fixture.health_changes, 3);
     server_close(&server);
     fixture_close(&fixture);
@@ -464,10 +466,10 @@ static void test_apply_keeps_unchanged_probes(void **unused)
 
     /* An invalid set is rejected as a whole and changes nothing. */
     params[2].timeout_ns = 0;
-    assert_int_equal(probe_set_apply(fixture.set, params, 3, &err), -22);
+    assert_int_equal(probe_set_apply_params(fixture.set, params, 3, &err), -22);
     assert_non_null(strstr(err.text, "\"gone\""));
     params[2] = params[0];
-    assert_int_equal(probe_set_apply(fixture.set, params, 3, &err), -17);
+    assert_int_equal(probe_set_apply_params(fixture.set, params, 3, &err), -17);
     assert_int_equal(probe_set_count(fixture.set), 3);
 
     params[1].fall++;
@@ -475,10 +477,10 @@ static void test_apply_keeps_unchanged_probes(void **unused)
     params[0] = params[1];
     apply_params(&fixture, (struct probe_params[]){params[1], params[2]}, 2);
     assert_int_equal(probe_set_count(fixture.set), 2);
-    assert_ptr_equal(probe_set_state(fixture.set, 1), kept);
+    assert_ptr_equal(probe_set_get_state(fixture.set, 1), kept);
     assert_int_equal(kept->health, PROBE_UP);
     assert_int_equal(kept->attempts, 1);
-    assert_int_equal(probe_set_state(fixture.set, 0)->health, PROBE_UNKNOWN);
+    assert_int_equal(probe_set_get_state(fixture.set, 0)->health, PROBE_UNKNOWN);
     assert_null(probe_set_find(fixture.set, "gone"));
     fixture_run(&fixture, have_all_run);
     assert_int_equal(kept->attempts, 1);
@@ -536,17 +538,17 @@ static void test_inapplicable_probe_does_not_run(void **unused)
     params[1].interval_ns = 50 * NS_PER_MS;
     apply_params(&fixture, params, 2);
     state = probe_set_find(fixture.set, "registry");
-    probe_set_applicable(fixture.set, 0, false, monotime_now());
+    probe_set_mark_applicable(fixture.set, 0, false, monotime_now());
     probe_set_run_now(fixture.set, "registry", monotime_now());
     assert_int_equal(state->health, PROBE_NOT_APPLICABLE);
-    assert_false(state->applicable);
+    assert_false(state->is_applicable);
     fixture_run(&fixture, have_ten_ended);
     assert_int_equal(state->attempts, 0);
     assert_int_equal(server.requests, 0);
     /* A reload keeps the probe's "not applicable" state. */
     apply_params(&fixture, params, 2);
     assert_int_equal(state->health, PROBE_NOT_APPLICABLE);
-    probe_set_applicable(fixture.set, 0, true, monotime_now());
+    probe_set_mark_applicable(fixture.set, 0, true, monotime_now());
     assert_int_equal(state->health, PROBE_UNKNOWN);
     fixture_run(&fixture, have_all_run);
     assert_int_equal(state->reason, PROBE_REASON_TIMEOUT);
@@ -576,7 +578,7 @@ static void test_probe_now_shortens_interval(void **unused)
     apply_params(&fixture, &params, 1);
     fixture.on_ended = request_probe_now;
     fixture_run(&fixture, have_ten_ended);
-    state = probe_set_state(fixture.set, 0);
+    state = probe_set_get_state(fixture.set, 0);
     /* Nine pauses of 1/20 of the interval, instead of nine full intervals. */
     assert_true(monotime_since(state->health_changed_at, state->ended_at) >= 9 * 50 * NS_PER_MS);
     assert_true(monotime_since(state->health_changed_at, state->ended_at) < 4 * NS_PER_S);
@@ -619,7 +621,7 @@ static void test_probe_now_during_attempt_runs_again(void **unused)
     apply_params(&fixture, params, 2);
     fixture_run(&fixture, has_slow_run_twice);
     slow = probe_set_find(fixture.set, "slow");
-    assert_int_equal(slow->streak, 2);
+    assert_int_equal(slow->consecutive_count, 2);
     /* The first attempt ran to its timeout, followed by a pause of 1/20 of the interval. */
     assert_true(monotime_since(slow->failure_started_at, slow->started_at) >= 800 * NS_PER_MS);
     assert_true(monotime_since(slow->failure_started_at, slow->started_at) < 4 * NS_PER_S);

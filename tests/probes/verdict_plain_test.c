@@ -17,13 +17,13 @@
 #define FAILURE    PROBE_OUTCOME_FAILURE
 #define UNKNOWN    PROBE_OUTCOME_UNKNOWN
 #define NONE       PROBE_REASON_NONE
-#define CONTENT    PROBE_REASON_CONTENT
-#define STATUS     PROBE_REASON_STATUS
+#define CONTENT    PROBE_REASON_BAD_CONTENT
+#define STATUS     PROBE_REASON_BAD_STATUS
 #define OTHER      PROBE_REASON_OTHER
 #define DENIED     PROBE_REASON_DENIED
 #define MAX_AGE_NS (10 * NS_PER_S)
 
-static struct probe_verdict evaluate(const struct probe_facts *facts)
+static struct probe_verdict evaluate(const struct probe_observation *facts)
 {
     struct probe_verdict verdict;
 
@@ -32,7 +32,7 @@ static struct probe_verdict evaluate(const struct probe_facts *facts)
 }
 
 static void assert_verdict(const struct probe_verdict *verdict, enum probe_outcome outcome,
-                           enum probe_reason reason, const char *text)
+                           enum probe_failure_reason reason, const char *text)
 {
     assert_string_equal(verdict->text, text);
     assert_int_equal(verdict->outcome, outcome);
@@ -43,7 +43,7 @@ static const struct {
     bool with_login;
     const char *wire;
     enum probe_outcome outcome;
-    enum probe_reason reason;
+    enum probe_failure_reason reason;
     const char *text;
 } redis_cases[] = {
     {false, "+PONG\r\n", SUCCESS, NONE, "PONG in 2 ms"},
@@ -64,11 +64,11 @@ static void test_redis_verdicts(void **unused)
 {
     const struct probe_params params = {.type = PROBE_TYPE_REDIS, .timeout_ns = NS_PER_S};
     struct probe_redis_reply reply;
-    const struct probe_facts facts = {.params = &params,
-                                      .transfer = PROBE_TRANSFER_DONE,
-                                      .elapsed_ns = 2 * NS_PER_MS,
-                                      .detail = "",
-                                      .redis = &reply};
+    const struct probe_observation facts = {.params = &params,
+                                            .transfer = PROBE_TRANSFER_DONE,
+                                            .elapsed_ns = 2 * NS_PER_MS,
+                                            .detail = "",
+                                            .redis = &reply};
 
     (void)unused;
     for (size_t i = 0; i < ARRAY_SIZE(redis_cases); i++) {
@@ -86,9 +86,9 @@ static const struct {
     const char *description;
     int64_t max_age_ns;
     bool mount;
-    struct probe_file_facts file;
+    struct probe_file_observation file;
     enum probe_outcome outcome;
-    enum probe_reason reason;
+    enum probe_failure_reason reason;
     const char *text;
 } file_cases[] = {
     {"there", 0, false, {0}, SUCCESS, NONE, "there, seen in 2 ms"},
@@ -108,7 +108,7 @@ static const struct {
      FAILURE,
      OTHER,
      "it cannot be looked at, error 12"},
-    {"mounted", 0, true, {.is_mount = true}, SUCCESS, NONE, "mounted, seen in 2 ms"},
+    {"mounted", 0, true, {.is_mount_point = true}, SUCCESS, NONE, "mounted, seen in 2 ms"},
     {"only the folder below", 0, true, {0}, FAILURE, CONTENT, "nothing is mounted there"},
     {"young", MAX_AGE_NS, false, {.age_ns = MAX_AGE_NS}, SUCCESS, NONE, "there, changed 10 s ago"},
     {"old",
@@ -135,11 +135,11 @@ static void test_file_verdicts(void **unused)
             .type = PROBE_TYPE_FILE,
             .timeout_ns = NS_PER_S,
             .file = {.max_age_ns = file_cases[i].max_age_ns, .require_mount = file_cases[i].mount}};
-        const struct probe_facts facts = {.params = &params,
-                                          .transfer = PROBE_TRANSFER_DONE,
-                                          .elapsed_ns = 2 * NS_PER_MS,
-                                          .detail = "",
-                                          .file = &file_cases[i].file};
+        const struct probe_observation facts = {.params = &params,
+                                                .transfer = PROBE_TRANSFER_DONE,
+                                                .elapsed_ns = 2 * NS_PER_MS,
+                                                .detail = "",
+                                                .file = &file_cases[i].file};
 
         print_message("%s\n", file_cases[i].description);
         const struct probe_verdict verdict = evaluate(&facts);
@@ -151,27 +151,27 @@ static void test_file_verdicts(void **unused)
 static void test_full_file_system_is_not_writable(void **unused)
 {
     static const struct {
-        struct probe_file_facts file;
-        enum probe_ability readable, writable;
+        struct probe_file_observation file;
+        enum probe_storage_access readable, writable;
         const char *text;
     } cases[] = {
-        {{0}, PROBE_ABILITY_YES, PROBE_ABILITY_YES, "there, with room, seen in 2 ms"},
-        {{.is_full = true}, PROBE_ABILITY_YES, PROBE_ABILITY_NO, "its file system is full"},
+        {{0}, PROBE_ACCESS_WORKS, PROBE_ACCESS_WORKS, "there, with room, seen in 2 ms"},
+        {{.is_full = true}, PROBE_ACCESS_WORKS, PROBE_ACCESS_FAILS, "its file system is full"},
         {{.is_readonly = true},
-         PROBE_ABILITY_YES,
-         PROBE_ABILITY_NO,
+         PROBE_ACCESS_WORKS,
+         PROBE_ACCESS_FAILS,
          "its file system is mounted read-only"},
-        {{.error = ENOENT}, PROBE_ABILITY_NO, PROBE_ABILITY_UNKNOWN, "there is no such file"},
+        {{.error = ENOENT}, PROBE_ACCESS_FAILS, PROBE_ACCESS_UNKNOWN, "there is no such file"},
     };
     const struct probe_params params = {.type = PROBE_TYPE_FILE, .file.require_space = true};
 
     (void)unused;
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
-        const struct probe_facts facts = {.params = &params,
-                                          .transfer = PROBE_TRANSFER_DONE,
-                                          .elapsed_ns = 2 * NS_PER_MS,
-                                          .detail = "",
-                                          .file = &cases[i].file};
+        const struct probe_observation facts = {.params = &params,
+                                                .transfer = PROBE_TRANSFER_DONE,
+                                                .elapsed_ns = 2 * NS_PER_MS,
+                                                .detail = "",
+                                                .file = &cases[i].file};
         const struct probe_verdict verdict = evaluate(&facts);
 
         assert_string_equal(verdict.text, cases[i].text);
@@ -184,29 +184,29 @@ static void test_full_file_system_is_not_writable(void **unused)
 static const struct {
     struct probe_exec_result end;
     enum probe_outcome outcome;
-    enum probe_reason reason;
+    enum probe_failure_reason reason;
     const char *text;
 } exec_cases[] = {
-    {{PROBE_EXEC_STATUS, 0, "all well"}, SUCCESS, NONE, "status 0 in 2 ms, \"all well\""},
-    {{PROBE_EXEC_STATUS, 0, ""}, SUCCESS, NONE, "status 0 in 2 ms"},
-    {{PROBE_EXEC_STATUS, 1, "no table"},
+    {{PROBE_EXEC_EXITED, 0, "all well"}, SUCCESS, NONE, "status 0 in 2 ms, \"all well\""},
+    {{PROBE_EXEC_EXITED, 0, ""}, SUCCESS, NONE, "status 0 in 2 ms"},
+    {{PROBE_EXEC_EXITED, 1, "no table"},
      FAILURE,
-     PROBE_REASON_STATUS,
+     PROBE_REASON_BAD_STATUS,
      "status 1 in 2 ms, \"no table\""},
-    {{PROBE_EXEC_STATUS, 7, ""}, FAILURE, PROBE_REASON_STATUS, "status 7 in 2 ms"},
-    {{PROBE_EXEC_STATUS, 127, ""},
+    {{PROBE_EXEC_EXITED, 7, ""}, FAILURE, PROBE_REASON_BAD_STATUS, "status 7 in 2 ms"},
+    {{PROBE_EXEC_EXITED, 127, ""},
      PROBE_OUTCOME_UNKNOWN,
-     PROBE_REASON_STATUS,
+     PROBE_REASON_BAD_STATUS,
      "status 127 in 2 ms"},
     {{PROBE_EXEC_TIMEOUT, 0, ""},
      FAILURE,
      PROBE_REASON_TIMEOUT,
      "the command was killed after 1 s"},
-    {{PROBE_EXEC_SIGNAL, 11, ""},
+    {{PROBE_EXEC_KILLED_BY_SIGNAL, 11, ""},
      PROBE_OUTCOME_UNKNOWN,
      PROBE_REASON_OTHER,
      "the command was killed by signal 11"},
-    {{PROBE_EXEC_REFUSED, 0, "no policy"},
+    {{PROBE_EXEC_NOT_STARTED, 0, "no policy"},
      PROBE_OUTCOME_UNKNOWN,
      PROBE_REASON_OTHER,
      "the command was not run, \"no policy\""},
@@ -217,11 +217,11 @@ static void test_exec_verdicts(void **unused)
     (void)unused;
     for (size_t i = 0; i < ARRAY_SIZE(exec_cases); i++) {
         const struct probe_params params = {.type = PROBE_TYPE_EXEC, .timeout_ns = NS_PER_S};
-        const struct probe_facts facts = {.params = &params,
-                                          .transfer = PROBE_TRANSFER_DONE,
-                                          .elapsed_ns = 2 * NS_PER_MS,
-                                          .detail = "",
-                                          .exec = &exec_cases[i].end};
+        const struct probe_observation facts = {.params = &params,
+                                                .transfer = PROBE_TRANSFER_DONE,
+                                                .elapsed_ns = 2 * NS_PER_MS,
+                                                .detail = "",
+                                                .exec = &exec_cases[i].end};
 
         print_message("%s\n", exec_cases[i].text);
         const struct probe_verdict verdict = evaluate(&facts);
@@ -231,24 +231,25 @@ static void test_exec_verdicts(void **unused)
 
 static const struct {
     enum probe_type type;
-    enum probe_transfer transfer;
-    enum probe_stage stage;
+    enum probe_transfer_result transfer;
+    enum probe_transfer_stage stage;
     enum probe_outcome outcome;
-    enum probe_reason reason;
+    enum probe_failure_reason reason;
     const char *text;
     bool by_arp;
 } transfer_cases[] = {
-    {PROBE_TYPE_PING, PROBE_TRANSFER_DONE, PROBE_STAGE_ECHO, SUCCESS, NONE, "echo in 2 ms", false},
-    {PROBE_TYPE_PING, PROBE_TRANSFER_TIMEOUT, PROBE_STAGE_ECHO, FAILURE, PROBE_REASON_TIMEOUT,
-     "no echo in 1 s", false},
-    {PROBE_TYPE_PING, PROBE_TRANSFER_TIMEOUT, PROBE_STAGE_ECHO, SUCCESS, NONE,
+    {PROBE_TYPE_PING, PROBE_TRANSFER_DONE, PROBE_STAGE_AWAIT_ECHO_REPLY, SUCCESS, NONE,
+     "echo in 2 ms", false},
+    {PROBE_TYPE_PING, PROBE_TRANSFER_TIMEOUT, PROBE_STAGE_AWAIT_ECHO_REPLY, FAILURE,
+     PROBE_REASON_TIMEOUT, "no echo in 1 s", false},
+    {PROBE_TYPE_PING, PROBE_TRANSFER_TIMEOUT, PROBE_STAGE_AWAIT_ECHO_REPLY, SUCCESS, NONE,
      "no echo, but it answers ARP", true},
-    {PROBE_TYPE_FILE, PROBE_TRANSFER_TIMEOUT, PROBE_STAGE_FILE, FAILURE, PROBE_REASON_TIMEOUT,
-     "its file system did not answer in 1 s", false},
-    {PROBE_TYPE_REDIS, PROBE_TRANSFER_BAD_PROTOCOL, PROBE_STAGE_RESPONSE, FAILURE, CONTENT,
+    {PROBE_TYPE_FILE, PROBE_TRANSFER_TIMEOUT, PROBE_STAGE_ACCESS_FILE, FAILURE,
+     PROBE_REASON_TIMEOUT, "its file system did not answer in 1 s", false},
+    {PROBE_TYPE_REDIS, PROBE_TRANSFER_BAD_PROTOCOL, PROBE_STAGE_AWAIT_RESPONSE, FAILURE, CONTENT,
      "what answers is not Redis", false},
-    {PROBE_TYPE_REDIS, PROBE_TRANSFER_TIMEOUT, PROBE_STAGE_RESPONSE, FAILURE, PROBE_REASON_TIMEOUT,
-     "connected, but no answer in 1 s", false},
+    {PROBE_TYPE_REDIS, PROBE_TRANSFER_TIMEOUT, PROBE_STAGE_AWAIT_RESPONSE, FAILURE,
+     PROBE_REASON_TIMEOUT, "connected, but no answer in 1 s", false},
 };
 
 static void test_transfer_result_verdicts(void **unused)
@@ -257,12 +258,12 @@ static void test_transfer_result_verdicts(void **unused)
     for (size_t i = 0; i < ARRAY_SIZE(transfer_cases); i++) {
         const struct probe_params params = {.type = (uint8_t)transfer_cases[i].type,
                                             .timeout_ns = NS_PER_S};
-        const struct probe_facts facts = {.params = &params,
-                                          .transfer = transfer_cases[i].transfer,
-                                          .answers_arp = transfer_cases[i].by_arp,
-                                          .stage = transfer_cases[i].stage,
-                                          .elapsed_ns = 2 * NS_PER_MS,
-                                          .detail = ""};
+        const struct probe_observation facts = {.params = &params,
+                                                .transfer = transfer_cases[i].transfer,
+                                                .has_arp_entry = transfer_cases[i].by_arp,
+                                                .stage = transfer_cases[i].stage,
+                                                .elapsed_ns = 2 * NS_PER_MS,
+                                                .detail = ""};
         const struct probe_verdict verdict = evaluate(&facts);
 
         assert_verdict(&verdict, transfer_cases[i].outcome, transfer_cases[i].reason,

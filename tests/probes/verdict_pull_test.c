@@ -21,7 +21,7 @@
 
 static const struct probe_params params = {.type = PROBE_TYPE_REGISTRY,
                                            .url = "https://192.0.2.1:5000",
-                                           .pull = true,
+                                           .test_pull = true,
                                            .timeout_ns = NS_PER_S,
                                            .rise = 1,
                                            .fall = 2};
@@ -30,20 +30,20 @@ static void test_finds_next_digest_in_manifest(void **unused)
 {
     static const struct {
         const char *body;
-        enum probe_json_part part;
+        enum probe_json_pull_target part;
     } rows[] = {
-        {"{\"config\":{\"digest\":\"sha256:" HEX "\"}}", PROBE_JSON_BLOB},
-        {"{\"manifests\":[{\"digest\":\"sha512:" HEX HEX "\"}]}", PROBE_JSON_IMAGE},
-        {"{\"config\":{\"digest\":\"sha256:" HEX "/../x\"}}", PROBE_JSON_NO_PART},
-        {"{\"config\":{\"digest\":\"sha512:" HEX "\"}}", PROBE_JSON_NO_PART},
-        {"{\"config\":null,\"manifests\":[]}", PROBE_JSON_NO_PART},
-        {"{\"config\":", PROBE_JSON_NO_PART},
+        {"{\"config\":{\"digest\":\"sha256:" HEX "\"}}", PROBE_JSON_PULL_BLOB},
+        {"{\"manifests\":[{\"digest\":\"sha512:" HEX HEX "\"}]}", PROBE_JSON_PULL_MANIFEST},
+        {"{\"config\":{\"digest\":\"sha256:" HEX "/../x\"}}", PROBE_JSON_PULL_NOTHING},
+        {"{\"config\":{\"digest\":\"sha512:" HEX "\"}}", PROBE_JSON_PULL_NOTHING},
+        {"{\"config\":null,\"manifests\":[]}", PROBE_JSON_PULL_NOTHING},
+        {"{\"config\":", PROBE_JSON_PULL_NOTHING},
     };
     char digest[PROBE_JSON_DIGEST_BYTES];
 
     (void)unused;
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++)
-        if (probe_json_find_next_part(rows[i].body, strlen(rows[i].body), digest) != rows[i].part)
+        if (probe_json_find_pull_target(rows[i].body, strlen(rows[i].body), digest) != rows[i].part)
             fail_msg("%s", rows[i].body);
 }
 
@@ -74,41 +74,42 @@ static void test_classifies_redirect_targets(void **unused)
 
 static const struct {
     const char *location;
-    enum probe_transfer transfer;
+    enum probe_transfer_result transfer;
     int status;
     const char *body;
     bool fails;
-    enum probe_blocker blocker;
+    enum probe_pull_error blocker;
     const char *text;
 } redirect_cases[] = {
-    {STORAGE_URL, DONE, 200, "", false, PROBE_BLOCKER_NONE, "with a blob from s3.example"},
-    {"", DONE, 404, "", false, PROBE_BLOCKER_BLOB, "but not its blob: 404"},
-    {"", DONE, 500, "", true, PROBE_BLOCKER_BLOB, "but not its blob: 500"},
-    {"", DONE, 307, "", false, PROBE_BLOCKER_BLOB, "307 without a place"},
-    {STORAGE_URL, DONE, 403, "<Code>AccessDenied<", false, PROBE_BLOCKER_REDIRECT,
+    {STORAGE_URL, DONE, 200, "", false, PROBE_PULL_ERROR_NONE, "with a blob from s3.example"},
+    {"", DONE, 404, "", false, PROBE_PULL_ERROR_BLOB, "but not its blob: 404"},
+    {"", DONE, 500, "", true, PROBE_PULL_ERROR_BLOB, "but not its blob: 500"},
+    {"", DONE, 307, "", false, PROBE_PULL_ERROR_BLOB, "307 without a place"},
+    {STORAGE_URL, DONE, 403, "<Code>AccessDenied<", false, PROBE_PULL_ERROR_REDIRECT,
      "403, AccessDenied"},
-    {STORAGE_URL, DONE, 403, "<Code>SignatureDoesNotMatch<", true, PROBE_BLOCKER_REDIRECT,
+    {STORAGE_URL, DONE, 403, "<Code>SignatureDoesNotMatch<", true, PROBE_PULL_ERROR_REDIRECT,
      "NotMatch"},
-    {STORAGE_URL, PROBE_TRANSFER_TIMEOUT, 0, "", false, PROBE_BLOCKER_REDIRECT, "no answer in 1 s"},
-    {STORAGE_URL, PROBE_TRANSFER_RESOLVE, 0, "", false, PROBE_BLOCKER_REDIRECT,
+    {STORAGE_URL, PROBE_TRANSFER_TIMEOUT, 0, "", false, PROBE_PULL_ERROR_REDIRECT,
+     "no answer in 1 s"},
+    {STORAGE_URL, PROBE_TRANSFER_DNS_ERROR, 0, "", false, PROBE_PULL_ERROR_REDIRECT,
      "s3.example: detail"},
-    {STORAGE_URL, DONE, 302, "", true, PROBE_BLOCKER_REDIRECT, "the redirects do not end"},
-    {"http://[::1]/", DONE, 307, "", true, PROBE_BLOCKER_LOOPBACK, "the client itself"},
+    {STORAGE_URL, DONE, 302, "", true, PROBE_PULL_ERROR_REDIRECT, "the redirects do not end"},
+    {"http://[::1]/", DONE, 307, "", true, PROBE_PULL_ERROR_LOOPBACK, "the client itself"},
 };
 
 static void test_redirect_verdicts(void **unused)
 {
     (void)unused;
     for (size_t i = 0; i < ARRAY_SIZE(redirect_cases); i++) {
-        struct probe_web_facts web = {
+        struct probe_web_observation web = {
             .redirect = probe_redirect_classify(&params, redirect_cases[i].location)};
         struct probe_reply reply = {.status = redirect_cases[i].status};
-        const struct probe_facts facts = {.params = &params,
-                                          .step = PROBE_REQUEST_REDIRECT,
-                                          .transfer = redirect_cases[i].transfer,
-                                          .detail = "detail",
-                                          .reply = &reply,
-                                          .web = &web};
+        const struct probe_observation facts = {.params = &params,
+                                                .step = PROBE_STEP_PULL_REDIRECT,
+                                                .transfer = redirect_cases[i].transfer,
+                                                .detail = "detail",
+                                                .reply = &reply,
+                                                .web = &web};
         struct probe_verdict verdict;
 
         probe_reply_add_body(&reply, redirect_cases[i].body, strlen(redirect_cases[i].body));
@@ -116,7 +117,7 @@ static void test_redirect_verdicts(void **unused)
             assert_true(++web.redirect_count <= 10);
         if (verdict.outcome !=
                 (redirect_cases[i].fails ? PROBE_OUTCOME_FAILURE : PROBE_OUTCOME_SUCCESS) ||
-            verdict.blocker != redirect_cases[i].blocker ||
+            verdict.pull_error != redirect_cases[i].blocker ||
             !strstr(verdict.text, redirect_cases[i].text) || strstr(verdict.text, "secret"))
             fail_msg("row %zu: %s", i, verdict.text);
     }
@@ -124,10 +125,10 @@ static void test_redirect_verdicts(void **unused)
 
 static void test_nested_index_ends_the_pull(void **unused)
 {
-    const struct probe_web_facts web = {.next_part = PROBE_JSON_IMAGE};
+    const struct probe_web_observation web = {.pull_target = PROBE_JSON_PULL_MANIFEST};
     const struct probe_reply reply = {.status = 200};
-    const struct probe_facts facts = {
-        .params = &params, .step = PROBE_REQUEST_IMAGE, .reply = &reply, .web = &web};
+    const struct probe_observation facts = {
+        .params = &params, .step = PROBE_STEP_PULL_MANIFEST, .reply = &reply, .web = &web};
     struct probe_verdict verdict;
 
     (void)unused;
@@ -145,11 +146,11 @@ static void test_blocker_is_reported_only_if_repeated(void **unused)
     probe_health_reset(&state, true, now);
     for (size_t i = 0; i < ARRAY_SIZE(occurred); i++) {
         const struct probe_verdict verdict = {.outcome = PROBE_OUTCOME_SUCCESS,
-                                              .blocker = occurred[i] ? PROBE_BLOCKER_CERT_NAME
-                                                                     : PROBE_BLOCKER_NONE};
+                                              .pull_error = occurred[i] ? PROBE_PULL_ERROR_CERT_NAME
+                                                                        : PROBE_PULL_ERROR_NONE};
 
         probe_health_record(&state, &verdict, now, now);
-        assert_int_equal(state.blocker == PROBE_BLOCKER_CERT_NAME, reported[i]);
+        assert_int_equal(state.pull_error == PROBE_PULL_ERROR_CERT_NAME, reported[i]);
         assert_int_equal(state.health, PROBE_UP);
     }
 }
@@ -157,31 +158,31 @@ static void test_blocker_is_reported_only_if_repeated(void **unused)
 static void test_token_server_outage_is_a_blocker(void **unused)
 {
     static const struct {
-        enum probe_transfer transfer;
+        enum probe_transfer_result transfer;
         int status;
-        enum probe_blocker blocker;
+        enum probe_pull_error blocker;
     } rows[] = {
-        {PROBE_TRANSFER_REFUSED, 0, PROBE_BLOCKER_TOKEN_SERVER},
-        {PROBE_TRANSFER_TIMEOUT, 0, PROBE_BLOCKER_TOKEN_SERVER},
-        {DONE, 503, PROBE_BLOCKER_TOKEN_SERVER},
-        {DONE, 401, PROBE_BLOCKER_NONE},
-        {PROBE_TRANSFER_TLS, 0, PROBE_BLOCKER_NONE},
+        {PROBE_TRANSFER_REFUSED, 0, PROBE_PULL_ERROR_TOKEN_SERVER},
+        {PROBE_TRANSFER_TIMEOUT, 0, PROBE_PULL_ERROR_TOKEN_SERVER},
+        {DONE, 503, PROBE_PULL_ERROR_TOKEN_SERVER},
+        {DONE, 401, PROBE_PULL_ERROR_NONE},
+        {PROBE_TRANSFER_TLS_ERROR, 0, PROBE_PULL_ERROR_NONE},
     };
 
     (void)unused;
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
-        const struct probe_facts facts = {
+        const struct probe_observation facts = {
             .params = &params,
-            .step = PROBE_REQUEST_TOKEN,
+            .step = PROBE_STEP_GET_TOKEN,
             .transfer = rows[i].transfer,
             .detail = "",
             .reply = &(struct probe_reply){.status = rows[i].status},
-            .web = &(struct probe_web_facts){.credentials = PROBE_WEB_CREDENTIALS_LOADED}};
+            .web = &(struct probe_web_observation){.credentials = PROBE_WEB_CREDENTIALS_LOADED}};
         struct probe_verdict verdict;
 
         assert_true(probe_verdict_evaluate(&facts, &verdict));
         assert_int_equal(verdict.outcome, PROBE_OUTCOME_SUCCESS);
-        assert_int_equal(verdict.blocker, rows[i].blocker);
+        assert_int_equal(verdict.pull_error, rows[i].blocker);
     }
 }
 

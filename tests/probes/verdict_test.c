@@ -14,8 +14,8 @@
 #define SUCCESS       PROBE_OUTCOME_SUCCESS
 #define FAILURE       PROBE_OUTCOME_FAILURE
 #define UNKNOWN       PROBE_OUTCOME_UNKNOWN
-#define PING          PROBE_REQUEST_PING
-#define READ          PROBE_REQUEST_READ
+#define PING          PROBE_STEP_INITIAL
+#define READ          PROBE_STEP_REGISTRY_READ
 #define API_HEADER    "Docker-Distribution-Api-Version: registry/2.0\n"
 #define JSON          "Content-Type: application/json\n"
 #define ERROR_BODY(c) "\n{\"errors\":[{\"code\":\"" c "\",\"message\":\"m\"}]}"
@@ -26,64 +26,65 @@ struct response_case {
     unsigned step_or_check; /* The step of a registry probe, or the check of a MinIO probe. */
     const char *wire;
     enum probe_outcome outcome;
-    enum probe_reason reason;
+    enum probe_failure_reason reason;
     const char *text;
 };
 
 static const struct response_case minio_cases[] = {
-    {"live", PROBE_CHECK_LIVE, "HTTP/1.1 200 OK\nServer: MinIO\n", SUCCESS, PROBE_REASON_NONE,
+    {"live", PROBE_MINIO_CHECK_LIVE, "HTTP/1.1 200 OK\nServer: MinIO\n", SUCCESS, PROBE_REASON_NONE,
      "200 in 2 ms"},
-    {"a server like MinIO is fine", PROBE_CHECK_READY,
+    {"a server like MinIO is fine", PROBE_MINIO_CHECK_READY,
      "HTTP/1.1 200 OK\nServer: RustFS\n" JSON "\n{}", SUCCESS, PROBE_REASON_NONE, "200 in 2 ms"},
-    {"200 with all drives gone", PROBE_CHECK_LIVE,
+    {"200 with all drives gone", PROBE_MINIO_CHECK_LIVE,
      "HTTP/1.1 200 OK\nServer: MinIO\nX-Minio-Server-Status: offline\n", FAILURE,
-     PROBE_REASON_CONTENT, "200 in 2 ms, but the server says \"offline\""},
-    {"online is no complaint", PROBE_CHECK_LIVE, "HTTP/1.1 200 OK\nX-Minio-Server-Status: online\n",
-     SUCCESS, PROBE_REASON_NONE, "200 in 2 ms"},
-    {"overloaded", PROBE_CHECK_LIVE, "HTTP/1.1 503 Service Unavailable\nServer: MinIO\n", FAILURE,
-     PROBE_REASON_STATUS, "503 in 2 ms"},
-    {"write quorum", PROBE_CHECK_CLUSTER, "HTTP/1.1 200 OK\nX-Minio-Write-Quorum: 3\n", SUCCESS,
-     PROBE_REASON_NONE, "200 in 2 ms, write quorum 3"},
-    {"read quorum", PROBE_CHECK_CLUSTER_READ, "HTTP/1.1 200 OK\nX-Minio-Read-Quorum: 2\n", SUCCESS,
-     PROBE_REASON_NONE, "200 in 2 ms, read quorum 2"},
-    {"quorum lost", PROBE_CHECK_CLUSTER,
+     PROBE_REASON_BAD_CONTENT, "200 in 2 ms, but the server says \"offline\""},
+    {"online is no complaint", PROBE_MINIO_CHECK_LIVE,
+     "HTTP/1.1 200 OK\nX-Minio-Server-Status: online\n", SUCCESS, PROBE_REASON_NONE, "200 in 2 ms"},
+    {"overloaded", PROBE_MINIO_CHECK_LIVE, "HTTP/1.1 503 Service Unavailable\nServer: MinIO\n",
+     FAILURE, PROBE_REASON_BAD_STATUS, "503 in 2 ms"},
+    {"write quorum", PROBE_MINIO_CHECK_CLUSTER, "HTTP/1.1 200 OK\nX-Minio-Write-Quorum: 3\n",
+     SUCCESS, PROBE_REASON_NONE, "200 in 2 ms, write quorum 3"},
+    {"read quorum", PROBE_MINIO_CHECK_CLUSTER_READ, "HTTP/1.1 200 OK\nX-Minio-Read-Quorum: 2\n",
+     SUCCESS, PROBE_REASON_NONE, "200 in 2 ms, read quorum 2"},
+    {"quorum lost", PROBE_MINIO_CHECK_CLUSTER,
      "HTTP/1.1 503 Service Unavailable\nServer: MinIO\nX-Minio-Write-Quorum: 3\n", FAILURE,
-     PROBE_REASON_STATUS, "503 in 2 ms, not enough drives, write quorum 3"},
-    {"starting", PROBE_CHECK_CLUSTER,
+     PROBE_REASON_BAD_STATUS, "503 in 2 ms, not enough drives, write quorum 3"},
+    {"starting", PROBE_MINIO_CHECK_CLUSTER,
      "HTTP/1.1 503 Service Unavailable\nX-Minio-Server-Status: iam-offline\n", FAILURE,
-     PROBE_REASON_STATUS, "503 in 2 ms, but the server says \"iam-offline\""},
-    {"may not leave", PROBE_CHECK_MAINTENANCE,
-     "HTTP/1.1 412 Precondition Failed\nX-Minio-Write-Quorum: 3\n", FAILURE, PROBE_REASON_STATUS,
-     "412 in 2 ms, this node may not leave now, write quorum 3"},
-    {"may leave", PROBE_CHECK_MAINTENANCE, "HTTP/1.1 200 OK\nX-Minio-Write-Quorum: 3\n", SUCCESS,
-     PROBE_REASON_NONE, "200 in 2 ms, write quorum 3"},
-    {"drives of another node heal", PROBE_CHECK_MAINTENANCE,
+     PROBE_REASON_BAD_STATUS, "503 in 2 ms, but the server says \"iam-offline\""},
+    {"may not leave", PROBE_MINIO_CHECK_MAINTENANCE,
+     "HTTP/1.1 412 Precondition Failed\nX-Minio-Write-Quorum: 3\n", FAILURE,
+     PROBE_REASON_BAD_STATUS, "412 in 2 ms, this node may not leave now, write quorum 3"},
+    {"may leave", PROBE_MINIO_CHECK_MAINTENANCE, "HTTP/1.1 200 OK\nX-Minio-Write-Quorum: 3\n",
+     SUCCESS, PROBE_REASON_NONE, "200 in 2 ms, write quorum 3"},
+    {"drives of another node heal", PROBE_MINIO_CHECK_MAINTENANCE,
      "HTTP/1.1 412 Precondition Failed\nX-Minio-Write-Quorum: 3\nX-Minio-Healing-Drives: 2\n",
-     FAILURE, PROBE_REASON_STATUS,
+     FAILURE, PROBE_REASON_BAD_STATUS,
      "412 in 2 ms, 2 drives heal, this node may not leave now, write quorum 3"},
-    {"one that ignores the question has not agreed", PROBE_CHECK_MAINTENANCE,
-     "HTTP/1.1 200 OK\nServer: RustFS\n" JSON "\n{}", UNKNOWN, PROBE_REASON_CONTENT,
+    {"one that ignores the question has not agreed", PROBE_MINIO_CHECK_MAINTENANCE,
+     "HTTP/1.1 200 OK\nServer: RustFS\n" JSON "\n{}", UNKNOWN, PROBE_REASON_BAD_CONTENT,
      "200 from \"RustFS\", not the health answer of MinIO"},
-    {"nor counted its drives", PROBE_CHECK_CLUSTER_READ, "HTTP/1.1 200 OK\nServer: RustFS\n",
-     UNKNOWN, PROBE_REASON_CONTENT, "200 from \"RustFS\", not the health answer of MinIO"},
-    {"another store refuses what it has not", PROBE_CHECK_CLUSTER_READ,
+    {"nor counted its drives", PROBE_MINIO_CHECK_CLUSTER_READ, "HTTP/1.1 200 OK\nServer: RustFS\n",
+     UNKNOWN, PROBE_REASON_BAD_CONTENT, "200 from \"RustFS\", not the health answer of MinIO"},
+    {"another store refuses what it has not", PROBE_MINIO_CHECK_CLUSTER_READ,
      "HTTP/1.1 403 Forbidden\nServer: AmazonS3\n\n<Error><Code>AccessDenied</Code></Error>",
-     UNKNOWN, PROBE_REASON_CONTENT, "403 from \"AmazonS3\", not the health answer of MinIO"},
-    {"or takes it for a bucket", PROBE_CHECK_CLUSTER,
+     UNKNOWN, PROBE_REASON_BAD_CONTENT, "403 from \"AmazonS3\", not the health answer of MinIO"},
+    {"or takes it for a bucket", PROBE_MINIO_CHECK_CLUSTER,
      "HTTP/1.1 404 Not Found\n\n<Error><Code>NoSuchBucket</Code></Error>", UNKNOWN,
-     PROBE_REASON_CONTENT, "404, not the health answer of MinIO"},
-    {"a web server on the port", PROBE_CHECK_LIVE, "HTTP/1.1 404 Not Found\nServer: nginx\n",
-     UNKNOWN, PROBE_REASON_CONTENT, "404 from \"nginx\", not the health answer of MinIO"},
-    {"a web page on the port", PROBE_CHECK_LIVE,
-     "HTTP/1.1 200 OK\nContent-Type: text/html\n\n<html>", UNKNOWN, PROBE_REASON_CONTENT,
+     PROBE_REASON_BAD_CONTENT, "404, not the health answer of MinIO"},
+    {"a web server on the port", PROBE_MINIO_CHECK_LIVE, "HTTP/1.1 404 Not Found\nServer: nginx\n",
+     UNKNOWN, PROBE_REASON_BAD_CONTENT, "404 from \"nginx\", not the health answer of MinIO"},
+    {"a web page on the port", PROBE_MINIO_CHECK_LIVE,
+     "HTTP/1.1 200 OK\nContent-Type: text/html\n\n<html>", UNKNOWN, PROBE_REASON_BAD_CONTENT,
      "200 with a web page, not the health answer of MinIO"},
-    {"http where https is spoken", PROBE_CHECK_LIVE,
+    {"http where https is spoken", PROBE_MINIO_CHECK_LIVE,
      "HTTP/1.0 400 Bad Request\n\nClient sent an HTTP request to an HTTPS server.\n", UNKNOWN,
-     PROBE_REASON_CONTENT, "400, which wants https, not the health answer of MinIO"},
-    {"a proxy that closes the page", PROBE_CHECK_READY, "HTTP/1.1 403 Forbidden\nServer: MinIO\n",
-     UNKNOWN, PROBE_REASON_CONTENT, "403 from \"MinIO\", not the health answer of MinIO"},
-    {"a name that steers terminals", PROBE_CHECK_LIVE, "HTTP/1.1 404 \nServer: a\x1b[2J\"b\n",
-     UNKNOWN, PROBE_REASON_CONTENT, "404 from \"a?[2J?b\", not the health answer of MinIO"},
+     PROBE_REASON_BAD_CONTENT, "400, which wants https, not the health answer of MinIO"},
+    {"a proxy that closes the page", PROBE_MINIO_CHECK_READY,
+     "HTTP/1.1 403 Forbidden\nServer: MinIO\n", UNKNOWN, PROBE_REASON_BAD_CONTENT,
+     "403 from \"MinIO\", not the health answer of MinIO"},
+    {"a name that steers terminals", PROBE_MINIO_CHECK_LIVE, "HTTP/1.1 404 \nServer: a\x1b[2J\"b\n",
+     UNKNOWN, PROBE_REASON_BAD_CONTENT, "404 from \"a?[2J?b\", not the health answer of MinIO"},
 };
 
 static const struct response_case registry_cases[] = {
@@ -91,27 +92,27 @@ static const struct response_case registry_cases[] = {
     {"credentials wanted", PING, "HTTP/1.1 401 Unauthorized\n" API_HEADER, SUCCESS,
      PROBE_REASON_NONE, "401 in 2 ms, asks for credentials: nothing was read"},
     {"no API header", PING, "HTTP/1.1 200 OK\nServer: nginx\nContent-Type: text/html\n", FAILURE,
-     PROBE_REASON_CONTENT, "200 from \"nginx\" with a web page, not the /v2/ of a registry"},
+     PROBE_REASON_BAD_CONTENT, "200 from \"nginx\" with a web page, not the /v2/ of a registry"},
     {"401 of something else", PING, "HTTP/1.1 401 Unauthorized\nServer: squid\n", FAILURE,
-     PROBE_REASON_CONTENT, "401 from \"squid\", not the /v2/ of a registry"},
+     PROBE_REASON_BAD_CONTENT, "401 from \"squid\", not the /v2/ of a registry"},
     {"another version of the API", PING,
      "HTTP/1.1 200 OK\nDocker-Distribution-Api-Version: registry/1.0\n", FAILURE,
-     PROBE_REASON_CONTENT, "200, not the /v2/ of a registry"},
-    {"404 of anything", PING, "HTTP/1.1 404 Not Found\n" API_HEADER, FAILURE, PROBE_REASON_CONTENT,
-     "404, not the /v2/ of a registry"},
+     PROBE_REASON_BAD_CONTENT, "200, not the /v2/ of a registry"},
+    {"404 of anything", PING, "HTTP/1.1 404 Not Found\n" API_HEADER, FAILURE,
+     PROBE_REASON_BAD_CONTENT, "404, not the /v2/ of a registry"},
     {"its health check fails", PING,
      "HTTP/1.1 503 Service Unavailable\n" JSON ERROR_BODY("UNAVAILABLE"), FAILURE,
-     PROBE_REASON_STATUS, "503 in 2 ms, UNAVAILABLE"},
+     PROBE_REASON_BAD_STATUS, "503 in 2 ms, UNAVAILABLE"},
     {"a proxy without registry", PING, "HTTP/1.1 502 Bad Gateway\nServer: nginx\n", FAILURE,
-     PROBE_REASON_STATUS, "502 in 2 ms"},
+     PROBE_REASON_BAD_STATUS, "502 in 2 ms"},
     {"too many requests", PING,
      "HTTP/1.1 429 Too Many Requests\n" API_HEADER ERROR_BODY("TOOMANYREQUESTS"), FAILURE,
-     PROBE_REASON_STATUS, "429 in 2 ms, TOOMANYREQUESTS"},
+     PROBE_REASON_BAD_STATUS, "429 in 2 ms, TOOMANYREQUESTS"},
     {"read", READ, "HTTP/1.1 200 OK\n" API_HEADER, SUCCESS, PROBE_REASON_NONE, "200 in 2 ms"},
     {"read without API header", READ, "HTTP/1.1 200 OK\nDocker-Content-Digest: sha256:0\n", SUCCESS,
      PROBE_REASON_NONE, "200 in 2 ms"},
     {"read of a stranger", READ, "HTTP/1.1 200 OK\nContent-Type: text/html\n", FAILURE,
-     PROBE_REASON_CONTENT, "200 with a web page, not a registry's answer to a read"},
+     PROBE_REASON_BAD_CONTENT, "200 with a web page, not a registry's answer to a read"},
     {"no such image asks storage too", READ,
      "HTTP/1.1 404 Not Found\n" API_HEADER ERROR_BODY("MANIFEST_UNKNOWN"), SUCCESS,
      PROBE_REASON_NONE, "404 in 2 ms, MANIFEST_UNKNOWN"},
@@ -120,28 +121,28 @@ static const struct response_case registry_cases[] = {
     {"Harbor has no such project", READ, "HTTP/1.1 404 Not Found\n" JSON ERROR_BODY("NOT_FOUND"),
      SUCCESS, PROBE_REASON_NONE, "404 in 2 ms, NOT_FOUND"},
     {"404 not of the API", READ, "HTTP/1.1 404 Not Found\n" API_HEADER "\n404 page not found\n",
-     FAILURE, PROBE_REASON_CONTENT, "404, not a registry's answer to a read"},
+     FAILURE, PROBE_REASON_BAD_CONTENT, "404, not a registry's answer to a read"},
     {"404 of another code", READ, "HTTP/1.1 404 Not Found\n" API_HEADER ERROR_BODY("BLOB_UNKNOWN"),
-     FAILURE, PROBE_REASON_CONTENT, "404, not a registry's answer to a read"},
+     FAILURE, PROBE_REASON_BAD_CONTENT, "404, not a registry's answer to a read"},
     {"a code that only begins so", READ,
      "HTTP/1.1 404 Not Found\n" API_HEADER ERROR_BODY("NAME_UNKNOWN_X"), FAILURE,
-     PROBE_REASON_CONTENT, "404, not a registry's answer to a read"},
+     PROBE_REASON_BAD_CONTENT, "404, not a registry's answer to a read"},
     {"the read wants credentials", READ,
      "HTTP/1.1 401 Unauthorized\n" API_HEADER ERROR_BODY("UNAUTHORIZED"), SUCCESS,
      PROBE_REASON_NONE, "401 in 2 ms, asks for credentials: nothing was read"},
     {"storage fails", READ, "HTTP/1.1 500 Internal Server Error\n" API_HEADER ERROR_BODY("UNKNOWN"),
-     FAILURE, PROBE_REASON_STATUS, "500 in 2 ms, UNKNOWN"},
+     FAILURE, PROBE_REASON_BAD_STATUS, "500 in 2 ms, UNKNOWN"},
     {"storage fails, the code is unknown", READ,
      "HTTP/1.1 503 Service Unavailable\n" API_HEADER ERROR_BODY("MANIFEST_UNKNOWN"), FAILURE,
-     PROBE_REASON_STATUS, "503 in 2 ms, MANIFEST_UNKNOWN"},
+     PROBE_REASON_BAD_STATUS, "503 in 2 ms, MANIFEST_UNKNOWN"},
 };
 
 static const struct response_case http_cases[] = {
     {"within", 0, "HTTP/1.1 200 OK\n", SUCCESS, PROBE_REASON_NONE, "200 in 2 ms"},
     {"the last one", 0, "HTTP/1.1 299 Fine\n", SUCCESS, PROBE_REASON_NONE, "299 in 2 ms"},
-    {"above", 0, "HTTP/1.1 300 Choices\n", FAILURE, PROBE_REASON_STATUS,
+    {"above", 0, "HTTP/1.1 300 Choices\n", FAILURE, PROBE_REASON_BAD_STATUS,
      "300 in 2 ms, wanted 200 to 299"},
-    {"below", 0, "HTTP/1.1 199 Odd\n", FAILURE, PROBE_REASON_STATUS,
+    {"below", 0, "HTTP/1.1 199 Odd\n", FAILURE, PROBE_REASON_BAD_STATUS,
      "199 in 2 ms, wanted 200 to 299"},
 };
 
@@ -159,7 +160,7 @@ static void feed_response(struct probe_reply *reply, const char *wire)
         assert_true(probe_reply_add_body(reply, wire + 1, strlen(wire + 1)));
 }
 
-static void check_response(const struct response_case *row, const struct probe_facts *facts)
+static void check_response(const struct response_case *row, const struct probe_observation *facts)
 {
     struct probe_verdict verdict;
     const bool is_final = probe_verdict_evaluate(facts, &verdict);
@@ -183,11 +184,11 @@ static void check_responses(const struct response_case *rows, size_t count, enum
 {
     for (size_t i = 0; i < count; i++) {
         const struct probe_params params = {.type = (uint8_t)type,
-                                            .check = (uint8_t)rows[i].step_or_check,
-                                            .status_count = 1,
-                                            .status = {{200, 299}}};
+                                            .minio_check = (uint8_t)rows[i].step_or_check,
+                                            .status_range_count = 1,
+                                            .status_ranges = {{200, 299}}};
         struct probe_reply reply = {.status = 0};
-        const struct probe_facts facts = {
+        const struct probe_observation facts = {
             .params = &params,
             .step = type == PROBE_TYPE_REGISTRY ? rows[i].step_or_check : 0,
             .transfer = PROBE_TRANSFER_DONE,
@@ -214,12 +215,12 @@ static void test_http_response_verdicts(void **unused)
 static const struct {
     enum probe_type type;
     unsigned step_or_check;
-    enum probe_transfer transfer;
-    enum probe_stage stage;
+    enum probe_transfer_result transfer;
+    enum probe_transfer_stage stage;
     int64_t stall_ms;
     const char *detail;
     enum probe_outcome outcome;
-    enum probe_reason reason;
+    enum probe_failure_reason reason;
     const char *text;
 } transfer_cases[] = {
     {PROBE_TYPE_TCP, 0, PROBE_TRANSFER_DONE, 0, 0, "", SUCCESS, PROBE_REASON_NONE,
@@ -230,53 +231,53 @@ static const struct {
      PROBE_REASON_TIMEOUT, "no connection in 500 ms"},
     {PROBE_TYPE_TCP, 0, PROBE_TRANSFER_UNREACHABLE, PROBE_STAGE_CONNECT, 0, "No route to host",
      FAILURE, PROBE_REASON_UNREACHABLE, "unreachable: No route to host"},
-    {PROBE_TYPE_HTTP, 0, PROBE_TRANSFER_TIMEOUT, PROBE_STAGE_LOOKUP, 0, "", FAILURE,
-     PROBE_REASON_RESOLVE, "the name was not resolved in 500 ms"},
-    {PROBE_TYPE_HTTP, 0, PROBE_TRANSFER_RESOLVE, PROBE_STAGE_LOOKUP, 0, "", FAILURE,
-     PROBE_REASON_RESOLVE, "the name cannot be resolved"},
-    {PROBE_TYPE_HTTP, 0, PROBE_TRANSFER_TIMEOUT, PROBE_STAGE_HANDSHAKE, 0, "", FAILURE,
+    {PROBE_TYPE_HTTP, 0, PROBE_TRANSFER_TIMEOUT, PROBE_STAGE_DNS_LOOKUP, 0, "", FAILURE,
+     PROBE_REASON_DNS_ERROR, "the name was not resolved in 500 ms"},
+    {PROBE_TYPE_HTTP, 0, PROBE_TRANSFER_DNS_ERROR, PROBE_STAGE_DNS_LOOKUP, 0, "", FAILURE,
+     PROBE_REASON_DNS_ERROR, "the name cannot be resolved"},
+    {PROBE_TYPE_HTTP, 0, PROBE_TRANSFER_TIMEOUT, PROBE_STAGE_TLS_HANDSHAKE, 0, "", FAILURE,
      PROBE_REASON_TIMEOUT, "connected, but the TLS handshake was not done in 500 ms"},
-    {PROBE_TYPE_HTTP, 0, PROBE_TRANSFER_TLS, PROBE_STAGE_HANDSHAKE, 0, "self-signed certificate",
-     FAILURE, PROBE_REASON_TLS, "TLS failed: self-signed certificate"},
-    {PROBE_TYPE_HTTP, 0, PROBE_TRANSFER_RESET, PROBE_STAGE_RESPONSE, 0, "Empty reply", FAILURE,
-     PROBE_REASON_RESET, "the connection ended before the answer did: Empty reply"},
-    {PROBE_TYPE_HTTP, 0, PROBE_TRANSFER_BAD_PROTOCOL, PROBE_STAGE_RESPONSE, 0, "", FAILURE,
-     PROBE_REASON_CONTENT, "what answers is not an HTTP server"},
-    {PROBE_TYPE_HTTP, 0, PROBE_TRANSFER_HEADERS_TOO_LONG, PROBE_STAGE_RESPONSE, 0, "", FAILURE,
-     PROBE_REASON_CONTENT, "the answer's headers do not end"},
+    {PROBE_TYPE_HTTP, 0, PROBE_TRANSFER_TLS_ERROR, PROBE_STAGE_TLS_HANDSHAKE, 0,
+     "self-signed certificate", FAILURE, PROBE_REASON_TLS, "TLS failed: self-signed certificate"},
+    {PROBE_TYPE_HTTP, 0, PROBE_TRANSFER_RESET, PROBE_STAGE_AWAIT_RESPONSE, 0, "Empty reply",
+     FAILURE, PROBE_REASON_RESET, "the connection ended before the answer did: Empty reply"},
+    {PROBE_TYPE_HTTP, 0, PROBE_TRANSFER_BAD_PROTOCOL, PROBE_STAGE_AWAIT_RESPONSE, 0, "", FAILURE,
+     PROBE_REASON_BAD_CONTENT, "what answers is not an HTTP server"},
+    {PROBE_TYPE_HTTP, 0, PROBE_TRANSFER_HEADERS_TOO_LONG, PROBE_STAGE_AWAIT_RESPONSE, 0, "",
+     FAILURE, PROBE_REASON_BAD_CONTENT, "the answer's headers do not end"},
     {PROBE_TYPE_HTTP, 0, PROBE_TRANSFER_LOCAL_ERROR, PROBE_STAGE_CONNECT, 0, "Failed to connect",
      UNKNOWN, PROBE_REASON_OTHER, "regha itself could not ask: Failed to connect"},
-    {PROBE_TYPE_HTTP, 0, PROBE_TRANSFER_OTHER, PROBE_STAGE_RESPONSE, 0, "odd", FAILURE,
+    {PROBE_TYPE_HTTP, 0, PROBE_TRANSFER_OTHER_ERROR, PROBE_STAGE_AWAIT_RESPONSE, 0, "odd", FAILURE,
      PROBE_REASON_OTHER, "failed: odd"},
-    {PROBE_TYPE_HTTP, 0, PROBE_TRANSFER_TIMEOUT, PROBE_STAGE_RESPONSE, 0, "", FAILURE,
+    {PROBE_TYPE_HTTP, 0, PROBE_TRANSFER_TIMEOUT, PROBE_STAGE_AWAIT_RESPONSE, 0, "", FAILURE,
      PROBE_REASON_TIMEOUT, "connected, but no answer in 500 ms"},
-    {PROBE_TYPE_HTTP, 0, PROBE_TRANSFER_TIMEOUT, PROBE_STAGE_BODY, 0, "", FAILURE,
+    {PROBE_TYPE_HTTP, 0, PROBE_TRANSFER_TIMEOUT, PROBE_STAGE_READ_BODY, 0, "", FAILURE,
      PROBE_REASON_TIMEOUT, "200, but its end did not come in 500 ms"},
-    {PROBE_TYPE_HTTP, 0, PROBE_TRANSFER_TIMEOUT, PROBE_STAGE_RESPONSE, 125, "", FAILURE,
+    {PROBE_TYPE_HTTP, 0, PROBE_TRANSFER_TIMEOUT, PROBE_STAGE_AWAIT_RESPONSE, 125, "", FAILURE,
      PROBE_REASON_TIMEOUT, "connected, but no answer in 500 ms"},
     /* If the probing process itself was stalled, a timeout is inconclusive. */
-    {PROBE_TYPE_HTTP, 0, PROBE_TRANSFER_TIMEOUT, PROBE_STAGE_RESPONSE, 126, "", UNKNOWN,
+    {PROBE_TYPE_HTTP, 0, PROBE_TRANSFER_TIMEOUT, PROBE_STAGE_AWAIT_RESPONSE, 126, "", UNKNOWN,
      PROBE_REASON_TIMEOUT,
      "connected, but no answer in 500 ms, but regha itself was late by 126 ms"},
-    {PROBE_TYPE_REGISTRY, PING, PROBE_TRANSFER_TIMEOUT, PROBE_STAGE_RESPONSE, 0, "", FAILURE,
+    {PROBE_TYPE_REGISTRY, PING, PROBE_TRANSFER_TIMEOUT, PROBE_STAGE_AWAIT_RESPONSE, 0, "", FAILURE,
      PROBE_REASON_TIMEOUT, "connected, but no answer in 500 ms"},
-    {PROBE_TYPE_REGISTRY, READ, PROBE_TRANSFER_TIMEOUT, PROBE_STAGE_RESPONSE, 0, "", FAILURE,
+    {PROBE_TYPE_REGISTRY, READ, PROBE_TRANSFER_TIMEOUT, PROBE_STAGE_AWAIT_RESPONSE, 0, "", FAILURE,
      PROBE_REASON_TIMEOUT, "/v2/ is well, the read hangs: connected, but no answer in 500 ms"},
-    {PROBE_TYPE_MINIO, PROBE_CHECK_LIVE, PROBE_TRANSFER_TIMEOUT, PROBE_STAGE_RESPONSE, 0, "",
-     FAILURE, PROBE_REASON_TIMEOUT, "connected, but no answer in 500 ms"},
-    {PROBE_TYPE_MINIO, PROBE_CHECK_READY, PROBE_TRANSFER_TIMEOUT, PROBE_STAGE_RESPONSE, 0, "",
-     FAILURE, PROBE_REASON_TIMEOUT, "connected, but no answer in 500 ms"},
-    {PROBE_TYPE_MINIO, PROBE_CHECK_CLUSTER, PROBE_TRANSFER_TIMEOUT, PROBE_STAGE_RESPONSE, 0, "",
-     UNKNOWN, PROBE_REASON_TIMEOUT,
+    {PROBE_TYPE_MINIO, PROBE_MINIO_CHECK_LIVE, PROBE_TRANSFER_TIMEOUT, PROBE_STAGE_AWAIT_RESPONSE,
+     0, "", FAILURE, PROBE_REASON_TIMEOUT, "connected, but no answer in 500 ms"},
+    {PROBE_TYPE_MINIO, PROBE_MINIO_CHECK_READY, PROBE_TRANSFER_TIMEOUT, PROBE_STAGE_AWAIT_RESPONSE,
+     0, "", FAILURE, PROBE_REASON_TIMEOUT, "connected, but no answer in 500 ms"},
+    {PROBE_TYPE_MINIO, PROBE_MINIO_CHECK_CLUSTER, PROBE_TRANSFER_TIMEOUT,
+     PROBE_STAGE_AWAIT_RESPONSE, 0, "", UNKNOWN, PROBE_REASON_TIMEOUT,
      "connected, but no answer in 500 ms; a silent peer delays this check"},
-    {PROBE_TYPE_MINIO, PROBE_CHECK_CLUSTER_READ, PROBE_TRANSFER_TIMEOUT, PROBE_STAGE_RESPONSE, 0,
-     "", UNKNOWN, PROBE_REASON_TIMEOUT,
+    {PROBE_TYPE_MINIO, PROBE_MINIO_CHECK_CLUSTER_READ, PROBE_TRANSFER_TIMEOUT,
+     PROBE_STAGE_AWAIT_RESPONSE, 0, "", UNKNOWN, PROBE_REASON_TIMEOUT,
      "connected, but no answer in 500 ms; a silent peer delays this check"},
-    {PROBE_TYPE_MINIO, PROBE_CHECK_MAINTENANCE, PROBE_TRANSFER_TIMEOUT, PROBE_STAGE_RESPONSE, 0, "",
-     UNKNOWN, PROBE_REASON_TIMEOUT,
+    {PROBE_TYPE_MINIO, PROBE_MINIO_CHECK_MAINTENANCE, PROBE_TRANSFER_TIMEOUT,
+     PROBE_STAGE_AWAIT_RESPONSE, 0, "", UNKNOWN, PROBE_REASON_TIMEOUT,
      "connected, but no answer in 500 ms; a silent peer delays this check"},
-    {PROBE_TYPE_MINIO, PROBE_CHECK_CLUSTER, PROBE_TRANSFER_REFUSED, PROBE_STAGE_CONNECT, 0, "",
-     FAILURE, PROBE_REASON_REFUSED, "connection refused"},
+    {PROBE_TYPE_MINIO, PROBE_MINIO_CHECK_CLUSTER, PROBE_TRANSFER_REFUSED, PROBE_STAGE_CONNECT, 0,
+     "", FAILURE, PROBE_REASON_REFUSED, "connection refused"},
 };
 
 static void test_failed_transfer_verdicts(void **unused)
@@ -284,18 +285,18 @@ static void test_failed_transfer_verdicts(void **unused)
     (void)unused;
     for (size_t i = 0; i < ARRAY_SIZE(transfer_cases); i++) {
         const struct probe_params params = {.type = (uint8_t)transfer_cases[i].type,
-                                            .check = (uint8_t)transfer_cases[i].step_or_check,
+                                            .minio_check = (uint8_t)transfer_cases[i].step_or_check,
                                             .timeout_ns = 500 * NS_PER_MS};
         const struct probe_reply reply = {
-            .status = transfer_cases[i].stage == PROBE_STAGE_BODY ? 200 : 0};
-        const struct probe_facts facts = {
+            .status = transfer_cases[i].stage == PROBE_STAGE_READ_BODY ? 200 : 0};
+        const struct probe_observation facts = {
             .params = &params,
             .step =
                 transfer_cases[i].type == PROBE_TYPE_REGISTRY ? transfer_cases[i].step_or_check : 0,
             .transfer = transfer_cases[i].transfer,
             .stage = transfer_cases[i].stage,
             .elapsed_ns = 2 * NS_PER_MS,
-            .stall_ns = transfer_cases[i].stall_ms * NS_PER_MS,
+            .timer_delay_ns = transfer_cases[i].stall_ms * NS_PER_MS,
             .detail = transfer_cases[i].detail,
             .reply = &reply,
         };

@@ -17,19 +17,19 @@
 #define SUCCESS          PROBE_OUTCOME_SUCCESS
 #define FAILURE          PROBE_OUTCOME_FAILURE
 #define UNKNOWN          PROBE_OUTCOME_UNKNOWN
-#define PING             PROBE_REQUEST_PING
-#define READ             PROBE_REQUEST_READ
-#define TOKEN            PROBE_REQUEST_TOKEN
-#define HEALTH           PROBE_REQUEST_HEALTH
-#define WRITE            PROBE_REQUEST_WRITE
-#define DELETE_VERSION   PROBE_REQUEST_DELETE
+#define PING             PROBE_STEP_INITIAL
+#define READ             PROBE_STEP_REGISTRY_READ
+#define TOKEN            PROBE_STEP_GET_TOKEN
+#define HEALTH           PROBE_STEP_DEBUG_HEALTH
+#define WRITE            PROBE_STEP_S3_WRITE
+#define DELETE_VERSION   PROBE_STEP_S3_DELETE
 #define NONE             PROBE_REASON_NONE
-#define STATUS           PROBE_REASON_STATUS
-#define CONTENT          PROBE_REASON_CONTENT
+#define STATUS           PROBE_REASON_BAD_STATUS
+#define CONTENT          PROBE_REASON_BAD_CONTENT
 #define DENIED           PROBE_REASON_DENIED
-#define YES              PROBE_ABILITY_YES
-#define NO               PROBE_ABILITY_NO
-#define MAYBE            PROBE_ABILITY_UNKNOWN
+#define YES              PROBE_ACCESS_WORKS
+#define NO               PROBE_ACCESS_FAILS
+#define MAYBE            PROBE_ACCESS_UNKNOWN
 #define API_HEADER       "Docker-Distribution-Api-Version: registry/2.0\n"
 #define BASIC            API_HEADER "WWW-Authenticate: Basic realm=\"lab\"\n"
 #define BEARER           API_HEADER "WWW-Authenticate: Bearer realm=\"http://t/x\",service=\"s\"\n"
@@ -40,27 +40,27 @@
 struct verdict_case {
     const char *description;
     unsigned step;
-    enum probe_transfer transfer;
-    struct probe_web_facts web;
+    enum probe_transfer_result transfer;
+    struct probe_web_observation web;
     const char *wire;
     /* The expected verdict. If `text` is NULL, the probe must continue with step `next`. */
     enum probe_outcome outcome;
-    enum probe_reason reason;
+    enum probe_failure_reason reason;
     const char *text;
     unsigned next;
-    enum probe_ability readable, writable;
+    enum probe_storage_access readable, writable;
     bool shallow;
 };
 
 #define AFTER_READ                                                                                 \
     {                                                                                              \
-        .read_status = 404, .read_ns = NS_PER_MS, .read_code = "NoSuchKey"                         \
+        .read_status = 404, .read_duration_ns = NS_PER_MS, .read_error_code = "NoSuchKey"          \
     }
 
 #define AFTER_VERSIONED_WRITE                                                                      \
     {                                                                                              \
-        .read_status = 404, .read_ns = NS_PER_MS, .read_code = "NoSuchKey",                        \
-        .write_ns = 2 * NS_PER_MS, .version = "v"                                                  \
+        .read_status = 404, .read_duration_ns = NS_PER_MS, .read_error_code = "NoSuchKey",         \
+        .write_duration_ns = 2 * NS_PER_MS, .version_id = "v"                                      \
     }
 
 static const struct verdict_case s3_cases[] = {
@@ -311,8 +311,8 @@ static const struct verdict_case s3_cases[] = {
     {                                                                                              \
         .credentials = PROBE_WEB_CREDENTIALS_LOADED, __VA_ARGS__                                   \
     }
-#define BY_BASIC       .challenge.scheme = PROBE_SCHEME_BASIC
-#define BY_BEARER      .challenge.scheme = PROBE_SCHEME_BEARER, .challenge.realm = "http://t/x"
+#define BY_BASIC       .challenge.scheme = PROBE_AUTH_SCHEME_BASIC
+#define BY_BEARER      .challenge.scheme = PROBE_AUTH_SCHEME_BEARER, .challenge.realm = "http://t/x"
 #define VALID_TOKEN    .token = PROBE_WEB_TOKEN_VALID
 #define EXPIRING_TOKEN .token = PROBE_WEB_TOKEN_EXPIRING
 
@@ -355,7 +355,7 @@ static const struct verdict_case registry_cases[] = {
      SUCCESS, NONE, "401 in 3 ms, asks for neither Basic nor Bearer: nothing was read", 0, 0, 0,
      true},
     {"a realm that is none", PING, 0,
-     WITH_CREDENTIALS(.challenge = {PROBE_SCHEME_BEARER, "lab", ""}),
+     WITH_CREDENTIALS(.challenge = {PROBE_AUTH_SCHEME_BEARER, "lab", ""}),
      "HTTP/1.1 401 No\n" API_HEADER, SUCCESS, NONE,
      "401 in 3 ms, but its realm \"lab\" is no http(s) URL: nothing was read", 0, 0, 0, true},
     {"a token", TOKEN, 0, WITH_CREDENTIALS(BY_BEARER, VALID_TOKEN), "HTTP/1.1 200 OK\n", 0, 0, NULL,
@@ -372,8 +372,9 @@ static const struct verdict_case registry_cases[] = {
     {"the token server is gone", TOKEN, PROBE_TRANSFER_REFUSED, WITH_CREDENTIALS(BY_BEARER), "",
      SUCCESS, NONE, "/v2/ is well, the token server cannot be asked: nothing was read", 0, 0, 0,
      true},
-    {"the token server is not trusted", TOKEN, PROBE_TRANSFER_TLS, WITH_CREDENTIALS(BY_BEARER), "",
-     SUCCESS, NONE, "/v2/ is well, the token server: no trust: nothing was read", 0, 0, 0, true},
+    {"the token server is not trusted", TOKEN, PROBE_TRANSFER_TLS_ERROR,
+     WITH_CREDENTIALS(BY_BEARER), "", SUCCESS, NONE,
+     "/v2/ is well, the token server: no trust: nothing was read", 0, 0, 0, true},
     {"whom to trust cannot be read", TOKEN, PROBE_TRANSFER_LOCAL_ERROR, WITH_CREDENTIALS(BY_BEARER),
      "", SUCCESS, NONE, "/v2/ is well, the token server: x does not exist: nothing was read", 0, 0,
      0, true},
@@ -488,7 +489,7 @@ static const struct verdict_case harbor_cases[] = {
     {"200, and ill",
      PING,
      0,
-     {.body = PROBE_WEB_BODY_OTHER_VALUE, .found_value = "redis"},
+     {.body = PROBE_WEB_BODY_JSON_VALUE_MISMATCH, .found_json_value = "redis"},
      "HTTP/1.1 200 OK\n",
      FAILURE,
      CONTENT,
@@ -500,7 +501,7 @@ static const struct verdict_case harbor_cases[] = {
     {"without one that is wanted",
      PING,
      0,
-     {.body = PROBE_WEB_BODY_NO_MEMBER, .found_value = "trivy"},
+     {.body = PROBE_WEB_BODY_JSON_MEMBER_MISSING, .found_json_value = "trivy"},
      "HTTP/1.1 200 OK\n",
      FAILURE,
      CONTENT,
@@ -512,7 +513,7 @@ static const struct verdict_case harbor_cases[] = {
     {"something else",
      PING,
      0,
-     {.body = PROBE_WEB_BODY_NO_JSON},
+     {.body = PROBE_WEB_BODY_INVALID_JSON},
      "HTTP/1.1 200 OK\nServer: nginx\n",
      FAILURE,
      CONTENT,
@@ -588,7 +589,7 @@ static const struct verdict_case http_cases[] = {
     {"another body",
      PING,
      0,
-     {.body = PROBE_WEB_BODY_DIFFERS},
+     {.body = PROBE_WEB_BODY_PATTERN_MISMATCH},
      "HTTP/1.1 200 No\nX-Role: primary\n",
      FAILURE,
      CONTENT,
@@ -600,7 +601,7 @@ static const struct verdict_case http_cases[] = {
     {"another value in it",
      PING,
      0,
-     {.body = PROBE_WEB_BODY_OTHER_VALUE, .found_value = "down"},
+     {.body = PROBE_WEB_BODY_JSON_VALUE_MISMATCH, .found_json_value = "down"},
      "HTTP/1.1 200 No\nX-Role: primary\n",
      FAILURE,
      CONTENT,
@@ -643,15 +644,15 @@ static void check_case(const struct verdict_case *row, const struct probe_params
 {
     struct probe_reply reply;
     struct probe_verdict got;
-    const struct probe_facts facts = {
+    const struct probe_observation facts = {
         .params = params,
         .step = row->step,
         .transfer = row->transfer,
-        .stage = PROBE_STAGE_RESPONSE,
+        .stage = PROBE_STAGE_AWAIT_RESPONSE,
         .elapsed_ns = 3 * NS_PER_MS,
-        .stall_ns = -1,
+        .timer_delay_ns = -1,
         .detail = row->transfer == PROBE_TRANSFER_LOCAL_ERROR ? "x does not exist"
-                  : row->transfer == PROBE_TRANSFER_TLS       ? "no trust"
+                  : row->transfer == PROBE_TRANSFER_TLS_ERROR ? "no trust"
                                                               : "",
         .reply = &reply,
         .web = &row->web,
@@ -730,23 +731,25 @@ static void test_classifies_registry_faults(void **unused)
     static const struct {
         const char *description;
         unsigned step;
-        enum probe_transfer transfer;
+        enum probe_transfer_result transfer;
         const char *wire;
-        enum probe_fault fault;
+        enum probe_failure_origin fault;
         const char *cause;
     } faults[] = {
-        {"refused", PING, PROBE_TRANSFER_REFUSED, "", PROBE_FAULT_SERVER, "connection refused"},
-        {"frozen", PING, PROBE_TRANSFER_TIMEOUT, "", PROBE_FAULT_SERVER,
+        {"refused", PING, PROBE_TRANSFER_REFUSED, "", PROBE_ORIGIN_REGISTRY_SERVER,
+         "connection refused"},
+        {"frozen", PING, PROBE_TRANSFER_TIMEOUT, "", PROBE_ORIGIN_REGISTRY_SERVER,
          "connected, but no answer in 1 s"},
-        {"a proxy without it", PING, 0, "HTTP/1.1 502 No\n", PROBE_FAULT_SERVER, "502 in 3 ms"},
+        {"a proxy without it", PING, 0, "HTTP/1.1 502 No\n", PROBE_ORIGIN_REGISTRY_SERVER,
+         "502 in 3 ms"},
         {"its own health checks", PING, 0,
-         "HTTP/1.1 503 No\n\n{\"errors\":[{\"code\":\"UNAVAILABLE\"}]}", PROBE_FAULT_READ_FAILS,
+         "HTTP/1.1 503 No\n\n{\"errors\":[{\"code\":\"UNAVAILABLE\"}]}", PROBE_ORIGIN_STORAGE_ERROR,
          "503 in 3 ms, UNAVAILABLE"},
         {"a read", READ, 0, "HTTP/1.1 500 No\n\n{\"errors\":[{\"code\":\"UNKNOWN\"}]}",
-         PROBE_FAULT_READ_FAILS, "500 in 3 ms, UNKNOWN"},
-        {"a read that hangs", READ, PROBE_TRANSFER_TIMEOUT, "", PROBE_FAULT_READ_HANGS,
+         PROBE_ORIGIN_STORAGE_ERROR, "500 in 3 ms, UNKNOWN"},
+        {"a read that hangs", READ, PROBE_TRANSFER_TIMEOUT, "", PROBE_ORIGIN_STORAGE_TIMEOUT,
          "the read hangs: connected, but no answer in 1 s"},
-        {"it ends meanwhile", READ, PROBE_TRANSFER_REFUSED, "", PROBE_FAULT_SERVER,
+        {"it ends meanwhile", READ, PROBE_TRANSFER_REFUSED, "", PROBE_ORIGIN_REGISTRY_SERVER,
          "connection refused"},
     };
     const struct probe_params params = {
@@ -756,19 +759,19 @@ static void test_classifies_registry_faults(void **unused)
     for (size_t i = 0; i < ARRAY_SIZE(faults); i++) {
         struct probe_reply reply;
         struct probe_verdict got;
-        const struct probe_facts facts = {.params = &params,
-                                          .step = faults[i].step,
-                                          .transfer = faults[i].transfer,
-                                          .stage = PROBE_STAGE_RESPONSE,
-                                          .elapsed_ns = 3 * NS_PER_MS,
-                                          .detail = "",
-                                          .reply = &reply};
+        const struct probe_observation facts = {.params = &params,
+                                                .step = faults[i].step,
+                                                .transfer = faults[i].transfer,
+                                                .stage = PROBE_STAGE_AWAIT_RESPONSE,
+                                                .elapsed_ns = 3 * NS_PER_MS,
+                                                .detail = "",
+                                                .reply = &reply};
 
         feed_response(&reply, &params, faults[i].wire);
         assert_true(probe_verdict_evaluate(&facts, &got));
-        if (got.outcome != FAILURE || got.fault != faults[i].fault ||
-            strcmp(got.text + got.cause_offset, faults[i].cause) != 0)
-            fail_msg("%s: %d, %s", faults[i].description, (int)got.fault, got.text);
+        if (got.outcome != FAILURE || got.failure_origin != faults[i].fault ||
+            strcmp(got.text + got.cause_text_offset, faults[i].cause) != 0)
+            fail_msg("%s: %d, %s", faults[i].description, (int)got.failure_origin, got.text);
     }
 }
 
@@ -800,7 +803,7 @@ static void test_registry_auth_verdicts(void **unused)
 
     (void)unused;
     CHECK_CASES(registry_cases, &params);
-    memcpy(params.read, "a@sha256:00", sizeof("a@sha256:00"));
+    memcpy(params.read_reference, "a@sha256:00", sizeof("a@sha256:00"));
     memcpy(params.debug_url, "http://h:1", sizeof("http://h:1"));
     CHECK_CASES(blob_cases, &params);
 }
@@ -808,10 +811,11 @@ static void test_registry_auth_verdicts(void **unused)
 static void test_harbor_and_http_content_verdicts(void **unused)
 {
     const struct probe_params harbor = {.type = PROBE_TYPE_HARBOR};
-    const struct probe_params page = {.type = PROBE_TYPE_HTTP,
-                                      .status_count = 2,
-                                      .status = {{200, 299}, {401, 401}},
-                                      .expected = {.header = "X-Role: primary", .json = "/status"}};
+    const struct probe_params page = {
+        .type = PROBE_TYPE_HTTP,
+        .status_range_count = 2,
+        .status_ranges = {{200, 299}, {401, 401}},
+        .expected = {.header = "X-Role: primary", .json_pointer = "/status"}};
 
     (void)unused;
     CHECK_CASES(harbor_cases, &harbor);

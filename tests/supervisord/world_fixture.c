@@ -18,9 +18,9 @@
 #define DIGEST                "3f2a9c0de1b24f6788990a1b2c3d4e5f60718293a4b5c6d7e8f9010203040506"
 
 REPLACE(probe_set_count);
-REPLACE(probe_set_state);
+REPLACE(probe_set_get_state);
 REPLACE(probe_set_find);
-REPLACE(probe_set_lateness);
+REPLACE(probe_set_get_start_delays);
 REPLACE(settings_dump);
 
 size_t __wrap_probe_set_count(const struct probe_set *set)
@@ -28,7 +28,8 @@ size_t __wrap_probe_set_count(const struct probe_set *set)
     return set->count;
 }
 
-const struct probe_state *__wrap_probe_set_state(const struct probe_set *set, size_t probe_index)
+const struct probe_state *__wrap_probe_set_get_state(const struct probe_set *set,
+                                                     size_t probe_index)
 {
     return &set->states[probe_index];
 }
@@ -42,7 +43,7 @@ const struct probe_state *__wrap_probe_set_find(const struct probe_set *set, con
     return NULL;
 }
 
-const struct histogram *__wrap_probe_set_lateness(const struct probe_set *set)
+const struct histogram *__wrap_probe_set_get_start_delays(const struct probe_set *set)
 {
     return &set->lateness;
 }
@@ -165,7 +166,8 @@ static void init_routers(struct world_fixture *fixture)
 }
 
 static struct probe_state *init_probe(struct world_fixture *fixture, const char *name,
-                                      enum probe_type type, enum probe_scope scope, const char *url)
+                                      enum probe_type type, enum probe_failure_scope scope,
+                                      const char *url)
 {
     struct probe_state *probe = &fixture->probes.states[fixture->probes.count++];
 
@@ -179,8 +181,8 @@ static struct probe_state *init_probe(struct world_fixture *fixture, const char 
     probe->params.fall = 3;
     probe->health = PROBE_UP;
     probe->outcome = PROBE_OUTCOME_SUCCESS;
-    probe->applicable = true;
-    probe->streak = 899;
+    probe->is_applicable = true;
+    probe->consecutive_count = 899;
     probe->health_changed_at = AGO(899);
     probe->started_at = AGO(0.4);
     probe->ended_at = AGO(0.398);
@@ -188,8 +190,8 @@ static struct probe_state *init_probe(struct world_fixture *fixture, const char 
     probe->duration_ns = 2 * NS_PER_MS;
     probe->attempts = 900;
     SET_TEXT(probe->text, "200 in 2 ms");
-    histogram_add(&probe->durations, 2 * NS_PER_MS);
-    memset(probe->history, PROBE_OUTCOME_SUCCESS, sizeof(probe->history));
+    histogram_add(&probe->duration_histogram, 2 * NS_PER_MS);
+    memset(probe->outcome_history, PROBE_OUTCOME_SUCCESS, sizeof(probe->outcome_history));
     probe->history_count = PROBE_HISTORY_LENGTH;
     return probe;
 }
@@ -201,27 +203,27 @@ static void init_probes(struct world_fixture *fixture)
 
     init_probe(fixture, "minio-here", PROBE_TYPE_MINIO, PROBE_SCOPE_LOCAL, minio);
     probe = init_probe(fixture, "minio-write", PROBE_TYPE_MINIO, PROBE_SCOPE_SHARED, minio);
-    probe->params.check = PROBE_CHECK_CLUSTER;
+    probe->params.minio_check = PROBE_MINIO_CHECK_CLUSTER;
     probe->health = PROBE_DOWN;
     probe->outcome = PROBE_OUTCOME_FAILURE;
-    probe->reason = PROBE_REASON_STATUS;
-    probe->failures[PROBE_REASON_STATUS] = 4;
+    probe->reason = PROBE_REASON_BAD_STATUS;
+    probe->failures[PROBE_REASON_BAD_STATUS] = 4;
     probe->failures[PROBE_REASON_TIMEOUT] = 1;
     probe->failure_started_at = AGO(75);
     probe->health_changed_at = AGO(60);
     probe->write_quorum = 9;
-    probe->writable = PROBE_ABILITY_NO;
-    memset(probe->history + 20, PROBE_OUTCOME_FAILURE, 4);
-    probe->history[24] = PROBE_OUTCOME_UNKNOWN;
+    probe->writable = PROBE_ACCESS_FAILS;
+    memset(probe->outcome_history + 20, PROBE_OUTCOME_FAILURE, 4);
+    probe->outcome_history[24] = PROBE_OUTCOME_UNKNOWN;
     probe->history_next = 25;
     SET_TEXT(probe->text, "503 in 2 ms");
     probe = init_probe(fixture, "minio-read", PROBE_TYPE_MINIO, PROBE_SCOPE_SHARED, minio);
-    probe->params.check = PROBE_CHECK_CLUSTER_READ;
+    probe->params.minio_check = PROBE_MINIO_CHECK_CLUSTER_READ;
     probe->read_quorum = 8;
     probe = init_probe(fixture, "registry-read", PROBE_TYPE_REGISTRY, PROBE_SCOPE_LOCAL,
                        "http://127.0.0.1:5000");
-    SET_TEXT(probe->params.read, "library/any:latest");
-    SET_TEXT(probe->params.depends, "minio-read");
+    SET_TEXT(probe->params.read_reference, "library/any:latest");
+    SET_TEXT(probe->params.storage_probe_name, "minio-read");
     SET_TEXT(probe->text, "404 MANIFEST_UNKNOWN in 2 ms");
     histogram_add(&fixture->probes.lateness, 90 * NS_PER_US);
     fixture->world.probes = &fixture->probes;

@@ -19,7 +19,7 @@ struct show_baseline {
 };
 
 FIELD_DEFINE_NAMES(drop_name, vrrp_message_drop_name, vrrp_drop)
-FIELD_DEFINE_NAMES(reason_name, probe_verdict_reason_name, probe_reason)
+FIELD_DEFINE_NAMES(reason_name, probe_verdict_reason_name, probe_failure_reason)
 FIELD_DEFINE_NAMES(cause_name, registry_message_cause_name, registry_cause)
 FIELD_DEFINE_NAMES(frame_drop_name, vrrp_message_frame_drop_name, vrrp_frame_drop)
 

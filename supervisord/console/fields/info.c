@@ -20,7 +20,7 @@ FIELD_DEFINE_CONTAINER(self_of, world,
                            : &object->settings->nodes[object->settings->self])
 FIELD_DEFINE_CONTAINER(requests_of, world, object->request_counters)
 FIELD_DEFINE_CONTAINER(lateness_of, world,
-                       object->probes ? probe_set_lateness(object->probes) : NULL)
+                       object->probes ? probe_set_get_start_delays(object->probes) : NULL)
 FIELD_DEFINE_CONTAINER(context_of, world, ctx)
 FIELD_DEFINE_TEXT(write_version, world, REGHA_VERSION)
 FIELD_DEFINE_TEXT(write_role, world, world_role_name(object))

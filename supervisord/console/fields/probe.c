@@ -9,7 +9,7 @@ static void visit_probes(struct field_walk *walk)
     const struct probe_set *probes = walk->ctx.world->probes;
 
     for (size_t i = 0; probes && i < probe_set_count(probes); i++) {
-        const struct probe_state *probe = probe_set_state(probes, i);
+        const struct probe_state *probe = probe_set_get_state(probes, i);
 
         if (!walk->ctx.name_filter || strcmp(walk->ctx.name_filter, probe->params.name) == 0)
             field_visit(walk, probe, i);
@@ -30,13 +30,13 @@ static void label_probe(const struct field_context *ctx, struct metric_labels *l
     label_name(ctx, labels);
     metric_add_label(labels, "type", probe_params_type_name((enum probe_type)probe->params.type));
     metric_add_label(labels, "scope",
-                     probe_params_scope_name((enum probe_scope)probe->params.scope));
+                     probe_params_scope_name((enum probe_failure_scope)probe->params.scope));
 }
 
 FIELD_DEFINE_NAMES(type_name, probe_params_type_name, probe_type)
-FIELD_DEFINE_NAMES(scope_name, probe_params_scope_name, probe_scope)
+FIELD_DEFINE_NAMES(scope_name, probe_params_scope_name, probe_failure_scope)
 FIELD_DEFINE_NAMES(health_name, probe_health_name, probe_health)
-FIELD_DEFINE_NAMES(reason_name, probe_verdict_reason_name, probe_reason)
+FIELD_DEFINE_NAMES(reason_name, probe_verdict_reason_name, probe_failure_reason)
 
 FIELD_DEFINE_TEXT(write_health, probe_state, world_ready_health_name(ctx->world, object))
 FIELD_DEFINE_NUMBER(has_verdict, probe_state,
@@ -54,7 +54,7 @@ static void write_history(const struct field_context *ctx, FILE *out)
     for (unsigned i = 0; i < probe->history_count; i++) {
         const unsigned slot = probe->history_next + PROBE_HISTORY_LENGTH - probe->history_count + i;
 
-        fputc(outcome_marks[probe->history[slot % PROBE_HISTORY_LENGTH]], out);
+        fputc(outcome_marks[probe->outcome_history[slot % PROBE_HISTORY_LENGTH]], out);
     }
 }
 
@@ -66,7 +66,7 @@ static void write_read_target(const struct field_context *ctx, FILE *out)
     if (params->type == PROBE_TYPE_S3)
         fprintf(out, "%s/%s", params->bucket.name, params->bucket.read_key);
     else
-        fputs(params->read, out);
+        fputs(params->read_reference, out);
 }
 
 static void write_write_target(const struct field_context *ctx, FILE *out)
@@ -85,15 +85,15 @@ static void write_expectations(const struct field_context *ctx, FILE *out)
     const struct probe_params *params = &probe->params;
     const struct probe_expectation *expected = &params->expected;
 
-    for (size_t i = 0; i < params->status_count; i++)
-        fprintf(out, i > 0 ? " or %u-%u" : "status %u-%u", params->status[i].min,
-                params->status[i].max);
+    for (size_t i = 0; i < params->status_range_count; i++)
+        fprintf(out, i > 0 ? " or %u-%u" : "status %u-%u", params->status_ranges[i].min,
+                params->status_ranges[i].max);
     if (expected->header[0] != '\0')
         fprintf(out, ", header %s", expected->header);
-    if (expected->body[0] != '\0')
-        fprintf(out, ", body %s", expected->body);
-    if (expected->json[0] != '\0')
-        fprintf(out, ", json %s %s", expected->json, expected->json_value);
+    if (expected->body_pattern[0] != '\0')
+        fprintf(out, ", body %s", expected->body_pattern);
+    if (expected->json_pointer[0] != '\0')
+        fprintf(out, ", json %s %s", expected->json_pointer, expected->json_value);
     for (size_t i = 0; i < params->components_bytes; i += strlen(params->components + i) + 1)
         fprintf(out, "%s%s", i > 0 ? " " : "components ", params->components + i);
 }
@@ -115,9 +115,9 @@ static void write_required_by(const struct field_context *ctx, FILE *out)
     }
 }
 
-static int64_t ability_flag(enum probe_ability value)
+static int64_t ability_flag(enum probe_storage_access value)
 {
-    return value == PROBE_ABILITY_UNKNOWN ? FIELD_NONE : value == PROBE_ABILITY_YES;
+    return value == PROBE_ACCESS_UNKNOWN ? FIELD_NONE : value == PROBE_ACCESS_WORKS;
 }
 
 FIELD_DEFINE_NUMBER(is_readable, probe_state, ability_flag(object->readable))
@@ -135,7 +135,7 @@ static int64_t storage_flag(const struct field_context *ctx, enum probe_minio_ch
 
     if (probe->params.type == PROBE_TYPE_S3 || probe->params.file.require_space)
         return observed_flag;
-    return probe->params.type == PROBE_TYPE_MINIO && probe->params.check == check &&
+    return probe->params.type == PROBE_TYPE_MINIO && probe->params.minio_check == check &&
                    has_verdict(ctx)
                ? is_up(ctx)
                : FIELD_NONE;
@@ -143,12 +143,12 @@ static int64_t storage_flag(const struct field_context *ctx, enum probe_minio_ch
 
 static int64_t is_storage_readable(const struct field_context *ctx)
 {
-    return storage_flag(ctx, PROBE_CHECK_CLUSTER_READ, is_readable(ctx));
+    return storage_flag(ctx, PROBE_MINIO_CHECK_CLUSTER_READ, is_readable(ctx));
 }
 
 static int64_t is_storage_writable(const struct field_context *ctx)
 {
-    return storage_flag(ctx, PROBE_CHECK_CLUSTER, is_writable(ctx));
+    return storage_flag(ctx, PROBE_MINIO_CHECK_CLUSTER, is_writable(ctx));
 }
 
 #define VALUE(kind, member) FIELD_VALUE(kind, probe_state, member)
@@ -181,13 +181,13 @@ static const struct field fields[] = {
      .help = "Object that the probe writes."},
     {"wants", NULL, "wants", FIELD_WRITE(TEXT, write_expectations),
      .help = "Conditions for the answer beyond those of the type."},
-    {"credentials", NULL, "credentials", VALUE(TEXT, params.credentials),
+    {"credentials", NULL, "credentials", VALUE(TEXT, params.credential_name),
      .help = "Name of the credentials that the probe uses."},
     {"server_name", NULL, "TLS name", VALUE(TEXT, params.server_name),
      .help = "Server name for TLS, if it differs from the host of the URL."},
     {"cert_file", NULL, "certificate", VALUE(TEXT, params.cert_file),
      .help = "File of the client certificate for TLS."},
-    {"depends", NULL, "depends on", VALUE(TEXT, params.depends),
+    {"depends", NULL, "depends on", VALUE(TEXT, params.storage_probe_name),
      .help = "Probe of the storage that this service reads from."},
     {"required_by", NULL, "required by", FIELD_WRITE(LIST, write_required_by),
      .help = "Virtual routers that require this probe."},
@@ -199,7 +199,7 @@ static const struct field fields[] = {
      .help = "Successful attempts in a row after which the probe is up."},
     {"fall", NULL, "fall", VALUE(NUMBER, params.fall),
      .help = "Failed attempts in a row after which the probe is down."},
-    {"streak", NULL, "equal in a row", VALUE(NUMBER, streak),
+    {"streak", NULL, "equal in a row", VALUE(NUMBER, consecutive_count),
      .help = "Attempts in a row with the same result, up to now."},
     {"attempts", NULL, "attempts", VALUE(NUMBER, attempts),
      .help = "Attempts since reghad started the probe."},
@@ -208,12 +208,15 @@ static const struct field fields[] = {
                   PROBE_REASON_COUNT),
      FIELD_COUNTER("regha_probe_failures_total", "reason"),
      .help = "Attempts that failed or had no clear result, by reason."},
-    {"duration_p50_seconds", "P50", "half took at most", FIELD_QUANTILE(probe_state, durations, 50),
+    {"duration_p50_seconds", "P50", "half took at most",
+     FIELD_QUANTILE(probe_state, duration_histogram, 50),
      FIELD_HISTOGRAM("regha_probe_duration_seconds"),
      .help = "Duration of attempts; half of them took at most this long."},
-    {"duration_p95_seconds", "P95", "95 % took at most", FIELD_QUANTILE(probe_state, durations, 95),
+    {"duration_p95_seconds", "P95", "95 % took at most",
+     FIELD_QUANTILE(probe_state, duration_histogram, 95),
      .help = "Duration that 95 of 100 attempts did not exceed."},
-    {"duration_p99_seconds", "P99", "99 % took at most", FIELD_QUANTILE(probe_state, durations, 99),
+    {"duration_p99_seconds", "P99", "99 % took at most",
+     FIELD_QUANTILE(probe_state, duration_histogram, 99),
      .help = "Duration that 99 of 100 attempts did not exceed."},
     {"history", "HISTORY", "history", FIELD_WRITE(TEXT, write_history),
      .help = "Last attempts, the newest at the right: + passed, ! failed, ? unclear."},

@@ -98,7 +98,7 @@ static void add_registry_timers(struct field_walk *walk, const struct world_regi
 static void add_probe_timers(struct field_walk *walk, const struct probe_set *probes)
 {
     for (size_t i = 0; probes && i < probe_set_count(probes); i++) {
-        const struct probe_params *params = &probe_set_state(probes, i)->params;
+        const struct probe_params *params = &probe_set_get_state(probes, i)->params;
 
         add_row(walk, "judged-down", params->name,
                 probe_schedule_worst_case_ns(params, params->fall),

@@ -44,10 +44,11 @@ static bool is_non_minio_storage(struct health_report *report,
 {
     const struct probe_set *probes = report->world->probes;
 
-    if (minio_probe->params.type != PROBE_TYPE_MINIO || minio_probe->reason != PROBE_REASON_CONTENT)
+    if (minio_probe->params.type != PROBE_TYPE_MINIO ||
+        minio_probe->reason != PROBE_REASON_BAD_CONTENT)
         return false;
     for (size_t i = 0; i < probe_set_count(probes); i++) {
-        const struct probe_state *state = probe_set_state(probes, i);
+        const struct probe_state *state = probe_set_get_state(probes, i);
 
         if (state->params.type == PROBE_TYPE_S3 && state->health == PROBE_UP)
             return true;
@@ -59,9 +60,9 @@ static bool is_non_minio_storage(struct health_report *report,
 static bool is_unreadable(struct health_report *report, const struct probe_state *probe)
 {
     const bool read_failed = probe->params.type == PROBE_TYPE_S3 || probe->params.file.require_space
-                                 ? probe->readable != PROBE_ABILITY_YES
+                                 ? probe->readable != PROBE_ACCESS_WORKS
                                  : probe->params.type == PROBE_TYPE_MINIO &&
-                                       probe->params.check == PROBE_CHECK_CLUSTER_READ;
+                                       probe->params.minio_check == PROBE_MINIO_CHECK_CLUSTER_READ;
 
     return read_failed && probe->params.scope == PROBE_SCOPE_SHARED &&
            fails_everywhere(report, probe->params.name);
@@ -84,21 +85,21 @@ static void check_probe(struct health_report *report, const struct probe_state *
             "no node that is heard can read the storage %s, so no image can be pulled: %s: %s",
             health_report_format_since(probe->health_changed_at.ns, report->now, duration_text),
             probe->params.name, probe->text);
-    else if (probe->health == PROBE_DOWN && probe->writable == PROBE_ABILITY_NO &&
-             probe->readable == PROBE_ABILITY_YES)
+    else if (probe->health == PROBE_DOWN && probe->writable == PROBE_ACCESS_FAILS &&
+             probe->readable == PROBE_ACCESS_WORKS)
         health_report_add(
             report, HEALTH_DEGRADED, hint,
             "pushes fail: %s; probe %s can read the storage, and not write to it %s",
-            probe->text + probe->cause_offset, probe->params.name,
+            probe->text + probe->cause_text_offset, probe->params.name,
             health_report_format_since(probe->health_changed_at.ns, report->now, duration_text));
     else if (probe->health == PROBE_DOWN)
         health_report_add(
             report, HEALTH_DEGRADED, hint, "probe %s (%s, %s) is down %s: %s", probe->params.name,
             probe_params_type_name((enum probe_type)probe->params.type),
-            probe_params_scope_name((enum probe_scope)probe->params.scope),
+            probe_params_scope_name((enum probe_failure_scope)probe->params.scope),
             health_report_format_since(probe->health_changed_at.ns, report->now, duration_text),
             probe->text);
-    else if (probe->blocker != PROBE_BLOCKER_NONE)
+    else if (probe->pull_error != PROBE_PULL_ERROR_NONE)
         health_report_add(report, HEALTH_DEGRADED, hint, "pulls may fail: probe %s: %s",
                           probe->params.name, probe->text);
     else if (probe->health == PROBE_UNKNOWN && probe->attempts > 0 &&
@@ -120,7 +121,7 @@ void health_registry_report_probes(struct health_report *report)
     const struct probe_set *probes = report->world->probes;
 
     for (size_t i = 0; probes && i < probe_set_count(probes); i++)
-        check_probe(report, probe_set_state(probes, i));
+        check_probe(report, probe_set_get_state(probes, i));
 }
 
 /* A registry that is still STARTING counts as running once a probe finds it serving. */
@@ -150,9 +151,9 @@ static bool is_still_starting(const struct world_registry *registry, struct mono
 static bool are_reads_failing(const struct probe_state *ready_probe)
 {
     return ready_probe && ready_probe->outcome == PROBE_OUTCOME_FAILURE &&
-           (ready_probe->fault == PROBE_FAULT_READ_FAILS ||
-            ready_probe->fault == PROBE_FAULT_READ_HANGS) &&
-           (ready_probe->health != PROBE_UP || ready_probe->streak > 1);
+           (ready_probe->failure_origin == PROBE_ORIGIN_STORAGE_ERROR ||
+            ready_probe->failure_origin == PROBE_ORIGIN_STORAGE_TIMEOUT) &&
+           (ready_probe->health != PROBE_UP || ready_probe->consecutive_count > 1);
 }
 
 /*
@@ -163,14 +164,14 @@ static const char *read_failure_cause(const struct health_report *report,
                                       const struct probe_state *ready_probe)
 {
     const struct probe_state *storage_probe =
-        ready_probe->params.depends[0]
-            ? probe_set_find(report->world->probes, ready_probe->params.depends)
+        ready_probe->params.storage_probe_name[0]
+            ? probe_set_find(report->world->probes, ready_probe->params.storage_probe_name)
             : NULL;
     const struct probe_state *source =
         storage_probe && storage_probe->outcome == PROBE_OUTCOME_FAILURE ? storage_probe
                                                                          : ready_probe;
 
-    return source->text + source->cause_offset;
+    return source->text + source->cause_text_offset;
 }
 
 static void check_gc(struct health_report *report, const struct world_registry *registry)
@@ -313,7 +314,7 @@ static bool check_pull_blocker(struct health_report *report, const struct world_
 {
     const bool is_down = reachability == WORLD_CLIENTS_NOT_SERVED;
     const char *cause =
-        own_probe && own_probe->blocker != PROBE_BLOCKER_NONE ? own_probe->text : NULL;
+        own_probe && own_probe->pull_error != PROBE_PULL_ERROR_NONE ? own_probe->text : NULL;
     const struct world_node *blocked_node =
         cause ? NULL : world_clients_find_blocked(report->world, registry, report->now, &cause);
     char hint[128];

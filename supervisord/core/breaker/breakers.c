@@ -191,7 +191,7 @@ static unsigned read_quorum(struct breakers *breakers)
     unsigned highest_quorum = 0;
 
     for (size_t i = 0; i < probe_set_count(probes); i++) {
-        const int quorum = probe_set_state(probes, i)->read_quorum;
+        const int quorum = probe_set_get_state(probes, i)->read_quorum;
         if (quorum > 0 && (unsigned)quorum > highest_quorum)
             highest_quorum = (unsigned)quorum;
     }

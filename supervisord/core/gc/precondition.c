@@ -62,14 +62,14 @@ static int check_nodes(const struct world *world, struct err *err)
 static int check_storage(const struct world *world, struct err *err)
 {
     for (size_t i = 0; i < probe_set_count(world->probes); i++) {
-        const struct probe_state *probe = probe_set_state(world->probes, i);
+        const struct probe_state *probe = probe_set_get_state(world->probes, i);
         /*
          * A storage that only refuses writes may be full. That must not block garbage collection,
          * which frees space.
          */
         const bool may_be_full =
             probe->params.type == PROBE_TYPE_FILE ||
-            (probe->params.type == PROBE_TYPE_S3 && probe->readable == PROBE_ABILITY_YES);
+            (probe->params.type == PROBE_TYPE_S3 && probe->readable == PROBE_ACCESS_WORKS);
 
         if (probe->healing_drives > 0)
             return err_set(err, EAGAIN, "the storage is healing, says probe %s",

@@ -69,7 +69,7 @@ static int open_probes(struct core *core, struct world_router *router, struct er
     int r =
         count == 0 ? 0 : probe_set_new(core->loop, handle_result, core, &router->test_reads, err);
     if (r == 0 && count > 0)
-        r = probe_set_apply(router->test_reads, params, count, err);
+        r = probe_set_apply_params(router->test_reads, params, count, err);
     free(params);
     return r;
 }
@@ -101,7 +101,7 @@ enum handover_read_result vip_probe_result(const struct world_router *router, co
     if (!router->test_reads)
         return HANDOVER_READ_NONE;
     for (size_t i = 0; i < probe_set_count(router->test_reads); i++) {
-        const struct probe_state *state = probe_set_state(router->test_reads, i);
+        const struct probe_state *state = probe_set_get_state(router->test_reads, i);
 
         *ret_text = state->text;
         is_pending |= state->attempts == 0;

@@ -160,7 +160,7 @@ static void use_peer_results(const struct core *core, const struct probe_state *
 {
     struct role_shared_probe shared_probe = {.failure_started = state->failure_started_at};
 
-    add_peer_successes(&shared_probe, &core->world, state->params.depends, now);
+    add_peer_successes(&shared_probe, &core->world, state->params.storage_probe_name, now);
     backend->health = shared_probe.contradicted_since.ns != 0 ? PROBE_UP : PROBE_UNKNOWN;
     backend->changed_at = backend->success_started = shared_probe.contradicted_since;
 }
@@ -171,7 +171,9 @@ static bool is_storage_in_doubt(const struct core *core, const struct probe_stat
 {
     const struct probe_params *params = &state->params;
     const struct probe_state *backend =
-        params->depends[0] != '\0' ? probe_set_find(core->world.probes, params->depends) : NULL;
+        params->storage_probe_name[0] != '\0'
+            ? probe_set_find(core->world.probes, params->storage_probe_name)
+            : NULL;
 
     if (!backend)
         return false;
@@ -209,11 +211,11 @@ static void gather_requirements(const struct core *core, const struct world_rout
             .health = state->health,
             .scope = state->params.scope,
             .is_storage = probe_params_is_storage_probe(&state->params),
-            .reads_storage = state->params.depends[0] != '\0',
+            .reads_storage = state->params.storage_probe_name[0] != '\0',
             .is_storage_suspected = is_storage_in_doubt(core, state, now),
             .registry_index = find_registry_by_probe(gathered_inputs, name),
             .shared_probe = collect_shared_probe_inputs(core, state, now),
-            .fault = state->fault,
+            .fault = state->failure_origin,
         };
     }
 }
@@ -226,9 +228,9 @@ static unsigned tested_storage_operations(const struct probe_params *params)
         return params->bucket.write_key[0] ? ROLE_STORE_READ | ROLE_STORE_WRITE : ROLE_STORE_READ;
     if (params->type != PROBE_TYPE_MINIO)
         return 0;
-    if (params->check == PROBE_CHECK_CLUSTER)
+    if (params->minio_check == PROBE_MINIO_CHECK_CLUSTER)
         return ROLE_STORE_WRITE;
-    return params->check == PROBE_CHECK_CLUSTER_READ ? ROLE_STORE_READ : 0;
+    return params->minio_check == PROBE_MINIO_CHECK_CLUSTER_READ ? ROLE_STORE_READ : 0;
 }
 
 static void add_storage_probe(struct gathered_inputs *gathered_inputs, const char *name,
@@ -258,7 +260,7 @@ static void gather_storage_probe(const struct core *core, struct gathered_inputs
     struct role_shared_probe shared_probe = collect_shared_probe_inputs(core, state, now);
 
     if (tested_operations != (ROLE_STORE_READ | ROLE_STORE_WRITE) || state->health != PROBE_DOWN ||
-        state->readable == PROBE_ABILITY_UNKNOWN) {
+        state->readable == PROBE_ACCESS_UNKNOWN) {
         add_storage_probe(gathered_inputs, state->params.name, tested_operations, &shared_probe);
         return;
     }
@@ -266,7 +268,7 @@ static void gather_storage_probe(const struct core *core, struct gathered_inputs
                       state->is_storage_full ? 0 : ROLE_STORE_WRITE, &shared_probe);
     shared_probe.health = PROBE_DOWN;
     shared_probe.changed_at = shared_probe.failure_started = state->readable_changed_at;
-    if (state->readable == PROBE_ABILITY_YES) {
+    if (state->readable == PROBE_ACCESS_WORKS) {
         shared_probe.health = PROBE_UP;
         shared_probe.failure_started = (struct monotime){0};
     }
@@ -279,7 +281,7 @@ static void gather_storage_probes(const struct core *core, struct gathered_input
     const struct probe_set *probes = core->world.probes;
 
     for (size_t i = 0; i < probe_set_count(probes); i++) {
-        const struct probe_state *state = probe_set_state(probes, i);
+        const struct probe_state *state = probe_set_get_state(probes, i);
 
         if (state->params.scope == PROBE_SCOPE_SHARED &&
             probe_params_is_storage_probe(&state->params))

@@ -19,9 +19,9 @@ static int find_s3_credentials(void *owner, const char *config, struct s3_config
 
 void store_watch_open(struct core *core)
 {
-    probe_set_key_source(
+    probe_set_use_s3_config_source(
         core->world.probes,
-        (struct probe_key_source){.owner = &core->facts, .find = find_s3_credentials});
+        (struct probe_s3_config_source){.owner = &core->facts, .find = find_s3_credentials});
 }
 
 /*
@@ -38,7 +38,7 @@ void store_watch_probe_now(struct core *core, struct monotime now)
     struct probe_set *probes = core->world.probes;
 
     for (size_t i = 0; i < probe_set_count(probes); i++) {
-        const struct probe_state *state = probe_set_state(probes, i);
+        const struct probe_state *state = probe_set_get_state(probes, i);
         if (has_shared_scope(state))
             probe_set_run_now(probes, state->params.name, now);
     }
@@ -78,10 +78,11 @@ void store_watch_handle_result(struct core *core, const struct probe_state *stat
 {
     if (state->outcome == PROBE_OUTCOME_FAILURE && is_shared_storage_probe(state))
         core->store_failed_at = now;
-    if (state->outcome == PROBE_OUTCOME_UNKNOWN || state->streak != 1 ||
+    if (state->outcome == PROBE_OUTCOME_UNKNOWN || state->consecutive_count != 1 ||
         is_shared_storage_probe(state))
         return;
-    if (probe_params_is_storage_probe(&state->params) || state->params.depends[0] != '\0')
+    if (probe_params_is_storage_probe(&state->params) ||
+        state->params.storage_probe_name[0] != '\0')
         store_watch_probe_now(core, now);
 }
 
@@ -122,10 +123,10 @@ void store_watch_tick(struct core *core, struct monotime now)
     struct probe_set *probes = core->world.probes;
 
     for (size_t i = 0; i < probe_set_count(probes); i++) {
-        const struct probe_state *state = probe_set_state(probes, i);
+        const struct probe_state *state = probe_set_get_state(probes, i);
         const bool result_contradicts_health =
-            (state->health == PROBE_UP && state->streak_outcome == PROBE_OUTCOME_FAILURE) ||
-            (state->health == PROBE_DOWN && state->streak_outcome == PROBE_OUTCOME_SUCCESS);
+            (state->health == PROBE_UP && state->consecutive_outcome == PROBE_OUTCOME_FAILURE) ||
+            (state->health == PROBE_DOWN && state->consecutive_outcome == PROBE_OUTCOME_SUCCESS);
 
         const bool needs_probe = result_contradicts_health ||
                                  store_watch_peer_needs_newer_success(&core->world, state, now);

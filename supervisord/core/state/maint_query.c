@@ -32,7 +32,7 @@ static void handle_result(void *owner, const struct probe_state *state, bool hea
         return;
     if (state->outcome == PROBE_OUTCOME_SUCCESS)
         set_result(query, MAINT_RESULT_ALLOWED, state->params.url, state->text);
-    else if (state->outcome == PROBE_OUTCOME_FAILURE && state->reason == PROBE_REASON_STATUS)
+    else if (state->outcome == PROBE_OUTCOME_FAILURE && state->reason == PROBE_REASON_BAD_STATUS)
         set_result(query,
                    state->healing_drives > 0 ? MAINT_RESULT_HEALING : MAINT_RESULT_QUORUM_NEEDED,
                    state->params.url, state->text);
@@ -146,13 +146,13 @@ void maint_query_start(struct maint_query *query, const struct settings *setting
         return;
     }
     snprintf(params.name, sizeof(params.name), "maintenance");
-    params.check = PROBE_CHECK_MAINTENANCE;
+    params.minio_check = PROBE_MINIO_CHECK_MAINTENANCE;
     params.interval_ns = PROBE_INTERVAL_NS;
     params.timeout_ns = QUERY_TIMEOUT_NS;
     query->result->kind = MAINT_RESULT_PENDING;
     int r = probe_set_new(query->loop, handle_result, query, &query->probes, &err);
     if (r == 0)
-        r = probe_set_apply(query->probes, &params, 1, &err);
+        r = probe_set_apply_params(query->probes, &params, 1, &err);
     if (r < 0)
         set_result(query, MAINT_RESULT_UNKNOWN, "it could not be asked", err.text);
 }

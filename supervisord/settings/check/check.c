@@ -562,8 +562,8 @@ static void check_guard_timeout(struct settings_check *check)
 static bool may_outlast_interval(const struct probe_params *probe)
 {
     return probe->type == PROBE_TYPE_REGISTRY || probe->type == PROBE_TYPE_S3 ||
-           (probe->type == PROBE_TYPE_MINIO && probe->check != PROBE_CHECK_LIVE &&
-            probe->check != PROBE_CHECK_READY);
+           (probe->type == PROBE_TYPE_MINIO && probe->minio_check != PROBE_MINIO_CHECK_LIVE &&
+            probe->minio_check != PROBE_MINIO_CHECK_READY);
 }
 
 /*
@@ -573,14 +573,18 @@ static bool may_outlast_interval(const struct probe_params *probe)
 static void check_depends(struct settings_check *check, const struct probe_params *probe)
 {
     const struct probe_params *dependency =
-        probe->depends[0] ? find_probe_by_name(check->settings, probe->depends) : NULL;
+        probe->storage_probe_name[0]
+            ? find_probe_by_name(check->settings, probe->storage_probe_name)
+            : NULL;
 
-    check_probe_name(check, probe->depends);
+    check_probe_name(check, probe->storage_probe_name);
     if (dependency == probe)
-        settings_check_add_finding(check, SETTINGS_FAULT_DEPENDS_ON_ITSELF, probe->depends, NULL);
-    else if (dependency && dependency < probe && strcmp(dependency->depends, probe->name) == 0)
-        settings_check_add_finding(check, SETTINGS_FAULT_DEPENDENCY_CYCLE, probe->depends,
-                                   dependency->depends);
+        settings_check_add_finding(check, SETTINGS_FAULT_DEPENDS_ON_ITSELF,
+                                   probe->storage_probe_name, NULL);
+    else if (dependency && dependency < probe &&
+             strcmp(dependency->storage_probe_name, probe->name) == 0)
+        settings_check_add_finding(check, SETTINGS_FAULT_DEPENDENCY_CYCLE,
+                                   probe->storage_probe_name, dependency->storage_probe_name);
 }
 
 static void check_probe(struct settings_check *check, size_t probe_index)

@@ -20,14 +20,14 @@ static const struct {
     unsigned types;
     enum settings_fault fault;
 } typed_keys[] = {
-    {FIELD_OFFSET(check), TYPE_BIT(MINIO), SETTINGS_FAULT_ONLY_MINIO},
-    {FIELD_OFFSET(read), TYPE_BIT(REGISTRY), SETTINGS_FAULT_ONLY_REGISTRY},
-    {FIELD_OFFSET(pull), TYPE_BIT(REGISTRY), SETTINGS_FAULT_ONLY_REGISTRY},
+    {FIELD_OFFSET(minio_check), TYPE_BIT(MINIO), SETTINGS_FAULT_ONLY_MINIO},
+    {FIELD_OFFSET(read_reference), TYPE_BIT(REGISTRY), SETTINGS_FAULT_ONLY_REGISTRY},
+    {FIELD_OFFSET(test_pull), TYPE_BIT(REGISTRY), SETTINGS_FAULT_ONLY_REGISTRY},
     {FIELD_OFFSET(debug_url), TYPE_BIT(REGISTRY), SETTINGS_FAULT_ONLY_REGISTRY},
-    {FIELD_OFFSET(status_count), TYPE_BIT(HTTP), SETTINGS_FAULT_ONLY_HTTP},
+    {FIELD_OFFSET(status_range_count), TYPE_BIT(HTTP), SETTINGS_FAULT_ONLY_HTTP},
     {FIELD_OFFSET(expected.header), TYPE_BIT(HTTP), SETTINGS_FAULT_ONLY_HTTP},
-    {FIELD_OFFSET(expected.body), TYPE_BIT(HTTP), SETTINGS_FAULT_ONLY_HTTP},
-    {FIELD_OFFSET(expected.json), TYPE_BIT(HTTP), SETTINGS_FAULT_ONLY_HTTP},
+    {FIELD_OFFSET(expected.body_pattern), TYPE_BIT(HTTP), SETTINGS_FAULT_ONLY_HTTP},
+    {FIELD_OFFSET(expected.json_pointer), TYPE_BIT(HTTP), SETTINGS_FAULT_ONLY_HTTP},
     {FIELD_OFFSET(expected.json_value), TYPE_BIT(HTTP), SETTINGS_FAULT_ONLY_HTTP},
     {FIELD_OFFSET(host), TYPE_BIT(HTTP), SETTINGS_FAULT_ONLY_HTTP},
     {FIELD_OFFSET(method), TYPE_BIT(HTTP) | TYPE_BIT(S3), SETTINGS_FAULT_ONLY_HTTP_S3},
@@ -40,7 +40,7 @@ static const struct {
     {FIELD_OFFSET(arguments), TYPE_BIT(EXEC), SETTINGS_FAULT_ONLY_EXEC},
     {FIELD_OFFSET(file.require_mount), TYPE_BIT(FILE), SETTINGS_FAULT_ONLY_FILE},
     {FIELD_OFFSET(file.require_space), TYPE_BIT(FILE), SETTINGS_FAULT_ONLY_FILE},
-    {FIELD_OFFSET(credentials),
+    {FIELD_OFFSET(credential_name),
      TYPE_BIT(HTTP) | TYPE_BIT(REDIS) | TYPE_BIT(REGISTRY) | TYPE_BIT(S3),
      SETTINGS_FAULT_NO_CREDENTIALS},
     {FIELD_OFFSET(ca_file), TLS_TYPES, SETTINGS_FAULT_NO_TLS},
@@ -64,8 +64,8 @@ enum settings_fault settings_check_probe_key_applies(const struct probe_params *
  */
 static const void *field_at(const struct probe_params *probe, size_t offset)
 {
-    return offset == FIELD_OFFSET(status_count) ? (const void *)probe->status
-                                                : (const char *)probe + offset;
+    return offset == FIELD_OFFSET(status_range_count) ? (const void *)probe->status_ranges
+                                                      : (const char *)probe + offset;
 }
 
 static void check_keys_apply(struct settings_check *check, const struct probe_params *probe)
@@ -128,14 +128,14 @@ static bool is_registry_config(const struct settings *settings, const char *path
 
 static void check_s3(struct settings_check *check, const struct probe_params *probe)
 {
-    const struct probe_bucket *bucket = &probe->bucket;
+    const struct probe_bucket_params *bucket = &probe->bucket;
 
     if (probe->registry_config_path[0] &&
         !is_registry_config(check->settings, probe->registry_config_path))
         settings_check_add_finding(check, SETTINGS_FAULT_NO_CONFIG, probe->registry_config_path,
                                    NULL);
     if (bucket->name[0] == '\0' || bucket->read_key[0] == '\0' ||
-        (probe->credentials[0] == '\0' && probe->registry_config_path[0] == '\0'))
+        (probe->credential_name[0] == '\0' && probe->registry_config_path[0] == '\0'))
         settings_check_add_finding(check, SETTINGS_FAULT_S3_INCOMPLETE, &probe->type, NULL);
     if (!is_object_name(bucket->name, false))
         settings_check_add_finding(check, SETTINGS_FAULT_OBJECT_FORM, bucket->name, NULL);
@@ -182,14 +182,16 @@ static void check_http(struct settings_check *check, const struct probe_params *
 
     if (expected->header[0] && !is_header(expected->header))
         settings_check_add_finding(check, SETTINGS_FAULT_HEADER_FORM, expected->header, NULL);
-    if (expected->json[0] && expected->json[0] != '/')
-        settings_check_add_finding(check, SETTINGS_FAULT_POINTER_FORM, expected->json, NULL);
-    if (expected->json_value[0] && !expected->json[0])
+    if (expected->json_pointer[0] && expected->json_pointer[0] != '/')
+        settings_check_add_finding(check, SETTINGS_FAULT_POINTER_FORM, expected->json_pointer,
+                                   NULL);
+    if (expected->json_value[0] && !expected->json_pointer[0])
         settings_check_add_finding(check, SETTINGS_FAULT_VALUE_WITHOUT_JSON, expected->json_value,
                                    NULL);
     if (!is_visible_ascii(probe->host))
         settings_check_add_finding(check, SETTINGS_FAULT_URL_BYTES, probe->host, NULL);
-    if (probe->method == PROBE_METHOD_HEAD && (expected->body[0] || expected->json[0]))
+    if (probe->method == PROBE_METHOD_HEAD &&
+        (expected->body_pattern[0] || expected->json_pointer[0]))
         settings_check_add_finding(check, SETTINGS_FAULT_HEAD_BODY, &probe->method, NULL);
 }
 
@@ -197,8 +199,8 @@ static void check_registry_probe(struct settings_check *check, const struct prob
 {
     struct url url;
 
-    if (probe->read[0] && !is_reference(probe->read))
-        settings_check_add_finding(check, SETTINGS_FAULT_READ_FORM, probe->read, NULL);
+    if (probe->read_reference[0] && !is_reference(probe->read_reference))
+        settings_check_add_finding(check, SETTINGS_FAULT_READ_FORM, probe->read_reference, NULL);
     if (probe->debug_url[0] &&
         (!is_visible_ascii(probe->debug_url) || url_parse(probe->debug_url, &url) != URL_OK ||
          url.has_path || url.scheme[0] != 'h'))

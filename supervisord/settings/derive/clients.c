@@ -44,7 +44,7 @@ static void record_origins(struct derive *derive, const struct probe_params *pro
         if (derive_is_set(derive, (const char *)readiness_probe + key->offset) &&
             strcmp(key->name, "depends") != 0 && strcmp(key->name, "debug_url") != 0)
             derive_record_origin(derive, probe, key->name, readiness_probe->name);
-    if (probe->pull)
+    if (probe->test_pull)
         derive_record_origin(derive, probe, "pull", "the virtual address");
     if (probe->server_name[0] != '\0')
         derive_record_origin(derive, probe, "server_name", readiness_probe->name);
@@ -79,7 +79,7 @@ static void add_vip_probe(struct derive *derive, struct settings_registry *regis
      */
     if (!readiness_probe->tls_verify)
         memcpy(probe.server_name, readiness_probe->server_name, sizeof(probe.server_name));
-    probe.pull = probe.type == PROBE_TYPE_REGISTRY;
+    probe.test_pull = probe.type == PROBE_TYPE_REGISTRY;
     probe.scope = PROBE_SCOPE_SHARED;
     probe.interval_ns = INTERVAL_NS;
     probe.timeout_ns = readiness_probe->timeout_ns;

@@ -63,6 +63,6 @@ void derive_missing_warn(struct derive *derive)
     for (size_t i = 0; i < settings->probe_count; i++) {
         const struct probe_params *probe = &settings->probes[i];
         if (probe->type == PROBE_TYPE_EXEC && probe_request_validate_url(probe) == NULL)
-            check_program(derive, probe_locator_program(probe), probe->url);
+            check_program(derive, probe_target_url_program(probe), probe->url);
     }
 }

@@ -23,16 +23,16 @@
  */
 static bool is_cluster_check(const struct probe_params *probe)
 {
-    return probe->type == PROBE_TYPE_MINIO && probe->check != PROBE_CHECK_LIVE &&
-           probe->check != PROBE_CHECK_READY;
+    return probe->type == PROBE_TYPE_MINIO && probe->minio_check != PROBE_MINIO_CHECK_LIVE &&
+           probe->minio_check != PROBE_MINIO_CHECK_READY;
 }
 
 static void complete_status(struct derive *derive, struct probe_params *probe)
 {
-    if (derive_is_set(derive, probe->status))
+    if (derive_is_set(derive, probe->status_ranges))
         return;
-    probe->status_count = 1;
-    probe->status[0] = (struct probe_status_range){STATUS_MIN, STATUS_MAX};
+    probe->status_range_count = 1;
+    probe->status_ranges[0] = (struct probe_status_range){STATUS_MIN, STATUS_MAX};
     derive_record_origin(derive, probe, "status", NULL);
 }
 
@@ -84,14 +84,14 @@ static void check_credentials(struct derive *derive, const struct probe_params *
     const struct settings_host *host = derive->host;
     struct err err;
 
-    if (probe->credentials[0] == '\0' || !host->find_credential)
+    if (probe->credential_name[0] == '\0' || !host->find_credential)
         return;
-    const int r = host->find_credential(host->owner, probe->credentials, &err);
+    const int r = host->find_credential(host->owner, probe->credential_name, &err);
     if (r == 0)
         return;
     const bool is_error = r == -EPERM || r == -EINVAL;
     struct diagnostics *list = is_error ? derive->reporter.errors : derive->reporter.warnings;
-    settings_report_field(&derive->reporter, list, probe->credentials, "%s", err.text);
+    settings_report_field(&derive->reporter, list, probe->credential_name, "%s", err.text);
 }
 
 /*
@@ -118,10 +118,10 @@ void derive_probe_keys_complete(struct derive *derive, struct probe_params *prob
     if (!derive_is_set(derive, &probe->type))
         memset(probe->url, 0, sizeof(probe->url));
     /* The default, "live", is 0, so nothing needs to be stored. */
-    if (probe->type == PROBE_TYPE_MINIO && !derive_is_set(derive, &probe->check))
+    if (probe->type == PROBE_TYPE_MINIO && !derive_is_set(derive, &probe->minio_check))
         derive_record_origin(derive, probe, "check", NULL);
-    if (probe->type == PROBE_TYPE_REGISTRY && !derive_is_set(derive, probe->read)) {
-        snprintf(probe->read, sizeof(probe->read), "regha/any:latest");
+    if (probe->type == PROBE_TYPE_REGISTRY && !derive_is_set(derive, probe->read_reference)) {
+        snprintf(probe->read_reference, sizeof(probe->read_reference), "regha/any:latest");
         derive_record_origin(derive, probe, "read", NULL);
     }
     if (probe->type == PROBE_TYPE_HTTP)

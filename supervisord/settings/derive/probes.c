@@ -117,13 +117,13 @@ static struct probe_params *add_registry_probe(const struct context *context,
         derive_record_origin(derive, added_probe, "ca_file", configuration);
     if (added_probe->type == PROBE_TYPE_MINIO)
         derive_record_origin(derive, added_probe, "check", "its name");
-    if (added_probe->credentials[0])
+    if (added_probe->credential_name[0])
         derive_record_origin(derive, added_probe, "credentials", "the registry's credentials");
-    if (added_probe->status_count != 0)
+    if (added_probe->status_range_count != 0)
         derive_record_origin(derive, added_probe, "status", "its url");
     if (added_probe->server_name[0])
         derive_record_origin(derive, added_probe, "server_name", configuration);
-    if (added_probe->depends[0])
+    if (added_probe->storage_probe_name[0])
         derive_record_origin(derive, added_probe, "depends", "the storage behind it");
     return added_probe;
 }
@@ -229,7 +229,7 @@ static void use_registry_ca_file(const struct context *context, struct probe_par
         memcpy(probe->ca_file, path, strlen(path) + 1);
     else
         probe->tls_verify = false;
-    probe->adds_ca = probe->tls_verify;
+    probe->keep_system_cas = probe->tls_verify;
 }
 
 static void add_minio_live_probe(const struct context *context, const struct url *endpoint)
@@ -239,7 +239,7 @@ static void add_minio_live_probe(const struct context *context, const struct url
     struct settings_router *router = NULL;
     const enum locality locality = find_locality(derive, endpoint->host, &router);
     struct probe_params probe = {.type = PROBE_TYPE_MINIO,
-                                 .check = PROBE_CHECK_LIVE,
+                                 .minio_check = PROBE_MINIO_CHECK_LIVE,
                                  .scope = locality == LOCALITY_REMOTE ? PROBE_SCOPE_SHARED
                                                                       : PROBE_SCOPE_LOCAL,
                                  .tls_verify = context->facts->s3_tls_verify};
@@ -261,7 +261,7 @@ static void add_minio_cluster_probe(const struct context *context, enum probe_mi
                                     const char *name)
 {
     struct probe_params probe = {.type = PROBE_TYPE_MINIO,
-                                 .check = (uint8_t)check,
+                                 .minio_check = (uint8_t)check,
                                  .scope = PROBE_SCOPE_SHARED,
                                  .tls_verify = context->facts->s3_tls_verify};
 
@@ -340,7 +340,7 @@ static const struct probe_params *find_minio_probe(const struct settings *settin
 {
     for (size_t i = 0; i < settings->probe_count; i++) {
         const struct probe_params *probe = &settings->probes[i];
-        if (probe->type == PROBE_TYPE_MINIO && probe->check == check && probe->name[0] &&
+        if (probe->type == PROBE_TYPE_MINIO && probe->minio_check == check && probe->name[0] &&
             (!url || strcmp(probe->url, url) == 0))
             return probe;
     }
@@ -372,7 +372,7 @@ static void add_minio_probes(const struct context *context)
     struct url url;
 
     if (*endpoint == '\0' || has_configured_storage_probe(context->derive) ||
-        find_minio_probe(context->derive->settings, PROBE_CHECK_CLUSTER_READ, endpoint))
+        find_minio_probe(context->derive->settings, PROBE_MINIO_CHECK_CLUSTER_READ, endpoint))
         return;
     if (url_parse(endpoint, &url) != URL_OK || url.has_path || url.scheme[0] != 'h') {
         warn_about_config(
@@ -388,8 +388,8 @@ static void add_minio_probes(const struct context *context)
         find_locality(context->derive, url.host, &router) == LOCALITY_REMOTE)
         return;
     add_minio_live_probe(context, &url);
-    add_minio_cluster_probe(context, PROBE_CHECK_CLUSTER, CLUSTER_PROBE);
-    add_minio_cluster_probe(context, PROBE_CHECK_CLUSTER_READ, CLUSTER_READ_PROBE);
+    add_minio_cluster_probe(context, PROBE_MINIO_CHECK_CLUSTER, CLUSTER_PROBE);
+    add_minio_cluster_probe(context, PROBE_MINIO_CHECK_CLUSTER_READ, CLUSTER_READ_PROBE);
 }
 
 static const struct probe_params *find_s3_probe(const struct settings *settings)
@@ -411,14 +411,14 @@ static const char *storage_probe_name(const struct context *context)
     if (context->storage_probe[0])
         return context->storage_probe;
     const struct probe_params *probe =
-        find_minio_probe(settings, PROBE_CHECK_CLUSTER_READ, context->facts->s3_url);
+        find_minio_probe(settings, PROBE_MINIO_CHECK_CLUSTER_READ, context->facts->s3_url);
 
     if (context->facts->s3_url[0] == '\0')
         return "";
     if (!probe)
-        probe = find_minio_probe(settings, PROBE_CHECK_CLUSTER_READ, NULL);
+        probe = find_minio_probe(settings, PROBE_MINIO_CHECK_CLUSTER_READ, NULL);
     if (!probe)
-        probe = find_minio_probe(settings, PROBE_CHECK_CLUSTER, NULL);
+        probe = find_minio_probe(settings, PROBE_MINIO_CHECK_CLUSTER, NULL);
     if (!probe)
         probe = find_s3_probe(settings);
     return probe ? probe->name : "";
@@ -458,16 +458,18 @@ static void configure_read_probe(const struct context *context, struct probe_par
         warn_about_config(context, tls_blocker);
     } else if (facts->is_proxy) {
         probe->type = PROBE_TYPE_HTTP;
-        probe->status_count = 1;
-        probe->status[0] = (struct probe_status_range){API_STATUS_MIN, API_STATUS_MAX};
+        probe->status_range_count = 1;
+        probe->status_ranges[0] = (struct probe_status_range){API_STATUS_MIN, API_STATUS_MAX};
         path = "/v2/";
         warn_about_config(context,
                           "is a pull-through cache, so its probe asks for /v2/ and reads nothing");
     } else {
         probe->type = PROBE_TYPE_REGISTRY;
-        snprintf(probe->depends, sizeof(probe->depends), "%s", storage_probe_name(context));
-        memcpy(probe->credentials, context->registry->credentials, sizeof(probe->credentials));
-        if (facts->auth[0] && probe->credentials[0] == '\0')
+        snprintf(probe->storage_probe_name, sizeof(probe->storage_probe_name), "%s",
+                 storage_probe_name(context));
+        memcpy(probe->credential_name, context->registry->credentials,
+               sizeof(probe->credential_name));
+        if (facts->auth[0] && probe->credential_name[0] == '\0')
             warn_about_config(context,
                               "asks for credentials, so its probe sees that it answers, but reads "
                               "nothing (shallow)");
@@ -487,7 +489,7 @@ static void warn_missing_credentials(const struct context *context)
     for (size_t i = 0; i < settings->probe_count; i++) {
         const struct probe_params *probe = &settings->probes[i];
         if (strcmp(probe->name, context->registry->ready) == 0 &&
-            probe->type == PROBE_TYPE_REGISTRY && probe->credentials[0] == '\0')
+            probe->type == PROBE_TYPE_REGISTRY && probe->credential_name[0] == '\0')
             warn_about_config(
                 context, "asks for credentials, and its ready probe has none, so that one sees "
                          "that it answers, but reads nothing (shallow)");

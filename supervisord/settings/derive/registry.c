@@ -380,8 +380,9 @@ void derive_registry_drop_pending_probes(struct derive *derive)
     for (size_t i = 0; i < settings->router_count; i++)
         drop_pending_required_probes(derive, &settings->routers[i]);
     for (size_t i = 0; i < settings->probe_count; i++)
-        if (is_pending_probe(derive, settings->probes[i].depends))
-            memset(settings->probes[i].depends, 0, sizeof(settings->probes[i].depends));
+        if (is_pending_probe(derive, settings->probes[i].storage_probe_name))
+            memset(settings->probes[i].storage_probe_name, 0,
+                   sizeof(settings->probes[i].storage_probe_name));
     for (size_t i = 0; i < settings->registry_count; i++)
         if (is_pending_probe(derive, settings->registries[i].ready))
             memset(settings->registries[i].ready, 0, sizeof(settings->registries[i].ready));

@@ -43,16 +43,16 @@ static bool format_storage_url(const struct registry_facts *facts, char url[PROB
 }
 
 /* Joins `root` and `key` with a single slash. A root of "" or "/" means the top of the bucket. */
-static bool format_object_key(const char *root, const char *key, char text[PROBE_VALUE_BYTES])
+static bool format_object_key(const char *root, const char *key, char text[PROBE_PARAM_VALUE_BYTES])
 {
     const char *root_start = root + strspn(root, "/");
     size_t root_bytes = strlen(root_start);
 
     while (root_bytes > 0 && root_start[root_bytes - 1] == '/')
         root_bytes--;
-    const int length = snprintf(text, PROBE_VALUE_BYTES, "%.*s%s%s", (int)root_bytes, root_start,
-                                root_bytes > 0 ? "/" : "", key);
-    return length > 0 && length < PROBE_VALUE_BYTES;
+    const int length = snprintf(text, PROBE_PARAM_VALUE_BYTES, "%.*s%s%s", (int)root_bytes,
+                                root_start, root_bytes > 0 ? "/" : "", key);
+    return length > 0 && length < PROBE_PARAM_VALUE_BYTES;
 }
 
 /* Another registry may use the same storage, so an equivalent probe may already exist. */
@@ -86,7 +86,7 @@ static bool is_valid_probe(const struct probe_params *probe)
 
     completed_probe.interval_ns = completed_probe.timeout_ns = NS_PER_S;
     completed_probe.rise = completed_probe.fall = 1;
-    return probe_request_validate(&completed_probe) == NULL;
+    return probe_request_validate_params(&completed_probe) == NULL;
 }
 
 /*

@@ -34,7 +34,7 @@ bool probe_retarget_to(const struct probe_params *source, const struct address *
         snprintf(params.server_name, sizeof(params.server_name), "%s", url.host);
     /* The debug URL refers to this node's own process. */
     memset(params.debug_url, 0, sizeof(params.debug_url));
-    memset(params.depends, 0, sizeof(params.depends));
+    memset(params.storage_probe_name, 0, sizeof(params.storage_probe_name));
     params.interval_ns = INTERVAL_NS;
     params.timeout_ns = TIMEOUT_NS;
     params.rise = params.fall = 1;

@@ -292,22 +292,23 @@ static void test_down_if_storage_reads_fail(void **state)
     (void)state;
     world_fixture_init_healthy(&fixture);
     ready->outcome = PROBE_OUTCOME_FAILURE;
-    ready->fault = PROBE_FAULT_READ_FAILS;
-    ready->streak = 1;
+    ready->failure_origin = PROBE_ORIGIN_STORAGE_ERROR;
+    ready->consecutive_count = 1;
     ready->failure_started_at.ns = fixture.now.ns - 2 * NS_PER_S;
     snprintf(ready->text, sizeof(ready->text), "500 in 2 ms, UNKNOWN");
     expect_issue(0, NULL);
-    ready->streak = 2;
+    ready->consecutive_count = 2;
     expect_issue(2, "down: reads fail: 500 in 2 ms, UNKNOWN; registry registry answers, and its "
                     "storage does not serve it for 2.0 s");
-    snprintf(ready->params.depends, sizeof(ready->params.depends), "%s", store->params.name);
+    snprintf(ready->params.storage_probe_name, sizeof(ready->params.storage_probe_name), "%s",
+             store->params.name);
     store->outcome = PROBE_OUTCOME_FAILURE;
     snprintf(store->text, sizeof(store->text),
              "404 in 1 ms, NoSuchBucket: there is no such bucket");
-    store->cause_offset = strlen("404 in 1 ms, ");
+    store->cause_text_offset = strlen("404 in 1 ms, ");
     expect_issue(2, "down: reads fail: NoSuchBucket: there is no such bucket; registry registry");
     ready->health = PROBE_UNKNOWN; /* Right after a start, one error is enough. */
-    ready->streak = 0;
+    ready->consecutive_count = 0;
     expect_issue(2, "down: reads fail: NoSuchBucket");
 }
 
@@ -320,11 +321,11 @@ static void test_degraded_if_storage_is_full(void **state)
     world_fixture_init_healthy(&fixture);
     store->params.type = PROBE_TYPE_S3;
     store->health = PROBE_DOWN;
-    store->readable = PROBE_ABILITY_YES;
-    store->writable = PROBE_ABILITY_NO;
+    store->readable = PROBE_ACCESS_WORKS;
+    store->writable = PROBE_ACCESS_FAILS;
     snprintf(store->text, sizeof(store->text),
              "but write 507 in 2 ms, XMinioStorageFull: it is full");
-    store->cause_offset = strlen("but write 507 in 2 ms, ");
+    store->cause_text_offset = strlen("but write 507 in 2 ms, ");
     expect_issue(1, "degraded: pushes fail: XMinioStorageFull: it is full; probe minio-read can "
                     "read the storage, and not write to it");
 }
@@ -381,7 +382,7 @@ static void test_down_if_no_node_can_read_storage(void **state)
     fixture.world.node_count = 0; /* There is no other node. */
     expect_issue(2, "no node that is heard can read the storage");
     read_probe->params.type = PROBE_TYPE_S3;
-    read_probe->readable = PROBE_ABILITY_YES; /* Readable but not writable. */
+    read_probe->readable = PROBE_ACCESS_WORKS; /* Readable but not writable. */
     expect_issue(1, "probe minio-read (s3, shared) is down");
 }
 
@@ -430,16 +431,17 @@ static void test_reports_what_blocks_pulls(void **state)
 
     (void)state;
     world_fixture_init_healthy(&fixture);
-    local_probe->blocker = PROBE_BLOCKER_CERT_NAME;
+    local_probe->pull_error = PROBE_PULL_ERROR_CERT_NAME;
     snprintf(local_probe->text, sizeof(local_probe->text), "the cause");
     expect_issue(1, "pulls may fail: probe minio-read: the cause");
     memcpy(fixture.registries[0].settings.vip_probe, local_probe->params.name, PROBE_NAME_BYTES);
     expect_issue(1, "pulls from registry registry may fail at its virtual address: the cause");
-    local_probe->blocker = PROBE_BLOCKER_NONE;
+    local_probe->pull_error = PROBE_PULL_ERROR_NONE;
     fixture.peers[0].status_at = fixture.now;
     fixture.peers[0].status.probe_count = 1;
-    fixture.peers[0].status.probes[0] = (struct peer_status_probe){
-        peer_status_hash_name(local_probe->params.name), PROBE_UP, 0, -1, PROBE_BLOCKER_REDIRECT};
+    fixture.peers[0].status.probes[0] =
+        (struct peer_status_probe){peer_status_hash_name(local_probe->params.name), PROBE_UP, 0, -1,
+                                   PROBE_PULL_ERROR_REDIRECT};
     expect_issue(1, "may fail at its virtual address: blobs are redirected to a server");
     fixture.peers[0].status.probes[0].health = PROBE_DOWN;
     fixture.peers[0].status.probes[0].blocker = UINT8_MAX;

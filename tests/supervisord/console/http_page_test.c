@@ -177,7 +177,7 @@ static void test_escapes_html(void **state)
     fclose(out);
     assert_string_equal(text, "&lt;script&gt;alert(&#39;1&#39;)&lt;/script&gt;&amp;&quot;");
     world_fixture_init(&fixture);
-    snprintf(fixture.probes.states[1].text, PROBE_TEXT_BYTES, "%s", evil);
+    snprintf(fixture.probes.states[1].text, PROBE_RESULT_TEXT_BYTES, "%s", evil);
     snprintf(fixture.nodes[1].name, SETTINGS_NAME_BYTES, "%s", evil);
     snprintf(fixture.settings.cluster.name, SETTINGS_NAME_BYTES, "%s", evil);
     snprintf(fixture.events[0].text, sizeof(fixture.events[0].text), "%s", evil);

@@ -184,7 +184,7 @@ static void test_errors_count_from_baseline(void **state)
     assert_string_equal(text, "no errors\n");
     free(text);
     fixture.routers[0].counters.discarded[VRRP_DROP_FOREIGN_SOURCE] += 4;
-    fixture.probes.states[1].failures[PROBE_REASON_STATUS] = 2;
+    fixture.probes.states[1].failures[PROBE_REASON_BAD_STATUS] = 2;
     text = render_show(&show, SHOW_ERRORS, false, 0);
     assert_string_equal(text, "COUNT  KIND    NAME           WHAT\n"
                               "    4  router  registry/ipv4  discarded foreign-source\n"

@@ -20,39 +20,44 @@ static const struct row {
     const char *rule;
     bool writes;
     enum probe_health health;
-    enum probe_ability readable;
+    enum probe_storage_access readable;
     size_t count;
     struct {
         unsigned uses;
         enum probe_health health;
     } wanted[2];
 } rows[] = {
-    {"well", true, PROBE_UP, PROBE_ABILITY_YES, 1, {{READ_AND_WRITE, PROBE_UP}}},
+    {"well", true, PROBE_UP, PROBE_ACCESS_WORKS, 1, {{READ_AND_WRITE, PROBE_UP}}},
     {"reads work, writes do not",
      true,
      PROBE_DOWN,
-     PROBE_ABILITY_YES,
+     PROBE_ACCESS_WORKS,
      2,
      {{ROLE_STORE_WRITE, PROBE_DOWN}, {ROLE_STORE_READ, PROBE_UP}}},
     {"nothing works",
      true,
      PROBE_DOWN,
-     PROBE_ABILITY_NO,
+     PROBE_ACCESS_FAILS,
      2,
      {{ROLE_STORE_WRITE, PROBE_DOWN}, {ROLE_STORE_READ, PROBE_DOWN}}},
     {"of reads nothing is known",
      true,
      PROBE_DOWN,
-     PROBE_ABILITY_UNKNOWN,
+     PROBE_ACCESS_UNKNOWN,
      1,
      {{READ_AND_WRITE, PROBE_DOWN}}},
     {"not yet known",
      true,
      PROBE_UNKNOWN,
-     PROBE_ABILITY_UNKNOWN,
+     PROBE_ACCESS_UNKNOWN,
      1,
      {{READ_AND_WRITE, PROBE_UNKNOWN}}},
-    {"nothing is written", false, PROBE_DOWN, PROBE_ABILITY_NO, 1, {{ROLE_STORE_READ, PROBE_DOWN}}},
+    {"nothing is written",
+     false,
+     PROBE_DOWN,
+     PROBE_ACCESS_FAILS,
+     1,
+     {{ROLE_STORE_READ, PROBE_DOWN}}},
 };
 
 /*
@@ -279,8 +284,8 @@ static void test_peers_substitute_for_disabled_storage_probe(void **unused)
     struct world_node *other = &fixture.peers[0];
 
     assert_string_equal(fixture.routers[0].settings.requires[0], read_probe -> params.name);
-    snprintf(read_probe->params.depends, sizeof(read_probe->params.depends), "%s",
-             storage_probe->params.name);
+    snprintf(read_probe->params.storage_probe_name, sizeof(read_probe->params.storage_probe_name),
+             "%s", storage_probe->params.name);
     read_probe->failure_started_at = monotime_add(fixture.now, -100 * NS_PER_S);
     storage_probe->health = PROBE_UNKNOWN;
     gather_inputs(&core, &fixture.routers[0], fixture.now, &got);

@@ -29,7 +29,7 @@ static const struct page node_needed_pages[] = {
 static const struct row {
     const char *rule;
     const char *self; /* This node's address; NULL if unknown. */
-    enum probe_scope scope;
+    enum probe_failure_scope scope;
     const char *scheme, *host; /* Parts of the probe's URL. */
     bool is_closed;            /* Nothing listens on the port. */
     enum maint_result_kind kind;

@@ -417,8 +417,9 @@ static void peer_storage_success_shows_failure_is_local(void **unused)
     struct core *core = &n2->core;
     struct peer_status status = {.serial = 1, .probe_count = 1};
     struct vrrp_peer_state state = {.name = "n1", .reachable = true, .seen_ns = 1};
-    struct probe_params params[2] = {{.type = PROBE_TYPE_MINIO, .name = "store"},
-                                     {.type = PROBE_TYPE_TCP, .depends = "store", .name = "read"}};
+    struct probe_params params[2] = {
+        {.type = PROBE_TYPE_MINIO, .name = "store"},
+        {.type = PROBE_TYPE_TCP, .storage_probe_name = "store", .name = "read"}};
     struct err err;
 
     (void)unused;
@@ -431,8 +432,8 @@ static void peer_storage_success_shows_failure_is_local(void **unused)
     assert_int_equal(loop_new(NS_PER_S, &core->loop, &err), 0);
     assert_int_equal(
         probe_set_new(core->loop, handle_result, core->loop, &core->world.probes, &err), 0);
-    assert_int_equal(probe_set_apply(core->world.probes, params, 2, &err), 0);
-    probe_set_applicable(core->world.probes, 0, false, monotime_now());
+    assert_int_equal(probe_set_apply_params(core->world.probes, params, 2, &err), 0);
+    probe_set_mark_applicable(core->world.probes, 0, false, monotime_now());
     assert_int_equal(loop_run(core->loop), 0);
     status.probes[0] = (struct peer_status_probe){peer_status_hash_name("store"), PROBE_UP, 0,
                                                   PEER_STATUS_NEVER, 0};

@@ -262,8 +262,8 @@ static void denied_probe_is_logged_once(void **test_state)
                                 .text = "403 in 3 ms, AccessDenied"};
     const uint64_t before = fixture->core.world.event_count;
 
-    for (state.misconfigured_streak = 1; state.misconfigured_streak < 10;
-         state.misconfigured_streak++)
+    for (state.consecutive_config_errors = 1; state.consecutive_config_errors < 10;
+         state.consecutive_config_errors++)
         reports_handle_probe(&fixture->core, &state, false, now);
     assert_int_equal(fixture->core.world.event_count, before + 1);
     assert_string_equal(last_event(fixture)->text, "needs attention: 403 in 3 ms, AccessDenied");

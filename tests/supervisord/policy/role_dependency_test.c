@@ -26,9 +26,9 @@
 
 struct row {
     const char *rule;
-    enum probe_fault fault; /* UNKNOWN means that the registry does not even start. */
-    bool has_store;         /* The registry's probe depends on a storage probe that is UP. */
-    bool is_local;          /* Only the first node has the fault. */
+    enum probe_failure_origin fault; /* UNKNOWN means that the registry does not even start. */
+    bool has_store; /* The registry's probe depends on a storage probe that is UP. */
+    bool is_local;  /* Only the first node has the fault. */
     bool is_cache;
     bool has_second; /* A second, healthy registry follows the same router. */
     bool preempt;
@@ -37,21 +37,21 @@ struct row {
 };
 
 static const struct row rows[] = {
-    {"reads fail, nobody can ask the storage: one other node tries", PROBE_FAULT_READ_FAILS,
+    {"reads fail, nobody can ask the storage: one other node tries", PROBE_ORIGIN_STORAGE_ERROR,
      .failovers = 1},
-    {"with preemption, too", PROBE_FAULT_READ_FAILS, .preempt = true, .failovers = 1},
-    {"reads hang", PROBE_FAULT_READ_HANGS, .failovers = 1},
-    {"reads fail though the store is read", PROBE_FAULT_READ_FAILS, .has_store = true,
+    {"with preemption, too", PROBE_ORIGIN_STORAGE_ERROR, .preempt = true, .failovers = 1},
+    {"reads hang", PROBE_ORIGIN_STORAGE_TIMEOUT, .failovers = 1},
+    {"reads fail though the store is read", PROBE_ORIGIN_STORAGE_ERROR, .has_store = true,
      .failovers = 1},
-    {"reads fail on one node: the other one serves", PROBE_FAULT_READ_FAILS, .is_local = true,
+    {"reads fail on one node: the other one serves", PROBE_ORIGIN_STORAGE_ERROR, .is_local = true,
      .failovers = 1},
-    {"the one that tried dies: a third holds, and nobody tries again", PROBE_FAULT_READ_FAILS,
+    {"the one that tried dies: a third holds, and nobody tries again", PROBE_ORIGIN_STORAGE_ERROR,
      .active_dies = true, .failovers = 2},
-    {"another registry serves at the address: it is not cut", PROBE_FAULT_READ_FAILS,
+    {"another registry serves at the address: it is not cut", PROBE_ORIGIN_STORAGE_ERROR,
      .has_second = true},
-    {"a cache that does not start: one other node tries", PROBE_FAULT_UNKNOWN, .is_cache = true,
+    {"a cache that does not start: one other node tries", PROBE_ORIGIN_UNKNOWN, .is_cache = true,
      .failovers = 1},
-    {"a cache beside another registry", PROBE_FAULT_UNKNOWN, .is_cache = true, .has_second = true},
+    {"a cache beside another registry", PROBE_ORIGIN_UNKNOWN, .is_cache = true, .has_second = true},
 };
 
 struct node {

@@ -35,7 +35,7 @@ struct row {
     enum probe_health shared_probe;   /* A required shared probe. */
     enum probe_health registry_probe; /* The registry's own probe. */
     bool in_doubt;                    /* The storage probe that it depends on is not UP. */
-    enum probe_fault fault;           /* Kind of the registry's failure. */
+    enum probe_failure_origin fault;  /* Kind of the registry's failure. */
     bool launcher_down, lost;
     bool unreadable;
     bool stopped_by_operator; /* Stopped by an operator. */
@@ -149,14 +149,15 @@ static const struct row rows[] = {
      .registry_probe = PROBE_DOWN, .in_doubt = true},
 
     {"one that does not even answer /v2/ is to blame all the same", HEALTHY_ACTIVE,
-     .registry_probe = PROBE_DOWN, .in_doubt = true, .fault = PROBE_FAULT_SERVER, .restart = 1},
+     .registry_probe = PROBE_DOWN, .in_doubt = true, .fault = PROBE_ORIGIN_REGISTRY_SERVER,
+     .restart = 1},
     {"it answers, its reads fail though the store is read: no restart, another node tries",
-     HEALTHY_ACTIVE, .registry_probe = PROBE_DOWN, .fault = PROBE_FAULT_READ_FAILS,
+     HEALTHY_ACTIVE, .registry_probe = PROBE_DOWN, .fault = PROBE_ORIGIN_STORAGE_ERROR,
      .priority = PRIORITY_FAILED, .cause = ROLE_REGISTRY_FAILED},
     {"a read hangs though the store is read: restarted", HEALTHY_ACTIVE,
-     .registry_probe = PROBE_DOWN, .fault = PROBE_FAULT_READ_HANGS, .restart = 1},
+     .registry_probe = PROBE_DOWN, .fault = PROBE_ORIGIN_STORAGE_TIMEOUT, .restart = 1},
     {"reads failed on another node, too: the address stays", HEALTHY_ACTIVE,
-     .registry_probe = PROBE_DOWN, .fault = PROBE_FAULT_READ_FAILS, .peers = "wfw",
+     .registry_probe = PROBE_DOWN, .fault = PROBE_ORIGIN_STORAGE_ERROR, .peers = "wfw",
      .cause = ROLE_READS_FAIL},
 
     {"crash loop: resigns", HEALTHY_ACTIVE, .registry_state = REGISTRY_FAILED,

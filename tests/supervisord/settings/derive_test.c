@@ -163,16 +163,16 @@ static void test_probes_derived_from_minimal_config(void **state)
     assert_string_equal(find_probe(settings, "registry-vip")->url, "http://10.0.0.100:5000");
     assert_int_equal(find_probe(settings, "registry-vip")->scope, PROBE_SCOPE_SHARED);
     assert_string_equal(live->url, "http://127.0.0.1:9000");
-    assert_int_equal(live->check, PROBE_CHECK_LIVE);
+    assert_int_equal(live->minio_check, PROBE_MINIO_CHECK_LIVE);
     assert_int_equal(live->scope, PROBE_SCOPE_LOCAL);
-    assert_int_equal(cluster->check, PROBE_CHECK_CLUSTER);
+    assert_int_equal(cluster->minio_check, PROBE_MINIO_CHECK_CLUSTER);
     assert_int_equal(cluster->scope, PROBE_SCOPE_SHARED);
     assert_int_equal(cluster->interval_ns, 15 * NS_PER_S);
     assert_int_equal(cluster->timeout_ns, 12 * NS_PER_S);
-    assert_int_equal(cluster_read->check, PROBE_CHECK_CLUSTER_READ);
+    assert_int_equal(cluster_read->minio_check, PROBE_MINIO_CHECK_CLUSTER_READ);
     assert_int_equal(registry->type, PROBE_TYPE_REGISTRY);
     assert_string_equal(registry->url, "http://127.0.0.1:5000");
-    assert_string_equal(registry->depends, "bucket");
+    assert_string_equal(registry->storage_probe_name, "bucket");
     assert_int_equal(registry->scope, PROBE_SCOPE_LOCAL);
     assert_int_equal(registry->interval_ns, NS_PER_S);
     assert_int_equal(registry->timeout_ns, 2 * NS_PER_S);
@@ -199,7 +199,7 @@ static void test_probes_are_derived_once_facts_are_known(void **state)
     assert_int_equal(settings->probe_count, 1);
     assert_int_equal(settings->routers[0].require_count, 1);
     assert_string_equal(settings->routers[0].requires[0], "port");
-    assert_string_equal(settings->probes[0].depends, "");
+    assert_string_equal(settings->probes[0].storage_probe_name, "");
     assert_string_equal(settings->registries[0].ready, "");
     assert_int_equal(settings->registries[0].params.environment_bytes, 0);
     settings_free(settings);
@@ -210,7 +210,7 @@ static void test_probes_are_derived_once_facts_are_known(void **state)
     assert_int_equal(settings->probe_count, 8);
     assert_int_equal(settings->routers[0].require_count, 2);
     assert_string_equal(settings->routers[0].requires[1], "registry-read");
-    assert_string_equal(settings->probes[0].depends, "cluster");
+    assert_string_equal(settings->probes[0].storage_probe_name, "cluster");
     settings_free(settings);
 }
 
@@ -330,7 +330,7 @@ static void test_configured_probes_replace_derived_ones(void **state)
     (void)state;
     assert_non_null(settings);
     assert_int_equal(settings->probe_count, 5);
-    assert_string_equal(find_probe(settings, "registry-read")->depends, "bucket");
+    assert_string_equal(find_probe(settings, "registry-read")->storage_probe_name, "bucket");
     settings_free(settings);
     settings = parse_settings(
         NODES ROUTER
@@ -339,7 +339,7 @@ static void test_configured_probes_replace_derived_ones(void **state)
         &fixture);
     assert_non_null(settings);
     assert_int_equal(settings->probe_count, 3);
-    assert_string_equal(find_probe(settings, "registry-read")->depends, "mine");
+    assert_string_equal(find_probe(settings, "registry-read")->storage_probe_name, "mine");
     settings_free(settings);
 }
 
@@ -375,7 +375,7 @@ static void test_derives_probe_for_each_storage_type(void **state)
         assert_non_null(settings);
         const struct probe_params *registry = find_probe(settings, "registry-read");
         if (!rows[i].name) {
-            assert_string_equal(registry->depends, "cluster-read");
+            assert_string_equal(registry->storage_probe_name, "cluster-read");
             settings_free(settings);
             continue;
         }
@@ -384,7 +384,7 @@ static void test_derives_probe_for_each_storage_type(void **state)
         assert_string_equal(probe->bucket.read_key, rows[i].read_key);
         assert_string_equal(probe->bucket.write_key, rows[i].write_key);
         assert_int_equal(probe->scope, PROBE_SCOPE_SHARED);
-        assert_non_null(find_probe(settings, registry->depends));
+        assert_non_null(find_probe(settings, registry->storage_probe_name));
         settings_free(settings);
     }
 }
@@ -510,7 +510,7 @@ static void test_registry_ca_file(void **state)
 
     (void)state;
     assert_true(find_probe(settings, "minio")->tls_verify &&
-                find_probe(settings, "minio")->adds_ca);
+                find_probe(settings, "minio")->keep_system_cas);
     assert_true(find_probe(settings, "bucket")->tls_verify);
     settings_free(settings);
     /* If the file is unreadable, no probe may send keys to the unverified store. */
@@ -520,7 +520,7 @@ static void test_registry_ca_file(void **state)
     for (size_t i = 0; i < settings->probe_count; i++)
         if (strstr(settings->probes[i].url, "10.0.0.50"))
             assert_true(!settings->probes[i].registry_config_path[0] &&
-                        !settings->probes[i].credentials[0]);
+                        !settings->probes[i].credential_name[0]);
     settings_free(settings);
 }
 

@@ -42,7 +42,7 @@ static int row_fails(const struct row *row)
 {
     struct probe_params params = {.type = (uint8_t)row->type,
                                   .debug_url = "http://127.0.0.1:5001",
-                                  .depends = "store",
+                                  .storage_probe_name = "store",
                                   .rise = 2,
                                   .fall = 3};
     struct probe_params redirected = {.type = 0};
@@ -56,7 +56,7 @@ static int row_fails(const struct row *row)
     return is_redirected &&
            (strcmp(redirected.url, row->expected_url) != 0 ||
             strcmp(redirected.server_name, row->server_name) != 0 || redirected.debug_url[0] ||
-            redirected.depends[0] || redirected.rise != 1 || redirected.fall != 1 ||
+            redirected.storage_probe_name[0] || redirected.rise != 1 || redirected.fall != 1 ||
             probe_request_validate_url(&redirected) != NULL);
 }
 

@@ -54,15 +54,15 @@ static void init_valid_settings(struct fixture *fixture)
                    {.name = "read",
                     .type = PROBE_TYPE_REGISTRY,
                     .url = "https://10.0.0.11:5000",
-                    .read = "a/b:c",
-                    .depends = "live",
+                    .read_reference = "a/b:c",
+                    .storage_probe_name = "live",
                     .interval_ns = NS_PER_S,
                     .timeout_ns = 2 * NS_PER_S},
                    {.name = "page",
                     .type = PROBE_TYPE_HTTP,
                     .url = "http://[::1]/path?query",
-                    .status_count = 1,
-                    .status = {{200, 399}}}},
+                    .status_range_count = 1,
+                    .status_ranges = {{200, 399}}}},
         .registries = {{.params = {.name = "registry",
                                    .config = "/config.yml",
                                    .argv = "/bin/registry",
@@ -388,12 +388,12 @@ static void no_router(struct fixture *fixture)
 
 static void probe_depends_on_itself(struct fixture *fixture)
 {
-    SET(fixture->probes[1].depends, "read");
+    SET(fixture->probes[1].storage_probe_name, "read");
 }
 
 static void probe_dependency_cycle(struct fixture *fixture)
 {
-    SET(fixture->probes[0].depends, "read");
+    SET(fixture->probes[0].storage_probe_name, "read");
 }
 
 static void url_without_scheme(struct fixture *fixture)
@@ -457,7 +457,7 @@ static void valid_redis_probe(struct fixture *fixture)
 {
     fixture->probes[0].type = PROBE_TYPE_REDIS;
     SET(fixture->probes[0].url, "redis://h:6379");
-    SET(fixture->probes[0].credentials, "key");
+    SET(fixture->probes[0].credential_name, "key");
 }
 
 static void ping_url_with_host_name(struct fixture *fixture)
@@ -544,22 +544,22 @@ static void mount_on_non_file_probe(struct fixture *fixture)
 
 static void check_on_non_minio_probe(struct fixture *fixture)
 {
-    fixture->probes[1].check = PROBE_CHECK_CLUSTER;
+    fixture->probes[1].minio_check = PROBE_MINIO_CHECK_CLUSTER;
 }
 
 static void read_on_non_registry_probe(struct fixture *fixture)
 {
-    SET(fixture->probes[2].read, "a:b");
+    SET(fixture->probes[2].read_reference, "a:b");
 }
 
 static void status_on_non_http_probe(struct fixture *fixture)
 {
-    fixture->probes[1].status_count = 1;
+    fixture->probes[1].status_range_count = 1;
 }
 
 static void image_reference_without_tag(struct fixture *fixture)
 {
-    SET(fixture->probes[1].read, "library/any:");
+    SET(fixture->probes[1].read_reference, "library/any:");
 }
 
 static void timeout_above_interval(struct fixture *fixture)
@@ -569,7 +569,7 @@ static void timeout_above_interval(struct fixture *fixture)
 
 static void long_timeout_on_cluster_check(struct fixture *fixture)
 {
-    fixture->probes[0].check = PROBE_CHECK_CLUSTER_READ;
+    fixture->probes[0].minio_check = PROBE_MINIO_CHECK_CLUSTER_READ;
     fixture->probes[0].timeout_ns++;
 }
 
@@ -579,7 +579,7 @@ static void set_s3_probe(struct fixture *fixture)
     SET(fixture->probes[0].bucket.name, "registry");
     SET(fixture->probes[0].bucket.read_key, "regha/read");
     SET(fixture->probes[0].bucket.write_key, "regha/write");
-    SET(fixture->probes[0].credentials, "store");
+    SET(fixture->probes[0].credential_name, "store");
 }
 
 static void method_on_minio_probe(struct fixture *fixture)
@@ -599,7 +599,7 @@ static void components_on_non_harbor_probe(struct fixture *fixture)
 
 static void credentials_on_minio_probe(struct fixture *fixture)
 {
-    SET(fixture->probes[0].credentials, "key");
+    SET(fixture->probes[0].credential_name, "key");
 }
 
 static void server_name_on_tcp_probe(struct fixture *fixture)
@@ -651,7 +651,7 @@ static void key_without_certificate(struct fixture *fixture)
 static void s3_probe_without_credentials(struct fixture *fixture)
 {
     set_s3_probe(fixture);
-    SET(fixture->probes[0].credentials, "");
+    SET(fixture->probes[0].credential_name, "");
 }
 
 static void keys_of_unknown_config(struct fixture *fixture)
@@ -673,7 +673,7 @@ static void invalid_header(struct fixture *fixture)
 
 static void invalid_json_pointer(struct fixture *fixture)
 {
-    SET(fixture->probes[2].expected.json, "status");
+    SET(fixture->probes[2].expected.json_pointer, "status");
 }
 
 static void json_value_without_pointer(struct fixture *fixture)
@@ -684,7 +684,7 @@ static void json_value_without_pointer(struct fixture *fixture)
 static void body_check_with_head_method(struct fixture *fixture)
 {
     fixture->probes[2].method = PROBE_METHOD_HEAD;
-    SET(fixture->probes[2].expected.body, "up");
+    SET(fixture->probes[2].expected.body_pattern, "up");
 }
 
 static void debug_url_with_path(struct fixture *fixture)
@@ -705,7 +705,7 @@ static void valid_s3_probe(struct fixture *fixture)
 
 static void image_reference_with_digest(struct fixture *fixture)
 {
-    SET(fixture->probes[1].read, "a/b@sha256:00");
+    SET(fixture->probes[1].read_reference, "a/b@sha256:00");
 }
 
 static void restart_delay_above_max(struct fixture *fixture)

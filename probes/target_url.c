@@ -1,17 +1,17 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "probes/locator.h"
+#include "probes/target_url.h"
 
 #include <stddef.h>
 #include <string.h>
 
 #include "base/strbuf.h"
 
-#define PING_SCHEME "ping://"
-#define EXEC_SCHEME "exec://"
-#define FILE_SCHEME "file://"
-#define IPV4_DOTS   3 /* Number of dots in an IPv4 address. */
+#define PING_SCHEME    "ping://"
+#define EXEC_SCHEME    "exec://"
+#define FILE_SCHEME    "file://"
+#define IPV4_DOT_COUNT 3 /* Number of dots in an IPv4 address. */
 
-static bool is_address_byte(char byte)
+static bool is_ip_address_char(char byte)
 {
     return (byte >= '0' && byte <= '9') || (byte >= 'a' && byte <= 'f') ||
            (byte >= 'A' && byte <= 'F') || byte == '.' || byte == ':';
@@ -32,7 +32,7 @@ static const char *strip_brackets(const char *host, size_t *ret_bytes)
     return host + 1;
 }
 
-static bool is_zone_byte(char byte)
+static bool is_ipv6_zone_char(char byte)
 {
     return byte > ' ' && byte <= '~' && byte != '/' && byte != '%' && byte != '[' && byte != ']';
 }
@@ -41,23 +41,23 @@ static bool is_zone_byte(char byte)
  * Accepts hex digits, dots and colons. An IPv6 address may be followed by "%" and an interface
  * name.
  */
-static bool is_address(const char *text, size_t bytes, bool is_ipv6)
+static bool looks_like_ip_address(const char *text, size_t bytes, bool is_ipv6)
 {
     size_t i = 0, dots = 0;
 
-    for (; i < bytes && is_address_byte(text[i]) && (is_ipv6 || text[i] != ':'); i++)
+    for (; i < bytes && is_ip_address_char(text[i]) && (is_ipv6 || text[i] != ':'); i++)
         dots += text[i] == '.';
     /*
      * Require all four parts of an IPv4 address, because getaddrinfo() would expand "10.1" to
      * another address.
      */
     if (!is_ipv6)
-        return i == bytes && dots == IPV4_DOTS;
+        return i == bytes && dots == IPV4_DOT_COUNT;
     if (i == 0 || i == bytes)
         return i != 0;
     if (text[i] != '%' || i + 1 == bytes)
         return false;
-    for (i++; i < bytes && is_zone_byte(text[i]);)
+    for (i++; i < bytes && is_ipv6_zone_char(text[i]);)
         i++;
     return i == bytes;
 }
@@ -71,9 +71,9 @@ static const char *validate_ping_url(const char *url)
         return "its url does not begin with ping://";
     host = url + strlen(PING_SCHEME);
     address = strip_brackets(host, &bytes);
-    if (address == NULL || !is_address(address, bytes, host[0] == '['))
+    if (address == NULL || !looks_like_ip_address(address, bytes, host[0] == '['))
         return "its url names no address, as in ping://10.0.0.1 or ping://[fd00::1]";
-    if (bytes >= PROBE_LOCATOR_HOST_BYTES)
+    if (bytes >= PROBE_TARGET_URL_HOST_BYTES)
         return "its url has an address that is too long";
     return NULL;
 }
@@ -87,7 +87,7 @@ static const char *validate_file_params(const struct probe_params *params)
     return NULL;
 }
 
-const char *probe_locator_validate(const struct probe_params *params)
+const char *probe_target_url_validate(const struct probe_params *params)
 {
     if (params->type == PROBE_TYPE_EXEC)
         return string_has_prefix(params->url, EXEC_SCHEME "/") &&
@@ -98,22 +98,23 @@ const char *probe_locator_validate(const struct probe_params *params)
                                            : validate_ping_url(params->url);
 }
 
-void probe_locator_host(const struct probe_params *params, char ret_host[PROBE_LOCATOR_HOST_BYTES])
+void probe_target_url_host(const struct probe_params *params,
+                           char ret_host[PROBE_TARGET_URL_HOST_BYTES])
 {
     size_t bytes = 0;
     const char *const address = strip_brackets(params->url + strlen(PING_SCHEME), &bytes);
 
-    memset(ret_host, 0, PROBE_LOCATOR_HOST_BYTES);
-    if (address != NULL && bytes < PROBE_LOCATOR_HOST_BYTES)
+    memset(ret_host, 0, PROBE_TARGET_URL_HOST_BYTES);
+    if (address != NULL && bytes < PROBE_TARGET_URL_HOST_BYTES)
         memcpy(ret_host, address, bytes);
 }
 
-const char *probe_locator_path(const struct probe_params *params)
+const char *probe_target_url_path(const struct probe_params *params)
 {
     return params->url + strlen(FILE_SCHEME);
 }
 
-const char *probe_locator_program(const struct probe_params *params)
+const char *probe_target_url_program(const struct probe_params *params)
 {
     return params->url + strlen(EXEC_SCHEME);
 }

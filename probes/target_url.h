@@ -5,23 +5,24 @@
  * Pure: no I/O, clock or global state. A ping takes an address rather than a name, because it tests
  * the network path and not DNS.
  */
-#ifndef PROBES_LOCATOR_H
-#define PROBES_LOCATOR_H
+#ifndef PROBES_TARGET_URL_H
+#define PROBES_TARGET_URL_H
 
 #include "probes/message.h"
 
-#define PROBE_LOCATOR_HOST_BYTES 64 /* Fits an IPv6 address with an interface name. */
+#define PROBE_TARGET_URL_HOST_BYTES 64 /* Fits an IPv6 address with an interface name. */
 
 /*
  * Validates the URL of a ping, file or exec probe. Returns the error as a sentence fragment, or
  * NULL. Of a ping address only the characters are checked here.
  */
-const char *probe_locator_validate(const struct probe_params *params);
+const char *probe_target_url_validate(const struct probe_params *params);
 
 /* Gets the address of a ping probe without brackets, such as "10.0.0.1" or "fe80::1%eth0". */
-void probe_locator_host(const struct probe_params *params, char ret_host[PROBE_LOCATOR_HOST_BYTES]);
+void probe_target_url_host(const struct probe_params *params,
+                           char ret_host[PROBE_TARGET_URL_HOST_BYTES]);
 
 /* Returns the path that a file probe checks. */
-const char *probe_locator_path(const struct probe_params *params);
+const char *probe_target_url_path(const struct probe_params *params);
 
 #endif

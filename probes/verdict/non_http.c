@@ -1,0 +1,211 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Evaluates the non-HTTP probes: tcp, ping, redis, file and exec. */
+#include <errno.h>
+
+#include "probes/prober/redis_reply.h"
+#include "probes/verdict/observation.h"
+#include "probes/verdict/outcome.h"
+
+bool probe_verdict_non_http_evaluate_tcp(const struct probe_observation *observation,
+                                         struct probe_verdict *verdict)
+{
+    return probe_outcome_set_success(verdict, "connected in %s",
+                                     probe_outcome_format_duration(observation->elapsed_ns).text);
+}
+
+bool probe_verdict_non_http_evaluate_ping(const struct probe_observation *observation,
+                                          struct probe_verdict *verdict)
+{
+    if (observation->has_arp_entry)
+        return probe_outcome_set_success(verdict, "no echo, but it answers ARP");
+    return probe_outcome_set_success(verdict, "echo in %s",
+                                     probe_outcome_format_duration(observation->elapsed_ns).text);
+}
+
+/*
+ * Appends the Redis reply to the message. Of a reply to AUTH only the first word is shown, because
+ * some servers echo the command, including the password.
+ */
+static void append_redis_reply(const struct probe_redis_reply *reply, struct probe_verdict *verdict)
+{
+    char name[PROBE_REDIS_TEXT_BYTES];
+    size_t bytes = 0;
+
+    for (; reply->text[bytes] != '\0' && !(reply->is_auth_reply && reply->text[bytes] == ' ');
+         bytes++)
+        name[bytes] = reply->text[bytes];
+    name[bytes] = '\0';
+    probe_outcome_append_text(verdict, "\"%s\"", probe_outcome_sanitize_text(name).text);
+}
+
+/*
+ * A Redis server that is loading data or has lost its master replies to PING with an error that
+ * names the cause.
+ */
+bool probe_verdict_non_http_evaluate_redis(const struct probe_observation *observation,
+                                           struct probe_verdict *verdict)
+{
+    const struct probe_redis_reply *const reply = observation->redis;
+    const bool needs_auth = reply->is_error && probe_redis_reply_starts_with_word(reply, "NOAUTH");
+
+    if (!reply->is_error && !reply->is_auth_reply &&
+        probe_redis_reply_starts_with_word(reply, "PONG"))
+        return probe_outcome_set_success(
+            verdict, "PONG in %s", probe_outcome_format_duration(observation->elapsed_ns).text);
+    if (needs_auth || reply->is_auth_reply)
+        probe_outcome_append_text(verdict, needs_auth ? "asks for credentials: "
+                                                      : "refuses the credentials: ");
+    append_redis_reply(reply, verdict);
+    /*
+     * Our credentials are missing, wrong or lack permissions. Clients with the right ones may still
+     * be served.
+     */
+    if (needs_auth || (reply->is_error && (probe_redis_reply_starts_with_word(reply, "WRONGPASS") ||
+                                           probe_redis_reply_starts_with_word(reply, "NOPERM") ||
+                                           (reply->is_auth_reply &&
+                                            probe_redis_reply_starts_with_word(reply, "ERR")))))
+        return probe_outcome_set_unknown(verdict, PROBE_REASON_DENIED, "");
+    return probe_outcome_set_failure(
+        verdict, reply->is_error ? PROBE_REASON_BAD_STATUS : PROBE_REASON_BAD_CONTENT, "");
+}
+
+static const char *describe_file_error(int error)
+{
+    switch (error) {
+    case ENOENT:
+        return "there is no such file";
+    case ENOTDIR:
+        return "there is a file where its folder should be";
+    case EACCES:
+    case EPERM:
+        return "reghad may not look there";
+    case ESTALE:
+        return "it is gone from its server";
+    case EIO:
+        return "its disk or server fails to read";
+    case ENOTCONN:
+        return "the program behind its file system is gone";
+    case ELOOP:
+        return "its links go round in a circle";
+    case ETIMEDOUT:
+    case EHOSTDOWN:
+    case EHOSTUNREACH:
+        return "its server does not answer";
+    default:
+        return NULL;
+    }
+}
+
+static bool evaluate_file_error(const struct probe_observation *observation,
+                                struct probe_verdict *verdict)
+{
+    const int error = observation->file->error;
+    const char *const text = describe_file_error(error);
+
+    if (text != NULL)
+        probe_outcome_append_text(verdict, "%s", text);
+    else
+        probe_outcome_append_text(verdict, "it cannot be looked at, error %d", error);
+    if (error == EACCES || error == EPERM)
+        return probe_outcome_set_unknown(verdict, PROBE_REASON_OTHER, "");
+    if (observation->params->file.require_space)
+        verdict->readable = PROBE_ACCESS_FAILS;
+    return probe_outcome_set_failure(
+        verdict,
+        error == ENOENT || error == ENOTDIR ? PROBE_REASON_BAD_CONTENT : PROBE_REASON_OTHER, "");
+}
+
+/* Checks for free space and writability. The path exists, so the storage counts as readable. */
+static bool evaluate_free_space(const struct probe_observation *observation,
+                                struct probe_verdict *verdict)
+{
+    const struct probe_file_observation *const file = observation->file;
+
+    verdict->readable = PROBE_ACCESS_WORKS;
+    verdict->writable =
+        file->is_full || file->is_readonly ? PROBE_ACCESS_FAILS : PROBE_ACCESS_WORKS;
+    verdict->is_storage_full = file->is_full;
+    if (file->is_full)
+        return probe_outcome_set_failure(verdict, PROBE_REASON_BAD_CONTENT,
+                                         "its file system is full");
+    if (file->is_readonly)
+        return probe_outcome_set_failure(verdict, PROBE_REASON_BAD_CONTENT,
+                                         "its file system is mounted read-only");
+    return probe_outcome_set_success(verdict, "there, with room, seen in %s",
+                                     probe_outcome_format_duration(observation->elapsed_ns).text);
+}
+
+bool probe_verdict_non_http_evaluate_file(const struct probe_observation *observation,
+                                          struct probe_verdict *verdict)
+{
+    const struct probe_file_observation *const file = observation->file;
+    const struct probe_file_params *const conditions = &observation->params->file;
+
+    if (file->error != 0)
+        return evaluate_file_error(observation, verdict);
+    if (conditions->require_mount && !file->is_mount_point)
+        return probe_outcome_set_failure(verdict, PROBE_REASON_BAD_CONTENT,
+                                         "nothing is mounted there");
+    if (conditions->require_space)
+        return evaluate_free_space(observation, verdict);
+    probe_outcome_append_text(verdict, "%s", conditions->require_mount ? "mounted" : "there");
+    if (conditions->max_age_ns == 0)
+        return probe_outcome_set_success(
+            verdict, ", seen in %s", probe_outcome_format_duration(observation->elapsed_ns).text);
+    probe_outcome_append_text(verdict, ", changed %s ago",
+                              probe_outcome_format_duration(file->age_ns).text);
+    if (file->age_ns <= conditions->max_age_ns)
+        return probe_outcome_set_success(verdict, "");
+    return probe_outcome_set_failure(verdict, PROBE_REASON_BAD_CONTENT, ", wanted at most %s",
+                                     probe_outcome_format_duration(conditions->max_age_ns).text);
+}
+
+static void append_command_output(const struct probe_exec_result *result,
+                                  struct probe_verdict *verdict)
+{
+    if (result->output[0] != '\0')
+        probe_outcome_append_text(verdict, ", \"%s\"",
+                                  probe_outcome_sanitize_text(result->output).text);
+}
+
+/*
+ * Exit status 0 is a success, and any other a failure. Statuses 126 and 127 are inconclusive,
+ * because a shell or env(1) returns them if it cannot run the program.
+ */
+static bool evaluate_exit_status(const struct probe_observation *observation,
+                                 struct probe_verdict *verdict)
+{
+    const int code = observation->exec->code;
+
+    probe_outcome_append_text(verdict, "status %d in %s", code,
+                              probe_outcome_format_duration(observation->elapsed_ns).text);
+    append_command_output(observation->exec, verdict);
+    if (code == 0)
+        return probe_outcome_set_success(verdict, "");
+    if (code == 126 || code == 127)
+        return probe_outcome_set_unknown(verdict, PROBE_REASON_BAD_STATUS, "");
+    return probe_outcome_set_failure(verdict, PROBE_REASON_BAD_STATUS, "");
+}
+
+bool probe_verdict_non_http_evaluate_exec(const struct probe_observation *observation,
+                                          struct probe_verdict *verdict)
+{
+    switch (observation->exec->termination) {
+    case PROBE_EXEC_EXITED:
+        return evaluate_exit_status(observation, verdict);
+    case PROBE_EXEC_TIMEOUT:
+        return probe_outcome_set_failure(
+            verdict, PROBE_REASON_TIMEOUT, "the command was killed after %s",
+            probe_outcome_format_duration(observation->params->timeout_ns).text);
+    case PROBE_EXEC_KILLED_BY_SIGNAL:
+        return probe_outcome_set_unknown(verdict, PROBE_REASON_OTHER,
+                                         "the command was killed by signal %d",
+                                         observation->exec->code);
+    case PROBE_EXEC_NOT_STARTED:
+    case PROBE_EXEC_NO_RESULT:
+        break;
+    }
+    probe_outcome_append_text(verdict, "the command was not run");
+    append_command_output(observation->exec, verdict);
+    return probe_outcome_set_unknown(verdict, PROBE_REASON_OTHER, "");
+}

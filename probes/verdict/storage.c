@@ -1,0 +1,338 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Evaluates the object storage probes: reading from and writing to a bucket, and MinIO's health
+ * endpoints.
+ *
+ * A "no such key" error proves that the storage is readable. A write that times out is UNKNOWN,
+ * because one unreachable peer delays all writes of an otherwise healthy MinIO. Sources: the S3
+ * API, "Error responses"; MinIO's cmd/api-errors.go; Ceph's rgw_common.cc.
+ */
+#include <string.h>
+
+#include "base/macro.h"
+#include "base/strbuf.h"
+#include "probes/request.h"
+#include "probes/verdict/observation.h"
+#include "probes/verdict/outcome.h"
+
+/* Explanations of S3 error codes. */
+static const struct {
+    const char *code, *description;
+} error_descriptions[] = {
+    {"NoSuchKey", ""},
+    {"NoSuchBucket", "there is no such bucket"},
+    {"SlowDown", "the store asks for patience, or has lost its quorum"},
+    {"SlowDownRead", "not enough drives to read"},
+    {"SlowDownWrite", "not enough drives to write"},
+    {"ServiceUnavailable", "the store is not ready"},
+    {"ServerBusy", "the store is overloaded"},
+    {"TooManyRequests", "the store is overloaded"},
+    {"RequestTimeout", "the store could not lock the object in time"},
+    {"XMinioServerNotInitialized", "the store is starting"},
+    {"XMinioIAMNotInitialized", "the store is starting"},
+    {"XMinioBucketMetadataNotInitialized", "the store is starting"},
+    {"XMinioStorageFull", "the store is full"},
+    {"QuotaExceeded", "the quota is used up"},
+    {"XMinioAdminBucketQuotaExceeded", "the quota is used up"},
+    {"RequestTimeTooSkewed", "this host's clock and the store's are too far apart"},
+    {"SignatureDoesNotMatch", "the secret key is wrong"},
+    {"InvalidAccessKeyId", "the access key is unknown"},
+    {"AccessDenied", "the credentials do not allow this"},
+    {"AuthorizationHeaderMalformed", "most likely the region is another one"},
+    {"PermanentRedirect", "the bucket is in another region"},
+};
+
+/*
+ * Returns the explanation of an S3 error code, or "". A code that fills its buffer may be
+ * truncated, so it is also matched as a prefix.
+ */
+static const char *describe_error_code(const char *code)
+{
+    for (size_t i = 0; i < ARRAY_SIZE(error_descriptions); i++)
+        if (strcmp(error_descriptions[i].code, code) == 0 ||
+            (strlen(code) == PROBE_REPLY_HEADER_VALUE_BYTES - 1 &&
+             string_has_prefix(error_descriptions[i].code, code)))
+            return error_descriptions[i].description;
+    return "";
+}
+
+/* The error code is in the body or, in MinIO's response to HEAD, in a header. */
+static const char *get_error_code(const struct probe_reply *reply,
+                                  char code[PROBE_REPLY_HEADER_VALUE_BYTES])
+{
+    return probe_reply_get_s3_error(reply, code) ? code : reply->error_code;
+}
+
+static void append_error_code(struct probe_verdict *verdict, const char *code)
+{
+    const char *const description = describe_error_code(code);
+
+    if (code[0] != '\0') {
+        verdict->cause_text_offset = strlen(verdict->text) + strlen(", ");
+        probe_outcome_append_text(verdict, ", %s", probe_outcome_sanitize_text(code).text);
+    }
+    if (description[0] != '\0')
+        probe_outcome_append_text(verdict, ": %s", description);
+}
+
+/*
+ * Returns true if the read succeeded or the object does not exist. A response to HEAD has no body
+ * that distinguishes a missing object from a missing bucket.
+ */
+static bool read_succeeded(const struct probe_params *params, const struct probe_reply *reply,
+                           const char *code)
+{
+    if (reply->status == 200)
+        return true;
+    return reply->status == 404 && !reply->is_html &&
+           (strcmp(code, "NoSuchKey") == 0 ||
+            (code[0] == '\0' && params->method == PROBE_METHOD_HEAD));
+}
+
+/*
+ * Evaluates an S3 error response, and returns whether the tested operation (read or write) is
+ * possible. Rejected credentials prove nothing if the registry uses other credentials than the
+ * probe. A clock skew error does count, because the registry and the probe share the host's clock.
+ */
+static enum probe_storage_access
+evaluate_error_response(const struct probe_observation *observation, const char *code,
+                        struct probe_verdict *verdict)
+{
+    const struct probe_reply *const reply = observation->reply;
+    const bool uses_registry_keys = observation->params->registry_config_path[0] != '\0';
+    const bool is_denied = reply->status == 401 || reply->status == 403 ||
+                           strcmp(code, "AuthorizationHeaderMalformed") == 0 ||
+                           strcmp(code, "PermanentRedirect") == 0;
+
+    if (is_denied && !uses_registry_keys && strcmp(code, "RequestTimeTooSkewed") != 0) {
+        (void)probe_outcome_set_unknown(verdict, PROBE_REASON_DENIED, "");
+        return PROBE_ACCESS_UNKNOWN;
+    }
+    (void)probe_outcome_set_failure(verdict,
+                                    is_denied ? PROBE_REASON_DENIED : PROBE_REASON_BAD_STATUS, "");
+    return PROBE_ACCESS_FAILS;
+}
+
+/* Returns true if the response is not from S3 storage, which would send an S3 error code. */
+static bool is_wrong_server(const struct probe_reply *reply, const char *code)
+{
+    return reply->is_html || (reply->status >= 300 && reply->status < 500 && code[0] == '\0');
+}
+
+static bool evaluate_read(const struct probe_observation *observation,
+                          struct probe_verdict *verdict)
+{
+    const struct probe_params *const params = observation->params;
+    char code_buffer[PROBE_REPLY_HEADER_VALUE_BYTES];
+    const char *const code = get_error_code(observation->reply, code_buffer);
+    const bool is_ok = read_succeeded(params, observation->reply, code);
+
+    if (is_ok && params->bucket.write_key[0] != '\0') {
+        verdict->next_step = PROBE_STEP_S3_WRITE;
+        return false;
+    }
+    if (!is_ok && params->method == PROBE_METHOD_GET && is_wrong_server(observation->reply, code))
+        return probe_outcome_fail_wrong_server(verdict, observation->reply,
+                                               "the answer of an S3 store");
+    probe_outcome_append_text(verdict, "%d in %s", observation->reply->status,
+                              probe_outcome_format_duration(observation->elapsed_ns).text);
+    append_error_code(verdict, code);
+    verdict->readable =
+        is_ok ? PROBE_ACCESS_WORKS : evaluate_error_response(observation, code, verdict);
+    return is_ok ? probe_outcome_set_success(verdict, "") : true;
+}
+
+/* Appends the result of the preceding successful read, such as "read 200 in 5 ms, ". */
+static void append_read_result(const struct probe_observation *observation,
+                               struct probe_verdict *verdict)
+{
+    const struct probe_web_observation *const web = observation->web;
+
+    verdict->readable = PROBE_ACCESS_WORKS;
+    probe_outcome_append_text(verdict, "read %d in %s", web->read_status,
+                              probe_outcome_format_duration(web->read_duration_ns).text);
+    if (web->read_error_code[0] != '\0')
+        probe_outcome_append_text(verdict, " (%s)",
+                                  probe_outcome_sanitize_text(web->read_error_code).text);
+    probe_outcome_append_text(verdict, ", ");
+}
+
+static bool is_storage_full(const struct probe_reply *reply, const char *code)
+{
+    return reply->status == 507 || strcmp(code, "QuotaExceeded") == 0 ||
+           strcmp(code, "XMinioAdminBucketQuotaExceeded") == 0;
+}
+
+static bool evaluate_write(const struct probe_observation *observation,
+                           struct probe_verdict *verdict)
+{
+    const struct probe_reply *const reply = observation->reply;
+    const int64_t elapsed_ns = observation->elapsed_ns - observation->web->read_duration_ns;
+    char code_buffer[PROBE_REPLY_HEADER_VALUE_BYTES];
+    const char *const code = get_error_code(reply, code_buffer);
+
+    /*
+     * A dry write sends a wrong checksum on purpose, so 400 is the expected status. The error code
+     * varies by product: BadDigest or InvalidDigest.
+     */
+    if (observation->web->is_dry_run_write && reply->status == 400 &&
+        !is_storage_full(reply, code)) {
+        verdict->next_step = PROBE_STEP_S3_DELETE;
+        return false;
+    }
+    /*
+     * Delete the test object if the bucket keeps old versions, or if the probe uses a registry's
+     * credentials. In other cases the object stays in the bucket.
+     */
+    if (reply->status == 200 && (observation->web->version_id[0] != '\0' ||
+                                 observation->params->registry_config_path[0] != '\0')) {
+        verdict->next_step = PROBE_STEP_S3_DELETE;
+        return false;
+    }
+    append_read_result(observation, verdict);
+    if (reply->status == 200) {
+        verdict->writable = PROBE_ACCESS_WORKS;
+        return probe_outcome_set_success(verdict, "write 200 in %s",
+                                         probe_outcome_format_duration(elapsed_ns).text);
+    }
+    probe_outcome_append_text(verdict, "but write %d in %s", reply->status,
+                              probe_outcome_format_duration(elapsed_ns).text);
+    append_error_code(verdict, code);
+    verdict->writable = evaluate_error_response(observation, code, verdict);
+    verdict->is_storage_full =
+        observation->params->registry_config_path[0] != '\0' && is_storage_full(reply, code);
+    return true;
+}
+
+static bool evaluate_interrupted_write(const struct probe_observation *observation,
+                                       struct probe_verdict *verdict)
+{
+    append_read_result(observation, verdict);
+    if (observation->transfer == PROBE_TRANSFER_TIMEOUT)
+        return probe_outcome_set_unknown(
+            verdict, PROBE_REASON_TIMEOUT,
+            "but the write did not end in time: a silent peer delays it");
+    return probe_outcome_set_unknown(verdict, PROBE_REASON_RESET,
+                                     "but the write was cut: whether it happened is unknown");
+}
+
+/*
+ * The write succeeded, so the verdict is a success. If the object cannot be deleted, an operator
+ * has to fix that.
+ */
+static bool evaluate_delete(const struct probe_observation *observation,
+                            struct probe_verdict *verdict)
+{
+    const struct probe_reply *const reply = observation->reply;
+    const bool has_response = observation->transfer == PROBE_TRANSFER_DONE;
+    char code_buffer[PROBE_REPLY_HEADER_VALUE_BYTES];
+
+    append_read_result(observation, verdict);
+    verdict->writable = PROBE_ACCESS_WORKS;
+    (void)probe_outcome_set_success(
+        verdict, "%s in %s", observation->web->is_dry_run_write ? "dry write" : "write 200",
+        probe_outcome_format_duration(observation->web->write_duration_ns).text);
+    if (has_response && (reply->status / 100 == 2 || reply->status == 404))
+        return true;
+    probe_outcome_append_text(verdict, observation->web->version_id[0] != '\0'
+                                           ? ", but its version stays"
+                                           : ", but it cannot be deleted");
+    if (!has_response)
+        return true;
+    probe_outcome_append_text(verdict, ": %d", reply->status);
+    append_error_code(verdict, get_error_code(reply, code_buffer));
+    if (reply->status < 500)
+        verdict->reason = PROBE_REASON_DENIED;
+    return true;
+}
+
+bool probe_verdict_storage_evaluate_s3(const struct probe_observation *observation,
+                                       struct probe_verdict *verdict)
+{
+    if (observation->step == PROBE_STEP_S3_DELETE)
+        return evaluate_delete(observation, verdict);
+    if (observation->step != PROBE_STEP_S3_WRITE)
+        return evaluate_read(observation, verdict);
+    return observation->transfer == PROBE_TRANSFER_DONE
+               ? evaluate_write(observation, verdict)
+               : evaluate_interrupted_write(observation, verdict);
+}
+
+static bool is_minio(const struct probe_reply *reply)
+{
+    return string_has_prefix(reply->server_header, "MinIO") || reply->server_status[0] != '\0' ||
+           reply->write_quorum > 0 || reply->read_quorum > 0;
+}
+
+/*
+ * Returns true if the response really is MinIO's answer to the health check. Other S3 servers have
+ * no health endpoints and respond with a denial or a missing bucket, and proxies may block the
+ * endpoints. Some servers return 200 for everything, but only MinIO reports a quorum.
+ */
+static bool is_minio_health_response(const struct probe_reply *reply, enum probe_minio_check check)
+{
+    if (reply->status >= 500)
+        return true; /* A server that returns 5xx serves no clients, whether or not it is MinIO. */
+    if (reply->is_html || reply->status == 401 || reply->status == 403)
+        return false;
+    if (reply->status == 200 &&
+        (check == PROBE_MINIO_CHECK_LIVE || check == PROBE_MINIO_CHECK_READY))
+        return true;
+    return reply->status == 200 && check == PROBE_MINIO_CHECK_MAINTENANCE ? reply->write_quorum > 0
+                                                                          : is_minio(reply);
+}
+
+static void append_quorum(const struct probe_reply *reply, struct probe_verdict *verdict)
+{
+    if (reply->write_quorum > 0)
+        probe_outcome_append_text(verdict, ", write quorum %d", reply->write_quorum);
+    if (reply->read_quorum > 0)
+        probe_outcome_append_text(verdict, ", read quorum %d", reply->read_quorum);
+}
+
+static void append_minio_health_details(const struct probe_reply *reply,
+                                        enum probe_minio_check check, struct probe_verdict *verdict)
+{
+    if (reply->healing_drives > 0)
+        probe_outcome_append_text(verdict, ", %d drives heal", reply->healing_drives);
+    if (reply->status == 412 && check == PROBE_MINIO_CHECK_MAINTENANCE)
+        probe_outcome_append_text(verdict, ", this node may not leave now");
+    else if (reply->status != 200 && check != PROBE_MINIO_CHECK_LIVE &&
+             check != PROBE_MINIO_CHECK_READY)
+        probe_outcome_append_text(verdict, ", not enough drives");
+}
+
+/*
+ * MinIO's live and ready endpoints return 200 even if the server is not ready. An unready server is
+ * recognized by the X-Minio-Server-Status header.
+ */
+bool probe_verdict_storage_evaluate_minio(const struct probe_observation *observation,
+                                          struct probe_verdict *verdict)
+{
+    const struct probe_reply *const reply = observation->reply;
+    const enum probe_minio_check check = (enum probe_minio_check)observation->params->minio_check;
+    const bool is_ready =
+        reply->server_status[0] == '\0' || strcmp(reply->server_status, "online") == 0;
+    const bool is_ok = reply->status == 200;
+    const enum probe_storage_access ability =
+        is_ok && is_ready ? PROBE_ACCESS_WORKS : PROBE_ACCESS_FAILS;
+
+    if (!is_minio_health_response(reply, check)) {
+        probe_outcome_append_wrong_server(verdict, reply, "the health answer of MinIO");
+        return probe_outcome_set_unknown(verdict, PROBE_REASON_BAD_CONTENT, "");
+    }
+    if (check == PROBE_MINIO_CHECK_CLUSTER)
+        verdict->writable = ability;
+    if (check == PROBE_MINIO_CHECK_CLUSTER_READ)
+        verdict->readable = ability;
+    probe_outcome_append_text(verdict, "%d in %s", reply->status,
+                              probe_outcome_format_duration(observation->elapsed_ns).text);
+    if (!is_ready)
+        return probe_outcome_set_failure(
+            verdict, is_ok ? PROBE_REASON_BAD_CONTENT : PROBE_REASON_BAD_STATUS,
+            ", but the server says \"%s\"", probe_outcome_sanitize_text(reply->server_status).text);
+    append_minio_health_details(reply, check, verdict);
+    append_quorum(reply, verdict);
+    return is_ok ? probe_outcome_set_success(verdict, "")
+                 : probe_outcome_set_failure(verdict, PROBE_REASON_BAD_STATUS, "");
+}
