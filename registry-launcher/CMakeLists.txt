@@ -7,10 +7,10 @@ target_link_libraries(registry_launcher_pure PUBLIC supervisord_base_pure)
 add_library(registry_message STATIC message.c)
 target_link_libraries(registry_message PUBLIC base)
 
-add_library(registry_launcher STATIC bundle/choice.c bundle/dir.c backend/bus.c spawn/cgroup.c
-  spawn/child.c collector.c backend/exec.c jobs/exec_probes.c bundle/capture.c goals.c
+add_library(registry_launcher STATIC bundle/selector.c bundle/dir.c backend/dbus.c spawn/cgroup.c
+  spawn/child.c gc_runner.c backend/exec.c jobs/exec_probes.c bundle/config_capture.c goal_server.c
   spawn/helper.c jobs/hooks.c instance.c spawn/allowlist.c port/port.c spawn/process.c
-  backend/process_pair.c backend/program.c report.c spawn/runner.c backend/state_file.c supervise.c
+  backend/process_pair.c backend/program.c report.c spawn/runner.c backend/state_file.c supervisor.c
   backend/unit.c)
 target_link_libraries(registry_launcher
   PUBLIC registry_launcher_pure registry_message base PkgConfig::SODIUM

@@ -10,14 +10,14 @@
 #include "registry-launcher/spawn/cgroup.h"
 
 /* Shared state of the launcher. It must outlive all subsystems that point to it. */
-struct registry_context {
+struct registry_launcher_context {
     struct loop *loop;
     const char *state_dir; /* Directory for state files and hook marker files. */
     /* Base directory of the configuration bundles that registries are started with. */
     const char *bundle_dir;
     /* Path of the root-owned allowlist of users and programs that the launcher may run. */
     const char *allowlist_path;
-    struct registry_bus *bus; /* D-Bus connection to systemd; NULL if systemd is not running. */
+    struct registry_dbus *bus; /* D-Bus connection to systemd; NULL if systemd is not running. */
     /* Backend that REGISTRY_BACKEND_AUTO selects on this host. */
     enum registry_backend default_backend;
     struct registry_cgroups cgroups;
@@ -26,7 +26,7 @@ struct registry_context {
      * Sends `value` to reghad as a message of `layout`. `fd` is attached unless it is -1; the
      * caller keeps ownership of it.
      */
-    void (*report)(void *owner, const struct wire_layout *layout, const void *value, int fd);
+    void (*send_report)(void *owner, const struct wire_layout *layout, const void *value, int fd);
 };
 
 #endif

@@ -8,11 +8,11 @@ void registry_fsm_init(struct registry_fsm *fsm)
 
 static unsigned begin_attempt(struct registry_fsm *fsm, struct monotime now)
 {
-    fsm->spawning = true;
-    fsm->killed = false;
+    fsm->is_spawning = true;
+    fsm->sigkill_sent = false;
     fsm->waits_for_port = false;
     fsm->deadline = monotime_add(now, REGISTRY_FSM_SPAWN_TIMEOUT_NS);
-    return REGISTRY_FSM_CAPTURE_FILES | REGISTRY_FSM_SPAWN;
+    return REGISTRY_FSM_ACTION_READ_CONFIG | REGISTRY_FSM_ACTION_SPAWN;
 }
 
 static unsigned enter_starting(struct registry_fsm *fsm, struct monotime now)
@@ -24,31 +24,32 @@ static unsigned enter_starting(struct registry_fsm *fsm, struct monotime now)
 static void enter_running(struct registry_fsm *fsm)
 {
     fsm->state = REGISTRY_RUNNING;
-    fsm->spawning = false;
+    fsm->is_spawning = false;
     fsm->deadline = MONOTIME_NEVER;
 }
 
 static unsigned enter_stopping(struct registry_fsm *fsm, struct monotime now)
 {
     fsm->state = REGISTRY_STOPPING;
-    fsm->killed = false;
-    fsm->deadline = monotime_add(now, fsm->drain_ns);
-    return REGISTRY_FSM_TERM;
+    fsm->sigkill_sent = false;
+    fsm->deadline = monotime_add(now, fsm->drain_timeout_ns);
+    return REGISTRY_FSM_ACTION_SEND_SIGTERM;
 }
 
 static void begin_drain(struct registry_fsm *fsm, struct monotime deadline, struct monotime now)
 {
-    fsm->is_draining = true;
-    fsm->draining_killed = false;
+    fsm->has_draining_process = true;
+    fsm->draining_sigkill_sent = false;
     fsm->drain_deadline = deadline;
-    fsm->handover_time = now;
+    fsm->drain_started_at = now;
 }
 
 /* Starts the new process while the old one keeps draining. */
-static unsigned hand_over(struct registry_fsm *fsm, struct monotime deadline, struct monotime now)
+static unsigned start_overlapping_restart(struct registry_fsm *fsm, struct monotime deadline,
+                                          struct monotime now)
 {
     begin_drain(fsm, deadline, now);
-    return REGISTRY_FSM_HAND_OVER | enter_starting(fsm, now);
+    return REGISTRY_FSM_ACTION_DRAIN_IN_BACKGROUND | enter_starting(fsm, now);
 }
 
 /* Shortens the drain, because the next process cannot start until this one has exited. */
@@ -60,16 +61,16 @@ static void shorten_drain(struct registry_fsm *fsm, struct monotime now)
 static void enter_stopped(struct registry_fsm *fsm)
 {
     fsm->state = REGISTRY_STOPPED;
-    fsm->spawning = false;
+    fsm->is_spawning = false;
     fsm->waits_for_port = false;
     fsm->deadline = MONOTIME_NEVER;
 }
 
 static unsigned kill_with_retry(struct registry_fsm *fsm, struct monotime now)
 {
-    fsm->killed = true;
+    fsm->sigkill_sent = true;
     fsm->deadline = monotime_add(now, REGISTRY_FSM_KILL_RETRY_NS);
-    return REGISTRY_FSM_KILL;
+    return REGISTRY_FSM_ACTION_SEND_SIGKILL;
 }
 
 static void enter_backoff(struct registry_fsm *fsm, struct monotime deadline)
@@ -81,7 +82,7 @@ static void enter_backoff(struct registry_fsm *fsm, struct monotime deadline)
 static void enter_failed(struct registry_fsm *fsm, struct monotime deadline)
 {
     fsm->state = REGISTRY_FAILED;
-    fsm->spawning = false;
+    fsm->is_spawning = false;
     fsm->deadline = deadline;
 }
 
@@ -92,42 +93,44 @@ static void enter_failed(struct registry_fsm *fsm, struct monotime deadline)
 static void fail_and_retry(struct registry_fsm *fsm, struct monotime now)
 {
     const bool needs_operator =
-        fsm->cause == REGISTRY_CAUSE_REFUSED || fsm->cause == REGISTRY_CAUSE_NO_BINARY;
+        fsm->cause == REGISTRY_EXIT_START_REFUSED || fsm->cause == REGISTRY_EXIT_EXEC_FAILED;
 
     enter_failed(fsm, monotime_add(now, needs_operator ? REGISTRY_FSM_REFUSED_RETRY_NS
-                                                       : REGISTRY_FSM_RETRY_NS));
+                                                       : REGISTRY_FSM_START_RETRY_NS));
 }
 
 /* Applies a new desired state in BACKOFF or FAILED, where no registry is running. */
 static unsigned handle_goal_while_down(struct registry_fsm *fsm, bool retry_now,
                                        struct monotime now)
 {
-    if (!fsm->should_run && fsm->spawning)
+    if (!fsm->should_run && fsm->is_spawning)
         return enter_stopping(fsm, now);
     if (!fsm->should_run)
         enter_stopped(fsm);
-    else if (retry_now && !fsm->spawning)
+    else if (retry_now && !fsm->is_spawning)
         return enter_starting(fsm, now);
     return 0;
 }
 
 /* Applies a new desired state while the registry is STARTING or RUNNING. */
 static unsigned handle_goal_while_up(struct registry_fsm *fsm, const struct registry_fsm_goal *goal,
-                                     bool restart, struct monotime now)
+                                     bool restart_requested, struct monotime now)
 {
     /*
      * Changed parameters alone do not restart the registry; they are only reported as configuration
      * drift.
      */
-    if (fsm->should_run && !restart)
+    if (fsm->should_run && !restart_requested)
         return 0;
     if (fsm->waits_for_port) {
         if (!fsm->should_run)
             enter_stopped(fsm); /* There is no process yet. */
         return 0;
     }
-    if (fsm->should_run && goal->can_hand_over && !fsm->is_draining && !fsm->spawning)
-        return REGISTRY_FSM_TERM | hand_over(fsm, monotime_add(now, fsm->drain_ns), now);
+    if (fsm->should_run && goal->can_overlap_processes && !fsm->has_draining_process &&
+        !fsm->is_spawning)
+        return REGISTRY_FSM_ACTION_SEND_SIGTERM |
+               start_overlapping_restart(fsm, monotime_add(now, fsm->drain_timeout_ns), now);
     return enter_stopping(fsm, now);
 }
 
@@ -136,8 +139,9 @@ static unsigned handle_goal_while_stopping(struct registry_fsm *fsm,
                                            const struct registry_fsm_goal *goal,
                                            struct monotime now)
 {
-    if (goal->can_hand_over && !fsm->is_draining && !fsm->spawning && !fsm->killed)
-        return hand_over(fsm, fsm->deadline, now);
+    if (goal->can_overlap_processes && !fsm->has_draining_process && !fsm->is_spawning &&
+        !fsm->sigkill_sent)
+        return start_overlapping_restart(fsm, fsm->deadline, now);
     shorten_drain(fsm, now); /* The registry starts again when the old process has exited. */
     return 0;
 }
@@ -145,30 +149,32 @@ static unsigned handle_goal_while_stopping(struct registry_fsm *fsm,
 static unsigned handle_goal(struct registry_fsm *fsm, const struct registry_fsm_goal *goal,
                             struct monotime now)
 {
-    const bool restart = !goal->is_first && goal->restart_serial != fsm->restart_serial;
+    const bool restart_requested =
+        !goal->is_first_goal && goal->restart_serial != fsm->restart_serial;
     const bool is_requested_again = goal->should_run && !fsm->should_run;
-    const unsigned actions = goal->config_changed ? REGISTRY_FSM_CAPTURE_FILES : 0;
+    const unsigned actions = goal->config_changed ? REGISTRY_FSM_ACTION_READ_CONFIG : 0;
 
     fsm->should_run = goal->should_run;
     fsm->restart_serial = goal->restart_serial;
-    fsm->drain_ns = goal->drain_ns;
-    fsm->restart = goal->restart;
-    if (restart || goal->config_changed)
-        registry_restart_reset(&fsm->history);
+    fsm->drain_timeout_ns = goal->drain_timeout_ns;
+    fsm->restart_policy = goal->restart_policy;
+    if (restart_requested || goal->config_changed)
+        registry_restart_reset_history(&fsm->restart_history);
 
     switch (fsm->state) {
     case REGISTRY_STOPPED:
-        registry_restart_reset(&fsm->history);
+        registry_restart_reset_history(&fsm->restart_history);
         return actions | (fsm->should_run ? enter_starting(fsm, now) : 0);
     case REGISTRY_STARTING:
     case REGISTRY_RUNNING:
-        return actions | handle_goal_while_up(fsm, goal, restart, now);
+        return actions | handle_goal_while_up(fsm, goal, restart_requested, now);
     case REGISTRY_BACKOFF:
     case REGISTRY_FAILED:
-        return actions | handle_goal_while_down(fsm, restart || goal->config_changed, now);
+        return actions |
+               handle_goal_while_down(fsm, restart_requested || goal->config_changed, now);
     case REGISTRY_STOPPING:
         return actions | (is_requested_again ? handle_goal_while_stopping(fsm, goal, now) : 0);
-    case REGISTRY_STATES:
+    case REGISTRY_STATE_COUNT:
         return actions;
     }
     return actions;
@@ -177,11 +183,11 @@ static unsigned handle_goal(struct registry_fsm *fsm, const struct registry_fsm_
 /* Kills the draining process at its deadline, and repeats SIGKILL until it exits. */
 static unsigned check_drain_deadline(struct registry_fsm *fsm, struct monotime now)
 {
-    if (!fsm->is_draining || !monotime_reached(fsm->drain_deadline, now))
+    if (!fsm->has_draining_process || !monotime_reached(fsm->drain_deadline, now))
         return 0;
-    fsm->draining_killed = true;
+    fsm->draining_sigkill_sent = true;
     fsm->drain_deadline = monotime_add(now, REGISTRY_FSM_KILL_RETRY_NS);
-    return REGISTRY_FSM_KILL_DRAINING;
+    return REGISTRY_FSM_ACTION_KILL_DRAINING_PROCESS;
 }
 
 static unsigned handle_timer(struct registry_fsm *fsm, struct monotime now)
@@ -190,7 +196,7 @@ static unsigned handle_timer(struct registry_fsm *fsm, struct monotime now)
         return 0;
     if (fsm->waits_for_port)
         return begin_attempt(fsm, now);
-    if (fsm->spawning || fsm->state == REGISTRY_STOPPING)
+    if (fsm->is_spawning || fsm->state == REGISTRY_STOPPING)
         return kill_with_retry(fsm, now);
 
     switch (fsm->state) {
@@ -204,17 +210,17 @@ static unsigned handle_timer(struct registry_fsm *fsm, struct monotime now)
     case REGISTRY_STOPPED:
     case REGISTRY_RUNNING:
     case REGISTRY_STOPPING:
-    case REGISTRY_STATES:
+    case REGISTRY_STATE_COUNT:
         return 0;
     }
     return 0;
 }
 
 /* Returns true if the process failed before the registry itself could run. */
-static bool never_ran(const struct registry_fsm *fsm, enum registry_cause cause)
+static bool failed_before_startup(const struct registry_fsm *fsm, enum registry_exit_cause cause)
 {
-    return fsm->spawning || cause == REGISTRY_CAUSE_PORT_TAKEN ||
-           cause == REGISTRY_CAUSE_NO_BINARY || cause == REGISTRY_CAUSE_REFUSED;
+    return fsm->is_spawning || cause == REGISTRY_EXIT_PORT_TAKEN ||
+           cause == REGISTRY_EXIT_EXEC_FAILED || cause == REGISTRY_EXIT_START_REFUSED;
 }
 
 /* Handles the exit of a process that the launcher stopped. */
@@ -224,22 +230,24 @@ static unsigned handle_stopped(struct registry_fsm *fsm, struct monotime now)
     return fsm->should_run ? enter_starting(fsm, now) : 0;
 }
 
-static unsigned handle_exited(struct registry_fsm *fsm, enum registry_cause cause,
+static unsigned handle_exited(struct registry_fsm *fsm, enum registry_exit_cause cause,
                               struct monotime now)
 {
     fsm->cause = cause;
     if (fsm->state == REGISTRY_STOPPING) {
-        fsm->cause = fsm->killed ? REGISTRY_CAUSE_KILLED : REGISTRY_CAUSE_STOP_REQUESTED;
+        fsm->cause =
+            fsm->sigkill_sent ? REGISTRY_EXIT_KILLED_BY_LAUNCHER : REGISTRY_EXIT_STOP_REQUESTED;
         return handle_stopped(fsm, now);
     }
-    if (never_ran(fsm, cause)) {
+    if (failed_before_startup(fsm, cause)) {
         fail_and_retry(fsm, now);
         return 0;
     }
     if (fsm->state != REGISTRY_STARTING && fsm->state != REGISTRY_RUNNING)
         return 0;
 
-    const int64_t wait_ns = registry_restart_wait_ns(&fsm->history, &fsm->restart, now);
+    const int64_t wait_ns =
+        registry_restart_record_crash(&fsm->restart_history, &fsm->restart_policy, now);
     if (wait_ns == 0)
         return enter_starting(fsm, now);
     if (wait_ns < 0)
@@ -249,10 +257,10 @@ static unsigned handle_exited(struct registry_fsm *fsm, enum registry_cause caus
     return 0;
 }
 
-static unsigned handle_cannot_start(struct registry_fsm *fsm, enum registry_cause cause,
+static unsigned handle_cannot_start(struct registry_fsm *fsm, enum registry_exit_cause cause,
                                     struct monotime now)
 {
-    if (!fsm->spawning)
+    if (!fsm->is_spawning)
         return 0;
     if (fsm->state == REGISTRY_STOPPING)
         return handle_exited(fsm, cause, now);
@@ -262,74 +270,75 @@ static unsigned handle_cannot_start(struct registry_fsm *fsm, enum registry_caus
 }
 
 /* Schedules another start attempt, because the draining process still listens on the port. */
-static void handle_port_held(struct registry_fsm *fsm, struct monotime now)
+static void handle_port_busy(struct registry_fsm *fsm, struct monotime now)
 {
     const bool poll_fast =
-        monotime_since(fsm->handover_time, now) < REGISTRY_FSM_PORT_SLOW_AFTER_NS;
+        monotime_since(fsm->drain_started_at, now) < REGISTRY_FSM_PORT_FAST_POLL_WINDOW_NS;
 
-    if (!fsm->spawning || fsm->state == REGISTRY_STOPPING)
+    if (!fsm->is_spawning || fsm->state == REGISTRY_STOPPING)
         return;
-    fsm->spawning = false;
+    fsm->is_spawning = false;
     fsm->waits_for_port = true;
-    fsm->deadline =
-        monotime_add(now, poll_fast ? REGISTRY_FSM_PORT_POLL_NS : REGISTRY_FSM_PORT_SLOW_POLL_NS);
+    fsm->deadline = monotime_add(now, poll_fast ? REGISTRY_FSM_PORT_FAST_POLL_NS
+                                                : REGISTRY_FSM_PORT_SLOW_POLL_NS);
 }
 
-static unsigned handle_drained(struct registry_fsm *fsm, struct monotime now)
+static unsigned handle_draining_process_exit(struct registry_fsm *fsm, struct monotime now)
 {
-    fsm->is_draining = false;
+    fsm->has_draining_process = false;
     return fsm->waits_for_port ? begin_attempt(fsm, now) : 0;
 }
 
 struct monotime registry_fsm_deadline(const struct registry_fsm *fsm)
 {
-    return fsm->is_draining ? monotime_min(fsm->deadline, fsm->drain_deadline) : fsm->deadline;
+    return fsm->has_draining_process ? monotime_min(fsm->deadline, fsm->drain_deadline)
+                                     : fsm->deadline;
 }
 
 bool registry_fsm_is_fully_stopped(const struct registry_fsm *fsm)
 {
-    return fsm->state == REGISTRY_STOPPED && !fsm->is_draining;
+    return fsm->state == REGISTRY_STOPPED && !fsm->has_draining_process;
 }
 
 static void handle_spawned(struct registry_fsm *fsm, struct monotime now)
 {
-    if (!fsm->spawning)
+    if (!fsm->is_spawning)
         return;
-    fsm->spawning = false;
+    fsm->is_spawning = false;
     if (fsm->state == REGISTRY_STOPPING)
         return;
     fsm->state = REGISTRY_STARTING;
     fsm->deadline = monotime_add(now, REGISTRY_FSM_MIN_UPTIME_NS);
 }
 
-unsigned registry_fsm_handle(struct registry_fsm *fsm, const struct registry_fsm_event *event,
-                             struct monotime now)
+unsigned registry_fsm_handle_event(struct registry_fsm *fsm, const struct registry_fsm_event *event,
+                                   struct monotime now)
 {
     switch (event->kind) {
-    case REGISTRY_FSM_GOAL:
+    case REGISTRY_FSM_EVENT_GOAL:
         return handle_goal(fsm, &event->goal, now);
-    case REGISTRY_FSM_ADOPTED:
+    case REGISTRY_FSM_EVENT_ADOPTED:
         if (fsm->state == REGISTRY_STOPPED) {
             fsm->should_run = true;
             enter_running(fsm);
         }
         return 0;
-    case REGISTRY_FSM_SPAWNED:
+    case REGISTRY_FSM_EVENT_SPAWNED:
         handle_spawned(fsm, now);
         return 0;
-    case REGISTRY_FSM_CANNOT_START:
+    case REGISTRY_FSM_EVENT_CANNOT_START:
         return handle_cannot_start(fsm, event->cause, now);
-    case REGISTRY_FSM_EXITED:
+    case REGISTRY_FSM_EVENT_EXITED:
         return handle_exited(fsm, event->cause, now);
-    case REGISTRY_FSM_PORT_HELD:
-        handle_port_held(fsm, now);
+    case REGISTRY_FSM_EVENT_PORT_BUSY:
+        handle_port_busy(fsm, now);
         return 0;
-    case REGISTRY_FSM_DRAINING_FOUND:
+    case REGISTRY_FSM_EVENT_DRAINING_PROCESS_ADOPTED:
         begin_drain(fsm, event->deadline, now);
         return 0;
-    case REGISTRY_FSM_DRAINED:
-        return handle_drained(fsm, now);
-    case REGISTRY_FSM_TIMER:
+    case REGISTRY_FSM_EVENT_DRAINING_PROCESS_EXITED:
+        return handle_draining_process_exit(fsm, now);
+    case REGISTRY_FSM_EVENT_TIMER:
         return check_drain_deadline(fsm, now) | handle_timer(fsm, now);
     }
     return 0;

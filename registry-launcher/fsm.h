@@ -38,31 +38,31 @@
  * Intervals for polling whether the old, draining process has released the listen port. That
  * normally takes under a millisecond, so polling slows down after a while.
  */
-#define REGISTRY_FSM_PORT_POLL_NS       (2 * NS_PER_MS)
-#define REGISTRY_FSM_PORT_SLOW_POLL_NS  (50 * NS_PER_MS)
-#define REGISTRY_FSM_PORT_SLOW_AFTER_NS (200 * NS_PER_MS)
+#define REGISTRY_FSM_PORT_FAST_POLL_NS        (2 * NS_PER_MS)
+#define REGISTRY_FSM_PORT_SLOW_POLL_NS        (50 * NS_PER_MS)
+#define REGISTRY_FSM_PORT_FAST_POLL_WINDOW_NS (200 * NS_PER_MS)
 /* Interval for repeating SIGKILL if the process does not exit, for example during disk I/O. */
 #define REGISTRY_FSM_KILL_RETRY_NS (1 * NS_PER_S)
 /* Retry interval for a start that failed for a reason outside the registry. */
-#define REGISTRY_FSM_RETRY_NS (1 * NS_PER_S)
+#define REGISTRY_FSM_START_RETRY_NS (1 * NS_PER_S)
 #define REGISTRY_FSM_REFUSED_RETRY_NS                                                              \
     (5 *                                                                                           \
      NS_PER_S) /* Retry interval for a start that fails until an operator fixes the allowlist or installs the binary. */
 
 enum registry_fsm_event_kind {
-    REGISTRY_FSM_GOAL,
-    REGISTRY_FSM_ADOPTED,      /* A process started by the previous launcher was found running. */
-    REGISTRY_FSM_SPAWNED,      /* The registry binary was executed. */
-    REGISTRY_FSM_CANNOT_START, /* The attempt failed before exec; see `cause`. */
-    REGISTRY_FSM_EXITED,       /* The process exited; see `cause`. */
+    REGISTRY_FSM_EVENT_GOAL,
+    REGISTRY_FSM_EVENT_ADOPTED, /* A process started by the previous launcher was found running. */
+    REGISTRY_FSM_EVENT_SPAWNED, /* The registry binary was executed. */
+    REGISTRY_FSM_EVENT_CANNOT_START, /* The attempt failed before exec; see `cause`. */
+    REGISTRY_FSM_EVENT_EXITED,       /* The process exited; see `cause`. */
     /* The start attempt was skipped because the old, draining process still listens on the port. */
-    REGISTRY_FSM_PORT_HELD,
+    REGISTRY_FSM_EVENT_PORT_BUSY,
     /*
      * A draining process of the previous launcher was found; the event carries its drain deadline.
      */
-    REGISTRY_FSM_DRAINING_FOUND,
-    REGISTRY_FSM_DRAINED, /* The draining process has exited. */
-    REGISTRY_FSM_TIMER,
+    REGISTRY_FSM_EVENT_DRAINING_PROCESS_ADOPTED,
+    REGISTRY_FSM_EVENT_DRAINING_PROCESS_EXITED, /* The draining process has exited. */
+    REGISTRY_FSM_EVENT_TIMER,
 };
 
 struct registry_fsm_goal {
@@ -73,55 +73,56 @@ struct registry_fsm_goal {
      * True for the first goal message on a connection. Its restart_serial is only recorded and does
      * not trigger a restart.
      */
-    bool is_first;
-    bool can_hand_over; /* The serving process may drain while its successor starts. */
+    bool is_first_goal;
+    bool can_overlap_processes; /* The serving process may drain while its successor starts. */
     uint32_t restart_serial;
-    int64_t drain_ns;
-    struct registry_restart restart;
+    int64_t drain_timeout_ns;
+    struct registry_restart_policy restart_policy;
 };
 
 struct registry_fsm_event {
     enum registry_fsm_event_kind kind;
     struct registry_fsm_goal goal; /* Desired state; valid only for REGISTRY_FSM_GOAL. */
     /* Valid only for REGISTRY_FSM_CANNOT_START and REGISTRY_FSM_EXITED. */
-    enum registry_cause cause;
+    enum registry_exit_cause cause;
     struct monotime deadline; /* End of the drain; valid only for REGISTRY_FSM_DRAINING_FOUND. */
 };
 
 /* Actions that the caller performs, lowest bit first. */
 enum registry_fsm_action {
-    REGISTRY_FSM_CAPTURE_FILES = 1 << 0, /* Read the registry's configuration files again. */
-    REGISTRY_FSM_KILL_DRAINING = 1 << 1,
+    REGISTRY_FSM_ACTION_READ_CONFIG = 1 << 0, /* Read the registry's configuration files again. */
+    REGISTRY_FSM_ACTION_KILL_DRAINING_PROCESS = 1 << 1,
     /*
      * Send SIGTERM. The caller must report REGISTRY_FSM_EXITED afterward, even if there was no
      * process yet.
      */
-    REGISTRY_FSM_TERM = 1 << 2,
-    REGISTRY_FSM_HAND_OVER = 1 << 3, /* The serving process becomes the draining process. */
-    REGISTRY_FSM_KILL = 1 << 4,
+    REGISTRY_FSM_ACTION_SEND_SIGTERM = 1 << 2,
+    REGISTRY_FSM_ACTION_DRAIN_IN_BACKGROUND =
+        1 << 3, /* The serving process becomes the draining process. */
+    REGISTRY_FSM_ACTION_SEND_SIGKILL = 1 << 4,
     /*
      * Start the process. The caller must then report one of the events SPAWNED, CANNOT_START,
      * EXITED or PORT_HELD.
      */
-    REGISTRY_FSM_SPAWN = 1 << 5,
+    REGISTRY_FSM_ACTION_SPAWN = 1 << 5,
 };
 
 struct registry_fsm {
     enum registry_state state;
     bool should_run;     /* The desired state is that the registry runs. */
-    bool spawning;       /* A start attempt is in progress. */
-    bool killed;         /* The launcher has sent SIGKILL. */
+    bool is_spawning;    /* A start attempt is in progress. */
+    bool sigkill_sent;   /* The launcher has sent SIGKILL. */
     bool waits_for_port; /* The next attempt waits for the draining process to release the port. */
-    struct monotime handover_time;
-    bool is_draining; /* A previous process is still draining. */
-    bool draining_killed;
+    struct monotime drain_started_at;
+    bool has_draining_process; /* A previous process is still draining. */
+    bool draining_sigkill_sent;
     struct monotime drain_deadline;
     uint32_t restart_serial;
-    int64_t drain_ns;
-    struct registry_restart restart;
-    struct registry_restart_history history;
+    int64_t drain_timeout_ns;
+    struct registry_restart_policy restart_policy;
+    struct registry_restart_history restart_history;
     /* Cause of the last exit or failed attempt, as counted in the metrics. */
-    enum registry_cause cause;
+    enum registry_exit_cause cause;
     struct monotime deadline; /* Deadline of the current state. */
 };
 
@@ -137,7 +138,7 @@ bool registry_fsm_is_fully_stopped(const struct registry_fsm *fsm);
  * Handles one event and returns a bit set of enum registry_fsm_action. A TIMER event before the
  * deadline is ignored.
  */
-unsigned registry_fsm_handle(struct registry_fsm *fsm, const struct registry_fsm_event *event,
-                             struct monotime now);
+unsigned registry_fsm_handle_event(struct registry_fsm *fsm, const struct registry_fsm_event *event,
+                                   struct monotime now);
 
 #endif

@@ -27,8 +27,8 @@ bool registry_goal_check_is_valid_name(const char *name)
     return true;
 }
 
-size_t registry_goal_check_split(const char *list, size_t list_bytes,
-                                 const char *strings[REGISTRY_STRING_LIST_MAX + 1])
+size_t registry_goal_check_split_list(const char *list, size_t list_bytes,
+                                      const char *strings[REGISTRY_STRING_LIST_MAX + 1])
 {
     size_t count = 0;
 
@@ -39,7 +39,7 @@ size_t registry_goal_check_split(const char *list, size_t list_bytes,
     return count;
 }
 
-bool registry_goal_check_is_container(const char *program)
+bool registry_goal_check_is_container_engine(const char *program)
 {
     static const char *const names[] = {"podman", "docker", "nerdctl"};
     const char *name = program;
@@ -53,11 +53,11 @@ bool registry_goal_check_is_container(const char *program)
     return false;
 }
 
-bool registry_goal_check_is_list(const char *list, size_t list_bytes, size_t max_count)
+bool registry_goal_check_is_string_list(const char *list, size_t list_bytes, size_t max_count)
 {
     size_t count = 0;
 
-    if (list_bytes > REGISTRY_LIST_BYTES)
+    if (list_bytes > REGISTRY_STRING_LIST_BYTES)
         return false;
     if (list_bytes == 0)
         return true;
@@ -71,7 +71,7 @@ bool registry_goal_check_is_list(const char *list, size_t list_bytes, size_t max
 
 static bool is_valid_environment(const char *list, size_t list_bytes)
 {
-    if (!registry_goal_check_is_list(list, list_bytes, REGISTRY_STRING_LIST_MAX))
+    if (!registry_goal_check_is_string_list(list, list_bytes, REGISTRY_STRING_LIST_MAX))
         return false;
     for (size_t i = 0; i < list_bytes; i += strlen(list + i) + 1)
         if (!registry_environment_is_valid_variable(list + i))
@@ -92,7 +92,7 @@ static bool is_digest(const char *text)
 
 bool registry_goal_check_is_path_list(const char *list, size_t list_bytes, size_t max_count)
 {
-    if (!registry_goal_check_is_list(list, list_bytes, max_count))
+    if (!registry_goal_check_is_string_list(list, list_bytes, max_count))
         return false;
     for (size_t i = 0; i < list_bytes; i += strlen(list + i) + 1)
         if (list[i] != '/')
@@ -100,7 +100,7 @@ bool registry_goal_check_is_path_list(const char *list, size_t list_bytes, size_
     return true;
 }
 
-static bool is_valid_restart(const struct registry_restart *restart)
+static bool is_valid_restart_policy(const struct registry_restart_policy *restart)
 {
     return restart->window_ns >= 0 && restart->first_delay_ns >= 0 &&
            restart->max_delay_ns >= restart->first_delay_ns;
@@ -112,10 +112,10 @@ const char *registry_goal_check_registry(const struct registry_goal *goal)
 
     if (!registry_goal_check_is_valid_name(params->name))
         return "its name must have letters, digits, '.', '_' and '-' only";
-    if (params->config[0] != '/')
+    if (params->config_path[0] != '/')
         return "the path of its configuration is not absolute";
-    if (params->argv_bytes == 0 ||
-        !registry_goal_check_is_list(params->argv, params->argv_bytes, REGISTRY_STRING_LIST_MAX))
+    if (params->argv_bytes == 0 || !registry_goal_check_is_string_list(
+                                       params->argv, params->argv_bytes, REGISTRY_STRING_LIST_MAX))
         return "its command is no list of texts";
     if (params->argv[0] != '/')
         return "its command does not begin with an absolute path";
@@ -126,11 +126,11 @@ const char *registry_goal_check_registry(const struct registry_goal *goal)
     if (!registry_goal_check_is_path_list(params->files, params->files_bytes,
                                           REGISTRY_STRING_LIST_MAX))
         return "its files are no list of absolute paths";
-    if (goal->bundle[0] != '\0' && !is_digest(goal->bundle))
+    if (goal->bundle_digest[0] != '\0' && !is_digest(goal->bundle_digest))
         return "its bundle is no digest";
-    if (params->drain_ns < 0 || params->drain_ns > DRAIN_MAX_NS)
+    if (params->drain_timeout_ns < 0 || params->drain_timeout_ns > DRAIN_MAX_NS)
         return "its drain time is not within an hour";
-    if (!is_valid_restart(&params->restart))
+    if (!is_valid_restart_policy(&params->restart_policy))
         return "its restart times make no sense";
     return NULL;
 }
@@ -150,11 +150,13 @@ static bool is_printable(const char *text)
  * NONE and STOP are valid for both kinds of hook; every other state belongs to either virtual
  * routers or registries.
  */
-static bool is_valid_state(const struct registry_hook_goal *goal, unsigned state)
+static bool is_valid_hook_state(const struct registry_hook_goal *goal, unsigned state)
 {
-    const bool is_common = state == REGISTRY_HOOK_NONE || state == REGISTRY_HOOK_STOP;
+    const bool applies_to_both_kinds =
+        state == REGISTRY_HOOK_STATE_NONE || state == REGISTRY_HOOK_STATE_STOP;
 
-    return is_common || goal->is_registry == (state >= REGISTRY_HOOK_FIRST_REGISTRY_STATE);
+    return applies_to_both_kinds ||
+           goal->is_registry == (state >= REGISTRY_HOOK_FIRST_REGISTRY_STATE);
 }
 
 static bool is_valid_timeout(int64_t timeout_ns)
@@ -166,7 +168,7 @@ const char *registry_goal_check_hook(const struct registry_hook_goal *goal)
 {
     if (!registry_goal_check_is_valid_name(goal->name))
         return "its name must have letters, digits, '.', '_' and '-' only";
-    if (!is_valid_state(goal, goal->state) || !is_valid_state(goal, goal->previous_state))
+    if (!is_valid_hook_state(goal, goal->state) || !is_valid_hook_state(goal, goal->previous_state))
         return "its states are of something else";
     if (!is_printable(goal->node) || !is_printable(goal->interface) ||
         !is_printable(goal->reason) || !is_printable(goal->addresses))
@@ -179,12 +181,12 @@ const char *registry_goal_check_hook(const struct registry_hook_goal *goal)
     return NULL;
 }
 
-const char *registry_goal_check_exec(const struct registry_exec_goal *goal)
+const char *registry_goal_check_exec_probe(const struct registry_exec_probe_goal *goal)
 {
     if (!registry_goal_check_is_valid_name(goal->name))
         return "its name must have letters, digits, '.', '_' and '-' only";
     if (goal->argv[0] != '/' ||
-        !registry_goal_check_is_list(goal->argv, goal->argv_bytes, REGISTRY_STRING_LIST_MAX))
+        !registry_goal_check_is_string_list(goal->argv, goal->argv_bytes, REGISTRY_STRING_LIST_MAX))
         return "its command is no list that begins with an absolute path";
     if (!is_valid_timeout(goal->timeout_ns))
         return "its time limit is not within an hour";

@@ -21,7 +21,7 @@
  */
 const char *registry_goal_check_registry(const struct registry_goal *goal);
 const char *registry_goal_check_hook(const struct registry_hook_goal *goal);
-const char *registry_goal_check_exec(const struct registry_exec_goal *goal);
+const char *registry_goal_check_exec_probe(const struct registry_exec_probe_goal *goal);
 
 /*
  * Returns true if `name` is safe as a file and unit name: letters, digits, '.', '_' and '-',
@@ -33,21 +33,21 @@ bool registry_goal_check_is_valid_name(const char *name);
  * Fills `strings` with pointers to the entries of `list`, followed by NULL. Returns the number of
  * entries.
  */
-size_t registry_goal_check_split(const char *list, size_t list_bytes,
-                                 const char *strings[REGISTRY_STRING_LIST_MAX + 1]);
+size_t registry_goal_check_split_list(const char *list, size_t list_bytes,
+                                      const char *strings[REGISTRY_STRING_LIST_MAX + 1]);
 
 /*
  * Returns true if `program` is a container engine (podman, docker, nerdctl). If the engine is
  * killed, its container keeps listening on the port until the next "run --replace" removes it. A
  * busy port must therefore not block the start.
  */
-bool registry_goal_check_is_container(const char *program);
+bool registry_goal_check_is_container_engine(const char *program);
 
 /*
  * Returns true if `list` has at most `max_count` non-empty strings, each terminated within the
  * buffer.
  */
-bool registry_goal_check_is_list(const char *list, size_t list_bytes, size_t max_count);
+bool registry_goal_check_is_string_list(const char *list, size_t list_bytes, size_t max_count);
 
 /* Like registry_goal_check_is_list(), and every string must be an absolute path. */
 bool registry_goal_check_is_path_list(const char *list, size_t list_bytes, size_t max_count);

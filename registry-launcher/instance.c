@@ -9,12 +9,13 @@
 #include "registry-launcher/report.h"
 #include "registry-launcher/spawn/allowlist.h"
 
-static const struct registry_backend_exit unknown_exit = {REGISTRY_CAUSE_UNKNOWN, 0, "", false};
+static const struct registry_backend_exit_info unknown_exit = {REGISTRY_EXIT_CAUSE_UNKNOWN, 0, "",
+                                                               false};
 
 /* `exit_info` is set for EXITED and CANNOT_START events and is NULL otherwise. */
 static void dispatch_event(struct registry_instance *instance,
                            const struct registry_fsm_event *event,
-                           const struct registry_backend_exit *exit_info, struct monotime now);
+                           const struct registry_backend_exit_info *exit_info, struct monotime now);
 
 static enum registry_backend effective_backend(const struct registry_instance *instance)
 {
@@ -26,9 +27,10 @@ static enum registry_backend effective_backend(const struct registry_instance *i
 /* Writes the state file for the next launcher. Returns 0 or a negative errno. */
 static int save_state(struct registry_instance *instance, struct err *err)
 {
-    memcpy(instance->saved.cgroup, instance->pair.serving->cgroup, sizeof(instance->saved.cgroup));
-    instance->saved.second_unit = instance->unit.is_second;
-    return registry_state_file_write(instance->context->state_dir, &instance->saved,
+    memcpy(instance->saved_state.cgroup, instance->processes.current->cgroup,
+           sizeof(instance->saved_state.cgroup));
+    instance->saved_state.uses_alternate_unit = instance->unit.uses_alternate_unit;
+    return registry_state_file_write(instance->context->state_dir, &instance->saved_state,
                                      &instance->goal, err);
 }
 
@@ -38,7 +40,8 @@ static int save_state(struct registry_instance *instance, struct err *err)
  */
 static void try_save_state(struct registry_instance *instance)
 {
-    const bool has_process = instance->saved.pid != 0 || instance->saved.draining.pid != 0;
+    const bool has_process =
+        instance->saved_state.pid != 0 || instance->saved_state.draining.pid != 0;
     struct err err;
 
     if (has_process && save_state(instance, &err) < 0)
@@ -51,26 +54,27 @@ static void try_save_state(struct registry_instance *instance)
 static void clear_process(struct registry_instance *instance)
 {
     instance->waits_for_bundle = false;
-    instance->saved.pid = 0;
-    instance->saved.start_ticks = 0;
-    instance->saved.readonly = false;
-    memset(instance->saved.digest, 0, sizeof(instance->saved.digest));
+    instance->saved_state.pid = 0;
+    instance->saved_state.start_ticks = 0;
+    instance->saved_state.readonly = false;
+    memset(instance->saved_state.digest, 0, sizeof(instance->saved_state.digest));
 }
 
 static void dispatch_exit(struct registry_instance *instance,
-                          const struct registry_backend_exit *exit_info, struct monotime now)
+                          const struct registry_backend_exit_info *exit_info, struct monotime now)
 {
-    const struct registry_fsm_event event = {
-        .kind = exit_info->never_started ? REGISTRY_FSM_CANNOT_START : REGISTRY_FSM_EXITED,
-        .cause = exit_info->cause};
+    const struct registry_fsm_event event = {.kind = exit_info->never_started
+                                                         ? REGISTRY_FSM_EVENT_CANNOT_START
+                                                         : REGISTRY_FSM_EVENT_EXITED,
+                                             .cause = exit_info->cause};
 
     dispatch_event(instance, &event, exit_info, now);
 }
 
-static void fail_start(struct registry_instance *instance, enum registry_cause cause,
+static void fail_start(struct registry_instance *instance, enum registry_exit_cause cause,
                        const char *reason, struct monotime now)
 {
-    dispatch_exit(instance, &(struct registry_backend_exit){cause, 0, reason, true}, now);
+    dispatch_exit(instance, &(struct registry_backend_exit_info){cause, 0, reason, true}, now);
 }
 
 /*
@@ -80,18 +84,20 @@ static void fail_start(struct registry_instance *instance, enum registry_cause c
 static bool choose_bundle(struct registry_instance *instance, struct monotime now)
 {
     char digest[REGISTRY_DIGEST_BYTES];
-    const enum registry_bundle_choice_state state =
-        registry_bundle_choice_select(&instance->bundle, now, digest);
+    const enum registry_bundle_selector_result state =
+        registry_bundle_selector_select(&instance->bundle_selector, now, digest);
 
-    instance->waits_for_bundle = state == REGISTRY_BUNDLE_WAIT;
-    if (state == REGISTRY_BUNDLE_FAILED)
-        fail_start(instance, REGISTRY_CAUSE_REFUSED, instance->bundle.error, now);
-    if (state == REGISTRY_BUNDLE_WAIT || state == REGISTRY_BUNDLE_FAILED)
+    instance->waits_for_bundle = state == REGISTRY_BUNDLE_PENDING;
+    if (state == REGISTRY_BUNDLE_WRITE_FAILED)
+        fail_start(instance, REGISTRY_EXIT_START_REFUSED, instance->bundle_selector.error, now);
+    if (state == REGISTRY_BUNDLE_PENDING || state == REGISTRY_BUNDLE_WRITE_FAILED)
         return false;
-    memcpy(instance->saved.digest, digest, sizeof(digest));
-    snprintf(instance->saved.bundle, sizeof(instance->saved.bundle), "%s",
+    memcpy(instance->saved_state.digest, digest, sizeof(digest));
+    snprintf(instance->saved_state.bundle_dir_digest,
+             sizeof(instance->saved_state.bundle_dir_digest), "%s",
              state == REGISTRY_BUNDLE_READY ? digest : "");
-    registry_bundle_choice_mark_in_use(&instance->bundle, instance->saved.bundle);
+    registry_bundle_selector_mark_in_use(&instance->bundle_selector,
+                                         instance->saved_state.bundle_dir_digest);
     return true;
 }
 
@@ -99,63 +105,64 @@ static bool choose_bundle(struct registry_instance *instance, struct monotime no
  * Returns true if the registry's listen port is free. Otherwise ends the start attempt and returns
  * false.
  */
-static bool is_port_free(struct registry_instance *instance, struct monotime now)
+static bool ensure_port_is_free(struct registry_instance *instance, struct monotime now)
 {
-    static const struct registry_fsm_event port_held_event = {.kind = REGISTRY_FSM_PORT_HELD};
+    static const struct registry_fsm_event port_busy_event = {.kind = REGISTRY_FSM_EVENT_PORT_BUSY};
 
-    if (!registry_port_is_taken(&instance->port))
+    if (!registry_port_is_any_in_use(&instance->port))
         return true;
-    if (instance->fsm.is_draining)
-        dispatch_event(instance, &port_held_event, NULL, now);
+    if (instance->fsm.has_draining_process)
+        dispatch_event(instance, &port_busy_event, NULL, now);
     else
-        fail_start(instance, REGISTRY_CAUSE_PORT_TAKEN,
+        fail_start(instance, REGISTRY_EXIT_PORT_TAKEN,
                    registry_port_describe_owner(&instance->port, now), now);
     return false;
 }
 
 /* Starts the registry with the configured backend. Returns 0 or a negative errno. */
 static int start_backend(struct registry_instance *instance,
-                         const struct registry_backend_start *start, struct monotime now,
+                         const struct registry_backend_start_params *start, struct monotime now,
                          struct err *err)
 {
-    const struct registry_context *context = instance->context;
+    const struct registry_launcher_context *context = instance->context;
 
-    instance->saved.backend = (uint8_t)effective_backend(instance);
-    instance->saved.started_ns = now.ns;
-    instance->saved.readonly = instance->goal.readonly;
-    instance->saved.no_purging = instance->goal.no_purging;
-    instance->saved.no_cache = instance->goal.no_cache;
-    if (instance->saved.backend != REGISTRY_BACKEND_SYSTEMD)
-        return registry_process_pair_start(&instance->pair, &context->cgroups, start, err);
+    instance->saved_state.backend = (uint8_t)effective_backend(instance);
+    instance->saved_state.started_ns = now.ns;
+    instance->saved_state.readonly = instance->goal.readonly;
+    instance->saved_state.no_upload_purging = instance->goal.no_upload_purging;
+    instance->saved_state.no_descriptor_cache = instance->goal.no_descriptor_cache;
+    if (instance->saved_state.backend != REGISTRY_BACKEND_SYSTEMD)
+        return registry_process_pair_start(&instance->processes, &context->cgroups, start, err);
     /* Save first, because the systemd unit reads its start parameters from the state file. */
     const int r = save_state(instance, err);
     return r < 0 ? r
                  : registry_unit_start(&instance->unit, context->bus, instance->status.name, err);
 }
 
-static void spawn(struct registry_instance *instance, struct monotime now)
+static void spawn_registry(struct registry_instance *instance, struct monotime now)
 {
     struct registry_allowlist_entry allowlist_entry;
-    const struct registry_backend_start start = {.params = &instance->goal.params,
-                                                 .allowlist_entry = &allowlist_entry,
-                                                 .bundle_dir = instance->context->bundle_dir,
-                                                 .digest = instance->saved.bundle,
-                                                 .readonly = instance->goal.readonly,
-                                                 .no_purging = instance->goal.no_purging,
-                                                 .no_cache = instance->goal.no_cache};
-    struct registry_program_failure failure;
+    const struct registry_backend_start_params start = {
+        .params = &instance->goal.params,
+        .allowlist_entry = &allowlist_entry,
+        .bundle_dir = instance->context->bundle_dir,
+        .digest = instance->saved_state.bundle_dir_digest,
+        .readonly = instance->goal.readonly,
+        .no_upload_purging = instance->goal.no_upload_purging,
+        .no_descriptor_cache = instance->goal.no_descriptor_cache};
+    struct registry_program_exec_failure failure;
     struct err err;
 
     /* This start attempt replaces an earlier one that was waiting for its configuration bundle. */
     instance->waits_for_bundle = false;
     if (registry_allowlist_lookup(instance->context->allowlist_path, instance->status.name, NULL,
                                   &allowlist_entry, &err) < 0)
-        fail_start(instance, REGISTRY_CAUSE_REFUSED, err.text, now);
+        fail_start(instance, REGISTRY_EXIT_START_REFUSED, err.text, now);
     else if (!registry_program_is_allowed(&start, &failure))
         fail_start(instance, failure.cause, failure.detail, now);
-    else if (is_port_free(instance, now) && choose_bundle(instance, now) &&
+    else if (ensure_port_is_free(instance, now) && choose_bundle(instance, now) &&
              start_backend(instance, &start, now, &err) < 0)
-        fail_start(instance, REGISTRY_CAUSE_UNKNOWN, err.text, now);
+        fail_start(instance, REGISTRY_EXIT_CAUSE_UNKNOWN, err.text, now);
 }
 
 /*
@@ -166,87 +173,94 @@ static void resume_unit_start(struct registry_instance *instance, struct monotim
 {
     struct err err;
 
-    instance->was_starting = false;
+    instance->unit_start_interrupted = false;
     if (registry_unit_start(&instance->unit, instance->context->bus, instance->status.name, &err) <
         0)
-        fail_start(instance, REGISTRY_CAUSE_UNKNOWN, err.text, now);
+        fail_start(instance, REGISTRY_EXIT_CAUSE_UNKNOWN, err.text, now);
 }
 
 /* The draining process was stopped on purpose, so its exit never counts as a crash. */
-static void handle_drained(void *owner, const struct registry_backend_exit *exit_info,
-                           struct monotime now)
+static void handle_draining_process_exit(void *owner,
+                                         const struct registry_backend_exit_info *exit_info,
+                                         struct monotime now)
 {
-    static const struct registry_fsm_event drained_event = {.kind = REGISTRY_FSM_DRAINED};
+    static const struct registry_fsm_event drained_event = {
+        .kind = REGISTRY_FSM_EVENT_DRAINING_PROCESS_EXITED};
     struct registry_instance *instance = owner;
-    const bool is_killed = instance->fsm.draining_killed;
+    const bool is_killed = instance->fsm.draining_sigkill_sent;
 
-    instance->status.exits[is_killed ? REGISTRY_CAUSE_KILLED : REGISTRY_CAUSE_STOP_REQUESTED]++;
+    instance->status
+        .exit_counts[is_killed ? REGISTRY_EXIT_KILLED_BY_LAUNCHER : REGISTRY_EXIT_STOP_REQUESTED]++;
     log_info(is_killed ? "the registry that drained was killed at the end of its time"
                        : "the registry that drained has ended",
              "registry=%s pid=%lld code=%d", instance->status.name,
-             (long long)instance->saved.draining.pid, exit_info->code);
-    memset(&instance->saved.draining, 0, sizeof(instance->saved.draining));
-    instance->pair.draining = NULL;
+             (long long)instance->saved_state.draining.pid, exit_info->code);
+    memset(&instance->saved_state.draining, 0, sizeof(instance->saved_state.draining));
+    instance->processes.draining = NULL;
     try_save_state(instance);
     dispatch_event(instance, &drained_event, NULL, now);
 }
 
 /* Lets the serving process drain until its deadline, making way for the next process. */
-static void hand_over(struct registry_instance *instance, struct monotime now)
+static void drain_in_background(struct registry_instance *instance, struct monotime now)
 {
-    struct registry_state_file *saved = &instance->saved;
+    struct registry_state_file *saved_state = &instance->saved_state;
     bool is_watched = true;
 
     log_info("the registry drains while the next one is started", "registry=%s pid=%lld",
-             instance->status.name, (long long)saved->pid);
-    saved->draining = (struct registry_draining){
-        .pid = saved->pid,
-        .start_ticks = saved->start_ticks,
+             instance->status.name, (long long)saved_state->pid);
+    saved_state->draining = (struct registry_draining_process){
+        .pid = saved_state->pid,
+        .start_ticks = saved_state->start_ticks,
         .deadline_ns = instance->fsm.drain_deadline.ns,
     };
-    memcpy(saved->draining.cgroup, instance->pair.serving->cgroup, sizeof(saved->draining.cgroup));
+    memcpy(saved_state->draining.cgroup, instance->processes.current->cgroup,
+           sizeof(saved_state->draining.cgroup));
     clear_process(instance);
     if (instance->unit.process.pid != 0) {
         struct registry_process process = registry_unit_release_process(&instance->unit);
 
-        is_watched = registry_process_pair_drain_unit(&instance->pair, &process) == 0;
+        is_watched = registry_process_pair_drain_unit_process(&instance->processes, &process) == 0;
     } else {
-        registry_process_pair_hand_over(&instance->pair);
+        registry_process_pair_begin_drain(&instance->processes);
     }
     try_save_state(instance);
     if (!is_watched)
-        handle_drained(instance, &unknown_exit, now);
+        handle_draining_process_exit(instance, &unknown_exit, now);
 }
 
 static void perform_actions(struct registry_instance *instance, unsigned actions,
                             struct monotime now)
 {
-    struct registry_exec *const serving = instance->pair.serving;
+    struct registry_exec_backend *const current_process = instance->processes.current;
     bool has_process = true;
 
-    if (actions & REGISTRY_FSM_CAPTURE_FILES)
-        registry_capture_refresh(&instance->capture, now);
-    if ((actions & REGISTRY_FSM_KILL_DRAINING) && instance->pair.draining != NULL)
-        (void)registry_exec_kill(instance->pair.draining);
-    if (actions & REGISTRY_FSM_TERM)
-        has_process = registry_exec_term(serving) || registry_unit_term(&instance->unit);
-    if (actions & REGISTRY_FSM_HAND_OVER)
-        hand_over(instance, now);
-    if (actions & REGISTRY_FSM_KILL)
-        has_process = registry_exec_kill(serving) || registry_unit_kill(&instance->unit);
+    if (actions & REGISTRY_FSM_ACTION_READ_CONFIG)
+        registry_config_capture_refresh(&instance->config_capture, now);
+    if ((actions & REGISTRY_FSM_ACTION_KILL_DRAINING_PROCESS) &&
+        instance->processes.draining != NULL)
+        (void)registry_exec_backend_kill(instance->processes.draining);
+    if (actions & REGISTRY_FSM_ACTION_SEND_SIGTERM)
+        has_process = registry_exec_backend_terminate(current_process) ||
+                      registry_unit_terminate(&instance->unit);
+    if (actions & REGISTRY_FSM_ACTION_DRAIN_IN_BACKGROUND)
+        drain_in_background(instance, now);
+    if (actions & REGISTRY_FSM_ACTION_SEND_SIGKILL)
+        has_process =
+            registry_exec_backend_kill(current_process) || registry_unit_kill(&instance->unit);
     if (!has_process)
         dispatch_exit(instance, &unknown_exit, now);
-    else if ((actions & REGISTRY_FSM_SPAWN) && instance->was_starting)
+    else if ((actions & REGISTRY_FSM_ACTION_SPAWN) && instance->unit_start_interrupted)
         resume_unit_start(instance, now);
-    else if (actions & REGISTRY_FSM_SPAWN)
-        spawn(instance, now);
+    else if (actions & REGISTRY_FSM_ACTION_SPAWN)
+        spawn_registry(instance, now);
 }
 
 static void dispatch_event(struct registry_instance *instance,
                            const struct registry_fsm_event *event,
-                           const struct registry_backend_exit *exit_info, struct monotime now)
+                           const struct registry_backend_exit_info *exit_info, struct monotime now)
 {
-    const unsigned actions = registry_fsm_handle(&instance->fsm, event, now);
+    const unsigned actions = registry_fsm_handle_event(&instance->fsm, event, now);
 
     if (exit_info != NULL) {
         clear_process(instance);
@@ -265,7 +279,7 @@ static void dispatch_event(struct registry_instance *instance,
 
 static void handle_timer(struct loop_timer *timer, struct monotime now)
 {
-    static const struct registry_fsm_event event = {.kind = REGISTRY_FSM_TIMER};
+    static const struct registry_fsm_event event = {.kind = REGISTRY_FSM_EVENT_TIMER};
 
     dispatch_event(timer->owner, &event, NULL, now);
 }
@@ -274,40 +288,41 @@ static void handle_forked(void *owner, const struct registry_process *process)
 {
     struct registry_instance *instance = owner;
 
-    instance->saved.pid = process->pid;
-    instance->saved.start_ticks = process->start_ticks;
+    instance->saved_state.pid = process->pid;
+    instance->saved_state.start_ticks = process->start_ticks;
     try_save_state(instance);
 }
 
 static void handle_spawned(void *owner, struct monotime now)
 {
-    static const struct registry_fsm_event event = {.kind = REGISTRY_FSM_SPAWNED};
+    static const struct registry_fsm_event event = {.kind = REGISTRY_FSM_EVENT_SPAWNED};
     struct registry_instance *instance = owner;
 
-    instance->status.starts++;
+    instance->status.start_count++;
     registry_port_clear_owner(&instance->port, now);
     dispatch_event(instance, &event, NULL, now);
 }
 
-static void handle_exited(void *owner, const struct registry_backend_exit *exit_info,
+static void handle_exited(void *owner, const struct registry_backend_exit_info *exit_info,
                           struct monotime now)
 {
     struct registry_instance *instance = owner;
-    struct registry_backend_exit adjusted_exit = *exit_info;
+    struct registry_backend_exit_info adjusted_exit = *exit_info;
 
     /* Another program bound the port between the launcher's check and the registry's bind. */
-    if (exit_info->cause == REGISTRY_CAUSE_EXITED && instance->fsm.state == REGISTRY_STARTING &&
-        registry_port_is_taken(&instance->port)) {
-        adjusted_exit.cause = REGISTRY_CAUSE_PORT_TAKEN;
+    if (exit_info->cause == REGISTRY_EXIT_ON_ITS_OWN && instance->fsm.state == REGISTRY_STARTING &&
+        registry_port_is_any_in_use(&instance->port)) {
+        adjusted_exit.cause = REGISTRY_EXIT_PORT_TAKEN;
         adjusted_exit.detail = registry_port_describe_owner(&instance->port, now);
     }
     dispatch_exit(instance, &adjusted_exit, now);
 }
 
-static const struct registry_backend_events draining_events = {.exited = handle_drained};
+static const struct registry_backend_callbacks draining_events = {.on_exited =
+                                                                      handle_draining_process_exit};
 
-static const struct registry_backend_events events = {
-    .forked = handle_forked, .spawned = handle_spawned, .exited = handle_exited};
+static const struct registry_backend_callbacks events = {
+    .on_forked = handle_forked, .on_spawned = handle_spawned, .on_exited = handle_exited};
 
 /*
  * Resumes a start that was waiting for its configuration bundle. If no start is waiting, prepares
@@ -319,9 +334,9 @@ static void continue_start(void *owner, struct monotime now)
     char digest[REGISTRY_DIGEST_BYTES];
 
     if (instance->waits_for_bundle)
-        spawn(instance, now);
+        spawn_registry(instance, now);
     else
-        (void)registry_bundle_choice_select(&instance->bundle, now, digest);
+        (void)registry_bundle_selector_select(&instance->bundle_selector, now, digest);
     registry_report_status(instance);
 }
 
@@ -329,45 +344,47 @@ void registry_instance_receive_bundle(struct registry_instance *instance,
                                       const struct registry_bundle *bundle, int fd,
                                       struct monotime now)
 {
-    registry_bundle_choice_receive(&instance->bundle, bundle, fd);
+    registry_bundle_selector_receive(&instance->bundle_selector, bundle, fd);
     continue_start(instance, now);
 }
 
-static void handle_capture(void *owner, bool is_fresh, struct monotime now)
+static void handle_config_captured(void *owner, bool is_up_to_date, struct monotime now)
 {
     struct registry_instance *instance = owner;
-    const struct registry_context *context = instance->context;
-    const struct registry_capture *capture = &instance->capture;
+    const struct registry_launcher_context *context = instance->context;
+    const struct registry_config_capture *capture = &instance->config_capture;
 
     if (capture->last_result.error[0] != '\0' &&
-        strcmp(instance->status.capture_error, capture->last_result.error) != 0)
+        strcmp(instance->status.config_read_error, capture->last_result.error) != 0)
         log_warning("the files of the registry cannot be read", "registry=%s reason=\"%s\"",
                     instance->status.name, capture->last_result.error);
     if (capture->bundle_changed)
-        context->report(context->owner, &registry_message_bundle, &capture->captured_bundle,
-                        capture->bundle_fd);
-    if (is_fresh)
+        context->send_report(context->owner, &registry_message_bundle_layout,
+                             &capture->captured_bundle, capture->bundle_fd);
+    if (is_up_to_date)
         continue_start(instance, now);
     registry_report_status(instance);
 }
 
 void registry_instance_init(struct registry_instance *instance,
-                            const struct registry_context *context,
+                            const struct registry_launcher_context *context,
                             const struct registry_goal *goal)
 {
     *instance = (struct registry_instance){.context = context, .goal = *goal};
     memcpy(instance->status.name, goal->params.name, sizeof(instance->status.name));
-    instance->saved.backend = (uint8_t)effective_backend(instance);
+    instance->saved_state.backend = (uint8_t)effective_backend(instance);
     registry_fsm_init(&instance->fsm);
-    registry_process_pair_init(&instance->pair, context->loop, &events, &draining_events, instance);
+    registry_process_pair_init(&instance->processes, context->loop, &events, &draining_events,
+                               instance);
     registry_unit_init(&instance->unit, context->loop, context->state_dir, &events, instance);
-    registry_capture_init(&instance->capture, context, &instance->goal.params, instance);
-    instance->capture.changed = handle_capture;
-    registry_bundle_choice_init(&instance->bundle, context, &instance->goal, &instance->capture,
-                                instance);
-    instance->bundle.done = continue_start;
+    registry_config_capture_init(&instance->config_capture, context, &instance->goal.params,
+                                 instance);
+    instance->config_capture.on_captured = handle_config_captured;
+    registry_bundle_selector_init(&instance->bundle_selector, context, &instance->goal,
+                                  &instance->config_capture, instance);
+    instance->bundle_selector.on_write_done = continue_start;
     registry_port_init(&instance->port, context, instance->status.name, instance);
-    instance->port.owner_found = registry_report_port_owner;
+    instance->port.on_owner_found = registry_report_port_owner;
     loop_timer_init(&instance->timer, "registry", handle_timer, instance);
 }
 
@@ -378,10 +395,10 @@ void registry_instance_init(struct registry_instance *instance,
 static int encode_for_compare(const struct registry_goal *goal,
                               uint8_t bytes[WIRE_MESSAGE_BYTES_MAX])
 {
-    struct registry_goal relevant_part = {.params = goal->params};
+    struct registry_goal config_only = {.params = goal->params};
 
-    memcpy(relevant_part.bundle, goal->bundle, sizeof(relevant_part.bundle));
-    return wire_encode(&registry_message_goal, &relevant_part, bytes, WIRE_MESSAGE_BYTES_MAX);
+    memcpy(config_only.bundle_digest, goal->bundle_digest, sizeof(config_only.bundle_digest));
+    return wire_encode(&registry_message_goal_layout, &config_only, bytes, WIRE_MESSAGE_BYTES_MAX);
 }
 
 static bool is_same_config(const struct registry_goal *a, const struct registry_goal *b)
@@ -394,134 +411,136 @@ static bool is_same_config(const struct registry_goal *a, const struct registry_
 }
 
 static void apply_goal(struct registry_instance *instance, const struct registry_goal *goal,
-                       bool is_first, struct monotime now)
+                       bool is_first_goal, struct monotime now)
 {
-    registry_port_set(&instance->port, &goal->params);
+    registry_port_set_addresses(&instance->port, &goal->params);
     const struct registry_fsm_event event = {
-        .kind = REGISTRY_FSM_GOAL,
-        .goal = {.should_run = goal->run,
+        .kind = REGISTRY_FSM_EVENT_GOAL,
+        .goal = {.should_run = goal->should_run,
                  .config_changed = !instance->has_goal || !is_same_config(&instance->goal, goal),
-                 .is_first = is_first,
-                 .can_hand_over = goal->params.handover && instance->saved.pid != 0 &&
-                                  instance->port.listen_addresses[0].port != 0,
+                 .is_first_goal = is_first_goal,
+                 .can_overlap_processes = goal->params.supports_handover &&
+                                          instance->saved_state.pid != 0 &&
+                                          instance->port.listen_addresses[0].port != 0,
                  .restart_serial = goal->restart_serial,
-                 .drain_ns = goal->params.drain_ns,
-                 .restart = goal->params.restart},
+                 .drain_timeout_ns = goal->params.drain_timeout_ns,
+                 .restart_policy = goal->params.restart_policy},
     };
 
     instance->has_goal = true;
     instance->goal = *goal;
-    registry_bundle_choice_retry(&instance->bundle);
+    registry_bundle_selector_allow_retry(&instance->bundle_selector);
     dispatch_event(instance, &event, NULL, now);
     continue_start(instance, now);
     try_save_state(instance);
 }
 
 void registry_instance_set_goal(struct registry_instance *instance,
-                                const struct registry_goal *goal, bool is_first,
+                                const struct registry_goal *goal, bool is_first_goal,
                                 struct monotime now)
 {
     instance->is_configured = true;
-    apply_goal(instance, goal, is_first, now);
+    apply_goal(instance, goal, is_first_goal, now);
 }
 
-void registry_instance_drop(struct registry_instance *instance, struct monotime now)
+void registry_instance_unconfigure(struct registry_instance *instance, struct monotime now)
 {
     struct registry_goal goal = instance->goal;
 
-    goal.run = false;
+    goal.should_run = false;
     instance->is_configured = false;
     apply_goal(instance, &goal, false, now);
-    registry_capture_stop(&instance->capture);
+    registry_config_capture_stop(&instance->config_capture);
     /* If the registry is added again later, this makes the launcher read its files again. */
     instance->has_goal = false;
 }
 
 static int adopt_process(struct registry_instance *instance)
 {
-    const struct registry_state_file *saved = &instance->saved;
+    const struct registry_state_file *saved_state = &instance->saved_state;
     struct registry_process process;
-    int r = registry_process_find((pid_t)saved->pid, saved->start_ticks, &process);
+    int r = registry_process_open((pid_t)saved_state->pid, saved_state->start_ticks, &process);
 
     if (r < 0)
         return r;
-    if (saved->backend == REGISTRY_BACKEND_SYSTEMD)
+    if (saved_state->backend == REGISTRY_BACKEND_SYSTEMD)
         r = registry_unit_adopt(&instance->unit, instance->context->bus, instance->status.name,
                                 &process);
     else
-        r = registry_exec_adopt(instance->pair.serving, &process, saved->cgroup);
+        r = registry_exec_backend_adopt(instance->processes.current, &process, saved_state->cgroup);
     if (r < 0)
         registry_process_detach(&process);
     return r;
 }
 
-static void adopt_draining(struct registry_instance *instance, struct monotime now)
+static void adopt_draining_process(struct registry_instance *instance, struct monotime now)
 {
-    struct registry_draining *draining = &instance->saved.draining;
-    const struct registry_fsm_event found_event = {.kind = REGISTRY_FSM_DRAINING_FOUND,
-                                                   .deadline = {draining->deadline_ns}};
+    struct registry_draining_process *draining = &instance->saved_state.draining;
+    const struct registry_fsm_event adopted_event = {
+        .kind = REGISTRY_FSM_EVENT_DRAINING_PROCESS_ADOPTED, .deadline = {draining->deadline_ns}};
 
-    if (draining->pid != 0 && registry_process_pair_adopt(&instance->pair, draining) == 0)
-        dispatch_event(instance, &found_event, NULL, now);
+    if (draining->pid != 0 && registry_process_pair_adopt(&instance->processes, draining) == 0)
+        dispatch_event(instance, &adopted_event, NULL, now);
     else
         memset(draining, 0, sizeof(*draining));
 }
 
 void registry_instance_adopt(struct registry_instance *instance,
-                             const struct registry_state_file *saved, struct monotime now)
+                             const struct registry_state_file *saved_state, struct monotime now)
 {
-    static const struct registry_fsm_event adopted_event = {.kind = REGISTRY_FSM_ADOPTED};
+    static const struct registry_fsm_event adopted_event = {.kind = REGISTRY_FSM_EVENT_ADOPTED};
     const struct registry_goal goal = instance->goal;
 
     instance->is_configured = true;
-    instance->has_goal = saved->has_goal;
-    instance->was_starting =
-        goal.run && saved->pid == 0 && saved->backend == REGISTRY_BACKEND_SYSTEMD;
-    instance->saved = *saved;
-    instance->unit.is_second = saved->second_unit;
-    registry_bundle_choice_mark_in_use(&instance->bundle, saved->bundle);
-    adopt_draining(instance, now);
-    if (saved->pid != 0 && adopt_process(instance) == 0) {
+    instance->has_goal = saved_state->has_goal;
+    instance->unit_start_interrupted = goal.should_run && saved_state->pid == 0 &&
+                                       saved_state->backend == REGISTRY_BACKEND_SYSTEMD;
+    instance->saved_state = *saved_state;
+    instance->unit.uses_alternate_unit = saved_state->uses_alternate_unit;
+    registry_bundle_selector_mark_in_use(&instance->bundle_selector,
+                                         saved_state->bundle_dir_digest);
+    adopt_draining_process(instance, now);
+    if (saved_state->pid != 0 && adopt_process(instance) == 0) {
         log_info("the running registry is adopted" LOG_ID(
                      "the registry of a launcher before is adopted"),
-                 "registry=%s pid=%lld", instance->status.name, (long long)saved->pid);
+                 "registry=%s pid=%lld", instance->status.name, (long long)saved_state->pid);
         dispatch_event(instance, &adopted_event, NULL, now);
-    } else if (saved->pid != 0) {
+    } else if (saved_state->pid != 0) {
         clear_process(instance);
         /* The registry exited while no launcher was running. It is restarted below. */
-        if (goal.run) {
+        if (goal.should_run) {
             instance->fsm.cause = unknown_exit.cause;
             registry_report_exit(instance, &unknown_exit);
         }
     }
-    if (!saved->has_goal) {
+    if (!saved_state->has_goal) {
         registry_report_status(instance);
         return; /* The parameters arrive with reghad's next goal. */
     }
     apply_goal(instance, &goal, true, now);
-    registry_capture_refresh(&instance->capture, now);
+    registry_config_capture_refresh(&instance->config_capture, now);
 }
 
 void registry_instance_tick(struct registry_instance *instance, struct monotime now)
 {
-    registry_process_pair_tick(&instance->pair, instance->fsm.state == REGISTRY_STOPPED);
-    registry_report_startable(instance, now);
+    registry_process_pair_tick(&instance->processes, instance->fsm.state == REGISTRY_STOPPED);
+    registry_report_start_problems(instance, now);
 }
 
 bool registry_instance_is_idle(const struct registry_instance *instance)
 {
     return registry_fsm_is_fully_stopped(&instance->fsm) &&
-           !registry_helper_is_busy(&instance->capture.helper) &&
-           !registry_helper_is_busy(&instance->bundle.helper) &&
+           !registry_helper_is_busy(&instance->config_capture.helper) &&
+           !registry_helper_is_busy(&instance->bundle_selector.helper) &&
            !registry_helper_is_busy(&instance->port.helper);
 }
 
 void registry_instance_fini(struct registry_instance *instance)
 {
     loop_timer_cancel(instance->context->loop, &instance->timer);
-    registry_process_pair_detach(&instance->pair);
+    registry_process_pair_detach(&instance->processes);
     registry_unit_detach(&instance->unit);
-    registry_capture_fini(&instance->capture);
-    registry_bundle_choice_fini(&instance->bundle);
+    registry_config_capture_fini(&instance->config_capture);
+    registry_bundle_selector_fini(&instance->bundle_selector);
     registry_helper_fini(&instance->port.helper);
 }

@@ -21,7 +21,7 @@
 
 /* Initializes `instance` without starting the registry. The caller must have validated `goal`. */
 void registry_instance_init(struct registry_instance *instance,
-                            const struct registry_context *context,
+                            const struct registry_launcher_context *context,
                             const struct registry_goal *goal);
 
 /*
@@ -29,7 +29,7 @@ void registry_instance_init(struct registry_instance *instance,
  * restart_serial does not trigger a restart.
  */
 void registry_instance_set_goal(struct registry_instance *instance,
-                                const struct registry_goal *goal, bool is_first,
+                                const struct registry_goal *goal, bool is_first_goal,
                                 struct monotime now);
 
 /*
@@ -41,14 +41,14 @@ void registry_instance_receive_bundle(struct registry_instance *instance,
                                       struct monotime now);
 
 /* Stops a registry that reghad no longer lists in its desired state. */
-void registry_instance_drop(struct registry_instance *instance, struct monotime now);
+void registry_instance_unconfigure(struct registry_instance *instance, struct monotime now);
 
 /*
  * Takes over a registry from the state that the previous launcher saved. The goal passed to
  * registry_instance_init() applies.
  */
 void registry_instance_adopt(struct registry_instance *instance,
-                             const struct registry_state_file *saved, struct monotime now);
+                             const struct registry_state_file *saved_state, struct monotime now);
 
 /* Does periodic housekeeping; call it once per second. */
 void registry_instance_tick(struct registry_instance *instance, struct monotime now);

@@ -8,31 +8,31 @@
 #include "registry-launcher/backend/process_pair.h"
 #include "registry-launcher/backend/state_file.h"
 #include "registry-launcher/backend/unit.h"
-#include "registry-launcher/bundle/choice.h"
+#include "registry-launcher/bundle/selector.h"
 #include "registry-launcher/fsm.h"
 #include "registry-launcher/port/port.h"
 
 struct registry_instance {
-    const struct registry_context *context;
+    const struct registry_launcher_context *context;
     struct registry_goal goal;
     bool is_configured; /* reghad currently lists this registry in its desired state. */
     bool has_goal;      /* The member `goal` holds a desired state received from reghad. */
     /* The previous launcher exited while it was starting the registry's systemd unit. */
-    bool was_starting;
+    bool unit_start_interrupted;
     /* A start is waiting for its configuration bundle to be written to disk. */
     bool waits_for_bundle;
     struct registry_fsm fsm;
-    struct registry_process_pair pair;
+    struct registry_process_pair processes;
     struct registry_unit unit;
-    struct registry_capture capture;
-    struct registry_bundle_choice bundle;
-    struct registry_port port;
+    struct registry_config_capture config_capture;
+    struct registry_bundle_selector bundle_selector;
+    struct registry_port_checker port;
     /* Time of the next check whether the stopped registry could start. */
-    struct monotime next_startable_check;
+    struct monotime next_precondition_check;
     struct loop_timer timer; /* Timer for the state machine's deadline. */
-    struct registry_state_file saved;
+    struct registry_state_file saved_state;
     struct registry_status status;
-    struct registry_status last_sent;
+    struct registry_status last_sent_status;
 };
 
 #endif

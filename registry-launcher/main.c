@@ -25,9 +25,9 @@
 #include "base/os/process.h"
 #include "base/os/systemd_notify.h"
 #include "registry-launcher/goal_check.h"
-#include "registry-launcher/goals.h"
+#include "registry-launcher/goal_server.h"
 #include "registry-launcher/spawn/allowlist.h"
-#include "registry-launcher/supervise.h"
+#include "registry-launcher/supervisor.h"
 
 #define PROGRAM                 "regha-launcher"
 #define STATE_DIR               PROCESS_RUNTIME_DIR "/launcher"
@@ -36,27 +36,27 @@
 #define RESTART_QUERY_TIMEOUT_NS (1 * NS_PER_S)
 
 struct launcher {
-    struct registry_context context;
+    struct registry_launcher_context context;
     struct systemd_notifier service;
-    struct registry_supervise *supervise;
+    struct registry_supervisor *supervisor;
     struct registry_hooks *hooks;
     struct registry_exec_probes *exec_probes;
-    struct registry_goals *goals; /* NULL during startup. */
+    struct registry_goal_server *goal_server; /* NULL during startup. */
     /* Limits the wait for systemd to report whether it is restarting the launcher's unit. */
     struct loop_timer restart_query_timer;
-    bool stopping;
+    bool is_stopping;
     bool registries_stopped; /* All registries have stopped. */
     /*
      * At shutdown: the launcher has decided whether to stop the registries or leave them running.
      */
-    bool shutdown_decided;
+    bool shutdown_mode_decided;
 };
 
-static void show_status(struct launcher *launcher)
+static void update_systemd_status(struct launcher *launcher)
 {
     char text[128];
 
-    registry_supervise_summary(launcher->supervise, text, sizeof(text));
+    registry_supervisor_format_summary(launcher->supervisor, text, sizeof(text));
     systemd_notify_status(&launcher->service, "%s", text);
 }
 
@@ -83,23 +83,23 @@ static void handle_report(void *owner, const struct wire_layout *layout, const v
     struct launcher *launcher = owner;
 
     /* During startup there are no clients; they get the full state on connect. */
-    if (launcher->goals != NULL) {
-        registry_goals_broadcast(launcher->goals, layout, value, fd);
-        if (layout == &registry_message_status)
-            show_status(launcher);
+    if (launcher->goal_server != NULL) {
+        registry_goal_server_broadcast(launcher->goal_server, layout, value, fd);
+        if (layout == &registry_message_status_layout)
+            update_systemd_status(launcher);
     }
     exit_if_done(launcher);
 }
 
-static void stop_all(struct launcher *launcher, struct monotime now)
+static void stop_all_registries(struct launcher *launcher, struct monotime now)
 {
     loop_timer_cancel(launcher->context.loop, &launcher->restart_query_timer);
-    launcher->shutdown_decided = true;
+    launcher->shutdown_mode_decided = true;
     log_info(
         "stopping: every registry is stopped first" LOG_ID("stops every registry, then itself"),
         "");
     registry_hooks_stop(launcher->hooks, now);
-    registry_supervise_stop(launcher->supervise, launcher, handle_stopped, now);
+    registry_supervisor_stop(launcher->supervisor, launcher, handle_stopped, now);
 }
 
 static void exit_keeping_registries(struct launcher *launcher)
@@ -108,39 +108,40 @@ static void exit_keeping_registries(struct launcher *launcher)
     loop_stop(launcher->context.loop, EXIT_SUCCESS);
 }
 
-static void handle_restart_reply(void *owner, bool restart, struct monotime now)
+static void handle_restart_query_reply(void *owner, bool restart, struct monotime now)
 {
     struct launcher *launcher = owner;
 
-    if (launcher->shutdown_decided)
+    if (launcher->shutdown_mode_decided)
         return; /* The reply came after the timeout. */
     if (restart)
         exit_keeping_registries(launcher);
     else
-        stop_all(launcher, now);
+        stop_all_registries(launcher, now);
 }
 
-static void handle_restart_timeout(struct loop_timer *timer, struct monotime now)
+static void handle_restart_query_timeout(struct loop_timer *timer, struct monotime now)
 {
-    stop_all(timer->owner, now);
+    stop_all_registries(timer->owner, now);
 }
 
 static void handle_signal(void *owner, int signal_number, struct monotime now)
 {
     struct launcher *launcher = owner;
 
-    if (launcher->stopping)
+    if (launcher->is_stopping)
         return;
-    launcher->stopping = true;
+    launcher->is_stopping = true;
     systemd_notify_stopping(&launcher->service);
     if (signal_number == SIGUSR2) {
         exit_keeping_registries(launcher);
-    } else if (launcher->context.bus != NULL && registry_bus_in_launcher_unit()) {
+    } else if (launcher->context.bus != NULL && registry_dbus_in_launcher_unit()) {
         (void)loop_timer_set(launcher->context.loop, &launcher->restart_query_timer,
                              monotime_add(now, RESTART_QUERY_TIMEOUT_NS));
-        registry_bus_query_restart(launcher->context.bus, launcher, handle_restart_reply);
+        registry_dbus_query_launcher_restart(launcher->context.bus, launcher,
+                                             handle_restart_query_reply);
     } else {
-        stop_all(launcher, now);
+        stop_all_registries(launcher, now);
     }
 }
 
@@ -156,19 +157,19 @@ static int drop_privileges(struct err *err)
     return confine_self(&params, err);
 }
 
-static int open_goals(struct launcher *launcher, struct err *err)
+static int open_goal_server(struct launcher *launcher, struct err *err)
 {
-    struct registry_goals_params params = {.path = PROCESS_LAUNCHER_SOCKET,
-                                           .supervise = launcher->supervise,
-                                           .hooks = launcher->hooks,
-                                           .exec_probes = launcher->exec_probes};
+    struct registry_goal_server_params params = {.path = PROCESS_LAUNCHER_SOCKET,
+                                                 .supervisor = launcher->supervisor,
+                                                 .hooks = launcher->hooks,
+                                                 .exec_probes = launcher->exec_probes};
     gid_t gid;
     int r = confine_lookup_user(PROCESS_REGHAD_USER, &params.user, &gid, err);
     const struct group *group = r < 0 ? NULL : getgrnam(PROCESS_SOCKET_GROUP);
 
     params.group = group != NULL ? group->gr_gid : gid;
     if (r == 0)
-        r = registry_goals_open(launcher->context.loop, &params, &launcher->goals, err);
+        r = registry_goal_server_open(launcher->context.loop, &params, &launcher->goal_server, err);
     return r;
 }
 
@@ -176,50 +177,50 @@ static int open_goals(struct launcher *launcher, struct err *err)
 static int start_launcher(struct launcher *launcher, struct err *err)
 {
     static const int signals[] = {SIGTERM, SIGINT, SIGUSR2, 0};
-    struct registry_context *context = &launcher->context;
+    struct registry_launcher_context *context = &launcher->context;
     int r = loop_new(LOOP_STALL_THRESHOLD_NS, &context->loop, err);
 
     if (r == 0 && loop_watch_signals(context->loop, signals, handle_signal, launcher) < 0)
         r = err_set(err, ENOMEM, "cannot wait for signals");
-    if (r == 0 && registry_bus_has_systemd())
-        r = registry_bus_open(context->loop, &context->bus, err);
+    if (r == 0 && registry_dbus_has_systemd())
+        r = registry_dbus_open(context->loop, &context->bus, err);
     if (r < 0)
         return r;
     if (!process_has_pidfd())
         log_warning("pidfd_open is refused here: the end of a registry is noticed a moment later",
                     "missing=\"Linux 5.3, or a container engine that allows the call\"");
     systemd_notify_init(&launcher->service, context->loop);
-    loop_timer_init(&launcher->restart_query_timer, "restart-answer", handle_restart_timeout,
+    loop_timer_init(&launcher->restart_query_timer, "restart-answer", handle_restart_query_timeout,
                     launcher);
     context->state_dir = STATE_DIR;
     context->bundle_dir = PROCESS_BUNDLE_DIR;
     context->allowlist_path = REGISTRY_ALLOWLIST_PATH;
     context->default_backend =
-        registry_bus_in_launcher_unit() ? REGISTRY_BACKEND_SYSTEMD : REGISTRY_BACKEND_EXEC;
+        registry_dbus_in_launcher_unit() ? REGISTRY_BACKEND_SYSTEMD : REGISTRY_BACKEND_EXEC;
     context->owner = launcher;
-    context->report = handle_report;
-    registry_cgroup_find(&context->cgroups);
+    context->send_report = handle_report;
+    registry_cgroup_find_parent_dir(&context->cgroups);
     r = registry_hooks_new(context, &launcher->hooks, err);
     if (r == 0)
         r = registry_exec_probes_new(context, &launcher->exec_probes, err);
     if (r == 0)
-        r = registry_supervise_new(context, &launcher->supervise, err);
-    return r < 0 ? r : open_goals(launcher, err);
+        r = registry_supervisor_new(context, &launcher->supervisor, err);
+    return r < 0 ? r : open_goal_server(launcher, err);
 }
 
 static void stop_launcher(struct launcher *launcher)
 {
-    registry_goals_close(launcher->goals);
+    registry_goal_server_close(launcher->goal_server);
     registry_exec_probes_free(launcher->exec_probes);
     registry_hooks_free(launcher->hooks);
-    registry_supervise_free(launcher->supervise);
-    registry_bus_close(launcher->context.bus);
+    registry_supervisor_free(launcher->supervisor);
+    registry_dbus_close(launcher->context.bus);
     loop_free(launcher->context.loop);
 }
 
 static int run(void)
 {
-    struct launcher launcher = {.goals = NULL};
+    struct launcher launcher = {.goal_server = NULL};
     struct err err;
     int status = EXIT_FAILURE;
 
@@ -233,7 +234,7 @@ static int run(void)
         log_err("cannot start", "reason=\"%s\"", err.text);
     } else {
         systemd_notify_ready(&launcher.service);
-        show_status(&launcher);
+        update_systemd_status(&launcher);
         status = loop_run(launcher.context.loop);
     }
     stop_launcher(&launcher);
@@ -247,19 +248,19 @@ static int run(void)
 static int exec_registry(const char *instance)
 {
     char name[REGISTRY_NAME_BYTES];
-    bool is_second;
+    bool is_alternate_unit;
     struct registry_state_file state;
     struct registry_goal goal;
     struct registry_allowlist_entry allowlist_entry;
-    struct registry_program_failure failure = {.cause = REGISTRY_CAUSE_REFUSED};
+    struct registry_program_exec_failure failure = {.cause = REGISTRY_EXIT_START_REFUSED};
     struct err err;
 
-    if (!registry_unit_parse(instance, name, &is_second)) {
+    if (!registry_unit_parse_instance_name(instance, name, &is_alternate_unit)) {
         fprintf(stderr, "%s: \"%.64s\" is no name of a registry\n", PROGRAM, instance);
         return REGISTRY_UNIT_EXEC_FAILED;
     }
     CLEANUP(cleanup_close)
-    int report_fd = registry_unit_open_report(STATE_DIR, name);
+    int report_fd = registry_unit_open_failure_report(STATE_DIR, name);
     if (registry_state_file_read(STATE_DIR, name, &state, &goal, &err) < 0 ||
         registry_allowlist_lookup(REGISTRY_ALLOWLIST_PATH, name, NULL, &allowlist_entry, &err) <
             0) {
@@ -268,19 +269,20 @@ static int exec_registry(const char *instance)
         snprintf(failure.detail, sizeof(failure.detail),
                  "its goal was saved by another version of %s, which must be restarted", PROGRAM);
     } else {
-        const struct registry_backend_start start = {.params = &goal.params,
-                                                     .allowlist_entry = &allowlist_entry,
-                                                     .bundle_dir = PROCESS_BUNDLE_DIR,
-                                                     .digest = state.bundle,
-                                                     .readonly = goal.readonly,
-                                                     .no_purging = goal.no_purging,
-                                                     .no_cache = goal.no_cache};
+        const struct registry_backend_start_params start = {
+            .params = &goal.params,
+            .allowlist_entry = &allowlist_entry,
+            .bundle_dir = PROCESS_BUNDLE_DIR,
+            .digest = state.bundle_dir_digest,
+            .readonly = goal.readonly,
+            .no_upload_purging = goal.no_upload_purging,
+            .no_descriptor_cache = goal.no_descriptor_cache};
 
         /*
          * A registry alternates between two systemd units. The second unit's journal stream is
          * tagged with the unit's name, so it is replaced by a stream with the registry's name.
          */
-        registry_program_exec(&start, !is_second, &failure);
+        registry_program_exec(&start, !is_alternate_unit, &failure);
     }
     fprintf(stderr, "%s: the registry %s cannot be started: %s\n", PROGRAM, name, failure.detail);
     /* A failed write is harmless: the error was also printed above. */

@@ -16,78 +16,78 @@
 
 static const struct wire_field goal_fields[] = {
     WIRE_TEXT(registry_goal, params.name),
-    WIRE_TEXT(registry_goal, params.config),
+    WIRE_TEXT(registry_goal, params.config_path),
     PARAMS_LIST_FIELD(files),
     PARAMS_LIST_FIELD(argv),
     PARAMS_LIST_FIELD(environment),
     WIRE_TEXT(registry_goal, params.environment_file),
     WIRE_BOUNDED_INT(registry_goal, params.backend, REGISTRY_BACKEND_SYSTEMD),
-    WIRE_BOUNDED_INT(registry_goal, params.drain_ns, INT64_MAX),
-    WIRE_BOOL(registry_goal, params.handover),
-    PARAMS_INT_FIELD(restart.budget),
-    WIRE_BOUNDED_INT(registry_goal, params.restart.window_ns, INT64_MAX),
-    WIRE_BOUNDED_INT(registry_goal, params.restart.first_delay_ns, INT64_MAX),
-    WIRE_BOUNDED_INT(registry_goal, params.restart.max_delay_ns, INT64_MAX),
-    WIRE_TEXT(registry_goal, params.listen),
-    WIRE_BOOL(registry_goal, run),
+    WIRE_BOUNDED_INT(registry_goal, params.drain_timeout_ns, INT64_MAX),
+    WIRE_BOOL(registry_goal, params.supports_handover),
+    PARAMS_INT_FIELD(restart_policy.max_restarts),
+    WIRE_BOUNDED_INT(registry_goal, params.restart_policy.window_ns, INT64_MAX),
+    WIRE_BOUNDED_INT(registry_goal, params.restart_policy.first_delay_ns, INT64_MAX),
+    WIRE_BOUNDED_INT(registry_goal, params.restart_policy.max_delay_ns, INT64_MAX),
+    WIRE_TEXT(registry_goal, params.listen_address),
+    WIRE_BOOL(registry_goal, should_run),
     WIRE_INT(registry_goal, restart_serial),
     WIRE_BOOL(registry_goal, readonly),
-    WIRE_BOOL(registry_goal, no_purging),
-    WIRE_TEXT(registry_goal, bundle),
+    WIRE_BOOL(registry_goal, no_upload_purging),
+    WIRE_TEXT(registry_goal, bundle_digest),
     /*
      * The remaining fields were added later, so state files written by older launchers lack them.
      */
-    WIRE_TEXT(registry_goal, params.debug),
-    WIRE_TEXT(registry_goal, params.certificate),
-    WIRE_BOOL(registry_goal, no_cache),
+    WIRE_TEXT(registry_goal, params.debug_address),
+    WIRE_TEXT(registry_goal, params.certificate_path),
+    WIRE_BOOL(registry_goal, no_descriptor_cache),
     WIRE_END_EXTENSIBLE,
 };
 
-const struct wire_layout registry_message_goal =
+const struct wire_layout registry_message_goal_layout =
     LAYOUT(registry_goal, REGISTRY_MESSAGE_GOAL, 3, goal_fields, "registry goal");
 
 /*
  * One wire field per counter, because wire layouts support arrays of structs but not of integers.
  */
-#define EXIT_COUNT_FIELD(cause) WIRE_INT(registry_status, exits[cause])
+#define EXIT_COUNT_FIELD(cause) WIRE_INT(registry_status, exit_counts[cause])
 
 static const struct wire_field status_fields[] = {
     WIRE_TEXT(registry_status, name),
-    WIRE_BOUNDED_INT(registry_status, state, REGISTRY_STATES - 1),
+    WIRE_BOUNDED_INT(registry_status, state, REGISTRY_STATE_COUNT - 1),
     WIRE_BOUNDED_INT(registry_status, backend, REGISTRY_BACKEND_SYSTEMD),
-    WIRE_BOOL(registry_status, run),
+    WIRE_BOOL(registry_status, should_run),
     WIRE_BOOL(registry_status, readonly),
-    WIRE_BOOL(registry_status, no_purging),
-    WIRE_BOOL(registry_status, no_cache),
+    WIRE_BOOL(registry_status, no_upload_purging),
+    WIRE_BOOL(registry_status, no_descriptor_cache),
     WIRE_BOUNDED_INT(registry_status, pid, INT64_MAX),
     WIRE_BOUNDED_INT(registry_status, draining_pid, INT64_MAX),
     WIRE_BOUNDED_INT(registry_status, started_ns, INT64_MAX),
-    WIRE_INT(registry_status, starts),
-    EXIT_COUNT_FIELD(REGISTRY_CAUSE_NONE),
-    EXIT_COUNT_FIELD(REGISTRY_CAUSE_STOP_REQUESTED),
-    EXIT_COUNT_FIELD(REGISTRY_CAUSE_KILLED),
-    EXIT_COUNT_FIELD(REGISTRY_CAUSE_EXITED),
-    EXIT_COUNT_FIELD(REGISTRY_CAUSE_SIGNALLED),
-    EXIT_COUNT_FIELD(REGISTRY_CAUSE_OOM),
-    EXIT_COUNT_FIELD(REGISTRY_CAUSE_NO_BINARY),
-    EXIT_COUNT_FIELD(REGISTRY_CAUSE_PORT_TAKEN),
-    EXIT_COUNT_FIELD(REGISTRY_CAUSE_REFUSED),
-    EXIT_COUNT_FIELD(REGISTRY_CAUSE_UNKNOWN),
-    WIRE_BOUNDED_INT(registry_status, cause, REGISTRY_CAUSES - 1),
+    WIRE_INT(registry_status, start_count),
+    EXIT_COUNT_FIELD(REGISTRY_EXIT_CAUSE_NONE),
+    EXIT_COUNT_FIELD(REGISTRY_EXIT_STOP_REQUESTED),
+    EXIT_COUNT_FIELD(REGISTRY_EXIT_KILLED_BY_LAUNCHER),
+    EXIT_COUNT_FIELD(REGISTRY_EXIT_ON_ITS_OWN),
+    EXIT_COUNT_FIELD(REGISTRY_EXIT_SIGNALLED),
+    EXIT_COUNT_FIELD(REGISTRY_EXIT_OOM),
+    EXIT_COUNT_FIELD(REGISTRY_EXIT_EXEC_FAILED),
+    EXIT_COUNT_FIELD(REGISTRY_EXIT_PORT_TAKEN),
+    EXIT_COUNT_FIELD(REGISTRY_EXIT_START_REFUSED),
+    EXIT_COUNT_FIELD(REGISTRY_EXIT_CAUSE_UNKNOWN),
+    WIRE_BOUNDED_INT(registry_status, cause, REGISTRY_EXIT_CAUSE_COUNT - 1),
     WIRE_INT(registry_status, code),
     WIRE_TEXT(registry_status, detail),
     WIRE_TEXT(registry_status, digest),
-    WIRE_TEXT(registry_status, captured_digest),
+    WIRE_TEXT(registry_status, local_config_digest),
     WIRE_TEXT(registry_status, binary_digest),
-    WIRE_TEXT(registry_status, capture_error),
-    WIRE_TEXT(registry_status, bundle_error),
-    WIRE_INT(registry_status, read_serial),
+    WIRE_TEXT(registry_status, config_read_error),
+    WIRE_TEXT(registry_status, bundle_write_error),
+    WIRE_INT(registry_status, config_read_serial),
     WIRE_BOUNDED_INT(registry_status, certificate_expiry_s, INT64_MAX),
     WIRE_END,
 };
-_Static_assert(REGISTRY_CAUSES == 10, "a cause without its field in the layout");
+_Static_assert(REGISTRY_EXIT_CAUSE_COUNT == 10, "a cause without its field in the layout");
 
-const struct wire_layout registry_message_status =
+const struct wire_layout registry_message_status_layout =
     LAYOUT(registry_status, REGISTRY_MESSAGE_STATUS, 6, status_fields, "registry status");
 
 static const struct wire_field bundle_fields[] = {
@@ -98,33 +98,34 @@ static const struct wire_field bundle_fields[] = {
     WIRE_END,
 };
 
-const struct wire_layout registry_message_bundle =
+const struct wire_layout registry_message_bundle_layout =
     LAYOUT(registry_bundle, REGISTRY_MESSAGE_BUNDLE, 2, bundle_fields, "registry bundle");
 
-static const struct wire_field read_goal_wire_fields[] = {
-    WIRE_TEXT(registry_read_goal, name),
-    WIRE_INT(registry_read_goal, serial),
+static const struct wire_field read_config_request_fields[] = {
+    WIRE_TEXT(registry_read_config_request, name),
+    WIRE_INT(registry_read_config_request, serial),
     WIRE_END,
 };
 
-const struct wire_layout registry_message_read_goal = LAYOUT(
-    registry_read_goal, REGISTRY_MESSAGE_READ_GOAL, 1, read_goal_wire_fields, "registry read goal");
+const struct wire_layout registry_message_read_config_layout =
+    LAYOUT(registry_read_config_request, REGISTRY_MESSAGE_READ_CONFIG, 1,
+           read_config_request_fields, "registry read goal");
 
-static const struct wire_field collect_goal_wire_fields[] = {WIRE_TEXT(registry_collect_goal, name),
-                                                             WIRE_END};
+static const struct wire_field run_gc_request_fields[] = {WIRE_TEXT(registry_run_gc_request, name),
+                                                          WIRE_END};
 
-const struct wire_layout registry_message_collect_goal =
-    LAYOUT(registry_collect_goal, REGISTRY_MESSAGE_COLLECT_GOAL, 1, collect_goal_wire_fields,
+const struct wire_layout registry_message_run_gc_layout =
+    LAYOUT(registry_run_gc_request, REGISTRY_MESSAGE_RUN_GC, 1, run_gc_request_fields,
            "registry collect goal");
 
 static const struct wire_field hook_goal_fields[] = {
     WIRE_TEXT(registry_hook_goal, name),
     WIRE_INT(registry_hook_goal, vrid),
     WIRE_BOOL(registry_hook_goal, is_registry),
-    WIRE_BOUNDED_INT(registry_hook_goal, state, REGISTRY_HOOK_STATES - 1),
-    WIRE_BOUNDED_INT(registry_hook_goal, previous_state, REGISTRY_HOOK_STATES - 1),
+    WIRE_BOUNDED_INT(registry_hook_goal, state, REGISTRY_HOOK_STATE_COUNT - 1),
+    WIRE_BOUNDED_INT(registry_hook_goal, previous_state, REGISTRY_HOOK_STATE_COUNT - 1),
     WIRE_INT(registry_hook_goal, priority),
-    WIRE_BOUNDED_INT(registry_hook_goal, since_ns, INT64_MAX),
+    WIRE_BOUNDED_INT(registry_hook_goal, state_changed_ns, INT64_MAX),
     WIRE_BOUNDED_INT(registry_hook_goal, timeout_ns, INT64_MAX),
     WIRE_TEXT(registry_hook_goal, node),
     WIRE_TEXT(registry_hook_goal, interface),
@@ -134,83 +135,84 @@ static const struct wire_field hook_goal_fields[] = {
     WIRE_END,
 };
 
-const struct wire_layout registry_message_hook_goal =
+const struct wire_layout registry_message_hook_goal_layout =
     LAYOUT(registry_hook_goal, REGISTRY_MESSAGE_HOOK_GOAL, 2, hook_goal_fields, "hook goal");
 
 static const struct wire_field hook_status_fields[] = {
     WIRE_TEXT(registry_hook_status, name),
     WIRE_BOOL(registry_hook_status, is_registry),
-    WIRE_BOUNDED_INT(registry_hook_status, state, REGISTRY_HOOK_STATES - 1),
-    WIRE_BOUNDED_INT(registry_hook_status, since_ns, INT64_MAX),
+    WIRE_BOUNDED_INT(registry_hook_status, state, REGISTRY_HOOK_STATE_COUNT - 1),
+    WIRE_BOUNDED_INT(registry_hook_status, state_changed_ns, INT64_MAX),
     WIRE_BOOL(registry_hook_status, running),
-    WIRE_INT(registry_hook_status, runs),
+    WIRE_INT(registry_hook_status, run_count),
     WIRE_INT(registry_hook_status, failures),
-    WIRE_INT(registry_hook_status, coalesced),
+    WIRE_INT(registry_hook_status, skipped_change_count),
     WIRE_TEXT(registry_hook_status, last_error),
     WIRE_END,
 };
 
-const struct wire_layout registry_message_hook_status = LAYOUT(
+const struct wire_layout registry_message_hook_status_layout = LAYOUT(
     registry_hook_status, REGISTRY_MESSAGE_HOOK_STATUS, 2, hook_status_fields, "hook status");
 
 static const struct wire_field exec_goal_fields[] = {
-    WIRE_TEXT(registry_exec_goal, name),
-    WIRE_INT(registry_exec_goal, serial),
-    WIRE_BOUNDED_INT(registry_exec_goal, timeout_ns, INT64_MAX),
-    WIRE_VARIABLE_BYTES(registry_exec_goal, argv, argv_bytes),
+    WIRE_TEXT(registry_exec_probe_goal, name),
+    WIRE_INT(registry_exec_probe_goal, serial),
+    WIRE_BOUNDED_INT(registry_exec_probe_goal, timeout_ns, INT64_MAX),
+    WIRE_VARIABLE_BYTES(registry_exec_probe_goal, argv, argv_bytes),
     WIRE_END,
 };
 
-const struct wire_layout registry_message_exec_goal =
-    LAYOUT(registry_exec_goal, REGISTRY_MESSAGE_EXEC_GOAL, 1, exec_goal_fields, "exec goal");
+const struct wire_layout registry_message_exec_probe_goal_layout = LAYOUT(
+    registry_exec_probe_goal, REGISTRY_MESSAGE_EXEC_PROBE_GOAL, 1, exec_goal_fields, "exec goal");
 
 static const struct wire_field exec_status_fields[] = {
-    WIRE_TEXT(registry_exec_status, name),
-    WIRE_INT(registry_exec_status, serial),
-    WIRE_BOUNDED_INT(registry_exec_status, outcome, REGISTRY_EXEC_OUTCOMES - 1),
-    WIRE_INT(registry_exec_status, code),
-    WIRE_TEXT(registry_exec_status, output),
+    WIRE_TEXT(registry_exec_probe_status, name),
+    WIRE_INT(registry_exec_probe_status, serial),
+    WIRE_BOUNDED_INT(registry_exec_probe_status, outcome, REGISTRY_EXEC_OUTCOME_COUNT - 1),
+    WIRE_INT(registry_exec_probe_status, code),
+    WIRE_TEXT(registry_exec_probe_status, output),
     WIRE_END,
 };
 
-const struct wire_layout registry_message_exec_status = LAYOUT(
-    registry_exec_status, REGISTRY_MESSAGE_EXEC_STATUS, 1, exec_status_fields, "exec status");
+const struct wire_layout registry_message_exec_probe_status_layout =
+    LAYOUT(registry_exec_probe_status, REGISTRY_MESSAGE_EXEC_PROBE_STATUS, 1, exec_status_fields,
+           "exec status");
 
 const char *registry_message_state_name(enum registry_state state)
 {
-    static const char *const names[REGISTRY_STATES] = {
+    static const char *const names[REGISTRY_STATE_COUNT] = {
         [REGISTRY_STOPPED] = "stopped",  [REGISTRY_STARTING] = "starting",
         [REGISTRY_RUNNING] = "running",  [REGISTRY_STOPPING] = "stopping",
         [REGISTRY_BACKOFF] = "back-off", [REGISTRY_FAILED] = "failed",
     };
 
-    assert(state < REGISTRY_STATES);
+    assert(state < REGISTRY_STATE_COUNT);
     return names[state];
 }
 
-const char *registry_message_cause_name(enum registry_cause cause)
+const char *registry_message_cause_name(enum registry_exit_cause cause)
 {
-    static const char *const names[REGISTRY_CAUSES] = {
-        [REGISTRY_CAUSE_NONE] = "none",           [REGISTRY_CAUSE_STOP_REQUESTED] = "asked",
-        [REGISTRY_CAUSE_KILLED] = "killed",       [REGISTRY_CAUSE_EXITED] = "exited",
-        [REGISTRY_CAUSE_SIGNALLED] = "signalled", [REGISTRY_CAUSE_OOM] = "oom",
-        [REGISTRY_CAUSE_NO_BINARY] = "no-binary", [REGISTRY_CAUSE_PORT_TAKEN] = "port-taken",
-        [REGISTRY_CAUSE_REFUSED] = "refused",     [REGISTRY_CAUSE_UNKNOWN] = "unknown",
+    static const char *const names[REGISTRY_EXIT_CAUSE_COUNT] = {
+        [REGISTRY_EXIT_CAUSE_NONE] = "none",           [REGISTRY_EXIT_STOP_REQUESTED] = "asked",
+        [REGISTRY_EXIT_KILLED_BY_LAUNCHER] = "killed", [REGISTRY_EXIT_ON_ITS_OWN] = "exited",
+        [REGISTRY_EXIT_SIGNALLED] = "signalled",       [REGISTRY_EXIT_OOM] = "oom",
+        [REGISTRY_EXIT_EXEC_FAILED] = "no-binary",     [REGISTRY_EXIT_PORT_TAKEN] = "port-taken",
+        [REGISTRY_EXIT_START_REFUSED] = "refused",     [REGISTRY_EXIT_CAUSE_UNKNOWN] = "unknown",
     };
 
-    assert(cause < REGISTRY_CAUSES);
+    assert(cause < REGISTRY_EXIT_CAUSE_COUNT);
     return names[cause];
 }
 
-const char *registry_message_hook_name(unsigned state)
+const char *registry_message_hook_state_name(unsigned state)
 {
     static const char *const names[REGISTRY_HOOK_FIRST_REGISTRY_STATE] = {
-        [REGISTRY_HOOK_NONE] = "NONE",     [REGISTRY_HOOK_MASTER] = "MASTER",
-        [REGISTRY_HOOK_BACKUP] = "BACKUP", [REGISTRY_HOOK_FAULT] = "FAULT",
-        [REGISTRY_HOOK_STOP] = "STOP",
+        [REGISTRY_HOOK_STATE_NONE] = "NONE",     [REGISTRY_HOOK_STATE_MASTER] = "MASTER",
+        [REGISTRY_HOOK_STATE_BACKUP] = "BACKUP", [REGISTRY_HOOK_STATE_FAULT] = "FAULT",
+        [REGISTRY_HOOK_STATE_STOP] = "STOP",
     };
 
-    assert(state < REGISTRY_HOOK_STATES);
+    assert(state < REGISTRY_HOOK_STATE_COUNT);
     if (state >= REGISTRY_HOOK_FIRST_REGISTRY_STATE)
         return registry_message_state_name(
             (enum registry_state)(state - REGISTRY_HOOK_FIRST_REGISTRY_STATE));

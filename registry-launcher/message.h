@@ -32,55 +32,55 @@ enum registry_state {
      * reason.
      */
     REGISTRY_FAILED,
-    REGISTRY_STATES,
+    REGISTRY_STATE_COUNT,
 };
 
 /*
  * Why a registry exited or could not start. Used as the label `cause` of
  * regha_registry_exits_total.
  */
-enum registry_cause {
-    REGISTRY_CAUSE_NONE,
-    REGISTRY_CAUSE_STOP_REQUESTED, /* Exited in time after the launcher's SIGTERM. */
-    REGISTRY_CAUSE_KILLED,         /* Killed by the launcher after the drain timeout. */
-    REGISTRY_CAUSE_EXITED,         /* Exited on its own with an exit status. */
-    REGISTRY_CAUSE_SIGNALLED,      /* Killed by a signal that regha did not send. */
-    REGISTRY_CAUSE_OOM,            /* Killed by the OOM killer. */
-    REGISTRY_CAUSE_NO_BINARY,      /* execve() failed. */
-    REGISTRY_CAUSE_PORT_TAKEN,     /* Another program listens on the port. */
-    REGISTRY_CAUSE_REFUSED,        /* Not permitted by the allowlist. */
-    REGISTRY_CAUSE_UNKNOWN,        /* Exited, but the exit status is not available. */
-    REGISTRY_CAUSES,
+enum registry_exit_cause {
+    REGISTRY_EXIT_CAUSE_NONE,
+    REGISTRY_EXIT_STOP_REQUESTED,     /* Exited in time after the launcher's SIGTERM. */
+    REGISTRY_EXIT_KILLED_BY_LAUNCHER, /* Killed by the launcher after the drain timeout. */
+    REGISTRY_EXIT_ON_ITS_OWN,         /* Exited on its own with an exit status. */
+    REGISTRY_EXIT_SIGNALLED,          /* Killed by a signal that regha did not send. */
+    REGISTRY_EXIT_OOM,                /* Killed by the OOM killer. */
+    REGISTRY_EXIT_EXEC_FAILED,        /* execve() failed. */
+    REGISTRY_EXIT_PORT_TAKEN,         /* Another program listens on the port. */
+    REGISTRY_EXIT_START_REFUSED,      /* Not permitted by the allowlist. */
+    REGISTRY_EXIT_CAUSE_UNKNOWN,      /* Exited, but the exit status is not available. */
+    REGISTRY_EXIT_CAUSE_COUNT,
 };
 
 struct registry_goal {
     struct registry_params params;
-    bool run;
+    bool should_run;
     uint32_t restart_serial; /* A new value restarts the registry and resets its crash history. */
     /*
      * Options for the next start of the registry; they do not affect the digest of the
      * configuration bundle.
      */
     bool readonly;
-    bool no_purging; /* Disables upload purging because another node does it. */
-    bool no_cache;   /* Starts the registry without its blob descriptor cache. */
+    bool no_upload_purging;   /* Disables upload purging because another node does it. */
+    bool no_descriptor_cache; /* Starts the registry without its blob descriptor cache. */
     /* Digest of the configuration bundle to start with; "" selects the local files. */
-    char bundle[REGISTRY_DIGEST_BYTES];
+    char bundle_digest[REGISTRY_DIGEST_BYTES];
 };
 
 struct registry_status {
     char name[REGISTRY_NAME_BYTES];
     uint8_t state;
-    uint8_t backend;      /* Backend in use; never AUTO. */
-    bool run;             /* The desired state is that the registry runs. */
-    bool readonly;        /* The process was started read-only; false if there is none. */
-    bool no_purging;      /* The process was started with upload purging disabled. */
-    bool no_cache;        /* The process was started without the blob descriptor cache. */
-    int64_t pid;          /* 0 if there is no process. */
-    int64_t draining_pid; /* PID of the previous process while it drains, or 0. */
-    int64_t started_ns;   /* Time of the last start on CLOCK_MONOTONIC; 0 if never started. */
-    uint32_t starts;
-    uint32_t exits[REGISTRY_CAUSES];
+    uint8_t backend;          /* Backend in use; never AUTO. */
+    bool should_run;          /* The desired state is that the registry runs. */
+    bool readonly;            /* The process was started read-only; false if there is none. */
+    bool no_upload_purging;   /* The process was started with upload purging disabled. */
+    bool no_descriptor_cache; /* The process was started without the blob descriptor cache. */
+    int64_t pid;              /* 0 if there is no process. */
+    int64_t draining_pid;     /* PID of the previous process while it drains, or 0. */
+    int64_t started_ns;       /* Time of the last start on CLOCK_MONOTONIC; 0 if never started. */
+    uint32_t start_count;
+    uint32_t exit_counts[REGISTRY_EXIT_CAUSE_COUNT];
     uint8_t cause;    /* Cause of the last exit. */
     int32_t code;     /* Exit status or signal of the last exit. */
     char detail[192]; /* Describes the last exit or failed start; "" if none. */
@@ -89,13 +89,14 @@ struct registry_status {
     /*
      * Digest of the registry's local configuration files when they were last read; "" if unknown.
      */
-    char captured_digest[REGISTRY_DIGEST_BYTES];
+    char local_config_digest[REGISTRY_DIGEST_BYTES];
     char binary_digest
         [REGISTRY_DIGEST_BYTES]; /* Digest of the registry binary on disk; "" if not read yet. */
-    char capture_error[192]; /* Why the local configuration files cannot be read; "" if they can. */
+    char config_read_error
+        [192]; /* Why the local configuration files cannot be read; "" if they can. */
     /* Why the configuration bundle could not be written to disk; "" on success. */
-    char bundle_error[192];
-    uint32_t read_serial;         /* Serial of the last completed registry_read_goal. */
+    char bundle_write_error[192];
+    uint32_t config_read_serial;  /* Serial of the last completed registry_read_goal. */
     int64_t certificate_expiry_s; /* Certificate expiry as Unix time; 0 if missing or unreadable. */
 };
 
@@ -103,13 +104,13 @@ struct registry_status {
  * One-shot request to read this registry's configuration files now. If they have changed, the
  * launcher first sends the new bundle. It then sends a status whose read_serial is `serial`.
  */
-struct registry_read_goal {
+struct registry_read_config_request {
     char name[REGISTRY_NAME_BYTES];
     uint32_t serial; /* Must be greater than all previous serials. */
 };
 
 /* One-shot request to run regha-gc for this registry, connected to the attached socket. */
-struct registry_collect_goal {
+struct registry_run_gc_request {
     char name[REGISTRY_NAME_BYTES];
 };
 
@@ -140,13 +141,13 @@ struct registry_bundle {
  * registry.
  */
 enum registry_hook_state {
-    REGISTRY_HOOK_NONE, /* State not known yet; no program runs. */
-    REGISTRY_HOOK_MASTER,
-    REGISTRY_HOOK_BACKUP,
-    REGISTRY_HOOK_FAULT,
-    REGISTRY_HOOK_STOP,
+    REGISTRY_HOOK_STATE_NONE, /* State not known yet; no program runs. */
+    REGISTRY_HOOK_STATE_MASTER,
+    REGISTRY_HOOK_STATE_BACKUP,
+    REGISTRY_HOOK_STATE_FAULT,
+    REGISTRY_HOOK_STATE_STOP,
     REGISTRY_HOOK_FIRST_REGISTRY_STATE, /* Offset at which the values of enum registry_state begin. */
-    REGISTRY_HOOK_STATES = REGISTRY_HOOK_FIRST_REGISTRY_STATE + REGISTRY_STATES,
+    REGISTRY_HOOK_STATE_COUNT = REGISTRY_HOOK_FIRST_REGISTRY_STATE + REGISTRY_STATE_COUNT,
 };
 
 struct registry_hook_goal {
@@ -160,46 +161,46 @@ struct registry_hook_goal {
     /*
      * Time of the state change on CLOCK_MONOTONIC. Together with `state` it identifies the change.
      */
-    int64_t since_ns;
+    int64_t state_changed_ns;
     int64_t timeout_ns;
     char node[REGISTRY_HOOK_NAME_BYTES];
     char interface[16];
     char reason[REGISTRY_HOOK_NAME_BYTES];
-    char addresses[REGISTRY_HOOK_TEXT_BYTES]; /* Virtual IP addresses, separated by spaces. */
+    char addresses[REGISTRY_HOOK_ADDRESSES_BYTES]; /* Virtual IP addresses, separated by spaces. */
     uint16_t programs_bytes;
-    char programs[REGISTRY_LIST_BYTES]; /* NUL-separated list of absolute paths. */
+    char programs[REGISTRY_STRING_LIST_BYTES]; /* NUL-separated list of absolute paths. */
 };
 
 struct registry_hook_status {
     char name[REGISTRY_HOOK_NAME_BYTES];
     bool is_registry;
-    uint8_t state;    /* State for which the hook programs are running or last ran. */
-    int64_t since_ns; /* Time of the change to `state`. */
+    uint8_t state;            /* State for which the hook programs are running or last ran. */
+    int64_t state_changed_ns; /* Time of the change to `state`. */
     bool running;
-    uint32_t runs;
+    uint32_t run_count;
     uint32_t failures; /* Number of hook runs that exited nonzero, timed out or could not start. */
     /* Number of state changes that were skipped because a newer change arrived. */
-    uint32_t coalesced;
+    uint32_t skipped_change_count;
     char last_error[REGISTRY_HOOK_ERROR_BYTES]; /* Describes the last failure; "" if none. */
 };
 
-struct registry_exec_goal {
+struct registry_exec_probe_goal {
     char name[REGISTRY_HOOK_NAME_BYTES]; /* Name of the probe. */
     uint32_t serial; /* A changed value makes the launcher run the probe command again. */
     int64_t timeout_ns;
     uint16_t argv_bytes;
-    char argv[REGISTRY_LIST_BYTES];
+    char argv[REGISTRY_STRING_LIST_BYTES];
 };
 
-enum registry_exec_outcome {
-    REGISTRY_EXEC_OUTCOME_STATUS, /* The command exited; `code` is its exit status. */
+enum registry_exec_probe_outcome {
+    REGISTRY_EXEC_OUTCOME_EXITED, /* The command exited; `code` is its exit status. */
     REGISTRY_EXEC_OUTCOME_SIGNAL, /* The command was killed; `code` is the signal. */
     REGISTRY_EXEC_OUTCOME_TIMEOUT,
     REGISTRY_EXEC_OUTCOME_REFUSED, /* The command is not in the allowlist or cannot be executed. */
-    REGISTRY_EXEC_OUTCOMES,
+    REGISTRY_EXEC_OUTCOME_COUNT,
 };
 
-struct registry_exec_status {
+struct registry_exec_probe_status {
     char name[REGISTRY_HOOK_NAME_BYTES];
     uint32_t serial;
     uint8_t outcome;
@@ -213,23 +214,25 @@ enum registry_message_type {
     REGISTRY_MESSAGE_BUNDLE,
     REGISTRY_MESSAGE_HOOK_GOAL,
     REGISTRY_MESSAGE_HOOK_STATUS,
-    REGISTRY_MESSAGE_EXEC_GOAL,
-    REGISTRY_MESSAGE_EXEC_STATUS,
-    REGISTRY_MESSAGE_READ_GOAL,
-    REGISTRY_MESSAGE_COLLECT_GOAL,
+    REGISTRY_MESSAGE_EXEC_PROBE_GOAL,
+    REGISTRY_MESSAGE_EXEC_PROBE_STATUS,
+    REGISTRY_MESSAGE_READ_CONFIG,
+    REGISTRY_MESSAGE_RUN_GC,
 };
 
-extern const struct wire_layout registry_message_goal;
-extern const struct wire_layout registry_message_status;
-extern const struct wire_layout registry_message_bundle;
-extern const struct wire_layout registry_message_hook_goal;
-extern const struct wire_layout registry_message_hook_status;
-extern const struct wire_layout registry_message_exec_goal;
-extern const struct wire_layout registry_message_exec_status;
-extern const struct wire_layout registry_message_read_goal, registry_message_collect_goal;
+extern const struct wire_layout registry_message_goal_layout;
+extern const struct wire_layout registry_message_status_layout;
+extern const struct wire_layout registry_message_bundle_layout;
+extern const struct wire_layout registry_message_hook_goal_layout;
+extern const struct wire_layout registry_message_hook_status_layout;
+extern const struct wire_layout registry_message_exec_probe_goal_layout;
+extern const struct wire_layout registry_message_exec_probe_status_layout;
+extern const struct wire_layout registry_message_read_config_layout, registry_message_run_gc_layout;
 
 const char *registry_message_state_name(enum registry_state state); /* For example "running". */
-const char *registry_message_cause_name(enum registry_cause cause); /* For example "port-taken". */
-const char *registry_message_hook_name(unsigned state); /* For example "MASTER" or "running". */
+const char *
+registry_message_cause_name(enum registry_exit_cause cause); /* For example "port-taken". */
+const char *
+registry_message_hook_state_name(unsigned state); /* For example "MASTER" or "running". */
 
 #endif

@@ -11,29 +11,29 @@
 #define REGISTRY_NAME_BYTES 32
 #define REGISTRY_PATH_BYTES 256
 /* Size of a string list, which is a sequence of NUL-terminated strings. */
-#define REGISTRY_LIST_BYTES   1024
-#define REGISTRY_DIGEST_BYTES 65 /* 64 hexadecimal digits and a NUL. */
-#define REGISTRY_LISTEN_BYTES 64
+#define REGISTRY_STRING_LIST_BYTES    1024
+#define REGISTRY_DIGEST_BYTES         65 /* 64 hexadecimal digits and a NUL. */
+#define REGISTRY_LISTEN_ADDRESS_BYTES 64
 /* Maximum size of the certificate path, limited by the space left in a registry_goal message. */
-#define REGISTRY_CERTIFICATE_BYTES 200
+#define REGISTRY_CERTIFICATE_PATH_BYTES 200
 
 /*
  * In the registry's command line and environment, "{bundle}" expands to the directory of the
  * configuration bundle. REGISTRY_BUNDLE_FILE is the configuration file in that directory.
  */
 #define REGISTRY_BUNDLE_PLACEHOLDER "{bundle}"
-#define REGISTRY_BUNDLE_FILE        "registry.yml"
-#define REGISTRY_BUNDLE_CONFIG      REGISTRY_BUNDLE_PLACEHOLDER "/" REGISTRY_BUNDLE_FILE
+#define REGISTRY_BUNDLE_CONFIG_NAME "registry.yml"
+#define REGISTRY_BUNDLE_CONFIG_PATH REGISTRY_BUNDLE_PLACEHOLDER "/" REGISTRY_BUNDLE_CONFIG_NAME
 
 /* Limits for hooks and probe commands. */
-#define REGISTRY_HOOK_NAME_BYTES   32
-#define REGISTRY_HOOK_TEXT_BYTES   512
-#define REGISTRY_HOOK_PROGRAMS_MAX 8
-#define REGISTRY_HOOK_ERROR_BYTES  192
-#define REGISTRY_HOOK_OUTPUT_BYTES 128
+#define REGISTRY_HOOK_NAME_BYTES      32
+#define REGISTRY_HOOK_ADDRESSES_BYTES 512
+#define REGISTRY_HOOK_PROGRAMS_MAX    8
+#define REGISTRY_HOOK_ERROR_BYTES     192
+#define REGISTRY_HOOK_OUTPUT_BYTES    128
 /* Maximum number of hooks: one per virtual router and address family, and one per registry. */
-#define REGISTRY_HOOKS_MAX 528
-#define REGISTRY_EXECS_MAX 256 /* Maximum number of exec probes. */
+#define REGISTRY_HOOKS_MAX       528
+#define REGISTRY_EXEC_PROBES_MAX 256 /* Maximum number of exec probes. */
 
 enum registry_backend {
     REGISTRY_BACKEND_AUTO, /* systemd if available, otherwise exec. */
@@ -41,8 +41,8 @@ enum registry_backend {
     REGISTRY_BACKEND_SYSTEMD,
 };
 
-struct registry_restart {
-    uint32_t budget; /* Maximum number of restarts after crashes within `window_ns`. */
+struct registry_restart_policy {
+    uint32_t max_restarts; /* Maximum number of restarts after crashes within `window_ns`. */
     /*
      * Time window for counting restarts. If there are more than `budget`, the registry stays failed
      * until reghad changes its desired state.
@@ -54,35 +54,37 @@ struct registry_restart {
 
 struct registry_params {
     char name[REGISTRY_NAME_BYTES];
-    char config[REGISTRY_PATH_BYTES]; /* Path of the registry's configuration file. */
+    char config_path[REGISTRY_PATH_BYTES]; /* Path of the registry's configuration file. */
     uint16_t files_bytes;
-    char files[REGISTRY_LIST_BYTES]; /* Paths of the files that the configuration refers to. */
+    char files
+        [REGISTRY_STRING_LIST_BYTES]; /* Paths of the files that the configuration refers to. */
     uint16_t argv_bytes;
     /* The registry's command line as a string list; argv[0] is checked against the allowlist. */
-    char argv[REGISTRY_LIST_BYTES];
+    char argv[REGISTRY_STRING_LIST_BYTES];
     uint16_t environment_bytes;
     /*
      * List of NAME=value strings. The registry gets only these variables and those of
      * `environment_file`.
      */
-    char environment[REGISTRY_LIST_BYTES];
+    char environment[REGISTRY_STRING_LIST_BYTES];
     /* File of NAME=value lines, for secrets; "" if none. */
     char environment_file[REGISTRY_PATH_BYTES];
     uint8_t backend;
-    int64_t drain_ns; /* Time from SIGTERM to SIGKILL. */
+    int64_t drain_timeout_ns; /* Time from SIGTERM to SIGKILL. */
     /*
      * The registry releases its port when it starts draining, so its successor can start at once.
      */
-    bool handover;
-    struct registry_restart restart;
+    bool supports_handover;
+    struct registry_restart_policy restart_policy;
     /* host:port that the registry binds; used to check that it is free. */
-    char listen[REGISTRY_LISTEN_BYTES];
-    char debug[REGISTRY_LISTEN_BYTES]; /* host:port of the debug server; "" if none. */
+    char listen_address[REGISTRY_LISTEN_ADDRESS_BYTES];
+    char debug_address
+        [REGISTRY_LISTEN_ADDRESS_BYTES]; /* host:port of the debug server; "" if none. */
     /*
      * Path of the TLS certificate whose expiry is reported; "" if there is none or the path is too
      * long.
      */
-    char certificate[REGISTRY_CERTIFICATE_BYTES];
+    char certificate_path[REGISTRY_CERTIFICATE_PATH_BYTES];
 };
 
 /* Builds the struct registry_environment_source that registry_environment_file_compose() takes. */

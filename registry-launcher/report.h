@@ -7,23 +7,23 @@
 
 #include "registry-launcher/instance_state.h"
 
-#define REGISTRY_REPORT_BYTES 192
+#define REGISTRY_REPORT_TEXT_BYTES 192
 
 /*
  * Formats an exit for the operator, for example "exited with status 1; 5 restarts within 60s are
  * spent". `fsm` is the state machine after the exit. `capture_error` is the reason why the
  * registry's files are unreadable, or "".
  */
-void registry_report_format_exit(const struct registry_backend_exit *exit_info,
-                                 const char *capture_error, const struct registry_fsm *fsm,
-                                 char text[REGISTRY_REPORT_BYTES]);
+void registry_report_format_exit(const struct registry_backend_exit_info *exit_info,
+                                 const char *config_read_error, const struct registry_fsm *fsm,
+                                 char text[REGISTRY_REPORT_TEXT_BYTES]);
 
 /*
  * Counts and logs an exit or failed start. Call this before performing the state machine's actions,
  * which may restart the registry.
  */
 void registry_report_exit(struct registry_instance *instance,
-                          const struct registry_backend_exit *exit_info);
+                          const struct registry_backend_exit_info *exit_info);
 
 /* Updates the status and sends it if it has changed. */
 void registry_report_status(struct registry_instance *instance);
@@ -32,7 +32,7 @@ void registry_report_status(struct registry_instance *instance);
  * Checks whether a stopped registry could start; call this periodically. Two problems are reported
  * like a failed start: a port that is in use, and missing permission to start systemd units.
  */
-void registry_report_startable(struct registry_instance *instance, struct monotime now);
+void registry_report_start_problems(struct registry_instance *instance, struct monotime now);
 
 /*
  * Callback that reports which process occupies the registry's port, once the search for it has

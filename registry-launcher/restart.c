@@ -5,8 +5,8 @@
 
 #include "base/macro.h"
 
-static void drop_expired(struct registry_restart_history *history, int64_t window_ns,
-                         struct monotime now)
+static void drop_expired_restarts(struct registry_restart_history *history, int64_t window_ns,
+                                  struct monotime now)
 {
     size_t expired_count = 0;
 
@@ -22,7 +22,7 @@ static void drop_expired(struct registry_restart_history *history, int64_t windo
  * Returns the delay after `previous_count` earlier restarts: 0 at first, then first_delay_ns,
  * doubling up to max_delay_ns.
  */
-static int64_t back_off_ns(const struct registry_restart *params, size_t previous_count)
+static int64_t backoff_delay_ns(const struct registry_restart_policy *params, size_t previous_count)
 {
     int64_t wait_ns = params->first_delay_ns;
 
@@ -34,20 +34,21 @@ static int64_t back_off_ns(const struct registry_restart *params, size_t previou
     return MIN(wait_ns, params->max_delay_ns);
 }
 
-int64_t registry_restart_wait_ns(struct registry_restart_history *history,
-                                 const struct registry_restart *params, struct monotime now)
+int64_t registry_restart_record_crash(struct registry_restart_history *history,
+                                      const struct registry_restart_policy *params,
+                                      struct monotime now)
 {
-    drop_expired(history, params->window_ns, now);
-    if (history->count >= params->budget || history->count >= REGISTRY_RESTART_BUDGET_MAX)
+    drop_expired_restarts(history, params->window_ns, now);
+    if (history->count >= params->max_restarts || history->count >= REGISTRY_RESTART_LIMIT_MAX)
         return -1;
 
-    const int64_t wait_ns = back_off_ns(params, history->count);
+    const int64_t wait_ns = backoff_delay_ns(params, history->count);
 
     history->times[history->count++] = monotime_add(now, wait_ns);
     return wait_ns;
 }
 
-void registry_restart_reset(struct registry_restart_history *history)
+void registry_restart_reset_history(struct registry_restart_history *history)
 {
     history->count = 0;
 }

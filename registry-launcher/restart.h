@@ -16,11 +16,11 @@
 #include "registry-launcher/params.h"
 
 /* Upper limit for the configured number of restarts per window (registry_restart.budget). */
-#define REGISTRY_RESTART_BUDGET_MAX 32
+#define REGISTRY_RESTART_LIMIT_MAX 32
 
 /* Scheduled times of the recent restarts, oldest first. */
 struct registry_restart_history {
-    struct monotime times[REGISTRY_RESTART_BUDGET_MAX];
+    struct monotime times[REGISTRY_RESTART_LIMIT_MAX];
     size_t count;
 };
 
@@ -28,9 +28,10 @@ struct registry_restart_history {
  * Records a crash at `now` and returns the delay before the restart, which may be 0. Returns -1 if
  * the restart limit is reached.
  */
-int64_t registry_restart_wait_ns(struct registry_restart_history *history,
-                                 const struct registry_restart *params, struct monotime now);
+int64_t registry_restart_record_crash(struct registry_restart_history *history,
+                                      const struct registry_restart_policy *params,
+                                      struct monotime now);
 
-void registry_restart_reset(struct registry_restart_history *history);
+void registry_restart_reset_history(struct registry_restart_history *history);
 
 #endif

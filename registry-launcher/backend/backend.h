@@ -20,32 +20,33 @@
  * How the registry exited, as far as the backend can determine. Only the state machine assigns
  * REGISTRY_CAUSE_STOP_REQUESTED and REGISTRY_CAUSE_KILLED.
  */
-struct registry_backend_exit {
-    enum registry_cause cause;
+struct registry_backend_exit_info {
+    enum registry_exit_cause cause;
     int code;
     const char *detail; /* Details beyond `cause` and `code`, or "". */
     bool never_started; /* The process failed before it executed the registry binary. */
 };
 
-struct registry_backend_events {
+struct registry_backend_callbacks {
     /*
      * Called when the process exists; if possible, the backend pauses it before exec. The callee
      * saves the PID so that a restarted launcher can adopt the process.
      */
-    void (*forked)(void *owner, const struct registry_process *process);
+    void (*on_forked)(void *owner, const struct registry_process *process);
     /* The process has executed the registry binary. */
-    void (*spawned)(void *owner, struct monotime now);
-    void (*exited)(void *owner, const struct registry_backend_exit *exit_info, struct monotime now);
+    void (*on_spawned)(void *owner, struct monotime now);
+    void (*on_exited)(void *owner, const struct registry_backend_exit_info *exit_info,
+                      struct monotime now);
 };
 
 /* Describes the registry to start. The pointers need to be valid only during the call. */
-struct registry_backend_start {
+struct registry_backend_start_params {
     const struct registry_params *params;
     const struct registry_allowlist_entry *allowlist_entry;
     const char *bundle_dir; /* Base directory of all configuration bundles. */
     /* Digest of the configuration bundle to run; "" uses the command and files in `params`. */
     const char *digest;
-    bool readonly, no_purging, no_cache;
+    bool readonly, no_upload_purging, no_descriptor_cache;
 };
 
 #endif

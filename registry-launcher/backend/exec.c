@@ -17,7 +17,7 @@
 #define REAP_RETRY_NS     (5 * NS_PER_MS)
 
 struct child {
-    const struct registry_backend_start *start;
+    const struct registry_backend_start_params *start;
     const char *cgroup;
     int socket;
 };
@@ -29,10 +29,10 @@ struct child {
 static int child_main(void *argument)
 {
     const struct child *child = argument;
-    struct registry_program_failure failure = {.cause = REGISTRY_CAUSE_NONE};
-    char go_byte;
+    struct registry_program_exec_failure failure = {.cause = REGISTRY_EXIT_CAUSE_NONE};
+    char continue_byte;
 
-    if (recv(child->socket, &go_byte, sizeof(go_byte), 0) != sizeof(go_byte))
+    if (recv(child->socket, &continue_byte, sizeof(continue_byte), 0) != sizeof(continue_byte))
         return 1; /* The launcher died before it saved this PID. */
     /*
      * If joining the cgroup fails, leftover processes are killed through the process group instead.
@@ -43,61 +43,63 @@ static int child_main(void *argument)
     return 1;
 }
 
-static void close_start_socket(struct registry_exec *exec)
+static void close_exec_result_socket(struct registry_exec_backend *exec)
 {
-    loop_io_stop(exec->loop, &exec->start_io);
-    if (exec->start_io.fd >= 0)
-        close(exec->start_io.fd);
-    exec->start_io.fd = -1;
+    loop_io_stop(exec->loop, &exec->exec_result_io);
+    if (exec->exec_result_io.fd >= 0)
+        close(exec->exec_result_io.fd);
+    exec->exec_result_io.fd = -1;
 }
 
 /*
  * Kills the processes that the registry left behind. Call this before reaping, while the PID cannot
  * be reused.
  */
-static void kill_leftovers(struct registry_exec *exec)
+static void kill_leftover_processes(struct registry_exec_backend *exec)
 {
     registry_process_signal_group(&exec->process, SIGKILL);
     (void)registry_cgroup_kill(exec->cgroup);
 }
 
-static struct registry_backend_exit classify_exit(const struct registry_exec *exec,
-                                                  const struct registry_process_exit *exit_info)
+static struct registry_backend_exit_info
+classify_exit(const struct registry_exec_backend *exec,
+              const struct registry_process_exit *exit_info)
 {
-    struct registry_backend_exit result = {REGISTRY_CAUSE_UNKNOWN, exit_info->code, "", false};
+    struct registry_backend_exit_info result = {REGISTRY_EXIT_CAUSE_UNKNOWN, exit_info->code, "",
+                                                false};
 
     if (!exit_info->is_status_known)
         return result;
-    result.cause = exit_info->signalled ? REGISTRY_CAUSE_SIGNALLED : REGISTRY_CAUSE_EXITED;
+    result.cause = exit_info->was_signaled ? REGISTRY_EXIT_SIGNALLED : REGISTRY_EXIT_ON_ITS_OWN;
     /* The OOM killer increments its counter and then sends SIGKILL. */
-    if (exit_info->signalled && exit_info->code == SIGKILL && !exec->sigkill_sent &&
-        registry_cgroup_oom_kills() != exec->oom_kills_baseline)
-        result.cause = REGISTRY_CAUSE_OOM;
+    if (exit_info->was_signaled && exit_info->code == SIGKILL && !exec->sigkill_sent &&
+        registry_cgroup_read_host_oom_kills() != exec->oom_kills_baseline)
+        result.cause = REGISTRY_EXIT_OOM;
     return result;
 }
 
-static void report_exit(struct registry_exec *exec, const struct registry_process_exit *exit_info,
-                        struct monotime now)
+static void report_exit(struct registry_exec_backend *exec,
+                        const struct registry_process_exit *exit_info, struct monotime now)
 {
-    const struct registry_program_failure failure = exec->failure;
-    const struct registry_backend_exit result =
-        failure.cause == REGISTRY_CAUSE_NONE
+    const struct registry_program_exec_failure failure = exec->failure;
+    const struct registry_backend_exit_info result =
+        failure.cause == REGISTRY_EXIT_CAUSE_NONE
             ? classify_exit(exec, exit_info)
-            : (struct registry_backend_exit){failure.cause, 0, failure.detail, true};
+            : (struct registry_backend_exit_info){failure.cause, 0, failure.detail, true};
 
-    loop_io_stop(exec->loop, &exec->exit_io);
+    loop_io_stop(exec->loop, &exec->pidfd_io);
     loop_timer_cancel(exec->loop, &exec->reap_timer);
-    close_start_socket(exec);
+    close_exec_result_socket(exec);
     registry_process_detach(&exec->process);
     registry_cgroup_remove(exec->cgroup);
-    exec->events->exited(exec->owner, &result, now);
+    exec->callbacks->on_exited(exec->owner, &result, now);
 }
 
-static void reap(struct registry_exec *exec, struct monotime now)
+static void reap(struct registry_exec_backend *exec, struct monotime now)
 {
     struct registry_process_exit exit_info = {.is_status_known = false};
     /* Reaping closes the pidfd, so remove it from the loop first. */
-    loop_io_stop(exec->loop, &exec->exit_io);
+    loop_io_stop(exec->loop, &exec->pidfd_io);
     const int r = registry_process_reap(&exec->process, &exit_info);
 
     if (r != -EAGAIN || ++exec->reap_attempts > REAP_ATTEMPTS_MAX)
@@ -111,79 +113,83 @@ static void handle_reap_timer(struct loop_timer *timer, struct monotime now)
     reap(timer->owner, now);
 }
 
-static void handle_start(struct loop_io *io, unsigned events, struct monotime now)
+static void handle_exec_result(struct loop_io *io, unsigned events, struct monotime now)
 {
-    struct registry_exec *exec = io->owner;
-    struct registry_program_failure failure;
+    struct registry_exec_backend *exec = io->owner;
+    struct registry_program_exec_failure failure;
 
     (void)events;
     const ssize_t length = recv(io->fd, &failure, sizeof(failure), MSG_DONTWAIT);
     if (length < 0 && (errno == EAGAIN || errno == EINTR))
         return;
-    close_start_socket(exec);
-    if (length == (ssize_t)sizeof(failure) && failure.cause < REGISTRY_CAUSES) {
+    close_exec_result_socket(exec);
+    if (length == (ssize_t)sizeof(failure) && failure.cause < REGISTRY_EXIT_CAUSE_COUNT) {
         failure.detail[sizeof(failure.detail) - 1] = '\0';
         exec->failure = failure; /* The failure is reported once the process has exited. */
         return;
     }
-    exec->events->spawned(exec->owner, now);
+    exec->callbacks->on_spawned(exec->owner, now);
 }
 
 static void handle_exit(struct loop_io *io, unsigned events, struct monotime now)
 {
-    struct registry_exec *exec = io->owner;
+    struct registry_exec_backend *exec = io->owner;
 
     (void)events;
-    if (exec->start_io.fd >= 0)
-        handle_start(&exec->start_io, LOOP_READ, now);
-    kill_leftovers(exec);
+    if (exec->exec_result_io.fd >= 0)
+        handle_exec_result(&exec->exec_result_io, LOOP_READ, now);
+    kill_leftover_processes(exec);
     reap(exec, now);
 }
 
-void registry_exec_init(struct registry_exec *exec, struct loop *loop,
-                        const struct registry_backend_events *events, void *owner)
+void registry_exec_backend_init(struct registry_exec_backend *exec, struct loop *loop,
+                                const struct registry_backend_callbacks *events, void *owner)
 {
-    *exec = (struct registry_exec){
+    *exec = (struct registry_exec_backend){
         .loop = loop,
-        .events = events,
+        .callbacks = events,
         .owner = owner,
         .cgroup_suffix = "",
         .process = REGISTRY_PROCESS_NONE,
-        .exit_io = {.name = "registry-end", .fd = -1, .handler = handle_exit, .owner = exec},
-        .start_io = {.name = "registry-start", .fd = -1, .handler = handle_start, .owner = exec},
+        .pidfd_io = {.name = "registry-end", .fd = -1, .handler = handle_exit, .owner = exec},
+        .exec_result_io = {.name = "registry-start",
+                           .fd = -1,
+                           .handler = handle_exec_result,
+                           .owner = exec},
     };
     loop_timer_init(&exec->reap_timer, "registry-reap", handle_reap_timer, exec);
 }
 
-static int watch_process(struct registry_exec *exec)
+static int watch_process(struct registry_exec_backend *exec)
 {
     exec->sigkill_sent = false;
-    exec->failure.cause = REGISTRY_CAUSE_NONE;
+    exec->failure.cause = REGISTRY_EXIT_CAUSE_NONE;
     exec->reap_attempts = 0;
-    exec->oom_kills_baseline = exec->oom_kills_latest = registry_cgroup_oom_kills();
-    exec->exit_io.fd = exec->process.pidfd;
-    return loop_io_start(exec->loop, &exec->exit_io, LOOP_READ);
+    exec->oom_kills_baseline = exec->oom_kills_latest = registry_cgroup_read_host_oom_kills();
+    exec->pidfd_io.fd = exec->process.pidfd;
+    return loop_io_start(exec->loop, &exec->pidfd_io, LOOP_READ);
 }
 
 /*
  * Starts watching the paused child, lets the owner save its PID, and then lets the child continue.
  */
-static int release_child(struct registry_exec *exec, struct err *err)
+static int unpause_child(struct registry_exec_backend *exec, struct err *err)
 {
     int r = watch_process(exec);
 
     if (r == 0)
-        r = loop_io_start(exec->loop, &exec->start_io, LOOP_READ);
+        r = loop_io_start(exec->loop, &exec->exec_result_io, LOOP_READ);
     if (r < 0)
         return err_set(err, -r, "cannot watch the process");
-    exec->events->forked(exec->owner, &exec->process);
-    if (send(exec->start_io.fd, "g", 1, MSG_NOSIGNAL | MSG_DONTWAIT) < 0)
+    exec->callbacks->on_forked(exec->owner, &exec->process);
+    if (send(exec->exec_result_io.fd, "g", 1, MSG_NOSIGNAL | MSG_DONTWAIT) < 0)
         return err_set_from_errno(err, "cannot let the process go");
     return 0;
 }
 
-int registry_exec_start(struct registry_exec *exec, const struct registry_cgroups *cgroups,
-                        const struct registry_backend_start *start, struct err *err)
+int registry_exec_backend_start(struct registry_exec_backend *exec,
+                                const struct registry_cgroups *cgroups,
+                                const struct registry_backend_start_params *start, struct err *err)
 {
     int sockets[2];
 
@@ -193,20 +199,20 @@ int registry_exec_start(struct registry_exec *exec, const struct registry_cgroup
     int child_socket = sockets[1];
     struct child child = {start, exec->cgroup, child_socket};
 
-    exec->start_io.fd = sockets[0];
+    exec->exec_result_io.fd = sockets[0];
     registry_cgroup_create(cgroups, start->params->name, exec->cgroup_suffix, exec->cgroup);
     int r = registry_process_start(child_main, &child, &exec->process, err);
     if (r == 0)
-        r = release_child(exec, err);
+        r = unpause_child(exec, err);
     if (r < 0) {
         registry_process_kill_child(&exec->process);
-        registry_exec_detach(exec);
+        registry_exec_backend_detach(exec);
     }
     return r;
 }
 
-int registry_exec_adopt(struct registry_exec *exec, const struct registry_process *process,
-                        const char *cgroup)
+int registry_exec_backend_adopt(struct registry_exec_backend *exec,
+                                const struct registry_process *process, const char *cgroup)
 {
     const size_t length = strlen(cgroup);
 
@@ -220,7 +226,7 @@ int registry_exec_adopt(struct registry_exec *exec, const struct registry_proces
     return r;
 }
 
-bool registry_exec_term(struct registry_exec *exec)
+bool registry_exec_backend_terminate(struct registry_exec_backend *exec)
 {
     if (exec->process.pid == 0)
         return false;
@@ -229,28 +235,28 @@ bool registry_exec_term(struct registry_exec *exec)
     return true;
 }
 
-bool registry_exec_kill(struct registry_exec *exec)
+bool registry_exec_backend_kill(struct registry_exec_backend *exec)
 {
     if (exec->process.pid == 0)
         return false;
     exec->sigkill_sent = true;
     (void)registry_process_signal(&exec->process, SIGKILL);
-    kill_leftovers(exec);
+    kill_leftover_processes(exec);
     return true;
 }
 
-void registry_exec_sample_oom_kills(struct registry_exec *exec)
+void registry_exec_backend_sample_oom_kills(struct registry_exec_backend *exec)
 {
     if (exec->process.pid == 0)
         return;
     exec->oom_kills_baseline = exec->oom_kills_latest;
-    exec->oom_kills_latest = registry_cgroup_oom_kills();
+    exec->oom_kills_latest = registry_cgroup_read_host_oom_kills();
 }
 
-void registry_exec_detach(struct registry_exec *exec)
+void registry_exec_backend_detach(struct registry_exec_backend *exec)
 {
-    loop_io_stop(exec->loop, &exec->exit_io);
+    loop_io_stop(exec->loop, &exec->pidfd_io);
     loop_timer_cancel(exec->loop, &exec->reap_timer);
-    close_start_socket(exec);
+    close_exec_result_socket(exec);
     registry_process_detach(&exec->process);
 }

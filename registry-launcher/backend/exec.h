@@ -15,16 +15,16 @@
 #include "registry-launcher/backend/program.h"
 #include "registry-launcher/spawn/cgroup.h"
 
-struct registry_exec {
+struct registry_exec_backend {
     struct loop *loop;
-    const struct registry_backend_events *events;
+    const struct registry_backend_callbacks *callbacks;
     void *owner;
     struct registry_process process;
     /* Suffix of the cgroup name, which separates the two processes of one registry. */
     const char *cgroup_suffix;
-    char cgroup[REGISTRY_CGROUP_BYTES];
+    char cgroup[REGISTRY_CGROUP_PATH_BYTES];
     bool sigkill_sent;
-    struct registry_program_failure
+    struct registry_program_exec_failure
         failure; /* Why the exec failed; the process is about to exit. */
     /*
      * The host's OOM kill count at the second-to-last sample. A higher count at exit indicates an
@@ -36,42 +36,43 @@ struct registry_exec {
      * process.
      */
     uint64_t oom_kills_latest;
-    int reap_attempts;      /* Number of attempts to get the exit status. */
-    struct loop_io exit_io; /* Watches the pidfd. */
+    int reap_attempts;       /* Number of attempts to get the exit status. */
+    struct loop_io pidfd_io; /* Watches the pidfd. */
     /* Socket to the child: data means the start failed, EOF means exec succeeded. */
-    struct loop_io start_io;
+    struct loop_io exec_result_io;
     /* Retries reading the exit status of a process that another parent reaps. */
     struct loop_timer reap_timer;
 };
 
-void registry_exec_init(struct registry_exec *exec, struct loop *loop,
-                        const struct registry_backend_events *events, void *owner);
+void registry_exec_backend_init(struct registry_exec_backend *exec, struct loop *loop,
+                                const struct registry_backend_callbacks *events, void *owner);
 
 /*
  * Forks the registry process. Calls the forked() event now, and spawned() or exited() later.
  * Returns 0, or a negative errno if no process was started.
  */
-int registry_exec_start(struct registry_exec *exec, const struct registry_cgroups *cgroups,
-                        const struct registry_backend_start *start, struct err *err);
+int registry_exec_backend_start(struct registry_exec_backend *exec,
+                                const struct registry_cgroups *cgroups,
+                                const struct registry_backend_start_params *start, struct err *err);
 
 /*
  * Adopts a process that already runs in `cgroup` and reports its exit. Takes ownership of
  * `process`.
  */
-int registry_exec_adopt(struct registry_exec *exec, const struct registry_process *process,
-                        const char *cgroup);
+int registry_exec_backend_adopt(struct registry_exec_backend *exec,
+                                const struct registry_process *process, const char *cgroup);
 
 /* Send SIGTERM and SIGKILL respectively. They return false if there is no process. */
-bool registry_exec_term(struct registry_exec *exec);
-bool registry_exec_kill(struct registry_exec *exec);
+bool registry_exec_backend_terminate(struct registry_exec_backend *exec);
+bool registry_exec_backend_kill(struct registry_exec_backend *exec);
 
 /*
  * Samples the OOM kill count, which distinguishes an OOM kill from other SIGKILLs. Call this
  * periodically.
  */
-void registry_exec_sample_oom_kills(struct registry_exec *exec);
+void registry_exec_backend_sample_oom_kills(struct registry_exec_backend *exec);
 
 /* Stops watching the process and leaves it running. */
-void registry_exec_detach(struct registry_exec *exec);
+void registry_exec_backend_detach(struct registry_exec_backend *exec);
 
 #endif

@@ -7,12 +7,13 @@
 #define SECOND_CGROUP_SUFFIX "+2"
 
 void registry_process_pair_init(struct registry_process_pair *pair, struct loop *loop,
-                                const struct registry_backend_events *events,
-                                const struct registry_backend_events *draining_events, void *owner)
+                                const struct registry_backend_callbacks *events,
+                                const struct registry_backend_callbacks *draining_events,
+                                void *owner)
 {
     for (int i = 0; i < 2; i++)
-        registry_exec_init(&pair->execs[i], loop, events, owner);
-    pair->serving = &pair->execs[0];
+        registry_exec_backend_init(&pair->backends[i], loop, events, owner);
+    pair->current = &pair->backends[0];
     pair->draining = NULL;
     pair->draining_events = draining_events;
 }
@@ -20,7 +21,7 @@ void registry_process_pair_init(struct registry_process_pair *pair, struct loop 
 /* Returns the index of the slot that is not serving. */
 static size_t other_index(const struct registry_process_pair *pair)
 {
-    return pair->serving == &pair->execs[0];
+    return pair->current == &pair->backends[0];
 }
 
 static bool has_second_suffix(const char *cgroup)
@@ -31,49 +32,49 @@ static bool has_second_suffix(const char *cgroup)
            strcmp(cgroup + length - suffix_length, SECOND_CGROUP_SUFFIX) == 0;
 }
 
-const char *registry_process_pair_suffix(const struct registry_process_pair *pair)
+const char *registry_process_pair_cgroup_suffix(const struct registry_process_pair *pair)
 {
-    const char *const other_cgroup = pair->execs[other_index(pair)].cgroup;
+    const char *const other_cgroup = pair->backends[other_index(pair)].cgroup;
 
     if (other_cgroup[0] != '\0')
         return has_second_suffix(other_cgroup) ? "" : SECOND_CGROUP_SUFFIX;
-    return has_second_suffix(pair->serving->cgroup) ? SECOND_CGROUP_SUFFIX : "";
+    return has_second_suffix(pair->current->cgroup) ? SECOND_CGROUP_SUFFIX : "";
 }
 
 int registry_process_pair_start(struct registry_process_pair *pair,
                                 const struct registry_cgroups *cgroups,
-                                const struct registry_backend_start *start, struct err *err)
+                                const struct registry_backend_start_params *start, struct err *err)
 {
-    pair->serving->cgroup_suffix = registry_process_pair_suffix(pair);
-    return registry_exec_start(pair->serving, cgroups, start, err);
+    pair->current->cgroup_suffix = registry_process_pair_cgroup_suffix(pair);
+    return registry_exec_backend_start(pair->current, cgroups, start, err);
 }
 
-void registry_process_pair_hand_over(struct registry_process_pair *pair)
+void registry_process_pair_begin_drain(struct registry_process_pair *pair)
 {
-    const struct registry_backend_events *const events = pair->serving->events;
+    const struct registry_backend_callbacks *const events = pair->current->callbacks;
 
-    pair->draining = pair->serving;
-    pair->draining->events = pair->draining_events;
-    pair->serving = &pair->execs[other_index(pair)];
-    pair->serving->events = events;
+    pair->draining = pair->current;
+    pair->draining->callbacks = pair->draining_events;
+    pair->current = &pair->backends[other_index(pair)];
+    pair->current->callbacks = events;
 }
 
-static int watch_draining(struct registry_process_pair *pair, struct registry_process *process,
-                          const char *cgroup)
+static int watch_draining_process(struct registry_process_pair *pair,
+                                  struct registry_process *process, const char *cgroup)
 {
-    struct registry_exec *const exec = &pair->execs[other_index(pair)];
-    const int r = registry_exec_adopt(exec, process, cgroup);
+    struct registry_exec_backend *const exec = &pair->backends[other_index(pair)];
+    const int r = registry_exec_backend_adopt(exec, process, cgroup);
 
-    exec->events = pair->draining_events;
+    exec->callbacks = pair->draining_events;
     if (r == 0)
         pair->draining = exec;
     return r;
 }
 
-int registry_process_pair_drain_unit(struct registry_process_pair *pair,
-                                     struct registry_process *process)
+int registry_process_pair_drain_unit_process(struct registry_process_pair *pair,
+                                             struct registry_process *process)
 {
-    const int r = watch_draining(pair, process, "");
+    const int r = watch_draining_process(pair, process, "");
 
     if (r < 0) {
         (void)registry_process_signal(process, SIGKILL);
@@ -83,31 +84,31 @@ int registry_process_pair_drain_unit(struct registry_process_pair *pair,
 }
 
 int registry_process_pair_adopt(struct registry_process_pair *pair,
-                                const struct registry_draining *draining)
+                                const struct registry_draining_process *draining)
 {
     struct registry_process process;
-    int r = registry_process_find((pid_t)draining->pid, draining->start_ticks, &process);
+    int r = registry_process_open((pid_t)draining->pid, draining->start_ticks, &process);
 
     if (r < 0)
         return r;
-    r = watch_draining(pair, &process, draining->cgroup);
+    r = watch_draining_process(pair, &process, draining->cgroup);
     if (r < 0)
         registry_process_detach(&process);
     return r;
 }
 
-void registry_process_pair_tick(struct registry_process_pair *pair, bool stopped)
+void registry_process_pair_tick(struct registry_process_pair *pair, bool is_stopped)
 {
     for (int i = 0; i < 2; i++) {
-        struct registry_exec *const exec = &pair->execs[i];
+        struct registry_exec_backend *const exec = &pair->backends[i];
 
-        registry_exec_sample_oom_kills(exec);
+        registry_exec_backend_sample_oom_kills(exec);
         /*
          * Retry the removal, because the cgroup may not have been empty when its main process
          * exited.
          */
         if (exec->cgroup[0] == '\0' || exec == pair->draining ||
-            (exec == pair->serving && !stopped))
+            (exec == pair->current && !is_stopped))
             continue;
         registry_cgroup_remove(exec->cgroup);
         exec->cgroup[0] = '\0';
@@ -117,5 +118,5 @@ void registry_process_pair_tick(struct registry_process_pair *pair, bool stopped
 void registry_process_pair_detach(struct registry_process_pair *pair)
 {
     for (int i = 0; i < 2; i++)
-        registry_exec_detach(&pair->execs[i]);
+        registry_exec_backend_detach(&pair->backends[i]);
 }

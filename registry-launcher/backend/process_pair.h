@@ -12,51 +12,52 @@
 #include "registry-launcher/backend/state_file.h"
 
 struct registry_process_pair {
-    struct registry_exec execs[2];
-    struct registry_exec *serving;
+    struct registry_exec_backend backends[2];
+    struct registry_exec_backend *current;
     /* The old process while it drains, or NULL. The owner resets this in its exit handler. */
-    struct registry_exec *draining;
-    const struct registry_backend_events *draining_events;
+    struct registry_exec_backend *draining;
+    const struct registry_backend_callbacks *draining_events;
 };
 
 /* Of `draining_events`, only exited() is called, when the draining process is gone. */
 void registry_process_pair_init(struct registry_process_pair *pair, struct loop *loop,
-                                const struct registry_backend_events *events,
-                                const struct registry_backend_events *draining_events, void *owner);
+                                const struct registry_backend_callbacks *events,
+                                const struct registry_backend_callbacks *draining_events,
+                                void *owner);
 
 /*
  * Returns the cgroup name suffix for the next serving process: "" or "+2", whichever the draining
  * process does not use. No valid registry name ends with "+2".
  */
-const char *registry_process_pair_suffix(const struct registry_process_pair *pair);
+const char *registry_process_pair_cgroup_suffix(const struct registry_process_pair *pair);
 
 /* Starts the serving process; see registry_exec_start(). */
 int registry_process_pair_start(struct registry_process_pair *pair,
                                 const struct registry_cgroups *cgroups,
-                                const struct registry_backend_start *start, struct err *err);
+                                const struct registry_backend_start_params *start, struct err *err);
 
 /* Turns the serving process, which has received SIGTERM, into the draining one. */
-void registry_process_pair_hand_over(struct registry_process_pair *pair);
+void registry_process_pair_begin_drain(struct registry_process_pair *pair);
 
 /*
  * Takes ownership of `process`, the main process of a systemd unit, and watches it as the draining
  * process. On error the process is killed, because its exit could not be detected.
  */
-int registry_process_pair_drain_unit(struct registry_process_pair *pair,
-                                     struct registry_process *process);
+int registry_process_pair_drain_unit_process(struct registry_process_pair *pair,
+                                             struct registry_process *process);
 
 /*
  * Adopts a process that was already draining under the previous launcher. Returns 0 or a negative
  * errno.
  */
 int registry_process_pair_adopt(struct registry_process_pair *pair,
-                                const struct registry_draining *draining);
+                                const struct registry_draining_process *draining);
 
 /*
  * Call this once per second. If `stopped` is set, the serving process's empty cgroup is removed
  * too.
  */
-void registry_process_pair_tick(struct registry_process_pair *pair, bool stopped);
+void registry_process_pair_tick(struct registry_process_pair *pair, bool is_stopped);
 
 /* Stops watching both processes and leaves them running. */
 void registry_process_pair_detach(struct registry_process_pair *pair);

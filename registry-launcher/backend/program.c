@@ -21,8 +21,8 @@
 #include "registry-launcher/spawn/child.h"
 
 __attribute__((format(printf, 3, 4))) static void
-set_failure(struct registry_program_failure *failure, enum registry_cause cause, const char *format,
-            ...)
+set_failure(struct registry_program_exec_failure *failure, enum registry_exit_cause cause,
+            const char *format, ...)
 {
     va_list args;
 
@@ -32,15 +32,16 @@ set_failure(struct registry_program_failure *failure, enum registry_cause cause,
     va_end(args);
 }
 
-bool registry_program_is_allowed(const struct registry_backend_start *start,
-                                 struct registry_program_failure *ret_failure)
+bool registry_program_is_allowed(const struct registry_backend_start_params *start,
+                                 struct registry_program_exec_failure *ret_failure)
 {
     const char *program = start->params->argv;
 
     if (strcmp(program, start->allowlist_entry->binary) == 0)
         return true;
-    set_failure(ret_failure, REGISTRY_CAUSE_REFUSED, "the local policy allows %.80s, not %.80s",
-                start->allowlist_entry->binary, program);
+    set_failure(ret_failure, REGISTRY_EXIT_START_REFUSED,
+                "the local policy allows %.80s, not %.80s", start->allowlist_entry->binary,
+                program);
     return false;
 }
 
@@ -76,7 +77,7 @@ static int open_journal_stream(const char *name)
  * A pipe to the launcher is not used, because the registry would get SIGPIPE after the launcher
  * exits. Call this as the registry's user, because the journal records the caller's user.
  */
-static int open_output(const char *name, struct err *err)
+static int setup_standard_streams(const char *name, struct err *err)
 {
     CLEANUP(cleanup_close)
     int null_fd = open("/dev/null", O_RDWR | O_CLOEXEC);
@@ -97,12 +98,12 @@ static int open_output(const char *name, struct err *err)
  * of the original configuration file; any other use of "{bundle}" is an error.
  */
 static bool build_argv_without_bundle(const struct registry_params *params,
-                                      struct registry_bundle_dir_program *program, struct err *err)
+                                      struct registry_bundle_dir_command *program, struct err *err)
 {
-    program->argc = registry_goal_check_split(params->argv, params->argv_bytes, program->argv);
+    program->argc = registry_goal_check_split_list(params->argv, params->argv_bytes, program->argv);
     for (size_t i = 0; i < program->argc; i++) {
-        if (strcmp(program->argv[i], REGISTRY_BUNDLE_CONFIG) == 0) {
-            program->argv[i] = params->config;
+        if (strcmp(program->argv[i], REGISTRY_BUNDLE_CONFIG_PATH) == 0) {
+            program->argv[i] = params->config_path;
         } else if (strstr(program->argv[i], REGISTRY_BUNDLE_PLACEHOLDER) != NULL) {
             (void)err_set(err, EINVAL, "its command needs {bundle}, and there is none");
             return false;
@@ -115,36 +116,37 @@ static bool build_argv_without_bundle(const struct registry_params *params,
  * Builds the registry's command line and environment from the configuration bundle, or from
  * `start->params` if there is no bundle.
  */
-static bool build_program(const struct registry_backend_start *start,
-                          struct registry_bundle_dir_program *program, struct err *err)
+static bool build_argv_and_environment(const struct registry_backend_start_params *start,
+                                       struct registry_bundle_dir_command *program, struct err *err)
 {
     /* Static is safe: a process calls this only once. */
-    static char lines[REGISTRY_ENVIRONMENT_FILE_BYTES + 1];
+    static char environment_file_text[REGISTRY_ENVIRONMENT_FILE_BYTES + 1];
     char path[REGISTRY_BUNDLE_DIR_PATH_BYTES];
 
     if (start->digest[0] == '\0')
         return build_argv_without_bundle(start->params, program, err) &&
-               registry_environment_file_compose(REGISTRY_PARAMS_ENVIRONMENT(start->params), lines,
-                                                 &program->environment, err) == 0;
+               registry_environment_file_compose(REGISTRY_PARAMS_ENVIRONMENT(start->params),
+                                                 environment_file_text, &program->environment,
+                                                 err) == 0;
     return registry_bundle_dir_path(start->bundle_dir, start->params->name, start->digest, path) ==
                0 &&
-           registry_bundle_dir_program(path, start->digest, program, err) == 0;
+           registry_bundle_dir_command(path, start->digest, program, err) == 0;
 }
 
 /*
  * Adds the environment variables for the start options readonly, no_purging and no_cache. They are
  * not part of the configuration bundle.
  */
-static bool add_start_option_variables(const struct registry_backend_start *start,
+static bool add_start_option_variables(const struct registry_backend_start_params *start,
                                        struct registry_environment *environment, struct err *err)
 {
     enum registry_environment_result result = REGISTRY_ENVIRONMENT_OK;
 
     if (start->readonly)
         result = registry_environment_add(environment, REGISTRY_ENVIRONMENT_READONLY);
-    if (result == REGISTRY_ENVIRONMENT_OK && start->no_purging)
+    if (result == REGISTRY_ENVIRONMENT_OK && start->no_upload_purging)
         result = registry_environment_add(environment, REGISTRY_ENVIRONMENT_NO_UPLOAD_PURGING);
-    if (result == REGISTRY_ENVIRONMENT_OK && start->no_cache)
+    if (result == REGISTRY_ENVIRONMENT_OK && start->no_descriptor_cache)
         result = registry_environment_disable_cache(environment);
     if (result != REGISTRY_ENVIRONMENT_OK)
         (void)err_set(err, EINVAL, "its environment %s",
@@ -158,13 +160,13 @@ static bool add_start_option_variables(const struct registry_backend_start *star
     return result == REGISTRY_ENVIRONMENT_OK;
 }
 
-void registry_program_exec_tool(const struct registry_backend_start *start, const char *path,
+void registry_program_exec_tool(const struct registry_backend_start_params *start, const char *path,
                                 struct err *err)
 {
-    struct registry_bundle_dir_program program;
+    struct registry_bundle_dir_command program;
     char variable[sizeof(REGISTRY_ENVIRONMENT_BINARY_VARIABLE "=") + REGISTRY_PATH_BYTES];
 
-    if (!build_program(start, &program, err))
+    if (!build_argv_and_environment(start, &program, err))
         return;
     snprintf(variable, sizeof(variable), REGISTRY_ENVIRONMENT_BINARY_VARIABLE "=%s",
              program.argv[0]);
@@ -175,28 +177,29 @@ void registry_program_exec_tool(const struct registry_backend_start *start, cons
     (void)err_set(err, -r, "cannot execute %.100s: %s", path, strerror(-r));
 }
 
-void registry_program_exec(const struct registry_backend_start *start, bool keep_output,
-                           struct registry_program_failure *ret_failure)
+void registry_program_exec(const struct registry_backend_start_params *start, bool keep_output,
+                           struct registry_program_exec_failure *ret_failure)
 {
-    struct registry_bundle_dir_program program;
+    struct registry_bundle_dir_command program;
     struct err err;
 
     if (!registry_program_is_allowed(start, ret_failure))
         return;
     if (registry_child_reset(&err) < 0 ||
         registry_child_switch_user(start->allowlist_entry->user, &err) < 0 ||
-        (!keep_output && open_output(start->params->name, &err) < 0) ||
-        !build_program(start, &program, &err) ||
+        (!keep_output && setup_standard_streams(start->params->name, &err) < 0) ||
+        !build_argv_and_environment(start, &program, &err) ||
         !add_start_option_variables(start, &program.environment, &err)) {
-        set_failure(ret_failure, REGISTRY_CAUSE_REFUSED, "%.180s", err.text);
+        set_failure(ret_failure, REGISTRY_EXIT_START_REFUSED, "%.180s", err.text);
         return;
     }
     if (strcmp(program.argv[0], start->allowlist_entry->binary) != 0) {
-        set_failure(ret_failure, REGISTRY_CAUSE_REFUSED, "the local policy allows %.80s, not %.80s",
-                    start->allowlist_entry->binary, program.argv[0]);
+        set_failure(ret_failure, REGISTRY_EXIT_START_REFUSED,
+                    "the local policy allows %.80s, not %.80s", start->allowlist_entry->binary,
+                    program.argv[0]);
         return;
     }
     const int r = registry_child_execute(program.argv, program.environment.variables);
-    set_failure(ret_failure, REGISTRY_CAUSE_NO_BINARY, "cannot execute %.100s: %s", program.argv[0],
-                strerror(-r));
+    set_failure(ret_failure, REGISTRY_EXIT_EXEC_FAILED, "cannot execute %.100s: %s",
+                program.argv[0], strerror(-r));
 }

@@ -13,8 +13,8 @@
 #include "registry-launcher/backend/backend.h"
 
 /* Why the registry could not be executed. The child sends this struct in a single write. */
-struct registry_program_failure {
-    enum registry_cause cause;
+struct registry_program_exec_failure {
+    enum registry_exit_cause cause;
     char detail[REGISTRY_BACKEND_DETAIL_BYTES];
 };
 
@@ -22,18 +22,18 @@ struct registry_program_failure {
  * Executes the registry if the allowlist permits it. `keep_output` means that the unit has already
  * set up stdout and stderr. Returns only on failure.
  */
-void registry_program_exec(const struct registry_backend_start *start, bool keep_output,
-                           struct registry_program_failure *ret_failure);
+void registry_program_exec(const struct registry_backend_start_params *start, bool keep_output,
+                           struct registry_program_exec_failure *ret_failure);
 
 /*
  * Executes `path` with the registry's arguments and environment. Call this as the registry's user.
  * Returns only on failure.
  */
-void registry_program_exec_tool(const struct registry_backend_start *start, const char *path,
+void registry_program_exec_tool(const struct registry_backend_start_params *start, const char *path,
                                 struct err *err);
 
 /* Returns true if the allowlist permits argv[0]; otherwise fills in `ret_failure`. */
-bool registry_program_is_allowed(const struct registry_backend_start *start,
-                                 struct registry_program_failure *ret_failure);
+bool registry_program_is_allowed(const struct registry_backend_start_params *start,
+                                 struct registry_program_exec_failure *ret_failure);
 
 #endif

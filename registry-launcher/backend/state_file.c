@@ -18,7 +18,7 @@
 
 #define STATE_FILE_SUFFIX ".state"
 /* Drain timeout for an adopted registry that must stop before reghad has sent its parameters. */
-#define DEFAULT_DRAIN_NS (30 * NS_PER_S)
+#define DEFAULT_DRAIN_TIMEOUT_NS (30 * NS_PER_S)
 
 /* All launcher versions read this layout: only append fields, never change them. */
 static const struct wire_field state_fields[] = {
@@ -28,16 +28,16 @@ static const struct wire_field state_fields[] = {
     WIRE_BOUNDED_INT(registry_state_file, started_ns, INT64_MAX),
     WIRE_BOUNDED_INT(registry_state_file, backend, REGISTRY_BACKEND_SYSTEMD),
     WIRE_BOOL(registry_state_file, readonly),
-    WIRE_BOOL(registry_state_file, no_purging),
+    WIRE_BOOL(registry_state_file, no_upload_purging),
     WIRE_TEXT(registry_state_file, digest),
-    WIRE_TEXT(registry_state_file, bundle),
+    WIRE_TEXT(registry_state_file, bundle_dir_digest),
     WIRE_TEXT(registry_state_file, cgroup),
     WIRE_BOUNDED_INT(registry_state_file, draining.pid, INT32_MAX),
     WIRE_INT(registry_state_file, draining.start_ticks),
     WIRE_BOUNDED_INT(registry_state_file, draining.deadline_ns, INT64_MAX),
     WIRE_TEXT(registry_state_file, draining.cgroup),
-    WIRE_BOOL(registry_state_file, second_unit),
-    WIRE_BOOL(registry_state_file, no_cache),
+    WIRE_BOOL(registry_state_file, uses_alternate_unit),
+    WIRE_BOOL(registry_state_file, no_descriptor_cache),
     WIRE_END_EXTENSIBLE,
 };
 
@@ -116,7 +116,7 @@ int registry_state_file_write(const char *dir, struct registry_state_file *state
     if (r == 0)
         r = append_message(&file, &state_layout, state);
     if (r == 0)
-        r = append_message(&file, &registry_message_goal, goal);
+        r = append_message(&file, &registry_message_goal_layout, goal);
     if (r == 0)
         r = build_path(path, dir, name, STATE_FILE_SUFFIX);
     if (r == 0)
@@ -157,12 +157,13 @@ static int parse_file(const struct state_buffer *file, const char *name,
         r = read_boot_id(boot_id);
     if (r < 0)
         return r;
-    state->is_other_boot = strcmp(boot_id, state->boot_id) != 0;
-    state->has_goal = read_message(file, &offset, &registry_message_goal, goal) == 0 &&
+    state->is_from_previous_boot = strcmp(boot_id, state->boot_id) != 0;
+    state->has_goal = read_message(file, &offset, &registry_message_goal_layout, goal) == 0 &&
                       registry_goal_check_registry(goal) == NULL &&
                       strcmp(goal->params.name, name) == 0;
     if (!state->has_goal) {
-        *goal = (struct registry_goal){.params = {.drain_ns = DEFAULT_DRAIN_NS}, .run = true};
+        *goal = (struct registry_goal){.params = {.drain_timeout_ns = DEFAULT_DRAIN_TIMEOUT_NS},
+                                       .should_run = true};
         snprintf(goal->params.name, sizeof(goal->params.name), "%s", name);
     }
     return 0;
@@ -190,13 +191,13 @@ static bool is_alive(int64_t pid, uint64_t start_ticks)
 {
     struct registry_process process;
 
-    if (registry_process_find((pid_t)pid, start_ticks, &process) < 0)
+    if (registry_process_open((pid_t)pid, start_ticks, &process) < 0)
         return false;
     registry_process_detach(&process);
     return true;
 }
 
-bool registry_state_file_is_alive(const struct registry_state_file *state)
+bool registry_state_file_has_live_process(const struct registry_state_file *state)
 {
     return is_alive(state->pid, state->start_ticks) ||
            is_alive(state->draining.pid, state->draining.start_ticks);

@@ -26,22 +26,24 @@ struct registry_state_file {
     uint64_t start_ticks;
     int64_t started_ns;
     uint8_t backend;
-    bool readonly, no_purging, no_cache; /* Options that the process was started with. */
+    bool readonly, no_upload_purging,
+        no_descriptor_cache; /* Options that the process was started with. */
     /* Digest of the configuration that the process was started with. */
     char digest[REGISTRY_DIGEST_BYTES];
     /* Digest that names the directory of the configuration bundle in use; "" if none. */
-    char bundle[REGISTRY_DIGEST_BYTES];
-    char cgroup[REGISTRY_CGROUP_BYTES];
-    struct registry_draining {
+    char bundle_dir_digest[REGISTRY_DIGEST_BYTES];
+    char cgroup[REGISTRY_CGROUP_PATH_BYTES];
+    struct registry_draining_process {
         int64_t pid; /* 0 if no process is draining. */
         uint64_t start_ticks;
         int64_t deadline_ns; /* CLOCK_MONOTONIC time at which SIGKILL is sent. */
-        char cgroup[REGISTRY_CGROUP_BYTES];
-    } draining;       /* The previous process, while it drains. */
-    bool second_unit; /* The registry runs, or is starting, as the systemd instance NAME:2. */
+        char cgroup[REGISTRY_CGROUP_PATH_BYTES];
+    } draining; /* The previous process, while it drains. */
+    bool
+        uses_alternate_unit; /* The registry runs, or is starting, as the systemd instance NAME:2. */
     /* Not stored in the file; set by registry_state_file_read(). */
     bool has_goal;
-    bool is_other_boot;
+    bool is_from_previous_boot;
 };
 
 /* Replaces the file atomically. Returns 0 or a negative errno. */
@@ -64,6 +66,6 @@ size_t registry_state_file_list(const char *dir,
                                 char names[REGISTRY_STATE_FILES_MAX][REGISTRY_NAME_BYTES]);
 
 /* Returns true if the serving or the draining process is alive. */
-bool registry_state_file_is_alive(const struct registry_state_file *state);
+bool registry_state_file_has_live_process(const struct registry_state_file *state);
 
 #endif

@@ -32,7 +32,7 @@ static int build_report_path(char path[PATH_MAX], const char *dir, const char *n
     return length < 0 || length >= PATH_MAX ? -ENAMETOOLONG : 0;
 }
 
-int registry_unit_open_report(const char *dir, const char *name)
+int registry_unit_open_failure_report(const char *dir, const char *name)
 {
     char path[PATH_MAX];
     const int r = build_report_path(path, dir, name);
@@ -45,9 +45,9 @@ int registry_unit_open_report(const char *dir, const char *name)
 
 /* Reads and deletes the unit's failure report. Returns false if there is none. */
 static bool consume_failure_report(const struct registry_unit *unit,
-                                   struct registry_program_failure *ret_failure)
+                                   struct registry_program_exec_failure *ret_failure)
 {
-    struct registry_program_failure failure;
+    struct registry_program_exec_failure failure;
     char path[PATH_MAX];
 
     if (build_report_path(path, unit->state_dir, unit->name) < 0)
@@ -58,7 +58,7 @@ static bool consume_failure_report(const struct registry_unit *unit,
         return false;
     (void)unlink(path);
     if (read(fd, &failure, sizeof(failure)) != (ssize_t)sizeof(failure) ||
-        (unsigned)failure.cause >= REGISTRY_CAUSES)
+        (unsigned)failure.cause >= REGISTRY_EXIT_CAUSE_COUNT)
         return false;
     failure.detail[sizeof(failure.detail) - 1] = '\0';
     *ret_failure = failure;
@@ -67,8 +67,8 @@ static bool consume_failure_report(const struct registry_unit *unit,
 
 static int64_t poll_interval_ns(const struct registry_unit *unit)
 {
-    return unit->phase == REGISTRY_UNIT_STARTING && !unit->start_sent ? START_RETRY_NS
-                                                                      : POLL_INTERVAL_NS;
+    return unit->phase == REGISTRY_UNIT_STARTING && !unit->start_request_sent ? START_RETRY_NS
+                                                                              : POLL_INTERVAL_NS;
 }
 
 static void enter_phase(struct registry_unit *unit, enum registry_unit_phase phase,
@@ -85,43 +85,45 @@ static void enter_phase(struct registry_unit *unit, enum registry_unit_phase pha
 
 static int request_start(struct registry_unit *unit)
 {
-    const int r = registry_bus_start_unit(&unit->watch);
+    const int r = registry_dbus_start_unit(&unit->watch);
 
-    unit->start_sent = r == 0;
+    unit->start_request_sent = r == 0;
     return r == -ENOTCONN ? 0 : r; /* The next poll retries the request. */
 }
 
-static struct registry_backend_exit classify_exit(const struct registry_bus_unit *state)
+static struct registry_backend_exit_info
+classify_exit(const struct registry_dbus_unit_properties *state)
 {
-    struct registry_backend_exit exit_info = {REGISTRY_CAUSE_UNKNOWN, state->main_status, "",
-                                              false};
+    struct registry_backend_exit_info exit_info = {REGISTRY_EXIT_CAUSE_UNKNOWN,
+                                                   state->exec_main_status, "", false};
 
     if (strcmp(state->result, "oom-kill") == 0)
-        exit_info.cause = REGISTRY_CAUSE_OOM;
-    else if (state->main_code == CLD_EXITED)
-        exit_info.cause = REGISTRY_CAUSE_EXITED;
-    else if (state->main_code == CLD_KILLED || state->main_code == CLD_DUMPED)
-        exit_info.cause = REGISTRY_CAUSE_SIGNALLED;
+        exit_info.cause = REGISTRY_EXIT_OOM;
+    else if (state->exec_main_code == CLD_EXITED)
+        exit_info.cause = REGISTRY_EXIT_ON_ITS_OWN;
+    else if (state->exec_main_code == CLD_KILLED || state->exec_main_code == CLD_DUMPED)
+        exit_info.cause = REGISTRY_EXIT_SIGNALLED;
     return exit_info;
 }
 
 static void fail_start(struct registry_unit *unit, const char *reason, struct monotime now)
 {
-    const struct registry_backend_exit exit_info = {REGISTRY_CAUSE_REFUSED, 0, reason, true};
+    const struct registry_backend_exit_info exit_info = {REGISTRY_EXIT_START_REFUSED, 0, reason,
+                                                         true};
 
     registry_unit_detach(unit);
-    unit->events->exited(unit->owner, &exit_info, now);
+    unit->events->on_exited(unit->owner, &exit_info, now);
 }
 
 /* Reports the exit, once the unit is down or systemd has stopped responding. */
-static void report_exit(struct registry_unit *unit, struct registry_backend_exit exit_info,
+static void report_exit(struct registry_unit *unit, struct registry_backend_exit_info exit_info,
                         struct monotime now)
 {
-    struct registry_program_failure failure;
+    struct registry_program_exec_failure failure;
     char reason[REGISTRY_BACKEND_DETAIL_BYTES];
 
     if (consume_failure_report(unit, &failure)) {
-        exit_info = (struct registry_backend_exit){failure.cause, 0, failure.detail, false};
+        exit_info = (struct registry_backend_exit_info){failure.cause, 0, failure.detail, false};
     } else if (unit->phase == REGISTRY_UNIT_STARTING) {
         snprintf(reason, sizeof(reason), "%s did not start: %s", unit->watch.unit,
                  unit->watch.state.result);
@@ -129,10 +131,10 @@ static void report_exit(struct registry_unit *unit, struct registry_backend_exit
         return;
     }
     registry_unit_detach(unit);
-    unit->events->exited(unit->owner, &exit_info, now);
+    unit->events->on_exited(unit->owner, &exit_info, now);
 }
 
-static bool is_down(const struct registry_bus_unit *state)
+static bool is_unit_down(const struct registry_dbus_unit_properties *state)
 {
     return strcmp(state->active_state, "inactive") == 0 ||
            strcmp(state->active_state, "failed") == 0;
@@ -143,42 +145,42 @@ static int watch_process(struct registry_unit *unit, const struct registry_proce
                          struct monotime now)
 {
     unit->process = *process;
-    unit->exit_io.fd = process->pidfd;
+    unit->pidfd_io.fd = process->pidfd;
     enter_phase(unit, REGISTRY_UNIT_RUNNING, now);
-    return loop_io_start(unit->loop, &unit->exit_io, LOOP_READ);
+    return loop_io_start(unit->loop, &unit->pidfd_io, LOOP_READ);
 }
 
-static void handle_running(struct registry_unit *unit, struct monotime now)
+static void handle_unit_active(struct registry_unit *unit, struct monotime now)
 {
     struct registry_process process;
 
-    if (registry_process_find_any((pid_t)unit->watch.state.main_pid, &process) < 0)
+    if (registry_process_open_by_pid((pid_t)unit->watch.state.main_pid, &process) < 0)
         return; /* The process has already exited; systemd reports that next. */
     if (watch_process(unit, &process, now) < 0) {
         registry_unit_kill(unit); /* Kill the process, because its exit could not be detected. */
         return;
     }
-    unit->events->forked(unit->owner, &unit->process);
-    unit->events->spawned(unit->owner, now);
+    unit->events->on_forked(unit->owner, &unit->process);
+    unit->events->on_spawned(unit->owner, now);
 }
 
 static void handle_unit_changed(void *owner, struct monotime now)
 {
     struct registry_unit *unit = owner;
-    const struct registry_bus_unit *state = &unit->watch.state;
+    const struct registry_dbus_unit_properties *state = &unit->watch.state;
 
     /* Until the start job completes, the properties may describe the unit's previous run. */
     if (unit->phase == REGISTRY_UNIT_STARTING && state->main_pid != 0 &&
         strcmp(state->active_state, "active") == 0)
-        handle_running(unit, now);
-    else if (unit->phase == REGISTRY_UNIT_STARTING && is_down(state) && !state->has_job &&
-             unit->start_queued)
+        handle_unit_active(unit, now);
+    else if (unit->phase == REGISTRY_UNIT_STARTING && is_unit_down(state) && !state->has_job &&
+             unit->start_job_queued)
         report_exit(unit, classify_exit(state), now);
-    else if (unit->phase == REGISTRY_UNIT_EXITING && is_down(state))
+    else if (unit->phase == REGISTRY_UNIT_EXITING && is_unit_down(state))
         report_exit(unit, classify_exit(state), now);
 }
 
-static void handle_queued(void *owner, const char *error, struct monotime now)
+static void handle_job_queued(void *owner, const char *error, struct monotime now)
 {
     struct registry_unit *unit = owner;
 
@@ -188,8 +190,8 @@ static void handle_queued(void *owner, const char *error, struct monotime now)
         fail_start(unit, error, now);
         return;
     }
-    unit->start_queued = true;
-    registry_bus_query_unit(&unit->watch);
+    unit->start_job_queued = true;
+    registry_dbus_query_unit(&unit->watch);
 }
 
 static void handle_exit(struct loop_io *io, unsigned events, struct monotime now)
@@ -200,16 +202,18 @@ static void handle_exit(struct loop_io *io, unsigned events, struct monotime now
     loop_io_stop(unit->loop, io);
     registry_process_detach(&unit->process);
     enter_phase(unit, REGISTRY_UNIT_EXITING, now);
-    registry_bus_query_unit(&unit->watch);
+    registry_dbus_query_unit(&unit->watch);
 }
 
 static void handle_poll_timer(struct loop_timer *timer, struct monotime now)
 {
     struct registry_unit *unit = timer->owner;
-    const struct registry_backend_exit unknown_exit = {REGISTRY_CAUSE_UNKNOWN, 0, "", false};
+    const struct registry_backend_exit_info unknown_exit = {REGISTRY_EXIT_CAUSE_UNKNOWN, 0, "",
+                                                            false};
 
     unit->poll_count++;
-    if (unit->phase == REGISTRY_UNIT_STARTING && !unit->start_sent && request_start(unit) < 0) {
+    if (unit->phase == REGISTRY_UNIT_STARTING && !unit->start_request_sent &&
+        request_start(unit) < 0) {
         fail_start(unit, "systemd cannot be asked over the system bus", now);
         return;
     }
@@ -218,18 +222,18 @@ static void handle_poll_timer(struct loop_timer *timer, struct monotime now)
         return;
     }
     if (unit->phase == REGISTRY_UNIT_STARTING && unit->poll_count >= START_POLLS_MAX) {
-        (void)registry_bus_stop_unit(&unit->watch);
+        (void)registry_dbus_stop_unit(&unit->watch);
         fail_start(unit, "systemd does not answer", now);
         return;
     }
     if (unit->phase == REGISTRY_UNIT_EXITING && unit->poll_count == POLLS_BEFORE_KILL)
-        registry_bus_kill_unit(&unit->watch);
-    registry_bus_query_unit(&unit->watch);
+        registry_dbus_kill_unit(&unit->watch);
+    registry_dbus_query_unit(&unit->watch);
     (void)loop_timer_set(unit->loop, timer, monotime_add(now, poll_interval_ns(unit)));
 }
 
 void registry_unit_init(struct registry_unit *unit, struct loop *loop, const char *dir,
-                        const struct registry_backend_events *events, void *owner)
+                        const struct registry_backend_callbacks *events, void *owner)
 {
     *unit = (struct registry_unit){
         .loop = loop,
@@ -237,26 +241,28 @@ void registry_unit_init(struct registry_unit *unit, struct loop *loop, const cha
         .events = events,
         .owner = owner,
         .process = REGISTRY_PROCESS_NONE,
-        .watch = {.owner = unit, .changed = handle_unit_changed, .queued = handle_queued},
-        .exit_io = {.name = "unit-end", .fd = -1, .handler = handle_exit, .owner = unit},
+        .watch = {.owner = unit,
+                  .on_changed = handle_unit_changed,
+                  .on_job_queued = handle_job_queued},
+        .pidfd_io = {.name = "unit-end", .fd = -1, .handler = handle_exit, .owner = unit},
     };
     loop_timer_init(&unit->poll_timer, "unit-check", handle_poll_timer, unit);
 }
 
-static int watch_unit(struct registry_unit *unit, struct registry_bus *bus, const char *name)
+static int watch_unit(struct registry_unit *unit, struct registry_dbus *bus, const char *name)
 {
-    char instance[REGISTRY_NAME_BYTES + sizeof(REGISTRY_UNIT_SECOND_SUFFIX)];
+    char instance[REGISTRY_NAME_BYTES + sizeof(REGISTRY_UNIT_ALTERNATE_SUFFIX)];
 
     snprintf(unit->name, sizeof(unit->name), "%s", name);
     snprintf(instance, sizeof(instance), "%s%s", unit->name,
-             unit->is_second ? REGISTRY_UNIT_SECOND_SUFFIX : "");
-    return registry_bus_watch(bus, &unit->watch, instance);
+             unit->uses_alternate_unit ? REGISTRY_UNIT_ALTERNATE_SUFFIX : "");
+    return registry_dbus_watch(bus, &unit->watch, instance);
 }
 
-int registry_unit_start(struct registry_unit *unit, struct registry_bus *bus, const char *name,
+int registry_unit_start(struct registry_unit *unit, struct registry_dbus *bus, const char *name,
                         struct err *err)
 {
-    struct registry_program_failure stale_report;
+    struct registry_program_exec_failure stale_report;
 
     if (bus == NULL)
         return err_set(err, EOPNOTSUPP, "systemd does not run here: use the backend \"exec\"");
@@ -264,7 +270,7 @@ int registry_unit_start(struct registry_unit *unit, struct registry_bus *bus, co
     if (r == 0) {
         (void)consume_failure_report(unit,
                                      &stale_report); /* Discard the report of a previous start. */
-        unit->start_queued = false;
+        unit->start_job_queued = false;
         r = request_start(unit);
         enter_phase(unit, REGISTRY_UNIT_STARTING, monotime_now());
     }
@@ -274,27 +280,27 @@ int registry_unit_start(struct registry_unit *unit, struct registry_bus *bus, co
     return err_set(err, -r, "systemd cannot be reached over the system bus");
 }
 
-int registry_unit_adopt(struct registry_unit *unit, struct registry_bus *bus, const char *name,
+int registry_unit_adopt(struct registry_unit *unit, struct registry_dbus *bus, const char *name,
                         const struct registry_process *process)
 {
     const int r = bus == NULL ? -EOPNOTSUPP : watch_unit(unit, bus, name);
 
     if (r < 0)
         return r;
-    registry_bus_query_unit(&unit->watch);
+    registry_dbus_query_unit(&unit->watch);
     return watch_process(unit, process, monotime_now());
 }
 
-bool registry_unit_term(struct registry_unit *unit)
+bool registry_unit_terminate(struct registry_unit *unit)
 {
-    if (unit->phase == REGISTRY_UNIT_STARTING && !unit->start_sent)
+    if (unit->phase == REGISTRY_UNIT_STARTING && !unit->start_request_sent)
         registry_unit_detach(unit); /* The start request was not sent yet, so just cancel it. */
     if (unit->phase == REGISTRY_UNIT_IDLE)
         return false;
     if (unit->process.pid != 0)
         (void)registry_process_signal(&unit->process, SIGTERM);
     else
-        (void)registry_bus_stop_unit(&unit->watch);
+        (void)registry_dbus_stop_unit(&unit->watch);
     return true;
 }
 
@@ -303,16 +309,16 @@ bool registry_unit_kill(struct registry_unit *unit)
     if (unit->phase == REGISTRY_UNIT_IDLE)
         return false;
     (void)registry_process_signal(&unit->process, SIGKILL);
-    registry_bus_kill_unit(&unit->watch);
+    registry_dbus_kill_unit(&unit->watch);
     return true;
 }
 
 void registry_unit_detach(struct registry_unit *unit)
 {
-    loop_io_stop(unit->loop, &unit->exit_io);
+    loop_io_stop(unit->loop, &unit->pidfd_io);
     loop_timer_cancel(unit->loop, &unit->poll_timer);
     registry_process_detach(&unit->process);
-    registry_bus_unwatch(&unit->watch);
+    registry_dbus_unwatch(&unit->watch);
     unit->phase = REGISTRY_UNIT_IDLE;
 }
 
@@ -320,21 +326,21 @@ struct registry_process registry_unit_release_process(struct registry_unit *unit
 {
     const struct registry_process process = unit->process;
 
-    loop_io_stop(unit->loop, &unit->exit_io);
+    loop_io_stop(unit->loop, &unit->pidfd_io);
     unit->process = REGISTRY_PROCESS_NONE;
     registry_unit_detach(unit);
-    unit->is_second = !unit->is_second;
+    unit->uses_alternate_unit = !unit->uses_alternate_unit;
     return process;
 }
 
-bool registry_unit_parse(const char *instance, char ret_name[REGISTRY_NAME_BYTES],
-                         bool *ret_is_second)
+bool registry_unit_parse_instance_name(const char *instance, char ret_name[REGISTRY_NAME_BYTES],
+                                       bool *ret_is_alternate)
 {
     const size_t length = strcspn(instance, ":");
 
-    *ret_is_second = instance[length] != '\0';
+    *ret_is_alternate = instance[length] != '\0';
     if (length >= REGISTRY_NAME_BYTES ||
-        (*ret_is_second && strcmp(instance + length, REGISTRY_UNIT_SECOND_SUFFIX) != 0))
+        (*ret_is_alternate && strcmp(instance + length, REGISTRY_UNIT_ALTERNATE_SUFFIX) != 0))
         return false;
     memcpy(ret_name, instance, length);
     ret_name[length] = '\0';

@@ -16,7 +16,7 @@
 #define REGISTRY_LAUNCHER_BACKEND_UNIT_H
 
 #include "registry-launcher/backend/backend.h"
-#include "registry-launcher/backend/bus.h"
+#include "registry-launcher/backend/dbus.h"
 #include "registry-launcher/backend/program.h"
 
 /* Exit status of "regha-launcher --exec NAME" if it could not execute the registry. */
@@ -26,7 +26,7 @@
  * Suffix of the instance name of a registry's second systemd unit, which runs while the first
  * drains. Registry names cannot contain a colon.
  */
-#define REGISTRY_UNIT_SECOND_SUFFIX ":2"
+#define REGISTRY_UNIT_ALTERNATE_SUFFIX ":2"
 
 enum registry_unit_phase {
     REGISTRY_UNIT_IDLE,
@@ -39,37 +39,38 @@ struct registry_unit {
     struct loop *loop;
     const char *state_dir; /* Directory of the state files. */
     char name[REGISTRY_NAME_BYTES];
-    bool is_second; /* The current or next start uses the alternate systemd unit, NAME:2. */
-    const struct registry_backend_events *events;
+    bool
+        uses_alternate_unit; /* The current or next start uses the alternate systemd unit, NAME:2. */
+    const struct registry_backend_callbacks *events;
     void *owner;
     enum registry_unit_phase phase;
     struct registry_process process;
-    struct registry_bus_watch watch;
-    struct loop_io exit_io;
+    struct registry_dbus_watch watch;
+    struct loop_io pidfd_io;
     struct loop_timer poll_timer; /* Polls the unit in case a bus signal was lost. */
     int poll_count;               /* Number of polls in the current phase. */
-    bool start_sent;              /* The start request has been sent to systemd. */
+    bool start_request_sent;      /* The start request has been sent to systemd. */
     /*
      * systemd has queued the start job. Unit properties received before that describe the unit's
      * previous run.
      */
-    bool start_queued;
+    bool start_job_queued;
 };
 
 void registry_unit_init(struct registry_unit *unit, struct loop *loop, const char *dir,
-                        const struct registry_backend_events *events, void *owner);
+                        const struct registry_backend_callbacks *events, void *owner);
 
 /*
  * Starts the registry's systemd unit and reports the outcome through `unit->events`. Fails if `bus`
  * is NULL.
  */
-int registry_unit_start(struct registry_unit *unit, struct registry_bus *bus, const char *name,
+int registry_unit_start(struct registry_unit *unit, struct registry_dbus *bus, const char *name,
                         struct err *err);
-int registry_unit_adopt(struct registry_unit *unit, struct registry_bus *bus, const char *name,
+int registry_unit_adopt(struct registry_unit *unit, struct registry_dbus *bus, const char *name,
                         const struct registry_process *process);
 
 /* Send SIGTERM and SIGKILL respectively. They return false if there is no process. */
-bool registry_unit_term(struct registry_unit *unit);
+bool registry_unit_terminate(struct registry_unit *unit);
 bool registry_unit_kill(struct registry_unit *unit);
 
 void registry_unit_detach(struct registry_unit *unit);
@@ -81,13 +82,13 @@ void registry_unit_detach(struct registry_unit *unit);
 struct registry_process registry_unit_release_process(struct registry_unit *unit);
 
 /* Parses a unit instance of the form "NAME" or "NAME:2". Returns false if it is invalid. */
-bool registry_unit_parse(const char *instance, char ret_name[REGISTRY_NAME_BYTES],
-                         bool *ret_is_second);
+bool registry_unit_parse_instance_name(const char *instance, char ret_name[REGISTRY_NAME_BYTES],
+                                       bool *ret_is_alternate);
 
 /*
  * Opens the file in which the unit reports a registry_program_failure to the launcher. Call this
  * before switching user. Returns the descriptor or a negative errno.
  */
-int registry_unit_open_report(const char *dir, const char *name);
+int registry_unit_open_failure_report(const char *dir, const char *name);
 
 #endif

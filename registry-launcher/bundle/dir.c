@@ -19,7 +19,7 @@
 #define ENCODED_BUNDLE_FILE "bundle" /* The encoded bundle, stored next to its extracted files. */
 #define TEMP_DIR_NAME       ".new"
 /* Extra space, because paths grow when they are rewritten into the bundle directory. */
-#define PATH_GROWTH_BYTES (256 * 1024)
+#define PATH_REWRITE_EXTRA_BYTES (256 * 1024)
 
 struct helper_report {
     char error[REGISTRY_BUNDLE_DIR_ERROR_BYTES];
@@ -40,13 +40,14 @@ int registry_bundle_dir_path(const char *base_dir, const char *name, const char 
  */
 static void create_parent_dir(const void *argument)
 {
-    const struct registry_bundle_dir_job *job = argument;
+    const struct registry_bundle_dir_write_job *job = argument;
     char path[REGISTRY_BUNDLE_DIR_PATH_BYTES];
     struct err err;
     gid_t gid;
 
     if (snprintf(path, sizeof(path), "%s/%s", job->base_dir, job->name) >= (int)sizeof(path) ||
-        registry_child_group(job->user, &gid, &err) < 0 || setresgid((gid_t)-1, gid, (gid_t)-1) < 0)
+        registry_child_lookup_group(job->user, &gid, &err) < 0 ||
+        setresgid((gid_t)-1, gid, (gid_t)-1) < 0)
         return; /* Writing the bundle will fail later and report the error. */
     if (mkdir(path, 0700) < 0 && errno != EEXIST)
         return;
@@ -77,15 +78,16 @@ static int write_config(int dir_fd, const char *path, const struct bundle *bundl
 {
     const struct registry_bundle_paths path_rewrite = {.bundle = bundle, .dir = path};
     const struct bundle_item *config = bundle_get_config_file(bundle);
-    const size_t size_bytes = config->data_bytes + PATH_GROWTH_BYTES;
+    const size_t size_bytes = config->data_bytes + PATH_REWRITE_EXTRA_BYTES;
     char *text = malloc(size_bytes);
 
     if (text == NULL)
         return -ENOMEM;
     const int64_t length = registry_bundle_paths_rewrite(&path_rewrite, config->data,
                                                          config->data_bytes, text, size_bytes);
-    const int r =
-        length < 0 ? (int)length : write_file(dir_fd, REGISTRY_BUNDLE_FILE, text, (size_t)length);
+    const int r = length < 0
+                      ? (int)length
+                      : write_file(dir_fd, REGISTRY_BUNDLE_CONFIG_NAME, text, (size_t)length);
     free(text);
     return r;
 }
@@ -94,16 +96,16 @@ static int write_config(int dir_fd, const char *path, const struct bundle *bundl
  * Writes the bundle's files into the temporary directory `dir_fd`. `path` is the name that the
  * directory gets afterward.
  */
-static int write_files(int dir_fd, const char *path, const struct registry_bundle_dir_job *job,
-                       const struct bundle *bundle)
+static int write_files(int dir_fd, const char *path,
+                       const struct registry_bundle_dir_write_job *job, const struct bundle *bundle)
 {
-    char name[REGISTRY_BUNDLE_PATHS_NAME_BYTES];
+    char name[REGISTRY_BUNDLE_FILE_NAME_BYTES];
     int r = write_config(dir_fd, path, bundle);
 
     for (size_t i = 0; r == 0 && i < bundle->count; i++) {
         if (bundle->items[i].kind != BUNDLE_ITEM_FILE)
             continue;
-        registry_bundle_paths_name(bundle, i, name);
+        registry_bundle_paths_format_file_name(bundle, i, name);
         r = write_file(dir_fd, name, bundle->items[i].data, bundle->items[i].data_bytes);
     }
     return r < 0 ? r : write_file(dir_fd, ENCODED_BUNDLE_FILE, job->bytes, job->length_bytes);
@@ -131,7 +133,7 @@ static void remove_dir(int parent_fd, const char *name)
  * Renames a directory that could not be removed, because it belongs to a previously configured user
  * or the registry created subdirectories in it.
  */
-static void move_aside(int parent_fd, const char *name)
+static void move_dir_aside(int parent_fd, const char *name)
 {
     char new_name[REGISTRY_BUNDLE_DIR_PATH_BYTES];
 
@@ -140,7 +142,7 @@ static void move_aside(int parent_fd, const char *name)
 }
 
 /* Removes all bundle directories except the new one and those in use. */
-static void remove_unused_dirs(const struct registry_bundle_dir_job *job, int parent_fd)
+static void remove_unused_dirs(const struct registry_bundle_dir_write_job *job, int parent_fd)
 {
     const int fd = openat(parent_fd, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     DIR *entries = fd < 0 ? NULL : fdopendir(fd);
@@ -161,19 +163,19 @@ static void remove_unused_dirs(const struct registry_bundle_dir_job *job, int pa
  */
 static bool is_installed(const char *path, const char *digest)
 {
-    struct registry_bundle_dir_program program;
+    struct registry_bundle_dir_command command;
     struct stat stat;
     struct err err;
 
     if (lstat(path, &stat) < 0 || !S_ISDIR(stat.st_mode) || stat.st_uid != geteuid() ||
         (stat.st_mode & (S_IRWXG | S_IRWXO)) != 0 ||
-        registry_bundle_dir_program(path, digest, &program, &err) < 0)
+        registry_bundle_dir_command(path, digest, &command, &err) < 0)
         return false;
-    registry_bundle_dir_program_free(&program);
+    registry_bundle_dir_command_free(&command);
     return true;
 }
 
-static int write_dir(const struct registry_bundle_dir_job *job, const char *path,
+static int write_dir(const struct registry_bundle_dir_write_job *job, const char *path,
                      const struct bundle *bundle, struct err *err)
 {
     char parent_path[REGISTRY_BUNDLE_DIR_PATH_BYTES];
@@ -184,9 +186,9 @@ static int write_dir(const struct registry_bundle_dir_job *job, const char *path
     if (parent_fd < 0)
         return err_set_from_errno(err, "cannot open %.100s", parent_path);
     remove_dir(parent_fd, TEMP_DIR_NAME);
-    move_aside(parent_fd, TEMP_DIR_NAME);
+    move_dir_aside(parent_fd, TEMP_DIR_NAME);
     remove_dir(parent_fd, job->digest);
-    move_aside(parent_fd, job->digest);
+    move_dir_aside(parent_fd, job->digest);
     if (mkdirat(parent_fd, TEMP_DIR_NAME, 0700) < 0)
         return err_set_from_errno(err, "cannot make a folder in %.100s", parent_path);
     CLEANUP(cleanup_close)
@@ -201,7 +203,7 @@ static int write_dir(const struct registry_bundle_dir_job *job, const char *path
     return 0;
 }
 
-static int install_bundle(const struct registry_bundle_dir_job *job, struct err *err)
+static int install_bundle(const struct registry_bundle_dir_write_job *job, struct err *err)
 {
     char path[REGISTRY_BUNDLE_DIR_PATH_BYTES], digest[DIGEST_TEXT_BYTES];
     struct bundle bundle;
@@ -226,17 +228,18 @@ static void install_in_child(const void *argument, int socket)
 
     if (install_bundle(argument, &err) < 0)
         snprintf(helper_report.error, sizeof(helper_report.error), "%.190s", err.text);
-    registry_helper_send(socket, &helper_report, sizeof(helper_report), -1);
+    registry_helper_send_reply(socket, &helper_report, sizeof(helper_report), -1);
 }
 
-int registry_bundle_dir_start(struct registry_helper *helper,
-                              const struct registry_bundle_dir_job *job, struct monotime now,
-                              struct err *err)
+int registry_bundle_dir_start_write(struct registry_helper *helper,
+                                    const struct registry_bundle_dir_write_job *job,
+                                    struct monotime now, struct err *err)
 {
     const struct registry_helper_job helper_job = {
-        .user = job->user, .work = install_in_child, .argument = job, .prepare = create_parent_dir};
+        .user = job->user, .run = install_in_child, .argument = job, .prepare = create_parent_dir};
 
-    return registry_helper_start(helper, &helper_job, REGISTRY_BUNDLE_DIR_TIMEOUT_NS, now, err);
+    return registry_helper_start(helper, &helper_job, REGISTRY_BUNDLE_DIR_WRITE_TIMEOUT_NS, now,
+                                 err);
 }
 
 void registry_bundle_dir_parse_reply(const struct registry_helper_reply *reply,
@@ -245,9 +248,9 @@ void registry_bundle_dir_parse_reply(const struct registry_helper_reply *reply,
     struct helper_report helper_report = {
         .error = "the process that writes the bundle answers nonsense"};
 
-    if (reply->failure != NULL)
+    if (reply->error_message != NULL)
         snprintf(helper_report.error, sizeof(helper_report.error),
-                 "the bundle cannot be written: %.100s", reply->failure);
+                 "the bundle cannot be written: %.100s", reply->error_message);
     else if (reply->length_bytes == sizeof(helper_report))
         memcpy(&helper_report, reply->bytes, sizeof(helper_report));
     helper_report.error[sizeof(helper_report.error) - 1] = '\0';
@@ -259,7 +262,7 @@ void registry_bundle_dir_parse_reply(const struct registry_helper_reply *reply,
 struct string_writer {
     struct registry_bundle_paths path_rewrite;
     char *next;
-    size_t left_bytes;
+    size_t remaining_bytes;
 };
 
 /* Appends a string with its paths rewritten. Returns NULL if the buffer is full. */
@@ -268,12 +271,12 @@ static const char *write_text(struct string_writer *string_writer, const char *t
 {
     char *const start = string_writer->next;
     const int64_t length = registry_bundle_paths_rewrite(
-        &string_writer->path_rewrite, text, length_bytes, start, string_writer->left_bytes);
+        &string_writer->path_rewrite, text, length_bytes, start, string_writer->remaining_bytes);
 
     if (length < 0)
         return NULL;
     string_writer->next += length + 1;
-    string_writer->left_bytes -= (size_t)length + 1;
+    string_writer->remaining_bytes -= (size_t)length + 1;
     return start;
 }
 
@@ -283,39 +286,40 @@ static bool write_variable(struct string_writer *string_writer, const struct bun
     const size_t name_bytes = strlen(item->name);
     char *const start = string_writer->next;
 
-    if (name_bytes + 1 >= string_writer->left_bytes)
+    if (name_bytes + 1 >= string_writer->remaining_bytes)
         return false;
     memcpy(start, item->name, name_bytes);
     start[name_bytes] = '=';
     string_writer->next += name_bytes + 1;
-    string_writer->left_bytes -= name_bytes + 1;
+    string_writer->remaining_bytes -= name_bytes + 1;
     return write_text(string_writer, item->data, item->data_bytes) != NULL &&
            registry_environment_add(environment, start) == REGISTRY_ENVIRONMENT_OK;
 }
 
-static bool write_program(struct string_writer *string_writer, const struct bundle *bundle,
-                          struct registry_bundle_dir_program *program)
+static bool write_argv_and_environment(struct string_writer *string_writer,
+                                       const struct bundle *bundle,
+                                       struct registry_bundle_dir_command *command)
 {
     for (size_t i = 0; i < bundle->count; i++) {
         const struct bundle_item *item = &bundle->items[i];
 
         if (item->kind == BUNDLE_ITEM_ENV_VARIABLE &&
-            !write_variable(string_writer, item, &program->environment))
+            !write_variable(string_writer, item, &command->environment))
             return false;
         if (item->kind != BUNDLE_ITEM_ARGUMENT)
             continue;
-        if (program->argc == REGISTRY_STRING_LIST_MAX)
+        if (command->argc == REGISTRY_STRING_LIST_MAX)
             return false;
-        program->argv[program->argc] = write_text(string_writer, item->data, item->data_bytes);
-        if (program->argv[program->argc++] == NULL)
+        command->argv[command->argc] = write_text(string_writer, item->data, item->data_bytes);
+        if (command->argv[command->argc++] == NULL)
             return false;
     }
-    program->argv[program->argc] = NULL;
+    command->argv[command->argc] = NULL;
     return true;
 }
 
-static int make_program(const struct file *file, const char *path, const char *digest,
-                        struct registry_bundle_dir_program *program, struct err *err)
+static int build_command_from_bundle(const struct file *file, const char *path, const char *digest,
+                                     struct registry_bundle_dir_command *command, struct err *err)
 {
     char actual_digest[DIGEST_TEXT_BYTES];
     struct bundle bundle;
@@ -324,14 +328,14 @@ static int make_program(const struct file *file, const char *path, const char *d
     if (strcmp(actual_digest, digest) != 0 ||
         bundle_decode((const uint8_t *)file->bytes, file->length_bytes, &bundle) < 0)
         return err_set(err, EPROTO, "what is in %.150s is another bundle", path);
-    const size_t size_bytes = file->length_bytes + PATH_GROWTH_BYTES;
-    program->strings = malloc(size_bytes);
+    const size_t size_bytes = file->length_bytes + PATH_REWRITE_EXTRA_BYTES;
+    command->strings = malloc(size_bytes);
     struct string_writer string_writer = {
-        {.bundle = &bundle, .dir = path, .expand_placeholder = true}, program->strings, size_bytes};
-    if (program->strings == NULL)
+        {.bundle = &bundle, .dir = path, .expand_placeholder = true}, command->strings, size_bytes};
+    if (command->strings == NULL)
         return err_set(err, ENOMEM, "no memory for the bundle");
-    if (!write_program(&string_writer, &bundle, program)) {
-        registry_bundle_dir_program_free(program);
+    if (!write_argv_and_environment(&string_writer, &bundle, command)) {
+        registry_bundle_dir_command_free(command);
         return err_set(err, EINVAL,
                        "the bundle in %.150s has a command or variable that is not "
                        "allowed",
@@ -340,26 +344,26 @@ static int make_program(const struct file *file, const char *path, const char *d
     return 0;
 }
 
-int registry_bundle_dir_program(const char *path, const char *digest,
-                                struct registry_bundle_dir_program *ret_program, struct err *err)
+int registry_bundle_dir_command(const char *path, const char *digest,
+                                struct registry_bundle_dir_command *ret_command, struct err *err)
 {
     char bundle_path[REGISTRY_BUNDLE_DIR_PATH_BYTES + sizeof(ENCODED_BUNDLE_FILE)];
     struct file file;
     struct err read_err;
 
-    memset(ret_program, 0, sizeof(*ret_program));
+    memset(ret_command, 0, sizeof(*ret_command));
     snprintf(bundle_path, sizeof(bundle_path), "%s/" ENCODED_BUNDLE_FILE, path);
     const int read_result = file_read(bundle_path, BUNDLE_BYTES_MAX, &file, &read_err);
     if (read_result < 0)
         return err_set(err, -read_result, "%.150s %.80s", bundle_path, read_err.text);
-    const int r = make_program(&file, path, digest, ret_program, err);
+    const int r = build_command_from_bundle(&file, path, digest, ret_command, err);
     explicit_bzero(file.bytes, file.length_bytes);
     file_free(&file);
     return r;
 }
 
-void registry_bundle_dir_program_free(struct registry_bundle_dir_program *program)
+void registry_bundle_dir_command_free(struct registry_bundle_dir_command *command)
 {
-    free(program->strings);
-    program->strings = NULL;
+    free(command->strings);
+    command->strings = NULL;
 }

@@ -13,15 +13,15 @@
 #include "registry-launcher/message.h"
 #include "registry-launcher/spawn/helper.h"
 
-#define REGISTRY_BUNDLE_DIR_TIMEOUT_NS  (5 * NS_PER_S)
-#define REGISTRY_BUNDLE_DIR_ERROR_BYTES 192
-#define REGISTRY_BUNDLE_DIR_PATH_BYTES  192
+#define REGISTRY_BUNDLE_DIR_WRITE_TIMEOUT_NS (5 * NS_PER_S)
+#define REGISTRY_BUNDLE_DIR_ERROR_BYTES      192
+#define REGISTRY_BUNDLE_DIR_PATH_BYTES       192
 
 /*
  * Describes a configuration bundle to write to disk. The pointers need to be valid only during
  * registry_bundle_dir_start().
  */
-struct registry_bundle_dir_job {
+struct registry_bundle_dir_write_job {
     const char *base_dir; /* Base directory, shared by all registries. */
     const char *name;
     const char *user;
@@ -36,9 +36,9 @@ struct registry_bundle_dir_job {
  * Starts writing the bundle in a helper process. Pass the helper's reply to
  * registry_bundle_dir_parse_reply().
  */
-int registry_bundle_dir_start(struct registry_helper *helper,
-                              const struct registry_bundle_dir_job *job, struct monotime now,
-                              struct err *err);
+int registry_bundle_dir_start_write(struct registry_helper *helper,
+                                    const struct registry_bundle_dir_write_job *job,
+                                    struct monotime now, struct err *err);
 
 /*
  * Sets `ret_error` to "" if the helper reports that the bundle is on disk, otherwise to an error
@@ -51,7 +51,7 @@ int registry_bundle_dir_path(const char *base_dir, const char *name, const char 
                              char ret_path[REGISTRY_BUNDLE_DIR_PATH_BYTES]);
 
 /* A command line and an environment, with the buffer that holds their strings. */
-struct registry_bundle_dir_program {
+struct registry_bundle_dir_command {
     char *strings;
     const char *argv[REGISTRY_STRING_LIST_MAX + 1]; /* NULL-terminated. */
     size_t argc;
@@ -62,8 +62,8 @@ struct registry_bundle_dir_program {
  * Loads the command line and environment from the bundle in `path`, which must match `digest`. Call
  * this as the registry's user. Returns 0, or a negative errno with a message in `err`.
  */
-int registry_bundle_dir_program(const char *path, const char *digest,
-                                struct registry_bundle_dir_program *ret_program, struct err *err);
-void registry_bundle_dir_program_free(struct registry_bundle_dir_program *program);
+int registry_bundle_dir_command(const char *path, const char *digest,
+                                struct registry_bundle_dir_command *ret_command, struct err *err);
+void registry_bundle_dir_command_free(struct registry_bundle_dir_command *command);
 
 #endif

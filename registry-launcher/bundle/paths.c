@@ -13,44 +13,45 @@ static bool is_letter_or_digit(char byte)
 }
 
 /* Returns true for characters that are safe in a path and need no quoting in YAML. */
-static bool is_safe_char(char byte)
+static bool is_safe_file_name_char(char byte)
 {
     return is_letter_or_digit(byte) || byte == '.' || byte == '_' || byte == '-';
 }
 
 static bool is_path_char(char byte)
 {
-    return is_safe_char(byte) || byte == '/' || byte == '+' || byte == '~' || byte == '@' ||
-           byte == '%' || (unsigned char)byte >= 0x80;
+    return is_safe_file_name_char(byte) || byte == '/' || byte == '+' || byte == '~' ||
+           byte == '@' || byte == '%' || (unsigned char)byte >= 0x80;
 }
 
-void registry_bundle_paths_name(const struct bundle *bundle, size_t item_index,
-                                char ret_name[REGISTRY_BUNDLE_PATHS_NAME_BYTES])
+void registry_bundle_paths_format_file_name(const struct bundle *bundle, size_t item_index,
+                                            char ret_name[REGISTRY_BUNDLE_FILE_NAME_BYTES])
 {
     const char *path = bundle->items[item_index].name, *slash = strrchr(path, '/');
-    struct strbuf name = strbuf_from_buffer(ret_name, REGISTRY_BUNDLE_PATHS_NAME_BYTES);
+    struct strbuf name = strbuf_from_buffer(ret_name, REGISTRY_BUNDLE_FILE_NAME_BYTES);
 
     strbuf_format(&name, "%zu-", item_index);
-    for (const char *base = slash ? slash + 1 : path; *base != '\0'; base++)
-        strbuf_add_bytes(&name, is_safe_char(*base) ? base : "_", 1);
+    for (const char *basename_pos = slash ? slash + 1 : path; *basename_pos != '\0'; basename_pos++)
+        strbuf_add_bytes(&name, is_safe_file_name_char(*basename_pos) ? basename_pos : "_", 1);
 }
 
-static bool starts_with(const char *text, size_t left_bytes, const char *prefix, size_t *ret_length)
+static bool starts_with(const char *text, size_t remaining_bytes, const char *prefix,
+                        size_t *ret_length)
 {
     *ret_length = strlen(prefix);
-    return *ret_length <= left_bytes && memcmp(text, prefix, *ret_length) == 0;
+    return *ret_length <= remaining_bytes && memcmp(text, prefix, *ret_length) == 0;
 }
 
 /* Returns the index of the item whose complete path starts at `text`, or BUNDLE_ITEMS_MAX. */
-static size_t find_path(const struct bundle *bundle, const char *text, size_t left_bytes,
-                        size_t *ret_length)
+static size_t find_item_by_path(const struct bundle *bundle, const char *text,
+                                size_t remaining_bytes, size_t *ret_length)
 {
     for (size_t i = 0; i < bundle->count; i++) {
         const struct bundle_item *item = &bundle->items[i];
 
         if ((item->kind == BUNDLE_ITEM_FILE || item->kind == BUNDLE_ITEM_MISSING_FILE) &&
-            starts_with(text, left_bytes, item->name, ret_length) &&
-            (*ret_length == left_bytes || !is_path_char(text[*ret_length])))
+            starts_with(text, remaining_bytes, item->name, ret_length) &&
+            (*ret_length == remaining_bytes || !is_path_char(text[*ret_length])))
             return i;
     }
     return BUNDLE_ITEMS_MAX;
@@ -61,22 +62,22 @@ static size_t find_path(const struct bundle *bundle, const char *text, size_t le
  * `output`. Returns the number of bytes consumed, or 0 if nothing matches.
  */
 static size_t replace_path(const struct registry_bundle_paths *paths, const char *text,
-                           size_t left_bytes, struct strbuf *output)
+                           size_t remaining_bytes, struct strbuf *output)
 {
-    char name[REGISTRY_BUNDLE_PATHS_NAME_BYTES];
+    char name[REGISTRY_BUNDLE_FILE_NAME_BYTES];
     size_t length;
 
     if (paths->expand_placeholder &&
-        starts_with(text, left_bytes, REGISTRY_BUNDLE_PLACEHOLDER, &length)) {
+        starts_with(text, remaining_bytes, REGISTRY_BUNDLE_PLACEHOLDER, &length)) {
         strbuf_add(output, paths->dir);
         return length;
     }
     if (text[0] != '/')
         return 0;
-    const size_t item_index = find_path(paths->bundle, text, left_bytes, &length);
+    const size_t item_index = find_item_by_path(paths->bundle, text, remaining_bytes, &length);
     if (item_index == BUNDLE_ITEMS_MAX)
         return 0;
-    registry_bundle_paths_name(paths->bundle, item_index, name);
+    registry_bundle_paths_format_file_name(paths->bundle, item_index, name);
     strbuf_add(output, paths->dir);
     strbuf_add(output, "/");
     strbuf_add(output, name);

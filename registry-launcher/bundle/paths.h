@@ -13,7 +13,7 @@
 #include "base/bundle.h"
 #include "registry-launcher/params.h"
 
-#define REGISTRY_BUNDLE_PATHS_NAME_BYTES 64
+#define REGISTRY_BUNDLE_FILE_NAME_BYTES 64
 
 struct registry_bundle_paths {
     const struct bundle *bundle;
@@ -26,8 +26,8 @@ struct registry_bundle_paths {
  * Writes the name that a BUNDLE_FILE or BUNDLE_ABSENT item has in the bundle directory, such as
  * "3-htpasswd".
  */
-void registry_bundle_paths_name(const struct bundle *bundle, size_t item_index,
-                                char ret_name[REGISTRY_BUNDLE_PATHS_NAME_BYTES]);
+void registry_bundle_paths_format_file_name(const struct bundle *bundle, size_t item_index,
+                                            char ret_name[REGISTRY_BUNDLE_FILE_NAME_BYTES]);
 
 /*
  * Copies `text` with its paths rewritten and NUL-terminates the result. Returns the length, or

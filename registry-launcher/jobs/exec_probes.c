@@ -15,36 +15,37 @@ struct command {
     struct registry_exec_probes *probes;
     bool is_configured;
     bool is_pending; /* The probe attempt described by `goal` has not been started yet. */
-    struct registry_exec_goal goal;
-    uint32_t serial; /* Serial of the running attempt. */
+    struct registry_exec_probe_goal goal;
+    uint32_t attempt_serial; /* Serial of the running attempt. */
     struct registry_runner runner;
 };
 
 struct registry_exec_probes {
-    const struct registry_context *context;
-    struct command *commands[REGISTRY_EXECS_MAX];
+    const struct registry_launcher_context *context;
+    struct command *commands[REGISTRY_EXEC_PROBES_MAX];
     size_t count;
 };
 
 static void start_command(struct command *command, struct monotime now);
 
 static void report_status(const struct registry_exec_probes *probes, const char *name,
-                          struct registry_exec_status *status, const char *output)
+                          struct registry_exec_probe_status *status, const char *output)
 {
     const size_t length = strcspn(output, "\n");
 
     snprintf(status->name, sizeof(status->name), "%s", name);
     snprintf(status->output, sizeof(status->output), "%.*s",
              (int)(length < sizeof(status->output) ? length : sizeof(status->output) - 1), output);
-    probes->context->report(probes->context->owner, &registry_message_exec_status, status, -1);
+    probes->context->send_report(probes->context->owner, &registry_message_exec_probe_status_layout,
+                                 status, -1);
 }
 
 /* Reports to reghad that the probe command could not be run; `output` is the reason. */
-static void report_refused(const struct registry_exec_probes *probes,
-                           const struct registry_exec_goal *goal, const char *output)
+static void report_start_failure(const struct registry_exec_probes *probes,
+                                 const struct registry_exec_probe_goal *goal, const char *output)
 {
-    struct registry_exec_status status = {.serial = goal->serial,
-                                          .outcome = REGISTRY_EXEC_OUTCOME_REFUSED};
+    struct registry_exec_probe_status status = {.serial = goal->serial,
+                                                .outcome = REGISTRY_EXEC_OUTCOME_REFUSED};
 
     report_status(probes, goal->name, &status, output);
 }
@@ -53,13 +54,13 @@ static void handle_command_exit(void *owner, const struct registry_runner_exit *
                                 struct monotime now)
 {
     struct command *command = owner;
-    struct registry_exec_status status = {.serial = command->serial,
-                                          .outcome = REGISTRY_EXEC_OUTCOME_STATUS,
-                                          .code = exit_info->code};
+    struct registry_exec_probe_status status = {.serial = command->attempt_serial,
+                                                .outcome = REGISTRY_EXEC_OUTCOME_EXITED,
+                                                .code = exit_info->code};
 
     if (exit_info->timed_out)
         status.outcome = REGISTRY_EXEC_OUTCOME_TIMEOUT;
-    else if (!exit_info->is_status_known || exit_info->signalled)
+    else if (!exit_info->is_status_known || exit_info->was_signaled)
         status.outcome = REGISTRY_EXEC_OUTCOME_SIGNAL;
     else if (exit_info->code == REGISTRY_RUNNER_EXEC_FAILED)
         status.outcome = REGISTRY_EXEC_OUTCOME_REFUSED;
@@ -71,17 +72,18 @@ static void handle_command_exit(void *owner, const struct registry_runner_exit *
 
 static void start_command(struct command *command, struct monotime now)
 {
-    static const char *const environment[] = {REGISTRY_RUNNER_PATH, NULL};
+    static const char *const environment[] = {REGISTRY_RUNNER_PATH_VARIABLE, NULL};
     const char *argv[REGISTRY_STRING_LIST_MAX + 1];
-    const struct registry_exec_goal *goal = &command->goal;
+    const struct registry_exec_probe_goal *goal = &command->goal;
     struct registry_allowlist_entry allowlist_entry;
     struct err err;
 
     command->is_pending = false;
-    command->serial = goal->serial;
-    registry_goal_check_split(goal->argv, goal->argv_bytes, argv);
+    command->attempt_serial = goal->serial;
+    registry_goal_check_split_list(goal->argv, goal->argv_bytes, argv);
     int r = registry_allowlist_lookup(command->probes->context->allowlist_path,
-                                      REGISTRY_ALLOWLIST_EXEC, goal->argv, &allowlist_entry, &err);
+                                      REGISTRY_ALLOWLIST_EXEC_KEYWORD, goal->argv, &allowlist_entry,
+                                      &err);
     if (r == 0) {
         const struct registry_runner_job job = {.user = allowlist_entry.user,
                                                 .argv = argv,
@@ -90,7 +92,7 @@ static void start_command(struct command *command, struct monotime now)
         r = registry_runner_start(&command->runner, &job, now, &err);
     }
     if (r < 0)
-        report_refused(command->probes, goal, err.text);
+        report_start_failure(command->probes, goal, err.text);
 }
 
 static struct command *find_command(const struct registry_exec_probes *probes, const char *name)
@@ -102,27 +104,27 @@ static struct command *find_command(const struct registry_exec_probes *probes, c
 }
 
 static struct command *add_command(struct registry_exec_probes *probes,
-                                   const struct registry_exec_goal *goal)
+                                   const struct registry_exec_probe_goal *goal)
 {
     struct command *command =
-        probes->count < REGISTRY_EXECS_MAX ? calloc(1, sizeof(*command)) : NULL;
+        probes->count < REGISTRY_EXEC_PROBES_MAX ? calloc(1, sizeof(*command)) : NULL;
 
     if (command == NULL)
         return NULL;
     command->probes = probes;
     command->goal = *goal;
-    command->serial = ~goal->serial; /* Any value that differs from the requested serial. */
+    command->attempt_serial = ~goal->serial; /* Any value that differs from the requested serial. */
     registry_runner_init(&command->runner, probes->context->loop, "probe-command", command);
-    command->runner.done = handle_command_exit;
+    command->runner.on_done = handle_command_exit;
     probes->commands[probes->count++] = command;
     return command;
 }
 
-static void apply_goal(struct command *command, const struct registry_exec_goal *goal,
+static void apply_goal(struct command *command, const struct registry_exec_probe_goal *goal,
                        struct monotime now)
 {
     command->is_configured = true;
-    if (goal->serial == command->serial ||
+    if (goal->serial == command->attempt_serial ||
         (command->is_pending && goal->serial == command->goal.serial))
         return;
     command->goal = *goal;
@@ -161,7 +163,8 @@ static void remove_unconfigured_probes(struct registry_exec_probes *probes)
     probes->count = kept_count;
 }
 
-static bool has_goal(const struct registry_exec_goal *const *goals, size_t count, const char *name)
+static bool goals_contain_probe(const struct registry_exec_probe_goal *const *goals, size_t count,
+                                const char *name)
 {
     for (size_t i = 0; i < count; i++)
         if (strcmp(goals[i]->name, name) == 0)
@@ -170,18 +173,19 @@ static bool has_goal(const struct registry_exec_goal *const *goals, size_t count
 }
 
 void registry_exec_probes_set_goals(struct registry_exec_probes *probes,
-                                    const struct registry_exec_goal *const *goals, size_t count,
-                                    bool partial, struct monotime now)
+                                    const struct registry_exec_probe_goal *const *goals,
+                                    size_t count, bool partial, struct monotime now)
 {
     for (size_t i = 0; i < probes->count && !partial; i++)
-        probes->commands[i]->is_configured = has_goal(goals, count, probes->commands[i]->goal.name);
+        probes->commands[i]->is_configured =
+            goals_contain_probe(goals, count, probes->commands[i]->goal.name);
     remove_unconfigured_probes(probes); /* Frees slots for new probes. */
     for (size_t i = 0; i < count; i++) {
-        const char *problem = registry_goal_check_exec(goals[i]);
-        if (problem != NULL) {
+        const char *error_message = registry_goal_check_exec_probe(goals[i]);
+        if (error_message != NULL) {
             log_err("the goal of an exec probe is refused" LOG_ID(
                         "a goal for the command of a probe makes no sense"),
-                    "reason=\"%s\"", problem);
+                    "reason=\"%s\"", error_message);
             continue;
         }
         struct command *command = find_command(probes, goals[i]->name);
@@ -190,11 +194,12 @@ void registry_exec_probes_set_goals(struct registry_exec_probes *probes,
         if (command != NULL)
             apply_goal(command, goals[i], now);
         else
-            report_refused(probes, goals[i], "there is no room for the command of another probe");
+            report_start_failure(probes, goals[i],
+                                 "there is no room for the command of another probe");
     }
 }
 
-int registry_exec_probes_new(const struct registry_context *context,
+int registry_exec_probes_new(const struct registry_launcher_context *context,
                              struct registry_exec_probes **ret_probes, struct err *err)
 {
     struct registry_exec_probes *probes = calloc(1, sizeof(*probes));

@@ -14,7 +14,7 @@
 struct registry_exec_probes;
 
 /* Returns 0 or a negative errno. */
-int registry_exec_probes_new(const struct registry_context *context,
+int registry_exec_probes_new(const struct registry_launcher_context *context,
                              struct registry_exec_probes **ret_probes, struct err *err);
 void registry_exec_probes_free(struct registry_exec_probes *probes);
 
@@ -23,7 +23,7 @@ void registry_exec_probes_free(struct registry_exec_probes *probes);
  * not listed are removed.
  */
 void registry_exec_probes_set_goals(struct registry_exec_probes *probes,
-                                    const struct registry_exec_goal *const *goals, size_t count,
-                                    bool partial, struct monotime now);
+                                    const struct registry_exec_probe_goal *const *goals,
+                                    size_t count, bool partial, struct monotime now);
 
 #endif

@@ -1,29 +1,31 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "registry-launcher/jobs/hook_queue.h"
 
-static bool is_same_change(const struct registry_hook_change *a,
-                           const struct registry_hook_change *b)
+static bool is_same_change(const struct registry_hook_state_change *a,
+                           const struct registry_hook_state_change *b)
 {
     return a->state == b->state && a->since_ns == b->since_ns;
 }
 
 void registry_hook_queue_init(struct registry_hook_queue *queue,
-                              struct registry_hook_change current)
+                              struct registry_hook_state_change current)
 {
-    *queue = (struct registry_hook_queue){.latest = current, .current = current, .is_done = true};
+    *queue = (struct registry_hook_queue){
+        .latest_change = current, .current_change = current, .is_done = true};
 }
 
-void registry_hook_queue_push(struct registry_hook_queue *queue, struct registry_hook_change change)
+void registry_hook_queue_push(struct registry_hook_queue *queue,
+                              struct registry_hook_state_change change)
 {
-    if (is_same_change(&queue->latest, &change))
+    if (is_same_change(&queue->latest_change, &change))
         return;
     /*
      * The new state change replaces one that is still waiting. If hook programs are running for an
      * older change, the remaining ones are skipped.
      */
-    if (!is_same_change(&queue->latest, &queue->current))
-        queue->coalesced_count++;
-    queue->latest = change;
+    if (!is_same_change(&queue->latest_change, &queue->current_change))
+        queue->skipped_change_count++;
+    queue->latest_change = change;
 }
 
 bool registry_hook_queue_next(struct registry_hook_queue *queue, size_t program_count,
@@ -31,8 +33,8 @@ bool registry_hook_queue_next(struct registry_hook_queue *queue, size_t program_
 {
     if (queue->is_running)
         return false;
-    if (!is_same_change(&queue->latest, &queue->current)) {
-        queue->current = queue->latest;
+    if (!is_same_change(&queue->latest_change, &queue->current_change)) {
+        queue->current_change = queue->latest_change;
         queue->program_count = program_count;
         queue->program_index = 0;
         queue->is_done = false;
@@ -46,7 +48,7 @@ bool registry_hook_queue_next(struct registry_hook_queue *queue, size_t program_
     return true;
 }
 
-void registry_hook_queue_exited(struct registry_hook_queue *queue)
+void registry_hook_queue_record_exit(struct registry_hook_queue *queue)
 {
     queue->is_running = false;
     queue->program_index++;
@@ -54,5 +56,6 @@ void registry_hook_queue_exited(struct registry_hook_queue *queue)
 
 bool registry_hook_queue_is_idle(const struct registry_hook_queue *queue)
 {
-    return !queue->is_running && queue->is_done && is_same_change(&queue->latest, &queue->current);
+    return !queue->is_running && queue->is_done &&
+           is_same_change(&queue->latest_change, &queue->current_change);
 }

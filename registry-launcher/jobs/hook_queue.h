@@ -15,20 +15,20 @@
 #include <stdint.h>
 
 /* A state change, identified by the new state and its time. */
-struct registry_hook_change {
+struct registry_hook_state_change {
     uint8_t state; /* 0 if there is no change. */
     int64_t since_ns;
 };
 
 struct registry_hook_queue {
-    struct registry_hook_change latest; /* The newest state change. */
+    struct registry_hook_state_change latest_change; /* The newest state change. */
     /* The state change for which the hook programs are running or last ran. */
-    struct registry_hook_change current;
+    struct registry_hook_state_change current_change;
     size_t program_count; /* Number of programs to run for `current`. */
     size_t program_index; /* Index of the running or next program. */
     bool is_running;
     bool is_done; /* All hook programs have run for the state change `current`. */
-    uint32_t coalesced_count;
+    uint32_t skipped_change_count;
 };
 
 /*
@@ -36,10 +36,10 @@ struct registry_hook_queue {
  * hooks, or zero.
  */
 void registry_hook_queue_init(struct registry_hook_queue *queue,
-                              struct registry_hook_change current);
+                              struct registry_hook_state_change current);
 
 void registry_hook_queue_push(struct registry_hook_queue *queue,
-                              struct registry_hook_change change);
+                              struct registry_hook_state_change change);
 
 /*
  * Returns true if another hook program is due for the state change queue->current. If so, stores
@@ -50,7 +50,7 @@ bool registry_hook_queue_next(struct registry_hook_queue *queue, size_t program_
                               size_t *ret_index);
 
 /* Records that the running program has exited or could not be started. */
-void registry_hook_queue_exited(struct registry_hook_queue *queue);
+void registry_hook_queue_record_exit(struct registry_hook_queue *queue);
 
 /* Returns true if no program is running or pending. */
 bool registry_hook_queue_is_idle(const struct registry_hook_queue *queue);

@@ -18,15 +18,16 @@
 #include "registry-launcher/spawn/allowlist.h"
 #include "registry-launcher/spawn/runner.h"
 
-#define LOGGED_LINES_MAX 8 /* Maximum output lines logged per program run. */
-#define VARIABLES_MAX    16
-#define VARIABLE_SIZE    640
+#define LOGGED_LINES_MAX   8 /* Maximum output lines logged per program run. */
+#define ENV_VARIABLES_MAX  16
+#define ENV_VARIABLE_BYTES 640
 
 struct hook {
     struct registry_hooks *hooks;
     /* If false, the hook is removed after its programs have run for the state STOP. */
     bool is_configured;
-    struct registry_hook_goal goal; /* The newest state and program list received from reghad. */
+    struct registry_hook_goal
+        latest_goal; /* The newest state and program list received from reghad. */
     /* The state and program list for which the programs are running (queue.current). */
     struct registry_hook_goal current_goal;
     struct registry_hook_queue queue;
@@ -36,7 +37,7 @@ struct hook {
 };
 
 struct registry_hooks {
-    const struct registry_context *context;
+    const struct registry_launcher_context *context;
     struct hook *hooks[REGISTRY_HOOKS_MAX];
     size_t count;
 };
@@ -45,8 +46,9 @@ static void run_next_program(struct hook *hook, struct monotime now);
 
 static int build_marker_path(const struct hook *hook, char path[PATH_MAX])
 {
-    const int length = snprintf(path, PATH_MAX, "%s/%s.%s.hook", hook->hooks->context->state_dir,
-                                hook->goal.name, hook->goal.is_registry ? "registry" : "vrouter");
+    const int length =
+        snprintf(path, PATH_MAX, "%s/%s.%s.hook", hook->hooks->context->state_dir,
+                 hook->latest_goal.name, hook->latest_goal.is_registry ? "registry" : "vrouter");
 
     return length < 0 || length >= PATH_MAX ? -ENAMETOOLONG : 0;
 }
@@ -55,26 +57,26 @@ static int build_marker_path(const struct hook *hook, char path[PATH_MAX])
  * Reads from the marker file the last state change for which the hook ran. If the file is
  * unreadable, the hook may run twice for one change.
  */
-static struct registry_hook_change read_marker(const struct hook *hook)
+static struct registry_hook_state_change read_marker_file(const struct hook *hook)
 {
     char path[PATH_MAX], text[64];
     unsigned state;
     long long since_ns;
 
     if (build_marker_path(hook, path) < 0)
-        return (struct registry_hook_change){0};
+        return (struct registry_hook_state_change){0};
     CLEANUP(cleanup_close)
     int fd = open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
     const ssize_t length = fd < 0 ? -1 : read(fd, text, sizeof(text) - 1);
     if (length < 0)
-        return (struct registry_hook_change){0};
+        return (struct registry_hook_state_change){0};
     text[length] = '\0';
-    if (sscanf(text, "%u %lld", &state, &since_ns) != 2 || state >= REGISTRY_HOOK_STATES)
-        return (struct registry_hook_change){0};
-    return (struct registry_hook_change){(uint8_t)state, since_ns};
+    if (sscanf(text, "%u %lld", &state, &since_ns) != 2 || state >= REGISTRY_HOOK_STATE_COUNT)
+        return (struct registry_hook_state_change){0};
+    return (struct registry_hook_state_change){(uint8_t)state, since_ns};
 }
 
-static void write_marker(const struct hook *hook)
+static void write_marker_file(const struct hook *hook)
 {
     char path[PATH_MAX], text[64];
 
@@ -82,15 +84,15 @@ static void write_marker(const struct hook *hook)
         return;
     CLEANUP(cleanup_close)
     int fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW, 0600);
-    const int length = snprintf(text, sizeof(text), "%u %lld\n", hook->queue.current.state,
-                                (long long)hook->queue.current.since_ns);
+    const int length = snprintf(text, sizeof(text), "%u %lld\n", hook->queue.current_change.state,
+                                (long long)hook->queue.current_change.since_ns);
     if (fd < 0 || write(fd, text, (size_t)length) != length)
         log_warning("the note of a hook cannot be written" LOG_ID(
                         "a restart of the launcher would tell a hook again"),
-                    "vrouter=%s", hook->goal.name);
+                    "vrouter=%s", hook->latest_goal.name);
 }
 
-static void remove_marker(const struct hook *hook)
+static void remove_marker_file(const struct hook *hook)
 {
     char path[PATH_MAX];
 
@@ -102,12 +104,12 @@ static void report_status(struct hook *hook)
 {
     struct registry_hook_status *status = &hook->status;
 
-    status->state = hook->queue.current.state;
-    status->since_ns = hook->queue.current.since_ns;
+    status->state = hook->queue.current_change.state;
+    status->state_changed_ns = hook->queue.current_change.since_ns;
     status->running = hook->queue.is_running;
-    status->coalesced = hook->queue.coalesced_count;
-    hook->hooks->context->report(hook->hooks->context->owner, &registry_message_hook_status, status,
-                                 -1);
+    status->skipped_change_count = hook->queue.skipped_change_count;
+    hook->hooks->context->send_report(hook->hooks->context->owner,
+                                      &registry_message_hook_status_layout, status, -1);
 }
 
 static void record_failure(struct hook *hook, const char *reason)
@@ -115,9 +117,9 @@ static void record_failure(struct hook *hook, const char *reason)
     hook->status.failures++;
     snprintf(hook->status.last_error, sizeof(hook->status.last_error), "%.60s: %.120s",
              hook->program, reason);
-    log_warning("a hook failed", "vrouter=%s state=%s program=%s reason=\"%s\"",
-                hook->current_goal.name, registry_message_hook_name(hook->queue.current.state),
-                hook->program, reason);
+    log_warning(
+        "a hook failed", "vrouter=%s state=%s program=%s reason=\"%s\"", hook->current_goal.name,
+        registry_message_hook_state_name(hook->queue.current_change.state), hook->program, reason);
 }
 
 /* Logs only the first few lines; a hook with more output should have its own log. */
@@ -126,7 +128,7 @@ static void log_output(const struct hook *hook, const struct registry_runner_exi
     const char *line = exit_info->output;
     char quoted[512];
 
-    for (int lines = 0; *line != '\0' && lines < LOGGED_LINES_MAX; lines++) {
+    for (int line_count = 0; *line != '\0' && line_count < LOGGED_LINES_MAX; line_count++) {
         const size_t length = strcspn(line, "\n");
         char text[200];
 
@@ -162,7 +164,7 @@ static void remove_unconfigured_hooks(struct registry_hooks *hooks)
             hooks->hooks[kept_count++] = hook;
             continue;
         }
-        remove_marker(hook);
+        remove_marker_file(hook);
         free_hook(hook);
     }
     hooks->count = kept_count;
@@ -177,74 +179,78 @@ static void handle_program_exit(void *owner, const struct registry_runner_exit *
     log_output(hook, exit_info);
     if (exit_info->timed_out)
         record_failure(hook, "it was killed, for its time was over");
-    else if (exit_info->is_status_known && (exit_info->signalled || exit_info->code != 0)) {
+    else if (exit_info->is_status_known && (exit_info->was_signaled || exit_info->code != 0)) {
         snprintf(reason, sizeof(reason), "it ended with %s %d",
-                 exit_info->signalled ? "signal" : "status", exit_info->code);
+                 exit_info->was_signaled ? "signal" : "status", exit_info->code);
         record_failure(hook, reason);
     }
-    registry_hook_queue_exited(&hook->queue);
+    registry_hook_queue_record_exit(&hook->queue);
     run_next_program(hook, now);
     remove_unconfigured_hooks(hook->hooks); /* This may free `hook`. */
 }
 
-struct variables {
-    char texts[VARIABLES_MAX][VARIABLE_SIZE];
-    const char *list[VARIABLES_MAX + 1];
+struct environment {
+    char strings[ENV_VARIABLES_MAX][ENV_VARIABLE_BYTES];
+    const char *envp[ENV_VARIABLES_MAX + 1];
     size_t count;
 };
 
-__attribute__((format(printf, 2, 3))) static void add_variable(struct variables *variables,
-                                                               const char *format, ...)
+__attribute__((format(printf, 2, 3))) static void add_env_variable(struct environment *environment,
+                                                                   const char *format, ...)
 {
     va_list args;
-    char *text = variables->texts[variables->count];
+    char *text = environment->strings[environment->count];
 
     va_start(args, format);
-    vsnprintf(text, VARIABLE_SIZE, format, args);
+    vsnprintf(text, ENV_VARIABLE_BYTES, format, args);
     va_end(args);
-    variables->list[variables->count++] = text;
-    variables->list[variables->count] = NULL;
+    environment->envp[environment->count++] = text;
+    environment->envp[environment->count] = NULL;
 }
 
-static void set_variables(struct variables *variables, const struct hook *hook)
+static void build_environment(struct environment *environment, const struct hook *hook)
 {
     const struct registry_hook_goal *goal = &hook->current_goal;
 
-    add_variable(variables, "%s", REGISTRY_RUNNER_PATH);
-    add_variable(variables, "REGHA_%s=%s", goal->is_registry ? "REGISTRY" : "VROUTER", goal->name);
-    add_variable(variables, "REGHA_VRID=%u", goal->vrid);
-    add_variable(variables, "REGHA_INTERFACE=%s", goal->interface);
-    add_variable(variables, "REGHA_FROM=%s", registry_message_hook_name(goal->previous_state));
-    add_variable(variables, "REGHA_TO=%s", registry_message_hook_name(hook->queue.current.state));
-    add_variable(variables, "REGHA_PRIORITY=%u", goal->priority);
-    add_variable(variables, "REGHA_REASON=%s", goal->reason);
-    add_variable(variables, "REGHA_ADDRESSES=%s", goal->addresses);
-    add_variable(variables, "REGHA_NODE=%s", goal->node);
+    add_env_variable(environment, "%s", REGISTRY_RUNNER_PATH_VARIABLE);
+    add_env_variable(environment, "REGHA_%s=%s", goal->is_registry ? "REGISTRY" : "VROUTER",
+                     goal->name);
+    add_env_variable(environment, "REGHA_VRID=%u", goal->vrid);
+    add_env_variable(environment, "REGHA_INTERFACE=%s", goal->interface);
+    add_env_variable(environment, "REGHA_FROM=%s",
+                     registry_message_hook_state_name(goal->previous_state));
+    add_env_variable(environment, "REGHA_TO=%s",
+                     registry_message_hook_state_name(hook->queue.current_change.state));
+    add_env_variable(environment, "REGHA_PRIORITY=%u", goal->priority);
+    add_env_variable(environment, "REGHA_REASON=%s", goal->reason);
+    add_env_variable(environment, "REGHA_ADDRESSES=%s", goal->addresses);
+    add_env_variable(environment, "REGHA_NODE=%s", goal->node);
 }
 
 /* Starts the current program with the same four arguments as a keepalived notify script. */
 static int start_program(struct hook *hook, struct monotime now, struct err *err)
 {
-    const struct registry_context *context = hook->hooks->context;
+    const struct registry_launcher_context *context = hook->hooks->context;
     struct registry_allowlist_entry allowlist_entry;
-    struct variables variables = {.count = 0};
+    struct environment environment = {.count = 0};
     char priority[8];
     const char *const argv[] = {hook->program,
                                 "INSTANCE",
                                 hook->current_goal.name,
-                                registry_message_hook_name(hook->queue.current.state),
+                                registry_message_hook_state_name(hook->queue.current_change.state),
                                 priority,
                                 NULL};
 
-    const int r = registry_allowlist_lookup(context->allowlist_path, REGISTRY_ALLOWLIST_HOOK,
-                                            hook->program, &allowlist_entry, err);
+    const int r =
+        registry_allowlist_lookup(context->allowlist_path, REGISTRY_ALLOWLIST_HOOK_KEYWORD,
+                                  hook->program, &allowlist_entry, err);
     if (r < 0)
         return r;
     snprintf(priority, sizeof(priority), "%u", hook->current_goal.priority);
-    set_variables(&variables, hook);
+    build_environment(&environment, hook);
     const struct registry_runner_job job = {.user = allowlist_entry.user,
                                             .argv = argv,
-                                            .environment = variables.list,
+                                            .environment = environment.envp,
                                             .timeout_ns = hook->current_goal.timeout_ns};
     return registry_runner_start(&hook->runner, &job, now, err);
 }
@@ -253,36 +259,36 @@ static const char *const *split_programs(const struct registry_hook_goal *goal,
                                          const char *programs[REGISTRY_STRING_LIST_MAX + 1],
                                          size_t *ret_count)
 {
-    *ret_count = registry_goal_check_split(goal->programs, goal->programs_bytes, programs);
+    *ret_count = registry_goal_check_split_list(goal->programs, goal->programs_bytes, programs);
     return programs;
 }
 
 static void run_next_program(struct hook *hook, struct monotime now)
 {
-    const struct registry_hook_change previous_change = hook->queue.current;
+    const struct registry_hook_state_change previous_change = hook->queue.current_change;
     const bool was_done = hook->queue.is_done;
     const char *programs[REGISTRY_STRING_LIST_MAX + 1];
     struct err err;
     size_t count, i;
 
-    split_programs(&hook->goal, programs, &count);
+    split_programs(&hook->latest_goal, programs, &count);
     while (registry_hook_queue_next(&hook->queue, count, &i)) {
         if (i == 0) {
-            hook->current_goal = hook->goal;
+            hook->current_goal = hook->latest_goal;
             log_info("hooks are run for a change of state" LOG_ID("hooks are told"),
-                     "vrouter=%s state=%s programs=%zu", hook->goal.name,
-                     registry_message_hook_name(hook->queue.current.state), count);
+                     "vrouter=%s state=%s programs=%zu", hook->latest_goal.name,
+                     registry_message_hook_state_name(hook->queue.current_change.state), count);
         }
         hook->program = split_programs(&hook->current_goal, programs, &count)[i];
-        hook->status.runs++;
+        hook->status.run_count++;
         if (start_program(hook, now, &err) == 0)
             break;
         record_failure(hook, err.text);
-        registry_hook_queue_exited(&hook->queue);
+        registry_hook_queue_record_exit(&hook->queue);
     }
     if (hook->queue.is_done &&
-        (!was_done || previous_change.since_ns != hook->queue.current.since_ns))
-        write_marker(hook);
+        (!was_done || previous_change.since_ns != hook->queue.current_change.since_ns))
+        write_marker_file(hook);
     report_status(hook);
 }
 
@@ -290,8 +296,8 @@ static struct hook *find_hook(const struct registry_hooks *hooks,
                               const struct registry_hook_goal *goal)
 {
     for (size_t i = 0; i < hooks->count; i++)
-        if (strcmp(hooks->hooks[i]->goal.name, goal->name) == 0 &&
-            hooks->hooks[i]->goal.is_registry == goal->is_registry)
+        if (strcmp(hooks->hooks[i]->latest_goal.name, goal->name) == 0 &&
+            hooks->hooks[i]->latest_goal.is_registry == goal->is_registry)
             return hooks->hooks[i];
     return NULL;
 }
@@ -305,12 +311,12 @@ static struct hook *add_hook(struct registry_hooks *hooks, const struct registry
         return NULL;
     }
     hook->hooks = hooks;
-    hook->goal = *goal;
+    hook->latest_goal = *goal;
     memcpy(hook->status.name, goal->name, sizeof(hook->status.name));
     hook->status.is_registry = goal->is_registry;
-    registry_hook_queue_init(&hook->queue, read_marker(hook));
+    registry_hook_queue_init(&hook->queue, read_marker_file(hook));
     registry_runner_init(&hook->runner, hooks->context->loop, "hook", hook);
-    hook->runner.done = handle_program_exit;
+    hook->runner.on_done = handle_program_exit;
     hooks->hooks[hooks->count++] = hook;
     return hook;
 }
@@ -322,27 +328,28 @@ static struct hook *add_hook(struct registry_hooks *hooks, const struct registry
  */
 static bool is_repeated_state(const struct hook *hook, const struct registry_hook_goal *goal)
 {
-    return goal->previous_state == REGISTRY_HOOK_NONE && goal->state == hook->queue.latest.state &&
-           (!goal->is_registry || goal->since_ns == 0);
+    return goal->previous_state == REGISTRY_HOOK_STATE_NONE &&
+           goal->state == hook->queue.latest_change.state &&
+           (!goal->is_registry || goal->state_changed_ns == 0);
 }
 
 static void apply_goal(struct hook *hook, const struct registry_hook_goal *goal,
                        struct monotime now)
 {
-    const uint8_t previous_state = hook->goal.previous_state;
+    const uint8_t previous_state = hook->latest_goal.previous_state;
 
     hook->is_configured = true;
-    if (goal->state == REGISTRY_HOOK_NONE)
+    if (goal->state == REGISTRY_HOOK_STATE_NONE)
         return;
     /* Store the goal anyway, because a reload may have changed the list of programs. */
     if (is_repeated_state(hook, goal)) {
-        hook->goal = *goal;
-        hook->goal.previous_state = previous_state;
+        hook->latest_goal = *goal;
+        hook->latest_goal.previous_state = previous_state;
         return;
     }
-    hook->goal = *goal;
-    registry_hook_queue_push(&hook->queue,
-                             (struct registry_hook_change){goal->state, goal->since_ns});
+    hook->latest_goal = *goal;
+    registry_hook_queue_push(
+        &hook->queue, (struct registry_hook_state_change){goal->state, goal->state_changed_ns});
     run_next_program(hook, now);
 }
 
@@ -350,18 +357,18 @@ static void apply_goal(struct hook *hook, const struct registry_hook_goal *goal,
 static void stop_hook(struct hook *hook, struct monotime now)
 {
     hook->is_configured = false;
-    if (hook->queue.latest.state == REGISTRY_HOOK_NONE ||
-        hook->queue.latest.state == REGISTRY_HOOK_STOP)
+    if (hook->queue.latest_change.state == REGISTRY_HOOK_STATE_NONE ||
+        hook->queue.latest_change.state == REGISTRY_HOOK_STATE_STOP)
         return;
-    hook->goal.previous_state = hook->queue.latest.state;
-    hook->goal.state = REGISTRY_HOOK_STOP;
+    hook->latest_goal.previous_state = hook->queue.latest_change.state;
+    hook->latest_goal.state = REGISTRY_HOOK_STATE_STOP;
     registry_hook_queue_push(&hook->queue,
-                             (struct registry_hook_change){REGISTRY_HOOK_STOP, now.ns});
+                             (struct registry_hook_state_change){REGISTRY_HOOK_STATE_STOP, now.ns});
     run_next_program(hook, now);
 }
 
-static bool has_goal(const struct registry_hook_goal *const *goals, size_t count,
-                     const struct registry_hook_goal *goal)
+static bool goals_contain_hook(const struct registry_hook_goal *const *goals, size_t count,
+                               const struct registry_hook_goal *goal)
 {
     for (size_t i = 0; i < count; i++)
         if (strcmp(goals[i]->name, goal->name) == 0 && goals[i]->is_registry == goal->is_registry)
@@ -374,14 +381,15 @@ void registry_hooks_set_goals(struct registry_hooks *hooks,
                               bool partial, struct monotime now)
 {
     for (size_t i = 0; i < hooks->count && !partial; i++)
-        if (hooks->hooks[i]->is_configured && !has_goal(goals, count, &hooks->hooks[i]->goal))
+        if (hooks->hooks[i]->is_configured &&
+            !goals_contain_hook(goals, count, &hooks->hooks[i]->latest_goal))
             stop_hook(hooks->hooks[i], now);
     remove_unconfigured_hooks(hooks);
     for (size_t i = 0; i < count; i++) {
-        const char *problem = registry_goal_check_hook(goals[i]);
-        if (problem != NULL) {
+        const char *error_message = registry_goal_check_hook(goals[i]);
+        if (error_message != NULL) {
             log_err("the goal of a hook is refused" LOG_ID("a goal for a hook makes no sense"),
-                    "reason=\"%s\"", problem);
+                    "reason=\"%s\"", error_message);
             continue;
         }
         struct hook *hook = find_hook(hooks, goals[i]);
@@ -406,14 +414,14 @@ bool registry_hooks_are_idle(const struct registry_hooks *hooks)
     return true;
 }
 
-const struct registry_hook_status *registry_hooks_status(const struct registry_hooks *hooks,
-                                                         size_t i)
+const struct registry_hook_status *registry_hooks_get_status(const struct registry_hooks *hooks,
+                                                             size_t i)
 {
     return i < hooks->count ? &hooks->hooks[i]->status : NULL;
 }
 
-int registry_hooks_new(const struct registry_context *context, struct registry_hooks **ret_hooks,
-                       struct err *err)
+int registry_hooks_new(const struct registry_launcher_context *context,
+                       struct registry_hooks **ret_hooks, struct err *err)
 {
     struct registry_hooks *hooks = calloc(1, sizeof(*hooks));
 

@@ -16,8 +16,8 @@
 struct registry_hooks;
 
 /* Returns 0 or a negative errno. */
-int registry_hooks_new(const struct registry_context *context, struct registry_hooks **ret_hooks,
-                       struct err *err);
+int registry_hooks_new(const struct registry_launcher_context *context,
+                       struct registry_hooks **ret_hooks, struct err *err);
 void registry_hooks_free(struct registry_hooks *hooks);
 
 /*
@@ -34,7 +34,7 @@ void registry_hooks_stop(struct registry_hooks *hooks, struct monotime now);
 bool registry_hooks_are_idle(const struct registry_hooks *hooks);
 
 /* Returns the status of the hook at index `i`, or NULL past the last one. */
-const struct registry_hook_status *registry_hooks_status(const struct registry_hooks *hooks,
-                                                         size_t i);
+const struct registry_hook_status *registry_hooks_get_status(const struct registry_hooks *hooks,
+                                                             size_t i);
 
 #endif

@@ -21,9 +21,9 @@ static bool parse_port(const char *text, uint16_t *ret_port)
     return port > 0;
 }
 
-bool registry_listen_parse(const char *text, struct registry_listen *ret_listen)
+bool registry_listen_parse(const char *text, struct registry_listen_address *ret_listen)
 {
-    struct registry_listen listen = {.port = 0};
+    struct registry_listen_address listen = {.port = 0};
     size_t length = strlen(text);
 
     while (length > 0 && text[length - 1] != ':')

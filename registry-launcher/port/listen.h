@@ -14,12 +14,12 @@
 
 #include "registry-launcher/params.h"
 
-struct registry_listen {
-    char host[REGISTRY_LISTEN_BYTES]; /* Without brackets; "" is the wildcard address. */
+struct registry_listen_address {
+    char host[REGISTRY_LISTEN_ADDRESS_BYTES]; /* Without brackets; "" is the wildcard address. */
     uint16_t port;
 };
 
 /* Returns false if `text` has no valid port. */
-bool registry_listen_parse(const char *text, struct registry_listen *ret_listen);
+bool registry_listen_parse(const char *text, struct registry_listen_address *ret_listen);
 
 #endif

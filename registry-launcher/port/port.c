@@ -35,38 +35,39 @@
  * another user can be found only through the cgroup of its socket. See sock_diag(7) and cgroups(7).
  */
 
-#define REPLY_BYTES    32768
-#define UNIT_BYTES     128
-#define NAME_BYTES     32
-#define RECV_TIMEOUT_S 1
+#define SOCK_DIAG_REPLY_BYTES 32768
+#define UNIT_NAME_BYTES       128
+#define PROCESS_NAME_BYTES    32
+#define RECV_TIMEOUT_S        1
 
 struct port_owner {
-    bool found;
-    uint32_t inode;
-    uid_t user;
-    uint64_t cgroup; /* cgroup ID, which is the inode of its directory; 0 if unknown. */
+    bool is_found;
+    uint32_t socket_inode;
+    uid_t uid;
+    uint64_t cgroup_id; /* cgroup ID, which is the inode of its directory; 0 if unknown. */
     char cgroup_dir[PATH_MAX];
-    char unit[UNIT_BYTES];
+    char systemd_unit[UNIT_NAME_BYTES];
     pid_t pid; /* 0 if unknown. */
-    char name[NAME_BYTES];
+    char name[PROCESS_NAME_BYTES];
 };
 
 static const uint8_t wildcard_address[ADDRESS_IPV6_BYTES];
 
-static bool conflicts_with_listen(const struct inet_diag_msg *socket,
-                                  const struct registry_listen *listen)
+static bool conflicts_with_listen_address(const struct inet_diag_msg *socket,
+                                          const struct registry_listen_address *listen)
 {
     struct address address;
-    const size_t bytes = socket->idiag_family == AF_INET6 ? ADDRESS_IPV6_BYTES : ADDRESS_IPV4_BYTES;
+    const size_t address_size =
+        socket->idiag_family == AF_INET6 ? ADDRESS_IPV6_BYTES : ADDRESS_IPV4_BYTES;
 
     if (ntohs(socket->id.idiag_sport) != listen->port)
         return false;
-    if (memcmp(socket->id.idiag_src, wildcard_address, bytes) == 0 ||
+    if (memcmp(socket->id.idiag_src, wildcard_address, address_size) == 0 ||
         address_parse(listen->host, &address) < 0 ||
-        memcmp(address.bytes, wildcard_address, bytes) == 0)
+        memcmp(address.bytes, wildcard_address, address_size) == 0)
         return true;
     return address.family == socket->idiag_family &&
-           memcmp(address.bytes, socket->id.idiag_src, bytes) == 0;
+           memcmp(address.bytes, socket->id.idiag_src, address_size) == 0;
 }
 
 static void record_socket(struct port_owner *owner, struct nlmsghdr *header)
@@ -74,9 +75,9 @@ static void record_socket(struct port_owner *owner, struct nlmsghdr *header)
     const struct inet_diag_msg *socket = NLMSG_DATA(header);
     const size_t attributes_offset = NLMSG_ALIGN(NLMSG_LENGTH(sizeof(*socket)));
 
-    owner->found = true;
-    owner->inode = socket->idiag_inode;
-    owner->user = socket->idiag_uid;
+    owner->is_found = true;
+    owner->socket_inode = socket->idiag_inode;
+    owner->uid = socket->idiag_uid;
     for (size_t i = attributes_offset; i + sizeof(struct rtattr) <= header->nlmsg_len;) {
         struct rtattr attribute;
         const char *bytes = (const char *)header + i;
@@ -85,30 +86,31 @@ static void record_socket(struct port_owner *owner, struct nlmsghdr *header)
         if (attribute.rta_len < sizeof(attribute) || attribute.rta_len > header->nlmsg_len - i)
             return;
         if (attribute.rta_type == INET_DIAG_CGROUP_ID &&
-            attribute.rta_len == RTA_LENGTH(sizeof(owner->cgroup)))
-            memcpy(&owner->cgroup, bytes + RTA_LENGTH(0), sizeof(owner->cgroup));
+            attribute.rta_len == RTA_LENGTH(sizeof(owner->cgroup_id)))
+            memcpy(&owner->cgroup_id, bytes + RTA_LENGTH(0), sizeof(owner->cgroup_id));
         i += RTA_ALIGN(attribute.rta_len);
     }
 }
 
 /* Parses one datagram of the sock_diag socket dump. Returns false after the last datagram. */
-static bool read_reply(struct port_owner *owner, const struct registry_listen *listen,
-                       struct nlmsghdr *header, ssize_t length)
+static bool parse_sock_diag_reply(struct port_owner *owner,
+                                  const struct registry_listen_address *listen,
+                                  struct nlmsghdr *header, ssize_t length)
 {
-    for (unsigned left_bytes = (unsigned)length; NLMSG_OK(header, left_bytes);
-         header = NLMSG_NEXT(header, left_bytes)) {
+    for (unsigned remaining_bytes = (unsigned)length; NLMSG_OK(header, remaining_bytes);
+         header = NLMSG_NEXT(header, remaining_bytes)) {
         if (header->nlmsg_type == NLMSG_DONE || header->nlmsg_type == NLMSG_ERROR)
             return false;
         if (header->nlmsg_len < NLMSG_LENGTH(sizeof(struct inet_diag_msg)))
             return false;
-        if (!owner->found && conflicts_with_listen(NLMSG_DATA(header), listen))
+        if (!owner->is_found && conflicts_with_listen_address(NLMSG_DATA(header), listen))
             record_socket(owner, header);
     }
     return true;
 }
 
-static void find_socket(struct port_owner *owner, const struct registry_listen *listen,
-                        uint8_t family)
+static void find_listening_socket(struct port_owner *owner,
+                                  const struct registry_listen_address *listen, uint8_t family)
 {
     const struct timeval timeout = {.tv_sec = RECV_TIMEOUT_S};
     const struct {
@@ -122,7 +124,7 @@ static void find_socket(struct port_owner *owner, const struct registry_listen *
     };
     union {
         struct nlmsghdr header;
-        char bytes[REPLY_BYTES];
+        char bytes[SOCK_DIAG_REPLY_BYTES];
     } reply;
 
     CLEANUP(cleanup_close)
@@ -132,7 +134,7 @@ static void find_socket(struct port_owner *owner, const struct registry_listen *
         return;
     for (;;) {
         const ssize_t length = recv(fd, &reply, sizeof(reply), 0);
-        if (length <= 0 || !read_reply(owner, listen, &reply.header, length))
+        if (length <= 0 || !parse_sock_diag_reply(owner, listen, &reply.header, length))
             return;
     }
 }
@@ -146,7 +148,7 @@ static void find_cgroup_dir(struct port_owner *owner, char *root)
     if (tree == NULL)
         return;
     for (const FTSENT *entry = fts_read(tree); entry != NULL; entry = fts_read(tree)) {
-        if (entry->fts_info != FTS_D || entry->fts_statp->st_ino != owner->cgroup)
+        if (entry->fts_info != FTS_D || entry->fts_statp->st_ino != owner->cgroup_id)
             continue;
         snprintf(owner->cgroup_dir, sizeof(owner->cgroup_dir), "%s", entry->fts_path);
         break;
@@ -167,11 +169,11 @@ static void copy_printable(char *destination, size_t size_bytes, const char *sou
  * Finds the unit from the last component of the cgroup path, as in
  * "/system.slice/docker-registry.service".
  */
-static void find_unit(struct port_owner *owner)
+static void find_systemd_unit(struct port_owner *owner)
 {
     char hybrid_root[] = "/sys/fs/cgroup/unified", unified_root[] = "/sys/fs/cgroup";
 
-    if (owner->cgroup <= 1)
+    if (owner->cgroup_id <= 1)
         return;
     find_cgroup_dir(owner, hybrid_root);
     if (owner->cgroup_dir[0] == '\0')
@@ -179,7 +181,7 @@ static void find_unit(struct port_owner *owner)
     const char *last_slash = strrchr(owner->cgroup_dir, '/');
     if (last_slash != NULL &&
         (strstr(last_slash, ".service") != NULL || strstr(last_slash, ".scope") != NULL))
-        copy_printable(owner->unit, sizeof(owner->unit), last_slash + 1);
+        copy_printable(owner->systemd_unit, sizeof(owner->systemd_unit), last_slash + 1);
 }
 
 static void find_pid_by_cgroup(struct port_owner *owner)
@@ -198,7 +200,7 @@ static void find_pid_by_cgroup(struct port_owner *owner)
     fclose(file);
 }
 
-static bool has_socket(const char *pid, uint32_t inode)
+static bool process_has_socket(const char *pid, uint32_t inode)
 {
     char path[64], link[64], expected_link[64];
     bool found = false;
@@ -228,14 +230,14 @@ static void find_pid_by_socket(struct port_owner *owner)
     for (const struct dirent *entry = readdir(dir); entry != NULL && owner->pid == 0;
          entry = readdir(dir))
         if (entry->d_name[0] >= '1' && entry->d_name[0] <= '9' &&
-            has_socket(entry->d_name, owner->inode))
+            process_has_socket(entry->d_name, owner->socket_inode))
             owner->pid = (pid_t)strtol(entry->d_name, NULL, 10);
     closedir(dir);
 }
 
-static void find_name(struct port_owner *owner)
+static void read_process_name(struct port_owner *owner)
 {
-    char path[64], text[NAME_BYTES] = "";
+    char path[64], text[PROCESS_NAME_BYTES] = "";
 
     snprintf(path, sizeof(path), "/proc/%d/comm", owner->pid);
     CLEANUP(cleanup_close)
@@ -248,16 +250,16 @@ static void find_name(struct port_owner *owner)
 static void describe_owner(const struct port_owner *owner, uint16_t port, char *description,
                            size_t size_bytes)
 {
-    const struct passwd *user = owner->found ? getpwuid(owner->user) : NULL;
+    const struct passwd *user = owner->is_found ? getpwuid(owner->uid) : NULL;
 
-    if (owner->name[0] != '\0' && owner->unit[0] != '\0')
+    if (owner->name[0] != '\0' && owner->systemd_unit[0] != '\0')
         snprintf(description, size_bytes, "port %u is taken by %s (pid %d, %s)", port, owner->name,
-                 owner->pid, owner->unit);
+                 owner->pid, owner->systemd_unit);
     else if (owner->name[0] != '\0')
         snprintf(description, size_bytes, "port %u is taken by %s (pid %d)", port, owner->name,
                  owner->pid);
-    else if (owner->unit[0] != '\0')
-        snprintf(description, size_bytes, "port %u is taken by %s", port, owner->unit);
+    else if (owner->systemd_unit[0] != '\0')
+        snprintf(description, size_bytes, "port %u is taken by %s", port, owner->systemd_unit);
     else if (user != NULL)
         snprintf(description, size_bytes, "port %u is taken by a process of the user %.32s", port,
                  user->pw_name);
@@ -269,20 +271,20 @@ static void describe_owner(const struct port_owner *owner, uint16_t port, char *
  * Writes "port 5000 is taken by docker-registry (pid 123, docker-registry.service)", omitting the
  * parts that are unknown.
  */
-static void find_port_owner(const struct registry_listen *listen, char *ret_description,
-                            size_t size_bytes)
+static void format_port_owner(const struct registry_listen_address *listen, char *ret_description,
+                              size_t size_bytes)
 {
-    struct port_owner owner = {.found = false};
+    struct port_owner owner = {.is_found = false};
 
-    find_socket(&owner, listen, AF_INET);
-    if (!owner.found)
-        find_socket(&owner, listen, AF_INET6);
-    if (owner.found) {
-        find_unit(&owner);
+    find_listening_socket(&owner, listen, AF_INET);
+    if (!owner.is_found)
+        find_listening_socket(&owner, listen, AF_INET6);
+    if (owner.is_found) {
+        find_systemd_unit(&owner);
         find_pid_by_socket(&owner);
         if (owner.pid == 0)
             find_pid_by_cgroup(&owner);
-        find_name(&owner);
+        read_process_name(&owner);
     }
     describe_owner(&owner, listen->port, ret_description, size_bytes);
 }
@@ -293,13 +295,13 @@ static void find_port_owner(const struct registry_listen *listen, char *ret_desc
  * Minimum interval between searches for the process that occupies a port. A search scans all of
  * /proc, and its result rarely changes.
  */
-#define SEARCH_INTERVAL_NS (10 * NS_PER_S)
-#define SEARCH_TIMEOUT_NS  (2 * NS_PER_S)
+#define OWNER_SEARCH_INTERVAL_NS (10 * NS_PER_S)
+#define OWNER_SEARCH_TIMEOUT_NS  (2 * NS_PER_S)
 
-#define LISTEN_COUNT ARRAY_SIZE(((struct registry_port *)0)->listen_addresses)
+#define LISTEN_ADDRESS_COUNT ARRAY_SIZE(((struct registry_port_checker *)0)->listen_addresses)
 
 union socket_address {
-    struct sockaddr any;
+    struct sockaddr generic;
     struct sockaddr_in ipv4;
     struct sockaddr_in6 ipv6;
 };
@@ -330,22 +332,22 @@ static int try_bind(const char *host, uint16_t port)
 {
     union socket_address address;
     const socklen_t length = to_socket_address(host, port, &address);
-    const int on = 1;
+    const int enable = 1;
 
     if (length == 0)
         return -EINVAL;
     CLEANUP(cleanup_close)
-    int fd = socket(address.any.sa_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    int fd = socket(address.generic.sa_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
     /*
      * Use SO_REUSEADDR like the registry, so that connections in TIME_WAIT do not block the bind.
      */
-    if (fd < 0 || setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof(on)) < 0 ||
-        bind(fd, &address.any, length) < 0)
+    if (fd < 0 || setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &enable, sizeof(enable)) < 0 ||
+        bind(fd, &address.generic, length) < 0)
         return -errno;
     return 0;
 }
 
-bool registry_port_is_bound(const struct registry_listen *listen)
+bool registry_port_is_address_in_use(const struct registry_listen_address *listen)
 {
     /* The wildcard covers both address families if IPv6 is available. */
     const bool is_wildcard = listen->host[0] == '\0';
@@ -360,11 +362,11 @@ bool registry_port_is_bound(const struct registry_listen *listen)
  * Checks both the client and the debug port, because a draining registry closes its client port at
  * once but its debug port last.
  */
-bool registry_port_is_taken(struct registry_port *port)
+bool registry_port_is_any_in_use(struct registry_port_checker *port)
 {
-    for (size_t i = 0; i < LISTEN_COUNT; i++) {
+    for (size_t i = 0; i < LISTEN_ADDRESS_COUNT; i++) {
         if (port->listen_addresses[i].port == 0 ||
-            !registry_port_is_bound(&port->listen_addresses[i]))
+            !registry_port_is_address_in_use(&port->listen_addresses[i]))
             continue;
         port->busy_address = port->listen_addresses[i];
         return true;
@@ -373,66 +375,69 @@ bool registry_port_is_taken(struct registry_port *port)
 }
 
 /* Runs in the helper process. */
-static void search_in_child(const void *argument, int socket)
+static void search_owner_in_child(const void *argument, int socket)
 {
     char description[REGISTRY_PORT_DESCRIPTION_BYTES];
 
-    find_port_owner(argument, description, sizeof(description));
-    registry_helper_send(socket, description, strlen(description) + 1, -1);
+    format_port_owner(argument, description, sizeof(description));
+    registry_helper_send_reply(socket, description, strlen(description) + 1, -1);
 }
 
 static void handle_search_reply(void *owner, struct registry_helper_reply *reply,
                                 struct monotime now)
 {
-    struct registry_port *port = owner;
+    struct registry_port_checker *port = owner;
 
-    if (reply->failure == NULL && reply->length_bytes > 1)
-        snprintf(port->description, sizeof(port->description), "%.*s", (int)reply->length_bytes,
-                 (const char *)reply->bytes);
+    if (reply->error_message == NULL && reply->length_bytes > 1)
+        snprintf(port->owner_description, sizeof(port->owner_description), "%.*s",
+                 (int)reply->length_bytes, (const char *)reply->bytes);
     else
         port->next_search_time = now; /* Search again at the next start attempt. */
-    port->owner_found(port->owner, now);
+    port->on_owner_found(port->owner, now);
 }
 
-void registry_port_init(struct registry_port *port, const struct registry_context *context,
-                        const char *name, void *owner)
+void registry_port_init(struct registry_port_checker *port,
+                        const struct registry_launcher_context *context, const char *name,
+                        void *owner)
 {
-    *port = (struct registry_port){.context = context, .name = name, .owner = owner};
+    *port = (struct registry_port_checker){.context = context, .name = name, .owner = owner};
     registry_helper_init(&port->helper, context->loop, "registry-port", port);
-    port->helper.done = handle_search_reply;
+    port->helper.on_done = handle_search_reply;
 }
 
-void registry_port_set(struct registry_port *port, const struct registry_params *params)
+void registry_port_set_addresses(struct registry_port_checker *port,
+                                 const struct registry_params *params)
 {
-    const char *const addresses[LISTEN_COUNT] = {params->listen, params->debug};
+    const char *const addresses[LISTEN_ADDRESS_COUNT] = {params->listen_address,
+                                                         params->debug_address};
 
-    for (size_t i = 0; i < LISTEN_COUNT; i++)
-        if (registry_goal_check_is_container(params->argv) ||
+    for (size_t i = 0; i < LISTEN_ADDRESS_COUNT; i++)
+        if (registry_goal_check_is_container_engine(params->argv) ||
             !registry_listen_parse(addresses[i], &port->listen_addresses[i]))
             port->listen_addresses[i].port = 0;
 }
 
-const char *registry_port_describe_owner(struct registry_port *port, struct monotime now)
+const char *registry_port_describe_owner(struct registry_port_checker *port, struct monotime now)
 {
     struct registry_allowlist_entry allowlist_entry;
-    const struct registry_helper_job job = {allowlist_entry.user, search_in_child,
+    const struct registry_helper_job job = {allowlist_entry.user, search_owner_in_child,
                                             &port->busy_address, NULL};
     struct err err;
 
-    if (port->description[0] == '\0')
-        snprintf(port->description, sizeof(port->description), "port %u is taken",
+    if (port->owner_description[0] == '\0')
+        snprintf(port->owner_description, sizeof(port->owner_description), "port %u is taken",
                  port->busy_address.port);
     if (!monotime_reached(port->next_search_time, now) || registry_helper_is_busy(&port->helper))
-        return port->description;
-    port->next_search_time = monotime_add(now, SEARCH_INTERVAL_NS);
+        return port->owner_description;
+    port->next_search_time = monotime_add(now, OWNER_SEARCH_INTERVAL_NS);
     if (registry_allowlist_lookup(port->context->allowlist_path, port->name, NULL, &allowlist_entry,
                                   &err) == 0)
-        (void)registry_helper_start(&port->helper, &job, SEARCH_TIMEOUT_NS, now, &err);
-    return port->description;
+        (void)registry_helper_start(&port->helper, &job, OWNER_SEARCH_TIMEOUT_NS, now, &err);
+    return port->owner_description;
 }
 
-void registry_port_clear_owner(struct registry_port *port, struct monotime now)
+void registry_port_clear_owner(struct registry_port_checker *port, struct monotime now)
 {
-    port->description[0] = '\0';
+    port->owner_description[0] = '\0';
     port->next_search_time = now;
 }

@@ -15,55 +15,57 @@
 
 #define REGISTRY_PORT_DESCRIPTION_BYTES 192
 
-struct registry_port {
-    const struct registry_context *context;
+struct registry_port_checker {
+    const struct registry_launcher_context *context;
     const char *name; /* Name of the registry. */
     void *owner;
     /* Called when `description` has been updated. */
-    void (*owner_found)(void *owner, struct monotime now);
+    void (*on_owner_found)(void *owner, struct monotime now);
     /*
      * Listen addresses for clients and for the debug server. An entry with port 0 is not checked.
      */
-    struct registry_listen listen_addresses[2];
+    struct registry_listen_address listen_addresses[2];
     /*
      * First listen address that was found in use; the helper searches for the process that occupies
      * it.
      */
-    struct registry_listen busy_address;
+    struct registry_listen_address busy_address;
     /* Message that names the process occupying the port; "" if the port is free. */
-    char description[REGISTRY_PORT_DESCRIPTION_BYTES];
+    char owner_description[REGISTRY_PORT_DESCRIPTION_BYTES];
     struct monotime next_search_time;
     struct registry_helper helper;
 };
 
-void registry_port_init(struct registry_port *port, const struct registry_context *context,
-                        const char *name, void *owner);
+void registry_port_init(struct registry_port_checker *port,
+                        const struct registry_launcher_context *context, const char *name,
+                        void *owner);
 
 /*
  * Sets the ports to check from `params`. No port is checked if the program is a container engine.
  */
-void registry_port_set(struct registry_port *port, const struct registry_params *params);
+void registry_port_set_addresses(struct registry_port_checker *port,
+                                 const struct registry_params *params);
 
 /* Returns true if any of the ports is in use. */
-bool registry_port_is_taken(struct registry_port *port);
+bool registry_port_is_any_in_use(struct registry_port_checker *port);
 
 /*
  * Returns true if the listen address is in use. A host name or non-local address cannot be checked
  * and counts as free.
  */
-bool registry_port_is_bound(const struct registry_listen *listen);
+bool registry_port_is_address_in_use(const struct registry_listen_address *listen);
 
 /*
  * Returns what is known about the process that occupies the port, such as "port 5000 is taken by
  * docker-registry (pid 123, docker-registry.service)". Also starts a background search for details,
  * which calls owner_found().
  */
-const char *registry_port_describe_owner(struct registry_port *port, struct monotime now);
+const char *registry_port_describe_owner(struct registry_port_checker *port, struct monotime now);
 
 /*
  * Clears the description of the process that occupied the port, because the port is now free or
  * used by the registry.
  */
-void registry_port_clear_owner(struct registry_port *port, struct monotime now);
+void registry_port_clear_owner(struct registry_port_checker *port, struct monotime now);
 
 #endif

@@ -17,9 +17,9 @@ static int result_to_error(enum registry_allowlist_result result, size_t line, c
     case REGISTRY_ALLOWLIST_NO_SUCH_NAME:
         return err_set(err, EACCES, "the local policy %s does not name the registry %s", path,
                        name);
-    case REGISTRY_ALLOWLIST_TOO_LONG:
+    case REGISTRY_ALLOWLIST_FILE_TOO_LARGE:
         return err_set(err, EACCES, "the local policy %s is larger than %d bytes", path,
-                       REGISTRY_ALLOWLIST_FILE_BYTES);
+                       REGISTRY_ALLOWLIST_FILE_BYTES_MAX);
     case REGISTRY_ALLOWLIST_BAD_LINE:
         return err_set(err, EACCES, "%s:%zu: must be NAME USER BINARY", path, line);
     case REGISTRY_ALLOWLIST_BAD_PATH:
@@ -34,7 +34,7 @@ static int result_to_error(enum registry_allowlist_result result, size_t line, c
  * Returns the length or a negative errno. Reads one byte more than the size limit so that an
  * oversized file is detected.
  */
-static ssize_t load_file(const char *path, char text[REGISTRY_ALLOWLIST_FILE_BYTES + 1],
+static ssize_t load_file(const char *path, char text[REGISTRY_ALLOWLIST_FILE_BYTES_MAX + 1],
                          struct err *err)
 {
     struct stat stat;
@@ -45,14 +45,14 @@ static ssize_t load_file(const char *path, char text[REGISTRY_ALLOWLIST_FILE_BYT
         return err_set_from_errno(err, "cannot read the local policy %s", path);
     if (!S_ISREG(stat.st_mode) || stat.st_uid != 0 || (stat.st_mode & (S_IWGRP | S_IWOTH)) != 0)
         return err_set(err, EACCES, "the local policy %s is not root's alone to write", path);
-    const ssize_t length = read(fd, text, REGISTRY_ALLOWLIST_FILE_BYTES + 1);
+    const ssize_t length = read(fd, text, REGISTRY_ALLOWLIST_FILE_BYTES_MAX + 1);
     return length < 0 ? err_set_from_errno(err, "cannot read the local policy %s", path) : length;
 }
 
 int registry_allowlist_lookup(const char *path, const char *name, const char *program,
                               struct registry_allowlist_entry *ret_entry, struct err *err)
 {
-    char text[REGISTRY_ALLOWLIST_FILE_BYTES + 1];
+    char text[REGISTRY_ALLOWLIST_FILE_BYTES_MAX + 1];
     const struct registry_allowlist_query query = {name, program};
     const ssize_t length = load_file(path, text, err);
     size_t line = 0;
@@ -60,7 +60,7 @@ int registry_allowlist_lookup(const char *path, const char *name, const char *pr
     if (length < 0)
         return (int)length;
     const enum registry_allowlist_result result =
-        registry_allowlist_parse_find(text, (size_t)length, &query, ret_entry, &line);
+        registry_allowlist_parse_find_entry(text, (size_t)length, &query, ret_entry, &line);
     if (result == REGISTRY_ALLOWLIST_NO_SUCH_NAME && program != NULL)
         return err_set(err, EACCES, "the local policy %s does not allow %s %s", path, name,
                        program);

@@ -88,10 +88,10 @@ static bool matches_query(const struct line *line, const struct registry_allowli
 }
 
 /* Parses one line and increments `match_count` if it matches `query`. */
-static enum registry_allowlist_result read_line(const struct token *text,
-                                                const struct registry_allowlist_query *query,
-                                                struct registry_allowlist_entry *entry,
-                                                size_t *match_count)
+static enum registry_allowlist_result parse_line(const struct token *text,
+                                                 const struct registry_allowlist_query *query,
+                                                 struct registry_allowlist_entry *entry,
+                                                 size_t *match_count)
 {
     struct line line;
 
@@ -120,20 +120,21 @@ static struct token next_line(const char *text, size_t length_bytes)
 }
 
 enum registry_allowlist_result
-registry_allowlist_parse_find(const char *text, size_t length_bytes,
-                              const struct registry_allowlist_query *query,
-                              struct registry_allowlist_entry *ret_entry, size_t *ret_line)
+registry_allowlist_parse_find_entry(const char *text, size_t length_bytes,
+                                    const struct registry_allowlist_query *query,
+                                    struct registry_allowlist_entry *ret_entry, size_t *ret_line)
 {
     struct registry_allowlist_entry entry;
     size_t match_count = 0, line_number = 0, offset = 0;
 
     *ret_line = 0;
-    if (length_bytes > REGISTRY_ALLOWLIST_FILE_BYTES)
-        return REGISTRY_ALLOWLIST_TOO_LONG;
+    if (length_bytes > REGISTRY_ALLOWLIST_FILE_BYTES_MAX)
+        return REGISTRY_ALLOWLIST_FILE_TOO_LARGE;
 
     while (offset < length_bytes) {
         const struct token line = next_line(text + offset, length_bytes - offset);
-        const enum registry_allowlist_result result = read_line(&line, query, &entry, &match_count);
+        const enum registry_allowlist_result result =
+            parse_line(&line, query, &entry, &match_count);
 
         line_number++;
         if (result != REGISTRY_ALLOWLIST_FOUND) {

@@ -15,8 +15,8 @@
 
 #include "registry-launcher/params.h"
 
-#define REGISTRY_ALLOWLIST_FILE_BYTES (64 * 1024)
-#define REGISTRY_ALLOWLIST_USER_BYTES 33 /* The limit of useradd(8), plus a NUL. */
+#define REGISTRY_ALLOWLIST_FILE_BYTES_MAX (64 * 1024)
+#define REGISTRY_ALLOWLIST_USER_BYTES     33 /* The limit of useradd(8), plus a NUL. */
 
 struct registry_allowlist_entry {
     char user[REGISTRY_ALLOWLIST_USER_BYTES];
@@ -26,7 +26,7 @@ struct registry_allowlist_entry {
 enum registry_allowlist_result {
     REGISTRY_ALLOWLIST_FOUND,
     REGISTRY_ALLOWLIST_NO_SUCH_NAME,
-    REGISTRY_ALLOWLIST_TOO_LONG, /* The file exceeds the size limit. */
+    REGISTRY_ALLOWLIST_FILE_TOO_LARGE, /* The file exceeds the size limit. */
     /* A line does not have three fields, has an overlong field, or contains control characters. */
     REGISTRY_ALLOWLIST_BAD_LINE,
     REGISTRY_ALLOWLIST_BAD_PATH,  /* BINARY is not an absolute path. */
@@ -43,11 +43,11 @@ struct registry_allowlist_query {
  * `ret_line` is the 1-based line number; otherwise it is 0.
  */
 enum registry_allowlist_result
-registry_allowlist_parse_find(const char *text, size_t length_bytes,
-                              const struct registry_allowlist_query *query,
-                              struct registry_allowlist_entry *ret_entry, size_t *ret_line);
+registry_allowlist_parse_find_entry(const char *text, size_t length_bytes,
+                                    const struct registry_allowlist_query *query,
+                                    struct registry_allowlist_entry *ret_entry, size_t *ret_line);
 
-#define REGISTRY_ALLOWLIST_HOOK "@hook"
-#define REGISTRY_ALLOWLIST_EXEC "@exec"
+#define REGISTRY_ALLOWLIST_HOOK_KEYWORD "@hook"
+#define REGISTRY_ALLOWLIST_EXEC_KEYWORD "@exec"
 
 #endif

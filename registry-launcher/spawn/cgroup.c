@@ -22,23 +22,23 @@ static void close_file(FILE **file)
  * Finds the cgroup2 mount point. In mountinfo it is field 5, and the file system type follows " -
  * "; see proc(5).
  */
-static bool find_mount(char mount[REGISTRY_CGROUP_BYTES])
+static bool find_cgroup2_mount(char mount[REGISTRY_CGROUP_PATH_BYTES])
 {
     char line[LINE_BYTES], type[32];
 
     CLEANUP(close_file)
     FILE *file = fopen("/proc/self/mountinfo", "re");
     while (file != NULL && fgets(line, sizeof(line), file) != NULL) {
-        const char *dash = strstr(line, " - ");
+        const char *separator = strstr(line, " - ");
 
-        if (dash != NULL && sscanf(dash, " - %31s", type) == 1 && strcmp(type, "cgroup2") == 0 &&
-            sscanf(line, "%*s %*s %*s %*s %511s", mount) == 1)
+        if (separator != NULL && sscanf(separator, " - %31s", type) == 1 &&
+            strcmp(type, "cgroup2") == 0 && sscanf(line, "%*s %*s %*s %*s %511s", mount) == 1)
             return true;
     }
     return false;
 }
 
-static bool find_own_cgroup(char own_cgroup[REGISTRY_CGROUP_BYTES])
+static bool find_own_cgroup(char own_cgroup[REGISTRY_CGROUP_PATH_BYTES])
 {
     char line[LINE_BYTES];
 
@@ -56,13 +56,13 @@ static bool join_path(char *destination, size_t size_bytes, const char *dir, con
     return (size_t)snprintf(destination, size_bytes, "%s%s", dir, file) < size_bytes;
 }
 
-void registry_cgroup_find(struct registry_cgroups *cgroups)
+void registry_cgroup_find_parent_dir(struct registry_cgroups *cgroups)
 {
-    char mount[REGISTRY_CGROUP_BYTES], own_cgroup[REGISTRY_CGROUP_BYTES];
-    char procs_path[REGISTRY_CGROUP_BYTES + 16];
+    char mount[REGISTRY_CGROUP_PATH_BYTES], own_cgroup[REGISTRY_CGROUP_PATH_BYTES];
+    char procs_path[REGISTRY_CGROUP_PATH_BYTES + 16];
 
     cgroups->dir[0] = '\0';
-    if (!find_mount(mount) || !find_own_cgroup(own_cgroup) || strcmp(own_cgroup, "/") == 0)
+    if (!find_cgroup2_mount(mount) || !find_own_cgroup(own_cgroup) || strcmp(own_cgroup, "/") == 0)
         return; /* The root cgroup is not delegated to the launcher. */
     if (!join_path(cgroups->dir, sizeof(cgroups->dir), mount, own_cgroup))
         cgroups->dir[0] = '\0';
@@ -76,20 +76,20 @@ void registry_cgroup_find(struct registry_cgroups *cgroups)
 }
 
 void registry_cgroup_create(const struct registry_cgroups *cgroups, const char *name,
-                            const char *suffix, char ret_path[REGISTRY_CGROUP_BYTES])
+                            const char *suffix, char ret_path[REGISTRY_CGROUP_PATH_BYTES])
 {
     ret_path[0] = '\0';
     if (cgroups->dir[0] == '\0')
         return;
-    if ((size_t)snprintf(ret_path, REGISTRY_CGROUP_BYTES, "%s/regha-registry-%s%s", cgroups->dir,
-                         name, suffix) >= REGISTRY_CGROUP_BYTES ||
+    if ((size_t)snprintf(ret_path, REGISTRY_CGROUP_PATH_BYTES, "%s/regha-registry-%s%s",
+                         cgroups->dir, name, suffix) >= REGISTRY_CGROUP_PATH_BYTES ||
         (mkdir(ret_path, 0755) < 0 && errno != EEXIST))
         ret_path[0] = '\0';
 }
 
 static int write_file(const char *path, const char *file, const char *text)
 {
-    char name[REGISTRY_CGROUP_BYTES + 32];
+    char name[REGISTRY_CGROUP_PATH_BYTES + 32];
 
     if (!join_path(name, sizeof(name), path, file))
         return -ENAMETOOLONG;
@@ -116,7 +116,7 @@ void registry_cgroup_remove(const char *path)
         (void)rmdir(path);
 }
 
-uint64_t registry_cgroup_oom_kills(void)
+uint64_t registry_cgroup_read_host_oom_kills(void)
 {
     char line[LINE_BYTES];
     unsigned long long count = 0;

@@ -15,21 +15,21 @@
 
 #include "registry-launcher/params.h"
 
-#define REGISTRY_CGROUP_BYTES 512
+#define REGISTRY_CGROUP_PATH_BYTES 512
 
 /*
  * Parent directory for the registries' cgroups, or "" if none can be created. Determined once at
  * startup.
  */
 struct registry_cgroups {
-    char dir[REGISTRY_CGROUP_BYTES];
+    char dir[REGISTRY_CGROUP_PATH_BYTES];
 };
 
-void registry_cgroup_find(struct registry_cgroups *cgroups);
+void registry_cgroup_find_parent_dir(struct registry_cgroups *cgroups);
 
 /* Creates the cgroup of registry `name` if necessary. `ret_path` is "" if that is not possible. */
 void registry_cgroup_create(const struct registry_cgroups *cgroups, const char *name,
-                            const char *suffix, char ret_path[REGISTRY_CGROUP_BYTES]);
+                            const char *suffix, char ret_path[REGISTRY_CGROUP_PATH_BYTES]);
 
 /*
  * Moves the calling process into the cgroup; does nothing if `path` is "". Returns 0 or a negative
@@ -47,6 +47,6 @@ bool registry_cgroup_kill(const char *path);
 void registry_cgroup_remove(const char *path);
 
 /* Returns the number of OOM kills on this host since boot. */
-uint64_t registry_cgroup_oom_kills(void);
+uint64_t registry_cgroup_read_host_oom_kills(void);
 
 #endif

@@ -19,8 +19,8 @@
 #include "base/loop.h"
 #include "base/os/system.h"
 
-#define PASSWD_BUFFER_BYTES 16384
-#define IOPRIO_PROCESS      1
+#define PASSWD_BUFFER_BYTES   16384
+#define IOPRIO_TARGET_PROCESS 1
 
 /*
  * Children must not inherit the launcher's low OOM score. A process can raise its own score without
@@ -46,7 +46,7 @@ static void reset_scheduling(void)
 
     (void)sched_setscheduler(0, SCHED_OTHER, &default_param);
     (void)setpriority(PRIO_PROCESS, 0, 0);
-    (void)syscall(SYS_ioprio_set, IOPRIO_PROCESS, 0, 0);
+    (void)syscall(SYS_ioprio_set, IOPRIO_TARGET_PROCESS, 0, 0);
     (void)prctl(PR_SET_TIMERSLACK, 0, 0, 0, 0);
 }
 
@@ -100,16 +100,17 @@ static int find_user(const char *user, uid_t *ret_uid, gid_t *ret_gid, struct er
  * no_new_privs alone already disables file capabilities. The unit therefore need not grant
  * CAP_SETPCAP.
  */
-static int empty_bounding_set(struct err *err)
+static int clear_bounding_set(struct err *err)
 {
     if (prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) < 0)
         return err_set_from_errno(err, "cannot set no_new_privs");
     for (unsigned long capability = 0; capability <= 63; capability++) {
-        const int in_set = prctl(PR_CAPBSET_READ, capability, 0, 0, 0);
+        const int is_in_bounding_set = prctl(PR_CAPBSET_READ, capability, 0, 0, 0);
 
-        if (in_set < 0)
+        if (is_in_bounding_set < 0)
             break; /* Past the last capability of this kernel. */
-        if (in_set == 1 && prctl(PR_CAPBSET_DROP, capability, 0, 0, 0) < 0 && errno != EPERM)
+        if (is_in_bounding_set == 1 && prctl(PR_CAPBSET_DROP, capability, 0, 0, 0) < 0 &&
+            errno != EPERM)
             return err_set_from_errno(err, "cannot empty the capability bounding set");
     }
     return 0;
@@ -135,7 +136,7 @@ int registry_child_switch_user(const char *user, struct err *err)
     int r = find_user(user, &uid, &gid, err);
 
     if (r == 0)
-        r = empty_bounding_set(err);
+        r = clear_bounding_set(err);
     if (r < 0)
         return r;
     if (initgroups(user, gid) < 0 || setresgid(gid, gid, gid) < 0)
@@ -151,34 +152,34 @@ int registry_child_switch_user(const char *user, struct err *err)
     return 0;
 }
 
-int registry_child_group(const char *user, gid_t *ret_gid, struct err *err)
+int registry_child_lookup_group(const char *user, gid_t *ret_gid, struct err *err)
 {
     uid_t uid;
 
     return find_user(user, &uid, ret_gid, err);
 }
 
-void registry_child_close_from(unsigned first)
+void registry_child_close_fds_from(unsigned first_fd)
 {
-    (void)close_range(first, ~0U, 0);
+    (void)close_range(first_fd, ~0U, 0);
 }
 
 /*
  * Casts away const for execve(2), which declares its lists without const but does not modify them.
  */
-static char *const *as_writable(const char *const *texts)
+static char *const *cast_away_const(const char *const *texts)
 {
     const union {
-        const char *const *in;
-        char *const *out;
-    } list = {.in = texts};
+        const char *const *const_strings;
+        char *const *mutable_strings;
+    } list = {.const_strings = texts};
 
-    return list.out;
+    return list.mutable_strings;
 }
 
 int registry_child_execute(const char *const *argv, const char *const *environment)
 {
     (void)close_range(STDERR_FILENO + 1, ~0U, CLOSE_RANGE_CLOEXEC);
-    execve(argv[0], as_writable(argv), as_writable(environment));
+    execve(argv[0], cast_away_const(argv), cast_away_const(environment));
     return -errno;
 }

@@ -28,10 +28,10 @@ int registry_child_reset(struct err *err);
 int registry_child_switch_user(const char *user, struct err *err);
 
 /* Looks up the primary group of `user`, who must not be root. */
-int registry_child_group(const char *user, gid_t *ret_gid, struct err *err);
+int registry_child_lookup_group(const char *user, gid_t *ret_gid, struct err *err);
 
 /* Closes all file descriptors from `first` upward. */
-void registry_child_close_from(unsigned first);
+void registry_child_close_fds_from(unsigned first_fd);
 
 /*
  * Executes argv[0] with only stdin, stdout and stderr open. Both lists are NULL-terminated. Returns

@@ -15,34 +15,34 @@
 #define MESSAGE_KIND_FAILURE 'F' /* An error message follows. */
 
 /* Descriptor number of the child's socket; all higher descriptors are closed. */
-#define CHILD_SOCKET 3
+#define CHILD_SOCKET_FD 3
 
 struct message {
     char kind;
     char bytes[REGISTRY_HELPER_REPLY_BYTES];
 };
 
-union control {
+union cmsg_buffer {
     char bytes[CMSG_SPACE(sizeof(int))];
     struct cmsghdr align;
 };
 
-struct start {
+struct child_args {
     const struct registry_helper_job *job;
     int socket;
 };
 
 static void send_message(int socket, char kind, const void *bytes, size_t length_bytes, int fd)
 {
-    union control control = {.bytes = {0}};
+    union cmsg_buffer cmsg_buffer = {.bytes = {0}};
     struct iovec parts[] = {{&kind, 1}, {.iov_len = length_bytes}};
     struct msghdr message = {.msg_iov = parts, .msg_iovlen = 2};
 
     /* Casts away const; sendmsg() does not modify the buffer. */
     memcpy(&parts[1].iov_base, &bytes, sizeof(bytes));
     if (fd >= 0) {
-        message.msg_control = control.bytes;
-        message.msg_controllen = sizeof(control.bytes);
+        message.msg_control = cmsg_buffer.bytes;
+        message.msg_controllen = sizeof(cmsg_buffer.bytes);
         struct cmsghdr *header = CMSG_FIRSTHDR(&message);
         header->cmsg_level = SOL_SOCKET;
         header->cmsg_type = SCM_RIGHTS;
@@ -53,7 +53,7 @@ static void send_message(int socket, char kind, const void *bytes, size_t length
     (void)sendmsg(socket, &message, MSG_NOSIGNAL);
 }
 
-void registry_helper_send(int socket, const void *bytes, size_t length_bytes, int fd)
+void registry_helper_send_reply(int socket, const void *bytes, size_t length_bytes, int fd)
 {
     send_message(socket, MESSAGE_KIND_REPLY, bytes, length_bytes, fd);
 }
@@ -61,32 +61,32 @@ void registry_helper_send(int socket, const void *bytes, size_t length_bytes, in
 /* Runs in the child. */
 static int child_main(void *argument)
 {
-    const struct start *start = argument;
+    const struct child_args *child_args = argument;
     struct err err;
 
-    if (dup2(start->socket, CHILD_SOCKET) < 0)
+    if (dup2(child_args->socket, CHILD_SOCKET_FD) < 0)
         return 1;
-    registry_child_close_from(CHILD_SOCKET + 1);
+    registry_child_close_fds_from(CHILD_SOCKET_FD + 1);
     const int r = registry_child_reset(&err);
-    if (r == 0 && start->job->prepare != NULL)
-        start->job->prepare(start->job->argument);
-    if (r < 0 || registry_child_switch_user(start->job->user, &err) < 0) {
-        send_message(CHILD_SOCKET, MESSAGE_KIND_FAILURE, err.text, strlen(err.text), -1);
+    if (r == 0 && child_args->job->prepare != NULL)
+        child_args->job->prepare(child_args->job->argument);
+    if (r < 0 || registry_child_switch_user(child_args->job->user, &err) < 0) {
+        send_message(CHILD_SOCKET_FD, MESSAGE_KIND_FAILURE, err.text, strlen(err.text), -1);
         return 1;
     }
-    start->job->work(start->job->argument, CHILD_SOCKET);
+    child_args->job->run(child_args->job->argument, CHILD_SOCKET_FD);
     return 0;
 }
 
-static void deliver_reply(struct registry_helper *helper, struct registry_helper_reply *result,
-                          struct monotime now)
+static void reply(struct registry_helper *helper, struct registry_helper_reply *result,
+                  struct monotime now)
 {
     loop_io_stop(helper->loop, &helper->reply_io);
-    loop_timer_cancel(helper->loop, &helper->deadline);
+    loop_timer_cancel(helper->loop, &helper->timeout_timer);
     close(helper->reply_io.fd);
     helper->reply_io.fd = -1;
-    helper->replied = true;
-    helper->done(helper->owner, result, now);
+    helper->has_replied = true;
+    helper->on_done(helper->owner, result, now);
     if (result->fd >= 0)
         close(result->fd);
 }
@@ -94,9 +94,9 @@ static void deliver_reply(struct registry_helper *helper, struct registry_helper
 static void deliver_failure(struct registry_helper *helper, const char *failure,
                             struct monotime now)
 {
-    struct registry_helper_reply result = {.failure = failure, .fd = -1};
+    struct registry_helper_reply result = {.error_message = failure, .fd = -1};
 
-    deliver_reply(helper, &result, now);
+    reply(helper, &result, now);
 }
 
 static int extract_received_fd(struct msghdr *message)
@@ -115,11 +115,11 @@ static void handle_reply(struct loop_io *io, unsigned events, struct monotime no
 {
     struct registry_helper *helper = io->owner;
     struct message message;
-    union control control;
-    struct iovec part = {&message, sizeof(message) - 1}; /* Leaves space for a terminating NUL. */
-    struct msghdr header = {.msg_iov = &part,
+    union cmsg_buffer cmsg_buffer;
+    struct iovec iov = {&message, sizeof(message) - 1}; /* Leaves space for a terminating NUL. */
+    struct msghdr header = {.msg_iov = &iov,
                             .msg_iovlen = 1,
-                            .msg_control = control.bytes,
+                            .msg_control = cmsg_buffer.bytes,
                             /* Accept at most one descriptor. */
                             .msg_controllen = CMSG_LEN(sizeof(int))};
 
@@ -133,12 +133,12 @@ static void handle_reply(struct loop_io *io, unsigned events, struct monotime no
     }
     message.bytes[length - 1] = '\0';
     struct registry_helper_reply result = {
-        .failure = message.kind == MESSAGE_KIND_REPLY ? NULL : message.bytes,
+        .error_message = message.kind == MESSAGE_KIND_REPLY ? NULL : message.bytes,
         .bytes = message.bytes,
         .length_bytes = (size_t)length - 1,
         .fd = extract_received_fd(&header),
     };
-    deliver_reply(helper, &result, now);
+    reply(helper, &result, now);
 }
 
 static void handle_exit(struct loop_io *io, unsigned events, struct monotime now)
@@ -148,7 +148,7 @@ static void handle_exit(struct loop_io *io, unsigned events, struct monotime now
 
     (void)events;
     /* The child may have replied just before it exited, so read the reply first. */
-    if (!helper->replied)
+    if (!helper->has_replied)
         handle_reply(&helper->reply_io, LOOP_READ, now);
     /* Reaping closes the pidfd, so remove it from the loop first. */
     loop_io_stop(helper->loop, io);
@@ -158,8 +158,8 @@ static void handle_exit(struct loop_io *io, unsigned events, struct monotime now
     }
     registry_process_detach(&helper->process);
     io->fd = -1;
-    if (helper->idle != NULL)
-        helper->idle(helper->owner, now);
+    if (helper->on_idle != NULL)
+        helper->on_idle(helper->owner, now);
 }
 
 static void handle_deadline(struct loop_timer *timer, struct monotime now)
@@ -178,12 +178,12 @@ void registry_helper_init(struct registry_helper *helper, struct loop *loop, con
         .loop = loop,
         .name = name,
         .owner = owner,
-        .replied = true,
+        .has_replied = true,
         .process = REGISTRY_PROCESS_NONE,
         .reply_io = {.name = name, .fd = -1, .handler = handle_reply, .owner = helper},
         .exit_io = {.name = name, .fd = -1, .handler = handle_exit, .owner = helper},
     };
-    loop_timer_init(&helper->deadline, name, handle_deadline, helper);
+    loop_timer_init(&helper->timeout_timer, name, handle_deadline, helper);
 }
 
 bool registry_helper_is_busy(const struct registry_helper *helper)
@@ -202,19 +202,19 @@ int registry_helper_start(struct registry_helper *helper, const struct registry_
     int parent_socket = sockets[0];
     CLEANUP(cleanup_close)
     int child_socket = sockets[1];
-    struct start start = {job, child_socket};
+    struct child_args child_args = {job, child_socket};
 
-    int r = registry_process_start(child_main, &start, &helper->process, err);
+    int r = registry_process_start(child_main, &child_args, &helper->process, err);
     if (r < 0)
         return r;
-    helper->replied = false;
+    helper->has_replied = false;
     helper->reply_io.fd = cleanup_take_fd(&parent_socket);
     helper->exit_io.fd = helper->process.pidfd;
     r = loop_io_start(helper->loop, &helper->reply_io, LOOP_READ);
     if (r == 0)
         r = loop_io_start(helper->loop, &helper->exit_io, LOOP_READ);
     if (r == 0)
-        r = loop_timer_set(helper->loop, &helper->deadline, monotime_add(now, timeout_ns));
+        r = loop_timer_set(helper->loop, &helper->timeout_timer, monotime_add(now, timeout_ns));
     if (r < 0) {
         registry_helper_stop(helper);
         loop_io_stop(helper->loop, &helper->exit_io);
@@ -229,12 +229,12 @@ void registry_helper_stop(struct registry_helper *helper)
     if (helper->process.pid == 0)
         return;
     (void)registry_process_signal(&helper->process, SIGKILL);
-    loop_timer_cancel(helper->loop, &helper->deadline);
+    loop_timer_cancel(helper->loop, &helper->timeout_timer);
     loop_io_stop(helper->loop, &helper->reply_io);
     if (helper->reply_io.fd >= 0)
         close(helper->reply_io.fd);
     helper->reply_io.fd = -1;
-    helper->replied = true;
+    helper->has_replied = true;
     /* The pidfd stays in the loop because the child must still be reaped. */
 }
 

@@ -21,7 +21,7 @@
  * The reply of a helper process. The helper runs as another user, so validate `bytes` before use.
  */
 struct registry_helper_reply {
-    const char *failure; /* NULL if the child replied, otherwise the reason why not. */
+    const char *error_message; /* NULL if the child replied, otherwise the reason why not. */
     const void *bytes;
     size_t length_bytes;
     /*
@@ -35,20 +35,20 @@ struct registry_helper {
     struct loop *loop;
     const char *name;
     void *owner;
-    void (*done)(void *owner, struct registry_helper_reply *deliver_reply, struct monotime now);
+    void (*on_done)(void *owner, struct registry_helper_reply *reply, struct monotime now);
     /* Optional: called when the child is gone and another can start. */
-    void (*idle)(void *owner, struct monotime now);
-    bool replied; /* done() has been called for the current child. */
+    void (*on_idle)(void *owner, struct monotime now);
+    bool has_replied; /* done() has been called for the current child. */
     struct registry_process process;
     struct loop_io reply_io;
     struct loop_io exit_io;
-    struct loop_timer deadline;
+    struct loop_timer timeout_timer;
 };
 
 /* Work for the child. work() replies with registry_helper_send(). */
 struct registry_helper_job {
     const char *user;
-    void (*work)(const void *argument, int socket);
+    void (*run)(const void *argument, int socket);
     const void *argument;
     /* Optional: runs in the child before it switches user. */
     void (*prepare)(const void *argument);
@@ -71,6 +71,6 @@ void registry_helper_stop(struct registry_helper *helper);
 void registry_helper_fini(struct registry_helper *helper);
 
 /* Sends the reply from the child. `fd` is attached unless it is -1. */
-void registry_helper_send(int socket, const void *bytes, size_t length_bytes, int fd);
+void registry_helper_send_reply(int socket, const void *bytes, size_t length_bytes, int fd);
 
 #endif

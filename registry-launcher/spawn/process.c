@@ -20,7 +20,7 @@
 struct pidfd_exit_info {
     uint64_t mask;
     uint64_t cgroup;
-    uint32_t ids[11];
+    uint32_t unused_ids[11];
     int32_t exit_code; /* In the format of waitpid(2); set once the process has been reaped. */
 };
 #define COMPAT_PIDFD_GET_INFO _IOWR(0xFF, 11, struct pidfd_exit_info)
@@ -68,7 +68,7 @@ static bool has_exited(int pidfd)
     return poll(&poll_fd, 1, 0) > 0;
 }
 
-int registry_process_find_any(pid_t pid, struct registry_process *ret_process)
+int registry_process_open_by_pid(pid_t pid, struct registry_process *ret_process)
 {
     struct registry_process process = {.pid = pid};
 
@@ -90,10 +90,10 @@ int registry_process_find_any(pid_t pid, struct registry_process *ret_process)
     return 0;
 }
 
-int registry_process_find(pid_t pid, uint64_t start_ticks, struct registry_process *ret_process)
+int registry_process_open(pid_t pid, uint64_t start_ticks, struct registry_process *ret_process)
 {
     struct registry_process process;
-    const int r = registry_process_find_any(pid, &process);
+    const int r = registry_process_open_by_pid(pid, &process);
 
     if (r < 0)
         return r;
@@ -134,8 +134,8 @@ void registry_process_signal_group(const struct registry_process *process, int s
 static void decode_wait_status(struct registry_process_exit *exit_status, int status)
 {
     exit_status->is_status_known = true;
-    exit_status->signalled = WIFSIGNALED(status);
-    exit_status->code = exit_status->signalled ? WTERMSIG(status) : WEXITSTATUS(status);
+    exit_status->was_signaled = WIFSIGNALED(status);
+    exit_status->code = exit_status->was_signaled ? WTERMSIG(status) : WEXITSTATUS(status);
 }
 
 static int reap_child(const struct registry_process *process,
@@ -149,7 +149,7 @@ static int reap_child(const struct registry_process *process,
     if (info.si_pid == 0)
         return -EAGAIN;
     exit_status->is_status_known = true;
-    exit_status->signalled = info.si_code != CLD_EXITED;
+    exit_status->was_signaled = info.si_code != CLD_EXITED;
     exit_status->code = info.si_status;
     return 0;
 }

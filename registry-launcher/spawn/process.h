@@ -32,7 +32,7 @@ struct registry_process {
 
 struct registry_process_exit {
     bool is_status_known; /* False if the kernel did not provide the exit status. */
-    bool signalled;
+    bool was_signaled;
     int code; /* Signal number or exit status. */
 };
 
@@ -46,12 +46,12 @@ int registry_process_start(int (*work)(void *argument), void *argument,
                            struct registry_process *ret_process, struct err *err);
 
 /* Opens an existing process. Returns -ESRCH if it is gone or its PID has been reused. */
-int registry_process_find(pid_t pid, uint64_t start_ticks, struct registry_process *ret_process);
+int registry_process_open(pid_t pid, uint64_t start_ticks, struct registry_process *ret_process);
 
 /*
  * Like registry_process_find(), for whichever process has this PID now; also reads its start time.
  */
-int registry_process_find_any(pid_t pid, struct registry_process *ret_process);
+int registry_process_open_by_pid(pid_t pid, struct registry_process *ret_process);
 
 /* Returns 0 or a negative errno; -ESRCH if the process has exited. */
 int registry_process_signal(const struct registry_process *process, int signal);

@@ -12,12 +12,12 @@
 #include "base/cleanup.h"
 #include "registry-launcher/spawn/child.h"
 
-struct start {
+struct child_args {
     const struct registry_runner_job *job;
     int output;
 };
 
-static int set_streams(int output, struct err *err)
+static int redirect_stdio(int output, struct err *err)
 {
     CLEANUP(cleanup_close)
     int null_fd = open("/dev/null", O_RDONLY | O_CLOEXEC);
@@ -31,11 +31,11 @@ static int set_streams(int output, struct err *err)
 /* Runs in the child. */
 static int child_main(void *argument)
 {
-    const struct start *start = argument;
-    const struct registry_runner_job *job = start->job;
+    const struct child_args *child_args = argument;
+    const struct registry_runner_job *job = child_args->job;
     struct err err;
 
-    if (set_streams(start->output, &err) < 0)
+    if (redirect_stdio(child_args->output, &err) < 0)
         return REGISTRY_RUNNER_EXEC_FAILED;
     if (registry_child_reset(&err) < 0 || registry_child_switch_user(job->user, &err) < 0) {
         dprintf(STDERR_FILENO, "%s\n", err.text);
@@ -111,16 +111,16 @@ static void handle_exit(struct loop_io *io, unsigned events, struct monotime now
     if (runner->output_io.fd >= 0)
         (void)read_output(runner); /* Read the final output. */
     close_output(runner);
-    loop_timer_cancel(runner->loop, &runner->deadline);
+    loop_timer_cancel(runner->loop, &runner->timeout_timer);
     const struct registry_runner_exit result = {
         .is_status_known = exit_info.is_status_known,
         .timed_out = runner->timed_out,
-        .signalled = exit_info.signalled,
+        .was_signaled = exit_info.was_signaled,
         .code = exit_info.code,
         .output = runner->output,
         .dropped_bytes = runner->dropped_bytes,
     };
-    runner->done(runner->owner, &result, now);
+    runner->on_done(runner->owner, &result, now);
 }
 
 void registry_runner_kill(struct registry_runner *runner)
@@ -149,7 +149,7 @@ void registry_runner_init(struct registry_runner *runner, struct loop *loop, con
         .output_io = {.name = name, .fd = -1, .handler = handle_output, .owner = runner},
         .exit_io = {.name = name, .fd = -1, .handler = handle_exit, .owner = runner},
     };
-    loop_timer_init(&runner->deadline, name, handle_deadline, runner);
+    loop_timer_init(&runner->timeout_timer, name, handle_deadline, runner);
 }
 
 bool registry_runner_is_busy(const struct registry_runner *runner)
@@ -165,28 +165,28 @@ static int watch_process(struct registry_runner *runner, int64_t timeout_ns, str
     if (r == 0)
         r = loop_io_start(runner->loop, &runner->exit_io, LOOP_READ);
     if (r == 0)
-        r = loop_timer_set(runner->loop, &runner->deadline, monotime_add(now, timeout_ns));
+        r = loop_timer_set(runner->loop, &runner->timeout_timer, monotime_add(now, timeout_ns));
     return r;
 }
 
 int registry_runner_start(struct registry_runner *runner, const struct registry_runner_job *job,
                           struct monotime now, struct err *err)
 {
-    int pipes[2];
+    int pipe_fds[2];
 
-    if (pipe2(pipes, O_CLOEXEC) < 0)
+    if (pipe2(pipe_fds, O_CLOEXEC) < 0)
         return err_set_from_errno(err, "cannot make a pipe");
     CLEANUP(cleanup_close)
-    int write_fd = pipes[1];
-    struct start start = {job, write_fd};
+    int write_fd = pipe_fds[1];
+    struct child_args child_args = {job, write_fd};
 
-    runner->output_io.fd = pipes[0];
+    runner->output_io.fd = pipe_fds[0];
     runner->timed_out = false;
     runner->used_bytes = runner->dropped_bytes = 0;
     runner->output[0] = '\0';
-    int r = fcntl(pipes[0], F_SETFL, O_NONBLOCK) < 0 ? -errno : 0;
+    int r = fcntl(pipe_fds[0], F_SETFL, O_NONBLOCK) < 0 ? -errno : 0;
     if (r == 0)
-        r = registry_process_start(child_main, &start, &runner->process, err);
+        r = registry_process_start(child_main, &child_args, &runner->process, err);
     if (r == 0)
         r = watch_process(runner, job->timeout_ns, now);
     if (r == 0)
@@ -197,7 +197,7 @@ int registry_runner_start(struct registry_runner *runner, const struct registry_
 
 void registry_runner_fini(struct registry_runner *runner)
 {
-    loop_timer_cancel(runner->loop, &runner->deadline);
+    loop_timer_cancel(runner->loop, &runner->timeout_timer);
     close_output(runner);
     loop_io_stop(runner->loop, &runner->exit_io);
     runner->exit_io.fd = -1;

@@ -19,7 +19,8 @@
 #define REGISTRY_RUNNER_OUTPUT_BYTES 2048
 
 /* PATH for hooks and probe commands. */
-#define REGISTRY_RUNNER_PATH "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
+#define REGISTRY_RUNNER_PATH_VARIABLE                                                              \
+    "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 
 /* Exit status if the program cannot be executed, as in a shell. The output contains the reason. */
 #define REGISTRY_RUNNER_EXEC_FAILED 127
@@ -27,7 +28,7 @@
 struct registry_runner_exit {
     bool is_status_known; /* False if the kernel did not provide the exit status. */
     bool timed_out;
-    bool signalled;
+    bool was_signaled;
     int code; /* Exit status or signal number. */
     /*
      * The first part of the program's output; control characters other than newline become spaces.
@@ -40,11 +41,11 @@ struct registry_runner {
     struct loop *loop;
     const char *name;
     void *owner;
-    void (*done)(void *owner, const struct registry_runner_exit *exit_info, struct monotime now);
+    void (*on_done)(void *owner, const struct registry_runner_exit *exit_info, struct monotime now);
     struct registry_process process;
     struct loop_io output_io;
     struct loop_io exit_io;
-    struct loop_timer deadline;
+    struct loop_timer timeout_timer;
     bool timed_out;
     size_t used_bytes, dropped_bytes;
     char output[REGISTRY_RUNNER_OUTPUT_BYTES + 1];

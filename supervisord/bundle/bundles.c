@@ -351,7 +351,7 @@ static bool lacks_referenced_file(const struct agreement *agreement)
 {
     const struct settings_registry *settings = &agreement->registry->settings;
     const struct facts_entry *entry =
-        facts_find(agreement->bundles->facts, settings->params.config);
+        facts_find(agreement->bundles->facts, settings->params.config_path);
     const struct blob *files = agreement->files_blob;
     struct bundle bundle;
 
@@ -489,7 +489,7 @@ static bool update_running_config(const struct agreement *agreement, const char 
                      : world_has_bad_config(registry));
 
     return !bundle_step_awaits_restart(state, running_digest) &&
-           facts_set_running(agreement->bundles->facts, registry->settings.params.config,
+           facts_set_running(agreement->bundles->facts, registry->settings.params.config_path,
                              state->active.digest, use_active_bundle ? blob->bytes : NULL,
                              use_active_bundle ? blob->length_bytes : 0);
 }
@@ -521,10 +521,10 @@ static bool has_active_bundle_changed(const struct agreement *agreement, struct 
 static bool has_registry_changed(struct agreement *agreement)
 {
     const struct registry_status *status = &agreement->registry->status;
-    const bool changed = agreement->registry_start_count != status->starts ||
+    const bool changed = agreement->registry_start_count != status->start_count ||
                          agreement->registry_state != status->state;
 
-    agreement->registry_start_count = status->starts;
+    agreement->registry_start_count = status->start_count;
     agreement->registry_state = status->state;
     return changed;
 }
@@ -749,5 +749,5 @@ int bundles_send_to_launcher(const struct world_registry *registry, struct chann
     memcpy(message.name, registry->settings.params.name, sizeof(message.name));
     memcpy(message.digest, blob->digest, sizeof(message.digest));
     message.bundle_bytes = (uint32_t)blob->length_bytes;
-    return channel_client_send_goal_fd(launcher, &registry_message_bundle, &message, fd);
+    return channel_client_send_goal_fd(launcher, &registry_message_bundle_layout, &message, fd);
 }

@@ -23,7 +23,7 @@ static bool is_error_reply(const struct probe_state *probe)
 static bool is_crashing(const struct registry_status *status)
 {
     return (status->state == REGISTRY_BACKOFF || status->state == REGISTRY_FAILED) &&
-           (status->cause == REGISTRY_CAUSE_EXITED || status->cause == REGISTRY_CAUSE_SIGNALLED);
+           (status->cause == REGISTRY_EXIT_ON_ITS_OWN || status->cause == REGISTRY_EXIT_SIGNALLED);
 }
 
 /*
@@ -76,7 +76,7 @@ struct bundle_trial_inputs bundle_rollback_gather_inputs(const struct agreement 
                        probe->outcome == PROBE_OUTCOME_UNKNOWN,
         .is_crashing = is_crashing(status),
         .is_down = probe && is_down(world, registry, probe, now),
-        .start_count = status->starts,
+        .start_count = status->start_count,
         .start_timeout_ns = registry->settings.start_timeout_ns,
     };
 
@@ -111,8 +111,8 @@ static void describe_failure(const struct agreement *agreement, const struct blo
 
     if (blob && bundle_decode(blob->bytes, blob->length_bytes, &current) == 0 &&
         bundle_decode(previous_blob->bytes, previous_blob->length_bytes, &previous_bundle) == 0)
-        bundle_diff_summarize(&current, &previous_bundle, registry->settings.params.config, name,
-                              sizeof(name));
+        bundle_diff_summarize(&current, &previous_bundle, registry->settings.params.config_path,
+                              name, sizeof(name));
     snprintf(reason, size_bytes, "%s%s%.90s", name, name[0] != '\0' ? ": " : "",
              status->pid == 0 && status->detail[0] != '\0' ? status->detail
              : probe && probe->text[0] != '\0'             ? probe->text

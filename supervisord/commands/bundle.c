@@ -46,13 +46,13 @@ static struct world_registry *find_reread_registry(struct command_call *call, in
     struct world_registry *registry = find_registry(call);
 
     *ret_result = registry ? COMMAND_PENDING : WORLD_RESULT_FAILED;
-    if (!registry || registry->status.read_serial < call->read_serial)
+    if (!registry || registry->status.config_read_serial < call->read_serial)
         return NULL;
-    if (registry->status.capture_error[0] == '\0')
+    if (registry->status.config_read_error[0] == '\0')
         return registry;
     *ret_result = command_call_end(call, WORLD_RESULT_PRECONDITION_UNMET,
                                    "the files of registry %s cannot be read: %s",
-                                   registry_name(registry), registry->status.capture_error);
+                                   registry_name(registry), registry->status.config_read_error);
     return NULL;
 }
 
@@ -118,8 +118,9 @@ static int request_second_file_read(struct command_call *call, command_handler *
 
     if (!registry)
         return WORLD_RESULT_FAILED;
-    return registry->status.read_serial < call->read_serial ? COMMAND_PENDING
-                                                            : request_file_read(call, on_read);
+    return registry->status.config_read_serial < call->read_serial
+               ? COMMAND_PENDING
+               : request_file_read(call, on_read);
 }
 
 static int reread_then_diff(struct command_call *call)

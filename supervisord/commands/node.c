@@ -224,7 +224,8 @@ static int wait_until_drained(struct command_call *call)
                            (world->operator_forced ? CORE_OPERATOR_FORCED : 0);
     for (size_t i = 0; i < world->registry_count; i++) {
         const struct settings_registry *registry = &world->registries[i]->settings;
-        const int64_t registry_drain_ns = registry->start_timeout_ns + registry->params.drain_ns;
+        const int64_t registry_drain_ns =
+            registry->start_timeout_ns + registry->params.drain_timeout_ns;
         longest_drain_ns = MAX(registry_drain_ns, longest_drain_ns);
     }
     if (world->share_count > 0)

@@ -12,7 +12,7 @@ static int wait_for_registry(struct command_call *call, const struct world_regis
                              command_handler *poll_result, int64_t margin_ns)
 {
     return command_call_wait(call, poll_result,
-                             registry->settings.params.drain_ns +
+                             registry->settings.params.drain_timeout_ns +
                                  registry->settings.start_timeout_ns + margin_ns,
                              "registry %s is told", registry->settings.params.name);
 }

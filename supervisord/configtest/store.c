@@ -63,7 +63,7 @@ static void warn_of_bucket(const struct settings *settings,
     for (size_t i = 0; i < settings->probe_count; i++) {
         const struct probe_params *probe = &settings->probes[i];
 
-        if (strcmp(probe->registry_config_path, registry->params.config) == 0 &&
+        if (strcmp(probe->registry_config_path, registry->params.config_path) == 0 &&
             probe->bucket.write_key[0] == '\0')
             probe_bucket_once(probe, &storage.s3, err);
     }
@@ -90,7 +90,7 @@ static void warn_of_store(const struct settings *settings, const struct settings
         warn_of_bucket(settings, registry, err);
     else
         fprintf(err, "warning: nothing listens at %s, where %s stores: is MinIO started here?\n",
-                facts->s3_url, registry->params.config);
+                facts->s3_url, registry->params.config_path);
 }
 
 void configtest_store_warn(const struct settings *settings, const struct settings_host *host,

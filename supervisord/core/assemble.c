@@ -226,7 +226,8 @@ static void apply_registry_settings(const struct facts *facts, const struct sett
 {
     for (size_t i = 0; i < settings->registry_count; i++) {
         struct world_registry *registry = next_world->registries[i];
-        const struct facts_entry *entry = facts_find(facts, settings->registries[i].params.config);
+        const struct facts_entry *entry =
+            facts_find(facts, settings->registries[i].params.config_path);
 
         registry->settings = settings->registries[i];
         registry->is_config_read = entry && entry->is_captured;

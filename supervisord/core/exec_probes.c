@@ -15,7 +15,7 @@
  * fit.
  */
 static bool build_exec_goal(const struct probe_params *params, uint32_t serial,
-                            struct registry_exec_goal *ret_goal)
+                            struct registry_exec_probe_goal *ret_goal)
 {
     const char *program = probe_target_url_program(params);
     const size_t program_bytes = strlen(program) + 1;
@@ -34,11 +34,11 @@ static bool build_exec_goal(const struct probe_params *params, uint32_t serial,
 
 static int request_run(void *owner, const struct probe_params *params, uint32_t serial)
 {
-    struct registry_exec_goal goal;
+    struct registry_exec_probe_goal goal;
 
     if (!build_exec_goal(params, serial, &goal))
         return -EMSGSIZE;
-    return launcher_send(owner, &registry_message_exec_goal, &goal);
+    return launcher_send(owner, &registry_message_exec_probe_goal_layout, &goal);
 }
 
 void exec_probes_open(struct core *core)
@@ -50,7 +50,7 @@ void exec_probes_open(struct core *core)
 int exec_probes_send(struct core *core)
 {
     const struct probe_set *probes = core->world.probes;
-    struct registry_exec_goal goal;
+    struct registry_exec_probe_goal goal;
     int sent_count = 0;
 
     for (size_t i = 0; i < probe_set_count(probes); i++) {
@@ -60,18 +60,18 @@ int exec_probes_send(struct core *core)
         if (serial == 0 || !build_exec_goal(params, serial, &goal))
             continue;
         if (channel_client_send_goal(core->clients[WORLD_PROCESS_LAUNCHER],
-                                     &registry_message_exec_goal, &goal) < 0)
+                                     &registry_message_exec_probe_goal_layout, &goal) < 0)
             return -1;
         sent_count++;
     }
     return sent_count;
 }
 
-void exec_probes_handle_status(struct core *core, const struct registry_exec_status *status,
+void exec_probes_handle_status(struct core *core, const struct registry_exec_probe_status *status,
                                struct monotime now)
 {
-    static const enum probe_exec_termination kind_by_outcome[REGISTRY_EXEC_OUTCOMES] = {
-        [REGISTRY_EXEC_OUTCOME_STATUS] = PROBE_EXEC_EXITED,
+    static const enum probe_exec_termination kind_by_outcome[REGISTRY_EXEC_OUTCOME_COUNT] = {
+        [REGISTRY_EXEC_OUTCOME_EXITED] = PROBE_EXEC_EXITED,
         [REGISTRY_EXEC_OUTCOME_SIGNAL] = PROBE_EXEC_KILLED_BY_SIGNAL,
         [REGISTRY_EXEC_OUTCOME_TIMEOUT] = PROBE_EXEC_TIMEOUT,
         [REGISTRY_EXEC_OUTCOME_REFUSED] = PROBE_EXEC_NOT_STARTED,

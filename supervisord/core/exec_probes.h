@@ -20,7 +20,7 @@ void exec_probes_open(struct core *core);
  */
 int exec_probes_send(struct core *core);
 
-void exec_probes_handle_status(struct core *core, const struct registry_exec_status *status,
+void exec_probes_handle_status(struct core *core, const struct registry_exec_probe_status *status,
                                struct monotime now);
 
 #endif

@@ -79,7 +79,7 @@ static void set_hook_state(struct registry_hook_goal *goal, const struct hook_st
 {
     goal->state = state->state;
     goal->previous_state = state->previous_state;
-    goal->since_ns = state->since_ns;
+    goal->state_changed_ns = state->since_ns;
 }
 
 /*
@@ -131,8 +131,8 @@ static int send_goal(struct core *core, const struct registry_hook_goal *goal,
 {
     if (!send_all && hooks->is_goal_sent && memcmp(goal, &hooks->last_goal, sizeof(*goal)) == 0)
         return 0;
-    if (channel_client_send_goal(core->clients[WORLD_PROCESS_LAUNCHER], &registry_message_hook_goal,
-                                 goal) < 0)
+    if (channel_client_send_goal(core->clients[WORLD_PROCESS_LAUNCHER],
+                                 &registry_message_hook_goal_layout, goal) < 0)
         return -1;
     hooks->last_goal = *goal;
     hooks->is_goal_sent = true;
@@ -202,7 +202,7 @@ void hooks_handle_status(struct core *core, const struct registry_hook_status *s
 {
     const struct journal_entry entry = {
         status->is_registry ? WORLD_EVENT_REGISTRY : WORLD_EVENT_ROUTER, LOG_LEVEL_WARNING,
-        status->name, "", registry_message_hook_name(status->state)};
+        status->name, "", registry_message_hook_state_name(status->state)};
     struct registry_hook_status *stored_status = find_hook_status(&core->world, status);
 
     if (stored_status && status->failures > stored_status->failures)

@@ -95,7 +95,7 @@ static void collect_registries(const struct core *core, struct peer_status *stat
         struct peer_status_registry *registry = &status->registries[status->registry_count++];
 
         registry->name_hash = peer_status_hash_name(world->registries[i]->settings.params.name);
-        memcpy(registry->digest, local_status->captured_digest, sizeof(registry->digest) - 1);
+        memcpy(registry->digest, local_status->local_config_digest, sizeof(registry->digest) - 1);
         registry->state = local_status->state;
         registry->failed_age_ns = age_ns(core->world.registries[i]->failed_at, now);
         if (world->registries[i]->settings.ready[0] != '\0'
@@ -267,7 +267,7 @@ static void store_status(struct world_node *node, const struct peer_status *stat
         node->status.mode = OPERATOR_MAINTENANCE;
     memcpy(node->version, status->version, sizeof(node->version));
     memcpy(node->digest, status->registries[0].digest, sizeof(node->digest));
-    node->registry_state = status->registries[0].state < REGISTRY_STATES
+    node->registry_state = status->registries[0].state < REGISTRY_STATE_COUNT
                                ? status->registries[0].state
                                : REGISTRY_STOPPED;
 }
@@ -433,17 +433,17 @@ static void describe_drift(const struct world *world, size_t i, char *descriptio
     const struct registry_status *status = &world->registries[i]->status;
 
     description[0] = '\0';
-    if (status->captured_digest[0] == '\0')
+    if (status->local_config_digest[0] == '\0')
         return;
     if (world->registries[i]->bundle.differs_from_local_files) {
         snprintf(description, size_bytes, "its files are %.*s, generation %llu is %.*s",
-                 SHORT_DIGEST_LENGTH, status->captured_digest,
+                 SHORT_DIGEST_LENGTH, status->local_config_digest,
                  (unsigned long long)world->registries[i]->bundle.generation, SHORT_DIGEST_LENGTH,
                  world->registries[i]->bundle.digest);
         return;
     }
     if (status->pid != 0 && status->digest[0] != '\0' &&
-        strcmp(status->digest, status->captured_digest) != 0) {
+        strcmp(status->digest, status->local_config_digest) != 0) {
         snprintf(description, size_bytes, "its files changed since it was started");
         return;
     }
@@ -453,10 +453,10 @@ static void describe_drift(const struct world *world, size_t i, char *descriptio
             peer_status_registry(&node->status, world->registries[i]->settings.params.name);
 
         if (node->is_local || !node->reachable || !peer_registry ||
-            !peer_status_digest_differs(peer_registry, status->captured_digest))
+            !peer_status_digest_differs(peer_registry, status->local_config_digest))
             continue;
         snprintf(description, size_bytes, "%s has %s, here is %.*s", node->settings.name,
-                 peer_registry->digest, SHORT_DIGEST_LENGTH, status->captured_digest);
+                 peer_registry->digest, SHORT_DIGEST_LENGTH, status->local_config_digest);
         return;
     }
 }

@@ -114,25 +114,26 @@ static void send_registry_goals(struct core *core, bool send_all, struct monotim
         struct world_registry *registry = core->world.registries[i];
         struct registry_goal goal = {
             .params = registry->settings.params,
-            .run = registry->should_run,
+            .should_run = registry->should_run,
             .restart_serial =
                 send_all ? registry->last_goal.restart_serial : registry->restart_serial,
             .readonly = registry->readonly,
-            .no_purging = registry->is_purging_disabled,
-            .no_cache = registry->settings.is_cache_disabled,
+            .no_upload_purging = registry->is_purging_disabled,
+            .no_descriptor_cache = registry->settings.is_cache_disabled,
         };
 
         is_restart_postponed |= goal.restart_serial != registry->restart_serial;
-        memcpy(goal.bundle, registry->bundle.digest, sizeof(goal.bundle));
+        memcpy(goal.bundle_digest, registry->bundle.digest, sizeof(goal.bundle_digest));
         if (send_all || !registry->is_goal_sent ||
-            strcmp(goal.bundle, registry->last_goal.bundle) != 0)
+            strcmp(goal.bundle_digest, registry->last_goal.bundle_digest) != 0)
             registry->needs_bundle = true;
         const bool should_send_bundle =
-            registry->needs_bundle && strcmp(goal.bundle, registry->status.captured_digest) != 0;
+            registry->needs_bundle &&
+            strcmp(goal.bundle_digest, registry->status.local_config_digest) != 0;
         if (!send_all && registry->is_goal_sent && !should_send_bundle &&
             memcmp(&goal, &registry->last_goal, sizeof(goal)) == 0)
             continue;
-        if (channel_client_send_goal(client, &registry_message_goal, &goal) < 0 ||
+        if (channel_client_send_goal(client, &registry_message_goal_layout, &goal) < 0 ||
             (should_send_bundle && bundles_send_to_launcher(registry, client) < 0))
             return;
         registry->needs_bundle &= !should_send_bundle;
@@ -369,7 +370,7 @@ static struct run_policy_inputs collect_run_inputs(const struct core *core,
         .stops_for_handover = router->handover.must_stop_registries,
         .is_finishing = shares_find_draining_port(&core->world, registry),
         .was_run_desired = registry->should_run,
-        .found_running = registry->is_reported && registry->status.run,
+        .found_running = registry->is_reported && registry->status.should_run,
     };
 }
 
@@ -468,8 +469,8 @@ static void update_upload_purging(struct core *core, struct world_registry *regi
         .is_active = is_active,
         .is_running = registry->is_reported && registry->should_run &&
                       registry->status.state == REGISTRY_RUNNING,
-        .is_purging_disabled = registry->status.no_purging,
-        .restarts_gracefully = registry->settings.params.handover,
+        .is_purging_disabled = registry->status.no_upload_purging,
+        .restarts_gracefully = registry->settings.params.supports_handover,
         .is_busy = shares_are_busy(&core->world, registry, now),
         .is_paused = operator_is_paused(&core->world.operator, core->world.wall_ns),
         .router_state_since = monotime_max(last_restart, router_state_since),
@@ -500,7 +501,7 @@ static void apply_cache_setting(struct core *core, struct world_registry *regist
 
     if (!registry->is_reported || !registry->should_run || !registry->settings.facts_known ||
         status->state != REGISTRY_RUNNING ||
-        status->no_cache == registry->settings.is_cache_disabled ||
+        status->no_descriptor_cache == registry->settings.is_cache_disabled ||
         status->pid == registry->cache_restart_pid ||
         operator_is_paused(&core->world.operator, core->world.wall_ns))
         return;

@@ -37,8 +37,12 @@ const struct wire_layout *const reports_net_message_layouts[] = {
     &kernel_message_share_status, NULL,
 };
 const struct wire_layout *const reports_launcher_message_layouts[] = {
-    &process_stats_layout,    &registry_message_hook_status, &registry_message_exec_status,
-    &registry_message_status, &registry_message_bundle,      NULL};
+    &process_stats_layout,
+    &registry_message_hook_status_layout,
+    &registry_message_exec_probe_status_layout,
+    &registry_message_status_layout,
+    &registry_message_bundle_layout,
+    NULL};
 
 static void handle_process_state(struct core *core, enum world_process_kind kind,
                                  const struct process_stats *state, struct monotime now)
@@ -295,8 +299,8 @@ static enum log_level log_level_for_state(enum registry_state state)
 static bool has_died(const struct registry_status *previous_status,
                      const struct registry_status *status)
 {
-    return status->cause != REGISTRY_CAUSE_STOP_REQUESTED &&
-           status->exits[status->cause] != previous_status->exits[status->cause];
+    return status->cause != REGISTRY_EXIT_STOP_REQUESTED &&
+           status->exit_counts[status->cause] != previous_status->exit_counts[status->cause];
 }
 
 /*
@@ -362,7 +366,7 @@ static void handle_registry_files(struct core *core, const struct registry_bundl
     struct world *world = &core->world;
     struct err err;
 
-    if (!registry || strcmp(captured_files->path, registry->settings.params.config) != 0)
+    if (!registry || strcmp(captured_files->path, registry->settings.params.config_path) != 0)
         return;
     const int update_result =
         facts_update(&core->facts, captured_files->path, fd, captured_files->bundle_bytes, &err);
@@ -390,13 +394,13 @@ void reports_handle_launcher(void *owner, struct channel_message *message, struc
 
     if (message->layout == &process_stats_layout)
         handle_process_state(core, WORLD_PROCESS_LAUNCHER, message->value, now);
-    else if (message->layout == &registry_message_status)
+    else if (message->layout == &registry_message_status_layout)
         handle_registry_status(core, message->value, now);
-    else if (message->layout == &registry_message_hook_status)
+    else if (message->layout == &registry_message_hook_status_layout)
         hooks_handle_status(core, message->value, now);
-    else if (message->layout == &registry_message_exec_status)
+    else if (message->layout == &registry_message_exec_probe_status_layout)
         exec_probes_handle_status(core, message->value, now);
-    else if (message->layout == &registry_message_bundle)
+    else if (message->layout == &registry_message_bundle_layout)
         handle_registry_files(core, message->value, message->fd, now);
 }
 

@@ -20,7 +20,7 @@
 #define HOST_CHARS  NAME_CHARS ":%"
 #define HOST_LENGTH 54 /* Leaves space for brackets and a port within REGISTRY_LISTEN_BYTES. */
 
-_Static_assert(REGISTRY_VALIDATOR_WARNINGS_BYTES <= REGISTRY_LIST_BYTES,
+_Static_assert(REGISTRY_VALIDATOR_WARNINGS_BYTES <= REGISTRY_STRING_LIST_BYTES,
                "there is room for all remarks");
 _Static_assert(REGISTRY_VALIDATOR_MESSAGE_BYTES <=
                    sizeof(((struct registry_facts *)0)->reject_reason),
@@ -130,13 +130,13 @@ static uint16_t read_port(const char *text)
  * Parses ":5000", "127.0.0.1:5000" or "[::1]:https". Returns the port, or 0 if there is no fixed
  * port.
  */
-static uint16_t parse_listen_address(const char *text, char host[REGISTRY_LISTEN_BYTES])
+static uint16_t parse_listen_address(const char *text, char host[REGISTRY_LISTEN_ADDRESS_BYTES])
 {
     const char *colon = strrchr(text, ':');
     const size_t length = colon ? (size_t)(colon - text) : 0;
     const bool is_bracketed = length > 1 && text[0] == '[' && colon[-1] == ']';
 
-    memset(host, 0, REGISTRY_LISTEN_BYTES);
+    memset(host, 0, REGISTRY_LISTEN_ADDRESS_BYTES);
     if (!colon || length > HOST_LENGTH)
         return 0;
     memcpy(host, text + is_bracketed, length - 2 * (size_t)is_bracketed);
@@ -145,12 +145,13 @@ static uint16_t parse_listen_address(const char *text, char host[REGISTRY_LISTEN
     return read_port(colon + 1);
 }
 
-static void format_listen_address(char addr[REGISTRY_LISTEN_BYTES], const char *host, uint16_t port)
+static void format_listen_address(char addr[REGISTRY_LISTEN_ADDRESS_BYTES], const char *host,
+                                  uint16_t port)
 {
     const bool is_ipv6 = strchr(host, ':');
 
-    snprintf(addr, REGISTRY_LISTEN_BYTES, "%s%.*s%s:%u", is_ipv6 ? "[" : "", HOST_LENGTH, host,
-             is_ipv6 ? "]" : "", port);
+    snprintf(addr, REGISTRY_LISTEN_ADDRESS_BYTES, "%s%.*s%s:%u", is_ipv6 ? "[" : "", HOST_LENGTH,
+             host, is_ipv6 ? "]" : "", port);
 }
 
 static void extract_addr(struct extractor *extractor)
@@ -176,7 +177,7 @@ static void extract_debug_addr(struct extractor *extractor)
 {
     const struct yaml_tree_node *node = find_value(extractor, REGISTRY_MEANS_DEBUG);
     struct registry_facts *facts = &extractor->facts;
-    char host[REGISTRY_LISTEN_BYTES];
+    char host[REGISTRY_LISTEN_ADDRESS_BYTES];
 
     if (!node)
         return;

@@ -27,13 +27,14 @@
 
 struct registry_facts {
     /* http.addr with a numeric port, such as ":5000" or "127.0.0.1:5000". */
-    char addr[REGISTRY_LISTEN_BYTES];
-    char host[REGISTRY_LISTEN_BYTES]; /* Host part of `addr`; "" means all addresses. */
+    char addr[REGISTRY_LISTEN_ADDRESS_BYTES];
+    char host[REGISTRY_LISTEN_ADDRESS_BYTES]; /* Host part of `addr`; "" means all addresses. */
     uint16_t port;
-    char debug[REGISTRY_LISTEN_BYTES]; /* http.debug.addr in the same form as `addr`, or "". */
+    char debug
+        [REGISTRY_LISTEN_ADDRESS_BYTES]; /* http.debug.addr in the same form as `addr`, or "". */
     uint16_t debug_port;
     /* http.prefix without a trailing slash, such as "/registry". */
-    char prefix[REGISTRY_LISTEN_BYTES];
+    char prefix[REGISTRY_LISTEN_ADDRESS_BYTES];
     bool tls;
     /* http.tls.letsencrypt is set, so clients must send a TLS server name (SNI). */
     bool letsencrypt;
@@ -72,10 +73,11 @@ struct registry_facts {
     bool has_inmemory_cache; /* The registry caches blob descriptors in memory. */
     uint16_t files_bytes;
     /* Paths that the configuration refers to: htpasswd, certificates, token keys. */
-    char files[REGISTRY_LIST_BYTES];
+    char files[REGISTRY_STRING_LIST_BYTES];
     char certificate[REGISTRY_PATH_BYTES]; /* Path in http.tls.certificate. */
     uint16_t warnings_bytes;
-    char warnings[REGISTRY_LIST_BYTES]; /* Warnings about settings that are valid but unwise. */
+    char warnings
+        [REGISTRY_STRING_LIST_BYTES]; /* Warnings about settings that are valid but unwise. */
     /*
      * Mask of the registry versions (REGISTRY_2, REGISTRY_3) that fail to start with this
      * configuration. Both bits are set only for an unknown plugin, which a custom build may

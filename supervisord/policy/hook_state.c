@@ -5,15 +5,15 @@ static enum registry_hook_state from_vrrp_state(enum vrrp_state state)
 {
     switch (state) {
     case VRRP_ACTIVE:
-        return REGISTRY_HOOK_MASTER;
+        return REGISTRY_HOOK_STATE_MASTER;
     case VRRP_BACKUP:
-        return REGISTRY_HOOK_BACKUP;
+        return REGISTRY_HOOK_STATE_BACKUP;
     /* The router fell back to Initialize because it has no link or no address. */
     case VRRP_INITIALIZE:
     case VRRP_STATES:
-        return REGISTRY_HOOK_FAULT;
+        return REGISTRY_HOOK_STATE_FAULT;
     }
-    return REGISTRY_HOOK_FAULT;
+    return REGISTRY_HOOK_STATE_FAULT;
 }
 
 static void set_state(struct hook_state *hook_state, unsigned new_state, int64_t since_ns)

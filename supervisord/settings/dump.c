@@ -156,7 +156,7 @@ static void write_header(const struct settings *settings, FILE *out)
     for (size_t i = 0; i < settings->registry_count; i++)
         if (!settings->registries[i].facts_known)
             fprintf(out, "# %s has not been read: what is derived from it is missing.\n",
-                    settings->registries[i].params.config);
+                    settings->registries[i].params.config_path);
 }
 
 void dump_write(const struct settings *settings, FILE *out)

@@ -38,7 +38,7 @@ static struct facts_entry *get_or_add_entry(struct facts *facts, const char *pat
 static int find_cached_facts(void *owner, const struct registry_params *params,
                              const struct registry_facts **ret_facts)
 {
-    const struct facts_entry *entry = facts_find(host_owner(owner), params->config);
+    const struct facts_entry *entry = facts_find(host_owner(owner), params->config_path);
 
     if (!entry || !(entry->is_captured || entry->has_running_facts))
         return -EAGAIN;
@@ -232,7 +232,7 @@ int facts_get_s3(const struct facts *facts, const char *path, struct s3_config *
 static bool is_used(const struct settings *settings, const char *path)
 {
     for (size_t i = 0; i < settings->registry_count; i++)
-        if (strcmp(settings->registries[i].params.config, path) == 0)
+        if (strcmp(settings->registries[i].params.config_path, path) == 0)
             return true;
     return false;
 }

@@ -161,7 +161,7 @@ int host_resolve_registry(const struct registry_params *params, const char *yaml
 
     if (yaml && !file.bytes)
         return err_set(err, ENOMEM, "no memory");
-    const int r = yaml ? 0 : file_read(params->config, REGISTRY_YAML_BYTES_MAX, &file, err);
+    const int r = yaml ? 0 : file_read(params->config_path, REGISTRY_YAML_BYTES_MAX, &file, err);
     return r < 0 ? r : resolve_with_environment(params, &file, ret_facts, ret_storage, err);
 }
 
@@ -191,13 +191,13 @@ static int find_facts(void *owner, const struct registry_params *params,
                       const struct registry_facts **ret_facts)
 {
     struct host *host = owner;
-    struct host_facts *entry = find_entry(host, params->config);
+    struct host_facts *entry = find_entry(host, params->config_path);
 
     if (!entry && host->fact_count == SETTINGS_REGISTRIES_MAX)
         return -ENOMEM;
     if (!entry) {
         entry = &host->facts[host->fact_count++];
-        snprintf(entry->path, sizeof(entry->path), "%s", params->config);
+        snprintf(entry->path, sizeof(entry->path), "%s", params->config_path);
         entry->result = read_facts(entry, params);
     }
     if (entry->result == 0)

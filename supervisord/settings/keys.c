@@ -178,16 +178,16 @@ static const struct key file_keys[] = {
 };
 
 static const struct key restart_keys[] = {
-    {"budget", KEY_INT(registry_restart, budget), KEY_RANGE(1, 1000), KEY_DEFAULT("5"),
+    {"budget", KEY_INT(registry_restart_policy, max_restarts), KEY_RANGE(1, 1000), KEY_DEFAULT("5"),
      KEY_HELP("how many restarts after crashes are tried")},
-    {"window", KEY_DURATION(registry_restart, window_ns), KEY_RANGE(NS_PER_S, 24 * NS_PER_HOUR),
-     KEY_DEFAULT("60s"),
+    {"window", KEY_DURATION(registry_restart_policy, window_ns),
+     KEY_RANGE(NS_PER_S, 24 * NS_PER_HOUR), KEY_DEFAULT("60s"),
      KEY_HELP("the time they are counted in; then it has failed and the node gives way")},
-    {"first", KEY_DURATION(registry_restart, first_delay_ns), KEY_RANGE(NS_PER_MS, NS_PER_MINUTE),
-     KEY_DEFAULT("100ms"),
+    {"first", KEY_DURATION(registry_restart_policy, first_delay_ns),
+     KEY_RANGE(NS_PER_MS, NS_PER_MINUTE), KEY_DEFAULT("100ms"),
      KEY_HELP("wait before the second restart, then twice as long; the first one is at once")},
-    {"max", KEY_DURATION(registry_restart, max_delay_ns), KEY_RANGE(NS_PER_MS, 10 * NS_PER_MINUTE),
-     KEY_DEFAULT("10s"), KEY_HELP("the longest wait")},
+    {"max", KEY_DURATION(registry_restart_policy, max_delay_ns),
+     KEY_RANGE(NS_PER_MS, 10 * NS_PER_MINUTE), KEY_DEFAULT("10s"), KEY_HELP("the longest wait")},
     {.name = NULL},
 };
 
@@ -221,7 +221,7 @@ static const struct key settings_keys_registry[] = {
                  KEY_MAX_LENGTH(settings_registry, params.name) - PROBE_SUFFIX_LENGTH),
      KEY_DEFAULT_RULE("registry; registry2, registry3, ... by position in the list"),
      KEY_HELP("its name, for people and metrics")},
-    {"config", KEY_PATH(settings_registry, params.config), KEY_REQUIRED,
+    {"config", KEY_PATH(settings_registry, params.config_path), KEY_REQUIRED,
      KEY_HELP("the registry's own configuration, the same on every node")},
     {"follows", KEY_NAME(settings_registry, follows), KEY_DEFAULT_RULE("the only virtual router"),
      KEY_HELP("the virtual router on whose Active node it runs")},
@@ -246,7 +246,8 @@ static const struct key settings_keys_registry[] = {
      * 2.8.2 panic.
      */
     {"environment", KEY_PACKED(KEY_KIND_TEXT, settings_registry, environment, environment_bytes),
-     KEY_COUNT(0, ENVIRONMENT_MAX), KEY_RANGE(2, REGISTRY_LIST_BYTES - 1), KEY_DEFAULT_RULE("none"),
+     KEY_COUNT(0, ENVIRONMENT_MAX), KEY_RANGE(2, REGISTRY_STRING_LIST_BYTES - 1),
+     KEY_DEFAULT_RULE("none"),
      KEY_HELP("NAME=value that it finds in its environment, which is empty otherwise")},
     {"environment_file", KEY_PATH(settings_registry, params.environment_file),
      KEY_DEFAULT_RULE("none"),
@@ -266,14 +267,15 @@ static const struct key settings_keys_registry[] = {
     {"start_timeout", KEY_DURATION(settings_registry, start_timeout_ns),
      KEY_RANGE(NS_PER_S, 10 * NS_PER_MINUTE), KEY_DEFAULT("10s"),
      KEY_HELP("from when on a failing probe counts against it")},
-    {"drain_timeout", KEY_DURATION(settings_registry, params.drain_ns),
+    {"drain_timeout", KEY_DURATION(settings_registry, params.drain_timeout_ns),
      KEY_RANGE(NS_PER_S, NS_PER_HOUR), KEY_DEFAULT_RULE("its http.draintimeout and 5s, else 30s"),
      KEY_HELP("how long requests may go on when it is stopped")},
-    {"handover", KEY_BOOL(settings_registry, params.handover),
+    {"handover", KEY_BOOL(settings_registry, params.supports_handover),
      KEY_DEFAULT_RULE("whether its http.draintimeout is set, and command is not"),
      KEY_HELP(
          "whether a restart starts the next one as soon as the port is free, while it drains")},
-    {"restart", KEY_GROUP(settings_registry, params.restart, registry_restart, restart_keys),
+    {"restart",
+     KEY_GROUP(settings_registry, params.restart_policy, registry_restart_policy, restart_keys),
      KEY_HELP("after a crash")},
     {"gc", KEY_GROUP(settings_registry, gc, settings_gc, gc_keys),
      KEY_HELP("the collection of garbage in its storage")},

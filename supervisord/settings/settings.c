@@ -221,12 +221,12 @@ void settings_write_policy(const struct settings *settings, FILE *out)
 static void write_registry_port(const struct settings *settings,
                                 const struct settings_registry *registry, FILE *out)
 {
-    const char *colon = strrchr(registry->params.listen, ':');
+    const char *colon = strrchr(registry->params.listen_address, ':');
     char text[ADDRESS_TEXT_BYTES];
     struct registry_endpoint endpoint;
 
     /* Skip a loopback address, which clients cannot reach. */
-    if (!colon || (registry_endpoint_parse(registry->params.listen, &endpoint) &&
+    if (!colon || (registry_endpoint_parse(registry->params.listen_address, &endpoint) &&
                    strcmp(endpoint.host, "0.0.0.0") != 0 && strcmp(endpoint.host, "::") != 0 &&
                    registry_endpoint_is_loopback(endpoint.host)))
         return;

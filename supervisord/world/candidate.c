@@ -78,7 +78,7 @@ bool world_candidate_config_differs(const struct world *world, const struct worl
             find_registry_status(world, leader, i, node);
 
         if (local_registry->bundle.generation == 0 && peer_registry &&
-            peer_status_digest_differs(peer_registry, local_registry->status.captured_digest))
+            peer_status_digest_differs(peer_registry, local_registry->status.local_config_digest))
             return true;
     }
     return false;

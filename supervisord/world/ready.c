@@ -36,8 +36,8 @@ bool world_ready_may_write(const struct world *world, const struct probe_params 
     if (params->registry_config_path[0] == '\0' || params->bucket.write_key[0] == '\0')
         return true;
     for (size_t i = 0; i < world->registry_count; i++)
-        if (strcmp(world->registries[i]->settings.params.config, params->registry_config_path) ==
-                0 &&
+        if (strcmp(world->registries[i]->settings.params.config_path,
+                   params->registry_config_path) == 0 &&
             world->registries[i]->should_run)
             return true;
     return false;
@@ -71,7 +71,8 @@ const struct probe_state *world_ready_bucket_probe(const struct world *world,
         const struct probe_state *probe = probe_set_get_state(world->probes, i);
 
         if (probe->params.type == PROBE_TYPE_S3 && probe->params.bucket.write_key[0] == '\0' &&
-            strcmp(probe->params.registry_config_path, registry->settings.params.config) == 0 &&
+            strcmp(probe->params.registry_config_path, registry->settings.params.config_path) ==
+                0 &&
             !operator_probe(&world->operator, probe->params.name))
             return probe;
     }

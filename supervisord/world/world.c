@@ -115,7 +115,7 @@ const char *world_role_name(const struct world *world)
 
 bool world_has_bad_config(const struct world_registry *registry)
 {
-    return registry->status.capture_error[0] != '\0' || registry->config_error[0] != '\0';
+    return registry->status.config_read_error[0] != '\0' || registry->config_error[0] != '\0';
 }
 
 static uint64_t count_mismatches(const struct vrrp_counters *counters)

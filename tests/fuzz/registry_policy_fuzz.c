@@ -28,14 +28,15 @@ static void check_policy(const char *text, size_t size)
     struct registry_allowlist_entry policy;
     size_t line = SIZE_MAX;
     const enum registry_allowlist_result result =
-        registry_allowlist_parse_find(text, size, &query, &policy, &line);
+        registry_allowlist_parse_find_entry(text, size, &query, &policy, &line);
 
     if (result == REGISTRY_ALLOWLIST_FOUND) {
         check_plain_chars(policy.user, sizeof(policy.user));
         check_plain_chars(policy.binary, sizeof(policy.binary));
         assert(policy.binary[0] == '/');
         assert(memmem(text, size, "registry", strlen("registry")) != NULL);
-    } else if (result != REGISTRY_ALLOWLIST_NO_SUCH_NAME && result != REGISTRY_ALLOWLIST_TOO_LONG) {
+    } else if (result != REGISTRY_ALLOWLIST_NO_SUCH_NAME &&
+               result != REGISTRY_ALLOWLIST_FILE_TOO_LARGE) {
         assert(line > 0 && line <= size);
     }
 }
@@ -43,8 +44,8 @@ static void check_policy(const char *text, size_t size)
 /* Also parses the input as the listen address of a registry goal. */
 static void check_listen(const char *text, size_t size)
 {
-    char copy[REGISTRY_LISTEN_BYTES] = "";
-    struct registry_listen listen;
+    char copy[REGISTRY_LISTEN_ADDRESS_BYTES] = "";
+    struct registry_listen_address listen;
 
     memcpy(copy, text, size < sizeof(copy) ? size : sizeof(copy) - 1);
     if (registry_listen_parse(copy, &listen)) {

@@ -36,7 +36,7 @@ static int find_facts(void *owner, const struct registry_params *params,
                       const struct registry_facts **ret_facts)
 {
     (void)owner;
-    if (params->config[strlen(params->config) - 1] == 'x')
+    if (params->config_path[strlen(params->config_path) - 1] == 'x')
         return -EAGAIN;
     *ret_facts = &known_facts;
     return 0;

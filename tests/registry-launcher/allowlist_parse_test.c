@@ -57,7 +57,7 @@ static void finds_entry_or_reports_bad_line(void **state)
         const struct row *row = &rows[i];
         struct registry_allowlist_entry policy = {"untouched", ""};
         size_t line = 99;
-        const enum registry_allowlist_result result = registry_allowlist_parse_find(
+        const enum registry_allowlist_result result = registry_allowlist_parse_find_entry(
             row->text, strlen(row->text), &registry_query, &policy, &line);
 
         if (result != row->result || line != row->line)
@@ -77,26 +77,26 @@ static void rejects_nul_byte(void **state)
     size_t line;
 
     (void)state;
-    assert_int_equal(
-        registry_allowlist_parse_find(text, sizeof(text) - 1, &registry_query, &policy, &line),
-        REGISTRY_ALLOWLIST_BAD_LINE);
+    assert_int_equal(registry_allowlist_parse_find_entry(text, sizeof(text) - 1, &registry_query,
+                                                         &policy, &line),
+                     REGISTRY_ALLOWLIST_BAD_LINE);
 }
 
 static void limits_file_size(void **state)
 {
-    static char text[REGISTRY_ALLOWLIST_FILE_BYTES + 1];
+    static char text[REGISTRY_ALLOWLIST_FILE_BYTES_MAX + 1];
     struct registry_allowlist_entry policy;
     size_t line;
 
     (void)state;
     memset(text, '\n', sizeof(text));
     memcpy(text, "registry a /b", 13);
+    assert_int_equal(registry_allowlist_parse_find_entry(text, sizeof(text) - 1, &registry_query,
+                                                         &policy, &line),
+                     REGISTRY_ALLOWLIST_FOUND);
     assert_int_equal(
-        registry_allowlist_parse_find(text, sizeof(text) - 1, &registry_query, &policy, &line),
-        REGISTRY_ALLOWLIST_FOUND);
-    assert_int_equal(
-        registry_allowlist_parse_find(text, sizeof(text), &registry_query, &policy, &line),
-        REGISTRY_ALLOWLIST_TOO_LONG);
+        registry_allowlist_parse_find_entry(text, sizeof(text), &registry_query, &policy, &line),
+        REGISTRY_ALLOWLIST_FILE_TOO_LARGE);
 }
 
 static const struct {
@@ -129,7 +129,7 @@ static void matches_hook_and_exec_entries(void **state)
 
         print_message("%s\n", program_cases[i].description);
         assert_int_equal(
-            registry_allowlist_parse_find(text, sizeof(text) - 1, &query, &policy, &line),
+            registry_allowlist_parse_find_entry(text, sizeof(text) - 1, &query, &policy, &line),
             program_cases[i].result);
         if (program_cases[i].user)
             assert_string_equal(policy.user, program_cases[i].user);

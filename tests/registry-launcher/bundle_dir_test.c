@@ -85,8 +85,8 @@ static int set_up(void **state)
     assert_int_equal(chmod(fixture->dir, 0711), 0);
     assert_int_equal(loop_new(NS_PER_S, &fixture->loop, &err), 0);
     registry_helper_init(&fixture->helper, fixture->loop, "test", fixture);
-    fixture->helper.done = handle_done;
-    fixture->helper.idle = handle_idle;
+    fixture->helper.on_done = handle_done;
+    fixture->helper.on_idle = handle_idle;
     *state = fixture;
     return 0;
 }
@@ -117,18 +117,20 @@ static int tear_down(void **state)
 static const char *install(struct fixture *fixture, const struct sample *sample,
                            size_t length_bytes, const char *digest, const char *kept)
 {
-    const struct registry_bundle_dir_job job = {.base_dir = fixture->dir,
-                                                .name = NAME,
-                                                .user = "nobody",
-                                                .digest = digest,
-                                                .keep_digests = {kept, ""},
-                                                .bytes = length_bytes > 0 ? sample->bytes : NULL,
-                                                .length_bytes = length_bytes};
+    const struct registry_bundle_dir_write_job job = {.base_dir = fixture->dir,
+                                                      .name = NAME,
+                                                      .user = "nobody",
+                                                      .digest = digest,
+                                                      .keep_digests = {kept, ""},
+                                                      .bytes =
+                                                          length_bytes > 0 ? sample->bytes : NULL,
+                                                      .length_bytes = length_bytes};
     struct err err;
 
     if (geteuid() != 0)
         skip();
-    assert_int_equal(registry_bundle_dir_start(&fixture->helper, &job, monotime_now(), &err), 0);
+    assert_int_equal(registry_bundle_dir_start_write(&fixture->helper, &job, monotime_now(), &err),
+                     0);
     assert_int_equal(loop_run(fixture->loop), 0);
     return fixture->message;
 }
@@ -147,7 +149,7 @@ static void bundle_is_private_to_its_user(void **state)
     struct fixture *fixture = *state;
     const struct sample sample = make_sample("version: 0.1");
     char path[REGISTRY_BUNDLE_DIR_PATH_BYTES], config[REGISTRY_BUNDLE_DIR_PATH_BYTES + 16];
-    struct registry_bundle_dir_program program;
+    struct registry_bundle_dir_command program;
     struct stat st;
     struct err err;
 
@@ -157,12 +159,12 @@ static void bundle_is_private_to_its_user(void **state)
     assert_true(file_exists(fixture, sample.digest, "registry.yml", &st));
     assert_true((st.st_mode & 07777) == 0400 && st.st_uid != 0);
     assert_int_equal(registry_bundle_dir_path(fixture->dir, NAME, sample.digest, path), 0);
-    assert_int_equal(registry_bundle_dir_program(path, sample.digest, &program, &err), 0);
+    assert_int_equal(registry_bundle_dir_command(path, sample.digest, &program, &err), 0);
     snprintf(config, sizeof(config), "%s/registry.yml", path);
     assert_int_equal(program.argc, 2);
     assert_string_equal(program.argv[1], config);
     assert_string_equal(program.environment.variables[0], "REGISTRY_A=b");
-    registry_bundle_dir_program_free(&program);
+    registry_bundle_dir_command_free(&program);
 }
 
 static void rejects_data_with_wrong_digest(void **state)

@@ -76,10 +76,10 @@ static void test_truncates_long_file_names(void **state)
     static const char path[] =
         "/etc/0123456789012345678901234567890123456789012345678901234567890123456789";
     const struct bundle one = {.count = 1, .items = {{BUNDLE_ITEM_FILE, path, "", 0}}};
-    char name[REGISTRY_BUNDLE_PATHS_NAME_BYTES];
+    char name[REGISTRY_BUNDLE_FILE_NAME_BYTES];
 
     (void)state;
-    registry_bundle_paths_name(&one, 0, name);
+    registry_bundle_paths_format_file_name(&one, 0, name);
     assert_int_equal(strlen(name), sizeof(name) - 1);
     assert_memory_equal(name, "0-0123", 6);
 }

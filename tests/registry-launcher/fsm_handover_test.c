@@ -12,7 +12,7 @@
 
 #define SECOND        NS_PER_S
 #define DRAIN_NS      (30 * SECOND)
-#define START_ACTIONS (REGISTRY_FSM_CAPTURE_FILES | REGISTRY_FSM_SPAWN)
+#define START_ACTIONS (REGISTRY_FSM_ACTION_READ_CONFIG | REGISTRY_FSM_ACTION_SPAWN)
 
 static const struct monotime now = {1000 * SECOND};
 
@@ -20,23 +20,23 @@ static unsigned send_goal(struct registry_fsm *fsm, bool should_run, uint32_t se
                           bool can_hand_over)
 {
     const struct registry_fsm_event event = {
-        .kind = REGISTRY_FSM_GOAL,
+        .kind = REGISTRY_FSM_EVENT_GOAL,
         .goal = {.should_run = should_run,
                  .restart_serial = serial,
-                 .can_hand_over = can_hand_over,
-                 .drain_ns = DRAIN_NS,
-                 .restart = {3, 60 * SECOND, 100 * NS_PER_MS, SECOND}},
+                 .can_overlap_processes = can_hand_over,
+                 .drain_timeout_ns = DRAIN_NS,
+                 .restart_policy = {3, 60 * SECOND, 100 * NS_PER_MS, SECOND}},
     };
 
-    return registry_fsm_handle(fsm, &event, now);
+    return registry_fsm_handle_event(fsm, &event, now);
 }
 
 static unsigned send_event_at(struct registry_fsm *fsm, enum registry_fsm_event_kind kind,
                               struct monotime when)
 {
-    const struct registry_fsm_event event = {.kind = kind, .cause = REGISTRY_CAUSE_EXITED};
+    const struct registry_fsm_event event = {.kind = kind, .cause = REGISTRY_EXIT_ON_ITS_OWN};
 
-    return registry_fsm_handle(fsm, &event, when);
+    return registry_fsm_handle_event(fsm, &event, when);
 }
 
 static unsigned send_event(struct registry_fsm *fsm, enum registry_fsm_event_kind kind)
@@ -48,8 +48,8 @@ static void init_running(struct registry_fsm *fsm)
 {
     registry_fsm_init(fsm);
     send_goal(fsm, true, 1, false);
-    send_event(fsm, REGISTRY_FSM_SPAWNED);
-    send_event_at(fsm, REGISTRY_FSM_TIMER, fsm->deadline);
+    send_event(fsm, REGISTRY_FSM_EVENT_SPAWNED);
+    send_event_at(fsm, REGISTRY_FSM_EVENT_TIMER, fsm->deadline);
     assert_int_equal(fsm->state, REGISTRY_RUNNING);
 }
 
@@ -59,15 +59,16 @@ static void restart_starts_successor_immediately(void **state)
 
     (void)state;
     init_running(&fsm);
-    assert_int_equal(send_goal(&fsm, true, 2, true),
-                     REGISTRY_FSM_TERM | REGISTRY_FSM_HAND_OVER | START_ACTIONS);
+    assert_int_equal(send_goal(&fsm, true, 2, true), REGISTRY_FSM_ACTION_SEND_SIGTERM |
+                                                         REGISTRY_FSM_ACTION_DRAIN_IN_BACKGROUND |
+                                                         START_ACTIONS);
     assert_int_equal(fsm.state, REGISTRY_STARTING);
-    assert_true(fsm.is_draining);
+    assert_true(fsm.has_draining_process);
     assert_int_equal(fsm.drain_deadline.ns, now.ns + DRAIN_NS);
-    assert_int_equal(send_event(&fsm, REGISTRY_FSM_SPAWNED), 0);
-    assert_int_equal(send_event(&fsm, REGISTRY_FSM_DRAINED), 0);
+    assert_int_equal(send_event(&fsm, REGISTRY_FSM_EVENT_SPAWNED), 0);
+    assert_int_equal(send_event(&fsm, REGISTRY_FSM_EVENT_DRAINING_PROCESS_EXITED), 0);
     assert_int_equal(fsm.state, REGISTRY_STARTING);
-    assert_false(fsm.is_draining);
+    assert_false(fsm.has_draining_process);
 }
 
 static void restart_without_handover_waits_for_exit(void **state)
@@ -76,7 +77,7 @@ static void restart_without_handover_waits_for_exit(void **state)
 
     (void)state;
     init_running(&fsm);
-    assert_int_equal(send_goal(&fsm, true, 2, false), REGISTRY_FSM_TERM);
+    assert_int_equal(send_goal(&fsm, true, 2, false), REGISTRY_FSM_ACTION_SEND_SIGTERM);
     assert_int_equal(fsm.state, REGISTRY_STOPPING);
 }
 
@@ -87,16 +88,17 @@ static void polls_port_until_free(void **state)
     (void)state;
     init_running(&fsm);
     send_goal(&fsm, true, 2, true);
-    assert_int_equal(send_event(&fsm, REGISTRY_FSM_PORT_HELD), 0);
+    assert_int_equal(send_event(&fsm, REGISTRY_FSM_EVENT_PORT_BUSY), 0);
     assert_int_equal(fsm.state, REGISTRY_STARTING);
-    assert_int_equal(fsm.deadline.ns - now.ns, REGISTRY_FSM_PORT_POLL_NS);
-    assert_int_equal(send_event_at(&fsm, REGISTRY_FSM_TIMER, fsm.deadline), START_ACTIONS);
+    assert_int_equal(fsm.deadline.ns - now.ns, REGISTRY_FSM_PORT_FAST_POLL_NS);
+    assert_int_equal(send_event_at(&fsm, REGISTRY_FSM_EVENT_TIMER, fsm.deadline), START_ACTIONS);
     const struct monotime late = monotime_add(now, SECOND);
-    assert_int_equal(send_event_at(&fsm, REGISTRY_FSM_PORT_HELD, late), 0);
+    assert_int_equal(send_event_at(&fsm, REGISTRY_FSM_EVENT_PORT_BUSY, late), 0);
     assert_int_equal(fsm.deadline.ns - late.ns, REGISTRY_FSM_PORT_SLOW_POLL_NS);
     /* Starts immediately, without waiting for the next port check. */
-    assert_int_equal(send_event_at(&fsm, REGISTRY_FSM_DRAINED, late), START_ACTIONS);
-    assert_int_equal(fsm.history.count, 0);
+    assert_int_equal(send_event_at(&fsm, REGISTRY_FSM_EVENT_DRAINING_PROCESS_EXITED, late),
+                     START_ACTIONS);
+    assert_int_equal(fsm.restart_history.count, 0);
 }
 
 static void kills_draining_process_at_deadline(void **state)
@@ -106,16 +108,17 @@ static void kills_draining_process_at_deadline(void **state)
     (void)state;
     init_running(&fsm);
     send_goal(&fsm, true, 2, true);
-    send_event(&fsm, REGISTRY_FSM_SPAWNED);
-    send_event_at(&fsm, REGISTRY_FSM_TIMER, fsm.deadline);
+    send_event(&fsm, REGISTRY_FSM_EVENT_SPAWNED);
+    send_event_at(&fsm, REGISTRY_FSM_EVENT_TIMER, fsm.deadline);
     assert_int_equal(registry_fsm_deadline(&fsm).ns, now.ns + DRAIN_NS);
-    assert_int_equal(send_event_at(&fsm, REGISTRY_FSM_TIMER, monotime_add(now, DRAIN_NS - 1)), 0);
-    assert_int_equal(send_event_at(&fsm, REGISTRY_FSM_TIMER, monotime_add(now, DRAIN_NS)),
-                     REGISTRY_FSM_KILL_DRAINING);
-    assert_int_equal(send_event_at(&fsm, REGISTRY_FSM_TIMER, fsm.drain_deadline),
-                     REGISTRY_FSM_KILL_DRAINING);
+    assert_int_equal(send_event_at(&fsm, REGISTRY_FSM_EVENT_TIMER, monotime_add(now, DRAIN_NS - 1)),
+                     0);
+    assert_int_equal(send_event_at(&fsm, REGISTRY_FSM_EVENT_TIMER, monotime_add(now, DRAIN_NS)),
+                     REGISTRY_FSM_ACTION_KILL_DRAINING_PROCESS);
+    assert_int_equal(send_event_at(&fsm, REGISTRY_FSM_EVENT_TIMER, fsm.drain_deadline),
+                     REGISTRY_FSM_ACTION_KILL_DRAINING_PROCESS);
     assert_int_equal(fsm.state, REGISTRY_RUNNING);
-    send_event(&fsm, REGISTRY_FSM_DRAINED);
+    send_event(&fsm, REGISTRY_FSM_EVENT_DRAINING_PROCESS_EXITED);
     assert_int_equal(registry_fsm_deadline(&fsm).ns, MONOTIME_NEVER.ns);
 }
 
@@ -127,8 +130,8 @@ static void start_during_stop_keeps_draining(void **state)
     init_running(&fsm);
     send_goal(&fsm, false, 1, true);
     assert_int_equal(fsm.state, REGISTRY_STOPPING);
-    assert_int_equal(send_goal(&fsm, true, 1, true),
-                     REGISTRY_FSM_HAND_OVER | START_ACTIONS); /* No second SIGTERM. */
+    assert_int_equal(send_goal(&fsm, true, 1, true), REGISTRY_FSM_ACTION_DRAIN_IN_BACKGROUND |
+                                                         START_ACTIONS); /* No second SIGTERM. */
     assert_int_equal(fsm.drain_deadline.ns, now.ns + DRAIN_NS);
 }
 
@@ -139,10 +142,10 @@ static void never_runs_three_processes(void **state)
     (void)state;
     init_running(&fsm);
     send_goal(&fsm, true, 2, true);
-    send_event(&fsm, REGISTRY_FSM_SPAWNED);
-    assert_int_equal(send_goal(&fsm, true, 3, true), REGISTRY_FSM_TERM);
+    send_event(&fsm, REGISTRY_FSM_EVENT_SPAWNED);
+    assert_int_equal(send_goal(&fsm, true, 3, true), REGISTRY_FSM_ACTION_SEND_SIGTERM);
     assert_int_equal(fsm.state, REGISTRY_STOPPING);
-    assert_int_equal(send_event(&fsm, REGISTRY_FSM_EXITED), START_ACTIONS);
+    assert_int_equal(send_event(&fsm, REGISTRY_FSM_EVENT_EXITED), START_ACTIONS);
 }
 
 static void stop_waits_for_both_processes(void **state)
@@ -152,12 +155,12 @@ static void stop_waits_for_both_processes(void **state)
     (void)state;
     init_running(&fsm);
     send_goal(&fsm, true, 2, true);
-    send_event(&fsm, REGISTRY_FSM_SPAWNED);
-    assert_int_equal(send_goal(&fsm, false, 2, true), REGISTRY_FSM_TERM);
-    send_event(&fsm, REGISTRY_FSM_EXITED);
+    send_event(&fsm, REGISTRY_FSM_EVENT_SPAWNED);
+    assert_int_equal(send_goal(&fsm, false, 2, true), REGISTRY_FSM_ACTION_SEND_SIGTERM);
+    send_event(&fsm, REGISTRY_FSM_EVENT_EXITED);
     assert_int_equal(fsm.state, REGISTRY_STOPPED);
     assert_false(registry_fsm_is_fully_stopped(&fsm));
-    send_event(&fsm, REGISTRY_FSM_DRAINED);
+    send_event(&fsm, REGISTRY_FSM_EVENT_DRAINING_PROCESS_EXITED);
     assert_true(registry_fsm_is_fully_stopped(&fsm));
 }
 
@@ -168,28 +171,28 @@ static void stop_cancels_wait_for_port(void **state)
     (void)state;
     init_running(&fsm);
     send_goal(&fsm, true, 2, true);
-    send_event(&fsm, REGISTRY_FSM_PORT_HELD);
+    send_event(&fsm, REGISTRY_FSM_EVENT_PORT_BUSY);
     assert_int_equal(send_goal(&fsm, true, 3, true), 0);
     assert_int_equal(send_goal(&fsm, false, 3, true), 0);
     assert_int_equal(fsm.state, REGISTRY_STOPPED);
-    assert_int_equal(send_event(&fsm, REGISTRY_FSM_DRAINED), 0);
+    assert_int_equal(send_event(&fsm, REGISTRY_FSM_EVENT_DRAINING_PROCESS_EXITED), 0);
     assert_true(registry_fsm_is_fully_stopped(&fsm));
 }
 
 static void adopts_draining_process(void **state)
 {
-    const struct registry_fsm_event found = {.kind = REGISTRY_FSM_DRAINING_FOUND,
+    const struct registry_fsm_event found = {.kind = REGISTRY_FSM_EVENT_DRAINING_PROCESS_ADOPTED,
                                              .deadline = {1001 * SECOND}};
     struct registry_fsm fsm;
 
     (void)state;
     registry_fsm_init(&fsm);
-    registry_fsm_handle(&fsm, &found, now);
-    send_event(&fsm, REGISTRY_FSM_ADOPTED);
+    registry_fsm_handle_event(&fsm, &found, now);
+    send_event(&fsm, REGISTRY_FSM_EVENT_ADOPTED);
     assert_int_equal(fsm.state, REGISTRY_RUNNING);
     assert_int_equal(registry_fsm_deadline(&fsm).ns, 1001 * SECOND);
-    assert_int_equal(send_event_at(&fsm, REGISTRY_FSM_TIMER, found.deadline),
-                     REGISTRY_FSM_KILL_DRAINING);
+    assert_int_equal(send_event_at(&fsm, REGISTRY_FSM_EVENT_TIMER, found.deadline),
+                     REGISTRY_FSM_ACTION_KILL_DRAINING_PROCESS);
 }
 
 int main(void)

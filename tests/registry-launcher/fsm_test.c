@@ -12,7 +12,7 @@
 #define DRAIN_NS      (30 * SECOND)
 #define NEVER         INT64_C(-1) /* No deadline. */
 #define SERIAL        7
-#define START_ACTIONS (REGISTRY_FSM_CAPTURE_FILES | REGISTRY_FSM_SPAWN)
+#define START_ACTIONS (REGISTRY_FSM_ACTION_READ_CONFIG | REGISTRY_FSM_ACTION_SPAWN)
 
 static const struct monotime now = {1000 * SECOND};
 
@@ -41,13 +41,13 @@ struct row {
 
 #define GOAL(run_, serial_, changed_, first_)                                                      \
     {                                                                                              \
-        .kind = REGISTRY_FSM_GOAL, .goal = {                                                       \
+        .kind = REGISTRY_FSM_EVENT_GOAL, .goal = {                                                 \
             .should_run = run_,                                                                    \
             .restart_serial = serial_,                                                             \
             .config_changed = changed_,                                                            \
-            .is_first = first_,                                                                    \
-            .drain_ns = DRAIN_NS,                                                                  \
-            .restart = {3, 60 * SECOND, 100 * NS_PER_MS, SECOND}                                   \
+            .is_first_goal = first_,                                                               \
+            .drain_timeout_ns = DRAIN_NS,                                                          \
+            .restart_policy = {3, 60 * SECOND, 100 * NS_PER_MS, SECOND}                            \
         }                                                                                          \
     }
 #define RUN         GOAL(true, SERIAL, false, false)
@@ -58,11 +58,11 @@ struct row {
 #define CHANGED_OFF GOAL(false, SERIAL, true, false)
 #define EVENT(name)                                                                                \
     {                                                                                              \
-        .kind = REGISTRY_FSM_##name                                                                \
+        .kind = REGISTRY_FSM_EVENT_##name                                                          \
     }
 #define ENDED(name, why)                                                                           \
     {                                                                                              \
-        .kind = REGISTRY_FSM_##name, .cause = REGISTRY_CAUSE_##why                                 \
+        .kind = REGISTRY_FSM_EVENT_##name, .cause = REGISTRY_EXIT_##why                            \
     }
 
 static const struct row rows[] = {
@@ -70,54 +70,56 @@ static const struct row rows[] = {
      REGISTRY_FSM_SPAWN_TIMEOUT_NS},
     {"not wanted: nothing", STOPPED, STOP, REGISTRY_STOPPED, 0, NEVER},
     {"changed, not wanted: its identity is read", STOPPED, CHANGED_OFF, REGISTRY_STOPPED,
-     REGISTRY_FSM_CAPTURE_FILES, NEVER},
+     REGISTRY_FSM_ACTION_READ_CONFIG, NEVER},
     {"found running: runs on", STOPPED, EVENT(ADOPTED), REGISTRY_RUNNING, 0, NEVER},
 
     {"spawned: must survive", SPAWNING, EVENT(SPAWNED), REGISTRY_STARTING, 0,
      REGISTRY_FSM_MIN_UPTIME_NS},
-    {"cannot start: slowly again", SPAWNING, ENDED(CANNOT_START, NO_BINARY), REGISTRY_FAILED, 0,
+    {"cannot start: slowly again", SPAWNING, ENDED(CANNOT_START, EXEC_FAILED), REGISTRY_FAILED, 0,
      REGISTRY_FSM_REFUSED_RETRY_NS},
-    {"refused: slowly again", SPAWNING, ENDED(CANNOT_START, REFUSED), REGISTRY_FAILED, 0,
+    {"refused: slowly again", SPAWNING, ENDED(CANNOT_START, START_REFUSED), REGISTRY_FAILED, 0,
      REGISTRY_FSM_REFUSED_RETRY_NS},
     {"port taken: slowly again", SPAWNING, ENDED(CANNOT_START, PORT_TAKEN), REGISTRY_FAILED, 0,
-     REGISTRY_FSM_RETRY_NS},
-    {"systemd does not answer: soon again", SPAWNING, ENDED(CANNOT_START, UNKNOWN), REGISTRY_FAILED,
-     0, REGISTRY_FSM_RETRY_NS},
+     REGISTRY_FSM_START_RETRY_NS},
+    {"systemd does not answer: soon again", SPAWNING, ENDED(CANNOT_START, CAUSE_UNKNOWN),
+     REGISTRY_FAILED, 0, REGISTRY_FSM_START_RETRY_NS},
     {"died before its program: no crash", SPAWNING, ENDED(EXITED, SIGNALLED), REGISTRY_FAILED, 0,
-     REGISTRY_FSM_RETRY_NS},
-    {"a spawn that hangs is killed", SPAWNING, EVENT(TIMER), REGISTRY_STARTING, REGISTRY_FSM_KILL,
-     REGISTRY_FSM_KILL_RETRY_NS},
-    {"not wanted while spawning: stop", SPAWNING, STOP, REGISTRY_STOPPING, REGISTRY_FSM_TERM,
-     DRAIN_NS},
+     REGISTRY_FSM_START_RETRY_NS},
+    {"a spawn that hangs is killed", SPAWNING, EVENT(TIMER), REGISTRY_STARTING,
+     REGISTRY_FSM_ACTION_SEND_SIGKILL, REGISTRY_FSM_KILL_RETRY_NS},
+    {"not wanted while spawning: stop", SPAWNING, STOP, REGISTRY_STOPPING,
+     REGISTRY_FSM_ACTION_SEND_SIGTERM, DRAIN_NS},
     {"wanted again: nothing", SPAWNING, RUN, REGISTRY_STARTING, 0, 0},
 
     {"survived: runs", STARTING, EVENT(TIMER), REGISTRY_RUNNING, 0, NEVER},
-    {"first crash: restart at once", STARTING, ENDED(EXITED, EXITED), REGISTRY_STARTING,
+    {"first crash: restart at once", STARTING, ENDED(EXITED, ON_ITS_OWN), REGISTRY_STARTING,
      START_ACTIONS, REGISTRY_FSM_SPAWN_TIMEOUT_NS},
     {"exit because of the port: slowly again", STARTING, ENDED(EXITED, PORT_TAKEN), REGISTRY_FAILED,
-     0, REGISTRY_FSM_RETRY_NS},
-    {"a late report of a failed start is none", STARTING, ENDED(CANNOT_START, REFUSED),
+     0, REGISTRY_FSM_START_RETRY_NS},
+    {"a late report of a failed start is none", STARTING, ENDED(CANNOT_START, START_REFUSED),
      REGISTRY_STARTING, 0, 0},
 
     {"crash: restart at once", RUNNING, ENDED(EXITED, SIGNALLED), REGISTRY_STARTING, START_ACTIONS,
      REGISTRY_FSM_SPAWN_TIMEOUT_NS},
     {"out of memory: restart at once", RUNNING, ENDED(EXITED, OOM), REGISTRY_STARTING,
      START_ACTIONS, REGISTRY_FSM_SPAWN_TIMEOUT_NS},
-    {"not wanted: drain", RUNNING, STOP, REGISTRY_STOPPING, REGISTRY_FSM_TERM, DRAIN_NS},
+    {"not wanted: drain", RUNNING, STOP, REGISTRY_STOPPING, REGISTRY_FSM_ACTION_SEND_SIGTERM,
+     DRAIN_NS},
     {"the same goal: nothing", RUNNING, RUN, REGISTRY_RUNNING, 0, NEVER},
-    {"another serial: restart", RUNNING, RESTART, REGISTRY_STOPPING, REGISTRY_FSM_TERM, DRAIN_NS},
+    {"another serial: restart", RUNNING, RESTART, REGISTRY_STOPPING,
+     REGISTRY_FSM_ACTION_SEND_SIGTERM, DRAIN_NS},
     {"the serial of a new sender restarts nothing", RUNNING, FIRST, REGISTRY_RUNNING, 0, NEVER},
     {"other parameters restart nothing", RUNNING, CHANGED, REGISTRY_RUNNING,
-     REGISTRY_FSM_CAPTURE_FILES, NEVER},
+     REGISTRY_FSM_ACTION_READ_CONFIG, NEVER},
 
-    {"drained: stopped", STOPPING, ENDED(EXITED, EXITED), REGISTRY_STOPPED, 0, NEVER},
-    {"drain deadline: KILL", STOPPING, EVENT(TIMER), REGISTRY_STOPPING, REGISTRY_FSM_KILL,
-     REGISTRY_FSM_KILL_RETRY_NS},
+    {"drained: stopped", STOPPING, ENDED(EXITED, ON_ITS_OWN), REGISTRY_STOPPED, 0, NEVER},
+    {"drain deadline: KILL", STOPPING, EVENT(TIMER), REGISTRY_STOPPING,
+     REGISTRY_FSM_ACTION_SEND_SIGKILL, REGISTRY_FSM_KILL_RETRY_NS},
     {"wanted while it drains: later", STOPPING, RUN, REGISTRY_STOPPING, 0, 0},
     {"started after the stop was asked for: still stops", STOPPING_SPAWNING, EVENT(SPAWNED),
      REGISTRY_STOPPING, 0, 0},
     {"could not start after the stop was asked for: stopped", STOPPING_SPAWNING,
-     ENDED(CANNOT_START, NO_BINARY), REGISTRY_STOPPED, 0, NEVER},
+     ENDED(CANNOT_START, EXEC_FAILED), REGISTRY_STOPPED, 0, NEVER},
 
     {"back-off is over: start", BACKOFF, EVENT(TIMER), REGISTRY_STARTING, START_ACTIONS,
      REGISTRY_FSM_SPAWN_TIMEOUT_NS},
@@ -139,23 +141,23 @@ static const struct row rows[] = {
     {"failed: the next attempt is no life yet", FAILED, EVENT(TIMER), REGISTRY_FAILED,
      START_ACTIONS, REGISTRY_FSM_SPAWN_TIMEOUT_NS},
     {"failed again: slowly again", FAILED_RETRYING, ENDED(CANNOT_START, PORT_TAKEN),
-     REGISTRY_FAILED, 0, REGISTRY_FSM_RETRY_NS},
+     REGISTRY_FAILED, 0, REGISTRY_FSM_START_RETRY_NS},
     {"spawned out of failed: must survive", FAILED_RETRYING, EVENT(SPAWNED), REGISTRY_STARTING, 0,
      REGISTRY_FSM_MIN_UPTIME_NS},
     {"not wanted in an attempt out of failed: stop", FAILED_RETRYING, STOP, REGISTRY_STOPPING,
-     REGISTRY_FSM_TERM, DRAIN_NS},
+     REGISTRY_FSM_ACTION_SEND_SIGTERM, DRAIN_NS},
 };
 
 static void send_event(struct registry_fsm *fsm, struct registry_fsm_event event,
                        struct monotime when)
 {
-    registry_fsm_handle(fsm, &event, when);
+    registry_fsm_handle_event(fsm, &event, when);
 }
 
 static void crash(struct registry_fsm *fsm, struct monotime when)
 {
     send_event(fsm, (struct registry_fsm_event)EVENT(SPAWNED), when);
-    send_event(fsm, (struct registry_fsm_event)ENDED(EXITED, EXITED), when);
+    send_event(fsm, (struct registry_fsm_event)ENDED(EXITED, ON_ITS_OWN), when);
 }
 
 /* Drives the state machine into the given situation. Its timer, if any, is then due at `now`. */
@@ -198,7 +200,7 @@ static void check_row(const struct row *row)
     struct registry_fsm fsm;
 
     init_situation(&fsm, row->situation);
-    const unsigned actions = registry_fsm_handle(&fsm, &row->event, now);
+    const unsigned actions = registry_fsm_handle_event(&fsm, &row->event, now);
     const int64_t wake_ns =
         fsm.deadline.ns == MONOTIME_NEVER.ns ? NEVER : monotime_since(now, fsm.deadline);
 
@@ -226,7 +228,7 @@ static void ignores_early_timer(void **state)
 
         init_situation(&fsm, situation);
         unchanged = fsm;
-        assert_int_equal(registry_fsm_handle(&fsm, &timer, monotime_add(now, -1)), 0);
+        assert_int_equal(registry_fsm_handle_event(&fsm, &timer, monotime_add(now, -1)), 0);
         assert_memory_equal(&fsm, &unchanged, sizeof(fsm));
     }
 }
@@ -241,13 +243,13 @@ static void start_during_stop_waits_for_exit(void **state)
     (void)state;
     init_situation(&fsm, STOPPING);
     send_event(&fsm, run, now);
-    assert_int_equal(registry_fsm_handle(&fsm, &exited, now), START_ACTIONS);
+    assert_int_equal(registry_fsm_handle_event(&fsm, &exited, now), START_ACTIONS);
     assert_int_equal(fsm.state, REGISTRY_STARTING);
-    assert_int_equal(fsm.cause, REGISTRY_CAUSE_STOP_REQUESTED);
+    assert_int_equal(fsm.cause, REGISTRY_EXIT_STOP_REQUESTED);
 
     init_situation(&fsm, RUNNING);
     send_event(&fsm, restart, now);
-    assert_int_equal(registry_fsm_handle(&fsm, &exited, now), START_ACTIONS);
+    assert_int_equal(registry_fsm_handle_event(&fsm, &exited, now), START_ACTIONS);
 }
 
 /*
@@ -286,8 +288,8 @@ static void reports_kill_after_drain_timeout(void **state)
     (void)state;
     init_situation(&fsm, STOPPING);
     send_event(&fsm, (struct registry_fsm_event)EVENT(TIMER), now);
-    registry_fsm_handle(&fsm, &exited, now);
-    assert_int_equal(fsm.cause, REGISTRY_CAUSE_KILLED);
+    registry_fsm_handle_event(&fsm, &exited, now);
+    assert_int_equal(fsm.cause, REGISTRY_EXIT_KILLED_BY_LAUNCHER);
 }
 
 /*
@@ -330,7 +332,7 @@ static void busy_port_does_not_spend_budget(void **state)
         send_event(&fsm, timer, fsm.deadline);
         send_event(&fsm, port_taken, now);
     }
-    assert_int_equal(fsm.history.count, 0);
+    assert_int_equal(fsm.restart_history.count, 0);
     send_event(&fsm, timer, fsm.deadline);
     crash(&fsm, now);
     assert_int_equal(fsm.state, REGISTRY_STARTING);

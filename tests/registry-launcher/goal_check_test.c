@@ -18,8 +18,9 @@
 
 static struct registry_goal valid_goal(void)
 {
-    struct registry_goal goal = {
-        .params = {.name = "registry-1", .config = "/etc/registry.yml", .drain_ns = NS_PER_S}};
+    struct registry_goal goal = {.params = {.name = "registry-1",
+                                            .config_path = "/etc/registry.yml",
+                                            .drain_timeout_ns = NS_PER_S}};
 
     SET_LIST(&goal.params, argv, "/usr/bin/docker-registry\0serve\0/etc/registry.yml\0");
     SET_LIST(&goal.params, environment, "REGISTRY_HTTP_SECRET=a=b\0EMPTY=\0");
@@ -60,7 +61,7 @@ static void rejects_each_invalid_field(void **state)
     assert_non_null(registry_goal_check_registry(&goal));
 
     goal = valid_goal();
-    goal.params.config[0] = 'x';
+    goal.params.config_path[0] = 'x';
     assert_non_null(registry_goal_check_registry(&goal));
 
     goal = valid_goal();
@@ -72,7 +73,7 @@ static void rejects_each_invalid_field(void **state)
     assert_non_null(registry_goal_check_registry(&goal));
 
     goal = valid_goal();
-    goal.params.argv_bytes = REGISTRY_LIST_BYTES + 1;
+    goal.params.argv_bytes = REGISTRY_STRING_LIST_BYTES + 1;
     assert_non_null(registry_goal_check_registry(&goal));
 
     goal = valid_goal();
@@ -96,11 +97,11 @@ static void rejects_each_invalid_field(void **state)
     assert_non_null(registry_goal_check_registry(&goal));
 
     goal = valid_goal();
-    goal.params.drain_ns = 3601 * NS_PER_S;
+    goal.params.drain_timeout_ns = 3601 * NS_PER_S;
     assert_non_null(registry_goal_check_registry(&goal));
 
     goal = valid_goal();
-    goal.params.restart.first_delay_ns = 1;
+    goal.params.restart_policy.first_delay_ns = 1;
     assert_non_null(registry_goal_check_registry(&goal));
 }
 
@@ -124,7 +125,8 @@ static void splits_argument_list(void **state)
     const char *texts[REGISTRY_STRING_LIST_MAX + 1];
 
     (void)state;
-    assert_int_equal(registry_goal_check_split(goal.params.argv, goal.params.argv_bytes, texts), 3);
+    assert_int_equal(
+        registry_goal_check_split_list(goal.params.argv, goal.params.argv_bytes, texts), 3);
     assert_string_equal(texts[1], "serve");
     assert_null(texts[3]);
 }
@@ -132,11 +134,11 @@ static void splits_argument_list(void **state)
 static void recognizes_container_runtimes(void **state)
 {
     (void)state;
-    assert_true(registry_goal_check_is_container("/usr/bin/podman"));
-    assert_true(registry_goal_check_is_container("/usr/bin/docker"));
-    assert_false(registry_goal_check_is_container("/usr/bin/docker-registry"));
-    assert_false(registry_goal_check_is_container("/opt/podman/registry"));
-    assert_false(registry_goal_check_is_container("/usr/bin/pod"));
+    assert_true(registry_goal_check_is_container_engine("/usr/bin/podman"));
+    assert_true(registry_goal_check_is_container_engine("/usr/bin/docker"));
+    assert_false(registry_goal_check_is_container_engine("/usr/bin/docker-registry"));
+    assert_false(registry_goal_check_is_container_engine("/opt/podman/registry"));
+    assert_false(registry_goal_check_is_container_engine("/usr/bin/pod"));
 }
 
 int main(void)

@@ -35,8 +35,8 @@ static void handle_done(void *owner, struct registry_helper_reply *reply, struct
     fixture->elapsed_ns = monotime_since(fixture->started, now);
     fixture->had_fd = reply->fd >= 0;
     snprintf(fixture->failure, sizeof(fixture->failure), "%s",
-             reply->failure != NULL ? reply->failure : "");
-    if (reply->failure == NULL)
+             reply->error_message != NULL ? reply->error_message : "");
+    if (reply->error_message == NULL)
         snprintf(fixture->text, sizeof(fixture->text), "%.*s", (int)reply->length_bytes,
                  (const char *)reply->bytes);
 }
@@ -63,8 +63,8 @@ static void run_job_with_limit(struct fixture *fixture, const char *user, work_f
     *fixture = (struct fixture){.started = monotime_now()};
     assert_int_equal(loop_new(NS_PER_S, &fixture->loop, &err), 0);
     registry_helper_init(&fixture->helper, fixture->loop, "test", fixture);
-    fixture->helper.done = handle_done;
-    fixture->helper.idle = handle_idle;
+    fixture->helper.on_done = handle_done;
+    fixture->helper.on_idle = handle_idle;
     assert_int_equal(
         registry_helper_start(&fixture->helper, &job, limit_ns, fixture->started, &err), 0);
     assert_true(registry_helper_is_busy(&fixture->helper));
@@ -88,7 +88,7 @@ static void send_uid(const void *argument, int socket)
     const int length = snprintf(text, sizeof(text), "%s uid %u", (const char *)argument, getuid());
     const int fd = open("/dev/null", O_RDONLY | O_CLOEXEC);
 
-    registry_helper_send(socket, text, (size_t)length, fd);
+    registry_helper_send_reply(socket, text, (size_t)length, fd);
 }
 
 static void hang(const void *argument, int socket)
@@ -111,7 +111,7 @@ static void send_oversized_reply(const void *argument, int socket)
     static const char text[4 * REGISTRY_HELPER_REPLY_BYTES] = {'x'};
 
     (void)argument;
-    registry_helper_send(socket, text, sizeof(text), -1);
+    registry_helper_send_reply(socket, text, sizeof(text), -1);
 }
 
 /*
@@ -126,7 +126,7 @@ static void count_descriptors(const void *argument, int socket)
     (void)argument;
     for (int fd = 0; fd < 1024; fd++)
         count += fcntl(fd, F_GETFD) >= 0 && fd > STDERR_FILENO;
-    registry_helper_send(socket, text, (size_t)snprintf(text, sizeof(text), "%d", count), -1);
+    registry_helper_send_reply(socket, text, (size_t)snprintf(text, sizeof(text), "%d", count), -1);
 }
 
 static void replies_as_requested_user(void **state)

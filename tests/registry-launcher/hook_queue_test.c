@@ -40,19 +40,19 @@ static void check_row(size_t row)
     char started[64] = "";
     size_t used = 0, program;
 
-    registry_hook_queue_init(&queue, (struct registry_hook_change){0});
+    registry_hook_queue_init(&queue, (struct registry_hook_state_change){0});
     for (const char *event = rows[row].events; *event; event++) {
         if (*event == '.')
-            registry_hook_queue_exited(&queue);
+            registry_hook_queue_record_exit(&queue);
         else
             registry_hook_queue_push(&queue,
-                                     (struct registry_hook_change){(uint8_t)*event, *event});
+                                     (struct registry_hook_state_change){(uint8_t)*event, *event});
         if (registry_hook_queue_next(&queue, PROGRAMS, &program))
             used += (size_t)snprintf(started + used, sizeof(started) - used, "%c%zu",
-                                     queue.current.state, program);
+                                     queue.current_change.state, program);
     }
     assert_string_equal(started, rows[row].started);
-    assert_int_equal(queue.coalesced_count, rows[row].coalesced);
+    assert_int_equal(queue.skipped_change_count, rows[row].coalesced);
     assert_int_equal(registry_hook_queue_is_idle(&queue), rows[row].idle);
 }
 
@@ -67,7 +67,7 @@ static void runs_and_coalesces_hooks(void **state)
 
 static void skips_already_delivered_change(void **state)
 {
-    const struct registry_hook_change delivered = {1, 100}, later = {1, 200};
+    const struct registry_hook_state_change delivered = {1, 100}, later = {1, 200};
     struct registry_hook_queue queue;
     size_t program;
 
@@ -85,8 +85,8 @@ static void is_idle_without_programs(void **state)
     size_t program;
 
     (void)state;
-    registry_hook_queue_init(&queue, (struct registry_hook_change){0});
-    registry_hook_queue_push(&queue, (struct registry_hook_change){1, 1});
+    registry_hook_queue_init(&queue, (struct registry_hook_state_change){0});
+    registry_hook_queue_push(&queue, (struct registry_hook_state_change){1, 1});
     assert_false(registry_hook_queue_next(&queue, 0, &program));
     assert_true(registry_hook_queue_is_idle(&queue));
 }

@@ -37,7 +37,7 @@ static void parses_listen_addresses(void **state)
     (void)state;
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
         const struct row *row = &rows[i];
-        struct registry_listen listen = {"untouched", 7};
+        struct registry_listen_address listen = {"untouched", 7};
         const bool parsed = registry_listen_parse(row->text, &listen);
 
         if (parsed != (row->host != NULL))
@@ -50,8 +50,8 @@ static void parses_listen_addresses(void **state)
 
 static void accepts_longest_host(void **state)
 {
-    char text[REGISTRY_LISTEN_BYTES];
-    struct registry_listen listen;
+    char text[REGISTRY_LISTEN_ADDRESS_BYTES];
+    struct registry_listen_address listen;
 
     (void)state;
     memset(text, 'h', sizeof(text));

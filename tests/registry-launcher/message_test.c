@@ -20,12 +20,12 @@ static void goal_survives_round_trip(void **state)
     (void)state;
     memset(&goal, 0, sizeof(goal));
     memset(goal.params.name, 'n', sizeof(goal.params.name) - 1);
-    memset(goal.params.config, 'c', sizeof(goal.params.config) - 1);
-    memset(goal.params.listen, 'l', sizeof(goal.params.listen) - 1);
-    memset(goal.params.debug, 'd', sizeof(goal.params.debug) - 1);
-    memset(goal.params.certificate, 't', sizeof(goal.params.certificate) - 1);
+    memset(goal.params.config_path, 'c', sizeof(goal.params.config_path) - 1);
+    memset(goal.params.listen_address, 'l', sizeof(goal.params.listen_address) - 1);
+    memset(goal.params.debug_address, 'd', sizeof(goal.params.debug_address) - 1);
+    memset(goal.params.certificate_path, 't', sizeof(goal.params.certificate_path) - 1);
     memset(goal.params.environment_file, 'v', sizeof(goal.params.environment_file) - 1);
-    memset(goal.bundle, 'b', sizeof(goal.bundle) - 1);
+    memset(goal.bundle_digest, 'b', sizeof(goal.bundle_digest) - 1);
     memset(goal.params.files, 'f', sizeof(goal.params.files));
     memset(goal.params.argv, 'a', sizeof(goal.params.argv));
     memset(goal.params.environment, 'e', sizeof(goal.params.environment));
@@ -33,18 +33,20 @@ static void goal_survives_round_trip(void **state)
     goal.params.argv_bytes = sizeof(goal.params.argv);
     goal.params.environment_bytes = sizeof(goal.params.environment);
     goal.params.backend = REGISTRY_BACKEND_SYSTEMD;
-    goal.params.drain_ns = 30 * NS_PER_S;
-    goal.params.restart = (struct registry_restart){5, 60 * NS_PER_S, 100 * NS_PER_MS, NS_PER_S};
-    goal.run = true;
+    goal.params.drain_timeout_ns = 30 * NS_PER_S;
+    goal.params.restart_policy =
+        (struct registry_restart_policy){5, 60 * NS_PER_S, 100 * NS_PER_MS, NS_PER_S};
+    goal.should_run = true;
     goal.restart_serial = 7;
 
-    const int length = wire_encode(&registry_message_goal, &goal, bytes, sizeof(bytes));
+    const int length = wire_encode(&registry_message_goal_layout, &goal, bytes, sizeof(bytes));
     assert_true(length > 0);
-    assert_int_equal(
-        wire_decode(&registry_message_goal, bytes, (size_t)length, &decoded, sizeof(decoded)), 0);
+    assert_int_equal(wire_decode(&registry_message_goal_layout, bytes, (size_t)length, &decoded,
+                                 sizeof(decoded)),
+                     0);
     assert_memory_equal(&goal, &decoded, sizeof(goal));
     for (int truncated_bytes = 0; truncated_bytes < length; truncated_bytes++)
-        assert_int_equal(wire_decode(&registry_message_goal, bytes, (size_t)truncated_bytes,
+        assert_int_equal(wire_decode(&registry_message_goal_layout, bytes, (size_t)truncated_bytes,
                                      &decoded, sizeof(decoded)),
                          -EPROTO);
 }
@@ -59,24 +61,25 @@ static void status_survives_round_trip(void **state)
     memcpy(status.name, "registry", sizeof("registry"));
     status.state = REGISTRY_BACKOFF;
     status.backend = REGISTRY_BACKEND_EXEC;
-    status.run = true;
+    status.should_run = true;
     status.pid = 4711;
     status.started_ns = 12 * NS_PER_S;
-    status.starts = 3;
-    for (uint32_t cause = 0; cause < REGISTRY_CAUSES; cause++)
-        status.exits[cause] = cause + 1;
-    status.cause = REGISTRY_CAUSE_EXITED;
+    status.start_count = 3;
+    for (uint32_t cause = 0; cause < REGISTRY_EXIT_CAUSE_COUNT; cause++)
+        status.exit_counts[cause] = cause + 1;
+    status.cause = REGISTRY_EXIT_ON_ITS_OWN;
     status.code = -1;
-    status.read_serial = 9;
+    status.config_read_serial = 9;
     memset(status.detail, 'd', sizeof(status.detail) - 1);
     memset(status.digest, '1', sizeof(status.digest) - 1);
-    memset(status.captured_digest, '2', sizeof(status.captured_digest) - 1);
-    memset(status.capture_error, 'e', sizeof(status.capture_error) - 1);
+    memset(status.local_config_digest, '2', sizeof(status.local_config_digest) - 1);
+    memset(status.config_read_error, 'e', sizeof(status.config_read_error) - 1);
 
-    const int length = wire_encode(&registry_message_status, &status, bytes, sizeof(bytes));
+    const int length = wire_encode(&registry_message_status_layout, &status, bytes, sizeof(bytes));
     assert_true(length > 0);
-    assert_int_equal(
-        wire_decode(&registry_message_status, bytes, (size_t)length, &decoded, sizeof(decoded)), 0);
+    assert_int_equal(wire_decode(&registry_message_status_layout, bytes, (size_t)length, &decoded,
+                                 sizeof(decoded)),
+                     0);
     assert_memory_equal(&status, &decoded, sizeof(status));
 }
 
@@ -87,9 +90,9 @@ static void rejects_oversized_bundle(void **state)
 
     (void)state;
     capture.bundle_bytes = BUNDLE_BYTES_MAX;
-    assert_true(wire_encode(&registry_message_bundle, &capture, bytes, sizeof(bytes)) > 0);
+    assert_true(wire_encode(&registry_message_bundle_layout, &capture, bytes, sizeof(bytes)) > 0);
     capture.bundle_bytes = BUNDLE_BYTES_MAX + 1;
-    assert_int_equal(wire_encode(&registry_message_bundle, &capture, bytes, sizeof(bytes)),
+    assert_int_equal(wire_encode(&registry_message_bundle_layout, &capture, bytes, sizeof(bytes)),
                      -EINVAL);
 }
 
@@ -97,14 +100,14 @@ static void rejects_oversized_bundle(void **state)
 static void state_and_cause_names_are_unique(void **state)
 {
     (void)state;
-    for (unsigned a = 0; a < REGISTRY_STATES; a++)
+    for (unsigned a = 0; a < REGISTRY_STATE_COUNT; a++)
         for (unsigned b = 0; b < a; b++)
             assert_string_not_equal(registry_message_state_name(a), registry_message_state_name(b));
-    for (unsigned a = 0; a < REGISTRY_CAUSES; a++)
+    for (unsigned a = 0; a < REGISTRY_EXIT_CAUSE_COUNT; a++)
         for (unsigned b = 0; b < a; b++)
             assert_string_not_equal(registry_message_cause_name(a), registry_message_cause_name(b));
     assert_string_equal(registry_message_state_name(REGISTRY_RUNNING), "running");
-    assert_string_equal(registry_message_cause_name(REGISTRY_CAUSE_PORT_TAKEN), "port-taken");
+    assert_string_equal(registry_message_cause_name(REGISTRY_EXIT_PORT_TAKEN), "port-taken");
 }
 
 int main(void)

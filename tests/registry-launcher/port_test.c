@@ -62,18 +62,18 @@ static int open_listener(uint16_t port)
 static void check_port_detection(void)
 {
     static const char *const hosts[] = {"", "127.0.0.1", "localhost", "0.0.0.0"};
-    struct registry_listen listen = {.port = 0};
+    struct registry_listen_address listen = {.port = 0};
     const int reserved = reserve_port(&listen.port);
     const int fd = open_listener(listen.port);
 
     for (size_t i = 0; i < ARRAY_SIZE(hosts); i++) {
         snprintf(listen.host, sizeof(listen.host), "%s", hosts[i]);
-        assert_true(registry_port_is_bound(&listen));
+        assert_true(registry_port_is_address_in_use(&listen));
     }
     close(fd);
     for (size_t i = 0; i < ARRAY_SIZE(hosts); i++) {
         snprintf(listen.host, sizeof(listen.host), "%s", hosts[i]);
-        assert_false(registry_port_is_bound(&listen));
+        assert_false(registry_port_is_address_in_use(&listen));
     }
     close(reserved);
 }

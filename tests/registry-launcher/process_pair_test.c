@@ -34,11 +34,12 @@ static void successor_gets_separate_cgroup(void **unused)
             struct registry_process_pair pair;
 
             registry_process_pair_init(&pair, NULL, NULL, NULL, NULL);
-            pair.serving = &pair.execs[current];
-            snprintf(pair.execs[current].cgroup, REGISTRY_CGROUP_BYTES, "%s", rows[i].own_cgroup);
-            snprintf(pair.execs[1 - current].cgroup, REGISTRY_CGROUP_BYTES, "%s",
+            pair.current = &pair.backends[current];
+            snprintf(pair.backends[current].cgroup, REGISTRY_CGROUP_PATH_BYTES, "%s",
+                     rows[i].own_cgroup);
+            snprintf(pair.backends[1 - current].cgroup, REGISTRY_CGROUP_PATH_BYTES, "%s",
                      rows[i].other_cgroup);
-            assert_string_equal(registry_process_pair_suffix(&pair), rows[i].suffix);
+            assert_string_equal(registry_process_pair_cgroup_suffix(&pair), rows[i].suffix);
         }
 }
 
@@ -52,9 +53,9 @@ static void cgroups_stay_separate_after_adoption(void **unused)
 
     (void)unused;
     registry_process_pair_init(&pair, NULL, NULL, NULL, NULL);
-    snprintf(pair.serving->cgroup, REGISTRY_CGROUP_BYTES, "/c/r+2");
-    registry_process_pair_hand_over(&pair);
-    assert_string_equal(registry_process_pair_suffix(&pair), "");
+    snprintf(pair.current->cgroup, REGISTRY_CGROUP_PATH_BYTES, "/c/r+2");
+    registry_process_pair_begin_drain(&pair);
+    assert_string_equal(registry_process_pair_cgroup_suffix(&pair), "");
 }
 
 int main(void)

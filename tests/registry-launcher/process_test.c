@@ -67,7 +67,7 @@ static void reports_exit_status(void **state)
 
     (void)state;
     assert_true(exit_info.is_status_known);
-    assert_false(exit_info.signalled);
+    assert_false(exit_info.was_signaled);
     assert_int_equal(exit_info.code, 42);
     assert_int_equal(waitpid(-1, NULL, WNOHANG), -1); /* No child is left to reap. */
 }
@@ -81,7 +81,7 @@ static void reports_fatal_signal(void **state)
     assert_int_equal(registry_process_reap(&process, &exit_info), -EAGAIN);
     assert_int_equal(registry_process_signal(&process, SIGKILL), 0);
     exit_info = wait_for_exit(&process);
-    assert_true(exit_info.signalled);
+    assert_true(exit_info.was_signaled);
     assert_int_equal(exit_info.code, SIGKILL);
     assert_int_equal(registry_process_signal(&process, SIGKILL), -ESRCH);
 }
@@ -98,18 +98,18 @@ static void finds_process_by_pid_and_start_time(void **state)
 
     (void)state;
     assert_true(ticks > 0);
-    assert_int_equal(registry_process_find(pid, ticks, &found), 0);
+    assert_int_equal(registry_process_open(pid, ticks, &found), 0);
     assert_false(found.is_child);
     registry_process_detach(&found);
-    assert_int_equal(registry_process_find(pid, ticks + 1, &found), -ESRCH);
-    assert_int_equal(registry_process_find(pid, 0, &found), -ESRCH);
-    assert_int_equal(registry_process_find(0, ticks, &found), -ESRCH);
+    assert_int_equal(registry_process_open(pid, ticks + 1, &found), -ESRCH);
+    assert_int_equal(registry_process_open(pid, 0, &found), -ESRCH);
+    assert_int_equal(registry_process_open(0, ticks, &found), -ESRCH);
 
     assert_int_equal(registry_process_signal(&process, SIGKILL), 0);
     struct pollfd pfd = {.fd = process.pidfd, .events = POLLIN};
     assert_int_equal(poll(&pfd, 1, 10000), 1);
     /* A zombie does not count as alive. */
-    assert_int_equal(registry_process_find(pid, ticks, &found), -ESRCH);
+    assert_int_equal(registry_process_open(pid, ticks, &found), -ESRCH);
     (void)wait_for_exit(&process);
 }
 
@@ -123,7 +123,7 @@ static void reports_exit_of_adopted_process(void **state)
     struct registry_process_exit exit_info = {.is_status_known = false};
 
     (void)state;
-    assert_int_equal(registry_process_find(process.pid, process.start_ticks, &found), 0);
+    assert_int_equal(registry_process_open(process.pid, process.start_ticks, &found), 0);
     assert_int_equal(registry_process_reap(&found, &exit_info), -EAGAIN);
     assert_int_equal(registry_process_signal(&found, SIGTERM), 0);
     struct pollfd pfd = {.fd = found.pidfd, .events = POLLIN};
@@ -136,7 +136,7 @@ static void reports_exit_of_adopted_process(void **state)
     assert_int_equal(early, -EAGAIN);
     (void)wait_for_exit(&process);
     assert_int_equal(registry_process_reap(&found, &exit_info), 0);
-    assert_true(exit_info.is_status_known && exit_info.signalled);
+    assert_true(exit_info.is_status_known && exit_info.was_signaled);
     assert_int_equal(exit_info.code, SIGTERM);
 }
 

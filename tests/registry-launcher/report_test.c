@@ -10,49 +10,49 @@
 #include "base/macro.h"
 
 struct row {
-    struct registry_backend_exit end;
+    struct registry_backend_exit_info end;
     const char *files_error;
     enum registry_state state;
     const char *text;
 };
 
 static const struct row rows[] = {
-    {{REGISTRY_CAUSE_STOP_REQUESTED, 0, "", false}, "", REGISTRY_STOPPED, "ended as asked"},
-    {{REGISTRY_CAUSE_STOP_REQUESTED, 1, "", false},
+    {{REGISTRY_EXIT_STOP_REQUESTED, 0, "", false}, "", REGISTRY_STOPPED, "ended as asked"},
+    {{REGISTRY_EXIT_STOP_REQUESTED, 1, "", false},
      "",
      REGISTRY_STOPPED,
      "ended as asked, still busy at the end of its own drain"},
-    {{REGISTRY_CAUSE_KILLED, 9, "", false},
+    {{REGISTRY_EXIT_KILLED_BY_LAUNCHER, 9, "", false},
      "",
      REGISTRY_STOPPED,
      "did not end within 30s after TERM, was killed"},
-    {{REGISTRY_CAUSE_EXITED, 2, "", false}, "", REGISTRY_BACKOFF, "exited with status 2"},
-    {{REGISTRY_CAUSE_EXITED, 2, "", false},
+    {{REGISTRY_EXIT_ON_ITS_OWN, 2, "", false}, "", REGISTRY_BACKOFF, "exited with status 2"},
+    {{REGISTRY_EXIT_ON_ITS_OWN, 2, "", false},
      "",
      REGISTRY_FAILED,
      "exited with status 2; 5 restarts within 1m are spent"},
-    {{REGISTRY_CAUSE_EXITED, 1, "", false},
+    {{REGISTRY_EXIT_ON_ITS_OWN, 1, "", false},
      "/x cannot be read by y: Permission denied",
      REGISTRY_BACKOFF,
      "exited with status 1; /x cannot be read by y: Permission denied"},
-    {{REGISTRY_CAUSE_SIGNALLED, 11, "", false},
+    {{REGISTRY_EXIT_SIGNALLED, 11, "", false},
      "/x is a FIFO",
      REGISTRY_FAILED,
      "was killed by signal 11 (SEGV), which regha did not send; 5 restarts within 1m are spent; /x "
      "is a FIFO"},
-    {{REGISTRY_CAUSE_SIGNALLED, 99, "", false},
+    {{REGISTRY_EXIT_SIGNALLED, 99, "", false},
      "",
      REGISTRY_BACKOFF,
      "was killed by signal 99, which regha did not send"},
-    {{REGISTRY_CAUSE_OOM, 9, "", false},
+    {{REGISTRY_EXIT_OOM, 9, "", false},
      "",
      REGISTRY_BACKOFF,
      "was killed by the kernel, out of memory"},
-    {{REGISTRY_CAUSE_UNKNOWN, 0, "", false},
+    {{REGISTRY_EXIT_CAUSE_UNKNOWN, 0, "", false},
      "",
      REGISTRY_BACKOFF,
      "is gone, and nobody could say how it ended"},
-    {{REGISTRY_CAUSE_PORT_TAKEN, 0, "port 5000 is taken by x", false},
+    {{REGISTRY_EXIT_PORT_TAKEN, 0, "port 5000 is taken by x", false},
      "/x is a FIFO",
      REGISTRY_BACKOFF,
      "port 5000 is taken by x"},
@@ -62,13 +62,14 @@ static void describes_each_exit_cause(void **state)
 {
     (void)state;
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
-        char text[REGISTRY_REPORT_BYTES];
+        char text[REGISTRY_REPORT_TEXT_BYTES];
         struct registry_fsm fsm;
 
         registry_fsm_init(&fsm);
         fsm.state = rows[i].state;
-        fsm.drain_ns = 30 * NS_PER_S;
-        fsm.restart = (struct registry_restart){.budget = 5, .window_ns = 60 * NS_PER_S};
+        fsm.drain_timeout_ns = 30 * NS_PER_S;
+        fsm.restart_policy =
+            (struct registry_restart_policy){.max_restarts = 5, .window_ns = 60 * NS_PER_S};
         registry_report_format_exit(&rows[i].end, rows[i].files_error, &fsm, text);
         assert_string_equal(text, rows[i].text);
     }
@@ -77,8 +78,8 @@ static void describes_each_exit_cause(void **state)
 /* A long message is truncated to the buffer, but the report still mentions the restart budget. */
 static void truncates_long_message(void **state)
 {
-    char message[400], text[REGISTRY_REPORT_BYTES];
-    const struct registry_backend_exit end = {REGISTRY_CAUSE_REFUSED, 0, message, true};
+    char message[400], text[REGISTRY_REPORT_TEXT_BYTES];
+    const struct registry_backend_exit_info end = {REGISTRY_EXIT_START_REFUSED, 0, message, true};
     struct registry_fsm fsm;
 
     (void)state;
@@ -86,7 +87,8 @@ static void truncates_long_message(void **state)
     message[sizeof(message) - 1] = '\0';
     registry_fsm_init(&fsm);
     fsm.state = REGISTRY_FAILED;
-    fsm.restart = (struct registry_restart){.budget = UINT32_MAX, .window_ns = INT64_MAX};
+    fsm.restart_policy =
+        (struct registry_restart_policy){.max_restarts = UINT32_MAX, .window_ns = INT64_MAX};
     registry_report_format_exit(&end, "", &fsm, text);
     assert_true(strlen(text) < sizeof(text));
     assert_non_null(strstr(text, "restarts within"));

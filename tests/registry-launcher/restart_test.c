@@ -14,14 +14,16 @@
 #define END    INT64_C(-2)
 #define STEPS  8
 
-static const struct registry_restart default_params = {5, 60 * SECOND, 100 * NS_PER_MS, SECOND};
-static const struct registry_restart zero_budget_params = {0, 60 * SECOND, 100 * NS_PER_MS, SECOND};
-static const struct registry_restart huge_params = {UINT32_MAX, INT64_MAX, INT64_MAX / 2,
-                                                    INT64_MAX};
+static const struct registry_restart_policy default_params = {5, 60 * SECOND, 100 * NS_PER_MS,
+                                                              SECOND};
+static const struct registry_restart_policy zero_budget_params = {0, 60 * SECOND, 100 * NS_PER_MS,
+                                                                  SECOND};
+static const struct registry_restart_policy huge_params = {UINT32_MAX, INT64_MAX, INT64_MAX / 2,
+                                                           INT64_MAX};
 
 struct row {
     const char *description;
-    const struct registry_restart *params;
+    const struct registry_restart_policy *params;
     int64_t crash_interval_ns; /* Time between two crashes. */
     int64_t waits_ns[STEPS];
 };
@@ -54,7 +56,7 @@ static void computes_backoff_delays(void **state)
         struct monotime now = {1000 * SECOND};
 
         for (size_t step = 0; rows[i].waits_ns[step] != END; step++) {
-            const int64_t wait_ns = registry_restart_wait_ns(&history, rows[i].params, now);
+            const int64_t wait_ns = registry_restart_record_crash(&history, rows[i].params, now);
 
             if (wait_ns != rows[i].waits_ns[step])
                 print_error("%s: step %zu\n", rows[i].description, step);
@@ -67,14 +69,14 @@ static void computes_backoff_delays(void **state)
 static void history_is_bounded(void **state)
 {
     struct registry_restart_history history = {.count = 0};
-    const struct registry_restart params = {1000, INT64_MAX, 0, 0};
+    const struct registry_restart_policy params = {1000, INT64_MAX, 0, 0};
 
     (void)state;
-    for (size_t step = 0; step < REGISTRY_RESTART_BUDGET_MAX; step++)
-        assert_int_equal(registry_restart_wait_ns(&history, &params, (struct monotime){0}), 0);
-    assert_int_equal(registry_restart_wait_ns(&history, &params, (struct monotime){0}), NEVER);
-    registry_restart_reset(&history);
-    assert_int_equal(registry_restart_wait_ns(&history, &params, (struct monotime){0}), 0);
+    for (size_t step = 0; step < REGISTRY_RESTART_LIMIT_MAX; step++)
+        assert_int_equal(registry_restart_record_crash(&history, &params, (struct monotime){0}), 0);
+    assert_int_equal(registry_restart_record_crash(&history, &params, (struct monotime){0}), NEVER);
+    registry_restart_reset_history(&history);
+    assert_int_equal(registry_restart_record_crash(&history, &params, (struct monotime){0}), 0);
 }
 
 int main(void)

@@ -62,7 +62,7 @@ static void stops_watching_closed_output(void **state)
         skip();
     assert_int_equal(loop_new(NS_PER_S, &fixture.loop, &err), 0);
     registry_runner_init(&fixture.runner, fixture.loop, "test", &fixture);
-    fixture.runner.done = handle_done;
+    fixture.runner.on_done = handle_done;
     loop_timer_init(&fixture.poll_timer, "look", handle_poll, &fixture);
     assert_int_equal(registry_runner_start(&fixture.runner, &job, monotime_now(), &err), 0);
     handle_poll(&fixture.poll_timer, monotime_now());

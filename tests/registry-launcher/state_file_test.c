@@ -35,13 +35,13 @@ static int remove_dir(void **unused)
 static struct registry_goal sample_goal(void)
 {
     return (struct registry_goal){.params = {.name = "registry",
-                                             .config = "/etc/registry.yml",
+                                             .config_path = "/etc/registry.yml",
                                              .argv = "/bin/true",
                                              .argv_bytes = sizeof("/bin/true"),
                                              .environment = "SECRET=x",
                                              .environment_bytes = sizeof("SECRET=x"),
                                              .backend = REGISTRY_BACKEND_EXEC},
-                                  .run = true,
+                                  .should_run = true,
                                   .restart_serial = 3};
 }
 
@@ -53,7 +53,7 @@ static struct registry_state_file sample_state(void)
         .started_ns = 99,
         .backend = REGISTRY_BACKEND_EXEC,
         .cgroup = "/sys/fs/cgroup/x",
-        .second_unit = true,
+        .uses_alternate_unit = true,
     };
 
     memset(state.digest, 'd', sizeof(state.digest) - 1);
@@ -96,14 +96,14 @@ static void state_survives_round_trip(void **unused)
     assert_true(loaded.has_goal);
     assert_string_equal(goal.params.environment, "SECRET=x");
     assert_int_equal(goal.restart_serial, 3);
-    assert_true(goal.run);
+    assert_true(goal.should_run);
     assert_int_equal(loaded.pid, state.pid);
     assert_int_equal(loaded.start_ticks, state.start_ticks);
     assert_int_equal(loaded.started_ns, state.started_ns);
     assert_int_equal(loaded.backend, state.backend);
     assert_string_equal(loaded.digest, state.digest);
     assert_string_equal(loaded.cgroup, state.cgroup);
-    assert_true(loaded.second_unit);
+    assert_true(loaded.uses_alternate_unit);
     registry_state_file_remove(dir, "registry");
     assert_int_equal(read_back("registry", &loaded, &goal), -ENOENT);
 }
@@ -131,8 +131,8 @@ static void expect_no_goal(const struct registry_state_file *state,
 {
     assert_false(state->has_goal);
     assert_string_equal(goal->params.name, "registry");
-    assert_true(goal->run);
-    assert_true(goal->params.drain_ns > 0);
+    assert_true(goal->should_run);
+    assert_true(goal->params.drain_timeout_ns > 0);
 }
 
 /*
@@ -190,14 +190,14 @@ static void expect_found(const char *bytes, size_t length_bytes, bool second_uni
     assert_int_equal(loaded.started_ns, 99);
     assert_int_equal(loaded.backend, REGISTRY_BACKEND_SYSTEMD);
     assert_true(loaded.readonly);
-    assert_false(loaded.no_purging);
+    assert_false(loaded.no_upload_purging);
     assert_string_equal(loaded.digest, "d");
     assert_string_equal(loaded.cgroup, "/c");
     assert_int_equal(loaded.draining.pid, 1);
     assert_int_equal(loaded.draining.start_ticks, 2);
     assert_int_equal(loaded.draining.deadline_ns, 3);
     assert_string_equal(loaded.draining.cgroup, "/l");
-    assert_int_equal(loaded.second_unit, second_unit);
+    assert_int_equal(loaded.uses_alternate_unit, second_unit);
 }
 
 static void reads_older_and_newer_versions(void **unused)
@@ -225,10 +225,10 @@ static void detects_file_from_previous_boot(void **unused)
     /* A byte of the boot ID, after the length, the header and the string's length. */
     bytes[10] ^= 1;
     assert_int_equal(read_back("registry", &loaded, &goal), 0);
-    assert_false(loaded.is_other_boot);
+    assert_false(loaded.is_from_previous_boot);
     write_record(bytes, length);
     assert_int_equal(read_back("registry", &loaded, &goal), 0);
-    assert_true(loaded.is_other_boot);
+    assert_true(loaded.is_from_previous_boot);
 }
 
 static void rejects_unsafe_mode_and_name(void **unused)

@@ -32,7 +32,7 @@ static void set_list(char *list, uint16_t *used, const char *value)
     const size_t length = strlen(value);
 
     *used = 0;
-    if (length == 0 || length >= REGISTRY_LIST_BYTES)
+    if (length == 0 || length >= REGISTRY_STRING_LIST_BYTES)
         return;
     memcpy(list, value, length + 1);
     for (size_t i = 0; i < length; i++)
@@ -54,13 +54,13 @@ static void set_goal_field(struct registry_goal *goal, const char *key, const ch
     if (strcmp(key, "name") == 0)
         set_text(params->name, sizeof(params->name), value);
     else if (strcmp(key, "config") == 0)
-        set_text(params->config, sizeof(params->config), value);
+        set_text(params->config_path, sizeof(params->config_path), value);
     else if (strcmp(key, "listen") == 0)
-        set_text(params->listen, sizeof(params->listen), value);
+        set_text(params->listen_address, sizeof(params->listen_address), value);
     else if (strcmp(key, "debug") == 0)
-        set_text(params->debug, sizeof(params->debug), value);
+        set_text(params->debug_address, sizeof(params->debug_address), value);
     else if (strcmp(key, "certificate") == 0)
-        set_text(params->certificate, sizeof(params->certificate), value);
+        set_text(params->certificate_path, sizeof(params->certificate_path), value);
     else if (strcmp(key, "argv") == 0)
         set_list(params->argv, &params->argv_bytes, value);
     else if (strcmp(key, "environment") == 0)
@@ -70,34 +70,34 @@ static void set_goal_field(struct registry_goal *goal, const char *key, const ch
     else if (strcmp(key, "backend") == 0)
         params->backend = (uint8_t)number;
     else if (strcmp(key, "drain_ms") == 0)
-        params->drain_ns = number * NS_PER_MS;
+        params->drain_timeout_ns = number * NS_PER_MS;
     else if (strcmp(key, "budget") == 0)
-        params->restart.budget = (uint32_t)number;
+        params->restart_policy.max_restarts = (uint32_t)number;
     else if (strcmp(key, "window_ms") == 0)
-        params->restart.window_ns = number * NS_PER_MS;
+        params->restart_policy.window_ns = number * NS_PER_MS;
     else if (strcmp(key, "first_ms") == 0)
-        params->restart.first_delay_ns = number * NS_PER_MS;
+        params->restart_policy.first_delay_ns = number * NS_PER_MS;
     else if (strcmp(key, "max_ms") == 0)
-        params->restart.max_delay_ns = number * NS_PER_MS;
+        params->restart_policy.max_delay_ns = number * NS_PER_MS;
     else if (strcmp(key, "handover") == 0)
-        params->handover = number != 0;
+        params->supports_handover = number != 0;
     else if (strcmp(key, "run") == 0)
-        goal->run = number != 0;
+        goal->should_run = number != 0;
     else if (strcmp(key, "serial") == 0)
         goal->restart_serial = (uint32_t)number;
     else if (strcmp(key, "readonly") == 0)
         goal->readonly = number != 0;
     else if (strcmp(key, "no_purging") == 0)
-        goal->no_purging = number != 0;
+        goal->no_upload_purging = number != 0;
     else if (strcmp(key, "bundle") == 0)
-        set_text(goal->bundle, sizeof(goal->bundle), value);
+        set_text(goal->bundle_digest, sizeof(goal->bundle_digest), value);
     else if (strcmp(key, "environment_file") == 0)
         set_text(params->environment_file, sizeof(params->environment_file), value);
 }
 
 static void send_goal(struct program *program, char *fields)
 {
-    struct registry_goal goal = {.run = false};
+    struct registry_goal goal = {.should_run = false};
     char *rest = NULL;
 
     for (char *field = strtok_r(fields, "\t", &rest); field != NULL;
@@ -109,7 +109,7 @@ static void send_goal(struct program *program, char *fields)
         *equals = '\0';
         set_goal_field(&goal, field, equals + 1);
     }
-    const int r = channel_client_send_goal(program->client, &registry_message_goal, &goal);
+    const int r = channel_client_send_goal(program->client, &registry_message_goal_layout, &goal);
     if (r < 0)
         printf("error\ttext=%s\n", strerror(-r));
 }
@@ -132,39 +132,39 @@ static void send_hook(struct program *program, const char *args)
                                       .interface = "lab0",
                                       .reason = "link",
                                       .addresses = "10.0.0.100 10.0.0.101"};
-    char programs[REGISTRY_LIST_BYTES] = "";
+    char programs[REGISTRY_STRING_LIST_BYTES] = "";
     unsigned state = 0;
     long long since = 0, timeout_ms = 0;
 
     sscanf(args, "%31s %u %lld %lld %1000s", goal.name, &state, &since, &timeout_ms, programs);
     goal.state = (uint8_t)state;
     goal.is_registry = state >= REGISTRY_HOOK_FIRST_REGISTRY_STATE;
-    goal.since_ns = since;
+    goal.state_changed_ns = since;
     goal.timeout_ns = timeout_ms * NS_PER_MS;
     set_list(goal.programs, &goal.programs_bytes, programs);
-    send_message(program, &registry_message_hook_goal, &goal);
+    send_message(program, &registry_message_hook_goal_layout, &goal);
 }
 
 /* Handles "read NAME SERIAL". */
 static void send_read(struct program *program, const char *args)
 {
-    struct registry_read_goal goal = {.serial = 0};
+    struct registry_read_config_request goal = {.serial = 0};
 
     sscanf(args, "%31s %u", goal.name, &goal.serial);
-    send_message(program, &registry_message_read_goal, &goal);
+    send_message(program, &registry_message_read_config_layout, &goal);
 }
 
 /* Handles "exec NAME SERIAL TIMEOUT_MS ARGV|ARGV". */
 static void send_exec(struct program *program, const char *args)
 {
-    struct registry_exec_goal goal = {.serial = 0};
-    char argv[REGISTRY_LIST_BYTES] = "";
+    struct registry_exec_probe_goal goal = {.serial = 0};
+    char argv[REGISTRY_STRING_LIST_BYTES] = "";
     long long timeout_ms = 0;
 
     sscanf(args, "%31s %u %lld %1000[^\n]", goal.name, &goal.serial, &timeout_ms, argv);
     goal.timeout_ns = timeout_ms * NS_PER_MS;
     set_list(goal.argv, &goal.argv_bytes, argv);
-    send_message(program, &registry_message_exec_goal, &goal);
+    send_message(program, &registry_message_exec_probe_goal_layout, &goal);
 }
 
 static void handle_line(struct program *program, char *line)
@@ -212,13 +212,14 @@ static void print_status(const struct registry_status *status)
            "\treadonly=%d\tno_purging=%d\tdraining_pid=%lld\tbundle_error=%s\tread_serial=%u"
            "\tcertificate_end_s=%lld",
            status->name, registry_message_state_name(status->state), (long long)status->pid,
-           status->run, status->backend, status->starts, registry_message_cause_name(status->cause),
-           status->code, status->digest, status->captured_digest, status->capture_error,
-           status->detail, (long long)status->started_ns, status->readonly, status->no_purging,
-           (long long)status->draining_pid, status->bundle_error, status->read_serial,
+           status->should_run, status->backend, status->start_count,
+           registry_message_cause_name(status->cause), status->code, status->digest,
+           status->local_config_digest, status->config_read_error, status->detail,
+           (long long)status->started_ns, status->readonly, status->no_upload_purging,
+           (long long)status->draining_pid, status->bundle_write_error, status->config_read_serial,
            (long long)status->certificate_expiry_s);
-    for (unsigned cause = 0; cause < REGISTRY_CAUSES; cause++)
-        printf("\texits_%s=%u", registry_message_cause_name(cause), status->exits[cause]);
+    for (unsigned cause = 0; cause < REGISTRY_EXIT_CAUSE_COUNT; cause++)
+        printf("\texits_%s=%u", registry_message_cause_name(cause), status->exit_counts[cause]);
     printf("\n");
 }
 
@@ -245,11 +246,12 @@ static void print_hook(const struct registry_hook_status *status)
 {
     printf("hook\tname=%s\tstate=%s\tsince=%lld\trunning=%d\truns=%u\tfailures=%u"
            "\tcoalesced=%u\twords=%s\n",
-           status->name, registry_message_hook_name(status->state), (long long)status->since_ns,
-           status->running, status->runs, status->failures, status->coalesced, status->last_error);
+           status->name, registry_message_hook_state_name(status->state),
+           (long long)status->state_changed_ns, status->running, status->run_count,
+           status->failures, status->skipped_change_count, status->last_error);
 }
 
-static void print_exec(const struct registry_exec_status *status)
+static void print_exec(const struct registry_exec_probe_status *status)
 {
     printf("exec\tname=%s\tserial=%u\tend=%u\tcode=%d\twords=%s\n", status->name, status->serial,
            status->outcome, status->code, status->output);
@@ -259,13 +261,13 @@ static void handle_received(void *owner, struct channel_message *state, struct m
 {
     (void)owner;
     (void)now;
-    if (state->layout == &registry_message_status)
+    if (state->layout == &registry_message_status_layout)
         print_status(state->value);
-    else if (state->layout == &registry_message_bundle)
+    else if (state->layout == &registry_message_bundle_layout)
         print_capture(state);
-    else if (state->layout == &registry_message_hook_status)
+    else if (state->layout == &registry_message_hook_status_layout)
         print_hook(state->value);
-    else if (state->layout == &registry_message_exec_status)
+    else if (state->layout == &registry_message_exec_probe_status_layout)
         print_exec(state->value);
     else
         printf("process\tpid=%lld\tstalls=%llu\tworst=%s\tworst_ns=%lld\n",
@@ -291,9 +293,12 @@ static void handle_lost(void *owner, struct monotime now)
 
 int main(void)
 {
-    static const struct wire_layout *const states[] = {
-        &process_stats_layout,         &registry_message_status,      &registry_message_bundle,
-        &registry_message_hook_status, &registry_message_exec_status, NULL};
+    static const struct wire_layout *const states[] = {&process_stats_layout,
+                                                       &registry_message_status_layout,
+                                                       &registry_message_bundle_layout,
+                                                       &registry_message_hook_status_layout,
+                                                       &registry_message_exec_probe_status_layout,
+                                                       NULL};
     static struct program program;
     const struct passwd *server = getpwnam(PROCESS_LAUNCHER_USER);
     struct err err;

@@ -85,7 +85,7 @@ static int find_facts(void *owner, const struct registry_params *params,
 
     if (fixture->facts_are_unknown)
         return -EAGAIN;
-    const int result = read_facts(fixture, params->config, facts);
+    const int result = read_facts(fixture, params->config_path, facts);
     if (result == 0)
         *ret_facts = facts;
     if (fixture->ca_file) {

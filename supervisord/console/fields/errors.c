@@ -20,7 +20,7 @@ struct show_baseline {
 
 FIELD_DEFINE_NAMES(drop_name, vrrp_message_drop_name, vrrp_drop)
 FIELD_DEFINE_NAMES(reason_name, probe_verdict_reason_name, probe_failure_reason)
-FIELD_DEFINE_NAMES(cause_name, registry_message_cause_name, registry_cause)
+FIELD_DEFINE_NAMES(cause_name, registry_message_cause_name, registry_exit_cause)
 FIELD_DEFINE_NAMES(frame_drop_name, vrrp_message_frame_drop_name, vrrp_frame_drop)
 
 static void write_router_name(const struct field_context *ctx, FILE *out)
@@ -67,8 +67,9 @@ static const struct source {
      .counters = {{"failed", FIELD_COUNTS(COUNTS, probe_state, failures, reason_name,
                                           PROBE_REASON_NONE + 1, PROBE_REASON_COUNT)}}},
     {"registry", &fields_registry,
-     .counters = {{"ended", FIELD_COUNTS(COUNTS, world_registry, status.exits, cause_name,
-                                         REGISTRY_CAUSE_KILLED, REGISTRY_CAUSES)}}},
+     .counters = {{"ended",
+                   FIELD_COUNTS(COUNTS, world_registry, status.exit_counts, cause_name,
+                                REGISTRY_EXIT_KILLED_BY_LAUNCHER, REGISTRY_EXIT_CAUSE_COUNT)}}},
     /*
      * The drop reasons RECEIVER and INCARNATION are skipped because they are not errors. They occur
      * normally after a restart, until two nodes have exchanged their incarnation numbers.

@@ -31,7 +31,7 @@ void fields_registry_write_bundle(const struct field_context *ctx, FILE *out)
 
 FIELD_DEFINE_NUMBER(is_running, world_registry, object->is_reported && object->status.pid != 0)
 FIELD_DEFINE_NAMES(state_name, registry_message_state_name, registry_state)
-FIELD_DEFINE_NAMES(cause_name, registry_message_cause_name, registry_cause)
+FIELD_DEFINE_NAMES(cause_name, registry_message_cause_name, registry_exit_cause)
 
 static const char *mode_name(int mode)
 {
@@ -45,10 +45,10 @@ static const char *backend_name(int backend)
 
 static const char *hook_state_name(int state)
 {
-    return registry_message_hook_name((unsigned)state);
+    return registry_message_hook_state_name((unsigned)state);
 }
 
-FIELD_DEFINE_NUMBER(is_purging_enabled, world_registry, !object->status.no_purging)
+FIELD_DEFINE_NUMBER(is_purging_enabled, world_registry, !object->status.no_upload_purging)
 
 /*
  * Writes the bundle info metric. Its digest label is that of the running registry's configuration,
@@ -59,7 +59,7 @@ static void emit_bundle(const struct metric *metric, struct metric_labels *label
 {
     const struct world_registry *registry = ctx->object;
     const char *digest =
-        registry->status.pid ? registry->status.digest : registry->status.captured_digest;
+        registry->status.pid ? registry->status.digest : registry->status.local_config_digest;
     char generation[24];
 
     if (digest[0] == '\0')
@@ -102,21 +102,21 @@ static const struct field fields[] = {
      .help = "Virtual router that the registry follows."},
     {"mode", NULL, FIELD_ENUM(world_registry, settings.mode, mode_name),
      .help = "active-active if it runs everywhere, active-standby if with the Active only."},
-    {"state", "STATE", FIELD_STATE(world_registry, status.state, state_name, REGISTRY_STATES),
+    {"state", "STATE", FIELD_STATE(world_registry, status.state, state_name, REGISTRY_STATE_COUNT),
      .known = IF_STATUS_REPORTED, FIELD_GAUGE("regha_registry_state", "state"),
      .help = "State of the registry on this node."},
     {"pid", "PID", VALUE(ID, status.pid), .known = IF_STATUS_REPORTED,
      .help = "Process ID of the registry."},
     {"run_seconds", "FOR", VALUE(AGO, status.started_ns), .known = FIELD_IF(is_running),
      .help = "Time since the process was started."},
-    {"starts", "STARTS", VALUE(NUMBER, status.starts), .known = IF_STATUS_REPORTED,
+    {"starts", "STARTS", VALUE(NUMBER, status.start_count), .known = IF_STATUS_REPORTED,
      FIELD_COUNTER("regha_registry_starts_total"), .help = "Starts of the registry."},
     {"clients", "CLIENTS", FIELD_WRITE(NAME, write_clients),
      FIELD_GAUGE("regha_registry_clients_served", .emit = emit_clients),
      .help = "Whether other nodes are served there: served, partly, not served."},
     {"exits", "ENDS",
-     FIELD_COUNTS(COUNTS, world_registry, status.exits, cause_name, REGISTRY_CAUSE_NONE + 1,
-                  REGISTRY_CAUSES),
+     FIELD_COUNTS(COUNTS, world_registry, status.exit_counts, cause_name,
+                  REGISTRY_EXIT_CAUSE_NONE + 1, REGISTRY_EXIT_CAUSE_COUNT),
      .known = IF_STATUS_REPORTED, FIELD_COUNTER("regha_registry_exits_total", "cause"),
      .help = "Exits of the registry, by cause."},
     {FIELD_QUANTILE(world_registry, time_to_ready, 99), .known = IF_STATUS_REPORTED,
@@ -128,9 +128,10 @@ static const struct field fields[] = {
     {"digest", "RUNS", VALUE(DIGEST, status.digest), .known = IF_STATUS_REPORTED,
      FIELD_INFO("regha_bundle_info", "digest, generation", .emit = emit_bundle),
      .help = "Digest of the configuration that the registry runs or would start with."},
-    {"captured_digest", "FILES", VALUE(DIGEST, status.captured_digest), .known = IF_STATUS_REPORTED,
+    {"captured_digest", "FILES", VALUE(DIGEST, status.local_config_digest),
+     .known = IF_STATUS_REPORTED,
      .help = "Digest of the configuration files that a start would use."},
-    {"captured_error", NULL, VALUE(TEXT, status.capture_error), .known = IF_STATUS_REPORTED,
+    {"captured_error", NULL, VALUE(TEXT, status.config_read_error), .known = IF_STATUS_REPORTED,
      .help = "Error of reading these configuration files."},
     {"readonly", "READONLY", VALUE(FLAG, status.readonly), .known = IF_STATUS_REPORTED,
      .help = "Whether the registry refuses pushes."},
@@ -146,9 +147,9 @@ static const struct field fields[] = {
      .help = "Number of the bundle that the nodes agreed on; 0 if there is none."},
     {"bundle", NULL, FIELD_WRITE(NAME, fields_registry_write_bundle),
      .help = "State of the agreement: confirmed, unconfirmed, own files or awaited."},
-    {"bundle_error", NULL, VALUE(TEXT, status.bundle_error),
+    {"bundle_error", NULL, VALUE(TEXT, status.bundle_write_error),
      .help = "Why the registry cannot be started with this bundle."},
-    {"config", NULL, VALUE(NAME, settings.params.config),
+    {"config", NULL, VALUE(NAME, settings.params.config_path),
      .help = "Path of the registry's configuration file."},
     {"config_error", NULL, VALUE(TEXT, config_error),
      .help = "Error in the registry's configuration file."},
@@ -158,7 +159,7 @@ static const struct field fields[] = {
     {"hook_running", NULL, VALUE(FLAG, hook_status.running),
      .known = FIELD_IF_SET(world_registry, hook_status.name),
      .help = "Whether a program of on_transition is running."},
-    {VALUE(NUMBER, hook_status.runs),
+    {VALUE(NUMBER, hook_status.run_count),
      FIELD_COUNTER("regha_registry_hook_runs_total", .known = IF_STATUS_REPORTED),
      .help = "Programs of the registry's on_transition that were started."},
     {"hook_failures", NULL, VALUE(NUMBER, hook_status.failures),

@@ -42,7 +42,7 @@ FIELD_DEFINE_NAMES(phase_name, handover_phase_name, handover_phase)
 
 static const char *hook_state_name(int state)
 {
-    return registry_message_hook_name((unsigned)state);
+    return registry_message_hook_state_name((unsigned)state);
 }
 
 static void label_interface(const struct field_context *ctx, struct metric_labels *labels)
@@ -228,7 +228,7 @@ static const struct field fields[] = {
      .known = IF_HAS_HOOK, .help = "State that was last passed to the programs of on_transition."},
     {"hook_running", NULL, VALUE(FLAG, hook_status.running), .known = IF_HAS_HOOK,
      .help = "Whether a program of on_transition is running."},
-    {VALUE(NUMBER, hook_status.runs),
+    {VALUE(NUMBER, hook_status.run_count),
      FIELD_COUNTER("regha_hook_runs_total", .known = IF_STATUS_REPORTED),
      .help = "Programs of on_transition that were started."},
     {"hook_failures", NULL, VALUE(NUMBER, hook_status.failures), .known = IF_HAS_HOOK,

@@ -85,7 +85,7 @@ static void add_registry_timers(struct field_walk *walk, const struct world_regi
 
     add_row(walk, "start", registry->params.name, registry->start_timeout_ns,
             "from its start until a failing probe counts against it");
-    add_row(walk, "drain", registry->params.name, registry->params.drain_ns,
+    add_row(walk, "drain", registry->params.name, registry->params.drain_timeout_ns,
             "from the order to end until it is killed");
     if (entry->tracked_router)
         add_row(walk, "service", registry->params.name,

@@ -196,7 +196,7 @@ static void check_gc(struct health_report *report, const struct world_registry *
 static const char *cache_hint(const struct world_registry *registry)
 {
     return registry->settings.is_pull_through_cache &&
-                   registry->status.cause == REGISTRY_CAUSE_EXITED
+                   registry->status.cause == REGISTRY_EXIT_ON_ITS_OWN
                ? "; a pull-through cache starts only while its proxy.remoteurl answers"
                : "";
 }
@@ -297,8 +297,8 @@ static void check_standby_registry(struct health_report *report,
     if (status->state == REGISTRY_FAILED)
         health_report_add(report, HEALTH_DEGRADED, hint, "registry %s failed: %s%s", name,
                           status->detail, cache_hint(registry));
-    else if (status->state == REGISTRY_STOPPED && (status->cause == REGISTRY_CAUSE_PORT_TAKEN ||
-                                                   status->cause == REGISTRY_CAUSE_REFUSED))
+    else if (status->state == REGISTRY_STOPPED && (status->cause == REGISTRY_EXIT_PORT_TAKEN ||
+                                                   status->cause == REGISTRY_EXIT_START_REFUSED))
         health_report_add(report, HEALTH_DEGRADED, hint,
                           "registry %s does not run here, and could not be started: %s", name,
                           status->detail);
@@ -374,14 +374,14 @@ static void check_certificate(struct health_report *report, const struct world_r
         return;
     if (remaining_s < 0)
         health_report_add(report, registry->should_run ? HEALTH_DOWN : HEALTH_DEGRADED,
-                          registry->settings.params.config,
+                          registry->settings.params.config_path,
                           "the certificate of registry %s ended %s ago: clients refuse it", name,
                           display_duration(-remaining_s * NS_PER_S, duration));
     else
         health_report_add(
             report, remaining_s < CERTIFICATE_EXPIRES_VERY_SOON_S ? HEALTH_DEGRADED : HEALTH_NOTE,
-            registry->settings.params.config, "the certificate of registry %s ends in %s", name,
-            display_duration(remaining_s * NS_PER_S, duration));
+            registry->settings.params.config_path, "the certificate of registry %s ends in %s",
+            name, display_duration(remaining_s * NS_PER_S, duration));
 }
 
 static void check_registry(struct health_report *report, const struct world_registry *registry)
@@ -408,12 +408,12 @@ static void check_registry(struct health_report *report, const struct world_regi
     check_client_reachability(report, registry);
     check_certificate(report, registry);
     check_gc(report, registry);
-    if (registry->is_reported && status->capture_error[0])
+    if (registry->is_reported && status->config_read_error[0])
         health_report_add(report, HEALTH_DEGRADED, hint,
                           "what registry %s would start with cannot be read: %s", name,
-                          status->capture_error);
+                          status->config_read_error);
     if (registry->config_error[0])
-        health_report_add(report, HEALTH_DEGRADED, registry->settings.params.config,
+        health_report_add(report, HEALTH_DEGRADED, registry->settings.params.config_path,
                           "the configuration of registry %s cannot be understood: %s", name,
                           registry->config_error);
     /*

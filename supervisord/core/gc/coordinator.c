@@ -177,7 +177,7 @@ static void handle_message(struct loop_io *io, unsigned events, struct monotime 
 static int launch_collector(struct gc_coordinator *coordinator, const struct gc_job *job,
                             struct err *err)
 {
-    struct registry_collect_goal goal;
+    struct registry_run_gc_request goal;
     int sockets[2];
 
     if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, sockets) < 0)
@@ -190,7 +190,7 @@ static int launch_collector(struct gc_coordinator *coordinator, const struct gc_
     if (r == 0)
         r = loop_io_start(coordinator->core->loop, &coordinator->io, LOOP_READ);
     if (r == 0)
-        r = launcher_send_with_fd(coordinator->core, &registry_message_collect_goal, &goal,
+        r = launcher_send_with_fd(coordinator->core, &registry_message_run_gc_layout, &goal,
                                   collector_fd);
     if (r == 0)
         return 0;
@@ -219,7 +219,7 @@ int gc_coordinator_start(struct core *core, struct world_registry *registry, str
     coordinator->last_message_at = now;
     job.has_peers = settings->node_count > 1;
     job.restart_timeout_ns =
-        registry->settings.params.drain_ns + registry->settings.start_timeout_ns;
+        registry->settings.params.drain_timeout_ns + registry->settings.start_timeout_ns;
     snprintf(job.node_name, sizeof(job.node_name), "%s",
              settings->self == SETTINGS_NO_NODE ? "a node" : settings->nodes[settings->self].name);
     memcpy(job.cluster_digest, order.cluster_digest, sizeof(job.cluster_digest));

@@ -106,8 +106,8 @@ static uint32_t count_exits(const struct registry_status *status)
 {
     uint32_t count = 0;
 
-    for (size_t cause = 0; cause < REGISTRY_CAUSES; cause++)
-        count += status->exits[cause];
+    for (size_t cause = 0; cause < REGISTRY_EXIT_CAUSE_COUNT; cause++)
+        count += status->exit_counts[cause];
     return count;
 }
 
@@ -144,7 +144,7 @@ static void step_stopping(struct gc_gate *gate, struct world_registry *registry,
     const struct registry_status *status = &registry->status;
     const bool is_goal_sent =
         registry->is_goal_sent &&
-        (gate->order.readonly ? registry->last_goal.readonly : !registry->last_goal.run);
+        (gate->order.readonly ? registry->last_goal.readonly : !registry->last_goal.should_run);
     struct err err;
 
     if (is_goal_sent && gate->query_serial == 0 &&
@@ -152,11 +152,11 @@ static void step_stopping(struct gc_gate *gate, struct world_registry *registry,
         resume_registry(gate, err.text, now);
         return;
     }
-    if (gate->query_serial == 0 || status->read_serial < gate->query_serial ||
+    if (gate->query_serial == 0 || status->config_read_serial < gate->query_serial ||
         !is_registry_unable_to_write(gate, registry))
         return;
     if (!gate->order.readonly && count_exits(status) != gate->exit_count_before_pause &&
-        (status->cause != REGISTRY_CAUSE_STOP_REQUESTED || status->code != 0)) {
+        (status->cause != REGISTRY_EXIT_STOP_REQUESTED || status->code != 0)) {
         resume_registry(gate, "the registry did not end in good order, so a write may be under way",
                         now);
         return;

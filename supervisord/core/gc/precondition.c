@@ -32,7 +32,8 @@ void gc_precondition_fill_order(const struct world *world, const struct world_re
 {
     memcpy(order->registry, registry->settings.params.name, sizeof(order->registry));
     memcpy(order->bundle_digest,
-           registry->bundle.digest[0] ? registry->bundle.digest : registry->status.captured_digest,
+           registry->bundle.digest[0] ? registry->bundle.digest
+                                      : registry->status.local_config_digest,
            sizeof(order->bundle_digest));
     digest_nodes(world, order->cluster_digest);
 }
@@ -95,7 +96,8 @@ static int check_storage(const struct world *world, struct err *err)
 static const struct registry_facts *find_registry_facts(const struct core *core,
                                                         const struct world_registry *registry)
 {
-    const struct facts_entry *entry = facts_find(&core->facts, registry->settings.params.config);
+    const struct facts_entry *entry =
+        facts_find(&core->facts, registry->settings.params.config_path);
 
     if (entry && entry->has_running_facts)
         return &entry->running_facts;
@@ -153,7 +155,7 @@ int gc_precondition_check(const struct core *core, const struct gc_request *orde
     if (!local_order.bundle_digest[0] ||
         strcmp(local_order.bundle_digest, order->bundle_digest) != 0)
         return err_set(err, EAGAIN, "its bundle is not the collector's; see show bundle");
-    if (registry->status.pid == 0 && registry->status.cause == REGISTRY_CAUSE_PORT_TAKEN)
+    if (registry->status.pid == 0 && registry->status.cause == REGISTRY_EXIT_PORT_TAKEN)
         return err_set(err, EAGAIN, "another program might write: %s", registry->status.detail);
     if (!order->readonly && !registry->settings.has_drain_timeout)
         return err_set(

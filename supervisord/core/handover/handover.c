@@ -112,8 +112,8 @@ static void start_handover(struct core *core, struct world_router *router, int n
             continue;
         if (registry->settings.start_timeout_ns + PREPARE_MARGIN_NS > prepare_timeout_ns)
             prepare_timeout_ns = registry->settings.start_timeout_ns + PREPARE_MARGIN_NS;
-        if (registry->settings.params.drain_ns + DRAIN_MARGIN_NS > drain_timeout_ns)
-            drain_timeout_ns = registry->settings.params.drain_ns + DRAIN_MARGIN_NS;
+        if (registry->settings.params.drain_timeout_ns + DRAIN_MARGIN_NS > drain_timeout_ns)
+            drain_timeout_ns = registry->settings.params.drain_timeout_ns + DRAIN_MARGIN_NS;
     }
     handover_begin(&router->handover, node, prepare_timeout_ns, drain_timeout_ns, now);
     vip_probe_start(core, router);

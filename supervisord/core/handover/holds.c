@@ -16,7 +16,7 @@
 
 static uint16_t parse_listen_port(const struct settings_registry *registry)
 {
-    const char *colon = strrchr(registry->params.listen, ':');
+    const char *colon = strrchr(registry->params.listen_address, ':');
 
     return colon ? url_parse_port(colon + 1, strlen(colon + 1)) : 0;
 }

@@ -24,14 +24,14 @@ int launcher_send_with_fd(struct core *core, const struct wire_layout *layout, c
 int launcher_request_file_reread(struct core *core, struct world_registry *registry,
                                  uint32_t *ret_serial, struct err *err)
 {
-    struct registry_read_goal goal = {.serial = 0};
+    struct registry_read_config_request goal = {.serial = 0};
 
     /* The launcher may have a higher serial from a previous reghad. */
-    if (registry->read_serial < registry->status.read_serial)
-        registry->read_serial = registry->status.read_serial;
+    if (registry->read_serial < registry->status.config_read_serial)
+        registry->read_serial = registry->status.config_read_serial;
     memcpy(goal.name, registry->settings.params.name, sizeof(goal.name));
     *ret_serial = goal.serial = ++registry->read_serial;
-    return launcher_send(core, &registry_message_read_goal, &goal) < 0
+    return launcher_send(core, &registry_message_read_config_layout, &goal) < 0
                ? err_set(err, ENOTCONN, "regha-launcher, which reads the files, is away")
                : 0;
 }

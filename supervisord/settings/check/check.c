@@ -616,7 +616,7 @@ static void check_probe_counts(struct settings_check *check)
         if (probe->scope == PROBE_SCOPE_SHARED && ++shared_count == SETTINGS_SHARED_PROBES_MAX + 1)
             settings_check_add_finding(check, SETTINGS_FAULT_TOO_MANY_SHARED_PROBES, &probe->scope,
                                        NULL);
-        if (probe->type == PROBE_TYPE_EXEC && ++exec_count == REGISTRY_EXECS_MAX + 1)
+        if (probe->type == PROBE_TYPE_EXEC && ++exec_count == REGISTRY_EXEC_PROBES_MAX + 1)
             settings_check_add_finding(check, SETTINGS_FAULT_TOO_MANY_EXEC_PROBES, &probe->type,
                                        NULL);
     }
@@ -691,16 +691,18 @@ static void check_registry(struct settings_check *check, size_t i)
     check_environment(check, registry);
     check_no_bundle_placeholder(check, params->files, params->files_bytes);
     check_hooks(check, registry->on_transition, registry->on_transition_bytes);
-    if (strstr(params->config, "{bundle}"))
-        settings_check_add_finding(check, SETTINGS_FAULT_BUNDLE_PLACEHOLDER, params->config, NULL);
+    if (strstr(params->config_path, "{bundle}"))
+        settings_check_add_finding(check, SETTINGS_FAULT_BUNDLE_PLACEHOLDER, params->config_path,
+                                   NULL);
     if (params->argv_bytes > 0 && !is_policy_safe_path(params->argv))
         settings_check_add_finding(check, SETTINGS_FAULT_COMMAND_PATH, params->argv, NULL);
     if (strcmp(registry->user, "root") == 0)
         settings_check_add_finding(check, SETTINGS_FAULT_REGISTRY_USER_ROOT, registry->user, NULL);
-    if (params->restart.max_delay_ns > 0 &&
-        params->restart.first_delay_ns > params->restart.max_delay_ns)
-        settings_check_add_finding(check, SETTINGS_FAULT_RESTART_MAX, &params->restart.max_delay_ns,
-                                   &params->restart.first_delay_ns);
+    if (params->restart_policy.max_delay_ns > 0 &&
+        params->restart_policy.first_delay_ns > params->restart_policy.max_delay_ns)
+        settings_check_add_finding(check, SETTINGS_FAULT_RESTART_MAX,
+                                   &params->restart_policy.max_delay_ns,
+                                   &params->restart_policy.first_delay_ns);
 }
 
 static void check_breaker(struct settings_check *check)

@@ -121,7 +121,7 @@ static bool is_object_name(const char *text, bool may_have_slash)
 static bool is_registry_config(const struct settings *settings, const char *path)
 {
     for (size_t i = 0; i < settings->registry_count; i++)
-        if (strcmp(settings->registries[i].params.config, path) == 0)
+        if (strcmp(settings->registries[i].params.config_path, path) == 0)
             return true;
     return false;
 }

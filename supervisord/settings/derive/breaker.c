@@ -120,7 +120,7 @@ static void watch_storage(struct derive *derive)
 
     for (size_t i = 0; i < settings->registry_count; i++) {
         const struct registry_params *params = &settings->registries[i].params;
-        const char *path = params->config;
+        const char *path = params->config_path;
         const struct registry_facts *facts;
         struct url url;
 

@@ -109,7 +109,7 @@ static void check_endpoint(const struct context *context, const struct registry_
 {
     const struct endpoint_rule *rule =
         endpoint_rule_get((enum registry_endpoint_kind)endpoint->kind);
-    const char *config = context->registry->params.config;
+    const char *config = context->registry->params.config_path;
     const struct settings_node *node;
     const enum endpoint_location location = locate_endpoint(context->derive, endpoint, &node);
     char advice[ADDRESS_TEXT_BYTES + 64], origin[24] = "environment";
@@ -152,16 +152,16 @@ static bool check_redirect_endpoint(const struct context *context)
 
     if (release == 2)
         derive_warn(
-            context->derive, params->config,
+            context->derive, params->config_path,
             "%s has a redirectendpoint, which docker-registry 2.8 passes over: write a storage "
             "middleware named redirect, with a baseurl, instead",
-            params->config);
+            params->config_path);
     if (release == 0 && !context->facts->redirect_is_explicit)
         derive_warn(
-            context->derive, params->config,
+            context->derive, params->config_path,
             "%s has a redirectendpoint, and a registry before Distribution 3 sends clients to "
             "%s all the same: write redirect: {disable: true} under storage, or false if it is a later one",
-            params->config, context->facts->redirect.host);
+            params->config_path, context->facts->redirect.host);
     return release != 2;
 }
 
@@ -170,7 +170,7 @@ static void check_redirects(const struct context *context)
 {
     const struct registry_endpoint *storage_endpoint = &context->facts->redirect;
     struct registry_params *params = &context->registry->params;
-    const char *config = params->config;
+    const char *config = params->config_path;
 
     if (storage_endpoint->kind == REGISTRY_ENDPOINT_NONE ||
         has_redirect_override(context->registry))
@@ -222,10 +222,10 @@ static void check_release(const struct context *context)
     if ((facts->rejected_by & installed_versions) == 0)
         return;
     if (release != 0 && host->facts_error)
-        derive_error(context->derive, params->config, "%s: %s: %s", params->config,
+        derive_error(context->derive, params->config_path, "%s: %s: %s", params->config_path,
                      names[facts->rejected_by], facts->reject_reason);
     else
-        derive_warn(context->derive, params->config, "%s: %s: %s", params->config,
+        derive_warn(context->derive, params->config_path, "%s: %s: %s", params->config_path,
                     names[facts->rejected_by], facts->reject_reason);
 }
 
@@ -243,16 +243,16 @@ static void check_driver(const struct context *context)
         host->find_release(host->owner, params->argv) == 0 ||
         host->has_driver(host->owner, params->argv, driver))
         return;
-    derive_error(context->derive, params->config,
+    derive_error(context->derive, params->config_path,
                  "%s stores in %s, and %s was built without that: it does not start",
-                 params->config, driver, params->argv);
+                 params->config_path, driver, params->argv);
 }
 
 void derive_endpoints_check(struct derive *derive, struct settings_registry *registry,
                             const struct registry_facts *facts)
 {
     const struct context context = {derive, registry, facts};
-    const char *config = registry->params.config;
+    const char *config = registry->params.config_path;
 
     check_release(&context);
     check_driver(&context);

@@ -12,7 +12,7 @@
 static void warn_cert_expiry(struct derive *derive, const struct settings_registry *registry,
                              const char *path, int64_t remaining_s)
 {
-    const char *config = registry->params.config;
+    const char *config = registry->params.config_path;
 
     if (remaining_s < 0)
         derive_warn(derive, config, "the certificate %s has ended %lld days ago: clients refuse it",
@@ -26,7 +26,7 @@ static void warn_file_too_large(struct derive *derive, const struct settings_reg
                                 const char *path)
 {
     if (!string_list_contains(registry->local_files, registry->local_files_bytes, path))
-        derive_warn(derive, registry->params.config,
+        derive_warn(derive, registry->params.config_path,
                     "%s is larger than the 1 MiB of a bundle: name it in local_files", path);
 }
 
@@ -44,12 +44,12 @@ static void check_file(struct derive *derive, const struct settings_registry *re
     if (result == 0)
         warn_cert_expiry(derive, registry, path, remaining_s);
     else if (result == -ENOENT)
-        derive_warn(derive, registry->params.config, "%s, which %s names, does not exist", path,
-                    registry->params.config);
+        derive_warn(derive, registry->params.config_path, "%s, which %s names, does not exist",
+                    path, registry->params.config_path);
     else if (result == -EFBIG)
         warn_file_too_large(derive, registry, path);
     else if (result != -ENOSYS && result != -EISDIR)
-        derive_warn(derive, registry->params.config,
+        derive_warn(derive, registry->params.config_path,
                     "%s cannot be read by the user %s, as which the registry runs", path,
                     registry->user);
 }

@@ -21,8 +21,8 @@ static void check_port(struct derive *derive, const struct settings_registry *re
 
     if (!port_owner)
         return;
-    derive_error(derive, registry->params.config, "%s listens on port %u, must differ from %s",
-                 registry->params.config, facts->port, port_owner);
+    derive_error(derive, registry->params.config_path, "%s listens on port %u, must differ from %s",
+                 registry->params.config_path, facts->port, port_owner);
 }
 
 /*
@@ -45,12 +45,12 @@ static void warn_port_conflict(struct derive *derive, const struct settings_regi
 
     for (const struct settings_registry *other = derive->settings->registries; other < registry;
          other++) {
-        if (!may_collide(params->listen, other->params.listen) &&
-            !may_collide(other->params.listen, params->listen))
+        if (!may_collide(params->listen_address, other->params.listen_address) &&
+            !may_collide(other->params.listen_address, params->listen_address))
             continue;
-        derive_warn(derive, params->config,
+        derive_warn(derive, params->config_path,
                     "%s listens at %s, where %s does: on one node only one of them runs",
-                    params->config, params->listen, other->params.name);
+                    params->config_path, params->listen_address, other->params.name);
         return;
     }
 }
@@ -61,18 +61,20 @@ static void warn_port_conflict(struct derive *derive, const struct settings_regi
 static const char *find_debug_port_conflict(const struct settings *settings,
                                             const struct settings_registry *registry, uint16_t port)
 {
-    const char *debug = registry->params.debug;
+    const char *debug = registry->params.debug_address;
     const char *port_owner = find_regha_port_key(settings, port);
 
     for (const struct settings_registry *other = settings->registries;
          other < registry && !port_owner; other++)
-        if (may_collide(debug, other->params.debug) || may_collide(other->params.debug, debug) ||
-            may_collide(debug, other->params.listen) || may_collide(other->params.listen, debug))
+        if (may_collide(debug, other->params.debug_address) ||
+            may_collide(other->params.debug_address, debug) ||
+            may_collide(debug, other->params.listen_address) ||
+            may_collide(other->params.listen_address, debug))
             port_owner = other->params.name;
     if (port_owner)
         return port_owner;
-    return may_collide(debug, registry->params.listen) ||
-                   may_collide(registry->params.listen, debug)
+    return may_collide(debug, registry->params.listen_address) ||
+                   may_collide(registry->params.listen_address, debug)
                ? "its own http.addr"
                : NULL;
 }
@@ -82,7 +84,7 @@ static void warn_debug_port_conflict(struct derive *derive,
                                      const struct settings_registry *registry,
                                      const struct registry_facts *facts)
 {
-    const char *config = registry->params.config;
+    const char *config = registry->params.config_path;
     const char *port_owner =
         facts->debug_port ? find_debug_port_conflict(derive->settings, registry, facts->debug_port)
                           : NULL;
@@ -98,7 +100,7 @@ static void warn_debug_port_conflict(struct derive *derive,
 static void warn_privileged_port(struct derive *derive, const struct settings_registry *registry,
                                  const struct registry_facts *facts)
 {
-    const char *config = registry->params.config;
+    const char *config = registry->params.config_path;
 
     if (facts->port >= derive->host->find_sysctl(derive->host->owner, UNPRIVILEGED_PORT_SYSCTL))
         return;
@@ -115,7 +117,7 @@ static void warn_privileged_port(struct derive *derive, const struct settings_re
 static void warn_listen_on_vip(struct derive *derive, const struct settings_registry *registry,
                                const struct registry_facts *facts)
 {
-    const char *config = registry->params.config;
+    const char *config = registry->params.config_path;
     struct address address;
 
     if (address_parse(facts->host, &address) < 0 || !derive_find_router(derive, &address))

@@ -107,7 +107,7 @@ static struct probe_params *add_registry_probe(const struct context *context,
     const struct origin *registry =
         origin_find(derive->settings->origins, context->registry, ORIGIN_GROUP);
     struct probe_params *added_probe =
-        append_with_defaults(derive, probe, registry, context->registry->params.config);
+        append_with_defaults(derive, probe, registry, context->registry->params.config_path);
 
     derive_record_origin(derive, added_probe, "name", "its type");
     derive_record_origin(derive, added_probe, "type", configuration);
@@ -360,7 +360,7 @@ static bool has_configured_storage_probe(const struct derive *derive)
 static void warn_about_config(const struct context *context, const char *message)
 {
     struct derive *derive = context->derive;
-    const char *path = context->registry->params.config;
+    const char *path = context->registry->params.config_path;
 
     derive_warn(derive, path, "%s %s", path, message);
 }

@@ -111,7 +111,7 @@ static bool complete_command(struct derive *derive, struct settings_registry *re
         (void)string_list_add(params->argv, &params->argv_bytes, sizeof(params->argv), binary);
         (void)string_list_add(params->argv, &params->argv_bytes, sizeof(params->argv), "serve");
         (void)string_list_add(params->argv, &params->argv_bytes, sizeof(params->argv),
-                              REGISTRY_BUNDLE_CONFIG);
+                              REGISTRY_BUNDLE_CONFIG_PATH);
         derive_record_origin(derive, registry, "command",
                              r < 0 ? "Debian's package" : "what exists here");
     }
@@ -128,13 +128,13 @@ static void check_command(struct derive *derive, const struct settings_registry 
 {
     const struct registry_params *params = &registry->params;
 
-    if (!derive_is_set(derive, params->argv) || params->config[0] == '\0')
+    if (!derive_is_set(derive, params->argv) || params->config_path[0] == '\0')
         return;
     for (size_t i = 0; i < params->argv_bytes; i += strlen(params->argv + i) + 1) {
-        if (strstr(params->argv + i, params->config) == NULL)
+        if (strstr(params->argv + i, params->config_path) == NULL)
             continue;
-        derive_error(derive, params->argv + i, "names %s, must name " REGISTRY_BUNDLE_CONFIG,
-                     params->config);
+        derive_error(derive, params->argv + i, "names %s, must name " REGISTRY_BUNDLE_CONFIG_PATH,
+                     params->config_path);
         return;
     }
 }
@@ -150,7 +150,7 @@ static void complete_files(struct derive *derive, struct settings_registry *regi
         if (string_list_contains(registry->local_files, registry->local_files_bytes, path) ||
             string_list_add(params->files, &params->files_bytes, sizeof(params->files), path))
             continue;
-        derive_error(derive, params->config, "%s names too many files", params->config);
+        derive_error(derive, params->config_path, "%s names too many files", params->config_path);
         return;
     }
     if (is_default)
@@ -167,11 +167,11 @@ static void complete_handover(struct derive *derive, struct settings_registry *r
 {
     struct registry_params *params = &registry->params;
 
-    if (derive_is_set(derive, &params->handover))
+    if (derive_is_set(derive, &params->supports_handover))
         return;
-    params->handover = facts && facts->drain_ns > 0 && is_default_command;
+    params->supports_handover = facts && facts->drain_ns > 0 && is_default_command;
     derive_record_origin(derive, registry, "handover",
-                         params->handover ? "its http.draintimeout" : NULL);
+                         params->supports_handover ? "its http.draintimeout" : NULL);
 }
 
 /*
@@ -204,7 +204,7 @@ static const char *drain_warning(int64_t drain_ns, const struct registry_facts *
 static void complete_drain_timeout(struct derive *derive, struct settings_registry *registry,
                                    const struct registry_facts *facts)
 {
-    int64_t *drain_ns = &registry->params.drain_ns;
+    int64_t *drain_ns = &registry->params.drain_timeout_ns;
 
     if (!derive_is_set(derive, drain_ns)) {
         const bool has_drain_timeout = facts && facts->drain_ns > 0;
@@ -234,10 +234,10 @@ static void complete_secret(struct derive *derive, struct settings_registry *reg
         return;
     if (!derive->has_key) {
         derive_warn(
-            derive, params->config,
+            derive, params->config_path,
             "%s has no http.secret, and without a cluster key there is none to derive: uploads "
             "will not survive a failover",
-            params->config);
+            params->config_path);
         return;
     }
     (void)crypto_kdf_derive_from_key(secret, sizeof(secret), SECRET_SUBKEY, "registry",
@@ -259,16 +259,16 @@ static void warn_local_storage(struct derive *derive, const struct settings_regi
 {
     if (strcmp(facts->storage, "filesystem") != 0 && strcmp(facts->storage, "inmemory") != 0)
         return;
-    derive_warn(derive, registry->params.config,
+    derive_warn(derive, registry->params.config_path,
                 "%s stores in %s, so after a failover images are there only if all nodes share it",
-                registry->params.config, facts->storage);
+                registry->params.config_path, facts->storage);
 }
 
 static const struct registry_facts *find_facts(struct derive *derive,
                                                struct settings_registry *registry)
 {
     const struct settings_host *host = derive->host;
-    const char *path = registry->params.config;
+    const char *path = registry->params.config_path;
     const struct registry_facts *facts = NULL;
 
     if (path[0] == '\0')
@@ -299,15 +299,15 @@ static void warn_of_shared_config(struct derive *derive, const struct settings_r
 
     for (const struct settings_registry *other = derive->settings->registries; other < registry;
          other++) {
-        if (strcmp(other->params.config, params->config) != 0 ||
+        if (strcmp(other->params.config_path, params->config_path) != 0 ||
             (strcmp(other->params.environment_file, params->environment_file) == 0 &&
              other->environment_bytes == registry->environment_bytes &&
              memcmp(other->environment, registry->environment, other->environment_bytes) == 0))
             continue;
         derive_warn(
-            derive, params->config,
+            derive, params->config_path,
             "registry %s uses %s with another environment, so probes and gc cannot distinguish their storage: give each registry its own file",
-            other->params.name, params->config);
+            other->params.name, params->config_path);
         return;
     }
 }
@@ -318,14 +318,16 @@ static void apply_facts(struct derive *derive, struct settings_registry *registr
     registry->facts_known = true;
     registry->has_drain_timeout = facts->drain_ns > 0;
     registry->is_pull_through_cache = facts->is_proxy;
-    snprintf(registry->params.listen, sizeof(registry->params.listen), "%s", facts->addr);
-    snprintf(registry->params.debug, sizeof(registry->params.debug), "%s", facts->debug);
+    snprintf(registry->params.listen_address, sizeof(registry->params.listen_address), "%s",
+             facts->addr);
+    snprintf(registry->params.debug_address, sizeof(registry->params.debug_address), "%s",
+             facts->debug);
     complete_files(derive, registry, facts);
     if (!facts->has_secret)
         complete_secret(derive, registry);
-    if (strlen(facts->certificate) < sizeof(registry->params.certificate))
-        memcpy(registry->params.certificate, facts->certificate,
-               sizeof(registry->params.certificate));
+    if (strlen(facts->certificate) < sizeof(registry->params.certificate_path))
+        memcpy(registry->params.certificate_path, facts->certificate,
+               sizeof(registry->params.certificate_path));
     derive_endpoints_check(derive, registry, facts);
     derive_files_check(derive, registry, facts);
     derive_listen_check(derive, registry, facts);

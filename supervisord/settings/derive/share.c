@@ -77,10 +77,10 @@ static const char *add_registry_port(struct settings *settings,
 static void disable_cache(struct derive *derive, struct settings_registry *registry)
 {
     registry->is_cache_disabled = true;
-    derive_warn(derive, registry->params.config,
+    derive_warn(derive, registry->params.config_path,
                 "%s: the inmemory blobdescriptor cache is disabled, because on a shared port it "
                 "would offer blobs deleted through another node: remove storage.cache or use redis",
-                registry->params.config);
+                registry->params.config_path);
 }
 
 void derive_share_registry(struct derive *derive, struct settings_registry *registry,
@@ -96,15 +96,15 @@ void derive_share_registry(struct derive *derive, struct settings_registry *regi
     const char *reason = find_share_blocker(facts, is_explicit);
     reason = reason ? reason : add_registry_port(derive->settings, registry, facts->port);
     if (reason)
-        derive_warn(derive, registry->params.config,
+        derive_warn(derive, registry->params.config_path,
                     "%s is not shared out, so the Active node answers all clients: %s",
-                    registry->params.config, reason);
+                    registry->params.config_path, reason);
     else if (facts->has_inmemory_cache)
         disable_cache(derive, registry);
     if (is_explicit)
         return;
     registry->share = !reason;
-    derive_record_origin(derive, registry, "share", registry->params.config);
+    derive_record_origin(derive, registry, "share", registry->params.config_path);
 }
 
 /*

@@ -112,7 +112,7 @@ static bool make_bucket_probe(const struct settings_registry *registry,
              (int)sizeof(probe.bucket.region) - 1,
              is_region_name(facts->region) ? facts->region : "us-east-1");
     snprintf(probe.registry_config_path, sizeof(probe.registry_config_path), "%s",
-             registry->params.config);
+             registry->params.config_path);
     if (!facts->is_accessible || !format_storage_url(facts, probe.url) ||
         !format_object_key(facts->root, READ_OBJECT_KEY, probe.bucket.read_key) ||
         !is_valid_probe(&probe))
@@ -157,7 +157,7 @@ static bool can_verify_certificate(struct derive *derive, const struct settings_
         strncmp(facts->s3_url, "http://", strlen("http://")) == 0 ||
         host->find_file(host->owner, facts->ca_file, &err) == 0)
         return true;
-    derive_warn(derive, registry->params.config, "bucket %s is not probed: CA file %s",
+    derive_warn(derive, registry->params.config_path, "bucket %s is not probed: CA file %s",
                 facts->bucket, err.text);
     return false;
 }

@@ -214,7 +214,7 @@ struct settings_registry {
     bool share;
     uint16_t environment_bytes;
     /* Environment variables from regha.conf. params.environment also includes the derived ones. */
-    char environment[REGISTRY_LIST_BYTES];
+    char environment[REGISTRY_STRING_LIST_BYTES];
     /* Name of the probe that shows whether the registry serves; "" if there is none. */
     char ready[PROBE_NAME_BYTES];
     /* Name of the probe that uses the virtual address as clients do, or "". */
@@ -226,7 +226,7 @@ struct settings_registry {
     struct settings_gc gc;
     uint16_t local_files_bytes;
     /* Files that are specific to this node and are not replicated to other nodes. */
-    char local_files[REGISTRY_LIST_BYTES];
+    char local_files[REGISTRY_STRING_LIST_BYTES];
     uint16_t on_transition_bytes;
     char on_transition[SETTINGS_HOOKS_BYTES]; /* Hook programs, as in struct settings_router. */
     /*

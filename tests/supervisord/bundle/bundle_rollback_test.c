@@ -52,8 +52,9 @@ static void set_bucket_probe(enum bucket bucket)
     struct probe_state *probe = &fixture.probes.states[2];
 
     probe->params = (struct probe_params){.name = "bucket", .type = PROBE_TYPE_S3};
-    strcpy(probe->params.registry_config_path,
-           bucket == BUCKET_OF_OTHER_REGISTRY ? "/other.yml" : registry->settings.params.config);
+    strcpy(probe->params.registry_config_path, bucket == BUCKET_OF_OTHER_REGISTRY
+                                                   ? "/other.yml"
+                                                   : registry->settings.params.config_path);
     if (bucket == BUCKET_OK)
         return;
     probe->success_started_at.ns = registry->status.started_ns - 2;

@@ -188,10 +188,10 @@ static void simulate_first_registry(struct fixture *fixture, struct monotime now
     fixture->nodes[0].world.processes[WORLD_PROCESS_LAUNCHER].connected = true;
     registry->is_reported = registry->should_run = true;
     status->state = is_broken ? REGISTRY_BACKOFF : REGISTRY_RUNNING;
-    status->cause = REGISTRY_CAUSE_EXITED;
+    status->cause = REGISTRY_EXIT_ON_ITS_OWN;
     status->pid = is_broken ? 0 : 7;
     status->started_ns = now.ns;
-    status->starts += is_broken;
+    status->start_count += is_broken;
     memcpy(status->digest, digest, sizeof(status->digest));
     snprintf(status->detail, sizeof(status->detail), "exited with status 1");
 }
@@ -531,7 +531,7 @@ static void failing_bundle_is_rolled_back(void **state)
     struct err err;
 
     publish_first_generation(fixture);
-    snprintf(fixture->nodes[0].world_registry.settings.params.config, REGISTRY_PATH_BYTES,
+    snprintf(fixture->nodes[0].world_registry.settings.params.config_path, REGISTRY_PATH_BYTES,
              "/etc/config.yml");
     for (int i = 0; i < NODES; i++)
         capture(fixture, i, "version: 0.2");

@@ -82,7 +82,7 @@ static void support_dump_contains_no_secret(void **unused)
                                 .registry_count = 1,
                                 .routers = routers,
                                 .router_count = 1};
-    const char *derived = memmem(registry.settings.params.environment, REGISTRY_LIST_BYTES,
+    const char *derived = memmem(registry.settings.params.environment, REGISTRY_STRING_LIST_BYTES,
                                  "REGISTRY_HTTP_SECRET=", strlen("REGISTRY_HTTP_SECRET="));
 
     (void)unused;

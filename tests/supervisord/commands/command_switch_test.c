@@ -104,7 +104,7 @@ static void rejects_ineligible_successor(void **unused)
            "its registry failed there");
     n1->status.routers[51].flags = PEER_STATUS_ELIGIBLE;
     snprintf(n1->status.registries[0].digest, PEER_STATUS_DIGEST_BYTES, "another");
-    snprintf(fixture->registries[0].status.captured_digest, REGISTRY_DIGEST_BYTES, "ours");
+    snprintf(fixture->registries[0].status.local_config_digest, REGISTRY_DIGEST_BYTES, "ours");
     fixture->registries[0].bundle.generation = 0;
     expect("switchover registry to n1", WORLD_RESULT_PRECONDITION_UNMET,
            "with another configuration");

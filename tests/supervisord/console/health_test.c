@@ -199,13 +199,13 @@ static void test_reports_registry_that_could_not_start(void **state)
     registry->should_run = false;
     registry->status.state = REGISTRY_STOPPED;
     expect_issue(0, NULL);
-    registry->status.cause = REGISTRY_CAUSE_PORT_TAKEN;
+    registry->status.cause = REGISTRY_EXIT_PORT_TAKEN;
     snprintf(registry->status.detail, sizeof(registry->status.detail),
              "port 5000 is taken by docker-registry (pid 7, docker-registry.service)");
     expect_issue(1, "registry registry does not run here, and could not be started: port 5000 is "
                     "taken by docker-registry (pid 7, docker-registry.service); look at: reghactl "
                     "show registries; journalctl -t regha-registry-registry");
-    registry->status.cause = REGISTRY_CAUSE_REFUSED;
+    registry->status.cause = REGISTRY_EXIT_START_REFUSED;
     snprintf(registry->status.detail, sizeof(registry->status.detail),
              "regha-launcher may not start units");
     expect_issue(1, "registry registry does not run here, and could not be started: "
@@ -221,14 +221,14 @@ static void test_cache_exit_hints_at_upstream(void **state)
     static const struct {
         bool is_cache, wanted;
         enum registry_state state;
-        enum registry_cause cause;
+        enum registry_exit_cause cause;
         bool expects_hint;
     } rows[] = {
-        {true, true, REGISTRY_BACKOFF, REGISTRY_CAUSE_EXITED, true},
-        {true, true, REGISTRY_FAILED, REGISTRY_CAUSE_EXITED, true},
-        {true, false, REGISTRY_FAILED, REGISTRY_CAUSE_EXITED, true},
-        {true, true, REGISTRY_FAILED, REGISTRY_CAUSE_PORT_TAKEN, false},
-        {false, true, REGISTRY_FAILED, REGISTRY_CAUSE_EXITED, false},
+        {true, true, REGISTRY_BACKOFF, REGISTRY_EXIT_ON_ITS_OWN, true},
+        {true, true, REGISTRY_FAILED, REGISTRY_EXIT_ON_ITS_OWN, true},
+        {true, false, REGISTRY_FAILED, REGISTRY_EXIT_ON_ITS_OWN, true},
+        {true, true, REGISTRY_FAILED, REGISTRY_EXIT_PORT_TAKEN, false},
+        {false, true, REGISTRY_FAILED, REGISTRY_EXIT_ON_ITS_OWN, false},
     };
     struct world_registry *registry = &fixture.registries[0];
 

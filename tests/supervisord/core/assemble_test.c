@@ -125,7 +125,7 @@ static void facts_of_unused_file_are_dropped(void **state)
 
     for (int i = 0; i < 2; i++)
         snprintf(facts->entries[i].path, REGISTRY_PATH_BYTES, "/%d.yml", i);
-    snprintf(fixture->registries[0][0].params.config, REGISTRY_PATH_BYTES, "/1.yml");
+    snprintf(fixture->registries[0][0].params.config_path, REGISTRY_PATH_BYTES, "/1.yml");
     apply_settings(fixture, 0, "a");
     assert_null(facts_find(facts, "/0.yml"));
     assert_non_null(facts_find(facts, "/1.yml"));

@@ -89,8 +89,8 @@ static int set_up(void **state)
     command_register_names(world);
     world->breakers = (struct breaker_view){.peer_count = 1};
     core->may_send_goals = registry->settings.has_drain_timeout = registry->is_goal_sent =
-        registry->last_goal.run = true;
-    snprintf(registry->settings.params.listen, REGISTRY_LISTEN_BYTES, ":5000");
+        registry->last_goal.should_run = true;
+    snprintf(registry->settings.params.listen_address, REGISTRY_LISTEN_ADDRESS_BYTES, ":5000");
     snprintf(dir, sizeof(dir), "/tmp/regha-gate-XXXXXX");
     assert_non_null(mkdtemp(dir));
     snprintf(marker_path, sizeof(marker_path), "%s/gc-closed", dir);
@@ -125,13 +125,13 @@ static void pause_and_stop_registry(void)
     advance_time(0);
     advance_time(100 * NS_PER_MS);
     assert_int_equal(world->gc_pause.effects, FULLY_PAUSED);
-    registry->last_goal.run = false;
+    registry->last_goal.should_run = false;
     registry->status.state = REGISTRY_STOPPED;
     registry->status.pid = registry->status.code = 0;
-    registry->status.cause = REGISTRY_CAUSE_STOP_REQUESTED;
-    registry->status.exits[REGISTRY_CAUSE_STOP_REQUESTED]++;
+    registry->status.cause = REGISTRY_EXIT_STOP_REQUESTED;
+    registry->status.exit_counts[REGISTRY_EXIT_STOP_REQUESTED]++;
     assert_string_equal(advance_time(0), PENDING); /* That status may be stale. */
-    registry->status.read_serial = UINT32_MAX;
+    registry->status.config_read_serial = UINT32_MAX;
 }
 
 static const char *send_keep_order(void)
@@ -173,7 +173,7 @@ static void pause_is_refused_if_any_precondition_fails(void **state)
     EXPECT_PAUSE_REFUSED(registry->settings.has_drain_timeout, false, "draintimeout");
     EXPECT_PAUSE_REFUSED(registry->status.draining_pid, 1, "former process");
     registry->status.pid = 0;
-    EXPECT_PAUSE_REFUSED(registry->status.cause, REGISTRY_CAUSE_PORT_TAKEN, "another program");
+    EXPECT_PAUSE_REFUSED(registry->status.cause, REGISTRY_EXIT_PORT_TAKEN, "another program");
     world->registries = both;
     EXPECT_PAUSE_REFUSED(world->registry_count, 2, "same storage");
     send_order(GC_REQUEST_RESUME);
@@ -209,9 +209,10 @@ static void second_writer_is_found_through_the_environment(void **state)
     struct world_registry other = *registry, *both[] = {registry, &other};
 
     (void)state;
-    snprintf(other.settings.params.config, sizeof(other.settings.params.config), "/other.yml");
+    snprintf(other.settings.params.config_path, sizeof(other.settings.params.config_path),
+             "/other.yml");
     world->registries = both;
-    run_on_bucket(registry->settings.params.config, "images", "images");
+    run_on_bucket(registry->settings.params.config_path, "images", "images");
     run_on_bucket("/other.yml", "placeholder", "images");
     EXPECT_PAUSE_REFUSED(world->registry_count, 2, "same storage");
     run_on_bucket("/other.yml", "images", "elsewhere");
@@ -245,7 +246,7 @@ static void readonly_pause_waits_for_readonly_registry(void **state)
 {
     (void)state;
     order.readonly = true;
-    registry->status.read_serial = UINT32_MAX;
+    registry->status.config_read_serial = UINT32_MAX;
     assert_string_equal(send_order(GC_REQUEST_PAUSE), PENDING);
     assert_int_equal(world->gc_pause.effects, WORLD_GC_READONLY);
     EXPECT_WITH_VALUE(registry->status.readonly, true, advance_time(0),
@@ -266,7 +267,8 @@ static void pause_fails_if_registry_was_killed(void **state)
 {
     (void)state;
     pause_and_stop_registry();
-    EXPECT_WITH_VALUE(registry->status.cause, REGISTRY_CAUSE_KILLED, advance_time(0), "good order");
+    EXPECT_WITH_VALUE(registry->status.cause, REGISTRY_EXIT_KILLED_BY_LAUNCHER, advance_time(0),
+                      "good order");
 }
 
 static void pause_survives_reghad_restart(void **state)

@@ -44,7 +44,8 @@ static void set_registry(struct fixture *fixture, size_t registry_index, const c
     struct settings_registry *settings = &fixture->registries[registry_index].settings;
 
     snprintf(settings->follows, sizeof(settings->follows), "%s", follows);
-    snprintf(settings->params.listen, sizeof(settings->params.listen), "%s", listen);
+    snprintf(settings->params.listen_address, sizeof(settings->params.listen_address), "%s",
+             listen);
 }
 
 static void set_handover_phase(struct fixture *fixture, size_t router_index,

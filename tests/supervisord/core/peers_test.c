@@ -59,7 +59,7 @@ static struct fixture *fixture_new(int self, char digest)
     fixture->router.settings.params.vrid = 51;
     fixture->router.settings.params.family = AF_INET;
     snprintf(fixture->registry.settings.params.name, REGISTRY_NAME_BYTES, "registry");
-    set_digest(fixture->registry.status.captured_digest, digest);
+    set_digest(fixture->registry.status.local_config_digest, digest);
     world->settings = &fixture->settings;
     world->events = fixture->events;
     FILL_POINTERS(fixture->node_pointers, fixture->nodes);
@@ -191,7 +191,7 @@ static void differing_digest_is_drift_until_resolved(void **unused)
                         "n1 has aaaaaaaaaaaa, here is bbbbbbbbbbbb");
     deliver_heartbeat(n1, n2, false); /* The status of an unreachable node is ignored. */
     assert_false(n2->registry.has_config_drift);
-    set_digest(n2->registry.status.captured_digest, 'a');
+    set_digest(n2->registry.status.local_config_digest, 'a');
     deliver_heartbeat(n1, n2, true);
     assert_false(n2->registry.has_config_drift);
     free(n1);

@@ -50,8 +50,8 @@ static void handle_connected(void *owner, struct channel_peer *peer)
 {
     struct fixture *fixture = owner;
 
-    assert_int_equal(channel_send(peer, &registry_message_status, &fixture->launcher_status, -1),
-                     0);
+    assert_int_equal(
+        channel_send(peer, &registry_message_status_layout, &fixture->launcher_status, -1), 0);
 }
 
 static void handle_wanted(void *owner, struct channel_peer *peer, const struct channel_goals *goals,
@@ -65,7 +65,7 @@ static void handle_wanted(void *owner, struct channel_peer *peer, const struct c
         const struct registry_goal *goal = goals->messages[i].value;
         fixture->readonly[fixture->goal_count] = goal->readonly;
         fixture->serials[fixture->goal_count] = goal->restart_serial;
-        fixture->runs[fixture->goal_count++] = goal->run;
+        fixture->runs[fixture->goal_count++] = goal->should_run;
     }
     loop_stop(fixture->loop, 0);
 }
@@ -110,7 +110,7 @@ static void handle_timer(struct loop_timer *timer, struct monotime now)
 
 static void open_server(struct fixture *fixture)
 {
-    static const struct wire_layout *const goals[] = {&registry_message_goal, NULL};
+    static const struct wire_layout *const goals[] = {&registry_message_goal_layout, NULL};
     const struct channel_server_params params = {
         .path = fixture->path,
         .group = (gid_t)-1,
@@ -217,7 +217,7 @@ static void registry_keeps_running_while_config_is_read(void **state)
 {
     struct fixture *fixture = *state;
 
-    fixture->launcher_status.run = true;
+    fixture->launcher_status.should_run = true;
     fixture->launcher_status.state = REGISTRY_RUNNING;
     fixture->launcher_status.pid = 7;
     connect_launcher(fixture);
@@ -234,7 +234,7 @@ static void late_launcher_gets_no_stale_goal(void **state)
     struct fixture *fixture = *state;
 
     fixture->router.is_decided = false; /* regha-vrrp is disconnected too. */
-    fixture->launcher_status.run = true;
+    fixture->launcher_status.should_run = true;
     fixture->launcher_status.state = REGISTRY_RUNNING;
     fixture->launcher_status.pid = 7;
     reconcile_run(&fixture->core, monotime_now());
@@ -254,7 +254,7 @@ static void registry_keeps_running_until_vrrp_decides(void **state)
 
     fixture->registry.is_config_read = fixture->registry.is_reported =
         fixture->registry.should_run = true;
-    fixture->registry.status.run = true;
+    fixture->registry.status.should_run = true;
     reports_handle_channel(&fixture->core, WORLD_PROCESS_VRRP, false, now);
     reports_handle_vrrp(&fixture->core, &message, now);
     now = monotime_add(now, NS_PER_S);
@@ -307,7 +307,7 @@ static void registry_start_waits_for_its_config(void **state)
 
 static void set_registry_running(struct fixture *fixture, bool readonly)
 {
-    fixture->launcher_status.run = true;
+    fixture->launcher_status.should_run = true;
     fixture->launcher_status.state = REGISTRY_RUNNING;
     fixture->launcher_status.pid = 7;
     fixture->launcher_status.readonly = readonly;

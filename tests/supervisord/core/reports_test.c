@@ -210,7 +210,7 @@ static void failover_is_timed_until_first_probe_success(void **test_state)
     struct probe_state state = success_at(100 * S, 102 * S);
 
     report_from_vrrp(fixture, &vrrp_message_transition, &transition);
-    report_from_launcher(fixture, &registry_message_status, &status);
+    report_from_launcher(fixture, &registry_message_status_layout, &status);
     reports_handle_probe(&fixture->core, &state, false,
                          now); /* Ignored, because the probe began before the start. */
     assert_int_equal(fixture->registry.time_to_ready.count, 0);
@@ -238,14 +238,14 @@ static void start_before_reghad_is_not_timed(void **test_state)
 
     fixture->core.world.started_at.ns = 900 * S;
     report_from_vrrp(fixture, &vrrp_message_transition, &transition);
-    report_from_launcher(fixture, &registry_message_status, &status);
+    report_from_launcher(fixture, &registry_message_status_layout, &status);
     reports_handle_probe(&fixture->core, &state, true, now);
     assert_int_equal(fixture->registry.time_to_ready.count, 0);
     assert_int_equal(fixture->router.failover_times.count, 0);
     assert_int_equal(fixture->registry.ready_pid, 7);
     status.pid = 8;
     status.started_ns = 910 * S;
-    report_from_launcher(fixture, &registry_message_status, &status);
+    report_from_launcher(fixture, &registry_message_status_layout, &status);
     state = success_at(911 * S, 912 * S);
     reports_handle_probe(&fixture->core, &state, true, now);
     assert_int_equal(fixture->registry.time_to_ready.sum_ns, 2 * S);
@@ -276,32 +276,32 @@ static void registry_events_name_their_cause(void **test_state)
     static const struct {
         enum registry_state state;
         int64_t pid;
-        enum registry_cause cause;
+        enum registry_exit_cause cause;
         const char *detail, *want;
     } rows[] = {
-        {REGISTRY_STARTING, 7, REGISTRY_CAUSE_NONE, "", "registry is active here"},
-        {REGISTRY_RUNNING, 7, REGISTRY_CAUSE_NONE, "", "pid 7"},
-        {REGISTRY_STOPPING, 7, REGISTRY_CAUSE_NONE, "", "to be started anew"},
-        {REGISTRY_STOPPED, 0, REGISTRY_CAUSE_STOP_REQUESTED, "ended as asked", "ended as asked"},
-        {REGISTRY_STARTING, 8, REGISTRY_CAUSE_STOP_REQUESTED, "ended as asked",
+        {REGISTRY_STARTING, 7, REGISTRY_EXIT_CAUSE_NONE, "", "registry is active here"},
+        {REGISTRY_RUNNING, 7, REGISTRY_EXIT_CAUSE_NONE, "", "pid 7"},
+        {REGISTRY_STOPPING, 7, REGISTRY_EXIT_CAUSE_NONE, "", "to be started anew"},
+        {REGISTRY_STOPPED, 0, REGISTRY_EXIT_STOP_REQUESTED, "ended as asked", "ended as asked"},
+        {REGISTRY_STARTING, 8, REGISTRY_EXIT_STOP_REQUESTED, "ended as asked",
          "registry is active here"},
-        {REGISTRY_RUNNING, 8, REGISTRY_CAUSE_STOP_REQUESTED, "ended as asked", "pid 8"},
-        {REGISTRY_STARTING, 9, REGISTRY_CAUSE_SIGNALLED, "was killed", "was killed"},
-        {REGISTRY_BACKOFF, 0, REGISTRY_CAUSE_SIGNALLED, "was killed", "was killed"},
-        {REGISTRY_STARTING, 10, REGISTRY_CAUSE_SIGNALLED, "was killed", "registry is active here"},
+        {REGISTRY_RUNNING, 8, REGISTRY_EXIT_STOP_REQUESTED, "ended as asked", "pid 8"},
+        {REGISTRY_STARTING, 9, REGISTRY_EXIT_SIGNALLED, "was killed", "was killed"},
+        {REGISTRY_BACKOFF, 0, REGISTRY_EXIT_SIGNALLED, "was killed", "was killed"},
+        {REGISTRY_STARTING, 10, REGISTRY_EXIT_SIGNALLED, "was killed", "registry is active here"},
     };
     struct registry_status status = {.name = "registry"};
 
-    report_from_launcher(fixture, &registry_message_status, &status);
+    report_from_launcher(fixture, &registry_message_status_layout, &status);
     fixture->registry.should_run = true;
     snprintf(fixture->registry.reason, sizeof(fixture->registry.reason), "registry is active here");
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
         status.state = (uint8_t)rows[i].state;
-        status.exits[rows[i].cause] += status.pid != 0 && status.pid != rows[i].pid;
+        status.exit_counts[rows[i].cause] += status.pid != 0 && status.pid != rows[i].pid;
         status.pid = rows[i].pid;
         status.cause = (uint8_t)rows[i].cause;
         snprintf(status.detail, sizeof(status.detail), "%s", rows[i].detail);
-        report_from_launcher(fixture, &registry_message_status, &status);
+        report_from_launcher(fixture, &registry_message_status_layout, &status);
         assert_string_equal(last_event(fixture)->text, rows[i].want);
     }
 }
@@ -326,7 +326,7 @@ static void invalid_registry_config_triggers_evaluation(void **test_state)
     struct fixture *fixture = *test_state;
     const struct registry_bundle capture = {.name = "registry", .bundle_bytes = 0};
 
-    report_from_launcher(fixture, &registry_message_bundle, &capture);
+    report_from_launcher(fixture, &registry_message_bundle_layout, &capture);
     assert_true(fixture->registry.config_error[0] != '\0');
     assert_true(fixture->core.is_dirty);
 }
@@ -337,13 +337,13 @@ static void exit_during_launcher_outage_is_logged(void **test_state)
     struct fixture *fixture = *test_state;
     struct registry_status status = {.name = "registry", .state = REGISTRY_RUNNING, .pid = 7};
 
-    report_from_launcher(fixture, &registry_message_status, &status);
+    report_from_launcher(fixture, &registry_message_status_layout, &status);
     reports_handle_channel(&fixture->core, WORLD_PROCESS_LAUNCHER, false, now);
     assert_false(fixture->registry.is_reported);
     status.state = REGISTRY_BACKOFF;
     status.pid = 0;
     snprintf(status.detail, sizeof(status.detail), "killed by signal 9");
-    report_from_launcher(fixture, &registry_message_status, &status);
+    report_from_launcher(fixture, &registry_message_status_layout, &status);
     assert_string_equal(last_event(fixture)->from_state, "running");
     assert_string_equal(last_event(fixture)->to_state,
                         registry_message_state_name(REGISTRY_BACKOFF));

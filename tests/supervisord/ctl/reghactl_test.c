@@ -46,7 +46,7 @@ static int serve(int ready_fd)
     core.world = fixture.world;
     /* Earlier than any command, even just after boot. */
     fixture.registries[0].status.started_ns = 1;
-    fixture.registries[0].settings.params.drain_ns = 0;
+    fixture.registries[0].settings.params.drain_timeout_ns = 0;
     /* Makes the total timeout 1.5 s. */
     fixture.registries[0].settings.start_timeout_ns = -3500 * NS_PER_MS;
     if (loop_new(NS_PER_S, &loop, &err) < 0 || control_open(loop, &params, &control, &err) < 0 ||

@@ -19,14 +19,16 @@ struct step {
 
 /* Consecutive steps. The time of each step is its position in the list, counted from 1. */
 static const struct step steps[] = {
-    {VRRP_INITIALIZE, false, REGISTRY_HOOK_NONE, REGISTRY_HOOK_NONE, 0},
-    {VRRP_BACKUP, true, REGISTRY_HOOK_BACKUP, REGISTRY_HOOK_NONE, 2},
-    {VRRP_ACTIVE, true, REGISTRY_HOOK_MASTER, REGISTRY_HOOK_BACKUP, 3},
+    {VRRP_INITIALIZE, false, REGISTRY_HOOK_STATE_NONE, REGISTRY_HOOK_STATE_NONE, 0},
+    {VRRP_BACKUP, true, REGISTRY_HOOK_STATE_BACKUP, REGISTRY_HOOK_STATE_NONE, 2},
+    {VRRP_ACTIVE, true, REGISTRY_HOOK_STATE_MASTER, REGISTRY_HOOK_STATE_BACKUP, 3},
     /* regha-vrrp was restarted. */
-    {VRRP_INITIALIZE, false, REGISTRY_HOOK_MASTER, REGISTRY_HOOK_BACKUP, 3},
-    {VRRP_ACTIVE, true, REGISTRY_HOOK_MASTER, REGISTRY_HOOK_BACKUP, 3},    /* regha-vrrp resumes. */
-    {VRRP_INITIALIZE, true, REGISTRY_HOOK_FAULT, REGISTRY_HOOK_MASTER, 6}, /* The link is down. */
-    {VRRP_BACKUP, true, REGISTRY_HOOK_BACKUP, REGISTRY_HOOK_FAULT, 7},
+    {VRRP_INITIALIZE, false, REGISTRY_HOOK_STATE_MASTER, REGISTRY_HOOK_STATE_BACKUP, 3},
+    {VRRP_ACTIVE, true, REGISTRY_HOOK_STATE_MASTER, REGISTRY_HOOK_STATE_BACKUP,
+     3}, /* regha-vrrp resumes. */
+    {VRRP_INITIALIZE, true, REGISTRY_HOOK_STATE_FAULT, REGISTRY_HOOK_STATE_MASTER,
+     6}, /* The link is down. */
+    {VRRP_BACKUP, true, REGISTRY_HOOK_STATE_BACKUP, REGISTRY_HOOK_STATE_FAULT, 7},
 };
 
 static void hook_state_follows_router_transitions(void **state)

@@ -87,13 +87,14 @@ static void test_registry_defaults_of_minimal_config(void **state)
     assert_string_equal(registry->params.name, "registry");
     assert_string_equal(registry->follows, settings->routers[0].params.name);
     assert_string_equal(registry->user, "docker-registry");
-    assert_string_equal(registry->params.listen, ":5000");
+    assert_string_equal(registry->params.listen_address, ":5000");
     assert_string_equal(registry->ready, "registry-read");
     assert_int_equal(registry->params.argv_bytes, sizeof(argv));
     assert_memory_equal(registry->params.argv, argv, sizeof(argv));
     /* The draintimeout of 20 s plus 5 s. */
-    assert_int_equal(registry->params.drain_ns, 25 * NS_PER_S);
-    assert_true(registry->params.handover); /* The registry drains and uses the default command. */
+    assert_int_equal(registry->params.drain_timeout_ns, 25 * NS_PER_S);
+    assert_true(
+        registry->params.supports_handover); /* The registry drains and uses the default command. */
     assert_true(registry->facts_known && registry->secret_derived);
     settings_free(settings);
 }
@@ -143,7 +144,7 @@ static void test_custom_command_disables_handover_default(void **state)
                  "registries = ( { config = \"/etc/docker/registry/config.yml\"; %s } );",
                  rows[i].extra_keys);
         struct settings *settings = parse_settings(text, &fixture);
-        assert_int_equal(settings->registries[0].params.handover, rows[i].handover);
+        assert_int_equal(settings->registries[0].params.supports_handover, rows[i].handover);
         settings_free(settings);
     }
 }

@@ -300,15 +300,15 @@ static void test_reads_registry_facts_from_yaml(void **state)
     const struct settings_host queries = host_settings(host);
     write_key(fixture, "version: 0.1\nstorage: inmemory\nhttp: {addr: \":5000\"}\n", 0644);
     struct registry_params params = {.environment_bytes = 0};
-    snprintf(params.config, sizeof(params.config), "%s", fixture->path);
+    snprintf(params.config_path, sizeof(params.config_path), "%s", fixture->path);
     assert_int_equal(queries.find_facts(queries.owner, &params, &facts), 0);
     assert_int_equal(facts->port, 5000);
     assert_null(queries.facts_error(queries.owner, fixture->path));
-    params = (struct registry_params){.config = "/nowhere"};
+    params = (struct registry_params){.config_path = "/nowhere"};
     assert_int_equal(queries.find_facts(queries.owner, &params, &facts), -ENOENT);
     assert_string_equal(queries.facts_error(queries.owner, "/nowhere"),
                         "cannot be opened: No such file or directory");
-    params = (struct registry_params){.config = "/"};
+    params = (struct registry_params){.config_path = "/"};
     assert_int_equal(queries.find_facts(queries.owner, &params, &facts), -EISDIR);
     assert_null(host_owner(host));
     host_set_owner(host, &err);

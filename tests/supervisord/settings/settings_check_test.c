@@ -64,10 +64,10 @@ static void init_valid_settings(struct fixture *fixture)
                     .status_range_count = 1,
                     .status_ranges = {{200, 399}}}},
         .registries = {{.params = {.name = "registry",
-                                   .config = "/config.yml",
+                                   .config_path = "/config.yml",
                                    .argv = "/bin/registry",
                                    .argv_bytes = sizeof("/bin/registry"),
-                                   .restart = {.first_delay_ns = 1, .max_delay_ns = 1}},
+                                   .restart_policy = {.first_delay_ns = 1, .max_delay_ns = 1}},
                         .follows = "b",
                         .ready = "read",
                         .user = "registry"}},
@@ -493,7 +493,7 @@ static void arguments_on_non_exec_probe(struct fixture *fixture)
 /* Appends `count` copies of a probe that differ only in their names. */
 static void add_probes(struct fixture *fixture, const struct probe_params *model, size_t count)
 {
-    static struct probe_params probes[PROBES + REGISTRY_EXECS_MAX + 1];
+    static struct probe_params probes[PROBES + REGISTRY_EXEC_PROBES_MAX + 1];
 
     memcpy(probes, fixture->probes, sizeof(fixture->probes));
     for (size_t i = PROBES; i < PROBES + count; i++) {
@@ -509,12 +509,12 @@ static const struct probe_params exec_probe = {
 
 static void many_execs(struct fixture *fixture)
 {
-    add_probes(fixture, &exec_probe, REGISTRY_EXECS_MAX);
+    add_probes(fixture, &exec_probe, REGISTRY_EXEC_PROBES_MAX);
 }
 
 static void too_many_execs(struct fixture *fixture)
 {
-    add_probes(fixture, &exec_probe, REGISTRY_EXECS_MAX + 1);
+    add_probes(fixture, &exec_probe, REGISTRY_EXEC_PROBES_MAX + 1);
 }
 
 static void file_url_with_relative_path(struct fixture *fixture)
@@ -710,7 +710,7 @@ static void image_reference_with_digest(struct fixture *fixture)
 
 static void restart_delay_above_max(struct fixture *fixture)
 {
-    fixture->registries[0].params.restart.first_delay_ns = 2;
+    fixture->registries[0].params.restart_policy.first_delay_ns = 2;
 }
 
 static void relative_command_path(struct fixture *fixture)
@@ -725,7 +725,7 @@ static void command_path_with_space(struct fixture *fixture)
 
 static void bundle_placeholder_in_config_path(struct fixture *fixture)
 {
-    SET(fixture->registries[0].params.config, "/{bundle}/a");
+    SET(fixture->registries[0].params.config_path, "/{bundle}/a");
 }
 
 static void set_environment(struct fixture *fixture, const char *texts, size_t texts_bytes)

@@ -6,13 +6,13 @@
  * talks to reghad over the socket that came with the goal. If the start fails, reghad sees EOF on
  * that socket.
  */
-#ifndef REGISTRY_LAUNCHER_COLLECTOR_H
-#define REGISTRY_LAUNCHER_COLLECTOR_H
+#ifndef REGISTRY_LAUNCHER_GC_RUNNER_H
+#define REGISTRY_LAUNCHER_GC_RUNNER_H
 
 #include "registry-launcher/instance_state.h"
 #include "registry-launcher/spawn/runner.h"
 
-struct registry_collector {
+struct registry_gc_runner {
     /*
      * Two slots, because the previous regha-gc process may not be reaped yet when the next starts.
      */
@@ -20,14 +20,14 @@ struct registry_collector {
     char name[REGISTRY_NAME_BYTES]; /* Name of the registry. */
 };
 
-void registry_collector_init(struct registry_collector *collector, struct loop *loop);
-void registry_collector_fini(struct registry_collector *collector);
+void registry_gc_runner_init(struct registry_gc_runner *gc_runner, struct loop *loop);
+void registry_gc_runner_fini(struct registry_gc_runner *gc_runner);
 
 /*
  * Starts regha-gc for the registry `instance`, with `socket` as its connection to reghad. The
  * caller keeps ownership of `socket`.
  */
-void registry_collector_start(struct registry_collector *collector,
+void registry_gc_runner_start(struct registry_gc_runner *gc_runner,
                               struct registry_instance *instance, int socket, struct monotime now);
 
 #endif

@@ -9,20 +9,20 @@
  * The bundle is written to its directory as soon as it is known, so that a start does not have to
  * wait for it.
  */
-#ifndef REGISTRY_LAUNCHER_BUNDLE_CHOICE_H
-#define REGISTRY_LAUNCHER_BUNDLE_CHOICE_H
+#ifndef REGISTRY_LAUNCHER_BUNDLE_SELECTOR_H
+#define REGISTRY_LAUNCHER_BUNDLE_SELECTOR_H
 
-#include "registry-launcher/bundle/capture.h"
+#include "registry-launcher/bundle/config_capture.h"
 #include "registry-launcher/bundle/dir.h"
 
-struct registry_bundle_choice {
-    const struct registry_context *context;
+struct registry_bundle_selector {
+    const struct registry_launcher_context *context;
     /* Points to the registry's current desired state, which the owner keeps. */
     const struct registry_goal *goal;
     /* Points to the owner's snapshot of the local configuration files. */
-    const struct registry_capture *capture;
+    const struct registry_config_capture *capture;
     void *owner;
-    void (*done)(void *owner, struct monotime now);
+    void (*on_write_done)(void *owner, struct monotime now);
     struct registry_helper helper;
     struct registry_bundle received_bundle; /* Last bundle received from reghad. */
     int received_fd;                        /* Sealed memfd with the received bundle; -1 if none. */
@@ -32,7 +32,7 @@ struct registry_bundle_choice {
      * The last write attempt had the bundle's content; if false, it only checked whether the
      * directory exists.
      */
-    bool had_content;
+    bool last_write_had_content;
     /* Digest of the last bundle written successfully. */
     char written_digest[REGISTRY_DIGEST_BYTES];
     char failed_digest[REGISTRY_DIGEST_BYTES]; /* Digest of the bundle that could not be written. */
@@ -40,51 +40,52 @@ struct registry_bundle_choice {
      * Bundle digests of the registry's last two starts. Both directories are kept, because the
      * older process may still be draining.
      */
-    char started_digests[2][REGISTRY_DIGEST_BYTES];
+    char in_use_digests[2][REGISTRY_DIGEST_BYTES];
     char error[REGISTRY_BUNDLE_DIR_ERROR_BYTES];
 };
 
-void registry_bundle_choice_init(struct registry_bundle_choice *choice,
-                                 const struct registry_context *context,
-                                 const struct registry_goal *goal,
-                                 const struct registry_capture *capture, void *owner);
+void registry_bundle_selector_init(struct registry_bundle_selector *selector,
+                                   const struct registry_launcher_context *context,
+                                   const struct registry_goal *goal,
+                                   const struct registry_config_capture *capture, void *owner);
 
 /*
  * Stores a bundle received from reghad. Takes ownership of `fd`, and rejects it unless it is a
  * sealed memfd.
  */
-void registry_bundle_choice_receive(struct registry_bundle_choice *choice,
-                                    const struct registry_bundle *bundle, int fd);
+void registry_bundle_selector_receive(struct registry_bundle_selector *selector,
+                                      const struct registry_bundle *bundle, int fd);
 
-enum registry_bundle_choice_state {
+enum registry_bundle_selector_result {
     REGISTRY_BUNDLE_READY, /* The configuration bundle has been written to its directory. */
     /*
      * The bundle is not on disk yet. Try again after the done() callback, a change of the local
      * files or the arrival of a bundle.
      */
-    REGISTRY_BUNDLE_WAIT,
+    REGISTRY_BUNDLE_PENDING,
     /* There is no bundle directory; start the registry with its original configuration files. */
-    REGISTRY_BUNDLE_USE_ORIGINALS,
-    REGISTRY_BUNDLE_FAILED, /* The bundle differs from the local files and cannot be written. */
+    REGISTRY_BUNDLE_USE_LOCAL_FILES,
+    REGISTRY_BUNDLE_WRITE_FAILED, /* The bundle differs from the local files and cannot be written. */
 };
 
 /*
  * Determines the bundle that a start would use now, and starts writing it if necessary. With
  * REGISTRY_BUNDLE_USE_ORIGINALS, `ret_digest` is "" if the local files could not be read yet.
  */
-enum registry_bundle_choice_state
-registry_bundle_choice_select(struct registry_bundle_choice *choice, struct monotime now,
-                              char ret_digest[REGISTRY_DIGEST_BYTES]);
+enum registry_bundle_selector_result
+registry_bundle_selector_select(struct registry_bundle_selector *selector, struct monotime now,
+                                char ret_digest[REGISTRY_DIGEST_BYTES]);
 
 /*
  * Records that the registry was started or adopted with the bundle `digest`, so that the bundle's
  * directory is not removed.
  */
-void registry_bundle_choice_mark_in_use(struct registry_bundle_choice *choice, const char *digest);
+void registry_bundle_selector_mark_in_use(struct registry_bundle_selector *selector,
+                                          const char *digest);
 
 /* Clears a recorded write failure, so that writing the configuration bundle is tried again. */
-void registry_bundle_choice_retry(struct registry_bundle_choice *choice);
+void registry_bundle_selector_allow_retry(struct registry_bundle_selector *selector);
 
-void registry_bundle_choice_fini(struct registry_bundle_choice *choice);
+void registry_bundle_selector_fini(struct registry_bundle_selector *selector);
 
 #endif

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "registry-launcher/backend/bus.h"
+#include "registry-launcher/backend/dbus.h"
 
 #include <errno.h>
 #include <poll.h>
@@ -12,15 +12,15 @@
 #include <systemd/sd-daemon.h>
 #include <systemd/sd-login.h>
 
-#define SYSTEMD_BUS_NAME     "org.freedesktop.systemd1"
-#define MANAGER_PATH         "/org/freedesktop/systemd1"
-#define MANAGER_INTERFACE    SYSTEMD_BUS_NAME ".Manager"
-#define UNIT_INTERFACE       SYSTEMD_BUS_NAME ".Unit"
-#define SERVICE_INTERFACE    SYSTEMD_BUS_NAME ".Service"
-#define JOB_INTERFACE        SYSTEMD_BUS_NAME ".Job"
-#define PROPERTIES_INTERFACE "org.freedesktop.DBus.Properties"
-#define RECONNECT_NS         (1 * NS_PER_S)
-#define ERROR_BYTES          192
+#define SYSTEMD_BUS_NAME      "org.freedesktop.systemd1"
+#define MANAGER_PATH          "/org/freedesktop/systemd1"
+#define MANAGER_INTERFACE     SYSTEMD_BUS_NAME ".Manager"
+#define UNIT_INTERFACE        SYSTEMD_BUS_NAME ".Unit"
+#define SERVICE_INTERFACE     SYSTEMD_BUS_NAME ".Service"
+#define JOB_INTERFACE         SYSTEMD_BUS_NAME ".Job"
+#define PROPERTIES_INTERFACE  "org.freedesktop.DBus.Properties"
+#define RECONNECT_INTERVAL_NS (1 * NS_PER_S)
+#define ERROR_BYTES           192
 #define DENIED_MESSAGE                                                                             \
     "regha-launcher may not start units: polkitd is missing, or dbus does not know of it "         \
     "(systemctl reload dbus)"
@@ -29,46 +29,47 @@
  * Name of a dummy unit instance, used to test whether the launcher may manage units. It is longer
  * than any valid registry name, so calls on it affect no registry.
  */
-#define DUMMY_INSTANCE "nobody-whom-regha-launcher-asks-about-to-learn-what-it-may"
-_Static_assert(sizeof(DUMMY_INSTANCE) > REGISTRY_NAME_BYTES, "a registry may have this name");
+#define PERMISSION_TEST_UNIT_INSTANCE "nobody-whom-regha-launcher-asks-about-to-learn-what-it-may"
+_Static_assert(sizeof(PERMISSION_TEST_UNIT_INSTANCE) > REGISTRY_NAME_BYTES,
+               "a registry may have this name");
 
 /* Indices of registry_bus_watch.slots. */
 enum slot {
-    SLOT_MATCH,
-    SLOT_QUEUED,
-    SLOT_QUERY,
+    BUS_SLOT_SIGNAL_MATCH,
+    BUS_SLOT_START_STOP_CALL,
+    BUS_SLOT_PROPERTIES_CALL,
 };
 
-struct registry_bus {
+struct registry_dbus {
     struct loop *loop;
     sd_bus *bus; /* NULL while disconnected. */
     struct loop_io io;
     struct loop_timer timer;
-    struct registry_bus_watch *watches;
-    bool is_denied;    /* The launcher may not start units. */
-    void *reply_owner; /* User data for on_reply() of the restart query. */
+    struct registry_dbus_watch *watches;
+    bool is_permission_denied; /* The launcher may not start units. */
+    void *on_reply_user_data;  /* User data for on_reply() of the restart query. */
     void (*on_reply)(void *owner, bool restart, struct monotime now);
 };
 
-static void dispatch(struct registry_bus *bus, struct monotime now);
+static void dispatch(struct registry_dbus *bus, struct monotime now);
 
-static void set_timer(struct registry_bus *bus, struct monotime deadline)
+static void set_timer(struct registry_dbus *bus, struct monotime deadline)
 {
     (void)loop_timer_set(bus->loop, &bus->timer, deadline);
 }
 
-static void disconnect(struct registry_bus *bus, struct monotime now)
+static void disconnect(struct registry_dbus *bus, struct monotime now)
 {
-    for (struct registry_bus_watch *watch = bus->watches; watch != NULL; watch = watch->next)
+    for (struct registry_dbus_watch *watch = bus->watches; watch != NULL; watch = watch->next)
         for (size_t i = 0; i < 3; i++)
             watch->slots[i] = sd_bus_slot_unref(watch->slots[i]);
     loop_io_stop(bus->loop, &bus->io);
     bus->bus = sd_bus_close_unref(bus->bus);
-    set_timer(bus, monotime_add(now, RECONNECT_NS));
+    set_timer(bus, monotime_add(now, RECONNECT_INTERVAL_NS));
 }
 
 /* Waits for the I/O events that sd-bus currently needs and for its next timeout. */
-static void update_events(struct registry_bus *bus, struct monotime now)
+static void update_events(struct registry_dbus *bus, struct monotime now)
 {
     uint64_t until_us = UINT64_MAX;
     const int events = sd_bus_get_events(bus->bus);
@@ -87,7 +88,7 @@ static void update_events(struct registry_bus *bus, struct monotime now)
 }
 
 /* Schedules an immediate dispatch, which sends queued calls and updates the awaited events. */
-static void schedule_dispatch(struct registry_bus *bus)
+static void schedule_dispatch(struct registry_dbus *bus)
 {
     set_timer(bus, (struct monotime){0});
 }
@@ -96,7 +97,8 @@ static void schedule_dispatch(struct registry_bus *bus)
  * Stores the sd-bus slot of a new asynchronous call. Releasing the previous slot cancels the
  * previous call's callback.
  */
-static void store_slot(struct registry_bus_watch *watch, enum slot slot_index, sd_bus_slot *slot)
+static void store_bus_slot(struct registry_dbus_watch *watch, enum slot slot_index,
+                           sd_bus_slot *slot)
 {
     (void)sd_bus_slot_unref(watch->slots[slot_index]);
     watch->slots[slot_index] = slot;
@@ -118,7 +120,8 @@ static int read_text(sd_bus_message *message, char *destination, size_t size_byt
     return r;
 }
 
-static int read_property(sd_bus_message *message, const char *name, struct registry_bus_unit *unit)
+static int read_property(sd_bus_message *message, const char *name,
+                         struct registry_dbus_unit_properties *unit)
 {
     const char *path;
     uint32_t job;
@@ -131,9 +134,9 @@ static int read_property(sd_bus_message *message, const char *name, struct regis
     if (strcmp(name, "MainPID") == 0)
         return sd_bus_message_read(message, "v", "u", &unit->main_pid);
     if (strcmp(name, "ExecMainCode") == 0)
-        return sd_bus_message_read(message, "v", "i", &unit->main_code);
+        return sd_bus_message_read(message, "v", "i", &unit->exec_main_code);
     if (strcmp(name, "ExecMainStatus") == 0)
-        return sd_bus_message_read(message, "v", "i", &unit->main_status);
+        return sd_bus_message_read(message, "v", "i", &unit->exec_main_status);
     if (strcmp(name, "Job") != 0)
         return sd_bus_message_skip(message, "v");
     r = sd_bus_message_read(message, "v", "(uo)", &job, &path);
@@ -143,7 +146,7 @@ static int read_property(sd_bus_message *message, const char *name, struct regis
 }
 
 /* Parses the a{sv} properties of a unit or service. */
-static int read_properties(sd_bus_message *message, struct registry_bus_unit *unit)
+static int read_properties(sd_bus_message *message, struct registry_dbus_unit_properties *unit)
 {
     const char *name;
     int r = sd_bus_message_enter_container(message, 'a', "{sv}");
@@ -160,7 +163,7 @@ static int read_properties(sd_bus_message *message, struct registry_bus_unit *un
 
 static int handle_signal(sd_bus_message *message, void *owner, sd_bus_error *error)
 {
-    struct registry_bus_watch *watch = owner;
+    struct registry_dbus_watch *watch = owner;
     const char *interface;
 
     (void)error;
@@ -169,27 +172,27 @@ static int handle_signal(sd_bus_message *message, void *owner, sd_bus_error *err
         return 0;
     /* systemd signals the Service properties first and the Unit properties last. */
     if (strcmp(interface, UNIT_INTERFACE) == 0)
-        watch->changed(watch->owner, monotime_now());
+        watch->on_changed(watch->owner, monotime_now());
     return 0;
 }
 
-static int get_all_properties(struct registry_bus_watch *watch, const char *interface,
-                              sd_bus_message_handler_t handle);
+static int get_all_properties(struct registry_dbus_watch *watch, const char *interface,
+                              sd_bus_message_handler_t on_result);
 
 static int handle_service_properties(sd_bus_message *message, void *owner, sd_bus_error *error)
 {
-    struct registry_bus_watch *watch = owner;
+    struct registry_dbus_watch *watch = owner;
 
     (void)error;
     if (!sd_bus_message_is_method_error(message, NULL) &&
         read_properties(message, &watch->state) >= 0)
-        watch->changed(watch->owner, monotime_now());
+        watch->on_changed(watch->owner, monotime_now());
     return 0;
 }
 
 static int handle_unit_properties(sd_bus_message *message, void *owner, sd_bus_error *error)
 {
-    struct registry_bus_watch *watch = owner;
+    struct registry_dbus_watch *watch = owner;
 
     (void)error;
     if (!sd_bus_message_is_method_error(message, NULL) &&
@@ -198,36 +201,36 @@ static int handle_unit_properties(sd_bus_message *message, void *owner, sd_bus_e
     return 0;
 }
 
-static int get_all_properties(struct registry_bus_watch *watch, const char *interface,
-                              sd_bus_message_handler_t handle)
+static int get_all_properties(struct registry_dbus_watch *watch, const char *interface,
+                              sd_bus_message_handler_t on_result)
 {
-    struct registry_bus *bus = watch->bus;
+    struct registry_dbus *bus = watch->bus;
     sd_bus_slot *slot = NULL;
 
     if (bus->bus == NULL)
         return -ENOTCONN;
     const int r =
         sd_bus_call_method_async(bus->bus, &slot, SYSTEMD_BUS_NAME, watch->path,
-                                 PROPERTIES_INTERFACE, "GetAll", handle, watch, "s", interface);
-    store_slot(watch, SLOT_QUERY, slot);
+                                 PROPERTIES_INTERFACE, "GetAll", on_result, watch, "s", interface);
+    store_bus_slot(watch, BUS_SLOT_PROPERTIES_CALL, slot);
     return r < 0 ? r : 0;
 }
 
-void registry_bus_query_unit(struct registry_bus_watch *watch)
+void registry_dbus_query_unit(struct registry_dbus_watch *watch)
 {
     /* If the bus is disconnected, the query is repeated after the reconnect. */
     if (watch->bus != NULL)
         (void)get_all_properties(watch, UNIT_INTERFACE, handle_unit_properties);
 }
 
-static int add_signal_match(struct registry_bus_watch *watch)
+static int add_signal_match(struct registry_dbus_watch *watch)
 {
     sd_bus_slot *slot = NULL;
     const int r = sd_bus_match_signal_async(watch->bus->bus, &slot, SYSTEMD_BUS_NAME, watch->path,
                                             PROPERTIES_INTERFACE, "PropertiesChanged",
                                             handle_signal, NULL, watch);
 
-    store_slot(watch, SLOT_MATCH, slot);
+    store_bus_slot(watch, BUS_SLOT_SIGNAL_MATCH, slot);
     return r < 0 ? r : 0;
 }
 
@@ -243,13 +246,13 @@ static void handle_io(struct loop_io *io, unsigned events, struct monotime now)
  */
 static int handle_permission_reply(sd_bus_message *message, void *owner, sd_bus_error *error)
 {
-    struct registry_bus *bus = owner;
+    struct registry_dbus *bus = owner;
     const sd_bus_error *reply_error = sd_bus_message_get_error(message);
 
     (void)error;
-    bus->is_denied = reply_error != NULL &&
-                     !sd_bus_error_has_name(reply_error, SD_BUS_ERROR_TIMEOUT) &&
-                     !sd_bus_error_has_name(reply_error, SD_BUS_ERROR_NO_REPLY);
+    bus->is_permission_denied = reply_error != NULL &&
+                                !sd_bus_error_has_name(reply_error, SD_BUS_ERROR_TIMEOUT) &&
+                                !sd_bus_error_has_name(reply_error, SD_BUS_ERROR_NO_REPLY);
     return 0;
 }
 
@@ -257,20 +260,20 @@ static int handle_permission_reply(sd_bus_message *message, void *owner, sd_bus_
  * Tests whether the launcher may start units by calling ResetFailed on a dummy unit. That method
  * needs the same permission as a start and has no effect on a unit that never ran.
  */
-static void check_permission(struct registry_bus *bus)
+static void check_permission(struct registry_dbus *bus)
 {
     char *path = NULL;
 
-    if (sd_bus_path_encode(MANAGER_PATH "/unit", "regha-registry@" DUMMY_INSTANCE ".service",
-                           &path) >= 0)
+    if (sd_bus_path_encode(MANAGER_PATH "/unit",
+                           "regha-registry@" PERMISSION_TEST_UNIT_INSTANCE ".service", &path) >= 0)
         (void)sd_bus_call_method_async(bus->bus, NULL, SYSTEMD_BUS_NAME, path, UNIT_INTERFACE,
                                        "ResetFailed", handle_permission_reply, bus, "");
     free(path);
 }
 
-const char *registry_bus_permission_error(struct registry_bus *bus)
+const char *registry_dbus_permission_error(struct registry_dbus *bus)
 {
-    if (bus == NULL || !bus->is_denied)
+    if (bus == NULL || !bus->is_permission_denied)
         return NULL;
     if (bus->bus != NULL) {
         /* Check again, because the operator may have granted the permission meanwhile. */
@@ -280,7 +283,7 @@ const char *registry_bus_permission_error(struct registry_bus *bus)
     return DENIED_MESSAGE;
 }
 
-static int connect_bus(struct registry_bus *bus)
+static int connect_bus(struct registry_dbus *bus)
 {
     int r = sd_bus_open_system(&bus->bus);
 
@@ -293,14 +296,14 @@ static int connect_bus(struct registry_bus *bus)
     }
     check_permission(bus);
     bus->io.fd = sd_bus_get_fd(bus->bus);
-    for (struct registry_bus_watch *watch = bus->watches; watch != NULL; watch = watch->next) {
+    for (struct registry_dbus_watch *watch = bus->watches; watch != NULL; watch = watch->next) {
         (void)add_signal_match(watch);
-        registry_bus_query_unit(watch);
+        registry_dbus_query_unit(watch);
     }
     return 0;
 }
 
-static void dispatch(struct registry_bus *bus, struct monotime now)
+static void dispatch(struct registry_dbus *bus, struct monotime now)
 {
     int r;
 
@@ -315,32 +318,32 @@ static void dispatch(struct registry_bus *bus, struct monotime now)
 
 static void handle_timer(struct loop_timer *timer, struct monotime now)
 {
-    struct registry_bus *bus = timer->owner;
+    struct registry_dbus *bus = timer->owner;
 
     if (bus->bus == NULL && connect_bus(bus) < 0)
-        set_timer(bus, monotime_add(now, RECONNECT_NS));
+        set_timer(bus, monotime_add(now, RECONNECT_INTERVAL_NS));
     else
         dispatch(bus, now);
 }
 
-bool registry_bus_has_systemd(void)
+bool registry_dbus_has_systemd(void)
 {
     return sd_booted() > 0;
 }
 
-bool registry_bus_in_launcher_unit(void)
+bool registry_dbus_in_launcher_unit(void)
 {
     char *unit = NULL;
-    const bool in_unit = registry_bus_has_systemd() && sd_pid_get_unit(0, &unit) >= 0 &&
+    const bool in_unit = registry_dbus_has_systemd() && sd_pid_get_unit(0, &unit) >= 0 &&
                          strcmp(unit, "regha-launcher.service") == 0;
 
     free(unit);
     return in_unit;
 }
 
-int registry_bus_open(struct loop *loop, struct registry_bus **ret_bus, struct err *err)
+int registry_dbus_open(struct loop *loop, struct registry_dbus **ret_bus, struct err *err)
 {
-    struct registry_bus *bus = calloc(1, sizeof(*bus));
+    struct registry_dbus *bus = calloc(1, sizeof(*bus));
 
     if (bus == NULL)
         return err_set(err, ENOMEM, "no memory for the system bus");
@@ -354,7 +357,7 @@ int registry_bus_open(struct loop *loop, struct registry_bus **ret_bus, struct e
     return 0;
 }
 
-void registry_bus_close(struct registry_bus *bus)
+void registry_dbus_close(struct registry_dbus *bus)
 {
     if (bus == NULL)
         return;
@@ -363,12 +366,12 @@ void registry_bus_close(struct registry_bus *bus)
     free(bus);
 }
 
-int registry_bus_watch(struct registry_bus *bus, struct registry_bus_watch *watch,
-                       const char *instance)
+int registry_dbus_watch(struct registry_dbus *bus, struct registry_dbus_watch *watch,
+                        const char *instance)
 {
     char *path = NULL;
 
-    registry_bus_unwatch(watch);
+    registry_dbus_unwatch(watch);
     snprintf(watch->unit, sizeof(watch->unit), "regha-registry@%s.service", instance);
     if (sd_bus_path_encode(MANAGER_PATH "/unit", watch->unit, &path) < 0)
         return -ENOMEM;
@@ -384,11 +387,11 @@ int registry_bus_watch(struct registry_bus *bus, struct registry_bus_watch *watc
     return bus->bus != NULL ? add_signal_match(watch) : 0;
 }
 
-void registry_bus_unwatch(struct registry_bus_watch *watch)
+void registry_dbus_unwatch(struct registry_dbus_watch *watch)
 {
     if (watch->bus == NULL)
         return;
-    struct registry_bus_watch **link = &watch->bus->watches;
+    struct registry_dbus_watch **link = &watch->bus->watches;
     while (*link != watch)
         link = &(*link)->next;
     *link = watch->next;
@@ -406,7 +409,7 @@ static bool is_access_denied(const sd_bus_error *reply_error)
 
 static int handle_job_queued(sd_bus_message *message, void *owner, sd_bus_error *error)
 {
-    struct registry_bus_watch *watch = owner;
+    struct registry_dbus_watch *watch = owner;
     const sd_bus_error *reply_error = sd_bus_message_get_error(message);
     char reason[ERROR_BYTES];
 
@@ -416,13 +419,13 @@ static int handle_job_queued(sd_bus_message *message, void *owner, sd_bus_error 
     else if (reply_error != NULL)
         snprintf(reason, sizeof(reason), "systemd does not start %.60s: %.80s", watch->unit,
                  reply_error->message != NULL ? reply_error->message : reply_error->name);
-    watch->queued(watch->owner, reply_error != NULL ? reason : NULL, monotime_now());
+    watch->on_job_queued(watch->owner, reply_error != NULL ? reason : NULL, monotime_now());
     return 0;
 }
 
-static int call_manager(struct registry_bus_watch *watch, const char *method)
+static int call_systemd_manager(struct registry_dbus_watch *watch, const char *method)
 {
-    struct registry_bus *bus = watch->bus;
+    struct registry_dbus *bus = watch->bus;
     sd_bus_slot *slot = NULL;
 
     if (bus == NULL || bus->bus == NULL)
@@ -430,23 +433,23 @@ static int call_manager(struct registry_bus_watch *watch, const char *method)
     const int r =
         sd_bus_call_method_async(bus->bus, &slot, SYSTEMD_BUS_NAME, MANAGER_PATH, MANAGER_INTERFACE,
                                  method, handle_job_queued, watch, "ss", watch->unit, "replace");
-    store_slot(watch, SLOT_QUEUED, slot);
+    store_bus_slot(watch, BUS_SLOT_START_STOP_CALL, slot);
     return r < 0 ? r : 0;
 }
 
-int registry_bus_start_unit(struct registry_bus_watch *watch)
+int registry_dbus_start_unit(struct registry_dbus_watch *watch)
 {
-    return call_manager(watch, "StartUnit");
+    return call_systemd_manager(watch, "StartUnit");
 }
 
-int registry_bus_stop_unit(struct registry_bus_watch *watch)
+int registry_dbus_stop_unit(struct registry_dbus_watch *watch)
 {
-    return call_manager(watch, "StopUnit");
+    return call_systemd_manager(watch, "StopUnit");
 }
 
-void registry_bus_kill_unit(struct registry_bus_watch *watch)
+void registry_dbus_kill_unit(struct registry_dbus_watch *watch)
 {
-    struct registry_bus *bus = watch->bus;
+    struct registry_dbus *bus = watch->bus;
 
     if (bus == NULL || bus->bus == NULL)
         return;
@@ -456,12 +459,12 @@ void registry_bus_kill_unit(struct registry_bus_watch *watch)
     schedule_dispatch(bus);
 }
 
-static void finish_restart_query(struct registry_bus *bus, bool restart)
+static void finish_restart_query(struct registry_dbus *bus, bool restart)
 {
-    bus->on_reply(bus->reply_owner, restart, monotime_now());
+    bus->on_reply(bus->on_reply_user_data, restart, monotime_now());
 }
 
-static int handle_job_type(sd_bus_message *message, void *owner, sd_bus_error *error)
+static int handle_job_type_reply(sd_bus_message *message, void *owner, sd_bus_error *error)
 {
     const char *type = "";
 
@@ -473,18 +476,18 @@ static int handle_job_type(sd_bus_message *message, void *owner, sd_bus_error *e
     return 0;
 }
 
-static int get_property(struct registry_bus *bus, const char *path, const char *interface,
-                        const char *property, sd_bus_message_handler_t handle)
+static int get_property(struct registry_dbus *bus, const char *path, const char *interface,
+                        const char *property, sd_bus_message_handler_t on_result)
 {
     const int r =
         sd_bus_call_method_async(bus->bus, NULL, SYSTEMD_BUS_NAME, path, PROPERTIES_INTERFACE,
-                                 "Get", handle, bus, "ss", interface, property);
+                                 "Get", on_result, bus, "ss", interface, property);
 
     schedule_dispatch(bus);
     return r < 0 ? r : 0;
 }
 
-static int handle_own_job(sd_bus_message *message, void *owner, sd_bus_error *error)
+static int handle_launcher_job_reply(sd_bus_message *message, void *owner, sd_bus_error *error)
 {
     const char *path;
     uint32_t job;
@@ -492,23 +495,24 @@ static int handle_own_job(sd_bus_message *message, void *owner, sd_bus_error *er
     (void)error;
     if (sd_bus_message_is_method_error(message, NULL) ||
         sd_bus_message_read(message, "v", "(uo)", &job, &path) < 0 || job == 0 ||
-        get_property(owner, path, JOB_INTERFACE, "JobType", handle_job_type) < 0)
+        get_property(owner, path, JOB_INTERFACE, "JobType", handle_job_type_reply) < 0)
         finish_restart_query(owner, false);
     return 0;
 }
 
-void registry_bus_query_restart(struct registry_bus *bus, void *owner,
-                                void (*on_reply)(void *owner, bool restart, struct monotime now))
+void registry_dbus_query_launcher_restart(struct registry_dbus *bus, void *owner,
+                                          void (*on_reply)(void *owner, bool restart,
+                                                           struct monotime now))
 {
     char *unit = NULL, *path = NULL;
     int r = bus->bus == NULL ? -ENOTCONN : sd_pid_get_unit(0, &unit);
 
-    bus->reply_owner = owner;
+    bus->on_reply_user_data = owner;
     bus->on_reply = on_reply;
     if (r >= 0)
         r = sd_bus_path_encode(MANAGER_PATH "/unit", unit, &path);
     if (r >= 0)
-        r = get_property(bus, path, UNIT_INTERFACE, "Job", handle_own_job);
+        r = get_property(bus, path, UNIT_INTERFACE, "Job", handle_launcher_job_reply);
     free(unit);
     free(path);
     if (r < 0)

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "registry-launcher/bundle/capture.h"
+#include "registry-launcher/bundle/config_capture.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -25,8 +25,8 @@
 #define BINARY_BYTES_MAX    (1024LL * 1024 * 1024)
 
 /* Runs in the short-lived child, so the buffers are never freed. */
-static int read_file(const struct registry_capture *capture, const char *path, size_t max_bytes,
-                     struct file *ret_file, struct err *err)
+static int read_file(const struct registry_config_capture *capture, const char *path,
+                     size_t max_bytes, struct file *ret_file, struct err *err)
 {
     struct err read_err;
     const int r = file_read(path, max_bytes, ret_file, &read_err);
@@ -44,12 +44,12 @@ static int add_item(struct bundle *bundle, const struct bundle_item *item, struc
                          BUNDLE_ITEMS_MAX);
 }
 
-static int capture_config(const struct registry_capture *capture, struct bundle *bundle,
-                          struct err *err)
+static int add_config_to_bundle(const struct registry_config_capture *capture,
+                                struct bundle *bundle, struct err *err)
 {
     struct file file;
     const int r =
-        read_file(capture, capture->params->config, REGISTRY_CONFIG_BYTES_MAX, &file, err);
+        read_file(capture, capture->params->config_path, REGISTRY_CONFIG_BYTES_MAX, &file, err);
 
     if (r < 0)
         return r;
@@ -62,8 +62,8 @@ static int capture_config(const struct registry_capture *capture, struct bundle 
  * the registry may create it (htpasswd). A directory is accepted too, because Debian's sample
  * configuration names one instead of a file.
  */
-static int capture_file(const struct registry_capture *capture, struct bundle *bundle,
-                        const char *path, struct err *err)
+static int add_file_to_bundle(const struct registry_config_capture *capture, struct bundle *bundle,
+                              const char *path, struct err *err)
 {
     struct file file = {.bytes = NULL};
     const int r = read_file(capture, path, BUNDLE_BYTES_MAX, &file, err);
@@ -78,27 +78,27 @@ static int capture_file(const struct registry_capture *capture, struct bundle *b
     return add_item(bundle, &item, err);
 }
 
-static int capture_files(const struct registry_capture *capture, struct bundle *bundle,
-                         struct err *err)
+static int add_files_to_bundle(const struct registry_config_capture *capture, struct bundle *bundle,
+                               struct err *err)
 {
     const char *paths[REGISTRY_STRING_LIST_MAX + 1];
     const size_t count =
-        registry_goal_check_split(capture->params->files, capture->params->files_bytes, paths);
+        registry_goal_check_split_list(capture->params->files, capture->params->files_bytes, paths);
 
     for (size_t i = 0; i < count; i++) {
-        const int r = capture_file(capture, bundle, paths[i], err);
+        const int r = add_file_to_bundle(capture, bundle, paths[i], err);
         if (r < 0)
             return r;
     }
     return 0;
 }
 
-static int capture_arguments(const struct registry_capture *capture, struct bundle *bundle,
-                             struct err *err)
+static int add_arguments_to_bundle(const struct registry_config_capture *capture,
+                                   struct bundle *bundle, struct err *err)
 {
     const char *args[REGISTRY_STRING_LIST_MAX + 1];
     const size_t count =
-        registry_goal_check_split(capture->params->argv, capture->params->argv_bytes, args);
+        registry_goal_check_split_list(capture->params->argv, capture->params->argv_bytes, args);
     int r = 0;
 
     for (size_t i = 0; i < count && r == 0; i++) {
@@ -112,7 +112,7 @@ static int capture_arguments(const struct registry_capture *capture, struct bund
  * Adds the variable `text`, of the form NAME=value, to the bundle. Earlier validation guarantees
  * the '='.
  */
-static int capture_variable(struct bundle *bundle, const char *text, struct err *err)
+static int add_variable_to_bundle(struct bundle *bundle, const char *text, struct err *err)
 {
     const char *value = strchr(text, '=');
     char *name = value == NULL ? NULL : strndup(text, (size_t)(value - text));
@@ -123,16 +123,16 @@ static int capture_variable(struct bundle *bundle, const char *text, struct err 
     return add_item(bundle, &item, err); /* `name` is not freed because the child exits soon. */
 }
 
-static int capture_environment(const struct registry_capture *capture, struct bundle *bundle,
-                               struct err *err)
+static int add_environment_to_bundle(const struct registry_config_capture *capture,
+                                     struct bundle *bundle, struct err *err)
 {
-    static char lines[REGISTRY_ENVIRONMENT_FILE_BYTES + 1];
+    static char environment_file_text[REGISTRY_ENVIRONMENT_FILE_BYTES + 1];
     struct registry_environment environment;
-    int r = registry_environment_file_compose(REGISTRY_PARAMS_ENVIRONMENT(capture->params), lines,
-                                              &environment, err);
+    int r = registry_environment_file_compose(REGISTRY_PARAMS_ENVIRONMENT(capture->params),
+                                              environment_file_text, &environment, err);
 
     for (size_t i = 0; r == 0 && i < environment.count; i++)
-        r = capture_variable(bundle, environment.variables[i], err);
+        r = add_variable_to_bundle(bundle, environment.variables[i], err);
     return r;
 }
 
@@ -140,18 +140,18 @@ static int capture_environment(const struct registry_capture *capture, struct bu
  * Reads the registry's files, arguments and environment into a configuration bundle. Returns a
  * sealed memfd with the bundle, or a negative errno.
  */
-static int capture_bundle(const struct registry_capture *capture,
-                          struct registry_capture_result *result, struct err *err)
+static int build_bundle(const struct registry_config_capture *capture,
+                        struct registry_config_capture_result *result, struct err *err)
 {
     struct bundle bundle = {.count = 0};
-    int r = capture_config(capture, &bundle, err);
+    int r = add_config_to_bundle(capture, &bundle, err);
 
     if (r == 0)
-        r = capture_files(capture, &bundle, err);
+        r = add_files_to_bundle(capture, &bundle, err);
     if (r == 0)
-        r = capture_arguments(capture, &bundle, err);
+        r = add_arguments_to_bundle(capture, &bundle, err);
     if (r == 0)
-        r = capture_environment(capture, &bundle, err);
+        r = add_environment_to_bundle(capture, &bundle, err);
     if (r < 0)
         return r;
     bundle_sort(&bundle);
@@ -170,13 +170,13 @@ static int capture_bundle(const struct registry_capture *capture,
                : sealed_fd;
 }
 
-static bool is_same_file(const struct registry_binary *a, const struct registry_binary *b)
+static bool is_same_file(const struct registry_binary_info *a, const struct registry_binary_info *b)
 {
     return a->device == b->device && a->inode == b->inode && a->size_bytes == b->size_bytes &&
            a->ctime_ns == b->ctime_ns;
 }
 
-static void digest_file(int fd, struct registry_binary *binary)
+static void compute_file_digest(int fd, struct registry_binary_info *binary)
 {
     const size_t length_bytes = (size_t)binary->size_bytes;
     void *bytes = mmap(NULL, length_bytes, PROT_READ, MAP_PRIVATE, fd, 0);
@@ -187,8 +187,8 @@ static void digest_file(int fd, struct registry_binary *binary)
     (void)munmap(bytes, length_bytes);
 }
 
-static void read_binary(const char *path, const struct registry_binary *cached_binary,
-                        struct registry_binary *ret_binary)
+static void read_binary_info(const char *path, const struct registry_binary_info *cached_binary,
+                             struct registry_binary_info *ret_binary)
 {
     struct stat stat;
 
@@ -205,7 +205,7 @@ static void read_binary(const char *path, const struct registry_binary *cached_b
     if (cached_binary->digest[0] != '\0' && is_same_file(cached_binary, ret_binary))
         *ret_binary = *cached_binary;
     else
-        digest_file(fd, ret_binary);
+        compute_file_digest(fd, ret_binary);
 }
 
 /*
@@ -224,25 +224,25 @@ static int64_t read_certificate_expiry(const char *path)
 }
 
 /* Runs in the helper process. */
-static void capture_in_child(const void *argument, int socket)
+static void build_bundle_in_child(const void *argument, int socket)
 {
-    const struct registry_capture *capture = argument;
-    struct registry_capture_result result = {
+    const struct registry_config_capture *capture = argument;
+    struct registry_config_capture_result result = {
         .bundle_fd = -1,
         .binary = capture->last_result.binary,
-        .certificate_expiry_s = read_certificate_expiry(capture->params->certificate)};
+        .certificate_expiry_s = read_certificate_expiry(capture->params->certificate_path)};
     struct err err;
 
     CLEANUP(cleanup_close)
-    int sealed_fd = capture_bundle(capture, &result, &err);
-    if (capture->hash_binary && capture->params->argv_bytes > 0)
-        read_binary(capture->params->argv, &capture->last_result.binary, &result.binary);
+    int sealed_fd = build_bundle(capture, &result, &err);
+    if (capture->should_hash_binary && capture->params->argv_bytes > 0)
+        read_binary_info(capture->params->argv, &capture->last_result.binary, &result.binary);
     if (sealed_fd < 0) {
         result.bundle_bytes = 0;
         result.digest[0] = '\0';
         snprintf(result.error, sizeof(result.error), "%.190s", err.text);
     }
-    registry_helper_send(socket, &result, sizeof(result), sealed_fd);
+    registry_helper_send_reply(socket, &result, sizeof(result), sealed_fd);
 }
 
 /*
@@ -250,10 +250,10 @@ static void capture_in_child(const void *argument, int socket)
  * user.
  */
 static void parse_reply(struct registry_helper_reply *reply, const char *user,
-                        struct registry_capture_result *result)
+                        struct registry_config_capture_result *result)
 {
     memset(result, 0, sizeof(*result));
-    if (reply->failure == NULL && reply->length_bytes == sizeof(*result))
+    if (reply->error_message == NULL && reply->length_bytes == sizeof(*result))
         memcpy(result, reply->bytes, sizeof(*result));
     result->bundle_fd = -1;
     result->error[sizeof(result->error) - 1] = '\0';
@@ -261,9 +261,9 @@ static void parse_reply(struct registry_helper_reply *reply, const char *user,
     result->binary.digest[sizeof(result->binary.digest) - 1] = '\0';
     if (!digest_is_valid(result->binary.digest))
         memset(&result->binary, 0, sizeof(result->binary));
-    if (reply->failure != NULL)
+    if (reply->error_message != NULL)
         snprintf(result->error, sizeof(result->error),
-                 "the configuration cannot be read by %.32s: %.100s", user, reply->failure);
+                 "the configuration cannot be read by %.32s: %.100s", user, reply->error_message);
     else if (result->error[0] == '\0' &&
              (!digest_is_valid(result->digest) || result->bundle_bytes > BUNDLE_BYTES_MAX ||
               !sealed_memfd_is_valid(reply->fd, result->bundle_bytes)))
@@ -275,7 +275,8 @@ static void parse_reply(struct registry_helper_reply *reply, const char *user,
         result->digest[0] = '\0';
 }
 
-static void store_bundle(struct registry_capture *capture, struct registry_capture_result *result)
+static void store_bundle(struct registry_config_capture *capture,
+                         struct registry_config_capture_result *result)
 {
     const struct registry_params *params = capture->params;
 
@@ -284,14 +285,16 @@ static void store_bundle(struct registry_capture *capture, struct registry_captu
     capture->bundle_fd = cleanup_take_fd(&result->bundle_fd);
     capture->bundle_changed = true;
     memcpy(capture->captured_bundle.name, params->name, sizeof(capture->captured_bundle.name));
-    memcpy(capture->captured_bundle.path, params->config, sizeof(capture->captured_bundle.path));
+    memcpy(capture->captured_bundle.path, params->config_path,
+           sizeof(capture->captured_bundle.path));
     memcpy(capture->captured_bundle.digest, result->digest,
            sizeof(capture->captured_bundle.digest));
     capture->captured_bundle.bundle_bytes = result->bundle_bytes;
 }
 
-static void finish_capture(struct registry_capture *capture, struct registry_capture_result *result,
-                           bool is_fresh, struct monotime now)
+static void finish_capture(struct registry_config_capture *capture,
+                           struct registry_config_capture_result *result, bool is_up_to_date,
+                           struct monotime now)
 {
     const bool is_same_digest = strcmp(result->digest, capture->captured_bundle.digest) == 0;
 
@@ -304,14 +307,15 @@ static void finish_capture(struct registry_capture *capture, struct registry_cap
     if (result->binary.digest[0] == '\0')
         result->binary = capture->last_result.binary;
     capture->last_result = *result;
-    if (is_fresh)
-        capture->read_serial = capture->requested_serial;
-    capture->changed(capture->owner, is_fresh, now);
+    if (is_up_to_date)
+        capture->completed_serial = capture->requested_serial;
+    capture->on_captured(capture->owner, is_up_to_date, now);
 }
 
-static void fail_capture(struct registry_capture *capture, const char *error, struct monotime now)
+static void fail_capture(struct registry_config_capture *capture, const char *error,
+                         struct monotime now)
 {
-    struct registry_capture_result result = {.bundle_fd = -1};
+    struct registry_config_capture_result result = {.bundle_fd = -1};
 
     snprintf(result.error, sizeof(result.error), "%.190s", error);
     finish_capture(capture, &result, true, now);
@@ -321,14 +325,15 @@ static void fail_capture(struct registry_capture *capture, const char *error, st
  * Starts a helper process that reads the registry's files. The user is looked up in the allowlist
  * each time, because root may have changed it.
  */
-static void start_capture(struct registry_capture *capture, bool hash_binary, struct monotime now)
+static void start_capture(struct registry_config_capture *capture, bool should_hash_binary,
+                          struct monotime now)
 {
     struct registry_allowlist_entry allowlist_entry;
-    const struct registry_helper_job job = {capture->user, capture_in_child, capture, NULL};
+    const struct registry_helper_job job = {capture->user, build_bundle_in_child, capture, NULL};
     struct err err;
 
     capture->refresh_pending = false;
-    capture->hash_binary = hash_binary;
+    capture->should_hash_binary = should_hash_binary;
     const int r = registry_allowlist_lookup(capture->context->allowlist_path, capture->params->name,
                                             NULL, &allowlist_entry, &err);
     if (r == 0)
@@ -339,14 +344,15 @@ static void start_capture(struct registry_capture *capture, bool hash_binary, st
 
 static void handle_reply(void *owner, struct registry_helper_reply *reply, struct monotime now)
 {
-    struct registry_capture *capture = owner;
-    struct registry_capture_result result;
+    struct registry_config_capture *capture = owner;
+    struct registry_config_capture_result result;
 
     parse_reply(reply, capture->user, &result);
     finish_capture(capture, &result, !capture->refresh_pending, now);
 }
 
-static void schedule_refresh(struct registry_capture *capture, int64_t wait_ns, struct monotime now)
+static void schedule_refresh(struct registry_config_capture *capture, int64_t wait_ns,
+                             struct monotime now)
 {
     /*
      * Failure to set the timer is tolerable, because the files are also read at the registry's next
@@ -357,7 +363,7 @@ static void schedule_refresh(struct registry_capture *capture, int64_t wait_ns, 
 
 static void handle_timer(struct loop_timer *timer, struct monotime now)
 {
-    struct registry_capture *capture = timer->owner;
+    struct registry_config_capture *capture = timer->owner;
 
     /* Do not start a second helper while one hangs. */
     if (!registry_helper_is_busy(&capture->helper))
@@ -365,29 +371,30 @@ static void handle_timer(struct loop_timer *timer, struct monotime now)
     schedule_refresh(capture, REFRESH_INTERVAL_NS, now);
 }
 
-static void handle_idle(void *owner, struct monotime now)
+static void handle_helper_idle(void *owner, struct monotime now)
 {
-    struct registry_capture *capture = owner;
+    struct registry_config_capture *capture = owner;
 
     if (capture->refresh_pending)
         start_capture(capture, false, now);
 }
 
-void registry_capture_init(struct registry_capture *capture, const struct registry_context *context,
-                           const struct registry_params *params, void *owner)
+void registry_config_capture_init(struct registry_config_capture *capture,
+                                  const struct registry_launcher_context *context,
+                                  const struct registry_params *params, void *owner)
 {
-    *capture = (struct registry_capture){.context = context,
-                                         .params = params,
-                                         .owner = owner,
-                                         .last_result = {.bundle_fd = -1},
-                                         .bundle_fd = -1};
+    *capture = (struct registry_config_capture){.context = context,
+                                                .params = params,
+                                                .owner = owner,
+                                                .last_result = {.bundle_fd = -1},
+                                                .bundle_fd = -1};
     registry_helper_init(&capture->helper, context->loop, "registry-files", capture);
-    capture->helper.done = handle_reply;
-    capture->helper.idle = handle_idle;
+    capture->helper.on_done = handle_reply;
+    capture->helper.on_idle = handle_helper_idle;
     loop_timer_init(&capture->timer, "registry-files", handle_timer, capture);
 }
 
-void registry_capture_refresh(struct registry_capture *capture, struct monotime now)
+void registry_config_capture_refresh(struct registry_config_capture *capture, struct monotime now)
 {
     if (registry_helper_is_busy(&capture->helper))
         capture->refresh_pending = true;
@@ -396,23 +403,23 @@ void registry_capture_refresh(struct registry_capture *capture, struct monotime 
     schedule_refresh(capture, REFRESH_INTERVAL_NS, now);
 }
 
-void registry_capture_request(struct registry_capture *capture, uint32_t serial,
-                              struct monotime now)
+void registry_config_capture_request(struct registry_config_capture *capture, uint32_t serial,
+                                     struct monotime now)
 {
     capture->requested_serial = serial;
-    registry_capture_refresh(capture, now);
+    registry_config_capture_refresh(capture, now);
 }
 
-void registry_capture_stop(struct registry_capture *capture)
+void registry_config_capture_stop(struct registry_config_capture *capture)
 {
     capture->refresh_pending = false;
     loop_timer_cancel(capture->context->loop, &capture->timer);
     registry_helper_stop(&capture->helper);
 }
 
-void registry_capture_fini(struct registry_capture *capture)
+void registry_config_capture_fini(struct registry_config_capture *capture)
 {
-    registry_capture_stop(capture);
+    registry_config_capture_stop(capture);
     registry_helper_fini(&capture->helper);
     if (capture->bundle_fd >= 0)
         close(capture->bundle_fd);

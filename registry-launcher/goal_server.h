@@ -2,32 +2,32 @@
 /*
  * goals - the launcher's end of the channel to reghad: receives goals and sends status reports.
  */
-#ifndef REGISTRY_LAUNCHER_GOALS_H
-#define REGISTRY_LAUNCHER_GOALS_H
+#ifndef REGISTRY_LAUNCHER_GOAL_SERVER_H
+#define REGISTRY_LAUNCHER_GOAL_SERVER_H
 
 #include "base/ipc/channel.h"
 #include "registry-launcher/jobs/exec_probes.h"
 #include "registry-launcher/jobs/hooks.h"
-#include "registry-launcher/supervise.h"
+#include "registry-launcher/supervisor.h"
 
-struct registry_goals;
+struct registry_goal_server;
 
-struct registry_goals_params {
+struct registry_goal_server_params {
     const char *path; /* Path of the socket. */
     uid_t user;       /* User that may connect, in addition to root and the launcher's user. */
     gid_t group;      /* Group that owns the socket. */
     /* Subsystems to which the received goal messages (desired state) are dispatched. */
-    struct registry_supervise *supervise;
+    struct registry_supervisor *supervisor;
     struct registry_hooks *hooks;
     struct registry_exec_probes *exec_probes;
 };
 
-int registry_goals_open(struct loop *loop, const struct registry_goals_params *params,
-                        struct registry_goals **ret_goals, struct err *err);
-void registry_goals_close(struct registry_goals *goals);
+int registry_goal_server_open(struct loop *loop, const struct registry_goal_server_params *params,
+                              struct registry_goal_server **ret_goal_server, struct err *err);
+void registry_goal_server_close(struct registry_goal_server *goal_server);
 
 /* Sends a message to all connected clients. `fd` is attached unless it is -1. */
-void registry_goals_broadcast(struct registry_goals *goals, const struct wire_layout *layout,
-                              const void *value, int fd);
+void registry_goal_server_broadcast(struct registry_goal_server *goal_server,
+                                    const struct wire_layout *layout, const void *value, int fd);
 
 #endif

@@ -16,45 +16,45 @@
  * A capture runs at each start, when the goal changes, every ten seconds and when reghad requests
  * one, with one helper at a time. The last good bundle is kept while the files are unreadable.
  */
-#ifndef REGISTRY_LAUNCHER_BUNDLE_CAPTURE_H
-#define REGISTRY_LAUNCHER_BUNDLE_CAPTURE_H
+#ifndef REGISTRY_LAUNCHER_BUNDLE_CONFIG_CAPTURE_H
+#define REGISTRY_LAUNCHER_BUNDLE_CONFIG_CAPTURE_H
 
 #include "registry-launcher/context.h"
 #include "registry-launcher/spawn/allowlist_parse.h"
 #include "registry-launcher/spawn/helper.h"
 
-#define REGISTRY_CAPTURE_ERROR_BYTES 192
+#define REGISTRY_CONFIG_CAPTURE_ERROR_BYTES 192
 
 /*
  * File identity and digest of the registry binary. The digest is "" if the binary has not been
  * read.
  */
-struct registry_binary {
+struct registry_binary_info {
     uint64_t device, inode, size_bytes;
     int64_t ctime_ns; /* st_ctim, which changes when the file is replaced or written. */
     char digest[REGISTRY_DIGEST_BYTES];
 };
 
-struct registry_capture_result {
+struct registry_config_capture_result {
     /* Error message, or "" on success. The other members are valid only on success. */
-    char error[REGISTRY_CAPTURE_ERROR_BYTES];
+    char error[REGISTRY_CONFIG_CAPTURE_ERROR_BYTES];
     char digest[REGISTRY_DIGEST_BYTES];
     uint32_t bundle_bytes;
-    struct registry_binary binary;
+    struct registry_binary_info binary;
     /* Certificate expiry as Unix time; 0 if there is no certificate. */
     int64_t certificate_expiry_s;
     int bundle_fd; /* Sealed memfd, owned by the caller; -1 on error. */
 };
 
-struct registry_capture {
-    const struct registry_context *context;
+struct registry_config_capture {
+    const struct registry_launcher_context *context;
     const struct registry_params *params; /* Points to the owner's current parameters. */
     void *owner;
     /*
      * Called after the files have been read. `is_fresh` is true if the read began after the last
      * registry_capture_refresh().
      */
-    void (*changed)(void *owner, bool is_fresh, struct monotime now);
+    void (*on_captured)(void *owner, bool is_up_to_date, struct monotime now);
     char user[REGISTRY_ALLOWLIST_USER_BYTES]; /* User that reads the files. */
     struct registry_helper helper;
     struct loop_timer timer;
@@ -62,12 +62,12 @@ struct registry_capture {
      * Also hash the registry binary. Set only for periodic reads, so that hashing never delays a
      * start.
      */
-    bool hash_binary;
+    bool should_hash_binary;
     bool refresh_pending;      /* Another read of the files was requested while one was running. */
     uint32_t requested_serial; /* Serial of the last registry_capture_request(). */
-    uint32_t read_serial;      /* Serial of the last completed request. */
+    uint32_t completed_serial; /* Serial of the last completed request. */
     /* Result of the latest read of the files, successful or not, without its file descriptor. */
-    struct registry_capture_result last_result;
+    struct registry_config_capture_result last_result;
     /* Describes the configuration bundle from the last successful read. */
     struct registry_bundle captured_bundle;
     /* Sealed memfd with the content of `captured_bundle`; -1 if there is none yet. */
@@ -75,22 +75,23 @@ struct registry_capture {
     bool bundle_changed; /* True during the changed() callback if `bundle_fd` was replaced. */
 };
 
-void registry_capture_init(struct registry_capture *capture, const struct registry_context *context,
-                           const struct registry_params *params, void *owner);
+void registry_config_capture_init(struct registry_config_capture *capture,
+                                  const struct registry_launcher_context *context,
+                                  const struct registry_params *params, void *owner);
 
 /* Reads the registry's configuration files now and then periodically. */
-void registry_capture_refresh(struct registry_capture *capture, struct monotime now);
+void registry_config_capture_refresh(struct registry_config_capture *capture, struct monotime now);
 
 /*
  * Reads the configuration files at reghad's request. `read_serial` becomes `serial` when that read
  * has finished.
  */
-void registry_capture_request(struct registry_capture *capture, uint32_t serial,
-                              struct monotime now);
+void registry_config_capture_request(struct registry_config_capture *capture, uint32_t serial,
+                                     struct monotime now);
 
 /* Cancels a running read of the files and stops the periodic reads. */
-void registry_capture_stop(struct registry_capture *capture);
+void registry_config_capture_stop(struct registry_config_capture *capture);
 
-void registry_capture_fini(struct registry_capture *capture);
+void registry_config_capture_fini(struct registry_config_capture *capture);
 
 #endif

@@ -1,0 +1,219 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "registry-launcher/bundle/selector.h"
+
+#include <stdio.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/cleanup.h"
+#include "base/ipc/sealed_memfd.h"
+#include "base/log.h"
+#include "registry-launcher/spawn/allowlist.h"
+
+static void record_failure(struct registry_bundle_selector *selector, const char *digest,
+                           const char *error)
+{
+    if (strcmp(selector->failed_digest, digest) != 0)
+        log_warning("the bundle of the registry cannot be put in its folder",
+                    "registry=%s digest=%.12s reason=\"%s\"", selector->goal->params.name, digest,
+                    error);
+    snprintf(selector->failed_digest, sizeof(selector->failed_digest), "%s", digest);
+    snprintf(selector->error, sizeof(selector->error), "%s", error);
+}
+
+/*
+ * Returns the memfd with the content of the bundle `digest`, or -1 if the launcher has none. The
+ * bundle may be on disk in either case.
+ */
+static int find_content_fd(const struct registry_bundle_selector *selector, const char *digest)
+{
+    if (selector->received_fd >= 0 && strcmp(selector->received_bundle.digest, digest) == 0)
+        return selector->received_fd;
+    return strcmp(selector->capture->captured_bundle.digest, digest) == 0
+               ? selector->capture->bundle_fd
+               : -1;
+}
+
+static void handle_write_done(void *owner, struct registry_helper_reply *reply, struct monotime now)
+{
+    struct registry_bundle_selector *selector = owner;
+    char error[REGISTRY_BUNDLE_DIR_ERROR_BYTES];
+
+    registry_bundle_dir_parse_reply(reply, error);
+    if (error[0] != '\0' && !selector->last_write_had_content &&
+        find_content_fd(selector, selector->writing_digest) >= 0) {
+        /*
+         * The bundle's content arrived while the helper was only checking for an existing
+         * directory. The next attempt writes the bundle.
+         */
+    } else if (error[0] != '\0') {
+        record_failure(selector, selector->writing_digest, error);
+    } else {
+        memcpy(selector->written_digest, selector->writing_digest,
+               sizeof(selector->written_digest));
+        selector->failed_digest[0] = selector->error[0] = '\0';
+    }
+    selector->writing_digest[0] = '\0';
+    selector->on_write_done(selector->owner, now);
+}
+
+/* The previous helper process is gone, so a bundle requested in the meantime can be written now. */
+static void handle_helper_idle(void *owner, struct monotime now)
+{
+    struct registry_bundle_selector *selector = owner;
+
+    selector->on_write_done(selector->owner, now);
+}
+
+void registry_bundle_selector_init(struct registry_bundle_selector *selector,
+                                   const struct registry_launcher_context *context,
+                                   const struct registry_goal *goal,
+                                   const struct registry_config_capture *capture, void *owner)
+{
+    *selector = (struct registry_bundle_selector){
+        .context = context, .goal = goal, .capture = capture, .owner = owner, .received_fd = -1};
+    registry_helper_init(&selector->helper, context->loop, "registry-bundle", selector);
+    selector->helper.on_done = handle_write_done;
+    selector->helper.on_idle = handle_helper_idle;
+}
+
+void registry_bundle_selector_receive(struct registry_bundle_selector *selector,
+                                      const struct registry_bundle *bundle, int fd)
+{
+    CLEANUP(cleanup_close)
+    int owned_fd = fd;
+
+    if (!sealed_memfd_is_valid(owned_fd, bundle->bundle_bytes)) {
+        log_err("a bundle did not come in sealed memory", "registry=%s",
+                selector->goal->params.name);
+        return;
+    }
+    if (selector->received_fd >= 0)
+        close(selector->received_fd);
+    selector->received_fd = cleanup_take_fd(&owned_fd);
+    selector->received_bundle = *bundle;
+    registry_bundle_selector_allow_retry(selector);
+}
+
+void registry_bundle_selector_mark_in_use(struct registry_bundle_selector *selector,
+                                          const char *digest)
+{
+    if (strcmp(selector->in_use_digests[0], digest) == 0)
+        return;
+    memcpy(selector->in_use_digests[1], selector->in_use_digests[0],
+           sizeof(selector->in_use_digests[1]));
+    snprintf(selector->in_use_digests[0], sizeof(selector->in_use_digests[0]), "%s", digest);
+}
+
+void registry_bundle_selector_allow_retry(struct registry_bundle_selector *selector)
+{
+    selector->failed_digest[0] = '\0';
+}
+
+static int start_write(struct registry_bundle_selector *selector, int content_fd,
+                       struct monotime now, struct err *err)
+{
+    struct registry_allowlist_entry allowlist_entry;
+    struct registry_bundle_dir_write_job job = {
+        .base_dir = selector->context->bundle_dir,
+        .name = selector->goal->params.name,
+        .user = allowlist_entry.user,
+        .digest = selector->writing_digest,
+        .keep_digests = {selector->in_use_digests[0], selector->in_use_digests[1]}};
+    struct stat stat;
+    void *bytes = NULL;
+    int r = registry_allowlist_lookup(selector->context->allowlist_path, job.name, NULL,
+                                      &allowlist_entry, err);
+
+    if (r == 0 && content_fd >= 0) {
+        if (fstat(content_fd, &stat) == 0)
+            job.length_bytes = (size_t)stat.st_size;
+        bytes = sealed_memfd_map(content_fd, job.length_bytes);
+        if (bytes == NULL)
+            return err_set_from_errno(err, "cannot map the bundle");
+        job.bytes = bytes;
+    }
+    if (r == 0)
+        r = registry_bundle_dir_start_write(&selector->helper, &job, now, err);
+    if (bytes != NULL)
+        (void)munmap(bytes, job.length_bytes); /* The child has its own mapping. */
+    return r;
+}
+
+/* Starts writing the bundle unless another write is in progress. */
+static void write_bundle(struct registry_bundle_selector *selector, const char *digest,
+                         struct monotime now)
+{
+    const int content_fd = find_content_fd(selector, digest);
+    struct err err;
+
+    if (registry_helper_is_busy(&selector->helper))
+        return;
+    snprintf(selector->writing_digest, sizeof(selector->writing_digest), "%s", digest);
+    selector->last_write_had_content = content_fd >= 0;
+    if (start_write(selector, content_fd, now, &err) == 0)
+        return;
+    record_failure(selector, digest, err.text);
+    selector->writing_digest[0] = '\0';
+}
+
+/*
+ * Returns the digest of the configuration bundle to start with. This is the one that reghad
+ * requested, or else that of the local files. If those are unreadable, it is the bundle written
+ * last.
+ */
+static const char *select_bundle_digest(const struct registry_bundle_selector *selector)
+{
+    const struct registry_config_capture_result *last_capture = &selector->capture->last_result;
+
+    if (selector->goal->bundle_digest[0] != '\0')
+        return selector->goal->bundle_digest;
+    return last_capture->error[0] == '\0' && last_capture->digest[0] != '\0'
+               ? last_capture->digest
+               : selector->written_digest;
+}
+
+/* Decides how to proceed after the bundle could not be written. */
+static enum registry_bundle_selector_result
+result_after_write_failure(const struct registry_bundle_selector *selector, const char *digest)
+{
+    if (strcmp(selector->capture->last_result.digest, digest) == 0)
+        return REGISTRY_BUNDLE_USE_LOCAL_FILES;
+    /* If the launcher lacks the bundle's content, wait for reghad to send it. */
+    return find_content_fd(selector, digest) < 0 ? REGISTRY_BUNDLE_PENDING
+                                                 : REGISTRY_BUNDLE_WRITE_FAILED;
+}
+
+enum registry_bundle_selector_result
+registry_bundle_selector_select(struct registry_bundle_selector *selector, struct monotime now,
+                                char ret_digest[REGISTRY_DIGEST_BYTES])
+{
+    char digest[REGISTRY_DIGEST_BYTES];
+
+    snprintf(digest, sizeof(digest), "%s", select_bundle_digest(selector));
+    memcpy(ret_digest, digest, sizeof(digest));
+    if (selector->goal->bundle_digest[0] == '\0' && !selector->capture->helper.has_replied)
+        return REGISTRY_BUNDLE_PENDING; /* The local files are still being read. */
+    if (digest[0] == '\0')
+        return REGISTRY_BUNDLE_USE_LOCAL_FILES;
+    if (strcmp(selector->written_digest, digest) == 0)
+        return REGISTRY_BUNDLE_READY;
+    /* Allow a retry if the last write failed only because the bundle's content had not arrived. */
+    if (!selector->last_write_had_content && find_content_fd(selector, digest) >= 0)
+        selector->failed_digest[0] = '\0';
+    if (strcmp(selector->failed_digest, digest) != 0)
+        write_bundle(selector, digest, now);
+    return strcmp(selector->failed_digest, digest) == 0
+               ? result_after_write_failure(selector, digest)
+               : REGISTRY_BUNDLE_PENDING;
+}
+
+void registry_bundle_selector_fini(struct registry_bundle_selector *selector)
+{
+    registry_helper_fini(&selector->helper);
+    if (selector->received_fd >= 0)
+        close(selector->received_fd);
+    selector->received_fd = -1;
+}

@@ -1,0 +1,226 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "registry-launcher/goal_server.h"
+
+#include <errno.h>
+#include <stdlib.h>
+
+#include "base/os/process.h"
+#include "registry-launcher/gc_runner.h"
+
+#define CLIENTS_MAX              8 /* Maximum connections: reghad and diagnostic clients. */
+#define STATE_REPORT_INTERVAL_NS (1 * NS_PER_S)
+
+struct peer {
+    struct channel_peer *peer; /* NULL if the slot is free. */
+    bool has_sent_goals;       /* This client has sent its desired state at least once. */
+};
+
+struct registry_goal_server {
+    struct loop *loop;
+    struct registry_supervisor *supervisor;
+    struct registry_hooks *hooks;
+    struct registry_exec_probes *exec_probes;
+    struct registry_gc_runner gc_runner;
+    struct channel_server *server;
+    struct peer clients[CLIENTS_MAX];
+    struct loop_timer timer;
+};
+
+static struct peer *find_peer(struct registry_goal_server *goal_server,
+                              const struct channel_peer *peer)
+{
+    for (size_t i = 0; i < CLIENTS_MAX; i++)
+        if (goal_server->clients[i].peer == peer)
+            return &goal_server->clients[i];
+    return NULL;
+}
+
+/*
+ * Sends the complete state to a newly connected client. Send errors are ignored, because a failed
+ * send disconnects the client, which gets the state again when it reconnects.
+ */
+static void handle_connected(void *owner, struct channel_peer *peer)
+{
+    struct registry_goal_server *goal_server = owner;
+    struct peer *slot = find_peer(goal_server, NULL);
+    struct process_stats state;
+
+    if (slot != NULL)
+        *slot = (struct peer){.peer = peer};
+    process_read_stats(goal_server->loop, &state);
+    (void)channel_send(peer, &process_stats_layout, &state, -1);
+    for (size_t i = 0; i < registry_supervisor_instance_count(goal_server->supervisor); i++) {
+        const struct registry_instance *instance =
+            registry_supervisor_get_instance(goal_server->supervisor, i);
+        const struct registry_config_capture *capture = &instance->config_capture;
+
+        (void)channel_send(peer, &registry_message_status_layout, &instance->status, -1);
+        if (capture->bundle_fd >= 0)
+            (void)channel_send(peer, &registry_message_bundle_layout, &capture->captured_bundle,
+                               capture->bundle_fd);
+    }
+    const struct registry_hook_status *hook = registry_hooks_get_status(goal_server->hooks, 0);
+    for (size_t i = 0; hook != NULL; hook = registry_hooks_get_status(goal_server->hooks, ++i))
+        (void)channel_send(peer, &registry_message_hook_status_layout, hook, -1);
+}
+
+/* Collects the values of all messages with `layout`. Returns their number. */
+static size_t filter_messages(const struct channel_goals *received,
+                              const struct wire_layout *layout, const void **values,
+                              size_t capacity)
+{
+    size_t count = 0;
+
+    for (size_t i = 0; i < received->count && count < capacity; i++)
+        if (received->messages[i].layout == layout)
+            values[count++] = received->messages[i].value;
+    return count;
+}
+
+static void handle_gc_request(struct registry_goal_server *goal_server,
+                              const struct channel_message *message, struct monotime now)
+{
+    const struct registry_run_gc_request *goal = message->value;
+    struct registry_instance *instance =
+        registry_supervisor_find(goal_server->supervisor, goal->name);
+
+    if (instance != NULL && instance->is_configured && message->fd >= 0)
+        registry_gc_runner_start(&goal_server->gc_runner, instance, message->fd, now);
+}
+
+/* Handles the one-shot messages, which are not part of the desired state. */
+static void handle_one_shot_request(struct registry_goal_server *goal_server,
+                                    struct channel_message *message, struct monotime now)
+{
+    const struct registry_bundle *bundle = message->value;
+    const struct registry_read_config_request *read_request = message->value;
+    struct registry_instance *instance = NULL;
+
+    if (message->layout == &registry_message_run_gc_layout)
+        handle_gc_request(goal_server, message, now);
+    if (message->layout == &registry_message_bundle_layout)
+        instance = registry_supervisor_find(goal_server->supervisor, bundle->name);
+    if (instance != NULL)
+        registry_instance_receive_bundle(instance, bundle, channel_take_fd(message), now);
+    if (message->layout != &registry_message_read_config_layout)
+        return;
+    instance = registry_supervisor_find(goal_server->supervisor, read_request->name);
+    if (instance != NULL && instance->is_configured)
+        registry_config_capture_request(&instance->config_capture, read_request->serial, now);
+}
+
+static void apply_hook_and_probe_goals(struct registry_goal_server *goal_server,
+                                       const struct channel_goals *received, struct monotime now)
+{
+    const struct registry_hook_goal *hooks[REGISTRY_HOOKS_MAX];
+    const struct registry_exec_probe_goal *probes[REGISTRY_EXEC_PROBES_MAX];
+    const size_t hook_count = filter_messages(received, &registry_message_hook_goal_layout,
+                                              (const void **)hooks, REGISTRY_HOOKS_MAX);
+    const size_t probe_count = filter_messages(received, &registry_message_exec_probe_goal_layout,
+                                               (const void **)probes, REGISTRY_EXEC_PROBES_MAX);
+
+    registry_hooks_set_goals(goal_server->hooks, hooks, hook_count, received->is_partial, now);
+    registry_exec_probes_set_goals(goal_server->exec_probes, probes, probe_count,
+                                   received->is_partial, now);
+}
+
+static void handle_goals(void *owner, struct channel_peer *peer,
+                         const struct channel_goals *received, struct monotime now)
+{
+    struct registry_goal_server *goal_server = owner;
+    struct peer *slot = find_peer(goal_server, peer);
+    const struct registry_goal *desired_registries[REGISTRY_STATE_FILES_MAX];
+    struct registry_supervisor_goal_list set = {.goals = desired_registries,
+                                                .is_partial = received->is_partial,
+                                                .is_first_goal =
+                                                    slot == NULL || !slot->has_sent_goals};
+
+    set.count = filter_messages(received, &registry_message_goal_layout,
+                                (const void **)desired_registries, REGISTRY_STATE_FILES_MAX);
+    if (slot != NULL)
+        slot->has_sent_goals = true;
+    registry_supervisor_set_goals(goal_server->supervisor, &set, now);
+    for (size_t i = 0; i < received->count; i++)
+        handle_one_shot_request(goal_server, &received->messages[i], now);
+    apply_hook_and_probe_goals(goal_server, received, now);
+}
+
+static void handle_closed(void *owner, struct channel_peer *peer, struct monotime now)
+{
+    struct peer *slot = find_peer(owner, peer);
+
+    (void)now;
+    if (slot != NULL)
+        *slot = (struct peer){.peer = NULL};
+}
+
+static void handle_timer(struct loop_timer *timer, struct monotime now)
+{
+    struct registry_goal_server *goal_server = timer->owner;
+    struct process_stats state;
+
+    process_read_stats(goal_server->loop, &state);
+    channel_broadcast(goal_server->server, &process_stats_layout, &state);
+    (void)loop_timer_set(goal_server->loop, timer, monotime_add(now, STATE_REPORT_INTERVAL_NS));
+}
+
+int registry_goal_server_open(struct loop *loop, const struct registry_goal_server_params *params,
+                              struct registry_goal_server **ret_goal_server, struct err *err)
+{
+    static const struct wire_layout *const layouts[] = {&registry_message_goal_layout,
+                                                        &registry_message_bundle_layout,
+                                                        &registry_message_hook_goal_layout,
+                                                        &registry_message_exec_probe_goal_layout,
+                                                        &registry_message_read_config_layout,
+                                                        &registry_message_run_gc_layout,
+                                                        NULL};
+    struct registry_goal_server *goal_server = calloc(1, sizeof(*goal_server));
+
+    if (goal_server == NULL)
+        return err_set(err, ENOMEM, "no memory for the channel");
+    goal_server->loop = loop;
+    registry_gc_runner_init(&goal_server->gc_runner, loop);
+    goal_server->supervisor = params->supervisor;
+    goal_server->hooks = params->hooks;
+    goal_server->exec_probes = params->exec_probes;
+    loop_timer_init(&goal_server->timer, "state", handle_timer, goal_server);
+    const struct channel_server_params server = {
+        .path = params->path,
+        .allowed_uids = {params->user},
+        .allowed_uid_count = 1,
+        .group = params->group,
+        .goal_layouts = layouts,
+        .owner = goal_server,
+        .on_connected = handle_connected,
+        .on_goals_received = handle_goals,
+        .on_disconnected = handle_closed,
+    };
+    const int r = channel_server_open(loop, &server, &goal_server->server, err);
+    if (r < 0) {
+        free(goal_server);
+        return r;
+    }
+    handle_timer(&goal_server->timer, monotime_now());
+    *ret_goal_server = goal_server;
+    return 0;
+}
+
+void registry_goal_server_close(struct registry_goal_server *goal_server)
+{
+    if (goal_server == NULL)
+        return;
+    loop_timer_cancel(goal_server->loop, &goal_server->timer);
+    channel_server_close(goal_server->server);
+    registry_gc_runner_fini(&goal_server->gc_runner);
+    free(goal_server);
+}
+
+void registry_goal_server_broadcast(struct registry_goal_server *goal_server,
+                                    const struct wire_layout *layout, const void *value, int fd)
+{
+    if (fd < 0)
+        channel_broadcast(goal_server->server, layout, value);
+    for (size_t i = 0; fd >= 0 && i < CLIENTS_MAX; i++)
+        if (goal_server->clients[i].peer != NULL)
+            (void)channel_send(goal_server->clients[i].peer, layout, value, fd);
+}

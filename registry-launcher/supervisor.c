@@ -1,0 +1,228 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "registry-launcher/supervisor.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/log.h"
+#include "registry-launcher/goal_check.h"
+
+#define TICK_INTERVAL_NS (1 * NS_PER_S)
+
+struct registry_supervisor {
+    const struct registry_launcher_context *context;
+    struct registry_instance *instances[REGISTRY_STATE_FILES_MAX];
+    size_t count;
+    struct loop_timer tick_timer;
+    void *owner;
+    void (*on_stopped)(void *owner); /* NULL until a stop is requested. */
+};
+
+struct registry_instance *registry_supervisor_find(const struct registry_supervisor *supervisor,
+                                                   const char *name)
+{
+    for (size_t i = 0; i < supervisor->count; i++)
+        if (strcmp(supervisor->instances[i]->goal.params.name, name) == 0)
+            return supervisor->instances[i];
+    return NULL;
+}
+
+static struct registry_instance *add_instance(struct registry_supervisor *supervisor,
+                                              const struct registry_goal *goal)
+{
+    struct registry_instance *instance = NULL;
+
+    if (supervisor->count < REGISTRY_STATE_FILES_MAX)
+        instance = malloc(sizeof(*instance));
+    if (instance == NULL) {
+        log_err("there is no room for another registry", "registry=%s", goal->params.name);
+        return NULL;
+    }
+    registry_instance_init(instance, supervisor->context, goal);
+    supervisor->instances[supervisor->count++] = instance;
+    return instance;
+}
+
+/* Frees the instances of registries that were removed from the configuration and have stopped. */
+static void free_removed_instances(struct registry_supervisor *supervisor)
+{
+    size_t kept_count = 0;
+
+    for (size_t i = 0; i < supervisor->count; i++) {
+        struct registry_instance *instance = supervisor->instances[i];
+
+        if (!instance->is_configured && registry_instance_is_idle(instance)) {
+            registry_instance_fini(instance);
+            free(instance);
+        } else {
+            supervisor->instances[kept_count++] = instance;
+        }
+    }
+    supervisor->count = kept_count;
+}
+
+static bool is_all_stopped(const struct registry_supervisor *supervisor)
+{
+    for (size_t i = 0; i < supervisor->count; i++)
+        if (!registry_fsm_is_fully_stopped(&supervisor->instances[i]->fsm))
+            return false;
+    return true;
+}
+
+static void handle_tick(struct loop_timer *timer, struct monotime now)
+{
+    struct registry_supervisor *supervisor = timer->owner;
+    const bool stopping = supervisor->on_stopped != NULL;
+
+    for (size_t i = 0; i < supervisor->count; i++)
+        registry_instance_tick(supervisor->instances[i], now);
+    free_removed_instances(supervisor);
+    if (stopping && is_all_stopped(supervisor)) {
+        supervisor->on_stopped(supervisor->owner);
+        return;
+    }
+    /* Poll faster during shutdown. */
+    (void)loop_timer_set(supervisor->context->loop, timer,
+                         monotime_add(now, stopping ? TICK_INTERVAL_NS / 50 : TICK_INTERVAL_NS));
+}
+
+static void adopt_instance(struct registry_supervisor *supervisor, const char *name,
+                           struct monotime now)
+{
+    const char *dir = supervisor->context->state_dir;
+    struct registry_state_file state;
+    struct registry_goal goal;
+    struct err err;
+    const int r = registry_state_file_read(dir, name, &state, &goal, &err);
+
+    if (r < 0)
+        log_warning("the state file of a registry cannot be used" LOG_ID(
+                        "a record of a registry is of no use"),
+                    "registry=%s reason=\"%s\"", name, err.text);
+    if (r < 0 || ((state.is_from_previous_boot || !state.has_goal) &&
+                  !registry_state_file_has_live_process(&state))) {
+        registry_state_file_remove(dir, name);
+        return;
+    }
+    struct registry_instance *instance = add_instance(supervisor, &goal);
+    if (instance != NULL)
+        registry_instance_adopt(instance, &state, now);
+}
+
+int registry_supervisor_new(const struct registry_launcher_context *context,
+                            struct registry_supervisor **ret_supervisor, struct err *err)
+{
+    char names[REGISTRY_STATE_FILES_MAX][REGISTRY_NAME_BYTES];
+    struct registry_supervisor *supervisor = calloc(1, sizeof(*supervisor));
+    const struct monotime now = monotime_now();
+
+    if (supervisor == NULL)
+        return err_set(err, ENOMEM, "no memory for the registries");
+    supervisor->context = context;
+    loop_timer_init(&supervisor->tick_timer, "registries", handle_tick, supervisor);
+    const int r =
+        loop_timer_set(context->loop, &supervisor->tick_timer, monotime_add(now, TICK_INTERVAL_NS));
+    if (r < 0) {
+        free(supervisor);
+        return err_set(err, -r, "cannot set a timer");
+    }
+    const size_t count = registry_state_file_list(context->state_dir, names);
+    for (size_t i = 0; i < count; i++)
+        adopt_instance(supervisor, names[i], now);
+    *ret_supervisor = supervisor;
+    return 0;
+}
+
+void registry_supervisor_free(struct registry_supervisor *supervisor)
+{
+    if (supervisor == NULL)
+        return;
+    for (size_t i = 0; i < supervisor->count; i++) {
+        registry_instance_fini(supervisor->instances[i]);
+        free(supervisor->instances[i]);
+    }
+    loop_timer_cancel(supervisor->context->loop, &supervisor->tick_timer);
+    free(supervisor);
+}
+
+static bool has_goal(const struct registry_supervisor_goal_list *goal_list, const char *name)
+{
+    for (size_t i = 0; i < goal_list->count; i++)
+        if (strcmp(goal_list->goals[i]->params.name, name) == 0)
+            return true;
+    return false;
+}
+
+static void apply_goal(struct registry_supervisor *supervisor, const struct registry_goal *goal,
+                       bool is_first_goal, struct monotime now)
+{
+    const char *problem = registry_goal_check_registry(goal);
+    char quoted[4 * REGISTRY_NAME_BYTES];
+
+    if (problem != NULL) {
+        log_err("the goal of a registry is refused" LOG_ID("a goal for a registry makes no sense"),
+                "registry=\"%s\" reason=\"%s\"",
+                log_quote(goal->params.name, quoted, sizeof(quoted)), problem);
+        return;
+    }
+    struct registry_instance *instance = registry_supervisor_find(supervisor, goal->params.name);
+    if (instance == NULL)
+        instance = add_instance(supervisor, goal);
+    if (instance != NULL)
+        registry_instance_set_goal(instance, goal, is_first_goal, now);
+}
+
+void registry_supervisor_set_goals(struct registry_supervisor *supervisor,
+                                   const struct registry_supervisor_goal_list *goal_list,
+                                   struct monotime now)
+{
+    if (supervisor->on_stopped != NULL)
+        return;
+    /* Stop removed registries first, because a new one may need their port. */
+    for (size_t i = 0; i < supervisor->count && !goal_list->is_partial; i++)
+        if (supervisor->instances[i]->is_configured &&
+            !has_goal(goal_list, supervisor->instances[i]->goal.params.name))
+            registry_instance_unconfigure(supervisor->instances[i], now);
+    for (size_t i = 0; i < goal_list->count; i++)
+        apply_goal(supervisor, goal_list->goals[i], goal_list->is_first_goal, now);
+}
+
+void registry_supervisor_stop(struct registry_supervisor *supervisor, void *owner,
+                              void (*on_stopped)(void *owner), struct monotime now)
+{
+    supervisor->owner = owner;
+    supervisor->on_stopped = on_stopped;
+    for (size_t i = 0; i < supervisor->count; i++)
+        registry_instance_unconfigure(supervisor->instances[i], now);
+    (void)loop_timer_set(supervisor->context->loop, &supervisor->tick_timer, now);
+}
+
+size_t registry_supervisor_instance_count(const struct registry_supervisor *supervisor)
+{
+    return supervisor->count;
+}
+
+const struct registry_instance *
+registry_supervisor_get_instance(const struct registry_supervisor *supervisor, size_t i)
+{
+    return supervisor->instances[i];
+}
+
+void registry_supervisor_format_summary(const struct registry_supervisor *supervisor, char *text,
+                                        size_t size_bytes)
+{
+    unsigned counts[REGISTRY_STATE_COUNT] = {0};
+    size_t used_bytes = 0;
+
+    snprintf(text, size_bytes, "no registries");
+    for (size_t i = 0; i < supervisor->count; i++)
+        counts[supervisor->instances[i]->fsm.state]++;
+    for (unsigned state = 0; state < REGISTRY_STATE_COUNT && used_bytes < size_bytes; state++)
+        if (counts[state] > 0)
+            used_bytes += (size_t)snprintf(text + used_bytes, size_bytes - used_bytes, "%s%u %s",
+                                           used_bytes > 0 ? ", " : "", counts[state],
+                                           registry_message_state_name(state));
+}

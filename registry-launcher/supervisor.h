@@ -1,0 +1,55 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * supervise - manages all registries on this host, including removed ones that are still stopping.
+ *
+ * At startup it adopts the registries that the previous launcher left running. Each registry stays
+ * in its last requested state until a new goal arrives, even while reghad is not running.
+ */
+#ifndef REGISTRY_LAUNCHER_SUPERVISOR_H
+#define REGISTRY_LAUNCHER_SUPERVISOR_H
+
+#include "registry-launcher/instance.h"
+
+struct registry_supervisor;
+
+/* Creates the supervisor and adopts running registries. Returns 0 or a negative errno. */
+int registry_supervisor_new(const struct registry_launcher_context *context,
+                            struct registry_supervisor **ret_supervisor, struct err *err);
+void registry_supervisor_free(struct registry_supervisor *supervisor);
+
+/*
+ * The desired state of several registries. If `partial` is set, registries that are not listed stay
+ * unchanged. `is_first` marks the first such set on a connection. An invalid entry is logged and
+ * ignored.
+ */
+struct registry_supervisor_goal_list {
+    const struct registry_goal *const *goals;
+    size_t count;
+    bool is_partial;
+    bool is_first_goal;
+};
+
+void registry_supervisor_set_goals(struct registry_supervisor *supervisor,
+                                   const struct registry_supervisor_goal_list *goal_list,
+                                   struct monotime now);
+
+/* Returns NULL if there is no such registry. */
+struct registry_instance *registry_supervisor_find(const struct registry_supervisor *supervisor,
+                                                   const char *name);
+
+/*
+ * Stops all registries and ignores later changes of the desired state. Calls stopped() once, when
+ * all registries have exited.
+ */
+void registry_supervisor_stop(struct registry_supervisor *supervisor, void *owner,
+                              void (*on_stopped)(void *owner), struct monotime now);
+
+size_t registry_supervisor_instance_count(const struct registry_supervisor *supervisor);
+const struct registry_instance *
+registry_supervisor_get_instance(const struct registry_supervisor *supervisor, size_t i);
+
+/* Formats a status line such as "2 running, 1 stopped". */
+void registry_supervisor_format_summary(const struct registry_supervisor *supervisor, char *text,
+                                        size_t size_bytes);
+
+#endif
