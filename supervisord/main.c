@@ -24,8 +24,8 @@
 #include "supervisord/import/import.h"
 #include "supervisord/settings/host.h"
 
-#define DEFAULT_PATH "/etc/regha/regha.conf"
-#define EXIT_USAGE   2
+#define DEFAULT_CONFIG_PATH "/etc/regha/regha.conf"
+#define EXIT_USAGE          2
 /* EX_CONFIG from sysexits.h: the configuration is invalid, so a restart would not help. */
 #define EXIT_CONFIG             78
 #define LOOP_STALL_THRESHOLD_NS (20 * NS_PER_MS)
@@ -37,7 +37,7 @@ static const char usage[] =
     "       reghad [-c FILE] -t [--dump] | --policy | --describe\n"
     "       reghad --import [NAME[@ADDRESS]=]FILE ...\n"
     "\n"
-    "  -c, --config FILE    the configuration, " DEFAULT_PATH "\n"
+    "  -c, --config FILE    the configuration, " DEFAULT_CONFIG_PATH "\n"
     "  -t, --test           check it, print the ports to open; exit 0 or 78\n"
     "      --dump           with -t: print it with all defaults and their origins\n"
     "      --policy         print the launcher's local policy\n"
@@ -48,28 +48,28 @@ static const char usage[] =
     "  -V, --version        print the version\n";
 
 enum mode {
-    MODE_RUN,
-    MODE_TEST,
-    MODE_POLICY,
-    MODE_DESCRIBE,
-    MODE_IMPORT,
+    MODE_RUN_DAEMON,
+    MODE_TEST_CONFIG,
+    MODE_PRINT_ALLOWLIST,
+    MODE_DESCRIBE_CONFIG_KEYS,
+    MODE_IMPORT_KEEPALIVED,
 };
 
 struct options {
     const char *path;
     enum mode mode;
-    bool dump;
-    enum log_level level;
+    bool dump_config;
+    enum log_level log_level;
     size_t import_count;
-    char *imports[IMPORT_SOURCES_MAX];
+    char *import_paths[IMPORT_SOURCES_MAX];
 };
 
 enum long_option {
-    OPTION_DUMP = 256,
-    OPTION_POLICY,
-    OPTION_DESCRIBE,
+    OPTION_DUMP_CONFIG = 256,
+    OPTION_PRINT_ALLOWLIST,
+    OPTION_DESCRIBE_CONFIG_KEYS,
     OPTION_LOG_LEVEL,
-    OPTION_IMPORT,
+    OPTION_IMPORT_KEEPALIVED,
 };
 
 static int report_usage_error(const char *message, const char *value)
@@ -78,11 +78,11 @@ static int report_usage_error(const char *message, const char *value)
     return EXIT_USAGE;
 }
 
-static int add_import(struct options *options, char *file)
+static int add_import_path(struct options *options, char *file)
 {
     if (options->import_count == IMPORT_SOURCES_MAX)
         return report_usage_error("too many nodes: ", file);
-    options->imports[options->import_count++] = file;
+    options->import_paths[options->import_count++] = file;
     return 0;
 }
 
@@ -94,22 +94,22 @@ static int handle_option(int option, struct options *options)
         options->path = optarg;
         return 0;
     case 't':
-        options->mode = MODE_TEST;
+        options->mode = MODE_TEST_CONFIG;
         return 0;
-    case OPTION_DUMP:
-        options->dump = true;
+    case OPTION_DUMP_CONFIG:
+        options->dump_config = true;
         return 0;
-    case OPTION_POLICY:
-        options->mode = MODE_POLICY;
+    case OPTION_PRINT_ALLOWLIST:
+        options->mode = MODE_PRINT_ALLOWLIST;
         return 0;
-    case OPTION_DESCRIBE:
-        options->mode = MODE_DESCRIBE;
+    case OPTION_DESCRIBE_CONFIG_KEYS:
+        options->mode = MODE_DESCRIBE_CONFIG_KEYS;
         return 0;
-    case OPTION_IMPORT:
-        options->mode = MODE_IMPORT;
-        return add_import(options, optarg);
+    case OPTION_IMPORT_KEEPALIVED:
+        options->mode = MODE_IMPORT_KEEPALIVED;
+        return add_import_path(options, optarg);
     case OPTION_LOG_LEVEL:
-        if (log_level_parse(optarg, &options->level) < 0)
+        if (log_level_parse(optarg, &options->log_level) < 0)
             return report_usage_error("no such log level: ", optarg);
         return 0;
     case 'h':
@@ -128,10 +128,10 @@ static int parse_options(int argc, char **argv, struct options *options)
     static const struct option long_options[] = {
         {"config", required_argument, NULL, 'c'},
         {"test", no_argument, NULL, 't'},
-        {"dump", no_argument, NULL, OPTION_DUMP},
-        {"policy", no_argument, NULL, OPTION_POLICY},
-        {"describe", no_argument, NULL, OPTION_DESCRIBE},
-        {"import", required_argument, NULL, OPTION_IMPORT},
+        {"dump", no_argument, NULL, OPTION_DUMP_CONFIG},
+        {"policy", no_argument, NULL, OPTION_PRINT_ALLOWLIST},
+        {"describe", no_argument, NULL, OPTION_DESCRIBE_CONFIG_KEYS},
+        {"import", required_argument, NULL, OPTION_IMPORT_KEEPALIVED},
         {"log-level", required_argument, NULL, OPTION_LOG_LEVEL},
         {"help", no_argument, NULL, 'h'},
         {"version", no_argument, NULL, 'V'},
@@ -145,13 +145,13 @@ static int parse_options(int argc, char **argv, struct options *options)
             return option_result;
     }
     for (; optind < argc; optind++) {
-        const int argument_result = options->mode == MODE_IMPORT
-                                        ? add_import(options, argv[optind])
+        const int argument_result = options->mode == MODE_IMPORT_KEEPALIVED
+                                        ? add_import_path(options, argv[optind])
                                         : report_usage_error("what is this: ", argv[optind]);
         if (argument_result != 0)
             return argument_result;
     }
-    if (options->dump && options->mode != MODE_TEST)
+    if (options->dump_config && options->mode != MODE_TEST_CONFIG)
         return report_usage_error("--dump goes with -t", "");
     return 0;
 }
@@ -192,7 +192,7 @@ static void handle_signal(void *owner, int signal_number, struct monotime now)
  * Opens or updates the HTTP listener for metrics. A failure is only logged, because a busy port
  * must not keep this node from serving the virtual addresses. The next reload retries.
  */
-static void open_http(struct daemon *daemon)
+static void open_metrics_listener(struct daemon *daemon)
 {
     const struct world *world = &daemon->core.world;
     struct err err;
@@ -213,7 +213,7 @@ static void handle_settings_change(void *owner)
 
     if (control_apply_path(daemon->control, settings->control.socket, &err) < 0)
         log_err("the control socket stays where it was", "reason=\"%s\"", err.text);
-    open_http(daemon);
+    open_metrics_listener(daemon);
 }
 
 static int open_listeners(struct daemon *daemon, struct err *err)
@@ -235,7 +235,7 @@ static int open_listeners(struct daemon *daemon, struct err *err)
         return r;
     daemon->core.on_settings_changed = handle_settings_change;
     daemon->core.owner = daemon;
-    open_http(daemon);
+    open_metrics_listener(daemon);
     return 0;
 }
 
@@ -288,9 +288,9 @@ static int run_daemon(const struct options *options)
     return status;
 }
 
-static int print_policy(const char *path)
+static int print_allowlist(const char *path)
 {
-    struct settings_host host_queries;
+    struct settings_host host_lookups;
     struct settings *settings;
     struct host *host;
     struct err err;
@@ -299,10 +299,10 @@ static int print_policy(const char *path)
         fprintf(stderr, "reghad: %s\n", err.text);
         return EXIT_FAILURE;
     }
-    host_queries = host_settings(host);
+    host_lookups = host_settings(host);
     /* A broken registry configuration must not prevent the programs from starting. */
-    host_queries.find_facts = host_no_facts;
-    const int r = settings_read(path, &host_queries, stderr, stderr, &settings);
+    host_lookups.find_facts = host_no_facts;
+    const int r = settings_read(path, &host_lookups, stderr, stderr, &settings);
     host_free(host);
     if (r < 0)
         return EXIT_CONFIG;
@@ -312,13 +312,13 @@ static int print_policy(const char *path)
 }
 
 /* Executes regha-import, so that its parser stays out of the daemon that holds the cluster key. */
-static int import_files(struct options *options)
+static int import_keepalived_files(struct options *options)
 {
     char path[PATH_MAX], end_of_options[] = "--";
     char *arguments[IMPORT_SOURCES_MAX + 3] = {path, end_of_options};
     struct err err;
 
-    memcpy(arguments + 2, options->imports, sizeof(options->imports));
+    memcpy(arguments + 2, options->import_paths, sizeof(options->import_paths));
     if (process_find_program("", "regha-import", path, &err) == 0) {
         execv(path, arguments);
         err_set_from_errno(&err, "cannot run %s", path);
@@ -329,23 +329,23 @@ static int import_files(struct options *options)
 
 int main(int argc, char **argv)
 {
-    struct options options = {.path = DEFAULT_PATH, .level = LOG_LEVEL_INFO};
+    struct options options = {.path = DEFAULT_CONFIG_PATH, .log_level = LOG_LEVEL_INFO};
     const int parse_result = parse_options(argc, argv, &options);
 
     if (parse_result != 0)
         return parse_result == 1 ? EXIT_SUCCESS : parse_result;
-    log_open("reghad", options.level);
+    log_open("reghad", options.log_level);
     switch (options.mode) {
-    case MODE_TEST:
-        return configtest_run(options.path, options.dump, stdout, stderr);
-    case MODE_POLICY:
-        return print_policy(options.path);
-    case MODE_DESCRIBE:
+    case MODE_TEST_CONFIG:
+        return configtest_run(options.path, options.dump_config, stdout, stderr);
+    case MODE_PRINT_ALLOWLIST:
+        return print_allowlist(options.path);
+    case MODE_DESCRIBE_CONFIG_KEYS:
         settings_describe(stdout);
         return EXIT_SUCCESS;
-    case MODE_IMPORT:
-        return import_files(&options);
-    case MODE_RUN:
+    case MODE_IMPORT_KEEPALIVED:
+        return import_keepalived_files(&options);
+    case MODE_RUN_DAEMON:
         return run_daemon(&options);
     }
     return EXIT_FAILURE;
