@@ -42,13 +42,13 @@ void agreement_free(struct agreement *agreement)
     if (!agreement)
         return;
     bundle_store_fini(&agreement->store);
-    blob_unref(agreement->files_blob);
-    blob_unref(agreement->acknowledged_blob);
-    blob_unref(agreement->current_blob);
+    blob_unref(agreement->local_bundle);
+    blob_unref(agreement->voted_bundle);
+    blob_unref(agreement->current_bundle);
     free(agreement);
 }
 
-struct agreement *agreement_find(const struct bundles *bundles, const char *name)
+struct agreement *agreement_find_by_registry(const struct bundles *bundles, const char *name)
 {
     const struct world_registry *registry = world_find_registry(bundles->world, name);
 
@@ -56,10 +56,10 @@ struct agreement *agreement_find(const struct bundles *bundles, const char *name
                                                                            : NULL;
 }
 
-struct blob *agreement_find_blob(const struct agreement *agreement, const char *digest)
+struct blob *agreement_find_bundle(const struct agreement *agreement, const char *digest)
 {
-    struct blob *const blobs[] = {agreement->current_blob, agreement->acknowledged_blob,
-                                  agreement->files_blob};
+    struct blob *const blobs[] = {agreement->current_bundle, agreement->voted_bundle,
+                                  agreement->local_bundle};
 
     for (size_t i = 0; i < ARRAY_SIZE(blobs); i++)
         if (blobs[i] && strcmp(blobs[i]->digest, digest) == 0)
@@ -69,17 +69,18 @@ struct blob *agreement_find_blob(const struct agreement *agreement, const char *
 
 /* Saving and loading the consensus state. */
 
-static void apply_saved_state(struct agreement *agreement, const struct bundle_store_state *saved)
+static void apply_saved_state(struct agreement *agreement,
+                              const struct bundle_store_state *saved_state)
 {
     struct bundle_order *order = &agreement->state.order;
     struct bundle_order_report *saved_report = &order->reports[order->self_index];
-    struct world_bundle *bundle_view = &agreement->registry->bundle;
+    struct world_bundle *bundle_status = &agreement->registry->bundle;
 
-    *saved_report = saved->own_report;
+    *saved_report = saved_state->own_report;
     memcpy(saved_report->files_digest, agreement->state.own_report.files_digest,
            sizeof(saved_report->files_digest));
-    bundle_view->history_count = saved->history_count;
-    memcpy(bundle_view->history, saved->history, sizeof(bundle_view->history));
+    bundle_status->history_count = saved_state->history_count;
+    memcpy(bundle_status->history, saved_state->history, sizeof(bundle_status->history));
 }
 
 static void handle_save_result(void *owner, int result, struct monotime now)
@@ -87,23 +88,23 @@ static void handle_save_result(void *owner, int result, struct monotime now)
     struct agreement *agreement = owner;
     struct bundle_step_state *state = &agreement->state;
     const struct bundle_order_report *saved_report = &state->order.reports[state->order.self_index];
-    char previous_message[sizeof(agreement->disk_message)];
+    char previous_message[sizeof(agreement->disk_error_message)];
 
     agreement->is_dirty = true;
     agreement->disk_error = result;
     state->is_saving = false;
     state->is_disk_broken = result < 0;
-    memcpy(previous_message, agreement->disk_message, sizeof(previous_message));
-    agreement->disk_message[0] = '\0';
+    memcpy(previous_message, agreement->disk_error_message, sizeof(previous_message));
+    agreement->disk_error_message[0] = '\0';
     if (result == 0) {
         apply_saved_state(agreement, &agreement->store.job.state);
         return;
     }
-    snprintf(agreement->disk_message, sizeof(previous_message), "%.60s cannot be written: %s",
+    snprintf(agreement->disk_error_message, sizeof(previous_message), "%.60s cannot be written: %s",
              agreement->store.job.dir, strerror(-result));
     /* Log only once, because the save is retried. */
-    if (strcmp(previous_message, agreement->disk_message) != 0)
-        agreement_log(agreement, LOG_LEVEL_ERR, now, "%s", agreement->disk_message);
+    if (strcmp(previous_message, agreement->disk_error_message) != 0)
+        agreement_log(agreement, LOG_LEVEL_ERR, now, "%s", agreement->disk_error_message);
     /* A vote that is not on disk does not count as cast. */
     state->own_report.acknowledged =
         saved_report->acknowledged.generation > state->own_report.current.generation
@@ -131,25 +132,25 @@ static void add_to_history(struct bundle_store_state *state, int64_t wall_ns)
         state->history_count++;
 }
 
-void agreement_save(struct agreement *agreement, struct monotime now)
+void agreement_save_to_disk(struct agreement *agreement, struct monotime now)
 {
     struct bundle_step_state *state = &agreement->state;
     const struct bundle_order_report *saved_report = &state->order.reports[state->order.self_index];
-    const struct world_bundle *bundle_view = &agreement->registry->bundle;
-    struct bundle_store_job *job = &agreement->store.job;
+    const struct world_bundle *bundle_status = &agreement->registry->bundle;
+    struct bundle_store_write_job *job = &agreement->store.job;
 
     job->state.own_report = state->own_report;
-    job->state.history_count = (uint8_t)bundle_view->history_count;
-    memcpy(job->state.history, bundle_view->history, sizeof(bundle_view->history));
+    job->state.history_count = (uint8_t)bundle_status->history_count;
+    memcpy(job->state.history, bundle_status->history, sizeof(bundle_status->history));
     add_to_history(&job->state, agreement->bundles->world->wall_ns);
     job->bundles[0] =
         bundle_order_is_same_version(&saved_report->acknowledged, &state->own_report.acknowledged)
             ? NULL
-            : agreement_find_blob(agreement, state->own_report.acknowledged.digest);
+            : agreement_find_bundle(agreement, state->own_report.acknowledged.digest);
     job->bundles[1] =
         bundle_order_is_same_version(&saved_report->current, &state->own_report.current)
             ? NULL
-            : agreement_find_blob(agreement, state->own_report.current.digest);
+            : agreement_find_bundle(agreement, state->own_report.current.digest);
     state->is_saving = true;
     const int r = bundle_store_start_write(&agreement->store, now);
     if (r < 0)
@@ -172,7 +173,8 @@ static struct blob *read_bundle(struct agreement *agreement,
     return blob;
 }
 
-void agreement_open(struct agreement *agreement, struct bundles *bundles, struct monotime now)
+void agreement_load_from_disk(struct agreement *agreement, struct bundles *bundles,
+                              struct monotime now)
 {
     struct bundle_store_state *saved = &agreement->store.job.state;
     struct bundle_order_report *saved_report = &saved->own_report;
@@ -197,9 +199,9 @@ void agreement_open(struct agreement *agreement, struct bundles *bundles, struct
         saved_report->store_id |= UINT64_C(1) << 63; /* Ensures that the ID is never 0. */
     }
     if (strcmp(saved_report->acknowledged.digest, saved_report->current.digest) != 0)
-        agreement->acknowledged_blob = read_bundle(agreement, &saved_report->acknowledged, now);
-    agreement->current_blob = read_bundle(agreement, &saved_report->current, now);
-    if (!agreement->current_blob)
+        agreement->voted_bundle = read_bundle(agreement, &saved_report->acknowledged, now);
+    agreement->current_bundle = read_bundle(agreement, &saved_report->current, now);
+    if (!agreement->current_bundle)
         saved_report->current = (struct bundle_order_version){.generation = 0};
     apply_saved_state(agreement, saved);
     agreement->state.own_report = *saved_report;
@@ -211,42 +213,43 @@ void agreement_open(struct agreement *agreement, struct bundles *bundles, struct
  * Remembers the digest of local files that another bundle has superseded. These files are not
  * published automatically until they change.
  */
-static void record_replaced_files(struct agreement *agreement)
+static void record_superseded_files(struct agreement *agreement)
 {
     struct bundle_order_report *own_report = &agreement->state.own_report;
 
     if (own_report->files_digest[0] == '\0')
         return;
-    if (agreement->must_record_replaced_files)
+    if (agreement->must_record_superseded_files)
         memcpy(own_report->replaced_files_digest, own_report->files_digest,
                sizeof(own_report->files_digest));
-    agreement->must_record_replaced_files = false;
+    agreement->must_record_superseded_files = false;
     if (strcmp(own_report->replaced_files_digest, own_report->files_digest) != 0 ||
         strcmp(own_report->current.digest, own_report->files_digest) == 0)
         memset(own_report->replaced_files_digest, 0, sizeof(own_report->replaced_files_digest));
 }
 
-void agreement_set_files(struct agreement *agreement, struct blob *files)
+void agreement_set_local_bundle(struct agreement *agreement, struct blob *files)
 {
     struct bundle_order *order = &agreement->state.order;
 
-    blob_set(&agreement->files_blob, files);
+    blob_replace_ref(&agreement->local_bundle, files);
     memcpy(agreement->state.own_report.files_digest, files->digest, sizeof(files->digest));
     memcpy(order->reports[order->self_index].files_digest, files->digest, sizeof(files->digest));
-    record_replaced_files(agreement);
+    record_superseded_files(agreement);
     agreement->is_dirty = true;
 }
 
-void agreement_vote(struct agreement *agreement, const struct bundle_order_version *version,
-                    struct blob *blob)
+void agreement_vote_for_bundle(struct agreement *agreement,
+                               const struct bundle_order_version *version, struct blob *blob)
 {
     agreement->state.own_report.acknowledged = *version;
-    blob_set(&agreement->acknowledged_blob, blob);
+    blob_replace_ref(&agreement->voted_bundle, blob);
     agreement->is_dirty = true;
 }
 
-void agreement_commit(struct agreement *agreement, const struct bundle_order_version *version,
-                      struct blob *blob, struct monotime now)
+void agreement_commit_bundle(struct agreement *agreement,
+                             const struct bundle_order_version *version, struct blob *blob,
+                             struct monotime now)
 {
     struct bundle_order_report *own_report = &agreement->state.own_report;
 
@@ -258,20 +261,20 @@ void agreement_commit(struct agreement *agreement, const struct bundle_order_ver
                             ? agreement->state.proposed_trial
                             : bundle_trial_guess(own_report, version);
     own_report->current = *version;
-    blob_set(&agreement->current_blob, blob);
+    blob_replace_ref(&agreement->current_bundle, blob);
     if (version->generation > own_report->acknowledged.generation)
-        agreement_vote(agreement, version, blob);
-    agreement->must_record_replaced_files = true;
-    record_replaced_files(agreement);
+        agreement_vote_for_bundle(agreement, version, blob);
+    agreement->must_record_superseded_files = true;
+    record_superseded_files(agreement);
     agreement->is_dirty = true;
 }
 
-void agreement_resume_voting(struct agreement *agreement, uint64_t floor, struct monotime now)
+void agreement_resume_voting(struct agreement *agreement, uint64_t vote_floor, struct monotime now)
 {
     agreement_log(agreement, LOG_LEVEL_INFO, now, "votes from now on, beyond generation %llu",
-                  (unsigned long long)floor);
+                  (unsigned long long)vote_floor);
     agreement->state.own_report.lacks_vote_record = false;
-    agreement->state.own_report.vote_floor = floor;
+    agreement->state.own_report.vote_floor = vote_floor;
     agreement->is_dirty = true;
 }
 
@@ -289,13 +292,13 @@ void agreement_begin_proposal(struct agreement *agreement,
     state->is_proposing = true;
     state->is_offered = false;
     state->deadline = monotime_add(now, PROPOSAL_TIMEOUT_NS);
-    agreement->proposer_uid = uid == AGREEMENT_NO_USER ? getuid() : uid;
-    agreement->refusal[0] = '\0';
+    agreement->proposer_uid = uid == AGREEMENT_AUTO_PUBLISH_UID ? getuid() : uid;
+    agreement->last_refusal_reason[0] = '\0';
     agreement->is_dirty = true;
     attempt->number++;
     attempt->is_running = true;
     attempt->generation = generation;
-    if (uid != AGREEMENT_NO_USER)
+    if (uid != AGREEMENT_AUTO_PUBLISH_UID)
         agreement_log(agreement, LOG_LEVEL_INFO, now, "uid %u publishes generation %llu: %.12s",
                       (unsigned)uid, generation, version->digest);
     else
@@ -303,7 +306,7 @@ void agreement_begin_proposal(struct agreement *agreement,
                       "generation %llu is offered to all nodes: %.12s", generation,
                       version->digest);
     if (bundle_step_check_offer(state, version) == BUNDLE_ORDER_VOTE_YES)
-        agreement_vote(agreement, version, blob);
+        agreement_vote_for_bundle(agreement, version, blob);
 }
 
 void agreement_end_proposal(struct agreement *agreement, bool succeeded, const char *message,

@@ -17,7 +17,7 @@
 #include "supervisord/world/journal.h"
 
 /* The state of polling one peer for its reports on the configuration bundles. */
-struct agreement_peer {
+struct peer_poll_state {
     bool request_pending;
     bool last_poll_failed; /* The last poll request got no valid reply. */
     /* The node has a different node list, so its votes do not count here. */
@@ -30,18 +30,18 @@ struct bundles {
     struct loop *loop;
     struct world *world;
     struct requests *requests;
-    struct facts *facts;
+    struct facts *registry_cache;
     const char *dir;
     /* How long all nodes must have the same new files before they are published automatically. */
     int64_t auto_publish_delay_ns;
     const char *blocked_reason; /* Why the nodes cannot agree on bundles; NULL if they can. */
     /* Digest of the node names and addresses, in the order of the settings. */
-    char ordered_nodes_digest[DIGEST_TEXT_BYTES];
+    char unsorted_node_list_digest[DIGEST_TEXT_BYTES];
     /* Digest of the node list sorted by name, which is the same on every node. */
     char node_list_digest[DIGEST_TEXT_BYTES];
-    struct agreement_peer peers[SETTINGS_NODES_MAX];
+    struct peer_poll_state peers[SETTINGS_NODES_MAX];
     struct loop_timer poll_timer;
-    struct monotime last_poll;
+    struct monotime last_poll_at;
 };
 
 struct agreement {
@@ -55,26 +55,28 @@ struct agreement {
     uint32_t registry_start_count;
     uint8_t registry_state;
     struct bundle_store store;
-    int disk_error;         /* Result of the last save: 0 or a negative errno. */
-    char disk_message[128]; /* Error message of the last save; empty if it succeeded. */
+    int disk_error;               /* Result of the last save: 0 or a negative errno. */
+    char disk_error_message[128]; /* Error message of the last save; empty if it succeeded. */
     /*
      * Contents of the local files, the bundle voted for and the current bundle; NULL if not
      * available.
      */
-    struct blob *files_blob, *acknowledged_blob, *current_blob;
+    struct blob *local_bundle, *voted_bundle, *current_bundle;
     /* A bundle became current before the digest of the local files was known. */
-    bool must_record_replaced_files;
+    bool must_record_superseded_files;
     /* ID of the peer request that carried state.offer and still awaits our vote. */
     uint64_t offer_request_id;
     /* The last version offered by a peer that was logged. Prevents duplicate log lines. */
     struct bundle_order_version logged_offer;
-    int logged_result;  /* Our reply to logged_offer. */
-    uid_t proposer_uid; /* User who requested our proposal. */
-    char refusal[160];  /* Why a peer last refused our proposal, prefixed with the peer's name. */
+    int logged_offer_result; /* Our reply to logged_offer. */
+    uid_t proposer_uid;      /* User who requested our proposal. */
+    char last_refusal_reason
+        [160]; /* Why a peer last refused our proposal, prefixed with the peer's name. */
     size_t last_fetch_node; /* Index of the node that was last queried for a bundle's content. */
 };
 
-#define AGREEMENT_NO_USER ((uid_t)-1) /* The proposal is automatic, not requested by a user. */
+#define AGREEMENT_AUTO_PUBLISH_UID                                                                 \
+    ((uid_t)-1) /* The proposal is automatic, not requested by a user. */
 
 /* Returns NULL if out of memory. */
 struct agreement *agreement_new(struct world_registry *registry);
@@ -82,34 +84,36 @@ struct agreement *agreement_new(struct world_registry *registry);
 void agreement_free(struct agreement *agreement);
 
 /* Loads the saved state from disk. */
-void agreement_open(struct agreement *agreement, struct bundles *bundles, struct monotime now);
+void agreement_load_from_disk(struct agreement *agreement, struct bundles *bundles,
+                              struct monotime now);
 
 /* Starts saving state.own_report to disk. */
-void agreement_save(struct agreement *agreement, struct monotime now);
+void agreement_save_to_disk(struct agreement *agreement, struct monotime now);
 
 /* Returns NULL if this node has no such registry (any more). */
-struct agreement *agreement_find(const struct bundles *bundles, const char *name);
+struct agreement *agreement_find_by_registry(const struct bundles *bundles, const char *name);
 
 /* Returns the bundle with this digest, or NULL if it is not in memory. */
-struct blob *agreement_find_blob(const struct agreement *agreement, const char *digest);
+struct blob *agreement_find_bundle(const struct agreement *agreement, const char *digest);
 
 /* Records the bundle that was captured from this node's local configuration files. */
-void agreement_set_files(struct agreement *agreement, struct blob *files);
+void agreement_set_local_bundle(struct agreement *agreement, struct blob *files);
 
 /*
  * agreement_vote() votes for a version that bundle_step_check_offer() allows. agreement_commit()
  * makes a version current after a majority has voted for it.
  */
-void agreement_vote(struct agreement *agreement, const struct bundle_order_version *version,
-                    struct blob *blob);
-void agreement_commit(struct agreement *agreement, const struct bundle_order_version *version,
-                      struct blob *blob, struct monotime now);
+void agreement_vote_for_bundle(struct agreement *agreement,
+                               const struct bundle_order_version *version, struct blob *blob);
+void agreement_commit_bundle(struct agreement *agreement,
+                             const struct bundle_order_version *version, struct blob *blob,
+                             struct monotime now);
 
 /*
  * Resumes voting after this node lost its saved votes. The node votes only for generations above
  * `floor`.
  */
-void agreement_resume_voting(struct agreement *agreement, uint64_t floor, struct monotime now);
+void agreement_resume_voting(struct agreement *agreement, uint64_t vote_floor, struct monotime now);
 
 /* Begin and end a proposal to make a version current. */
 void agreement_begin_proposal(struct agreement *agreement,

@@ -25,7 +25,7 @@ void blob_unref(struct blob *blob)
     free(blob);
 }
 
-void blob_set(struct blob **slot, struct blob *blob)
+void blob_replace_ref(struct blob **slot, struct blob *blob)
 {
     struct blob *previous = *slot;
 

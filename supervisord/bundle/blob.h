@@ -26,6 +26,6 @@ struct blob *blob_new(const void *bytes, size_t length_bytes);
 void blob_unref(struct blob *blob);
 
 /* Stores a new reference to `blob` in `slot`, and drops the reference that `slot` held before. */
-void blob_set(struct blob **slot, struct blob *blob);
+void blob_replace_ref(struct blob **slot, struct blob *blob);
 
 #endif

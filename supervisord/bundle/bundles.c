@@ -32,7 +32,7 @@
 
 /* Polling the peers for their bundle reports. */
 
-static void set_reachable(struct bundles *bundles, size_t node, bool is_reachable)
+static void set_peer_reachable(struct bundles *bundles, size_t node, bool is_reachable)
 {
     const struct world *world = bundles->world;
 
@@ -48,18 +48,18 @@ static void apply_peer_reports(struct bundles *bundles, size_t node,
                                const struct bundle_message_state *state)
 {
     for (size_t i = 0; i < state->count; i++) {
-        const struct bundle_message_registry *received = &state->registries[i];
-        struct agreement *agreement = agreement_find(bundles, received->name);
+        const struct bundle_message_registry *peer_entry = &state->registries[i];
+        struct agreement *agreement = agreement_find_by_registry(bundles, peer_entry->name);
 
         if (!agreement)
             continue;
         struct bundle_order_report *report = &agreement->state.order.reports[node];
         const bool has_files = report->has_files;
-        *report = received->report;
+        *report = peer_entry->report;
         report->is_reachable = true;
         report->has_files = has_files;
         report->knows_our_store_id =
-            received->requester_store_id == agreement->state.own_report.store_id;
+            peer_entry->requester_vote_record_id == agreement->state.own_report.store_id;
         agreement->is_dirty = true;
     }
 }
@@ -71,7 +71,7 @@ static void apply_peer_reports(struct bundles *bundles, size_t node,
 static void check_node_list(struct bundles *bundles, size_t node, const char *list_digest,
                             struct monotime now)
 {
-    struct agreement_peer *peer = &bundles->peers[node];
+    struct peer_poll_state *peer = &bundles->peers[node];
     const bool list_differs = strcmp(list_digest, bundles->node_list_digest) != 0;
 
     if (list_differs != peer->node_list_differs && bundles->world->registry_count > 0)
@@ -90,19 +90,19 @@ static void handle_state_reply(void *owner, const struct requests_reply *reply, 
 
     if (reply->node >= bundles->world->node_count || reply->node >= SETTINGS_NODES_MAX)
         return;
-    struct agreement_peer *peer = &bundles->peers[reply->node];
+    struct peer_poll_state *peer = &bundles->peers[reply->node];
     peer->request_pending = false;
     peer->last_poll_failed = reply->result < 0 || bundle_message_decode_state(
                                                       reply->body, reply->body_bytes, &state) < 0;
     if (peer->last_poll_failed) {
         if (monotime_reached(monotime_add(peer->last_seen, PEER_UNREACHABLE_AFTER_NS), now))
-            set_reachable(bundles, reply->node, false);
+            set_peer_reachable(bundles, reply->node, false);
         return;
     }
     peer->last_seen = now;
     check_node_list(bundles, reply->node, state.node_list_digest, now);
     if (peer->node_list_differs)
-        set_reachable(bundles, reply->node, false);
+        set_peer_reachable(bundles, reply->node, false);
     else
         apply_peer_reports(bundles, reply->node, &state);
 }
@@ -110,25 +110,25 @@ static void handle_state_reply(void *owner, const struct requests_reply *reply, 
 /* Polls every peer for its bundle reports, except peers whose previous poll is still pending. */
 static void poll_peer_states(struct bundles *bundles, struct monotime now)
 {
-    static const uint8_t include_trials_flag[] = {1};
+    static const uint8_t include_verification_flag[] = {1};
     const struct world *world = bundles->world;
 
     for (size_t node = 0; node < world->node_count && node < SETTINGS_NODES_MAX; node++) {
         const struct requests_outgoing request = {.node = node,
                                                   .type = REQUESTS_BUNDLE_STATE,
                                                   .uid = getuid(),
-                                                  .body = include_trials_flag,
-                                                  .body_bytes = sizeof(include_trials_flag),
+                                                  .body = include_verification_flag,
+                                                  .body_bytes = sizeof(include_verification_flag),
                                                   .deadline = monotime_add(now, REPLY_TIMEOUT_NS),
                                                   .on_reply = handle_state_reply,
                                                   .owner = bundles};
-        struct agreement_peer *peer = &bundles->peers[node];
+        struct peer_poll_state *peer = &bundles->peers[node];
 
         if (world->nodes[node]->is_local || peer->request_pending)
             continue;
         peer->request_pending = requests_send(bundles->requests, &request) == 0;
         if (!peer->request_pending)
-            set_reachable(bundles, node, false);
+            set_peer_reachable(bundles, node, false);
     }
 }
 
@@ -150,8 +150,8 @@ static bool send_version_request(const struct agreement *agreement,
                                  const struct blob *blob, struct requests_outgoing *request)
 {
     const struct bundles *bundles = agreement->bundles;
-    struct bundle_message_version message = {.version = *version,
-                                             .store_id = agreement->state.own_report.store_id};
+    struct bundle_message_version message = {
+        .version = *version, .vote_record_id = agreement->state.own_report.store_id};
     struct request_context *request_context = calloc(1, sizeof(*request_context));
     const size_t blob_bytes = blob ? blob->length_bytes : 0;
     uint8_t *body = malloc(BUNDLE_MESSAGE_VERSION_BYTES + blob_bytes);
@@ -186,7 +186,8 @@ static bool send_version_request(const struct agreement *agreement,
 static struct agreement *release_request_context(struct request_context *request_context,
                                                  struct bundle_order_version *ret_version)
 {
-    struct agreement *agreement = agreement_find(request_context->bundles, request_context->name);
+    struct agreement *agreement =
+        agreement_find_by_registry(request_context->bundles, request_context->name);
 
     *ret_version = request_context->version;
     free(request_context);
@@ -207,7 +208,7 @@ static void handle_vote_reply(void *owner, const struct requests_reply *reply, s
         return;
     struct bundle_order_report *report = &agreement->state.order.reports[reply->node];
     if (!is_yes_vote)
-        snprintf(agreement->refusal, sizeof(agreement->refusal), "%s: %s",
+        snprintf(agreement->last_refusal_reason, sizeof(agreement->last_refusal_reason), "%s: %s",
                  agreement->bundles->world->nodes[reply->node]->settings.name,
                  reply->result < 0 ? strerror(-reply->result)
                  : reply->result < BUNDLE_ORDER_VOTE_COUNT
@@ -223,10 +224,10 @@ static void handle_vote_reply(void *owner, const struct requests_reply *reply, s
  * Sends the bundle that this node proposes to all other nodes for their votes. This node has
  * already voted for it.
  */
-static void send_offer(struct agreement *agreement, struct monotime now)
+static void send_bundle_offer(struct agreement *agreement, struct monotime now)
 {
     struct bundle_step_state *state = &agreement->state;
-    const struct blob *blob = agreement_find_blob(agreement, state->ballot.version.digest);
+    const struct blob *blob = agreement_find_bundle(agreement, state->ballot.version.digest);
 
     (void)now; /* The proposal has its own deadline. */
     state->is_offered = true;
@@ -285,13 +286,13 @@ static void handle_fetch_reply(void *owner, const struct requests_reply *reply, 
     struct blob *blob = blob_new(reply->body, reply->body_bytes);
     if (blob && strcmp(blob->digest, version.digest) == 0 &&
         bundle_decode(blob->bytes, blob->length_bytes, &bundle) == 0)
-        agreement_commit(agreement, &version, blob, now);
+        agreement_commit_bundle(agreement, &version, blob, now);
     else
         agreement->registry->bundle.damaged_counts[WORLD_BUNDLE_FETCHED]++;
     blob_unref(blob);
 }
 
-static bool has_bundle(const struct bundle_order_report *report, const char *digest)
+static bool peer_has_bundle(const struct bundle_order_report *report, const char *digest)
 {
     return report->is_reachable && (strcmp(report->current.digest, digest) == 0 ||
                                     strcmp(report->acknowledged.digest, digest) == 0 ||
@@ -317,7 +318,7 @@ static void fetch_bundle(struct agreement *agreement, const struct bundle_order_
 
         agreement->last_fetch_node = node;
         state->is_fetching = node != state->order.self_index &&
-                             has_bundle(&state->order.reports[node], version->digest) &&
+                             peer_has_bundle(&state->order.reports[node], version->digest) &&
                              send_version_request(agreement, version, NULL, &request);
     }
 }
@@ -328,13 +329,13 @@ static void fetch_bundle(struct agreement *agreement, const struct bundle_order_
  */
 #define AUTO_PUBLISH_DELAY_NS (20 * NS_PER_S)
 
-#define POLL_IDLE_NS   (3 * NS_PER_S)
-#define POLL_NORMAL_NS (1 * NS_PER_S)
-#define POLL_FAST_NS   (200 * NS_PER_MS)
+#define POLL_INTERVAL_IDLE_NS   (3 * NS_PER_S)
+#define POLL_INTERVAL_NORMAL_NS (1 * NS_PER_S)
+#define POLL_INTERVAL_FAST_NS   (200 * NS_PER_MS)
 
 /* Evaluating the consensus state of one registry. */
 
-static bool has_file(const struct bundle *bundle, const char *path)
+static bool bundle_has_file(const struct bundle *bundle, const char *path)
 {
     for (size_t i = 0; i < bundle->count; i++)
         if (bundle_is_file_kind(bundle->items[i].kind) && strcmp(bundle->items[i].name, path) == 0)
@@ -351,22 +352,22 @@ static bool lacks_referenced_file(const struct agreement *agreement)
 {
     const struct settings_registry *settings = &agreement->registry->settings;
     const struct facts_entry *entry =
-        facts_find(agreement->bundles->facts, settings->params.config_path);
-    const struct blob *files = agreement->files_blob;
+        facts_find(agreement->bundles->registry_cache, settings->params.config_path);
+    const struct blob *files = agreement->local_bundle;
     struct bundle bundle;
 
     if (!entry || !files || bundle_decode(files->bytes, files->length_bytes, &bundle) < 0)
         return false;
     for (size_t i = 0; i < entry->facts.files_bytes; i += strlen(entry->facts.files + i) + 1)
-        if (!has_file(&bundle, entry->facts.files + i) &&
+        if (!bundle_has_file(&bundle, entry->facts.files + i) &&
             !string_list_contains(settings->local_files, settings->local_files_bytes,
                                   entry->facts.files + i))
             return true;
     return false;
 }
 
-static struct bundle_step_inputs gather_inputs(const struct agreement *agreement,
-                                               struct monotime now)
+static struct bundle_step_inputs gather_consensus_inputs(const struct agreement *agreement,
+                                                         struct monotime now)
 {
     const struct bundles *bundles = agreement->bundles;
     const struct world_registry *registry = agreement->registry;
@@ -376,8 +377,8 @@ static struct bundle_step_inputs gather_inputs(const struct agreement *agreement
         .wait_expired = monotime_reached(
             monotime_add(bundles->world->started_at, settings->bundle_wait_ns), now),
         .is_standalone = bundles->blocked_reason != NULL,
-        .has_voted_bundle =
-            agreement_find_blob(agreement, agreement->state.own_report.acknowledged.digest) != NULL,
+        .has_voted_bundle = agreement_find_bundle(
+                                agreement, agreement->state.own_report.acknowledged.digest) != NULL,
         .auto_publish = settings->publish == SETTINGS_PUBLISH_WHEN_ALL_AGREE &&
                         !lacks_referenced_file(agreement),
         .is_paused = operator_is_paused(&bundles->world->operator, bundles->world->wall_ns),
@@ -393,85 +394,82 @@ static struct bundle_step_inputs gather_inputs(const struct agreement *agreement
     };
 }
 
-static void step_commit(struct agreement *agreement, struct monotime now)
+static void commit_proposal(struct agreement *agreement, struct monotime now)
 {
     const struct bundle_order_version version = agreement->state.ballot.version;
-    struct blob *blob = agreement_find_blob(agreement, version.digest);
+    struct blob *blob = agreement_find_bundle(agreement, version.digest);
 
     if (blob)
-        agreement_commit(agreement, &version, blob, now);
+        agreement_commit_bundle(agreement, &version, blob, now);
     send_commit(agreement, &version, now);
     agreement_end_proposal(agreement, true, "", now);
 }
 
-static void step_abort(struct agreement *agreement, struct monotime now)
+static void abort_proposal(struct agreement *agreement, struct monotime now)
 {
     const struct bundle_step_state *state = &agreement->state;
 
-    agreement_end_proposal(agreement, false,
-                           state->is_disk_broken ? agreement->disk_message
-                           : monotime_reached(state->deadline, now)
-                               ? "not enough nodes acknowledged it in time"
-                           : agreement->refusal[0] != '\0' ? agreement->refusal
-                                                           : "too few nodes acknowledged it",
-                           now);
+    agreement_end_proposal(
+        agreement, false,
+        state->is_disk_broken                       ? agreement->disk_error_message
+        : monotime_reached(state->deadline, now)    ? "not enough nodes acknowledged it in time"
+        : agreement->last_refusal_reason[0] != '\0' ? agreement->last_refusal_reason
+                                                    : "too few nodes acknowledged it",
+        now);
 }
 
-static void step_adopt_current(struct agreement *agreement, struct monotime now)
+static void adopt_cluster_bundle(struct agreement *agreement, struct monotime now)
 {
     const struct bundle_order_version current =
         bundle_order_current_version(&agreement->state.order);
-    struct blob *blob = agreement_find_blob(agreement, current.digest);
+    struct blob *blob = agreement_find_bundle(agreement, current.digest);
 
     if (blob)
-        agreement_commit(agreement, &current, blob, now);
+        agreement_commit_bundle(agreement, &current, blob, now);
     else
         fetch_bundle(agreement, &current, now);
 }
 
-static void step_restart(struct agreement *agreement, struct monotime now)
+static void restart_registry(struct agreement *agreement, struct monotime now)
 {
     struct world_registry *registry = agreement->registry;
-    const struct bundle_order_version *active = &agreement->state.active;
+    const struct bundle_order_version *active_version = &agreement->state.active;
     const struct journal_entry entry = {WORLD_EVENT_REGISTRY, LOG_LEVEL_INFO,
                                         registry->settings.params.name, "", "restarted"};
 
-    agreement->state.restarted_version = *active;
+    agreement->state.restarted_version = *active_version;
     registry->restart_serial++;
     journal_add(agreement->bundles->world, now, &entry, "it runs %.12s, generation %llu is %.12s",
-                registry->status.digest, (unsigned long long)active->generation, active->digest);
+                registry->status.digest, (unsigned long long)active_version->generation,
+                active_version->digest);
 }
 
-static void step_propose(struct agreement *agreement, struct monotime now)
+static void propose_bundle(struct agreement *agreement, struct monotime now)
 {
     struct bundle_step_state *state = &agreement->state;
     const struct bundle_order_version version = bundle_step_version_to_propose(state);
-    struct blob *blob = agreement_find_blob(agreement, version.digest);
+    struct blob *blob = agreement_find_bundle(agreement, version.digest);
 
     state->proposed_trial =
         bundle_trial_begin(&state->own_report, &version, BUNDLE_TRIAL_AUTOMATIC);
     if (blob && !bundle_step_needs_rollback(state))
-        agreement_begin_proposal(agreement, &version, blob, AGREEMENT_NO_USER, now);
+        agreement_begin_proposal(agreement, &version, blob, AGREEMENT_AUTO_PUBLISH_UID, now);
     else
         bundle_rollback_begin(agreement, &version, now);
 }
 
-static void step_resume_voting(struct agreement *agreement, struct monotime now)
+static void resume_voting(struct agreement *agreement, struct monotime now)
 {
     agreement_resume_voting(agreement, bundle_step_highest_seen(&agreement->state), now);
 }
 
 static void (*const step_handlers[BUNDLE_STEP_NONE])(struct agreement *agreement,
                                                      struct monotime now) = {
-    [BUNDLE_STEP_SAVE] = agreement_save,
-    [BUNDLE_STEP_REPLY] = bundle_server_reply_to_offer,
-    [BUNDLE_STEP_OFFER] = send_offer,
-    [BUNDLE_STEP_COMMIT] = step_commit,
-    [BUNDLE_STEP_ABORT] = step_abort,
-    [BUNDLE_STEP_ADOPT_CURRENT] = step_adopt_current,
-    [BUNDLE_STEP_RESUME_VOTING] = step_resume_voting,
-    [BUNDLE_STEP_PROPOSE] = step_propose,
-    [BUNDLE_STEP_RESTART] = step_restart,
+    [BUNDLE_STEP_SAVE] = agreement_save_to_disk, [BUNDLE_STEP_REPLY] = bundle_server_reply_to_offer,
+    [BUNDLE_STEP_OFFER] = send_bundle_offer,     [BUNDLE_STEP_COMMIT] = commit_proposal,
+    [BUNDLE_STEP_ABORT] = abort_proposal,        [BUNDLE_STEP_ADOPT_CURRENT] = adopt_cluster_bundle,
+    [BUNDLE_STEP_RESUME_VOTING] = resume_voting, [BUNDLE_STEP_PROPOSE] = propose_bundle,
+    [BUNDLE_STEP_RESTART] = restart_registry,
 };
 
 /*
@@ -481,7 +479,7 @@ static void (*const step_handlers[BUNDLE_STEP_NONE])(struct agreement *agreement
 static bool update_running_config(const struct agreement *agreement, const char *running_digest)
 {
     const struct bundle_step_state *state = &agreement->state;
-    const struct blob *blob = agreement_find_blob(agreement, state->active.digest);
+    const struct blob *blob = agreement_find_bundle(agreement, state->active.digest);
     const struct world_registry *registry = agreement->registry;
     const bool use_active_bundle =
         blob && (registry->is_config_read
@@ -489,8 +487,9 @@ static bool update_running_config(const struct agreement *agreement, const char 
                      : world_has_bad_config(registry));
 
     return !bundle_step_awaits_restart(state, running_digest) &&
-           facts_set_running(agreement->bundles->facts, registry->settings.params.config_path,
-                             state->active.digest, use_active_bundle ? blob->bytes : NULL,
+           facts_set_running(agreement->bundles->registry_cache,
+                             registry->settings.params.config_path, state->active.digest,
+                             use_active_bundle ? blob->bytes : NULL,
                              use_active_bundle ? blob->length_bytes : 0);
 }
 
@@ -501,17 +500,17 @@ static bool update_running_config(const struct agreement *agreement, const char 
 static bool has_active_bundle_changed(const struct agreement *agreement, struct monotime now)
 {
     const struct bundle_step_state *state = &agreement->state;
-    const struct world_bundle *view = &agreement->registry->bundle;
-    const bool confirmation_changed = view->is_confirmed != state->is_confirmed;
+    const struct world_bundle *bundle_status = &agreement->registry->bundle;
+    const bool confirmation_changed = bundle_status->is_confirmed != state->is_confirmed;
 
-    if (state->active.generation > 0 && (confirmation_changed || view->generation == 0))
+    if (state->active.generation > 0 && (confirmation_changed || bundle_status->generation == 0))
         agreement_log(agreement, state->is_confirmed ? LOG_LEVEL_INFO : LOG_LEVEL_WARNING, now,
                       "generation %llu is %s by a majority",
                       (unsigned long long)state->active.generation,
                       state->is_confirmed ? "confirmed" : "not confirmed");
-    return confirmation_changed || view->is_ready != state->is_ready ||
-           view->generation != state->active.generation ||
-           strcmp(view->digest, state->active.digest) != 0;
+    return confirmation_changed || bundle_status->is_ready != state->is_ready ||
+           bundle_status->generation != state->active.generation ||
+           strcmp(bundle_status->digest, state->active.digest) != 0;
 }
 
 /*
@@ -532,8 +531,8 @@ static bool has_registry_changed(struct agreement *agreement)
 static void evaluate_agreement(struct agreement *agreement, struct bundles_changes *changes,
                                struct monotime now)
 {
-    const struct bundle_order_trial previous_trial = agreement->state.own_report.trial;
-    struct bundle_step_inputs inputs = gather_inputs(agreement, now);
+    const struct bundle_order_trial previous_verification = agreement->state.own_report.trial;
+    struct bundle_step_inputs inputs = gather_consensus_inputs(agreement, now);
     enum bundle_step step;
     unsigned done_steps_mask = 0;
 
@@ -541,14 +540,14 @@ static void evaluate_agreement(struct agreement *agreement, struct bundles_chang
            BUNDLE_STEP_NONE) {
         step_handlers[step](agreement, now);
         done_steps_mask |= 1u << step;
-        inputs = gather_inputs(agreement, now);
+        inputs = gather_consensus_inputs(agreement, now);
     }
-    bundle_rollback_log_success(agreement, &previous_trial, now);
+    bundle_rollback_log_success(agreement, &previous_verification, now);
     agreement->is_dirty = false;
     agreement->delay_reason = bundle_step_delay_reason(&agreement->state, &inputs, now);
     changes->must_send_goals |= has_active_bundle_changed(agreement, now) ||
                                 ((done_steps_mask >> BUNDLE_STEP_RESTART) & 1) != 0;
-    changes->must_derive_settings |= update_running_config(agreement, inputs.running_digest);
+    changes->must_recompute_defaults |= update_running_config(agreement, inputs.running_digest);
     bundle_show_update(agreement);
 }
 
@@ -565,12 +564,12 @@ static int64_t poll_interval_ns(const struct bundles *bundles)
         const struct agreement *agreement = world->registries[i]->agreement;
 
         if (!bundle_order_has_majority(&agreement->state.order))
-            return POLL_FAST_NS;
+            return POLL_INTERVAL_FAST_NS;
         is_idle &= bundle_step_is_idle(&agreement->state) && !agreement->delay_reason;
     }
     for (size_t node = 0; node < SETTINGS_NODES_MAX; node++)
         is_idle &= !bundles->peers[node].last_poll_failed;
-    return is_idle ? POLL_IDLE_NS : POLL_NORMAL_NS;
+    return is_idle ? POLL_INTERVAL_IDLE_NS : POLL_INTERVAL_NORMAL_NS;
 }
 
 struct bundles_changes bundles_evaluate(struct bundles *bundles, struct monotime now)
@@ -588,15 +587,15 @@ struct bundles_changes bundles_evaluate(struct bundles *bundles, struct monotime
     }
     if (was_dirty)
         (void)loop_timer_set(bundles->loop, &bundles->poll_timer,
-                             monotime_add(bundles->last_poll, poll_interval_ns(bundles)));
+                             monotime_add(bundles->last_poll_at, poll_interval_ns(bundles)));
     return changes;
 }
 
-static void handle_poll(struct loop_timer *timer, struct monotime now)
+static void handle_poll_timer(struct loop_timer *timer, struct monotime now)
 {
     struct bundles *bundles = timer->owner;
 
-    bundles->last_poll = now;
+    bundles->last_poll_at = now;
     poll_peer_states(bundles, now);
     for (size_t i = 0; i < bundles->world->registry_count; i++)
         bundles->world->registries[i]->agreement->is_dirty = true;
@@ -635,39 +634,39 @@ static bool update_node_digests(struct bundles *bundles)
 
     for (; count < world->node_count && count < SETTINGS_NODES_MAX; count++)
         nodes[count] = &world->nodes[count]->settings;
-    memcpy(previous, bundles->ordered_nodes_digest, sizeof(previous));
-    compute_nodes_digest(nodes, count, bundles->ordered_nodes_digest);
+    memcpy(previous, bundles->unsorted_node_list_digest, sizeof(previous));
+    compute_nodes_digest(nodes, count, bundles->unsorted_node_list_digest);
     qsort(nodes, count, sizeof(nodes[0]), compare_names);
     compute_nodes_digest(nodes, count, bundles->node_list_digest);
-    return strcmp(previous, bundles->ordered_nodes_digest) != 0;
+    return strcmp(previous, bundles->unsorted_node_list_digest) != 0;
 }
 
 /* Discards the other nodes' reports, which are invalid after the node list has changed. */
-static void reset_peer_reports(struct agreement *agreement, size_t self, struct monotime now)
+static void reset_peer_reports(struct agreement *agreement, size_t self_index, struct monotime now)
 {
     struct bundle_order *order = &agreement->state.order;
-    struct bundle_order_report own = order->reports[order->self_index];
+    struct bundle_order_report own_report = order->reports[order->self_index];
 
     memset(order, 0, sizeof(*order));
-    order->self_index = self;
+    order->self_index = self_index;
     order->node_count = agreement->bundles->world->node_count;
-    own.is_reachable = agreement->state.own_report.is_reachable = true;
-    order->reports[self] = own;
+    own_report.is_reachable = agreement->state.own_report.is_reachable = true;
+    order->reports[self_index] = own_report;
     if (agreement->state.is_proposing)
         agreement_end_proposal(agreement, false, "the list of nodes has changed", now);
 }
 
-void bundles_apply_settings(struct bundles *bundles, bool has_key, struct monotime now)
+void bundles_apply_settings(struct bundles *bundles, bool has_cluster_key, struct monotime now)
 {
     const struct world *world = bundles->world;
-    const bool is_node = world->settings->self != SETTINGS_NO_NODE,
+    const bool is_cluster_member = world->settings->self != SETTINGS_NO_NODE,
                nodes_changed = update_node_digests(bundles);
-    const size_t self = is_node ? (size_t)world->settings->self : 0;
+    const size_t self_index = is_cluster_member ? (size_t)world->settings->self : 0;
 
-    bundles->blocked_reason = world->node_count > 1 && !has_key
+    bundles->blocked_reason = world->node_count > 1 && !has_cluster_key
                                   ? "without a cluster key nodes agree on nothing"
-                              : !is_node ? "this host is none of the nodes"
-                                         : NULL;
+                              : !is_cluster_member ? "this host is none of the nodes"
+                                                   : NULL;
     if (nodes_changed)
         memset(bundles->peers, 0, sizeof(bundles->peers));
     for (size_t i = 0; i < world->registry_count; i++) {
@@ -675,20 +674,20 @@ void bundles_apply_settings(struct bundles *bundles, bool has_key, struct monoti
         struct bundle_order *order = &agreement->state.order;
 
         if (!agreement->bundles)
-            agreement_open(agreement, bundles, now);
-        if (nodes_changed || order->node_count == 0 || order->self_index != self)
-            reset_peer_reports(agreement, self, now);
+            agreement_load_from_disk(agreement, bundles, now);
+        if (nodes_changed || order->node_count == 0 || order->self_index != self_index)
+            reset_peer_reports(agreement, self_index, now);
         for (size_t node = 0; node < order->node_count; node++)
             order->reports[node].has_files = !world->nodes[node]->settings.witness;
-        agreement->state.own_report.has_files = order->reports[self].has_files;
+        agreement->state.own_report.has_files = order->reports[self_index].has_files;
         agreement->is_dirty = true;
     }
-    bundles->last_poll = (struct monotime){0}; /* Poll immediately. */
+    bundles->last_poll_at = (struct monotime){0}; /* Poll immediately. */
     (void)loop_timer_set(bundles->loop, &bundles->poll_timer, now);
 }
 
 struct bundles *bundles_new(struct loop *loop, struct world *world, struct requests *requests,
-                            struct facts *facts)
+                            struct facts *registry_cache)
 {
     struct bundles *bundles = calloc(1, sizeof(*bundles));
 
@@ -697,10 +696,10 @@ struct bundles *bundles_new(struct loop *loop, struct world *world, struct reque
     bundles->loop = loop;
     bundles->world = world;
     bundles->requests = requests;
-    bundles->facts = facts;
+    bundles->registry_cache = registry_cache;
     bundles->dir = PROCESS_STATE_DIR "/bundles";
     bundles->auto_publish_delay_ns = AUTO_PUBLISH_DELAY_NS;
-    loop_timer_init(&bundles->poll_timer, "bundles", handle_poll, bundles);
+    loop_timer_init(&bundles->poll_timer, "bundles", handle_poll_timer, bundles);
     return bundles;
 }
 
@@ -713,11 +712,11 @@ void bundles_free(struct bundles *bundles)
 
 /* Passing bundles to and from regha-launcher. */
 
-void bundles_handle_capture(struct world_registry *registry, const struct registry_bundle *capture,
-                            int fd)
+void bundles_handle_local_snapshot(struct world_registry *registry,
+                                   const struct registry_bundle *snapshot, int fd)
 {
     struct agreement *agreement = registry->agreement;
-    const size_t length_bytes = capture->bundle_bytes;
+    const size_t length_bytes = snapshot->bundle_bytes;
     struct stat status;
 
     if (!agreement || fd < 0 || length_bytes == 0 || length_bytes > BUNDLE_BYTES_MAX ||
@@ -729,7 +728,7 @@ void bundles_handle_capture(struct world_registry *registry, const struct regist
     struct blob *blob = blob_new(bytes, length_bytes);
     (void)munmap(bytes, length_bytes);
     if (blob && strcmp(blob->digest, agreement->state.own_report.files_digest) != 0)
-        agreement_set_files(agreement, blob);
+        agreement_set_local_bundle(agreement, blob);
     blob_unref(blob);
 }
 
@@ -737,7 +736,7 @@ int bundles_send_to_launcher(const struct world_registry *registry, struct chann
 {
     const struct agreement *agreement = registry->agreement;
     const struct blob *blob =
-        agreement ? agreement_find_blob(agreement, agreement->state.active.digest) : NULL;
+        agreement ? agreement_find_bundle(agreement, agreement->state.active.digest) : NULL;
     struct registry_bundle message = {.bundle_bytes = 0};
 
     if (!blob)

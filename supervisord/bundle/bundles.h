@@ -51,24 +51,24 @@ struct bundles;
  * bundle_server_handle_request().
  */
 struct bundles *bundles_new(struct loop *loop, struct world *world, struct requests *requests,
-                            struct facts *facts);
+                            struct facts *registry_cache);
 /* Accepts NULL. Agreements are freed with their registries. */
 void bundles_free(struct bundles *bundles);
 
 /* Call after the settings have changed, or the cluster key was added or removed. */
-void bundles_apply_settings(struct bundles *bundles, bool has_key, struct monotime now);
+void bundles_apply_settings(struct bundles *bundles, bool has_cluster_key, struct monotime now);
 
 /*
  * Receives the snapshot of a registry's local configuration files from regha-launcher. The caller
  * keeps ownership of `fd`.
  */
-void bundles_handle_capture(struct world_registry *registry, const struct registry_bundle *capture,
-                            int fd);
+void bundles_handle_local_snapshot(struct world_registry *registry,
+                                   const struct registry_bundle *snapshot, int fd);
 
 struct bundles_changes {
     bool must_send_goals; /* A registry's bundle has changed, or the registry must be restarted. */
     /* A registry's listen address or storage has changed, so the settings must be derived again. */
-    bool must_derive_settings;
+    bool must_recompute_defaults;
 };
 
 /*

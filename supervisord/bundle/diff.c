@@ -8,7 +8,7 @@
 #define SHOWN_LINES_MAX    20
 #define COMPARED_BYTES_MAX 32768
 
-static const char *kind_text(enum bundle_item_kind kind)
+static const char *item_kind_name(enum bundle_item_kind kind)
 {
     switch (kind) {
     case BUNDLE_ITEM_CONFIG_FILE:
@@ -44,37 +44,37 @@ static bool is_same_item(const struct bundle_item *a, const struct bundle_item *
 static const struct bundle_item *find_matching_item(const struct bundle *from, size_t i,
                                                     const struct bundle *to)
 {
-    size_t earlier_matches = 0;
+    size_t occurrence_index = 0;
 
     for (size_t other = 0; other < i; other++)
-        earlier_matches += is_same_name(&from->items[other], &from->items[i]);
+        occurrence_index += is_same_name(&from->items[other], &from->items[i]);
     for (size_t other = 0; other < to->count; other++)
-        if (is_same_name(&to->items[other], &from->items[i]) && earlier_matches-- == 0)
+        if (is_same_name(&to->items[other], &from->items[i]) && occurrence_index-- == 0)
             return &to->items[other];
     return NULL;
 }
 
 /* Line-based comparison. */
 
-static size_t line_bytes(const char *line)
+static size_t line_length(const char *line)
 {
     return strcspn(line, "\n");
 }
 
 static const char *next_line(const char *line)
 {
-    line += line_bytes(line);
+    line += line_length(line);
     return line + (*line == '\n');
 }
 
 /* Returns how often `line` occurs in `text`. */
 static size_t count_line_occurrences(const char *text, const char *line)
 {
-    const size_t length = line_bytes(line);
+    const size_t length = line_length(line);
     size_t count = 0;
 
     for (; *text != '\0'; text = next_line(text))
-        count += line_bytes(text) == length && memcmp(text, line, length) == 0;
+        count += line_length(text) == length && memcmp(text, line, length) == 0;
     return count;
 }
 
@@ -83,7 +83,7 @@ static size_t count_line_occurrences(const char *text, const char *line)
  * key. The key decides whether the value may be shown. A capitalized key yields 0, because it is an
  * HTTP header, whose value may be a secret.
  */
-static size_t key_bytes(const char *line)
+static size_t yaml_key_length(const char *line)
 {
     const size_t indent = strspn(line, " -");
     const size_t name = strspn(line + indent, "abcdefghijklmnopqrstuvwxyz0123456789_");
@@ -98,17 +98,20 @@ static bool is_safe_to_show(const char *line, size_t length)
 }
 
 /* Writes one line, hiding its value if that may be a secret. */
-static void write_line(char sign, size_t number, const char *line, FILE *out)
+static void write_redacted_line(char sign, size_t number, const char *line, FILE *out)
 {
-    const size_t length = line_bytes(line), key = key_bytes(line);
-    const bool show_value = length == key || (key > 0 && is_safe_to_show(line, length));
+    const size_t length = line_length(line), key_length = yaml_key_length(line);
+    const bool show_value =
+        length == key_length || (key_length > 0 && is_safe_to_show(line, length));
 
-    fprintf(out, "  %c line %zu: %.*s%s%s\n", sign, number, (int)(show_value ? length : key), line,
-            show_value || key == 0 ? "" : " ", show_value ? "" : REDACT_REPLACEMENT_TEXT);
+    fprintf(out, "  %c line %zu: %.*s%s%s\n", sign, number, (int)(show_value ? length : key_length),
+            line, show_value || key_length == 0 ? "" : " ",
+            show_value ? "" : REDACT_REPLACEMENT_TEXT);
 }
 
 /* Writes the lines that occur more often in `text` than in `other`, and returns their number. */
-static size_t write_extra_lines(char sign, const char *text, const char *other, FILE *out)
+static size_t write_lines_missing_in_other(char sign, const char *text, const char *other,
+                                           FILE *out)
 {
     size_t number = 0, count = 0;
 
@@ -117,7 +120,7 @@ static size_t write_extra_lines(char sign, const char *text, const char *other, 
         if (count_line_occurrences(text, line) <= count_line_occurrences(other, line))
             continue;
         if (count++ < SHOWN_LINES_MAX)
-            write_line(sign, number, line, out);
+            write_redacted_line(sign, number, line, out);
     }
     if (count > SHOWN_LINES_MAX)
         fprintf(out, "  %c %zu more\n", sign, count - SHOWN_LINES_MAX);
@@ -133,8 +136,8 @@ static void write_differing_lines(const struct bundle_item *local,
 {
     if (local->data_bytes > COMPARED_BYTES_MAX || previous->data_bytes > COMPARED_BYTES_MAX)
         return;
-    if (write_extra_lines('-', previous->data, local->data, out) +
-            write_extra_lines('+', local->data, previous->data, out) ==
+    if (write_lines_missing_in_other('-', previous->data, local->data, out) +
+            write_lines_missing_in_other('+', local->data, previous->data, out) ==
         0)
         fprintf(out, "  the same lines in another order\n");
 }
@@ -154,7 +157,7 @@ static size_t write_differing_items(const struct bundle *from, const struct bund
                 only_missing ? "-"
                 : other      ? "~"
                              : "+",
-                kind_text(item->kind), item->name[0] ? " " : "", item->name, item->data_bytes);
+                item_kind_name(item->kind), item->name[0] ? " " : "", item->name, item->data_bytes);
         if (other)
             fprintf(out, ", were %zu", other->data_bytes);
         fprintf(out, "\n");
@@ -197,8 +200,8 @@ void bundle_diff_summarize(const struct bundle *local, const struct bundle *curr
 {
     size_t count = 0;
     const struct bundle_item *first = find_differing_item(local, current, false, &count);
-    const struct bundle_item *missing = find_differing_item(current, local, true, &count);
-    const struct bundle_item *item = first ? first : missing;
+    const struct bundle_item *missing_item = find_differing_item(current, local, true, &count);
+    const struct bundle_item *item = first ? first : missing_item;
     char more_suffix[32] = "";
 
     if (count > 1)
@@ -209,6 +212,6 @@ void bundle_diff_summarize(const struct bundle *local, const struct bundle *curr
         snprintf(summary, size_bytes, "%.70s%s",
                  item->kind == BUNDLE_ITEM_CONFIG_FILE ? config : item->name, more_suffix);
     else
-        snprintf(summary, size_bytes, "%s%s%.40s%s", kind_text(item->kind),
+        snprintf(summary, size_bytes, "%s%s%.40s%s", item_kind_name(item->kind),
                  item->name[0] != '\0' ? " " : "", item->name, more_suffix);
 }

@@ -15,11 +15,11 @@ static const struct wire_field registry_fields[] = {
     WIRE_TEXT(bundle_message_registry, report.binary_digest),
     WIRE_INT(bundle_message_registry, report.highest_seen_generation),
     WIRE_INT(bundle_message_registry, report.store_id),
-    WIRE_INT(bundle_message_registry, requester_store_id),
+    WIRE_INT(bundle_message_registry, requester_vote_record_id),
     WIRE_END,
 };
 
-static const struct wire_field trial_fields[] = {
+static const struct wire_field verification_fields[] = {
     WIRE_INT(bundle_message_registry, report.trial.generation),
     WIRE_INT(bundle_message_registry, report.trial.state),
     WIRE_INT(bundle_message_registry, report.trial.other_version.generation),
@@ -37,19 +37,19 @@ static const struct wire_field state_fields[] = {
 static const struct wire_layout state_layout = {50, 2, sizeof(struct bundle_message_state),
                                                 state_fields, "state of bundles"};
 
-static const struct wire_field trials_fields[] = {
-    WIRE_ARRAY(bundle_message_state, registries, count, trial_fields),
+static const struct wire_field verification_list_fields[] = {
+    WIRE_ARRAY(bundle_message_state, registries, count, verification_fields),
     WIRE_END_EXTENSIBLE,
 };
 
-static const struct wire_layout trials_layout = {53, 1, sizeof(struct bundle_message_state),
-                                                 trials_fields, "trials of bundles"};
+static const struct wire_layout verification_list_layout = {
+    53, 1, sizeof(struct bundle_message_state), verification_list_fields, "trials of bundles"};
 
 static const struct wire_field version_fields[] = {
     WIRE_TEXT(bundle_message_version, name),
     WIRE_INT(bundle_message_version, version.generation),
     WIRE_TEXT(bundle_message_version, version.digest),
-    WIRE_INT(bundle_message_version, store_id),
+    WIRE_INT(bundle_message_version, vote_record_id),
     WIRE_TEXT(bundle_message_version, node_list_digest),
     WIRE_END_EXTENSIBLE,
 };
@@ -63,12 +63,12 @@ static bool is_valid_version(const struct bundle_order_version *version)
 }
 
 /* Rejects control characters, because the reason is shown to operators. */
-static bool is_valid_trial(const struct bundle_order_trial *trial)
+static bool is_valid_verification(const struct bundle_order_trial *verification)
 {
-    for (const char *cursor = trial->reason; *cursor != '\0'; cursor++)
+    for (const char *cursor = verification->reason; *cursor != '\0'; cursor++)
         if ((unsigned char)*cursor < ' ' || *cursor == '\x7f')
             return false;
-    return is_valid_version(&trial->other_version);
+    return is_valid_version(&verification->other_version);
 }
 
 /* Returns the size of the first message, including its header; 0 if it is truncated. */
@@ -87,23 +87,24 @@ int bundle_message_encode_state(const struct bundle_message_state *state,
     return wire_encode(&state_layout, state, bytes, BUNDLE_MESSAGE_STATE_BYTES);
 }
 
-int bundle_message_encode_trials(const struct bundle_message_state *state,
-                                 uint8_t bytes[BUNDLE_MESSAGE_TRIALS_BYTES])
+int bundle_message_encode_verifications(const struct bundle_message_state *state,
+                                        uint8_t bytes[BUNDLE_MESSAGE_VERIFICATIONS_BYTES])
 {
-    return wire_encode(&trials_layout, state, bytes, BUNDLE_MESSAGE_TRIALS_BYTES);
+    return wire_encode(&verification_list_layout, state, bytes, BUNDLE_MESSAGE_VERIFICATIONS_BYTES);
 }
 
-static int decode_trials(const uint8_t *bytes, size_t length_bytes,
-                         struct bundle_message_state *state)
+static int decode_verifications(const uint8_t *bytes, size_t length_bytes,
+                                struct bundle_message_state *state)
 {
-    struct bundle_message_state trials;
-    const int r = wire_decode(&trials_layout, bytes, length_bytes, &trials, sizeof(trials));
+    struct bundle_message_state verifications;
+    const int r = wire_decode(&verification_list_layout, bytes, length_bytes, &verifications,
+                              sizeof(verifications));
 
-    if (r < 0 || trials.count != state->count)
+    if (r < 0 || verifications.count != state->count)
         return -EPROTO;
     for (size_t i = 0; i < state->count; i++) {
-        state->registries[i].report.trial = trials.registries[i].report.trial;
-        if (!is_valid_trial(&state->registries[i].report.trial))
+        state->registries[i].report.trial = verifications.registries[i].report.trial;
+        if (!is_valid_verification(&state->registries[i].report.trial))
             return -EPROTO;
     }
     return 0;
@@ -116,7 +117,7 @@ int bundle_message_decode_state(const uint8_t *bytes, size_t length_bytes,
     int r = wire_decode(&state_layout, bytes, state_bytes, ret_state, sizeof(*ret_state));
 
     if (r == 0 && state_bytes < length_bytes)
-        r = decode_trials(bytes + state_bytes, length_bytes - state_bytes, ret_state);
+        r = decode_verifications(bytes + state_bytes, length_bytes - state_bytes, ret_state);
 
     if (r == 0 && !digest_is_valid(ret_state->node_list_digest))
         return -EPROTO;
@@ -147,7 +148,7 @@ int bundle_message_decode_version(const uint8_t *bytes, size_t length_bytes,
     if (r < 0)
         return r;
     if (ret_version->version.generation == 0 || !is_valid_version(&ret_version->version) ||
-        ret_version->store_id == 0 || !digest_is_valid(ret_version->node_list_digest))
+        ret_version->vote_record_id == 0 || !digest_is_valid(ret_version->node_list_digest))
         return -EPROTO;
     return (int)message_bytes;
 }

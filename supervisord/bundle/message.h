@@ -16,17 +16,17 @@
 #include "base/ipc/wire.h"
 #include "supervisord/policy/bundle_order.h"
 
-#define BUNDLE_MESSAGE_NAME_BYTES     32
-#define BUNDLE_MESSAGE_REGISTRIES_MAX 16
-#define BUNDLE_MESSAGE_STATE_BYTES    8192
-#define BUNDLE_MESSAGE_TRIALS_BYTES   8192
-#define BUNDLE_MESSAGE_VERSION_BYTES  256 /* Maximum size of a version message. */
+#define BUNDLE_MESSAGE_NAME_BYTES          32
+#define BUNDLE_MESSAGE_REGISTRIES_MAX      16
+#define BUNDLE_MESSAGE_STATE_BYTES         8192
+#define BUNDLE_MESSAGE_VERIFICATIONS_BYTES 8192
+#define BUNDLE_MESSAGE_VERSION_BYTES       256 /* Maximum size of a version message. */
 
 struct bundle_message_registry {
     char name[BUNDLE_MESSAGE_NAME_BYTES];
     struct bundle_order_report report; /* The sender's report on itself. */
     /* The requesting node's store_id as known to the sender; 0 if unknown. */
-    uint64_t requester_store_id;
+    uint64_t requester_vote_record_id;
 };
 
 struct bundle_message_state {
@@ -41,8 +41,8 @@ struct bundle_message_state {
  */
 int bundle_message_encode_state(const struct bundle_message_state *state,
                                 uint8_t bytes[BUNDLE_MESSAGE_STATE_BYTES]);
-int bundle_message_encode_trials(const struct bundle_message_state *state,
-                                 uint8_t bytes[BUNDLE_MESSAGE_TRIALS_BYTES]);
+int bundle_message_encode_verifications(const struct bundle_message_state *state,
+                                        uint8_t bytes[BUNDLE_MESSAGE_VERIFICATIONS_BYTES]);
 
 /* Decodes a state message, and the trials message if one follows. */
 int bundle_message_decode_state(const uint8_t *bytes, size_t length_bytes,
@@ -51,7 +51,7 @@ int bundle_message_decode_state(const uint8_t *bytes, size_t length_bytes,
 struct bundle_message_version {
     char name[BUNDLE_MESSAGE_NAME_BYTES];
     struct bundle_order_version version;
-    uint64_t store_id;                        /* Random ID of the sender's on-disk vote record. */
+    uint64_t vote_record_id;                  /* Random ID of the sender's on-disk vote record. */
     char node_list_digest[DIGEST_TEXT_BYTES]; /* Digest of the sender's node list. */
 };
 

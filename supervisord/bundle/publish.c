@@ -13,17 +13,17 @@
  * Generations that "bundle forget" skips. The unreachable nodes cannot have started this many on
  * their own.
  */
-#define SKIPPED_GENERATIONS 1000
+#define GENERATIONS_SKIPPED_ON_FORGET 1000
 
 static int check_majority(const struct bundle_order *order, struct err *err)
 {
-    const size_t reachable = bundle_order_count_reachable(order),
+    const size_t reachable_count = bundle_order_count_reachable(order),
                  majority = bundle_order_majority_size(order->node_count);
 
-    return reachable >= majority
+    return reachable_count >= majority
                ? 0
                : err_set(err, EPERM, "%zu of %zu nodes are heard, %zu must be: a majority decides",
-                         reachable, order->node_count, majority);
+                         reachable_count, order->node_count, majority);
 }
 
 static int check_can_publish(const struct agreement *agreement, struct err *err)
@@ -34,7 +34,7 @@ static int check_can_publish(const struct agreement *agreement, struct err *err)
     if (agreement->bundles->blocked_reason)
         return err_set(err, EPERM, "%s", agreement->bundles->blocked_reason);
     if (state->is_disk_broken)
-        return err_set(err, EPERM, "%s", agreement->disk_message);
+        return err_set(err, EPERM, "%s", agreement->disk_error_message);
     if (state->own_report.lacks_vote_record)
         return err_set(err, EPERM,
                        "this node has no record of its votes, and %zu of %zu nodes are heard: all "
@@ -53,22 +53,23 @@ static int check_can_publish(const struct agreement *agreement, struct err *err)
 }
 
 /* Returns a new reference to the bundle of a generation, or NULL with `err` set. */
-static struct blob *find_blob(const struct agreement *agreement, uint64_t generation,
-                              struct err *err)
+static struct blob *load_bundle_of_generation(const struct agreement *agreement,
+                                              uint64_t generation, struct err *err)
 {
-    const struct world_bundle *view = &agreement->registry->bundle;
+    const struct world_bundle *bundle_status = &agreement->registry->bundle;
     struct blob *files = NULL;
 
-    for (size_t i = 0; i < view->history_count && generation > 0; i++)
-        if (view->history[i].generation == generation)
-            return bundle_store_read_bundle(agreement->store.job.dir, view->history[i].digest, err);
+    for (size_t i = 0; i < bundle_status->history_count && generation > 0; i++)
+        if (bundle_status->history[i].generation == generation)
+            return bundle_store_read_bundle(agreement->store.job.dir,
+                                            bundle_status->history[i].digest, err);
     if (generation > 0)
         err_set(err, ENOENT, "generation %llu is not kept; see bundle history",
                 (unsigned long long)generation);
-    else if (!agreement->files_blob)
+    else if (!agreement->local_bundle)
         err_set(err, ENOENT, "its files cannot be read here");
     else
-        blob_set(&files, agreement->files_blob);
+        blob_replace_ref(&files, agreement->local_bundle);
     return files;
 }
 
@@ -88,7 +89,7 @@ int bundle_publish_begin(struct world_registry *registry, uint64_t generation, u
     const int r = check_can_publish(agreement, err);
     if (r < 0)
         return r;
-    struct blob *blob = find_blob(agreement, generation, err);
+    struct blob *blob = load_bundle_of_generation(agreement, generation, err);
     if (!blob)
         return -ENOENT;
     memcpy(version.digest, blob->digest, sizeof(version.digest));
@@ -109,7 +110,7 @@ int bundle_publish_begin(struct world_registry *registry, uint64_t generation, u
                       : 0;
 }
 
-int bundle_publish_forget(struct world_registry *registry, uid_t uid, struct err *err)
+int bundle_publish_forget_lost_votes(struct world_registry *registry, uid_t uid, struct err *err)
 {
     struct agreement *agreement = registry->agreement;
     const struct bundle_order *order = &agreement->state.order;
@@ -127,16 +128,17 @@ int bundle_publish_forget(struct world_registry *registry, uid_t uid, struct err
         "uid %u lets this node vote again without a record of its votes; %zu of %zu nodes "
         "are heard",
         (unsigned)uid, bundle_order_count_reachable(order), order->node_count);
-    agreement_resume_voting(agreement,
-                            bundle_step_highest_seen(&agreement->state) + SKIPPED_GENERATIONS, now);
+    agreement_resume_voting(
+        agreement, bundle_step_highest_seen(&agreement->state) + GENERATIONS_SKIPPED_ON_FORGET,
+        now);
     return 0;
 }
 
 int bundle_publish_diff(const struct world_registry *registry, FILE *out, struct err *err)
 {
     const struct agreement *agreement = registry->agreement;
-    const struct blob *files = agreement->files_blob;
-    const struct blob *blob = agreement_find_blob(agreement, agreement->state.active.digest);
+    const struct blob *files = agreement->local_bundle;
+    const struct blob *blob = agreement_find_bundle(agreement, agreement->state.active.digest);
     struct bundle current, local;
 
     if (!blob)

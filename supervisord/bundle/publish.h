@@ -22,7 +22,7 @@ int bundle_publish_begin(struct world_registry *registry, uint64_t generation, u
  * are unreachable. It skips the generations that those nodes may have seen. Returns -EALREADY if no
  * votes were lost.
  */
-int bundle_publish_forget(struct world_registry *registry, uid_t uid, struct err *err);
+int bundle_publish_forget_lost_votes(struct world_registry *registry, uid_t uid, struct err *err);
 
 /*
  * Writes how this node's files differ from the current bundle, without secrets (see bundle/diff.h).

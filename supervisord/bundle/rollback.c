@@ -20,7 +20,7 @@ static bool is_error_reply(const struct probe_state *probe)
  * Whether the registry is crash-looping. The first exit does not count, because the restart is
  * immediate.
  */
-static bool is_crashing(const struct registry_status *status)
+static bool is_crash_looping(const struct registry_status *status)
 {
     return (status->state == REGISTRY_BACKOFF || status->state == REGISTRY_FAILED) &&
            (status->cause == REGISTRY_EXIT_ON_ITS_OWN || status->cause == REGISTRY_EXIT_SIGNALLED);
@@ -30,14 +30,14 @@ static bool is_crashing(const struct registry_status *status)
  * Whether the readiness probe reports the current registry process as down. This counts only if the
  * process has served before or its start timeout has expired.
  */
-static bool is_down(const struct world *world, const struct world_registry *registry,
-                    const struct probe_state *probe, struct monotime now)
+static bool is_registry_down(const struct world *world, const struct world_registry *registry,
+                             const struct probe_state *probe, struct monotime now)
 {
-    const struct monotime started = {registry->status.started_ns};
+    const struct monotime started_at = {registry->status.started_ns};
 
     return probe->health == PROBE_DOWN && probe->failure_started_at.ns != 0 &&
            (world_ready_serves(world, registry) ||
-            monotime_since(started, now) >= registry->settings.start_timeout_ns);
+            monotime_since(started_at, now) >= registry->settings.start_timeout_ns);
 }
 
 /*
@@ -45,9 +45,9 @@ static bool is_down(const struct world *world, const struct world_registry *regi
  * storage works. Only attempts after the registry's start count, because the probe switches to a
  * new bundle's credentials earlier.
  */
-static void add_bucket_inputs(const struct probe_state *bucket,
-                              const struct registry_status *status,
-                              struct bundle_trial_inputs *inputs)
+static void add_bucket_probe_result(const struct probe_state *bucket,
+                                    const struct registry_status *status,
+                                    struct bundle_trial_inputs *inputs)
 {
     const bool bucket_probe_failed =
         bucket->started_at.ns > status->started_ns && bucket->outcome == PROBE_OUTCOME_FAILURE;
@@ -74,14 +74,14 @@ struct bundle_trial_inputs bundle_rollback_gather_inputs(const struct agreement 
         .has_errors = status->pid != 0 && was_probed && is_error_reply(probe),
         .is_unproven = status->state == REGISTRY_RUNNING && was_probed &&
                        probe->outcome == PROBE_OUTCOME_UNKNOWN,
-        .is_crashing = is_crashing(status),
-        .is_down = probe && is_down(world, registry, probe, now),
+        .is_crashing = is_crash_looping(status),
+        .is_down = probe && is_registry_down(world, registry, probe, now),
         .start_count = status->start_count,
         .start_timeout_ns = registry->settings.start_timeout_ns,
     };
 
     if (bucket && inputs.is_serving)
-        add_bucket_inputs(bucket, status, &inputs);
+        add_bucket_probe_result(bucket, status, &inputs);
     return inputs;
 }
 
@@ -105,7 +105,7 @@ static void describe_failure(const struct agreement *agreement, const struct blo
     const struct world_registry *registry = agreement->registry;
     const struct registry_status *status = &registry->status;
     const struct probe_state *probe = find_failing_probe(agreement->bundles->world, registry);
-    const struct blob *blob = agreement->current_blob;
+    const struct blob *blob = agreement->current_bundle;
     struct bundle current, previous_bundle;
     char name[96] = "";
 
@@ -138,20 +138,21 @@ void bundle_rollback_begin(struct agreement *agreement, const struct bundle_orde
     agreement_log(agreement, LOG_LEVEL_WARNING, now, "generation %llu does not serve%s%s",
                   generation, state->proposed_trial.reason[0] != '\0' ? ": " : "",
                   state->proposed_trial.reason);
-    agreement_begin_proposal(agreement, version, blob, AGREEMENT_NO_USER, now);
+    agreement_begin_proposal(agreement, version, blob, AGREEMENT_AUTO_PUBLISH_UID, now);
     blob_unref(blob);
 }
 
 void bundle_rollback_log_success(const struct agreement *agreement,
-                                 const struct bundle_order_trial *previous_trial,
+                                 const struct bundle_order_trial *previous_verification,
                                  struct monotime now)
 {
-    const struct bundle_order_report *own = &agreement->state.own_report;
-    const bool was_open = previous_trial->state == BUNDLE_ORDER_TRIAL_NEW ||
-                          previous_trial->state == BUNDLE_ORDER_TRIAL_ROLLBACK;
+    const struct bundle_order_report *own_report = &agreement->state.own_report;
+    const bool was_being_verified = previous_verification->state == BUNDLE_ORDER_TRIAL_NEW ||
+                                    previous_verification->state == BUNDLE_ORDER_TRIAL_ROLLBACK;
 
-    if (was_open && previous_trial->generation == own->trial.generation &&
-        !bundle_trial_is_in_progress(own) && agreement->state.trial_monitor.version.generation != 0)
+    if (was_being_verified && previous_verification->generation == own_report->trial.generation &&
+        !bundle_trial_is_in_progress(own_report) &&
+        agreement->state.trial_monitor.version.generation != 0)
         agreement_log(agreement, LOG_LEVEL_INFO, now, "generation %llu serves",
-                      (unsigned long long)own->current.generation);
+                      (unsigned long long)own_report->current.generation);
 }

@@ -20,7 +20,7 @@ void bundle_rollback_begin(struct agreement *agreement, const struct bundle_orde
  * serving registry. `previous_trial` is the trial's state before this evaluation.
  */
 void bundle_rollback_log_success(const struct agreement *agreement,
-                                 const struct bundle_order_trial *previous_trial,
+                                 const struct bundle_order_trial *previous_verification,
                                  struct monotime now);
 
 #endif

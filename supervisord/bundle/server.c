@@ -11,7 +11,7 @@ static void send_state(const struct bundles *bundles, const struct requests_call
 {
     const struct world *world = bundles->world;
     struct bundle_message_state state = {.count = 0};
-    uint8_t bytes[BUNDLE_MESSAGE_STATE_BYTES + BUNDLE_MESSAGE_TRIALS_BYTES];
+    uint8_t bytes[BUNDLE_MESSAGE_STATE_BYTES + BUNDLE_MESSAGE_VERIFICATIONS_BYTES];
 
     memcpy(state.node_list_digest, bundles->node_list_digest, sizeof(state.node_list_digest));
     for (size_t i = 0; i < world->registry_count; i++) {
@@ -24,14 +24,15 @@ static void send_state(const struct bundles *bundles, const struct requests_call
         registry->report.highest_seen_generation = bundle_step_highest_seen(&agreement->state);
         memcpy(registry->report.binary_digest, world->registries[i]->status.binary_digest,
                sizeof(registry->report.binary_digest));
-        registry->requester_store_id =
+        registry->requester_vote_record_id =
             call->node < order->node_count ? order->reports[call->node].store_id : 0;
     }
     int length = bundle_message_encode_state(&state, bytes);
-    const int trials_bytes = length < 0 || call->body_bytes == 0
-                                 ? 0
-                                 : bundle_message_encode_trials(&state, bytes + length);
-    length = trials_bytes < 0 ? trials_bytes : length + trials_bytes;
+    const int verification_bytes =
+        length < 0 || call->body_bytes == 0
+            ? 0
+            : bundle_message_encode_verifications(&state, bytes + length);
+    length = verification_bytes < 0 ? verification_bytes : length + verification_bytes;
     requests_send_reply(bundles->requests, call->call_id, length < 0 ? length : 0, bytes,
                         length < 0 ? 0 : (size_t)length);
 }
@@ -40,8 +41,9 @@ static void send_state(const struct bundles *bundles, const struct requests_call
  * Counts a peer's bundle offer and logs our vote. Repeats are not logged, because the peer retries
  * a refused offer.
  */
-static void log_offer(struct agreement *agreement, const struct requests_call *call,
-                      const struct bundle_order_version *offer, int result, struct monotime now)
+static void log_bundle_offer(struct agreement *agreement, const struct requests_call *call,
+                             const struct bundle_order_version *offer, int result,
+                             struct monotime now)
 {
     const struct world *world = agreement->bundles->world;
     const bool is_accepted =
@@ -49,10 +51,10 @@ static void log_offer(struct agreement *agreement, const struct requests_call *c
 
     agreement->registry->bundle.offer_counts[result < 0 ? WORLD_BUNDLE_OFFER_FAILED : result]++;
     if (bundle_order_is_same_version(&agreement->logged_offer, offer) &&
-        agreement->logged_result == result)
+        agreement->logged_offer_result == result)
         return;
     agreement->logged_offer = *offer;
-    agreement->logged_result = result;
+    agreement->logged_offer_result = result;
     agreement_log(agreement, is_accepted ? LOG_LEVEL_INFO : LOG_LEVEL_WARNING, now,
                   "generation %llu, %.12s, offered by %s for uid %u: %s",
                   (unsigned long long)offer->generation, offer->digest,
@@ -66,8 +68,9 @@ static void log_offer(struct agreement *agreement, const struct requests_call *c
  * Checks an offered bundle. Returns our vote as an enum bundle_order_vote, or a negative errno.
  * `blob` is NULL if allocation failed.
  */
-static int validate_offer(struct agreement *agreement, size_t node,
-                          const struct bundle_message_version *offer, const struct blob *blob)
+static int validate_bundle_offer(struct agreement *agreement, size_t node,
+                                 const struct bundle_message_version *offer,
+                                 const struct blob *blob)
 {
     const struct bundle_order *order = &agreement->state.order;
     struct bundle bundle;
@@ -83,26 +86,26 @@ static int validate_offer(struct agreement *agreement, size_t node,
         return -EROFS;
     if (strcmp(offer->node_list_digest, agreement->bundles->node_list_digest) != 0)
         return BUNDLE_ORDER_NODES_DIFFER;
-    if (node >= order->node_count ||
-        (order->reports[node].store_id != 0 && order->reports[node].store_id != offer->store_id))
+    if (node >= order->node_count || (order->reports[node].store_id != 0 &&
+                                      order->reports[node].store_id != offer->vote_record_id))
         return BUNDLE_ORDER_STALE_SENDER;
     return (int)bundle_step_check_offer(&agreement->state, &offer->version);
 }
 
 /* Handles an offer. A new vote is sent only after it has been saved to disk. */
-static int handle_offer(struct agreement *agreement, const struct requests_call *call,
-                        const struct bundle_message_version *offer, size_t header_bytes,
-                        struct monotime now)
+static int handle_bundle_offer(struct agreement *agreement, const struct requests_call *call,
+                               const struct bundle_message_version *offer, size_t header_bytes,
+                               struct monotime now)
 {
     struct blob *blob = blob_new(call->body + header_bytes, call->body_bytes - header_bytes);
-    const int result = validate_offer(agreement, call->node, offer, blob);
+    const int result = validate_bundle_offer(agreement, call->node, offer, blob);
     const struct bundle_order *order = &agreement->state.order;
     const bool is_saved = bundle_order_is_same_version(
         &order->reports[order->self_index].acknowledged, &offer->version);
 
-    log_offer(agreement, call, &offer->version, result, now);
+    log_bundle_offer(agreement, call, &offer->version, result, now);
     if (result == BUNDLE_ORDER_VOTE_YES)
-        agreement_vote(agreement, &offer->version, blob);
+        agreement_vote_for_bundle(agreement, &offer->version, blob);
     blob_unref(blob);
     if (result != BUNDLE_ORDER_VOTE_YES && (result != BUNDLE_ORDER_VOTE_DUPLICATE || is_saved))
         return result;
@@ -134,8 +137,8 @@ void bundle_server_reply_to_offer(struct agreement *agreement, struct monotime n
  * Handles a peer's notification that a majority has voted for a version. It is ignored if the peer
  * has a different node list.
  */
-static int handle_commit(struct agreement *agreement, size_t node,
-                         const struct bundle_message_version *message)
+static int handle_commit_request(struct agreement *agreement, size_t node,
+                                 const struct bundle_message_version *message)
 {
     struct bundle_order *order = &agreement->state.order;
 
@@ -148,10 +151,10 @@ static int handle_commit(struct agreement *agreement, size_t node,
     return 0;
 }
 
-static int handle_fetch(const struct agreement *agreement, const struct requests_call *call,
-                        const struct bundle_message_version *message)
+static int handle_fetch_request(const struct agreement *agreement, const struct requests_call *call,
+                                const struct bundle_message_version *message)
 {
-    const struct blob *blob = agreement_find_blob(agreement, message->version.digest);
+    const struct blob *blob = agreement_find_bundle(agreement, message->version.digest);
 
     if (!blob)
         return -ENOENT;
@@ -171,14 +174,15 @@ void bundle_server_handle_request(void *owner, const struct requests_call *call,
         return;
     }
     const int header_bytes = bundle_message_decode_version(call->body, call->body_bytes, &message);
-    struct agreement *agreement = header_bytes < 0 ? NULL : agreement_find(bundles, message.name);
+    struct agreement *agreement =
+        header_bytes < 0 ? NULL : agreement_find_by_registry(bundles, message.name);
     int result = header_bytes < 0 ? header_bytes : -EPROTO;
     if (agreement && call->type == REQUESTS_BUNDLE_OFFER)
-        result = handle_offer(agreement, call, &message, (size_t)header_bytes, now);
+        result = handle_bundle_offer(agreement, call, &message, (size_t)header_bytes, now);
     else if (agreement && call->type == REQUESTS_BUNDLE_COMMIT)
-        result = handle_commit(agreement, call->node, &message);
+        result = handle_commit_request(agreement, call->node, &message);
     else if (agreement && call->type == REQUESTS_BUNDLE_FETCH)
-        result = handle_fetch(agreement, call, &message);
+        result = handle_fetch_request(agreement, call, &message);
     if (result != -EINPROGRESS)
         requests_send_reply(bundles->requests, call->call_id, result, NULL, 0);
 }

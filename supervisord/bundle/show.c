@@ -8,23 +8,23 @@
  * Counts the nodes with a different registry binary. This is only informational, because packages
  * are upgraded node by node.
  */
-static void count_other_binaries(const struct agreement *agreement,
-                                 struct world_bundle *bundle_view)
+static void count_nodes_with_other_binary(const struct agreement *agreement,
+                                          struct world_bundle *bundle_status)
 {
     const struct bundle_order *order = &agreement->state.order;
 
-    memcpy(bundle_view->binary_digest, agreement->registry->status.binary_digest,
-           sizeof(bundle_view->binary_digest));
-    bundle_view->other_binary_count = 0;
+    memcpy(bundle_status->binary_digest, agreement->registry->status.binary_digest,
+           sizeof(bundle_status->binary_digest));
+    bundle_status->other_binary_count = 0;
     for (size_t i = 0; i < order->node_count; i++) {
         const struct bundle_order_report *report = &order->reports[i];
 
         if (i == order->self_index || !report->is_reachable || report->binary_digest[0] == '\0' ||
-            bundle_view->binary_digest[0] == '\0' ||
-            strcmp(report->binary_digest, bundle_view->binary_digest) == 0)
+            bundle_status->binary_digest[0] == '\0' ||
+            strcmp(report->binary_digest, bundle_status->binary_digest) == 0)
             continue;
-        bundle_view->other_binary_count++;
-        snprintf(bundle_view->other_binary_node, sizeof(bundle_view->other_binary_node), "%s",
+        bundle_status->other_binary_count++;
+        snprintf(bundle_status->other_binary_node, sizeof(bundle_status->other_binary_node), "%s",
                  agreement->bundles->world->nodes[i]->settings.name);
     }
 }
@@ -54,7 +54,8 @@ bool bundle_show_describe_lost_votes(const struct agreement *agreement, char *me
  * Describes the most important problem that affects bundle replication. `message` is empty if there
  * is no problem.
  */
-static void describe_issue(const struct agreement *agreement, char *message, size_t size_bytes)
+static void describe_replication_problem(const struct agreement *agreement, char *message,
+                                         size_t size_bytes)
 {
     const struct bundles *bundles = agreement->bundles;
     size_t mismatched_node = 0;
@@ -63,8 +64,8 @@ static void describe_issue(const struct agreement *agreement, char *message, siz
     while (mismatched_node < agreement->state.order.node_count &&
            !bundles->peers[mismatched_node].node_list_differs)
         mismatched_node++;
-    if (agreement->disk_message[0] != '\0')
-        snprintf(message, size_bytes, "%s", agreement->disk_message);
+    if (agreement->disk_error_message[0] != '\0')
+        snprintf(message, size_bytes, "%s", agreement->disk_error_message);
     else if (bundles->blocked_reason)
         snprintf(message, size_bytes, "%s", bundles->blocked_reason);
     else if (agreement->delay_reason)
@@ -82,28 +83,28 @@ static void describe_issue(const struct agreement *agreement, char *message, siz
 void bundle_show_update(struct agreement *agreement)
 {
     const struct bundle_step_state *state = &agreement->state;
-    struct world_bundle *bundle_view = &agreement->registry->bundle;
+    struct world_bundle *bundle_status = &agreement->registry->bundle;
 
-    bundle_view->can_agree = !agreement->bundles->blocked_reason;
-    bundle_view->is_ready = state->is_ready;
-    bundle_view->is_confirmed = state->is_confirmed;
-    bundle_view->generation = state->active.generation;
-    memcpy(bundle_view->digest, state->active.digest, sizeof(bundle_view->digest));
-    memcpy(bundle_view->files_digest, state->own_report.files_digest,
-           sizeof(bundle_view->files_digest));
-    bundle_view->differs_from_local_files =
-        bundle_view->digest[0] != '\0' && bundle_view->files_digest[0] != '\0' &&
-        strcmp(bundle_view->digest, bundle_view->files_digest) != 0;
-    count_other_binaries(agreement, bundle_view);
-    bundle_view->lacks_vote_record = state->own_report.lacks_vote_record;
-    bundle_view->undecided_generation = bundle_order_undecided_version(&state->order).generation;
-    bundle_view->reachable_count = bundle_order_count_reachable(&state->order);
-    bundle_view->node_count = state->order.node_count;
-    bundle_view->mismatched_nodes = 0;
+    bundle_status->can_agree = !agreement->bundles->blocked_reason;
+    bundle_status->is_ready = state->is_ready;
+    bundle_status->is_confirmed = state->is_confirmed;
+    bundle_status->generation = state->active.generation;
+    memcpy(bundle_status->digest, state->active.digest, sizeof(bundle_status->digest));
+    memcpy(bundle_status->files_digest, state->own_report.files_digest,
+           sizeof(bundle_status->files_digest));
+    bundle_status->differs_from_local_files =
+        bundle_status->digest[0] != '\0' && bundle_status->files_digest[0] != '\0' &&
+        strcmp(bundle_status->digest, bundle_status->files_digest) != 0;
+    count_nodes_with_other_binary(agreement, bundle_status);
+    bundle_status->lacks_vote_record = state->own_report.lacks_vote_record;
+    bundle_status->undecided_generation = bundle_order_undecided_version(&state->order).generation;
+    bundle_status->reachable_count = bundle_order_count_reachable(&state->order);
+    bundle_status->node_count = state->order.node_count;
+    bundle_status->mismatched_nodes = 0;
     for (size_t i = 0; i < state->order.node_count; i++)
-        bundle_view->mismatched_nodes += agreement->bundles->peers[i].node_list_differs;
-    bundle_view->trial = state->own_report.trial;
-    bundle_view->trial.state = (uint8_t)bundle_trial_state(&state->own_report);
-    bundle_view->is_unwritable = agreement->disk_message[0] != '\0';
-    describe_issue(agreement, bundle_view->issue, sizeof(bundle_view->issue));
+        bundle_status->mismatched_nodes += agreement->bundles->peers[i].node_list_differs;
+    bundle_status->trial = state->own_report.trial;
+    bundle_status->trial.state = (uint8_t)bundle_trial_state(&state->own_report);
+    bundle_status->is_unwritable = agreement->disk_error_message[0] != '\0';
+    describe_replication_problem(agreement, bundle_status->issue, sizeof(bundle_status->issue));
 }

@@ -14,7 +14,7 @@
 #include "base/ipc/wire.h"
 
 #define STATE_FILE           "state"
-#define STATE_FILE_OLD       "state.old"
+#define STATE_BACKUP_FILE    "state.old"
 #define STATE_FILE_BYTES_MAX 2048
 #define BUNDLE_SUFFIX        ".bundle"
 #define TEMP_FILE            ".new"
@@ -82,7 +82,7 @@ static bool parse_state(const struct file *file, struct bundle_store_state *ret_
 static int read_state(const char *dir, const char *name, struct bundle_store_state *ret_state,
                       struct err *err)
 {
-    char path[BUNDLE_STORE_PATH_BYTES + sizeof(STATE_FILE_OLD)];
+    char path[BUNDLE_STORE_PATH_BYTES + sizeof(STATE_BACKUP_FILE)];
     struct file file;
     struct err cause;
 
@@ -101,7 +101,7 @@ int bundle_store_read(const char *dir, struct bundle_store_state *ret_state, str
 
     memset(ret_state, 0, sizeof(*ret_state));
     const int r = read_state(dir, STATE_FILE, ret_state, err);
-    if (r < 0 && read_state(dir, STATE_FILE_OLD, ret_state, &ignored_err) == 0 && r == -ENOENT)
+    if (r < 0 && read_state(dir, STATE_BACKUP_FILE, ret_state, &ignored_err) == 0 && r == -ENOENT)
         return err_set(err, EPROTO, "%.150s/" STATE_FILE " is missing", dir);
     return r;
 }
@@ -153,8 +153,8 @@ static int write_state(int dir, const struct bundle_store_state *state)
         return length;
     digest_compute(bytes, (size_t)length, (char *)bytes + length);
     /* Keep the previous state as a fallback in case the new one gets damaged. */
-    (void)unlinkat(dir, STATE_FILE_OLD, 0);
-    if (linkat(dir, STATE_FILE, dir, STATE_FILE_OLD, 0) < 0 && errno != ENOENT)
+    (void)unlinkat(dir, STATE_BACKUP_FILE, 0);
+    if (linkat(dir, STATE_FILE, dir, STATE_BACKUP_FILE, 0) < 0 && errno != ENOENT)
         return -errno;
     return write_file(dir, STATE_FILE, bytes, (size_t)length + DIGEST_TEXT_BYTES);
 }
@@ -162,13 +162,13 @@ static int write_state(int dir, const struct bundle_store_state *state)
 static bool is_referenced(const struct bundle_store_state *state, const char *name)
 {
     const size_t length = DIGEST_TEXT_BYTES - 1;
-    bool is_kept = strncmp(name, state->own_report.acknowledged.digest, length) == 0 ||
-                   strncmp(name, state->own_report.current.digest, length) == 0 ||
-                   strncmp(name, state->own_report.trial.other_version.digest, length) == 0;
+    bool is_in_use = strncmp(name, state->own_report.acknowledged.digest, length) == 0 ||
+                     strncmp(name, state->own_report.current.digest, length) == 0 ||
+                     strncmp(name, state->own_report.trial.other_version.digest, length) == 0;
 
     for (size_t i = 0; i < state->history_count; i++)
-        is_kept |= strncmp(name, state->history[i].digest, length) == 0;
-    return is_kept;
+        is_in_use |= strncmp(name, state->history[i].digest, length) == 0;
+    return is_in_use;
 }
 
 static void remove_unreferenced_bundles(int dir, const struct bundle_store_state *state)
@@ -215,7 +215,7 @@ static int open_dir(const char *path)
     return fd < 0 ? -errno : cleanup_take_fd(&fd);
 }
 
-int bundle_store_write(const struct bundle_store_job *job)
+int bundle_store_write(const struct bundle_store_write_job *job)
 {
     char name[FILE_NAME_BYTES];
     int r = 0;
@@ -246,7 +246,7 @@ int bundle_store_write(const struct bundle_store_job *job)
 
 /* Runs in the child process. */
 
-static int write_job(void *argument)
+static int write_in_child(void *argument)
 {
     const struct bundle_store *store = argument;
 
@@ -263,18 +263,18 @@ static void handle_write_result(void *argument, int status, struct monotime now)
 void bundle_store_init(struct bundle_store *store, struct loop *loop, void *owner)
 {
     *store = (struct bundle_store){.owner = owner};
-    child_job_init(&store->work, loop, "bundle store");
-    store->work.run = write_job;
-    store->work.on_done = handle_write_result;
-    store->work.argument = store;
+    child_job_init(&store->child_job, loop, "bundle store");
+    store->child_job.run = write_in_child;
+    store->child_job.on_done = handle_write_result;
+    store->child_job.argument = store;
 }
 
 int bundle_store_start_write(struct bundle_store *store, struct monotime now)
 {
-    return child_job_start(&store->work, now);
+    return child_job_start(&store->child_job, now);
 }
 
 void bundle_store_fini(struct bundle_store *store)
 {
-    child_job_fini(&store->work);
+    child_job_fini(&store->child_job);
 }

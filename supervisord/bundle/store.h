@@ -38,7 +38,7 @@ int bundle_store_read(const char *dir, struct bundle_store_state *ret_state, str
 struct blob *bundle_store_read_bundle(const char *dir, const char *digest, struct err *err);
 
 /* The state to save, and the bundles that may not be on disk yet. */
-struct bundle_store_job {
+struct bundle_store_write_job {
     char dir[BUNDLE_STORE_PATH_BYTES];
     struct bundle_store_state state;
     const struct blob *bundles[2]; /* Unused entries are NULL. */
@@ -48,12 +48,12 @@ struct bundle_store_job {
  * Writes the job's bundles and state to disk synchronously, and removes bundle files that the state
  * does not reference. Returns 0 or a negative errno.
  */
-int bundle_store_write(const struct bundle_store_job *job);
+int bundle_store_write(const struct bundle_store_write_job *job);
 
 /* Runs bundle_store_write() in a child process. `on_done` receives its return value. */
 struct bundle_store {
-    struct child_job work;
-    struct bundle_store_job job;
+    struct child_job child_job;
+    struct bundle_store_write_job job;
     void *owner;
     void (*on_done)(void *owner, int result, struct monotime now);
 };

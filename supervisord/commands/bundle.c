@@ -165,7 +165,7 @@ int command_bundle_forget(struct command_call *call)
 
     if (!registry)
         return WORLD_RESULT_USAGE_ERROR;
-    const int r = bundle_publish_forget(registry, call->uid, &err);
+    const int r = bundle_publish_forget_lost_votes(registry, call->uid, &err);
     if (r < 0)
         return command_call_end(
             call, r == -EALREADY ? WORLD_RESULT_DONE : WORLD_RESULT_PRECONDITION_UNMET, "%s",

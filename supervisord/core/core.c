@@ -83,7 +83,7 @@ static void evaluate_bundles(struct core *core, struct monotime now)
     const struct bundles_changes changes = bundles_evaluate(core->bundles, now);
 
     core->is_dirty |= changes.must_send_goals;
-    core->settings_stale |= changes.must_derive_settings;
+    core->settings_stale |= changes.must_recompute_defaults;
 }
 
 static int apply_settings(struct core *core, struct settings *settings, struct err *err)

@@ -385,7 +385,7 @@ static void handle_registry_files(struct core *core, const struct registry_bundl
         registry->config_error[0] = '\0';
         core->settings_stale |= update_result > 0;
     }
-    bundles_handle_capture(registry, captured_files, fd);
+    bundles_handle_local_snapshot(registry, captured_files, fd);
 }
 
 void reports_handle_launcher(void *owner, struct channel_message *message, struct monotime now)

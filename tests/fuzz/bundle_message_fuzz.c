@@ -20,7 +20,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
         check_reencoded(reencoded, bundle_message_encode_state(&state, reencoded), bytes,
                         state_bytes);
         if (state_bytes < size)
-            check_reencoded(reencoded, bundle_message_encode_trials(&state, reencoded),
+            check_reencoded(reencoded, bundle_message_encode_verifications(&state, reencoded),
                             bytes + state_bytes, size - state_bytes);
     }
     const int head_bytes = bundle_message_decode_version(bytes, size, &version);

@@ -15,7 +15,7 @@ REPLACE(core_handover_begin);
 REPLACE(maint_query_start);
 REPLACE(launcher_request_file_reread);
 REPLACE(bundle_publish_begin);
-REPLACE(bundle_publish_forget);
+REPLACE(bundle_publish_forget_lost_votes);
 REPLACE(bundle_publish_diff);
 REPLACE(requests_send);
 
@@ -103,7 +103,8 @@ int __wrap_bundle_publish_begin(struct world_registry *registry, uint64_t genera
     return 0;
 }
 
-int __wrap_bundle_publish_forget(struct world_registry *registry, uid_t uid, struct err *err)
+int __wrap_bundle_publish_forget_lost_votes(struct world_registry *registry, uid_t uid,
+                                            struct err *err)
 {
     (void)registry;
     (void)uid;

@@ -15,7 +15,7 @@
 
 #include "supervisord/bundle/message.h"
 
-#define MESSAGE_BYTES (BUNDLE_MESSAGE_STATE_BYTES + BUNDLE_MESSAGE_TRIALS_BYTES)
+#define MESSAGE_BYTES (BUNDLE_MESSAGE_STATE_BYTES + BUNDLE_MESSAGE_VERIFICATIONS_BYTES)
 
 static struct bundle_message_state make_state(size_t count)
 {
@@ -29,7 +29,7 @@ static struct bundle_message_state make_state(size_t count)
         struct bundle_order_report *report = &registry->report;
 
         memset(registry->name, 'r', sizeof(registry->name) - 1);
-        report->store_id = registry->requester_store_id = UINT64_MAX;
+        report->store_id = registry->requester_vote_record_id = UINT64_MAX;
         report->acknowledged.generation = report->current.generation = 7;
         report->trial.generation = 7;
         report->trial.state = BUNDLE_ORDER_TRIAL_ROLLBACK;
@@ -49,7 +49,7 @@ static void encode(const struct bundle_message_state *state, uint8_t bytes[MESSA
     const int state_bytes = bundle_message_encode_state(state, bytes);
 
     assert_true(state_bytes > 0);
-    const int trials_bytes = bundle_message_encode_trials(state, bytes + state_bytes);
+    const int trials_bytes = bundle_message_encode_verifications(state, bytes + state_bytes);
     assert_true(trials_bytes > 0);
     *state_length = (size_t)state_bytes;
     *total_length = *state_length + (size_t)trials_bytes;

@@ -25,7 +25,7 @@
 
 struct fixture {
     char root[64];
-    struct bundle_store_job job;
+    struct bundle_store_write_job job;
     struct blob *blob;
     char text[32];
 };

@@ -240,7 +240,7 @@ static void capture(struct fixture *fixture, int node_index, const char *text)
     const struct registry_bundle capture = {.bundle_bytes = (uint32_t)length};
     const int fd = sealed_memfd_new(bytes, (size_t)length);
     assert_true(fd >= 0);
-    bundles_handle_capture(&fixture->nodes[node_index].world_registry, &capture, fd);
+    bundles_handle_local_snapshot(&fixture->nodes[node_index].world_registry, &capture, fd);
     close(fd);
 }
 
@@ -598,14 +598,14 @@ static bool is_answered(struct fixture *fixture)
 static void send_bundle_request(struct fixture *fixture, enum requests_type type, size_t cut_bytes,
                                 const char *node_list_digest, int result)
 {
-    const struct blob *blob = agreement_of(fixture, 0)->files_blob;
+    const struct blob *blob = agreement_of(fixture, 0)->local_bundle;
     struct bundle_message_version message = {.version.generation = 9};
     uint8_t body[1024];
 
     memcpy(message.name, NAME, sizeof(NAME));
     memcpy(message.version.digest, blob->digest, sizeof(blob->digest));
     memcpy(message.node_list_digest, node_list_digest, sizeof(message.node_list_digest));
-    message.store_id = stored_report(fixture, 0)->store_id;
+    message.vote_record_id = stored_report(fixture, 0)->store_id;
     const int head_bytes = bundle_message_encode_version(&message, body);
     assert_true(head_bytes > 0);
     memcpy(body + head_bytes, blob->bytes, blob->length_bytes);
@@ -728,13 +728,15 @@ static void bundle_forget_lets_wiped_node_vote(void **state)
     struct err err;
 
     publish_first_generation(fixture);
-    assert_int_equal(bundle_publish_forget(&fixture->nodes[2].world_registry, 0, &err), -EALREADY);
+    assert_int_equal(bundle_publish_forget_lost_votes(&fixture->nodes[2].world_registry, 0, &err),
+                     -EALREADY);
     stop_node(fixture, 1);
     stop_node(fixture, 2);
     (void)nftw(fixture->nodes[2].dir, remove_entry, 8, FTW_DEPTH | FTW_PHYS);
     start_node(fixture, 2);
     await(fixture, "n2 to be missed", second_node_is_unreachable);
-    assert_int_equal(bundle_publish_forget(&fixture->nodes[2].world_registry, 0, &err), 0);
+    assert_int_equal(bundle_publish_forget_lost_votes(&fixture->nodes[2].world_registry, 0, &err),
+                     0);
     await_generation(fixture, 1);
     capture(fixture, 2, "version: 1");
     assert_int_equal(publish(fixture, 2, 0, &err), 0);
