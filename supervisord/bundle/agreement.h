@@ -11,7 +11,7 @@
 #include <sys/types.h>
 
 #include "supervisord/bundle/store.h"
-#include "supervisord/cluster/requests.h"
+#include "supervisord/cluster/request_transport.h"
 #include "supervisord/policy/bundle_step.h"
 #include "supervisord/settings/facts.h"
 #include "supervisord/world/journal.h"
@@ -29,7 +29,7 @@ struct peer_poll_state {
 struct bundles {
     struct loop *loop;
     struct world *world;
-    struct requests *requests;
+    struct request_transport *requests;
     struct facts *registry_cache;
     const char *dir;
     /* How long all nodes must have the same new files before they are published automatically. */

@@ -83,7 +83,7 @@ static void check_node_list(struct bundles *bundles, size_t node, const char *li
     peer->node_list_differs = list_differs;
 }
 
-static void handle_state_reply(void *owner, const struct requests_reply *reply, struct monotime now)
+static void handle_state_reply(void *owner, const struct request_reply *reply, struct monotime now)
 {
     struct bundles *bundles = owner;
     struct bundle_message_state state;
@@ -114,19 +114,19 @@ static void poll_peer_states(struct bundles *bundles, struct monotime now)
     const struct world *world = bundles->world;
 
     for (size_t node = 0; node < world->node_count && node < SETTINGS_NODES_MAX; node++) {
-        const struct requests_outgoing request = {.node = node,
-                                                  .type = REQUESTS_BUNDLE_STATE,
-                                                  .uid = getuid(),
-                                                  .body = include_verification_flag,
-                                                  .body_bytes = sizeof(include_verification_flag),
-                                                  .deadline = monotime_add(now, REPLY_TIMEOUT_NS),
-                                                  .on_reply = handle_state_reply,
-                                                  .owner = bundles};
+        const struct outgoing_request request = {.node = node,
+                                                 .type = REQUEST_TYPE_BUNDLE_STATE,
+                                                 .uid = getuid(),
+                                                 .body = include_verification_flag,
+                                                 .body_bytes = sizeof(include_verification_flag),
+                                                 .deadline = monotime_add(now, REPLY_TIMEOUT_NS),
+                                                 .on_reply = handle_state_reply,
+                                                 .owner = bundles};
         struct peer_poll_state *peer = &bundles->peers[node];
 
         if (world->nodes[node]->is_local || peer->request_pending)
             continue;
-        peer->request_pending = requests_send(bundles->requests, &request) == 0;
+        peer->request_pending = request_transport_send(bundles->requests, &request) == 0;
         if (!peer->request_pending)
             set_peer_reachable(bundles, node, false);
     }
@@ -147,7 +147,7 @@ struct request_context {
 /* Sends a request about `version` to `request->node`. For an offer, `blob` is appended. */
 static bool send_version_request(const struct agreement *agreement,
                                  const struct bundle_order_version *version,
-                                 const struct blob *blob, struct requests_outgoing *request)
+                                 const struct blob *blob, struct outgoing_request *request)
 {
     const struct bundles *bundles = agreement->bundles;
     struct bundle_message_version message = {
@@ -170,7 +170,7 @@ static bool send_version_request(const struct agreement *agreement,
         request->body = body;
         request->body_bytes = (size_t)header_bytes + blob_bytes;
         request->owner = request_context;
-        is_sent = requests_send(bundles->requests, request) == 0;
+        is_sent = request_transport_send(bundles->requests, request) == 0;
         explicit_bzero(body, request->body_bytes);
     }
     free(body);
@@ -194,7 +194,7 @@ static struct agreement *release_request_context(struct request_context *request
     return agreement;
 }
 
-static void handle_vote_reply(void *owner, const struct requests_reply *reply, struct monotime now)
+static void handle_vote_reply(void *owner, const struct request_reply *reply, struct monotime now)
 {
     struct bundle_order_version version;
     struct agreement *agreement = release_request_context(owner, &version);
@@ -233,11 +233,11 @@ static void send_bundle_offer(struct agreement *agreement, struct monotime now)
     state->is_offered = true;
     bundle_order_record_vote(&state->ballot, state->order.self_index, true);
     for (size_t node = 0; node < state->order.node_count; node++) {
-        struct requests_outgoing request = {.node = node,
-                                            .type = REQUESTS_BUNDLE_OFFER,
-                                            .uid = agreement->proposer_uid,
-                                            .deadline = state->deadline,
-                                            .on_reply = handle_vote_reply};
+        struct outgoing_request request = {.node = node,
+                                           .type = REQUEST_TYPE_BUNDLE_OFFER,
+                                           .uid = agreement->proposer_uid,
+                                           .deadline = state->deadline,
+                                           .on_reply = handle_vote_reply};
 
         if (node != state->order.self_index &&
             (!blob || !send_version_request(agreement, &state->ballot.version, blob, &request)))
@@ -245,8 +245,7 @@ static void send_bundle_offer(struct agreement *agreement, struct monotime now)
     }
 }
 
-static void handle_commit_reply(void *owner, const struct requests_reply *reply,
-                                struct monotime now)
+static void handle_commit_reply(void *owner, const struct request_reply *reply, struct monotime now)
 {
     (void)reply;
     (void)now;
@@ -261,18 +260,18 @@ static void send_commit(struct agreement *agreement, const struct bundle_order_v
                         struct monotime now)
 {
     for (size_t node = 0; node < agreement->state.order.node_count; node++) {
-        struct requests_outgoing request = {.node = node,
-                                            .type = REQUESTS_BUNDLE_COMMIT,
-                                            .uid = getuid(),
-                                            .deadline = monotime_add(now, REPLY_TIMEOUT_NS),
-                                            .on_reply = handle_commit_reply};
+        struct outgoing_request request = {.node = node,
+                                           .type = REQUEST_TYPE_BUNDLE_COMMIT,
+                                           .uid = getuid(),
+                                           .deadline = monotime_add(now, REPLY_TIMEOUT_NS),
+                                           .on_reply = handle_commit_reply};
 
         if (node != agreement->state.order.self_index)
             (void)send_version_request(agreement, version, NULL, &request);
     }
 }
 
-static void handle_fetch_reply(void *owner, const struct requests_reply *reply, struct monotime now)
+static void handle_fetch_reply(void *owner, const struct request_reply *reply, struct monotime now)
 {
     struct bundle_order_version version;
     struct agreement *agreement = release_request_context(owner, &version);
@@ -310,11 +309,11 @@ static void fetch_bundle(struct agreement *agreement, const struct bundle_order_
 
     for (size_t attempt = 0; attempt < state->order.node_count && !state->is_fetching; attempt++) {
         const size_t node = (agreement->last_fetch_node + 1) % state->order.node_count;
-        struct requests_outgoing request = {.node = node,
-                                            .type = REQUESTS_BUNDLE_FETCH,
-                                            .uid = getuid(),
-                                            .deadline = monotime_add(now, FETCH_TIMEOUT_NS),
-                                            .on_reply = handle_fetch_reply};
+        struct outgoing_request request = {.node = node,
+                                           .type = REQUEST_TYPE_BUNDLE_FETCH,
+                                           .uid = getuid(),
+                                           .deadline = monotime_add(now, FETCH_TIMEOUT_NS),
+                                           .on_reply = handle_fetch_reply};
 
         agreement->last_fetch_node = node;
         state->is_fetching = node != state->order.self_index &&
@@ -686,8 +685,8 @@ void bundles_apply_settings(struct bundles *bundles, bool has_cluster_key, struc
     (void)loop_timer_set(bundles->loop, &bundles->poll_timer, now);
 }
 
-struct bundles *bundles_new(struct loop *loop, struct world *world, struct requests *requests,
-                            struct facts *registry_cache)
+struct bundles *bundles_new(struct loop *loop, struct world *world,
+                            struct request_transport *requests, struct facts *registry_cache)
 {
     struct bundles *bundles = calloc(1, sizeof(*bundles));
 

@@ -40,7 +40,7 @@
 #define SUPERVISORD_BUNDLES_H
 
 #include "base/ipc/channel.h"
-#include "supervisord/cluster/requests.h"
+#include "supervisord/cluster/request_transport.h"
 #include "supervisord/settings/facts.h"
 #include "supervisord/world/world.h"
 
@@ -50,8 +50,8 @@ struct bundles;
  * Returns NULL if out of memory. Requests of the types REQUESTS_BUNDLE_* must be passed to
  * bundle_server_handle_request().
  */
-struct bundles *bundles_new(struct loop *loop, struct world *world, struct requests *requests,
-                            struct facts *registry_cache);
+struct bundles *bundles_new(struct loop *loop, struct world *world,
+                            struct request_transport *requests, struct facts *registry_cache);
 /* Accepts NULL. Agreements are freed with their registries. */
 void bundles_free(struct bundles *bundles);
 

@@ -7,7 +7,7 @@
 #include "base/bundle.h"
 #include "supervisord/bundle/message.h"
 
-static void send_state(const struct bundles *bundles, const struct requests_call *call)
+static void send_state(const struct bundles *bundles, const struct incoming_request *call)
 {
     const struct world *world = bundles->world;
     struct bundle_message_state state = {.count = 0};
@@ -33,15 +33,15 @@ static void send_state(const struct bundles *bundles, const struct requests_call
             ? 0
             : bundle_message_encode_verifications(&state, bytes + length);
     length = verification_bytes < 0 ? verification_bytes : length + verification_bytes;
-    requests_send_reply(bundles->requests, call->call_id, length < 0 ? length : 0, bytes,
-                        length < 0 ? 0 : (size_t)length);
+    request_transport_send_reply(bundles->requests, call->call_id, length < 0 ? length : 0, bytes,
+                                 length < 0 ? 0 : (size_t)length);
 }
 
 /*
  * Counts a peer's bundle offer and logs our vote. Repeats are not logged, because the peer retries
  * a refused offer.
  */
-static void log_bundle_offer(struct agreement *agreement, const struct requests_call *call,
+static void log_bundle_offer(struct agreement *agreement, const struct incoming_request *call,
                              const struct bundle_order_version *offer, int result,
                              struct monotime now)
 {
@@ -93,7 +93,7 @@ static int validate_bundle_offer(struct agreement *agreement, size_t node,
 }
 
 /* Handles an offer. A new vote is sent only after it has been saved to disk. */
-static int handle_bundle_offer(struct agreement *agreement, const struct requests_call *call,
+static int handle_bundle_offer(struct agreement *agreement, const struct incoming_request *call,
                                const struct bundle_message_version *offer, size_t header_bytes,
                                struct monotime now)
 {
@@ -110,8 +110,8 @@ static int handle_bundle_offer(struct agreement *agreement, const struct request
     if (result != BUNDLE_ORDER_VOTE_YES && (result != BUNDLE_ORDER_VOTE_DUPLICATE || is_saved))
         return result;
     if (agreement->offer_request_id != 0)
-        requests_send_reply(agreement->bundles->requests, agreement->offer_request_id, -EAGAIN,
-                            NULL, 0);
+        request_transport_send_reply(agreement->bundles->requests, agreement->offer_request_id,
+                                     -EAGAIN, NULL, 0);
     agreement->offer_request_id = call->call_id;
     agreement->state.offer = offer->version;
     agreement->is_dirty = true;
@@ -128,7 +128,8 @@ void bundle_server_reply_to_offer(struct agreement *agreement, struct monotime n
                                                    : BUNDLE_ORDER_VOTE_TOO_OLD;
 
     (void)now;
-    requests_send_reply(agreement->bundles->requests, agreement->offer_request_id, result, NULL, 0);
+    request_transport_send_reply(agreement->bundles->requests, agreement->offer_request_id, result,
+                                 NULL, 0);
     agreement->offer_request_id = 0;
     state->offer = (struct bundle_order_version){.generation = 0};
 }
@@ -151,25 +152,26 @@ static int handle_commit_request(struct agreement *agreement, size_t node,
     return 0;
 }
 
-static int handle_fetch_request(const struct agreement *agreement, const struct requests_call *call,
+static int handle_fetch_request(const struct agreement *agreement,
+                                const struct incoming_request *call,
                                 const struct bundle_message_version *message)
 {
     const struct blob *blob = agreement_find_bundle(agreement, message->version.digest);
 
     if (!blob)
         return -ENOENT;
-    requests_send_reply(agreement->bundles->requests, call->call_id, 0, blob->bytes,
-                        blob->length_bytes);
+    request_transport_send_reply(agreement->bundles->requests, call->call_id, 0, blob->bytes,
+                                 blob->length_bytes);
     return -EINPROGRESS;
 }
 
-void bundle_server_handle_request(void *owner, const struct requests_call *call,
+void bundle_server_handle_request(void *owner, const struct incoming_request *call,
                                   struct monotime now)
 {
     struct bundles *bundles = owner;
     struct bundle_message_version message;
 
-    if (call->type == REQUESTS_BUNDLE_STATE) {
+    if (call->type == REQUEST_TYPE_BUNDLE_STATE) {
         send_state(bundles, call);
         return;
     }
@@ -177,12 +179,12 @@ void bundle_server_handle_request(void *owner, const struct requests_call *call,
     struct agreement *agreement =
         header_bytes < 0 ? NULL : agreement_find_by_registry(bundles, message.name);
     int result = header_bytes < 0 ? header_bytes : -EPROTO;
-    if (agreement && call->type == REQUESTS_BUNDLE_OFFER)
+    if (agreement && call->type == REQUEST_TYPE_BUNDLE_OFFER)
         result = handle_bundle_offer(agreement, call, &message, (size_t)header_bytes, now);
-    else if (agreement && call->type == REQUESTS_BUNDLE_COMMIT)
+    else if (agreement && call->type == REQUEST_TYPE_BUNDLE_COMMIT)
         result = handle_commit_request(agreement, call->node, &message);
-    else if (agreement && call->type == REQUESTS_BUNDLE_FETCH)
+    else if (agreement && call->type == REQUEST_TYPE_BUNDLE_FETCH)
         result = handle_fetch_request(agreement, call, &message);
     if (result != -EINPROGRESS)
-        requests_send_reply(bundles->requests, call->call_id, result, NULL, 0);
+        request_transport_send_reply(bundles->requests, call->call_id, result, NULL, 0);
 }

@@ -8,7 +8,7 @@
 #include "supervisord/bundle/agreement.h"
 
 /* The requests_handler for the types REQUESTS_BUNDLE_*. `owner` is the struct bundles. */
-void bundle_server_handle_request(void *owner, const struct requests_call *call,
+void bundle_server_handle_request(void *owner, const struct incoming_request *call,
                                   struct monotime now);
 
 /* Replies to the pending offer once our vote has been saved or the save has failed. */

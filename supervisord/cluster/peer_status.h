@@ -23,23 +23,24 @@
 
 #define PEER_STATUS_VERSION_BYTES 32
 /* Size of a hex digest prefix (12 digits and NUL), which suffices to compare digests. */
-#define PEER_STATUS_DIGEST_BYTES   13
-#define PEER_STATUS_REGISTRIES_MAX 16
-#define PEER_STATUS_PROBES_MAX     24
-#define PEER_STATUS_VRIDS          256
-#define PEER_STATUS_SOURCES_MAX    8
-#define PEER_STATUS_SHARES_MAX     8
-#define PEER_STATUS_NEVER          (-1)
+#define PEER_STATUS_DIGEST_BYTES       13
+#define PEER_STATUS_REGISTRIES_MAX     16
+#define PEER_STATUS_PROBES_MAX         24
+#define PEER_STATUS_VRID_COUNT         256
+#define PEER_STATUS_ADVERT_SOURCES_MAX 8
+#define PEER_STATUS_LB_PORTS_MAX       8
+#define PEER_STATUS_AGE_NEVER          (-1)
 
 enum peer_status_flag {
-    PEER_STATUS_READONLY = 1 << 0, /* Registry flag: it rejects pushes. */
-    PEER_STATUS_READY = 1 << 1,    /* Registry flag: its probe has succeeded since it started. */
-    PEER_STATUS_STOPPED = 1 << 2,  /* Registry flag: an operator has stopped it. */
-    PEER_STATUS_ELIGIBLE = 1 << 0, /* Router flag: the node may become Active. */
+    PEER_STATUS_REGISTRY_READONLY = 1 << 0, /* Registry flag: it rejects pushes. */
+    PEER_STATUS_REGISTRY_READY =
+        1 << 1, /* Registry flag: its probe has succeeded since it started. */
+    PEER_STATUS_REGISTRY_STOPPED = 1 << 2,  /* Registry flag: an operator has stopped it. */
+    PEER_STATUS_MAY_BECOME_ACTIVE = 1 << 0, /* Router flag: the node may become Active. */
     /*
      * Router flag: the handover is forced, so the target node takes over even if it is unhealthy.
      */
-    PEER_STATUS_FORCED = 1 << 1,
+    PEER_STATUS_HANDOVER_FORCED = 1 << 1,
 };
 
 struct peer_status_registry {
@@ -49,7 +50,7 @@ struct peer_status_registry {
     uint8_t state; /* An enum registry_state. */
     uint8_t flags;
     /* Time since the registry last failed on the reporting node, or PEER_STATUS_NEVER. */
-    int64_t failed_age_ns;
+    int64_t last_failure_age_ns;
 };
 
 /* A node's result for a probe of a resource that all nodes use, such as the storage. */
@@ -60,12 +61,12 @@ struct peer_status_probe {
     int64_t success_age_ns;
     /* Time since the first failed attempt after the last success started, or PEER_STATUS_NEVER. */
     int64_t failure_age_ns;
-    uint8_t blocker; /* An enum probe_blocker, or a value from a later version. */
+    uint8_t pull_blocker; /* An enum probe_blocker, or a value from a later version. */
 };
 
 struct peer_status_router {
     /* Name hash of the node that a handover moves the VIPs to; 0 if none. */
-    uint32_t successor_hash;
+    uint32_t handover_target_hash;
     uint8_t flags;
 };
 
@@ -73,19 +74,19 @@ struct peer_status_router {
  * Status of a load-balanced port on the reporting node. The struct has no padding, because statuses
  * are compared bytewise.
  */
-struct peer_status_share {
+struct peer_status_lb_port {
     uint64_t connections, sent_bytes, received_bytes;
     uint32_t id;
     /* Number of connections that the node has reset because no node owned them. */
-    uint32_t orphans_reset;
+    uint32_t orphan_reset_count;
     struct address address; /* The node's own address on the virtual router's link. */
     bool is_serving;
     /*
      * The node accepts connections only if no other node does, because it is degraded or runs the
      * previous configuration bundle.
      */
-    bool is_reserve;
-    uint32_t addresses_hash; /* Hash of the virtual addresses. */
+    bool is_fallback_only;
+    uint32_t vips_hash; /* Hash of the virtual addresses. */
 };
 
 struct peer_status {
@@ -93,30 +94,30 @@ struct peer_status {
      * Changes with each update. The ages in the status are relative to the time at which the
      * receiver first saw this serial.
      */
-    uint32_t serial;
+    uint32_t sequence_number;
     char version[PEER_STATUS_VERSION_BYTES];
     uint8_t mode; /* An enum operator_mode. */
     bool is_paused;
     /* The node has just started and cannot report its load-balanced ports yet. */
-    bool shares_pending;
+    bool lb_ports_not_ready;
     uint32_t settings_hash; /* Hash of the node's configuration text; 0 if unknown. */
     uint32_t wall_clock_s;  /* The node's clock in seconds since 1970; 0 if not reported. */
     /* Number of entries in `sources`; 0 if they were not reported or do not all fit. */
-    size_t source_count;
-    struct address
-        sources[PEER_STATUS_SOURCES_MAX]; /* All source addresses of the node's adverts. */
+    size_t advert_source_count;
+    struct address advert_sources
+        [PEER_STATUS_ADVERT_SOURCES_MAX]; /* All source addresses of the node's adverts. */
     size_t registry_count;
     struct peer_status_registry registries[PEER_STATUS_REGISTRIES_MAX];
-    size_t share_count;
-    struct peer_status_share shares[PEER_STATUS_SHARES_MAX];
+    size_t lb_port_count;
+    struct peer_status_lb_port lb_ports[PEER_STATUS_LB_PORTS_MAX];
     size_t probe_count;
     struct peer_status_probe probes[PEER_STATUS_PROBES_MAX];
     struct peer_status_router
-        routers[PEER_STATUS_VRIDS]; /* Indexed by VRID; see world_leader_router_id(). */
+        routers[PEER_STATUS_VRID_COUNT]; /* Indexed by VRID; see world_leader_router_id(). */
 };
 
 /* Whether the probe is UP and its last attempt succeeded. */
-bool peer_status_probe_succeeds(const struct peer_status_probe *probe);
+bool peer_status_is_probe_healthy(const struct peer_status_probe *probe);
 
 /* Returns the number of bytes written, at most `size_bytes`. */
 size_t peer_status_encode(const struct peer_status *status, uint8_t *bytes, size_t size_bytes);
@@ -138,6 +139,7 @@ const struct peer_status_probe *peer_status_probe(const struct peer_status *stat
                                                   const char *name);
 const struct peer_status_registry *peer_status_registry(const struct peer_status *status,
                                                         const char *name);
-const struct peer_status_share *peer_status_share(const struct peer_status *status, uint32_t id);
+const struct peer_status_lb_port *peer_status_lb_port(const struct peer_status *status,
+                                                      uint32_t id);
 
 #endif

@@ -7,9 +7,9 @@
 #include <unistd.h>
 
 /* An outgoing request that has not completed yet. */
-struct request_pending {
+struct pending_request {
     struct request_client *client;
-    struct requests_outgoing request;
+    struct outgoing_request request;
     struct address destination;
     uint8_t id[REQUEST_FRAME_ID_BYTES];
     uint8_t *body;
@@ -21,12 +21,12 @@ struct request_pending {
     int result; /* Error to report when the timer fires; 0 if none yet. */
 };
 
-static struct loop *get_loop(const struct request_pending *pending)
+static struct loop *get_loop(const struct pending_request *pending)
 {
     return pending->client->context->loop;
 }
 
-static void disconnect(struct request_pending *pending)
+static void disconnect(struct pending_request *pending)
 {
     if (!pending->is_connected)
         return;
@@ -35,7 +35,7 @@ static void disconnect(struct request_pending *pending)
     pending->is_connected = false;
 }
 
-static void pending_free(struct request_pending *pending)
+static void free_pending_request(struct pending_request *pending)
 {
     struct request_client *client = pending->client;
 
@@ -44,48 +44,48 @@ static void pending_free(struct request_pending *pending)
             client->pending[i] = NULL;
     disconnect(pending);
     loop_timer_cancel(get_loop(pending), &pending->timer);
-    request_crypto_free(pending->body, pending->request.body_bytes);
+    request_crypto_wipe_and_free(pending->body, pending->request.body_bytes);
     free(pending);
 }
 
-static void count_outcome(const struct request_pending *pending, enum requests_outcome outcome)
+static void count_outcome(const struct pending_request *pending, enum request_outcome outcome)
 {
     pending->client->context->counters
-        .sent[request_context_type_index((uint8_t)pending->request.type)][outcome]++;
+        .outgoing_counts[request_context_type_index((uint8_t)pending->request.type)][outcome]++;
 }
 
-static void complete_with_error(struct request_pending *pending, int result, struct monotime now)
+static void complete_with_error(struct pending_request *pending, int result, struct monotime now)
 {
-    const struct requests_outgoing request = pending->request;
-    const struct requests_reply reply = {.node = request.node, .result = result};
+    const struct outgoing_request request = pending->request;
+    const struct request_reply reply = {.node = request.node, .result = result};
 
-    count_outcome(pending, REQUESTS_FAILED);
-    pending_free(pending);
+    count_outcome(pending, REQUEST_OUTCOME_FAILED);
+    free_pending_request(pending);
     request.on_reply(request.owner, &reply, now);
 }
 
-static void complete_with_reply(struct request_pending *pending, struct monotime now)
+static void complete_with_reply(struct pending_request *pending, struct monotime now)
 {
-    const struct requests_outgoing request = pending->request;
+    const struct outgoing_request request = pending->request;
     const struct request_link_input *input = &pending->link.input;
     uint8_t *body = input->body;
-    const struct requests_reply reply = {
+    const struct request_reply reply = {
         .node = request.node,
         .result = input->header.result,
         .body = body,
         .body_bytes = input->body_received_bytes,
     };
 
-    count_outcome(pending, reply.result < 0 ? REQUESTS_REFUSED : REQUESTS_DONE);
+    count_outcome(pending, reply.result < 0 ? REQUEST_OUTCOME_REFUSED : REQUEST_OUTCOME_SUCCEEDED);
     pending->link.input.body = NULL;
-    pending_free(pending);
+    free_pending_request(pending);
     request.on_reply(request.owner, &reply, now);
-    request_crypto_free(body, reply.body_bytes);
+    request_crypto_wipe_and_free(body, reply.body_bytes);
 }
 
 /* Connecting. */
 
-static int open_socket(const struct request_pending *pending)
+static int open_socket(const struct pending_request *pending)
 {
     const struct request_context *context = pending->client->context;
     struct sockaddr_storage local_address, remote_address;
@@ -112,7 +112,7 @@ static int open_socket(const struct request_pending *pending)
     return r;
 }
 
-static struct request_frame_header build_header(const struct request_pending *pending,
+static struct request_frame_header build_header(const struct pending_request *pending,
                                                 struct monotime now)
 {
     const int64_t remaining_ns = monotime_since(now, pending->request.deadline);
@@ -132,7 +132,7 @@ static struct request_frame_header build_header(const struct request_pending *pe
 static void handle_io(struct loop_io *io, unsigned events, struct monotime now);
 
 /* Starts a connection attempt. Returns 0 or a negative errno. */
-static int start_connect(struct request_pending *pending, struct monotime now)
+static int start_connect(struct pending_request *pending, struct monotime now)
 {
     const struct request_context *context = pending->client->context;
     const struct request_crypto_endpoints endpoints = {
@@ -146,7 +146,7 @@ static int start_connect(struct request_pending *pending, struct monotime now)
     request_link_init(&pending->link, fd, true, &context->keys, &endpoints);
     pending->is_connected = true;
     pending->attempt_count++;
-    pending->link.body_max = REQUESTS_BODY_BYTES_MAX;
+    pending->link.max_body_bytes = REQUEST_BODY_BYTES_MAX;
     const struct request_frame_header header = build_header(pending, now);
     request_link_send(&pending->link, &header, pending->body);
     pending->io = (struct loop_io){
@@ -162,7 +162,7 @@ static int link_failure_to_errno(const struct request_link *link)
 {
     if (link->drop_reason == REQUEST_FRAME_BAD_VERSION)
         return -EPROTONOSUPPORT;
-    switch (link->error) {
+    switch (link->socket_errno) {
     case 0:
     case ECONNRESET:
     case EPIPE:
@@ -171,7 +171,7 @@ static int link_failure_to_errno(const struct request_link *link)
     case EADDRNOTAVAIL:
         return -EHOSTUNREACH;
     default:
-        return -link->error;
+        return -link->socket_errno;
     }
 }
 
@@ -179,15 +179,15 @@ static int link_failure_to_errno(const struct request_link *link)
  * Handles a failed connection. A connection that was merely closed is retried, because the other
  * node may have restarted before or after executing the request.
  */
-static void handle_failure(struct request_pending *pending, struct monotime now)
+static void handle_failure(struct pending_request *pending, struct monotime now)
 {
-    const enum request_frame_drop drop_reason = pending->link.drop_reason;
+    const enum request_frame_drop_reason drop_reason = pending->link.drop_reason;
     const int reason = link_failure_to_errno(&pending->link);
     const bool is_retryable = drop_reason == REQUEST_FRAME_TRUNCATED && reason == -EPROTO;
-    const struct monotime retry_at = monotime_add(now, REQUEST_CLIENT_RETRY_NS);
+    const struct monotime retry_at = monotime_add(now, REQUEST_CLIENT_RETRY_DELAY_NS);
 
     if (drop_reason != REQUEST_FRAME_TRUNCATED)
-        pending->client->context->counters.rejected[drop_reason]++;
+        pending->client->context->counters.rejected_counts[drop_reason]++;
     disconnect(pending);
     if (is_retryable && pending->attempt_count < REQUEST_CLIENT_ATTEMPTS_MAX &&
         !monotime_reached(pending->request.deadline, retry_at) &&
@@ -198,14 +198,14 @@ static void handle_failure(struct request_pending *pending, struct monotime now)
 
 static void handle_io(struct loop_io *io, unsigned events, struct monotime now)
 {
-    struct request_pending *pending = io->owner;
+    struct pending_request *pending = io->owner;
     enum request_link_event event;
 
     (void)events;
     do
-        event = request_link_run(&pending->link);
-    while (event == REQUEST_LINK_HEADER_RECEIVED || event == REQUEST_LINK_SENT);
-    if (event == REQUEST_LINK_RECEIVED) {
+        event = request_link_process_io(&pending->link);
+    while (event == REQUEST_LINK_HEADER_RECEIVED || event == REQUEST_LINK_MESSAGE_SENT);
+    if (event == REQUEST_LINK_MESSAGE_RECEIVED) {
         complete_with_reply(pending, now);
         return;
     }
@@ -221,7 +221,7 @@ static void handle_io(struct loop_io *io, unsigned events, struct monotime now)
 
 static void handle_timer(struct loop_timer *timer, struct monotime now)
 {
-    struct request_pending *pending = timer->owner;
+    struct pending_request *pending = timer->owner;
 
     if (pending->result == 0 && !pending->is_connected &&
         !monotime_reached(pending->request.deadline, now)) {
@@ -232,10 +232,10 @@ static void handle_timer(struct loop_timer *timer, struct monotime now)
     complete_with_error(pending, pending->result != 0 ? pending->result : -ETIMEDOUT, now);
 }
 
-int request_client_send(struct request_client *client, const struct requests_outgoing *request)
+int request_client_send(struct request_client *client, const struct outgoing_request *request)
 {
     const struct monotime now = monotime_now();
-    struct request_pending *pending;
+    struct pending_request *pending;
     size_t i = 0;
 
     while (i < REQUEST_CLIENT_PENDING_MAX && client->pending[i])
@@ -260,7 +260,7 @@ int request_client_send(struct request_client *client, const struct requests_out
     }
     /* Start from a timer, because the callback must not run inside this function. */
     if (loop_timer_set(client->context->loop, &pending->timer, now) < 0) {
-        request_crypto_free(pending->body, request->body_bytes);
+        request_crypto_wipe_and_free(pending->body, request->body_bytes);
         free(pending);
         return -ENOMEM;
     }
@@ -284,7 +284,7 @@ void request_client_reconfigure(struct request_client *client,
                                 const struct request_context *next_context)
 {
     for (size_t i = 0; i < REQUEST_CLIENT_PENDING_MAX; i++) {
-        struct request_pending *pending = client->pending[i];
+        struct pending_request *pending = client->pending[i];
         const size_t node =
             pending ? request_context_find_node(next_context, &pending->destination) : 0;
 

@@ -10,17 +10,17 @@
 
 #include "supervisord/cluster/request_context.h"
 
-#define REQUEST_CLIENT_PENDING_MAX  64
-#define REQUEST_CLIENT_ATTEMPTS_MAX 3
-#define REQUEST_CLIENT_RETRY_NS     (200 * NS_PER_MS)
+#define REQUEST_CLIENT_PENDING_MAX    64
+#define REQUEST_CLIENT_ATTEMPTS_MAX   3
+#define REQUEST_CLIENT_RETRY_DELAY_NS (200 * NS_PER_MS)
 /* Timeout for connecting and exchanging hellos. */
 #define REQUEST_CLIENT_HANDSHAKE_TIMEOUT_NS (3 * NS_PER_S)
 
-struct request_pending;
+struct pending_request;
 
 struct request_client {
     struct request_context *context;
-    struct request_pending *pending[REQUEST_CLIENT_PENDING_MAX];
+    struct pending_request *pending[REQUEST_CLIENT_PENDING_MAX];
 };
 
 void request_client_init(struct request_client *client, struct request_context *context);
@@ -28,7 +28,7 @@ void request_client_init(struct request_client *client, struct request_context *
 void request_client_fini(struct request_client *client);
 
 /* Returns 0, -EBUSY if too many requests are pending, or -ENOMEM. */
-int request_client_send(struct request_client *client, const struct requests_outgoing *request);
+int request_client_send(struct request_client *client, const struct outgoing_request *request);
 
 /*
  * Call before the client's context is replaced by `next_context`. Cancels the requests to nodes

@@ -15,5 +15,5 @@ size_t request_context_find_node(const struct request_context *context,
 
 size_t request_context_type_index(uint8_t type)
 {
-    return MIN(type, REQUESTS_TYPE_COUNT);
+    return MIN(type, REQUEST_TYPE_COUNT);
 }

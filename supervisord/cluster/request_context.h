@@ -15,7 +15,7 @@ struct request_context {
     struct loop *loop;
     /* Derived from the cluster keys. Without a key, requests are disabled. */
     struct request_link_keys keys;
-    struct requests_counters counters;
+    struct request_counters counters;
     uint16_t port;
     size_t self_index;
     size_t node_count;

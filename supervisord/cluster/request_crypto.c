@@ -11,7 +11,7 @@
  * ID of the subkey for requests, derived from the cluster key with crypto_kdf. ID 1 is the
  * registries' secret, and ID 2 is the heartbeat key.
  */
-#define SUBKEY_ID         3
+#define REQUEST_SUBKEY_ID 3
 #define KDF_CONTEXT       "requests"
 #define SESSION_KEY_LABEL "regha request"
 #define NONCE_BYTES       crypto_aead_chacha20poly1305_ietf_NPUBBYTES
@@ -36,7 +36,8 @@ request_crypto_derive_subkey(const uint8_t cluster_key[REQUEST_CRYPTO_KEY_BYTES]
 {
     struct request_crypto_key subkey;
 
-    (void)crypto_kdf_derive_from_key(subkey.bytes, sizeof(subkey.bytes), SUBKEY_ID, KDF_CONTEXT,
+    (void)crypto_kdf_derive_from_key(subkey.bytes, sizeof(subkey.bytes), REQUEST_SUBKEY_ID,
+                                     KDF_CONTEXT,
                                      cluster_key); /* Fails only for invalid lengths. */
     return subkey;
 }
@@ -50,8 +51,8 @@ struct request_crypto_keypair request_crypto_keypair(void)
 {
     struct request_crypto_keypair keypair;
 
-    randombytes_buf(keypair.secret, sizeof(keypair.secret));
-    (void)crypto_scalarmult_base(keypair.public_key, keypair.secret); /* Cannot fail. */
+    randombytes_buf(keypair.secret_key, sizeof(keypair.secret_key));
+    (void)crypto_scalarmult_base(keypair.public_key, keypair.secret_key); /* Cannot fail. */
     return keypair;
 }
 
@@ -60,7 +61,8 @@ int request_crypto_compute_shared_secret(const struct request_crypto_keypair *ke
                                          uint8_t ret_shared_secret[REQUEST_CRYPTO_KEY_BYTES])
 {
     /* libsodium rejects small-order points, whose product would be predictable. */
-    return crypto_scalarmult(ret_shared_secret, keypair->secret, public_key) == 0 ? 0 : -EBADMSG;
+    return crypto_scalarmult(ret_shared_secret, keypair->secret_key, public_key) == 0 ? 0
+                                                                                      : -EBADMSG;
 }
 
 static void hash_address(crypto_generichash_state *state, const struct address *address)
@@ -89,8 +91,9 @@ request_crypto_session(const struct request_crypto_key *subkey,
     hash_address(&state, &endpoints->client);
     hash_address(&state, &endpoints->server);
     (void)crypto_generichash_final(&state, hash, sizeof(hash));
-    memcpy(session.to_server.bytes, hash, REQUEST_CRYPTO_KEY_BYTES);
-    memcpy(session.to_client.bytes, hash + REQUEST_CRYPTO_KEY_BYTES, REQUEST_CRYPTO_KEY_BYTES);
+    memcpy(session.client_to_server_key.bytes, hash, REQUEST_CRYPTO_KEY_BYTES);
+    memcpy(session.server_to_client_key.bytes, hash + REQUEST_CRYPTO_KEY_BYTES,
+           REQUEST_CRYPTO_KEY_BYTES);
     sodium_memzero(hash, sizeof(hash));
     sodium_memzero(&state, sizeof(state));
     return session;
@@ -129,7 +132,7 @@ void request_crypto_wipe(void *secret, size_t length_bytes)
     sodium_memzero(secret, length_bytes);
 }
 
-void request_crypto_free(void *secret, size_t length_bytes)
+void request_crypto_wipe_and_free(void *secret, size_t length_bytes)
 {
     if (secret)
         sodium_memzero(secret, length_bytes);

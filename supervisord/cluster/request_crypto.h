@@ -25,7 +25,7 @@ struct request_crypto_key {
 
 /* The ephemeral key pair of one end of a connection. */
 struct request_crypto_keypair {
-    uint8_t secret[REQUEST_CRYPTO_KEY_BYTES];
+    uint8_t secret_key[REQUEST_CRYPTO_KEY_BYTES];
     uint8_t public_key[REQUEST_FRAME_PUBLIC_KEY_BYTES];
 };
 
@@ -40,7 +40,7 @@ struct request_crypto_endpoints {
 };
 
 struct request_crypto_session {
-    struct request_crypto_key to_server, to_client;
+    struct request_crypto_key client_to_server_key, server_to_client_key;
 };
 
 /* Call once before any other function. Returns 0, or -EIO if no random source is available. */
@@ -80,6 +80,6 @@ void request_crypto_wipe(void *secret, size_t length_bytes);
 /*
  * Zeroes and frees a buffer, because a request body may contain keys and passwords. Accepts NULL.
  */
-void request_crypto_free(void *secret, size_t length_bytes);
+void request_crypto_wipe_and_free(void *secret, size_t length_bytes);
 
 #endif

@@ -12,9 +12,9 @@ static const uint8_t magic[4] = {'R', 'G', 'R', 'Q'};
 
 /* Byte offsets in a hello. */
 enum hello_offset {
-    HELLO_MAJOR = sizeof(magic),
-    HELLO_MINOR,
-    HELLO_PUBLIC_KEY = REQUEST_FRAME_HELLO_BYTES - REQUEST_FRAME_PUBLIC_KEY_BYTES,
+    HELLO_OFFSET_MAJOR_VERSION = sizeof(magic),
+    HELLO_OFFSET_MINOR_VERSION,
+    HELLO_OFFSET_PUBLIC_KEY = REQUEST_FRAME_HELLO_BYTES - REQUEST_FRAME_PUBLIC_KEY_BYTES,
 };
 
 static const struct wire_field header_fields[] = {
@@ -36,20 +36,21 @@ void request_frame_encode_hello(const struct request_frame_hello *hello,
 {
     memset(bytes, 0, REQUEST_FRAME_HELLO_BYTES);
     memcpy(bytes, magic, sizeof(magic));
-    bytes[HELLO_MAJOR] = REQUEST_FRAME_MAJOR;
-    bytes[HELLO_MINOR] = hello->minor_version;
-    memcpy(bytes + HELLO_PUBLIC_KEY, hello->public_key, sizeof(hello->public_key));
+    bytes[HELLO_OFFSET_MAJOR_VERSION] = REQUEST_FRAME_MAJOR_VERSION;
+    bytes[HELLO_OFFSET_MINOR_VERSION] = hello->minor_version;
+    memcpy(bytes + HELLO_OFFSET_PUBLIC_KEY, hello->public_key, sizeof(hello->public_key));
 }
 
-enum request_frame_drop request_frame_parse_hello(const uint8_t bytes[REQUEST_FRAME_HELLO_BYTES],
-                                                  struct request_frame_hello *ret_hello)
+enum request_frame_drop_reason
+request_frame_parse_hello(const uint8_t bytes[REQUEST_FRAME_HELLO_BYTES],
+                          struct request_frame_hello *ret_hello)
 {
     if (memcmp(bytes, magic, sizeof(magic)) != 0)
         return REQUEST_FRAME_BAD_HELLO;
-    if (bytes[HELLO_MAJOR] != REQUEST_FRAME_MAJOR)
+    if (bytes[HELLO_OFFSET_MAJOR_VERSION] != REQUEST_FRAME_MAJOR_VERSION)
         return REQUEST_FRAME_BAD_VERSION;
-    ret_hello->minor_version = bytes[HELLO_MINOR];
-    memcpy(ret_hello->public_key, bytes + HELLO_PUBLIC_KEY, sizeof(ret_hello->public_key));
+    ret_hello->minor_version = bytes[HELLO_OFFSET_MINOR_VERSION];
+    memcpy(ret_hello->public_key, bytes + HELLO_OFFSET_PUBLIC_KEY, sizeof(ret_hello->public_key));
     return REQUEST_FRAME_ACCEPTED;
 }
 
@@ -61,9 +62,9 @@ void request_frame_encode_header(const struct request_frame_header *header,
     assert(length == REQUEST_FRAME_HEADER_BYTES);
 }
 
-enum request_frame_drop request_frame_parse_header(const uint8_t *bytes, size_t length_bytes,
-                                                   size_t body_max,
-                                                   struct request_frame_header *ret_header)
+enum request_frame_drop_reason request_frame_parse_header(const uint8_t *bytes, size_t length_bytes,
+                                                          size_t body_max,
+                                                          struct request_frame_header *ret_header)
 {
     struct request_frame_header header;
     const int r = wire_decode(&header_layout, bytes, length_bytes, &header, sizeof(header));
@@ -71,7 +72,7 @@ enum request_frame_drop request_frame_parse_header(const uint8_t *bytes, size_t 
     if (r == -EPROTONOSUPPORT)
         return REQUEST_FRAME_BAD_VERSION;
     /* INT32_MIN is not a valid errno and cannot be negated. */
-    if (r < 0 || length_bytes > REQUEST_FRAME_HEADER_MAX || header.kind == 0 ||
+    if (r < 0 || length_bytes > REQUEST_FRAME_HEADER_BYTES_MAX || header.kind == 0 ||
         header.result == INT32_MIN)
         return REQUEST_FRAME_MALFORMED;
     if (header.body_bytes > body_max)
@@ -89,15 +90,15 @@ size_t request_frame_parse_length(const uint8_t bytes[REQUEST_FRAME_LENGTH_BYTES
 {
     const uint64_t length = integer_get_le(bytes, REQUEST_FRAME_LENGTH_BYTES);
 
-    return length <= max && length <= REQUEST_FRAME_RECORD_BYTES ? (size_t)length : 0;
+    return length <= max && length <= REQUEST_FRAME_RECORD_BYTES_MAX ? (size_t)length : 0;
 }
 
-const char *request_frame_drop_name(enum request_frame_drop drop)
+const char *request_frame_drop_reason_name(enum request_frame_drop_reason reason)
 {
     static const char *const names[REQUEST_FRAME_DROP_REASON_COUNT] = {
         "accepted", "stranger", "busy",      "greeting",  "version",
         "seal",     "length",   "malformed", "truncated", "slow",
     };
 
-    return names[drop];
+    return names[reason];
 }

@@ -17,22 +17,22 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#define REQUEST_FRAME_MAJOR            1
-#define REQUEST_FRAME_MINOR            0
+#define REQUEST_FRAME_MAJOR_VERSION    1
+#define REQUEST_FRAME_MINOR_VERSION    0
 #define REQUEST_FRAME_HELLO_BYTES      40
 #define REQUEST_FRAME_PUBLIC_KEY_BYTES 32
 #define REQUEST_FRAME_ID_BYTES         16
 #define REQUEST_FRAME_HEADER_BYTES     41  /* Header size that this version writes. */
-#define REQUEST_FRAME_HEADER_MAX       256 /* Maximum header size that a later version may write. */
+#define REQUEST_FRAME_HEADER_BYTES_MAX 256 /* Maximum header size that a later version may write. */
 /* Length prefix of each record: its number of plaintext bytes. */
-#define REQUEST_FRAME_LENGTH_BYTES 4
-#define REQUEST_FRAME_RECORD_BYTES 16384
+#define REQUEST_FRAME_LENGTH_BYTES     4
+#define REQUEST_FRAME_RECORD_BYTES_MAX 16384
 
 /* Why a connection was dropped; the `reason` label of regha_requests_rejected_total. */
-enum request_frame_drop {
+enum request_frame_drop_reason {
     REQUEST_FRAME_ACCEPTED,
     REQUEST_FRAME_UNKNOWN_SENDER, /* The source address belongs to no node. */
-    REQUEST_FRAME_BUSY, /* The limit on connections or on buffered request bodies is reached. */
+    REQUEST_FRAME_SERVER_BUSY, /* The limit on connections or on buffered request bodies is reached. */
     REQUEST_FRAME_BAD_HELLO,   /* The connection does not start with a valid hello. */
     REQUEST_FRAME_BAD_VERSION, /* The peer uses another major version. */
     /* Authentication failed: wrong key, forged, or replayed from another connection. */
@@ -70,20 +70,22 @@ struct request_frame_header {
 
 void request_frame_encode_hello(const struct request_frame_hello *hello,
                                 uint8_t bytes[REQUEST_FRAME_HELLO_BYTES]);
-enum request_frame_drop request_frame_parse_hello(const uint8_t bytes[REQUEST_FRAME_HELLO_BYTES],
-                                                  struct request_frame_hello *ret_hello);
+enum request_frame_drop_reason
+request_frame_parse_hello(const uint8_t bytes[REQUEST_FRAME_HELLO_BYTES],
+                          struct request_frame_hello *ret_hello);
 
 void request_frame_encode_header(const struct request_frame_header *header,
                                  uint8_t bytes[REQUEST_FRAME_HEADER_BYTES]);
 /* Returns REQUEST_FRAME_BAD_LENGTH if the body is longer than `body_max`. */
-enum request_frame_drop request_frame_parse_header(const uint8_t *bytes, size_t length_bytes,
-                                                   size_t body_max,
-                                                   struct request_frame_header *ret_header);
+enum request_frame_drop_reason request_frame_parse_header(const uint8_t *bytes, size_t length_bytes,
+                                                          size_t body_max,
+                                                          struct request_frame_header *ret_header);
 
 void request_frame_encode_length(size_t plaintext_bytes, uint8_t bytes[REQUEST_FRAME_LENGTH_BYTES]);
 /* Returns the record's plaintext length, or 0 if it is invalid or exceeds `max`. */
 size_t request_frame_parse_length(const uint8_t bytes[REQUEST_FRAME_LENGTH_BYTES], size_t max);
 
-const char *request_frame_drop_name(enum request_frame_drop drop); /* For example "malformed". */
+const char *request_frame_drop_reason_name(
+    enum request_frame_drop_reason reason); /* For example "malformed". */
 
 #endif

@@ -12,10 +12,10 @@
  * Maximum number of records per request_link_run(), so that a long body does not starve other
  * events.
  */
-#define RECORDS_PER_CALL 64
+#define MAX_RECORDS_PER_IO_PASS 64
 
 static enum request_link_event fail_link(struct request_link *link,
-                                         enum request_frame_drop drop_reason)
+                                         enum request_frame_drop_reason drop_reason)
 {
     link->drop_reason = drop_reason;
     return REQUEST_LINK_FAILED;
@@ -23,23 +23,23 @@ static enum request_link_event fail_link(struct request_link *link,
 
 static enum request_link_event fail_link_with_errno(struct request_link *link)
 {
-    link->error = errno;
+    link->socket_errno = errno;
     return fail_link(link, REQUEST_FRAME_TRUNCATED);
 }
 
-static uint8_t *own_hello(struct request_link *link)
+static uint8_t *get_local_hello(struct request_link *link)
 {
     return link->is_client ? link->endpoints.client_hello : link->endpoints.server_hello;
 }
 
-static uint8_t *peer_hello(struct request_link *link)
+static uint8_t *get_peer_hello(struct request_link *link)
 {
     return link->is_client ? link->endpoints.server_hello : link->endpoints.client_hello;
 }
 
 static void queue_hello(struct request_link *link)
 {
-    memcpy(link->output.bytes, own_hello(link), REQUEST_FRAME_HELLO_BYTES);
+    memcpy(link->output.bytes, get_local_hello(link), REQUEST_FRAME_HELLO_BYTES);
     link->output.length_bytes = REQUEST_FRAME_HELLO_BYTES;
 }
 
@@ -47,7 +47,7 @@ void request_link_init(struct request_link *link, int fd, bool is_client,
                        const struct request_link_keys *keys,
                        const struct request_crypto_endpoints *endpoints)
 {
-    struct request_frame_hello hello = {.minor_version = REQUEST_FRAME_MINOR};
+    struct request_frame_hello hello = {.minor_version = REQUEST_FRAME_MINOR_VERSION};
 
     memset(link, 0, sizeof(*link));
     link->fd = fd;
@@ -56,7 +56,7 @@ void request_link_init(struct request_link *link, int fd, bool is_client,
     link->endpoints = *endpoints;
     link->keypair = request_crypto_keypair();
     memcpy(hello.public_key, link->keypair.public_key, sizeof(hello.public_key));
-    request_frame_encode_hello(&hello, own_hello(link));
+    request_frame_encode_hello(&hello, get_local_hello(link));
     link->input.needed_bytes = REQUEST_FRAME_HELLO_BYTES;
     if (is_client)
         queue_hello(link);
@@ -65,7 +65,7 @@ void request_link_init(struct request_link *link, int fd, bool is_client,
 void request_link_fini(struct request_link *link)
 {
     close(link->fd);
-    request_crypto_free(link->input.body, link->input.body_received_bytes);
+    request_crypto_wipe_and_free(link->input.body, link->input.body_received_bytes);
     request_crypto_wipe(link, sizeof(*link));
     link->fd = -1;
 }
@@ -82,7 +82,8 @@ void request_link_send(struct request_link *link, const struct request_frame_hea
 
 static const struct request_crypto_key *get_send_key(const struct request_link *link)
 {
-    return link->is_client ? &link->session.to_server : &link->session.to_client;
+    return link->is_client ? &link->session_keys.client_to_server_key
+                           : &link->session_keys.server_to_client_key;
 }
 
 static void queue_record(struct request_link *link, const uint8_t *plaintext,
@@ -100,40 +101,40 @@ static void queue_record(struct request_link *link, const uint8_t *plaintext,
  * Whether a message is queued and the session keys are known. The server knows the keys once it has
  * decrypted the client's header.
  */
-static bool may_send(const struct request_link *link)
+static bool can_send_message(const struct request_link *link)
 {
     return link->output.has_message &&
            (link->is_client ? link->input.has_hello : link->input.has_header);
 }
 
 /* Fills the output buffer with the next record. Returns false if there is nothing to send. */
-static bool refill_output(struct request_link *link)
+static bool refill_output_buffer(struct request_link *link)
 {
     struct request_link_output *output = &link->output;
     uint8_t header[REQUEST_FRAME_HEADER_BYTES];
 
     output->length_bytes = output->sent_bytes = 0;
-    if (!may_send(link))
+    if (!can_send_message(link))
         return false;
-    if (!output->header_queued) {
-        output->header_queued = true;
+    if (!output->is_header_queued) {
+        output->is_header_queued = true;
         request_frame_encode_header(&output->header, header);
         queue_record(link, header, sizeof(header));
         return true;
     }
     const size_t remaining_bytes = output->header.body_bytes - output->body_sent_bytes;
-    const size_t chunk_bytes = MIN(remaining_bytes, REQUEST_FRAME_RECORD_BYTES);
+    const size_t chunk_bytes = MIN(remaining_bytes, REQUEST_FRAME_RECORD_BYTES_MAX);
     if (chunk_bytes > 0)
         queue_record(link, output->body + output->body_sent_bytes, chunk_bytes);
     output->body_sent_bytes += chunk_bytes;
     return chunk_bytes > 0;
 }
 
-static enum request_link_event send_available(struct request_link *link)
+static enum request_link_event send_until_blocked(struct request_link *link)
 {
     struct request_link_output *output = &link->output;
 
-    for (int records = 0; records < RECORDS_PER_CALL; records++) {
+    for (int record_count = 0; record_count < MAX_RECORDS_PER_IO_PASS; record_count++) {
         while (output->sent_bytes < output->length_bytes) {
             const ssize_t sent_bytes =
                 send(link->fd, output->bytes + output->sent_bytes,
@@ -144,10 +145,10 @@ static enum request_link_event send_available(struct request_link *link)
                 return fail_link_with_errno(link);
             output->sent_bytes += (size_t)sent_bytes;
         }
-        const bool header_was_queued = output->header_queued;
-        if (!refill_output(link) && header_was_queued && output->has_message) {
+        const bool header_was_queued = output->is_header_queued;
+        if (!refill_output_buffer(link) && header_was_queued && output->has_message) {
             output->has_message = false;
-            return REQUEST_LINK_SENT;
+            return REQUEST_LINK_MESSAGE_SENT;
         }
         if (output->length_bytes == 0)
             return REQUEST_LINK_WOULD_BLOCK;
@@ -160,21 +161,21 @@ static enum request_link_event send_available(struct request_link *link)
 static enum request_link_event handle_hello(struct request_link *link)
 {
     struct request_frame_hello hello;
-    const enum request_frame_drop drop_reason =
+    const enum request_frame_drop_reason drop_reason =
         request_frame_parse_hello(link->input.bytes, &hello);
 
     if (drop_reason == REQUEST_FRAME_BAD_VERSION && !link->is_client) {
         /* Send our hello anyway, so that the client sees the version mismatch too. */
         queue_hello(link);
-        (void)send_available(link);
+        (void)send_until_blocked(link);
     }
     if (drop_reason != REQUEST_FRAME_ACCEPTED)
         return fail_link(link, drop_reason);
-    memcpy(peer_hello(link), link->input.bytes, REQUEST_FRAME_HELLO_BYTES);
+    memcpy(get_peer_hello(link), link->input.bytes, REQUEST_FRAME_HELLO_BYTES);
     if (request_crypto_compute_shared_secret(&link->keypair, hello.public_key,
                                              link->shared_secret) < 0)
         return fail_link(link, REQUEST_FRAME_BAD_HELLO);
-    link->session =
+    link->session_keys =
         request_crypto_session(&link->keys.keys[0], link->shared_secret, &link->endpoints);
     link->input.has_hello = true;
     link->input.needed_bytes = REQUEST_FRAME_LENGTH_BYTES;
@@ -185,8 +186,9 @@ static enum request_link_event handle_hello(struct request_link *link)
 
 static bool decrypt_record(struct request_link *link, size_t plaintext_bytes, uint8_t *plaintext)
 {
-    const struct request_crypto_key *key =
-        link->is_client ? &link->session.to_client : &link->session.to_server;
+    const struct request_crypto_key *key = link->is_client
+                                               ? &link->session_keys.server_to_client_key
+                                               : &link->session_keys.client_to_server_key;
 
     return request_crypto_decrypt(key, link->input.sequence,
                                   link->input.bytes + REQUEST_FRAME_LENGTH_BYTES, plaintext_bytes,
@@ -203,7 +205,7 @@ static bool decrypt_first_record(struct request_link *link, size_t plaintext_byt
     if (link->is_client)
         return decrypt_record(link, plaintext_bytes, plaintext);
     for (size_t i = 0; i < link->keys.count; i++) {
-        link->session =
+        link->session_keys =
             request_crypto_session(&link->keys.keys[i], link->shared_secret, &link->endpoints);
         if (decrypt_record(link, plaintext_bytes, plaintext))
             return true;
@@ -214,12 +216,12 @@ static bool decrypt_first_record(struct request_link *link, size_t plaintext_byt
 static enum request_link_event handle_header(struct request_link *link, size_t plaintext_bytes)
 {
     struct request_link_input *input = &link->input;
-    uint8_t plaintext[REQUEST_FRAME_HEADER_MAX];
+    uint8_t plaintext[REQUEST_FRAME_HEADER_BYTES_MAX];
 
     if (!decrypt_first_record(link, plaintext_bytes, plaintext))
         return fail_link(link, REQUEST_FRAME_AUTH_FAILED);
-    const enum request_frame_drop drop_reason =
-        request_frame_parse_header(plaintext, plaintext_bytes, link->body_max, &input->header);
+    const enum request_frame_drop_reason drop_reason = request_frame_parse_header(
+        plaintext, plaintext_bytes, link->max_body_bytes, &input->header);
     if (drop_reason != REQUEST_FRAME_ACCEPTED)
         return fail_link(link, drop_reason);
     if (input->header.kind != (link->is_client ? REQUEST_FRAME_REPLY : REQUEST_FRAME_REQUEST))
@@ -235,7 +237,7 @@ static enum request_link_event handle_body(struct request_link *link, size_t pla
     if (!input->body)
         input->body = malloc(input->header.body_bytes);
     if (!input->body)
-        return fail_link(link, REQUEST_FRAME_BUSY);
+        return fail_link(link, REQUEST_FRAME_SERVER_BUSY);
     if (!decrypt_record(link, plaintext_bytes, input->body + input->body_received_bytes))
         return fail_link(link, REQUEST_FRAME_AUTH_FAILED);
     input->body_received_bytes += plaintext_bytes;
@@ -245,7 +247,7 @@ static enum request_link_event handle_body(struct request_link *link, size_t pla
 static size_t max_record_length(const struct request_link_input *input)
 {
     return input->has_header ? input->header.body_bytes - input->body_received_bytes
-                             : REQUEST_FRAME_HEADER_MAX;
+                             : REQUEST_FRAME_HEADER_BYTES_MAX;
 }
 
 /* Processes the input buffer once it holds a complete hello, record length or record. */
@@ -275,14 +277,14 @@ static bool is_message_complete(const struct request_link_input *input)
     return input->has_header && input->body_received_bytes == input->header.body_bytes;
 }
 
-static enum request_link_event receive_available(struct request_link *link)
+static enum request_link_event receive_until_blocked(struct request_link *link)
 {
     struct request_link_input *input = &link->input;
 
-    for (int count = 0; count < 3 * RECORDS_PER_CALL; count++) {
+    for (int count = 0; count < 3 * MAX_RECORDS_PER_IO_PASS; count++) {
         if (is_message_complete(input)) {
             input->is_complete = true;
-            return REQUEST_LINK_RECEIVED;
+            return REQUEST_LINK_MESSAGE_RECEIVED;
         }
         const ssize_t received_bytes = recv(link->fd, input->bytes + input->used_bytes,
                                             input->needed_bytes - input->used_bytes, 0);
@@ -295,9 +297,9 @@ static enum request_link_event receive_available(struct request_link *link)
         input->used_bytes += (size_t)received_bytes;
         if (input->used_bytes < input->needed_bytes)
             continue;
-        const bool is_unit_complete = input->needed_bytes != REQUEST_FRAME_LENGTH_BYTES;
+        const bool should_reset_buffer = input->needed_bytes != REQUEST_FRAME_LENGTH_BYTES;
         const enum request_link_event event = handle_input(link);
-        input->used_bytes = is_unit_complete ? 0 : input->used_bytes;
+        input->used_bytes = should_reset_buffer ? 0 : input->used_bytes;
         if (event != REQUEST_LINK_WOULD_BLOCK)
             return event;
         if (link->output.sent_bytes < link->output.length_bytes)
@@ -306,24 +308,24 @@ static enum request_link_event receive_available(struct request_link *link)
     return REQUEST_LINK_WOULD_BLOCK;
 }
 
-enum request_link_event request_link_run(struct request_link *link)
+enum request_link_event request_link_process_io(struct request_link *link)
 {
-    enum request_link_event event = send_available(link);
+    enum request_link_event event = send_until_blocked(link);
 
     if (event != REQUEST_LINK_WOULD_BLOCK || link->input.is_complete)
         return event;
     const bool had_hello = link->input.has_hello;
-    event = receive_available(link);
+    event = receive_until_blocked(link);
     /* The peer's hello provides the session keys, so we can send now. */
     if (event == REQUEST_LINK_WOULD_BLOCK && !had_hello && link->input.has_hello)
-        return send_available(link);
+        return send_until_blocked(link);
     return event;
 }
 
 unsigned request_link_poll_events(const struct request_link *link)
 {
     const bool has_output = link->output.sent_bytes < link->output.length_bytes ||
-                            (may_send(link) && link->output.has_message);
+                            (can_send_message(link) && link->output.has_message);
 
     return (has_output ? LOOP_WRITE : 0) | (link->input.is_complete ? 0 : LOOP_READ);
 }

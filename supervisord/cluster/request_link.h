@@ -23,25 +23,25 @@ enum request_link_event {
     REQUEST_LINK_WOULD_BLOCK, /* Waiting for the events from request_link_poll_events(). */
     /* An authenticated header has arrived. The caller may continue or close the link. */
     REQUEST_LINK_HEADER_RECEIVED,
-    REQUEST_LINK_RECEIVED, /* The peer's message is complete. */
-    REQUEST_LINK_SENT,     /* Our message has been sent. */
-    REQUEST_LINK_FAILED,   /* The link failed; see `drop_reason`. */
+    REQUEST_LINK_MESSAGE_RECEIVED, /* The peer's message is complete. */
+    REQUEST_LINK_MESSAGE_SENT,     /* Our message has been sent. */
+    REQUEST_LINK_FAILED,           /* The link failed; see `drop_reason`. */
 };
 
 struct request_link_output {
-    uint8_t
-        bytes[REQUEST_FRAME_LENGTH_BYTES + REQUEST_FRAME_RECORD_BYTES + REQUEST_CRYPTO_TAG_BYTES];
+    uint8_t bytes[REQUEST_FRAME_LENGTH_BYTES + REQUEST_FRAME_RECORD_BYTES_MAX +
+                  REQUEST_CRYPTO_TAG_BYTES];
     size_t length_bytes, sent_bytes;
     uint64_t sequence; /* Sequence number of the next record. */
     struct request_frame_header header;
     const uint8_t *body; /* Not copied. The caller must keep it valid until it has been sent. */
     size_t body_sent_bytes;
-    bool has_message, header_queued;
+    bool has_message, is_header_queued;
 };
 
 struct request_link_input {
-    uint8_t
-        bytes[REQUEST_FRAME_LENGTH_BYTES + REQUEST_FRAME_RECORD_BYTES + REQUEST_CRYPTO_TAG_BYTES];
+    uint8_t bytes[REQUEST_FRAME_LENGTH_BYTES + REQUEST_FRAME_RECORD_BYTES_MAX +
+                  REQUEST_CRYPTO_TAG_BYTES];
     size_t used_bytes, needed_bytes;
     uint64_t sequence;
     bool has_hello, has_header, is_complete;
@@ -58,12 +58,12 @@ struct request_link {
     struct request_crypto_keypair keypair;
     struct request_crypto_endpoints endpoints;
     uint8_t shared_secret[REQUEST_CRYPTO_KEY_BYTES];
-    struct request_crypto_session session;
+    struct request_crypto_session session_keys;
     struct request_link_input input;
     struct request_link_output output;
-    size_t body_max;
-    enum request_frame_drop drop_reason; /* Why the link failed. */
-    int error;                           /* errno of the failed socket call; 0 if none. */
+    size_t max_body_bytes;
+    enum request_frame_drop_reason drop_reason; /* Why the link failed. */
+    int socket_errno;                           /* errno of the failed socket call; 0 if none. */
 };
 
 /* Takes ownership of `fd`. Only the addresses in `endpoints` need to be set. */
@@ -80,7 +80,7 @@ void request_link_send(struct request_link *link, const struct request_frame_hea
  * Sends and receives without blocking, and returns the next event. Call it repeatedly until it
  * returns REQUEST_LINK_WOULD_BLOCK or REQUEST_LINK_FAILED.
  */
-enum request_link_event request_link_run(struct request_link *link);
+enum request_link_event request_link_process_io(struct request_link *link);
 
 /* Returns the events to poll the descriptor for, as enum loop_events. */
 unsigned request_link_poll_events(const struct request_link *link);

@@ -19,19 +19,19 @@
  * requests have such long replies, and they are safe to repeat.
  */
 
-static void clear_entry(struct request_cache_entry *entry)
+static void clear_cache_entry(struct request_cache_entry *entry)
 {
-    request_crypto_free(entry->body, entry->body_bytes);
+    request_crypto_wipe_and_free(entry->body, entry->body_bytes);
     *entry = (struct request_cache_entry){0};
 }
 
 static void request_cache_fini(struct request_cache *cache)
 {
-    for (size_t i = 0; i < REQUEST_CACHE_ENTRIES; i++)
-        clear_entry(&cache->entries[i]);
+    for (size_t i = 0; i < REQUEST_CACHE_MAX_ENTRIES; i++)
+        clear_cache_entry(&cache->entries[i]);
 }
 
-static bool is_expired(const struct request_cache_entry *entry, struct monotime now)
+static bool is_cache_entry_expired(const struct request_cache_entry *entry, struct monotime now)
 {
     if (entry->is_answered)
         return monotime_since(entry->updated_at, now) > REQUEST_CACHE_LIFETIME_NS;
@@ -43,38 +43,38 @@ static struct request_cache_entry *request_cache_find(struct request_cache *cach
                                                       const struct address *node, const uint8_t *id,
                                                       struct monotime now)
 {
-    for (size_t i = 0; i < REQUEST_CACHE_ENTRIES; i++) {
+    for (size_t i = 0; i < REQUEST_CACHE_MAX_ENTRIES; i++) {
         struct request_cache_entry *entry = &cache->entries[i];
 
-        if (entry->call_id != 0 && memcmp(entry->id, id, sizeof(entry->id)) == 0 &&
-            address_is_same(&entry->node, node) && !is_expired(entry, now))
+        if (entry->call_id != 0 && memcmp(entry->request_id, id, sizeof(entry->request_id)) == 0 &&
+            address_is_same(&entry->client_address, node) && !is_cache_entry_expired(entry, now))
             return entry;
     }
     return NULL;
 }
 
-static struct request_cache_entry *request_cache_find_call(struct request_cache *cache,
-                                                           uint64_t call)
+static struct request_cache_entry *request_cache_find_by_call_id(struct request_cache *cache,
+                                                                 uint64_t call_id)
 {
-    for (size_t i = 0; i < REQUEST_CACHE_ENTRIES; i++)
-        if (call != 0 && cache->entries[i].call_id == call)
+    for (size_t i = 0; i < REQUEST_CACHE_MAX_ENTRIES; i++)
+        if (call_id != 0 && cache->entries[i].call_id == call_id)
             return &cache->entries[i];
     return NULL;
 }
 
-static bool may_replace(const struct request_cache_entry *entry, struct monotime now)
+static bool is_cache_entry_reusable(const struct request_cache_entry *entry, struct monotime now)
 {
-    return entry->call_id == 0 || entry->is_answered || is_expired(entry, now);
+    return entry->call_id == 0 || entry->is_answered || is_cache_entry_expired(entry, now);
 }
 
-static size_t count_in_progress(const struct request_cache *cache, const struct address *node,
-                                struct monotime now)
+static size_t count_pending_requests(const struct request_cache *cache, const struct address *node,
+                                     struct monotime now)
 {
     size_t count = 0;
 
-    for (size_t i = 0; i < REQUEST_CACHE_ENTRIES; i++)
-        count +=
-            !may_replace(&cache->entries[i], now) && address_is_same(&cache->entries[i].node, node);
+    for (size_t i = 0; i < REQUEST_CACHE_MAX_ENTRIES; i++)
+        count += !is_cache_entry_reusable(&cache->entries[i], now) &&
+                 address_is_same(&cache->entries[i].client_address, node);
     return count;
 }
 
@@ -87,24 +87,26 @@ static struct request_cache_entry *request_cache_add(struct request_cache *cache
                                                      const struct request_frame_header *header,
                                                      struct monotime now)
 {
-    struct request_cache_entry *oldest = NULL;
+    struct request_cache_entry *oldest_entry = NULL;
 
-    for (size_t i = 0; i < REQUEST_CACHE_ENTRIES; i++) {
+    for (size_t i = 0; i < REQUEST_CACHE_MAX_ENTRIES; i++) {
         struct request_cache_entry *entry = &cache->entries[i];
 
-        if (may_replace(entry, now) && (!oldest || entry->updated_at.ns < oldest->updated_at.ns))
-            oldest = entry;
+        if (is_cache_entry_reusable(entry, now) &&
+            (!oldest_entry || entry->updated_at.ns < oldest_entry->updated_at.ns))
+            oldest_entry = entry;
     }
-    if (!oldest || count_in_progress(cache, node, now) >= REQUEST_CACHE_PER_NODE)
+    if (!oldest_entry ||
+        count_pending_requests(cache, node, now) >= REQUEST_CACHE_MAX_PENDING_PER_NODE)
         return NULL;
-    clear_entry(oldest);
-    oldest->call_id = ++cache->call_count;
-    oldest->node = *node;
-    memcpy(oldest->id, header->id, sizeof(oldest->id));
-    oldest->type = header->type;
-    oldest->updated_at = now;
-    oldest->deadline = monotime_add(now, header->timeout_ms * NS_PER_MS);
-    return oldest;
+    clear_cache_entry(oldest_entry);
+    oldest_entry->call_id = ++cache->last_call_id;
+    oldest_entry->client_address = *node;
+    memcpy(oldest_entry->request_id, header->id, sizeof(oldest_entry->request_id));
+    oldest_entry->request_type = header->type;
+    oldest_entry->updated_at = now;
+    oldest_entry->deadline = monotime_add(now, header->timeout_ms * NS_PER_MS);
+    return oldest_entry;
 }
 
 /*
@@ -114,32 +116,32 @@ static struct request_cache_entry *request_cache_add(struct request_cache *cache
 static void request_cache_store_reply(struct request_cache_entry *entry, int32_t result,
                                       const uint8_t *body, size_t body_bytes, struct monotime now)
 {
-    uint8_t *copy = NULL;
+    uint8_t *body_copy = NULL;
 
-    if (body_bytes > 0 && body_bytes <= REQUEST_CACHE_BODY_BYTES)
-        copy = malloc(body_bytes);
-    if (body_bytes > 0 && !copy) {
-        clear_entry(entry);
+    if (body_bytes > 0 && body_bytes <= REQUEST_CACHE_MAX_REPLY_BYTES)
+        body_copy = malloc(body_bytes);
+    if (body_bytes > 0 && !body_copy) {
+        clear_cache_entry(entry);
         return;
     }
-    if (copy)
-        memcpy(copy, body, body_bytes);
+    if (body_copy)
+        memcpy(body_copy, body, body_bytes);
     entry->is_answered = true;
     entry->updated_at = now; /* Prevents a slow request from being evicted as the oldest entry. */
     entry->result = result;
-    entry->body = copy;
+    entry->body = body_copy;
     entry->body_bytes = body_bytes;
 }
 
 #define LISTEN_BACKLOG            64
-#define ACCEPTS_PER_CALL          16
-#define REOPEN_DELAY_NS           (1 * NS_PER_S)
+#define MAX_ACCEPTS_PER_WAKEUP    16
+#define LISTEN_RETRY_DELAY_NS     (1 * NS_PER_S)
 #define REJECTION_LOG_INTERVAL_NS (60 * NS_PER_S)
 /*
  * The server waits this much longer than the request's deadline, so that the client times out first
  * and reports the right error.
  */
-#define DEADLINE_GRACE_NS (1 * NS_PER_S)
+#define REQUEST_DEADLINE_GRACE_NS (1 * NS_PER_S)
 
 /* One incoming connection. */
 struct request_connection {
@@ -150,7 +152,7 @@ struct request_connection {
     struct monotime accepted_at;
     /* Number that identifies the request on this server; 0 until the request is fully received. */
     uint64_t call_id;
-    uint8_t *reply; /* The reply body being sent. */
+    uint8_t *reply_body; /* The reply body being sent. */
 };
 
 static struct loop *get_loop(const struct request_server *server)
@@ -169,23 +171,26 @@ static void connection_free(struct request_connection *connection)
             server->connections[i] = NULL;
     loop_timer_cancel(get_loop(server), &connection->timer);
     loop_io_stop(get_loop(server), &connection->io);
-    request_crypto_free(connection->reply,
-                        connection->reply ? connection->link.output.header.body_bytes : 0);
+    request_crypto_wipe_and_free(connection->reply_body,
+                                 connection->reply_body ? connection->link.output.header.body_bytes
+                                                        : 0);
     request_link_fini(&connection->link);
     free(connection);
 }
 
-static void record_rejection(struct request_server *server, enum request_frame_drop drop_reason,
-                             const struct address *source)
+static void record_rejected_connection(struct request_server *server,
+                                       enum request_frame_drop_reason drop_reason,
+                                       const struct address *source)
 {
-    char text[ADDRESS_TEXT_BYTES];
+    char address_text[ADDRESS_TEXT_BYTES];
     uint64_t suppressed_count;
 
-    server->context->counters.rejected[drop_reason]++;
+    server->context->counters.rejected_counts[drop_reason]++;
     if (log_limit_allows(&server->rejection_log_limits[drop_reason], REJECTION_LOG_INTERVAL_NS,
                          monotime_now(), &suppressed_count))
         log_warning("a request was rejected", "reason=%s source=%s suppressed=%llu",
-                    request_frame_drop_name(drop_reason), address_format_host(source, text),
+                    request_frame_drop_reason_name(drop_reason),
+                    address_format_host(source, address_text),
                     (unsigned long long)suppressed_count);
 }
 
@@ -194,15 +199,15 @@ static void record_rejection(struct request_server *server, enum request_frame_d
  * request was valid.
  */
 static void drop_connection(struct request_connection *connection,
-                            enum request_frame_drop drop_reason)
+                            enum request_frame_drop_reason drop_reason)
 {
     struct request_server *server = connection->server;
 
     if (connection->call_id == 0)
-        record_rejection(server, drop_reason, &connection->link.endpoints.client);
+        record_rejected_connection(server, drop_reason, &connection->link.endpoints.client);
     else
-        server->context->counters.served[request_context_type_index(
-            connection->link.input.header.type)][REQUESTS_FAILED]++;
+        server->context->counters.incoming_counts[request_context_type_index(
+            connection->link.input.header.type)][REQUEST_OUTCOME_FAILED]++;
     connection_free(connection);
 }
 
@@ -215,46 +220,46 @@ static bool send_reply(struct request_connection *connection, int32_t result, co
     struct request_frame_header header = connection->link.input.header;
 
     if (body_bytes > 0) {
-        connection->reply = malloc(body_bytes);
-        if (!connection->reply) {
-            drop_connection(connection, REQUEST_FRAME_BUSY);
+        connection->reply_body = malloc(body_bytes);
+        if (!connection->reply_body) {
+            drop_connection(connection, REQUEST_FRAME_SERVER_BUSY);
             return false;
         }
-        memcpy(connection->reply, body, body_bytes);
+        memcpy(connection->reply_body, body, body_bytes);
     }
     header.kind = REQUEST_FRAME_REPLY;
     header.result = result;
     header.body_bytes = (uint32_t)body_bytes;
     header.timeout_ms = 0;
-    request_link_send(&connection->link, &header, connection->reply);
+    request_link_send(&connection->link, &header, connection->reply_body);
     (void)loop_timer_set(get_loop(connection->server), &connection->timer,
                          monotime_add(monotime_now(), REQUEST_SERVER_BODY_TIMEOUT_NS));
     if (loop_io_start(get_loop(connection->server), &connection->io,
                       request_link_poll_events(&connection->link)) == 0)
         return true;
-    drop_connection(connection, REQUEST_FRAME_BUSY);
+    drop_connection(connection, REQUEST_FRAME_SERVER_BUSY);
     return false;
 }
 
 static struct request_connection *find_connection(const struct request_server *server,
-                                                  uint64_t call)
+                                                  uint64_t call_id)
 {
     for (size_t i = 0; i < REQUEST_SERVER_CONNECTIONS_MAX; i++)
-        if (server->connections[i] && server->connections[i]->call_id == call)
+        if (server->connections[i] && server->connections[i]->call_id == call_id)
             return server->connections[i];
     return NULL;
 }
 
-void request_server_reply(struct request_server *server, uint64_t call, int32_t result,
+void request_server_reply(struct request_server *server, uint64_t call_id, int32_t result,
                           const uint8_t *body, size_t body_bytes)
 {
-    struct request_cache_entry *entry = request_cache_find_call(&server->cache, call);
-    struct request_connection *connection = find_connection(server, call);
+    struct request_cache_entry *entry = request_cache_find_by_call_id(&server->cache, call_id);
+    struct request_connection *connection = find_connection(server, call_id);
 
     if (!entry || entry->is_answered)
         return;
-    server->context->counters.served[request_context_type_index(entry->type)]
-                                    [result < 0 ? REQUESTS_REFUSED : REQUESTS_DONE]++;
+    server->context->counters.incoming_counts[request_context_type_index(
+        entry->request_type)][result < 0 ? REQUEST_OUTCOME_REFUSED : REQUEST_OUTCOME_SUCCEEDED]++;
     request_cache_store_reply(entry, result, body, body_bytes, monotime_now());
     if (connection)
         (void)send_reply(connection, result, body, body_bytes);
@@ -263,13 +268,13 @@ void request_server_reply(struct request_server *server, uint64_t call, int32_t 
 /* Handling requests. */
 
 /* Attaches the connection to a request, and closes any previous connection for that request. */
-static void replace_previous_connection(struct request_connection *connection, uint64_t call)
+static void replace_previous_connection(struct request_connection *connection, uint64_t call_id)
 {
-    struct request_connection *previous = find_connection(connection->server, call);
+    struct request_connection *previous_connection = find_connection(connection->server, call_id);
 
-    if (previous)
-        connection_free(previous);
-    connection->call_id = call;
+    if (previous_connection)
+        connection_free(previous_connection);
+    connection->call_id = call_id;
 }
 
 /* Handles a repeated request from the cache. Returns whether the connection is still open. */
@@ -278,37 +283,38 @@ static bool handle_repeated_request(struct request_connection *connection,
 {
     replace_previous_connection(connection, entry->call_id);
     (void)loop_timer_set(get_loop(connection->server), &connection->timer,
-                         monotime_add(entry->deadline, DEADLINE_GRACE_NS));
+                         monotime_add(entry->deadline, REQUEST_DEADLINE_GRACE_NS));
     if (!entry->is_answered)
         return true; /* The reply is still pending. */
-    connection->server->context->counters
-        .served[request_context_type_index(entry->type)][REQUESTS_REPEATED]++;
+    connection->server->context->counters.incoming_counts[request_context_type_index(
+        entry->request_type)][REQUEST_OUTCOME_FROM_CACHE]++;
     return send_reply(connection, entry->result, entry->body, entry->body_bytes);
 }
 
-static void dispatch_request(struct request_server *server, const struct requests_call *call,
+static void dispatch_request(struct request_server *server, const struct incoming_request *call,
                              struct monotime now)
 {
-    if (call->type == REQUESTS_ECHO)
+    if (call->type == REQUEST_TYPE_ECHO)
         request_server_reply(server, call->call_id, 0, call->body, call->body_bytes);
-    else if (call->type >= REQUESTS_TYPE_COUNT)
+    else if (call->type >= REQUEST_TYPE_COUNT)
         request_server_reply(server, call->call_id, -EOPNOTSUPP, NULL, 0);
     else
         server->handler(server->owner, call, now);
 }
 
 /* Passes a new request to its handler. Returns whether the connection is still open. */
-static bool start_call(struct request_connection *connection,
-                       const struct request_cache_entry *entry, size_t node, struct monotime now)
+static bool start_new_request(struct request_connection *connection,
+                              const struct request_cache_entry *entry, size_t node,
+                              struct monotime now)
 {
     struct request_server *server = connection->server;
     struct request_link_input *input = &connection->link.input;
     uint8_t *body = input->body; /* Take ownership, because a reply may free the connection. */
-    struct requests_call call = {
+    struct incoming_request call = {
         .call_id = entry->call_id,
         .node = node,
         .uid = input->header.uid,
-        .type = (enum requests_type)input->header.type,
+        .type = (enum request_type)input->header.type,
         .body = body,
         .body_bytes = input->body_received_bytes,
     };
@@ -317,9 +323,9 @@ static bool start_call(struct request_connection *connection,
     input->body = NULL;
     connection->call_id = entry->call_id;
     (void)loop_timer_set(get_loop(server), &connection->timer,
-                         monotime_add(entry->deadline, DEADLINE_GRACE_NS));
+                         monotime_add(entry->deadline, REQUEST_DEADLINE_GRACE_NS));
     dispatch_request(server, &call, now);
-    request_crypto_free(body, call.body_bytes);
+    request_crypto_wipe_and_free(body, call.body_bytes);
     return find_connection(server, call.call_id) == connection;
 }
 
@@ -328,17 +334,18 @@ static bool handle_request(struct request_connection *connection, struct monotim
 {
     struct request_server *server = connection->server;
     const struct request_frame_header *header = &connection->link.input.header;
-    const struct address *client = &connection->link.endpoints.client;
-    const size_t node = request_context_find_node(server->context, client);
-    struct request_cache_entry *entry = request_cache_find(&server->cache, client, header->id, now);
+    const struct address *client_address = &connection->link.endpoints.client;
+    const size_t node = request_context_find_node(server->context, client_address);
+    struct request_cache_entry *entry =
+        request_cache_find(&server->cache, client_address, header->id, now);
 
     if (entry)
         return handle_repeated_request(connection, entry);
     if (node < server->context->node_count) /* A reload may have removed the node. */
-        entry = request_cache_add(&server->cache, client, header, now);
+        entry = request_cache_add(&server->cache, client_address, header, now);
     if (entry)
-        return start_call(connection, entry, node, now);
-    drop_connection(connection, node < server->context->node_count ? REQUEST_FRAME_BUSY
+        return start_new_request(connection, entry, node, now);
+    drop_connection(connection, node < server->context->node_count ? REQUEST_FRAME_SERVER_BUSY
                                                                    : REQUEST_FRAME_UNKNOWN_SENDER);
     return false;
 }
@@ -359,48 +366,48 @@ static bool handle_header(struct request_connection *connection, struct monotime
 {
     struct request_frame_header *header = &connection->link.input.header;
 
-    if (sum_incoming_body_bytes(connection->server) > REQUEST_SERVER_BODIES_BYTES) {
-        drop_connection(connection, REQUEST_FRAME_BUSY);
+    if (sum_incoming_body_bytes(connection->server) > REQUEST_SERVER_MAX_TOTAL_BODY_BYTES) {
+        drop_connection(connection, REQUEST_FRAME_SERVER_BUSY);
         return false;
     }
-    if (header->timeout_ms > REQUEST_SERVER_TIMEOUT_MAX_MS)
-        header->timeout_ms = REQUEST_SERVER_TIMEOUT_MAX_MS;
+    if (header->timeout_ms > REQUEST_SERVER_MAX_REQUEST_TIMEOUT_MS)
+        header->timeout_ms = REQUEST_SERVER_MAX_REQUEST_TIMEOUT_MS;
     (void)loop_timer_set(get_loop(connection->server), &connection->timer,
                          monotime_add(now, REQUEST_SERVER_BODY_TIMEOUT_NS));
     return true;
 }
 
-static void run_connection(struct request_connection *connection, struct monotime now)
+static void process_connection_io(struct request_connection *connection, struct monotime now)
 {
     for (;;) {
-        const enum request_link_event event = request_link_run(&connection->link);
+        const enum request_link_event event = request_link_process_io(&connection->link);
 
         if (event == REQUEST_LINK_FAILED) {
             drop_connection(connection, connection->link.drop_reason);
             return;
         }
-        if (event == REQUEST_LINK_SENT) {
+        if (event == REQUEST_LINK_MESSAGE_SENT) {
             connection_free(connection);
             return;
         }
         if ((event == REQUEST_LINK_HEADER_RECEIVED && !handle_header(connection, now)) ||
-            (event == REQUEST_LINK_RECEIVED && !handle_request(connection, now)))
+            (event == REQUEST_LINK_MESSAGE_RECEIVED && !handle_request(connection, now)))
             return;
         if (event == REQUEST_LINK_WOULD_BLOCK)
             break;
     }
     if (loop_io_start(get_loop(connection->server), &connection->io,
                       request_link_poll_events(&connection->link)) < 0)
-        drop_connection(connection, REQUEST_FRAME_BUSY);
+        drop_connection(connection, REQUEST_FRAME_SERVER_BUSY);
 }
 
-static void handle_connection(struct loop_io *io, unsigned events, struct monotime now)
+static void handle_connection_io(struct loop_io *io, unsigned events, struct monotime now)
 {
     (void)events;
-    run_connection(io->owner, now);
+    process_connection_io(io->owner, now);
 }
 
-static void handle_timeout(struct loop_timer *timer, struct monotime now)
+static void handle_connection_timeout(struct loop_timer *timer, struct monotime now)
 {
     (void)now;
     drop_connection(timer->owner, REQUEST_FRAME_TIMED_OUT);
@@ -412,29 +419,31 @@ static void handle_timeout(struct loop_timer *timer, struct monotime now)
  * Returns whether there is a slot for a new connection from `source`. If the limit is reached, the
  * oldest unauthenticated connection from `source` is evicted.
  */
-static bool reserve_slot(struct request_server *server, const struct address *source)
+static bool reserve_connection_slot(struct request_server *server, const struct address *source)
 {
-    struct request_connection *oldest = NULL;
-    size_t node_total = 0, total = 0;
+    struct request_connection *eviction_candidate = NULL;
+    size_t node_connection_count = 0, connection_count = 0;
 
     for (size_t i = 0; i < REQUEST_SERVER_CONNECTIONS_MAX; i++) {
         struct request_connection *connection = server->connections[i];
 
         if (!connection)
             continue;
-        total++;
+        connection_count++;
         if (!address_is_same(&connection->link.endpoints.client, source))
             continue;
-        node_total++;
+        node_connection_count++;
         if (!connection->link.input.has_header &&
-            (!oldest || connection->accepted_at.ns < oldest->accepted_at.ns))
-            oldest = connection;
+            (!eviction_candidate ||
+             connection->accepted_at.ns < eviction_candidate->accepted_at.ns))
+            eviction_candidate = connection;
     }
-    if (node_total < REQUEST_SERVER_CONNECTIONS_PER_NODE && total < REQUEST_SERVER_CONNECTIONS_MAX)
+    if (node_connection_count < REQUEST_SERVER_MAX_CONNECTIONS_PER_NODE &&
+        connection_count < REQUEST_SERVER_CONNECTIONS_MAX)
         return true;
-    if (!oldest)
+    if (!eviction_candidate)
         return false;
-    drop_connection(oldest, REQUEST_FRAME_BUSY);
+    drop_connection(eviction_candidate, REQUEST_FRAME_SERVER_BUSY);
     return true;
 }
 
@@ -453,16 +462,18 @@ static struct request_connection *connection_new(struct request_server *server, 
         i++;
     connection->server = server;
     connection->accepted_at = now;
-    connection->io = (struct loop_io){
-        .name = "request of a node", .fd = fd, .handler = handle_connection, .owner = connection};
-    loop_timer_init(&connection->timer, "request of a node", handle_timeout, connection);
+    connection->io = (struct loop_io){.name = "request of a node",
+                                      .fd = fd,
+                                      .handler = handle_connection_io,
+                                      .owner = connection};
+    loop_timer_init(&connection->timer, "request of a node", handle_connection_timeout, connection);
     if (loop_timer_set(context->loop, &connection->timer,
                        monotime_add(now, server->handshake_timeout_ns)) < 0) {
         free(connection);
         return NULL;
     }
     request_link_init(&connection->link, fd, false, &context->keys, &endpoints);
-    connection->link.body_max = REQUESTS_BODY_BYTES_MAX;
+    connection->link.max_body_bytes = REQUEST_BODY_BYTES_MAX;
     server->connections[i] = connection;
     return connection;
 }
@@ -475,28 +486,28 @@ static void accept_connection(struct request_server *server, int fd,
     struct request_connection *connection = NULL;
 
     if (node == server->context->node_count || node == server->context->self_index) {
-        record_rejection(server, REQUEST_FRAME_UNKNOWN_SENDER, &source);
+        record_rejected_connection(server, REQUEST_FRAME_UNKNOWN_SENDER, &source);
         close(fd);
         return;
     }
-    if (reserve_slot(server, &source))
+    if (reserve_connection_slot(server, &source))
         connection = connection_new(server, fd, &server->context->nodes[node], now);
     if (!connection) {
-        record_rejection(server, REQUEST_FRAME_BUSY, &source);
+        record_rejected_connection(server, REQUEST_FRAME_SERVER_BUSY, &source);
         close(fd);
         return;
     }
     (void)setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &(int){1}, sizeof(int));
-    run_connection(connection, now);
+    process_connection_io(connection, now);
 }
 
 static void stop_listening(struct request_server *server)
 {
-    if (server->io.fd < 0)
+    if (server->listener_io.fd < 0)
         return;
-    loop_io_stop(get_loop(server), &server->io);
-    close(server->io.fd);
-    server->io.fd = -1;
+    loop_io_stop(get_loop(server), &server->listener_io);
+    close(server->listener_io.fd);
+    server->listener_io.fd = -1;
 }
 
 static void handle_accept(struct loop_io *io, unsigned events, struct monotime now)
@@ -504,7 +515,7 @@ static void handle_accept(struct loop_io *io, unsigned events, struct monotime n
     struct request_server *server = io->owner;
 
     (void)events;
-    for (int count = 0; count < ACCEPTS_PER_CALL; count++) {
+    for (int count = 0; count < MAX_ACCEPTS_PER_WAKEUP; count++) {
         struct sockaddr_storage peer_address;
         socklen_t bytes = sizeof(peer_address);
         const int fd =
@@ -516,7 +527,7 @@ static void handle_accept(struct loop_io *io, unsigned events, struct monotime n
         if (errno == EMFILE || errno == ENFILE || errno == ENOMEM || errno == ENOBUFS) {
             loop_io_stop(get_loop(server), io);
             (void)loop_timer_set(get_loop(server), &server->reopen_timer,
-                                 monotime_add(now, REOPEN_DELAY_NS));
+                                 monotime_add(now, LISTEN_RETRY_DELAY_NS));
         }
         return;
     }
@@ -524,7 +535,7 @@ static void handle_accept(struct loop_io *io, unsigned events, struct monotime n
 
 static int open_listener(const struct request_context *context, struct err *err)
 {
-    static const int on = 1;
+    static const int option_enabled = 1;
     struct sockaddr_storage local_address;
     const socklen_t bytes =
         address_to_sockaddr(&context->nodes[context->self_index], context->port, 0, &local_address);
@@ -537,8 +548,8 @@ static int open_listener(const struct request_context *context, struct err *err)
      * Bind despite connections left by a previous reghad, and even if the address is not configured
      * yet; see ip(7).
      */
-    if (setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof(on)) < 0 ||
-        setsockopt(fd, IPPROTO_IP, IP_FREEBIND, &on, sizeof(on)) < 0)
+    if (setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &option_enabled, sizeof(option_enabled)) < 0 ||
+        setsockopt(fd, IPPROTO_IP, IP_FREEBIND, &option_enabled, sizeof(option_enabled)) < 0)
         return err_set_from_errno(err, "cannot prepare a socket for requests");
     if (bind(fd, (const struct sockaddr *)&local_address, bytes) < 0 ||
         listen(fd, LISTEN_BACKLOG) < 0)
@@ -546,7 +557,7 @@ static int open_listener(const struct request_context *context, struct err *err)
     return cleanup_take_fd(&fd);
 }
 
-void request_server_reopen(struct request_server *server, struct monotime now)
+void request_server_reopen_listener(struct request_server *server, struct monotime now)
 {
     struct err err = {{0}};
 
@@ -554,8 +565,9 @@ void request_server_reopen(struct request_server *server, struct monotime now)
     loop_timer_cancel(get_loop(server), &server->reopen_timer);
     if (server->context->keys.count == 0)
         return;
-    server->io.fd = open_listener(server->context, &err);
-    if (server->io.fd >= 0 && loop_io_start(get_loop(server), &server->io, LOOP_READ) == 0) {
+    server->listener_io.fd = open_listener(server->context, &err);
+    if (server->listener_io.fd >= 0 &&
+        loop_io_start(get_loop(server), &server->listener_io, LOOP_READ) == 0) {
         server->listen_error_logged = false;
         return;
     }
@@ -564,24 +576,24 @@ void request_server_reopen(struct request_server *server, struct monotime now)
     server->listen_error_logged = true;
     stop_listening(server);
     (void)loop_timer_set(get_loop(server), &server->reopen_timer,
-                         monotime_add(now, REOPEN_DELAY_NS));
+                         monotime_add(now, LISTEN_RETRY_DELAY_NS));
 }
 
-static void handle_reopen(struct loop_timer *timer, struct monotime now)
+static void handle_reopen_timer(struct loop_timer *timer, struct monotime now)
 {
-    request_server_reopen(timer->owner, now);
+    request_server_reopen_listener(timer->owner, now);
 }
 
 void request_server_init(struct request_server *server, struct request_context *context,
-                         requests_handler *handle, void *owner)
+                         request_handler_fn *handler, void *owner)
 {
     *server = (struct request_server){.context = context,
-                                      .handler = handle,
+                                      .handler = handler,
                                       .owner = owner,
                                       .handshake_timeout_ns = REQUEST_SERVER_HANDSHAKE_TIMEOUT_NS};
-    server->io =
+    server->listener_io =
         (struct loop_io){.name = "requests", .fd = -1, .handler = handle_accept, .owner = server};
-    loop_timer_init(&server->reopen_timer, "requests", handle_reopen, server);
+    loop_timer_init(&server->reopen_timer, "requests", handle_reopen_timer, server);
 }
 
 void request_server_fini(struct request_server *server)

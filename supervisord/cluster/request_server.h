@@ -15,16 +15,16 @@
 #include "supervisord/cluster/request_context.h"
 #include "supervisord/cluster/request_frame.h"
 
-#define REQUEST_CACHE_ENTRIES     64
-#define REQUEST_CACHE_PER_NODE    16 /* Maximum number of requests in progress per node. */
-#define REQUEST_CACHE_BODY_BYTES  (64 * 1024)
-#define REQUEST_CACHE_LIFETIME_NS (600 * NS_PER_S)
+#define REQUEST_CACHE_MAX_ENTRIES          64
+#define REQUEST_CACHE_MAX_PENDING_PER_NODE 16 /* Maximum number of requests in progress per node. */
+#define REQUEST_CACHE_MAX_REPLY_BYTES      (64 * 1024)
+#define REQUEST_CACHE_LIFETIME_NS          (600 * NS_PER_S)
 
 struct request_cache_entry {
     uint64_t call_id; /* Number that identifies the request on this server; 0 marks a free entry. */
-    struct address node;
-    uint8_t id[REQUEST_FRAME_ID_BYTES];
-    uint8_t type;
+    struct address client_address;
+    uint8_t request_id[REQUEST_FRAME_ID_BYTES];
+    uint8_t request_type;
     bool is_answered;
     int32_t result;
     uint8_t *body; /* Body of the reply. */
@@ -36,27 +36,27 @@ struct request_cache_entry {
 
 struct request_cache {
     /* Total number of requests added so far; the source of the call numbers. */
-    uint64_t call_count;
-    struct request_cache_entry entries[REQUEST_CACHE_ENTRIES];
+    uint64_t last_call_id;
+    struct request_cache_entry entries[REQUEST_CACHE_MAX_ENTRIES];
 };
 
-#define REQUEST_SERVER_CONNECTIONS_MAX      32
-#define REQUEST_SERVER_CONNECTIONS_PER_NODE 8
+#define REQUEST_SERVER_CONNECTIONS_MAX          32
+#define REQUEST_SERVER_MAX_CONNECTIONS_PER_NODE 8
 /* Maximum total size of all request bodies that are being received. */
-#define REQUEST_SERVER_BODIES_BYTES (4 * REQUESTS_BODY_BYTES_MAX)
+#define REQUEST_SERVER_MAX_TOTAL_BODY_BYTES (4 * REQUEST_BODY_BYTES_MAX)
 #define REQUEST_SERVER_HANDSHAKE_TIMEOUT_NS                                                        \
     (2 * NS_PER_S) /* Timeout for the hello and the header. */
 /* Timeout for receiving a request body or sending a reply. */
-#define REQUEST_SERVER_BODY_TIMEOUT_NS (30 * NS_PER_S)
-#define REQUEST_SERVER_TIMEOUT_MAX_MS  300000
+#define REQUEST_SERVER_BODY_TIMEOUT_NS        (30 * NS_PER_S)
+#define REQUEST_SERVER_MAX_REQUEST_TIMEOUT_MS 300000
 
 struct request_connection;
 
 struct request_server {
     struct request_context *context;
-    requests_handler *handler;
+    request_handler_fn *handler;
     void *owner;
-    struct loop_io io;              /* The listening socket; its fd is -1 while closed. */
+    struct loop_io listener_io;     /* The listening socket; its fd is -1 while closed. */
     struct loop_timer reopen_timer; /* Retry timer for when listening or accepting has failed. */
     struct request_connection *connections[REQUEST_SERVER_CONNECTIONS_MAX];
     struct request_cache cache;
@@ -66,16 +66,16 @@ struct request_server {
 };
 
 void request_server_init(struct request_server *server, struct request_context *context,
-                         requests_handler *handle, void *owner);
+                         request_handler_fn *handler, void *owner);
 void request_server_fini(struct request_server *server);
 
 /*
  * Reopens the listening socket with the address, port and keys in server->context. Established
  * connections continue.
  */
-void request_server_reopen(struct request_server *server, struct monotime now);
+void request_server_reopen_listener(struct request_server *server, struct monotime now);
 
-void request_server_reply(struct request_server *server, uint64_t call, int32_t result,
+void request_server_reply(struct request_server *server, uint64_t call_id, int32_t result,
                           const uint8_t *body, size_t body_bytes);
 
 #endif

@@ -48,7 +48,7 @@ static void format_command_line(const struct command_call *call, char text[LINE_
 }
 
 /* Copies the reply, replacing control characters because it is shown on terminals. */
-static void copy_reply_text(const struct requests_reply *reply, FILE *out)
+static void copy_reply_text(const struct request_reply *reply, FILE *out)
 {
     for (size_t i = 0; i < reply->body_bytes; i++) {
         const uint8_t byte = reply->body[i];
@@ -59,7 +59,7 @@ static void copy_reply_text(const struct requests_reply *reply, FILE *out)
         fputc('\n', out);
 }
 
-static void handle_reply(void *owner, const struct requests_reply *reply, struct monotime now)
+static void handle_reply(void *owner, const struct request_reply *reply, struct monotime now)
 {
     struct command_forward *forward = owner;
 
@@ -122,9 +122,9 @@ static int send_command_line(struct command_forward *forward, int node)
     if (call->context->forwarded_count == COMMAND_REMOTE_PENDING_MAX)
         return -EBUSY;
     format_command_line(call, line);
-    const struct requests_outgoing request = {
+    const struct outgoing_request request = {
         .node = (size_t)node,
-        .type = REQUESTS_COMMAND,
+        .type = REQUEST_TYPE_COMMAND,
         .uid = call->uid,
         .body = (const uint8_t *)line,
         .body_bytes = strlen(line),
@@ -132,7 +132,7 @@ static int send_command_line(struct command_forward *forward, int node)
         .on_reply = handle_reply,
         .owner = forward,
     };
-    return requests_send(call->context->core->requests, &request);
+    return request_transport_send(call->context->core->requests, &request);
 }
 
 int command_remote_forward(struct command_call *call, int node)

@@ -23,8 +23,8 @@ struct remote {
 
 static void send_reply(struct remote *remote, uint64_t call_id, int result, const char *text)
 {
-    requests_send_reply(remote->context->core->requests, call_id, result, (const uint8_t *)text,
-                        strlen(text));
+    request_transport_send_reply(remote->context->core->requests, call_id, result,
+                                 (const uint8_t *)text, strlen(text));
 }
 
 /* Sends the reply if the command has finished. Returns whether it is still pending. */
@@ -55,7 +55,7 @@ static void handle_poll(struct loop_timer *timer, struct monotime now)
                              monotime_add(now, POLL_INTERVAL_NS));
 }
 
-static void log_command(const struct remote *remote, const struct requests_call *request,
+static void log_command(const struct remote *remote, const struct incoming_request *request,
                         const char *line)
 {
     char quoted_line[256];
@@ -73,7 +73,7 @@ static struct slot *find_free_slot(struct remote *remote)
     return NULL;
 }
 
-static void handle_request(void *owner, const struct requests_call *request, struct monotime now)
+static void handle_request(void *owner, const struct incoming_request *request, struct monotime now)
 {
     struct remote *remote = owner;
     struct slot *slot = find_free_slot(remote);
@@ -117,7 +117,7 @@ int remote_new(struct command_context *context, struct remote **ret_remote, stru
         return err_set(err, ENOMEM, "no memory for commands of other nodes");
     remote->context = context;
     loop_timer_init(&remote->poll_timer, "commands of other nodes", handle_poll, remote);
-    context->core->request_handlers[REQUESTS_COMMAND] =
+    context->core->request_handlers[REQUEST_TYPE_COMMAND] =
         (struct core_request_handler){handle_request, remote};
     *ret_remote = remote;
     return 0;
@@ -127,7 +127,7 @@ void remote_free(struct remote *remote)
 {
     if (!remote)
         return;
-    remote->context->core->request_handlers[REQUESTS_COMMAND] =
+    remote->context->core->request_handlers[REQUEST_TYPE_COMMAND] =
         (struct core_request_handler){NULL, NULL};
     loop_timer_cancel(remote->context->core->loop, &remote->poll_timer);
     for (size_t i = 0; i < REMOTE_COMMANDS_MAX; i++)

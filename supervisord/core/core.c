@@ -383,7 +383,7 @@ static void init_world(struct core *core, const char *path)
     core->world.processes[WORLD_PROCESS_REGHAD].changed_at = core->probing_since;
 }
 
-static void handle_request(void *owner, const struct requests_call *call, struct monotime now)
+static void handle_request(void *owner, const struct incoming_request *call, struct monotime now)
 {
     struct core *core = owner;
     const struct core_request_handler *handler = &core->request_handlers[call->type];
@@ -391,15 +391,15 @@ static void handle_request(void *owner, const struct requests_call *call, struct
     if (handler->handle)
         handler->handle(handler->owner, call, now);
     else
-        requests_send_reply(core->requests, call->call_id, -EOPNOTSUPP, NULL, 0);
+        request_transport_send_reply(core->requests, call->call_id, -EOPNOTSUPP, NULL, 0);
 }
 
 static int open_requests(struct core *core, struct err *err)
 {
-    const int r = requests_new(core->loop, handle_request, core, &core->requests, err);
+    const int r = request_transport_new(core->loop, handle_request, core, &core->requests, err);
 
     if (r == 0)
-        core->world.request_counters = requests_counters(core->requests);
+        core->world.request_counters = request_transport_get_counters(core->requests);
     return r;
 }
 
@@ -408,7 +408,7 @@ static int open_bundles(struct core *core, struct err *err)
     core->bundles = bundles_new(core->loop, &core->world, core->requests, &core->facts);
     if (!core->bundles)
         return err_set(err, ENOMEM, "no memory for bundles");
-    for (int type = REQUESTS_BUNDLE_STATE; type <= REQUESTS_BUNDLE_COMMIT; type++)
+    for (int type = REQUEST_TYPE_BUNDLE_STATE; type <= REQUEST_TYPE_BUNDLE_COMMIT; type++)
         core->request_handlers[type] =
             (struct core_request_handler){bundle_server_handle_request, core->bundles};
     return 0;
@@ -476,7 +476,7 @@ void core_close(struct core *core)
         channel_client_close(core->clients[i]);
     gc_coordinator_free(core);
     core->world.request_counters = NULL;
-    requests_free(core->requests);
+    request_transport_free(core->requests);
     loop_timer_cancel(core->loop, &core->recheck_timer);
     loop_timer_cancel(core->loop, &core->tick_timer);
     loop_timer_cancel(core->loop, &core->ready_poll_timer);

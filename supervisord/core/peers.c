@@ -25,12 +25,12 @@
 
 _Static_assert(PEER_STATUS_REGISTRIES_MAX == SETTINGS_REGISTRIES_MAX, "each is told of");
 _Static_assert(PEER_STATUS_PROBES_MAX == SETTINGS_SHARED_PROBES_MAX, "who has more is warned");
-_Static_assert(PEER_STATUS_VRIDS > SETTINGS_ROUTERS_MAX, "so is each virtual router");
+_Static_assert(PEER_STATUS_VRID_COUNT > SETTINGS_ROUTERS_MAX, "so is each virtual router");
 
 /* The raw cluster keys, kept only while subkeys are derived. */
 struct cluster_keys {
     size_t count;
-    uint8_t keys[REQUESTS_KEYS_MAX][HOST_KEY_BYTES];
+    uint8_t keys[REQUEST_CLUSTER_KEYS_MAX][HOST_KEY_BYTES];
 };
 
 static void add_key(struct core *core, const char *path, bool already_logged,
@@ -75,14 +75,14 @@ void peers_read_key(struct core *core)
     core->world.lacks_cluster_key = core->world.settings->node_count >= 2 && keys.count == 0;
     derive_keys(core, &keys);
     if (core->requests)
-        requests_apply_settings(core->requests, core->world.settings,
-                                (const uint8_t(*)[HOST_KEY_BYTES])keys.keys, keys.count);
+        request_transport_apply_settings(core->requests, core->world.settings,
+                                         (const uint8_t(*)[HOST_KEY_BYTES])keys.keys, keys.count);
     sodium_memzero(&keys, sizeof(keys));
 }
 
 static int64_t age_ns(struct monotime since, struct monotime now)
 {
-    return since.ns == 0 ? PEER_STATUS_NEVER : monotime_since(since, now);
+    return since.ns == 0 ? PEER_STATUS_AGE_NEVER : monotime_since(since, now);
 }
 
 static void collect_registries(const struct core *core, struct peer_status *status,
@@ -97,17 +97,17 @@ static void collect_registries(const struct core *core, struct peer_status *stat
         registry->name_hash = peer_status_hash_name(world->registries[i]->settings.params.name);
         memcpy(registry->digest, local_status->local_config_digest, sizeof(registry->digest) - 1);
         registry->state = local_status->state;
-        registry->failed_age_ns = age_ns(core->world.registries[i]->failed_at, now);
+        registry->last_failure_age_ns = age_ns(core->world.registries[i]->failed_at, now);
         if (world->registries[i]->settings.ready[0] != '\0'
                 ? local_status->pid != 0 &&
                       core->world.registries[i]->ready_pid == local_status->pid
                 : local_status->state == REGISTRY_RUNNING)
-            registry->flags |= PEER_STATUS_READY;
+            registry->flags |= PEER_STATUS_REGISTRY_READY;
         if (local_status->readonly)
-            registry->flags |= PEER_STATUS_READONLY;
+            registry->flags |= PEER_STATUS_REGISTRY_READONLY;
         if (operator_has_stopped_registry(&world->operator,
                                           world->registries[i]->settings.params.name))
-            registry->flags |= PEER_STATUS_STOPPED;
+            registry->flags |= PEER_STATUS_REGISTRY_STOPPED;
     }
 }
 
@@ -125,7 +125,7 @@ static void collect_probes(const struct probe_set *probes, struct peer_status *s
             .health = (uint8_t)state->health,
             .success_age_ns = age_ns(state->success_started_at, now),
             .failure_age_ns = age_ns(state->failure_started_at, now),
-            .blocker = (uint8_t)state->pull_error,
+            .pull_blocker = (uint8_t)state->pull_error,
         };
     }
 }
@@ -159,13 +159,13 @@ static void collect_routers(const struct world *world, struct peer_status *statu
         struct peer_status_router *entry = &status->routers[world_leader_router_id(router)];
 
         if (router->eligible && can_add_addresses(router))
-            entry->flags |= PEER_STATUS_ELIGIBLE;
+            entry->flags |= PEER_STATUS_MAY_BECOME_ACTIVE;
         if (handover->phase >= HANDOVER_PREPARING && handover->phase <= HANDOVER_RELEASING)
-            entry->successor_hash = hash_node_name(world, handover->successor);
-        if (handover->is_forced && entry->successor_hash != 0)
-            entry->flags |= PEER_STATUS_FORCED;
+            entry->handover_target_hash = hash_node_name(world, handover->successor);
+        if (handover->is_forced && entry->handover_target_hash != 0)
+            entry->flags |= PEER_STATUS_HANDOVER_FORCED;
         if (handover->phase == HANDOVER_REVERTING && handover->is_requesting_return)
-            entry->successor_hash = hash_node_name(world, world->settings->self);
+            entry->handover_target_hash = hash_node_name(world, world->settings->self);
     }
 }
 
@@ -173,15 +173,15 @@ static void collect_shares(const struct core *core, struct peer_status *status)
 {
     const struct world *world = &core->world;
 
-    status->shares_pending = !core->has_sent_share_goals;
+    status->lb_ports_not_ready = !core->has_sent_share_goals;
     for (size_t i = 0; i < world->share_count; i++) {
-        const struct peer_status_share *report =
+        const struct peer_status_lb_port *report =
             &world->shares[i].nodes[world->settings->self].report;
 
         if (report->address.family != 0)
-            status->shares[status->share_count++] = *report;
+            status->lb_ports[status->lb_port_count++] = *report;
         else if (world->shares[i].status.state == KERNEL_SHARE_WAITING)
-            status->shares_pending = true;
+            status->lb_ports_not_ready = true;
     }
 }
 
@@ -247,7 +247,7 @@ static void update_contradictions(const struct probe_set *local_probes, struct w
         const struct monotime peer_success_started =
             monotime_add(node->status_at, -peer_probe->success_age_ns);
 
-        if (!peer_status_probe_succeeds(peer_probe) ||
+        if (!peer_status_is_probe_healthy(peer_probe) ||
             !role_store_is_success_newer(peer_success_started,
                                          local_failure_start(local_probes, peer_probe->name_hash)))
             continue;
@@ -285,14 +285,15 @@ static bool needs_resend(const struct peer_status *status, const struct peer_sta
     if (sent_at.ns == 0 || monotime_since(sent_at, now) >= STATUS_RESEND_INTERVAL_NS)
         return true;
     for (size_t i = 0; i < PEER_STATUS_REGISTRIES_MAX; i++)
-        masked_status.registries[i].failed_age_ns = masked_sent.registries[i].failed_age_ns = 0;
+        masked_status.registries[i].last_failure_age_ns =
+            masked_sent.registries[i].last_failure_age_ns = 0;
     for (size_t i = 0; i < PEER_STATUS_PROBES_MAX; i++) {
         masked_status.probes[i].success_age_ns = masked_sent.probes[i].success_age_ns = 0;
         masked_status.probes[i].failure_age_ns =
             masked_status.probes[i].failure_age_ns < 0 ? -1 : 0;
         masked_sent.probes[i].failure_age_ns = masked_sent.probes[i].failure_age_ns < 0 ? -1 : 0;
     }
-    masked_status.serial = masked_sent.serial;
+    masked_status.sequence_number = masked_sent.sequence_number;
     masked_status.wall_clock_s = masked_sent.wall_clock_s;
     return memcmp(&masked_status, &masked_sent, sizeof(masked_status)) != 0;
 }
@@ -304,7 +305,7 @@ static void refresh_status(struct core *core, struct monotime now)
     collect_status(core, &status, now);
     if (!needs_resend(&status, &core->sent_status, core->status_sent_at, now))
         return;
-    status.serial = core->sent_status.serial + 1;
+    status.sequence_number = core->sent_status.sequence_number + 1;
     core->sent_status = status;
     core->status_sent_at = now;
 }
@@ -365,8 +366,8 @@ static bool affects_verdict(const struct peer_status *a, const struct peer_statu
 {
     return memcmp(a->registries, b->registries, sizeof(a->registries)) != 0 ||
            memcmp(a->routers, b->routers, sizeof(a->routers)) != 0 || a->mode != b->mode ||
-           memcmp(a->sources, b->sources, sizeof(a->sources)) != 0 ||
-           memcmp(a->shares, b->shares, sizeof(a->shares)) != 0 ||
+           memcmp(a->advert_sources, b->advert_sources, sizeof(a->advert_sources)) != 0 ||
+           memcmp(a->lb_ports, b->lb_ports, sizeof(a->lb_ports)) != 0 ||
            memcmp(a->probes, b->probes, sizeof(a->probes)) != 0;
 }
 
@@ -397,7 +398,7 @@ void peers_handle_state(struct core *core, const struct vrrp_peer_state *state, 
      */
     if (!peer_status_decode(state->blob, state->blob_bytes, &status))
         return;
-    if (node->status_at.ns == 0 || status.serial != node->status.serial) {
+    if (node->status_at.ns == 0 || status.sequence_number != node->status.sequence_number) {
         node->status_at = now;
         node->clock_ahead_ns =
             status.wall_clock_s != 0 ? status.wall_clock_s * NS_PER_S - core->world.wall_ns : 0;

@@ -3,8 +3,8 @@
 
 static bool has_source(const struct peer_status *status, const struct address *source)
 {
-    for (size_t i = 0; i < status->source_count; i++)
-        if (address_is_same(&status->sources[i], source))
+    for (size_t i = 0; i < status->advert_source_count; i++)
+        if (address_is_same(&status->advert_sources[i], source))
             return true;
     return false;
 }
@@ -19,12 +19,12 @@ void sources_collect(const struct world *world, struct peer_status *status)
         is_complete &= world->routers[i]->is_reported;
         if (source->family == 0 || has_source(status, source))
             continue;
-        is_complete &= status->source_count < PEER_STATUS_SOURCES_MAX;
+        is_complete &= status->advert_source_count < PEER_STATUS_ADVERT_SOURCES_MAX;
         if (is_complete)
-            status->sources[status->source_count++] = *source;
+            status->advert_sources[status->advert_source_count++] = *source;
     }
     if (!is_complete)
-        status->source_count = 0;
+        status->advert_source_count = 0;
 }
 
 static bool has_peer(const struct vrrp_params *params, const struct address *address)
@@ -43,13 +43,13 @@ static bool add_sources(struct vrrp_params *params, const struct peer_status *st
 {
     bool is_reported = false, all_fit = true;
 
-    for (size_t i = 0; i < status->source_count; i++) {
-        if (status->sources[i].family != params->family)
+    for (size_t i = 0; i < status->advert_source_count; i++) {
+        if (status->advert_sources[i].family != params->family)
             continue;
-        if (params->peer_count < VRRP_PARAMS_PEERS && !has_peer(params, &status->sources[i]))
-            params->peers[params->peer_count++] = status->sources[i];
+        if (params->peer_count < VRRP_PARAMS_PEERS && !has_peer(params, &status->advert_sources[i]))
+            params->peers[params->peer_count++] = status->advert_sources[i];
         is_reported = true;
-        all_fit &= has_peer(params, &status->sources[i]);
+        all_fit &= has_peer(params, &status->advert_sources[i]);
     }
     return is_reported && all_fit;
 }

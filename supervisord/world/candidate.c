@@ -27,7 +27,7 @@ static bool has_registry_failed(const struct world *world, const struct world_ro
         const struct peer_status_registry *peer_registry =
             find_registry_status(world, leader, i, node);
 
-        if (peer_registry && (peer_registry->failed_age_ns != PEER_STATUS_NEVER ||
+        if (peer_registry && (peer_registry->last_failure_age_ns != PEER_STATUS_AGE_NEVER ||
                               peer_registry->state == REGISTRY_FAILED))
             return true;
     }
@@ -49,7 +49,7 @@ const char *world_candidate_blocked_reason(const struct world *world,
         return "its last news are too old";
     if (node->status.mode != OPERATOR_READY)
         return node->status.mode == OPERATOR_DRAINED ? "it is drained" : "it is in maintenance";
-    if (is_forced || node->status.routers[router_id].flags & PEER_STATUS_ELIGIBLE)
+    if (is_forced || node->status.routers[router_id].flags & PEER_STATUS_MAY_BECOME_ACTIVE)
         return NULL;
     return has_registry_failed(world, leader, node) ? "its registry failed there"
                                                     : "it does not say that it is eligible";
@@ -63,7 +63,8 @@ bool world_candidate_is_ready(const struct world *world, const struct world_rout
             find_registry_status(world, leader, i, node);
 
         if (world_leader_has_registry(leader, world->registries[i]) &&
-            (!peer_registry || !(peer_registry->flags & (PEER_STATUS_READY | PEER_STATUS_STOPPED))))
+            (!peer_registry ||
+             !(peer_registry->flags & (PEER_STATUS_REGISTRY_READY | PEER_STATUS_REGISTRY_STOPPED))))
             return false;
     }
     return true;

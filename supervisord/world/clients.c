@@ -29,7 +29,7 @@ enum world_clients_status world_clients_evaluate(const struct world *world,
                 : NULL;
 
         served_count += result && result->health == PROBE_UP;
-        blocked_count += result && result->blocker != PROBE_PULL_ERROR_NONE;
+        blocked_count += result && result->pull_blocker != PROBE_PULL_ERROR_NONE;
         unserved_count += result && result->health == PROBE_DOWN;
         if (result && result->health == PROBE_DOWN)
             append_name(names, node->settings.name);
@@ -59,10 +59,11 @@ const struct world_node *world_clients_find_blocked(const struct world *world,
         const struct peer_status_probe *result =
             peer_status_probe(&node->status, registry->settings.vip_probe);
 
-        if (!result || result->blocker == PROBE_PULL_ERROR_NONE || !world_node_is_fresh(node, now))
+        if (!result || result->pull_blocker == PROBE_PULL_ERROR_NONE ||
+            !world_node_is_fresh(node, now))
             continue;
-        *ret_reason =
-            result->blocker < PROBE_PULL_ERROR_COUNT ? reasons[result->blocker] : "see its probe";
+        *ret_reason = result->pull_blocker < PROBE_PULL_ERROR_COUNT ? reasons[result->pull_blocker]
+                                                                    : "see its probe";
         return node;
     }
     return NULL;

@@ -16,7 +16,7 @@ struct world_share_node {
     uint32_t id; /* Hash of the node's name. */
     const struct world_node *node;
     /* The node's last report; for the local node, the report that we send. */
-    struct peer_status_share report;
+    struct peer_status_lb_port report;
     struct monotime report_at; /* Time of the last reload; 0 means never. */
     enum vrrp_ring_path ring_path;
     enum share_state state;

@@ -313,7 +313,7 @@ struct world {
     bool operator_forced; /* Apply drain or maintenance mode even if no other node can take over. */
     bool waiting_for_address; /* None of the configured node addresses is local yet. */
     /* Counters of requests between nodes; NULL if requests are not accepted. */
-    const struct requests_counters *request_counters;
+    const struct request_counters *request_counters;
     struct import_other_daemon other_daemon; /* Another VRRP daemon on this host. */
     /* Check for regha's tables in the nftables ruleset that is loaded at boot. */
     struct saved_rules saved_rules;

@@ -44,10 +44,10 @@ static void check_stream_rejected(const uint8_t *bytes, size_t size, bool is_cli
     if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0, fds) < 0)
         return;
     request_link_init(&link, fds[0], is_client, &keys, &endpoints);
-    link.body_max = MAX_BODY_BYTES;
+    link.max_body_bytes = MAX_BODY_BYTES;
     (void)send(fds[1], bytes, size, MSG_NOSIGNAL);
     for (int step = 0; step < 8 && event == REQUEST_LINK_WOULD_BLOCK; step++)
-        event = request_link_run(&link);
+        event = request_link_process_io(&link);
     assert(event == REQUEST_LINK_WOULD_BLOCK || event == REQUEST_LINK_FAILED);
     assert(!link.input.has_header && !link.input.body);
     request_link_fini(&link);

@@ -17,7 +17,7 @@ REPLACE(launcher_request_file_reread);
 REPLACE(bundle_publish_begin);
 REPLACE(bundle_publish_forget_lost_votes);
 REPLACE(bundle_publish_diff);
-REPLACE(requests_send);
+REPLACE(request_transport_send);
 
 struct core_fixture core_fixture;
 
@@ -35,7 +35,7 @@ void core_fixture_make_peers_eligible(void)
     for (size_t i = 0; i < core_fixture.core.world.node_count; i++) {
         struct world_node *node = &core_fixture.world.peers[i];
 
-        node->status.routers[vrid].flags = PEER_STATUS_ELIGIBLE;
+        node->status.routers[vrid].flags = PEER_STATUS_MAY_BECOME_ACTIVE;
         node->status_at = core_fixture.world.now;
     }
 }
@@ -121,7 +121,8 @@ int __wrap_bundle_publish_diff(const struct world_registry *registry, FILE *out,
     return 0;
 }
 
-int __wrap_requests_send(struct requests *requests, const struct requests_outgoing *request)
+int __wrap_request_transport_send(struct request_transport *requests,
+                                  const struct outgoing_request *request)
 {
     (void)requests;
     core_fixture.requests_sent++;
@@ -133,10 +134,10 @@ int __wrap_requests_send(struct requests *requests, const struct requests_outgoi
 
 void core_fixture_reply(int32_t result, const char *text)
 {
-    const struct requests_reply reply = {.node = core_fixture.last_request.node,
-                                         .result = result,
-                                         .body = (const uint8_t *)text,
-                                         .body_bytes = strlen(text)};
+    const struct request_reply reply = {.node = core_fixture.last_request.node,
+                                        .result = result,
+                                        .body = (const uint8_t *)text,
+                                        .body_bytes = strlen(text)};
 
     core_fixture.last_request.on_reply(core_fixture.last_request.owner, &reply,
                                        core_fixture.world.now);

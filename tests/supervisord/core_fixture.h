@@ -18,7 +18,7 @@ struct core_fixture {
     int reloads, checks, handovers, published, diffs, requests_sent;
     uint32_t read_serial;
     char request_body[128]; /* Body of the last request to another node. */
-    struct requests_outgoing last_request;
+    struct outgoing_request last_request;
 };
 
 /* A single global instance, because the mocked functions have no user data pointer. */

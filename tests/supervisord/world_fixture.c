@@ -296,7 +296,7 @@ static void init_share(struct world_fixture *fixture)
             .report = {.connections = 400 + i,
                        .sent_bytes = (9 + i) << 28,
                        .received_bytes = 1 << 24,
-                       .orphans_reset = 4},
+                       .orphan_reset_count = 4},
             .report_at = AGO(1),
             .state = SHARE_SERVING,
             .since = AGO(890),
@@ -407,9 +407,9 @@ void world_fixture_init(struct world_fixture *fixture)
     init_share(fixture);
     init_breakers(fixture);
     init_events(fixture);
-    fixture->requests.rejected[REQUEST_FRAME_AUTH_FAILED] = 4;
-    fixture->requests.sent[REQUESTS_COMMAND][REQUESTS_DONE] = 3;
-    fixture->requests.served[REQUESTS_COMMAND][REQUESTS_REPEATED] = 1;
+    fixture->requests.rejected_counts[REQUEST_FRAME_AUTH_FAILED] = 4;
+    fixture->requests.outgoing_counts[REQUEST_TYPE_COMMAND][REQUEST_OUTCOME_SUCCEEDED] = 3;
+    fixture->requests.incoming_counts[REQUEST_TYPE_COMMAND][REQUEST_OUTCOME_FROM_CACHE] = 1;
     world->request_counters = &fixture->requests;
     world->stray_count = 1;
     SET_TEXT(world->strays[0].interface, "eth0");

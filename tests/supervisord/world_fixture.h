@@ -9,7 +9,7 @@
 #ifndef TESTS_WORLD_FIXTURE_H
 #define TESTS_WORLD_FIXTURE_H
 
-#include "supervisord/cluster/requests.h"
+#include "supervisord/cluster/request_transport.h"
 #include "supervisord/world/event.h"
 #include "supervisord/world/world.h"
 
@@ -33,7 +33,7 @@ struct world_fixture {
     struct world_registry *registry_pointers[1];
     struct world_node *peer_pointers[4];
     struct probe_set probes;
-    struct requests_counters requests;
+    struct request_counters requests;
     struct world_event events[WORLD_EVENTS_MAX];
 };
 

@@ -3,7 +3,7 @@
 #include <sys/utsname.h>
 #include <unistd.h>
 
-#include "supervisord/cluster/requests.h"
+#include "supervisord/cluster/request_transport.h"
 #include "supervisord/console/fields/fields.h"
 #include "supervisord/console/health/health.h"
 #include "supervisord/world/redact.h"
@@ -31,9 +31,9 @@ FIELD_DEFINE_TEXT(write_reload_result, world,
 FIELD_DEFINE_NUMBER(health_level_of, world, health_write(object, ctx->now, NULL))
 FIELD_DEFINE_NAMES(health_name, health_status_name, health_level)
 FIELD_DEFINE_NAMES(mode_name, operator_mode_name, operator_mode)
-FIELD_DEFINE_NAMES(drop_name, request_frame_drop_name, request_frame_drop)
-FIELD_DEFINE_NAMES(type_name, requests_type_name, requests_type)
-FIELD_DEFINE_NAMES(outcome_name, requests_outcome_name, requests_outcome)
+FIELD_DEFINE_NAMES(drop_name, request_frame_drop_reason_name, request_frame_drop_reason)
+FIELD_DEFINE_NAMES(type_name, request_transport_type_name, request_type)
+FIELD_DEFINE_NAMES(outcome_name, request_transport_outcome_name, request_outcome)
 
 FIELD_DEFINE_NUMBER(mode_age_ns, world, object->wall_ns - object->operator.mode_wall_ns)
 FIELD_DEFINE_NUMBER(is_paused, world, operator_is_paused(&object->operator, object->wall_ns))
@@ -104,13 +104,13 @@ static void emit_commands(const struct metric *metric, struct metric_labels *lab
  */
 static void
 emit_request_counts(const struct metric *metric, const char *side,
-                    const uint64_t counts[REQUESTS_TYPE_COUNT + 1][REQUESTS_OUTCOME_COUNT])
+                    const uint64_t counts[REQUEST_TYPE_COUNT + 1][REQUEST_OUTCOME_COUNT])
 {
-    for (int i = 0; i < (REQUESTS_TYPE_COUNT + 1) * REQUESTS_OUTCOME_COUNT; i++) {
-        const int type = i / REQUESTS_OUTCOME_COUNT, outcome = i % REQUESTS_OUTCOME_COUNT;
+    for (int i = 0; i < (REQUEST_TYPE_COUNT + 1) * REQUEST_OUTCOME_COUNT; i++) {
+        const int type = i / REQUEST_OUTCOME_COUNT, outcome = i % REQUEST_OUTCOME_COUNT;
         struct metric_labels labels = {0};
 
-        if (counts[type][outcome] == 0 && outcome != REQUESTS_DONE)
+        if (counts[type][outcome] == 0 && outcome != REQUEST_OUTCOME_SUCCEEDED)
             continue;
         metric_add_label(&labels, "side", side);
         metric_add_label(&labels, "type", type_name(type));
@@ -123,8 +123,8 @@ static void emit_requests(const struct metric *metric, struct metric_labels *lab
                           const struct field_context *ctx)
 {
     (void)labels; /* Unused, because emit_request_counts() builds its own labels. */
-    emit_request_counts(metric, "asked", ctx->world->request_counters->sent);
-    emit_request_counts(metric, "served", ctx->world->request_counters->served);
+    emit_request_counts(metric, "asked", ctx->world->request_counters->outgoing_counts);
+    emit_request_counts(metric, "served", ctx->world->request_counters->incoming_counts);
 }
 
 #define VALUE(kind, member) FIELD_VALUE(kind, world, member)
@@ -200,7 +200,7 @@ static const struct field info_fields[] = {
     {.known = FIELD_IF_SET(world, request_counters),
      FIELD_COUNTER("regha_requests_total", "side, type, result", .emit = emit_requests),
      .help = "Requests between this node and the others, by type and result."},
-    {FIELD_COUNTS(COUNTS, requests_counters, rejected, drop_name, REQUEST_FRAME_ACCEPTED + 1,
+    {FIELD_COUNTS(COUNTS, request_counters, rejected_counts, drop_name, REQUEST_FRAME_ACCEPTED + 1,
                   REQUEST_FRAME_DROP_REASON_COUNT),
      .container = requests_of, FIELD_COUNTER("regha_requests_rejected_total", "reason"),
      .help = "Connections between nodes that were closed as invalid, by reason."},

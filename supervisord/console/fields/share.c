@@ -80,7 +80,7 @@ static const struct field fields[] = {
     {"received_kib", "RECEIVED KIB",
      PEER_COUNTER(KIBIBYTES, received_bytes, "regha_share_received_bytes_total"),
      .help = "Data that the node has received from other hosts at a shared port."},
-    {"ended", NULL, PEER_COUNTER(NUMBER, orphans_reset, "regha_share_ended_connections_total"),
+    {"ended", NULL, PEER_COUNTER(NUMBER, orphan_reset_count, "regha_share_ended_connections_total"),
      .help = "Connections that no node had, and that this one has ended."},
     {"lost_seconds", "LOST, AGO", FIELD_VALUE(AGO, world_share_node, lost_at),
      .container = share_node_of, .help = "Time since the node last ceased to take part."},

@@ -283,11 +283,13 @@ static void reply_to_node(void *owner, uint64_t call, const char *refusal)
 {
     const struct core *core = owner;
 
-    requests_send_reply(core->requests, call, refusal[0] ? WORLD_RESULT_FAILED : WORLD_RESULT_DONE,
-                        (const uint8_t *)refusal, strlen(refusal));
+    request_transport_send_reply(core->requests, call,
+                                 refusal[0] ? WORLD_RESULT_FAILED : WORLD_RESULT_DONE,
+                                 (const uint8_t *)refusal, strlen(refusal));
 }
 
-static void handle_remote_order(void *owner, const struct requests_call *call, struct monotime now)
+static void handle_remote_order(void *owner, const struct incoming_request *call,
+                                struct monotime now)
 {
     struct gc_gate *gate = owner;
     struct gc_request order;
@@ -306,7 +308,8 @@ struct gc_gate *gc_gate_new(struct core *core, const char *dir, struct monotime 
     if (!gate)
         return NULL;
     gate->core = core;
-    core->request_handlers[REQUESTS_GC] = (struct core_request_handler){handle_remote_order, gate};
+    core->request_handlers[REQUEST_TYPE_GC] =
+        (struct core_request_handler){handle_remote_order, gate};
     loop_timer_init(&gate->timer, "close for gc", handle_timer, gate);
     gc_marker_init(&gate->marker, core->loop, dir);
     if (gate->marker.written_order.pause_id != 0) {
@@ -324,7 +327,7 @@ void gc_gate_free(struct gc_gate *gate)
     if (!gate)
         return;
     reply_to_client(gate, "reghad ends");
-    gate->core->request_handlers[REQUESTS_GC].handle = NULL;
+    gate->core->request_handlers[REQUEST_TYPE_GC].handle = NULL;
     loop_timer_cancel(gate->core->loop, &gate->timer);
     gc_marker_fini(&gate->marker);
     free(gate);

@@ -46,7 +46,7 @@ static void record_result(void *owner, uint64_t node, const char *refusal)
         free(round);
 }
 
-static void handle_reply(void *owner, const struct requests_reply *reply, struct monotime now)
+static void handle_reply(void *owner, const struct request_reply *reply, struct monotime now)
 {
     struct err err = {""};
 
@@ -62,14 +62,14 @@ static void handle_reply(void *owner, const struct requests_reply *reply, struct
     record_result(owner, reply->node, err.text);
 }
 
-static void send_to_node(struct gc_round *round, struct requests *requests, size_t node,
+static void send_to_node(struct gc_round *round, struct request_transport *requests, size_t node,
                          const struct gc_request *order, struct monotime now)
 {
     uint8_t bytes[WIRE_MESSAGE_BYTES_MAX];
     const int length = wire_encode(&gc_message_request, order, bytes, sizeof(bytes));
-    const struct requests_outgoing request = {
+    const struct outgoing_request request = {
         .node = node,
-        .type = REQUESTS_GC,
+        .type = REQUEST_TYPE_GC,
         .body = bytes,
         .body_bytes = (size_t)length,
         .deadline = monotime_add(now, order->kind == GC_REQUEST_PAUSE
@@ -78,10 +78,10 @@ static void send_to_node(struct gc_round *round, struct requests *requests, size
         .on_reply = handle_reply,
         .owner = round,
     };
-    const int r = length < 0 ? length : requests_send(requests, &request);
+    const int r = length < 0 ? length : request_transport_send(requests, &request);
 
     if (r < 0)
-        handle_reply(round, &(struct requests_reply){.node = node, .result = r}, now);
+        handle_reply(round, &(struct request_reply){.node = node, .result = r}, now);
 }
 
 void gc_round_start(struct gc_round_client *client, struct core *core, struct gc_gate *gate,

@@ -275,18 +275,19 @@ static enum role_handover find_role_in_remote_handover(const struct world *world
         const struct peer_status_router *peer_router =
             &node->status.routers[world_leader_router_id(router)];
 
-        if (node->is_local || peer_router->successor_hash == 0 || !world_node_is_fresh(node, now))
+        if (node->is_local || peer_router->handover_target_hash == 0 ||
+            !world_node_is_fresh(node, now))
             continue;
-        *ret_forced = peer_router->flags & PEER_STATUS_FORCED;
+        *ret_forced = peer_router->flags & PEER_STATUS_HANDOVER_FORCED;
         /*
          * The peer has handed the router to this node, but its probes through the virtual address
          * fail. It therefore requests the router back.
          */
         if (router->status.state == VRRP_ACTIVE &&
-            peer_router->successor_hash == peer_status_hash_name(node->settings.name))
+            peer_router->handover_target_hash == peer_status_hash_name(node->settings.name))
             return ROLE_HANDOVER_OUTGOING;
         return self_index != SETTINGS_NO_NODE &&
-                       peer_router->successor_hash ==
+                       peer_router->handover_target_hash ==
                            peer_status_hash_name(world->settings->nodes[self_index].name)
                    ? ROLE_HANDOVER_INCOMING
                    : ROLE_HANDOVER_ELSEWHERE;

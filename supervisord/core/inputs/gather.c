@@ -42,7 +42,7 @@ static void add_peer_successes(struct role_shared_probe *shared_probe, const str
 
         if (!node->is_local && world_node_is_fresh(node, now))
             peer_probe = peer_status_probe(&node->status, probe);
-        if (!peer_probe || !peer_status_probe_succeeds(peer_probe))
+        if (!peer_probe || !peer_status_is_probe_healthy(peer_probe))
             continue;
         const struct monotime peer_success_started =
             monotime_add(node->status_at, -peer_probe->success_age_ns);
@@ -305,12 +305,13 @@ static void gather_peer_status(const struct core *core,
         const struct peer_status_registry *peer_registry =
             peer_status_registry(&node->status, registry->settings.params.name);
 
-        if (peer_registry && peer_registry->failed_age_ns >= 0 &&
-            peer_registry->failed_age_ns + status_age_ns < core->world.settings->policy.forget_ns)
+        if (peer_registry && peer_registry->last_failure_age_ns >= 0 &&
+            peer_registry->last_failure_age_ns + status_age_ns <
+                core->world.settings->policy.forget_ns)
             peer->failed_mask |= UINT32_C(1) << i;
-        if (peer_registry && peer_registry->flags & PEER_STATUS_STOPPED)
+        if (peer_registry && peer_registry->flags & PEER_STATUS_REGISTRY_STOPPED)
             peer->stopped_mask |= UINT32_C(1) << i;
-        if (peer_registry && peer_registry->flags & PEER_STATUS_READY)
+        if (peer_registry && peer_registry->flags & PEER_STATUS_REGISTRY_READY)
             peer->ready_mask |= UINT32_C(1) << i;
     }
 }

@@ -66,7 +66,7 @@ static bool readonly_matches_active(const struct world_share *share, struct mono
         if (report && !node->is_local && world_node_is_fresh(node, now) &&
             world_node_sends_from(node, &share->router->status.active))
             return share->registry->status.readonly ==
-                   ((report->flags & PEER_STATUS_READONLY) != 0);
+                   ((report->flags & PEER_STATUS_REGISTRY_READONLY) != 0);
     }
     return true;
 }
@@ -98,12 +98,12 @@ static uint32_t hash_addresses(const struct vrrp_params *params)
     return hash;
 }
 
-static struct peer_status_share
+static struct peer_status_lb_port
 build_own_report(const struct world *world, const struct world_share *share, struct monotime now)
 {
     const struct world_process *net_process = &world->processes[WORLD_PROCESS_NET];
 
-    return (struct peer_status_share){
+    return (struct peer_status_lb_port){
         .id = share->id,
         .is_serving = share->status.state == KERNEL_SHARE_INSTALLED && share->router->link.up &&
                       (net_process->connected ||
@@ -112,9 +112,9 @@ build_own_report(const struct world *world, const struct world_share *share, str
                       monotime_reached(share->syn_backoff.until, now),
         .address = share->status.state <= KERNEL_SHARE_INSTALLED ? share->status.address
                                                                  : (struct address){0},
-        .is_reserve = is_reserve_node(share, now),
-        .addresses_hash = hash_addresses(&share->router->settings.params),
-        .orphans_reset = share->orphans_reset,
+        .is_fallback_only = is_reserve_node(share, now),
+        .vips_hash = hash_addresses(&share->router->settings.params),
+        .orphan_reset_count = share->orphans_reset,
         .connections = share->status.counters.connections,
         .sent_bytes = share->status.counters.sent_bytes,
         .received_bytes = share->status.counters.received_bytes,
@@ -140,11 +140,12 @@ static void count_reset_connections(struct world_share *share, uint32_t count, s
 }
 
 static void apply_report(struct world_share *share, struct world_share_node *node,
-                         const struct peer_status_share *report, struct monotime now)
+                         const struct peer_status_lb_port *report, struct monotime now)
 {
     if (report && report->address.family == share->settings.family) {
-        if (report->orphans_reset > node->report.orphans_reset && node->report_at.ns != 0)
-            count_reset_connections(share, report->orphans_reset - node->report.orphans_reset, now);
+        if (report->orphan_reset_count > node->report.orphan_reset_count && node->report_at.ns != 0)
+            count_reset_connections(
+                share, report->orphan_reset_count - node->report.orphan_reset_count, now);
         node->report = *report;
         node->report_at = now;
         return;
@@ -171,7 +172,7 @@ static bool is_reghad_long_down(const struct world *world, const struct world_no
 static bool has_non_reserve_server(const struct world_share *share)
 {
     for (size_t i = 0; i < share->node_count; i++)
-        if (share->nodes[i].state == SHARE_SERVING && !share->nodes[i].report.is_reserve)
+        if (share->nodes[i].state == SHARE_SERVING && !share->nodes[i].report.is_fallback_only)
             return true;
     return false;
 }
@@ -183,9 +184,8 @@ static enum share_state evaluate_node(const struct world *world, const struct wo
     const struct share_inputs inputs = {
         .has_address = node->report.address.family != 0,
         .reports_serving = node->report.is_serving && node->node->settings.weight > 0,
-        .is_skipped =
-            (node->report.is_reserve && has_non_reserve_server(share)) ||
-            node->report.addresses_hash != hash_addresses(&share->router->settings.params),
+        .is_skipped = (node->report.is_fallback_only && has_non_reserve_server(share)) ||
+                      node->report.vips_hash != hash_addresses(&share->router->settings.params),
         .has_returned = !is_self && node->lost_at.ns != 0 &&
                         (!share_is_in_ring(node->state) ||
                          monotime_since(node->rejoined_at, now) < REJOIN_TEST_DURATION_NS),
@@ -246,7 +246,7 @@ static bool is_startup_complete(const struct world *world, const struct world_sh
 
         if (share->nodes[i].report_at.ns == 0 && !node->settings.witness &&
             (age_ns < STARTUP_WAIT_NS ? node->reachable || !heartbeat_wait_elapsed
-                                      : node->reachable && node->status.shares_pending))
+                                      : node->reachable && node->status.lb_ports_not_ready))
             return false;
     }
     return true;
@@ -273,21 +273,21 @@ static void count_failovers(struct world_share *share)
  */
 static void evaluate_port_nodes(struct world *world, struct world_share *share, struct monotime now)
 {
-    const struct peer_status_share own_report = build_own_report(world, share, now);
+    const struct peer_status_lb_port own_report = build_own_report(world, share, now);
 
     for (size_t i = 0; i < share->node_count; i++) {
         struct world_share_node *node = &share->nodes[i];
 
         apply_report(share, node,
                      node->node->is_local ? &own_report
-                                          : peer_status_share(&node->node->status, share->id),
+                                          : peer_status_lb_port(&node->node->status, share->id),
                      now);
-        if (!node->report.is_reserve)
+        if (!node->report.is_fallback_only)
             set_node_state(world, share, node, evaluate_node(world, share, node, now), now);
     }
     /* Evaluate the reserve nodes last, because they serve only if no regular node does. */
     for (size_t i = 0; i < share->node_count; i++)
-        if (share->nodes[i].report.is_reserve)
+        if (share->nodes[i].report.is_fallback_only)
             set_node_state(world, share, &share->nodes[i],
                            evaluate_node(world, share, &share->nodes[i], now), now);
     count_failovers(share);
@@ -304,7 +304,7 @@ static void evaluate_port_nodes(struct world *world, struct world_share *share, 
 #define BUNDLE_APPLY_DELAY_NS (2 * NS_PER_S)
 
 _Static_assert(SETTINGS_SHARES_MAX == KERNEL_SHARES_MAX &&
-                   PEER_STATUS_SHARES_MAX == KERNEL_SHARES_MAX,
+                   PEER_STATUS_LB_PORTS_MAX == KERNEL_SHARES_MAX,
                "each is sent, and told of");
 _Static_assert(SETTINGS_NODES_MAX == KERNEL_SHARE_NODES_MAX, "so is each node");
 _Static_assert(VRRP_PARAMS_ADDRESSES == KERNEL_SHARE_ADDRESSES_MAX, "and each address");

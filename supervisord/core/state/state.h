@@ -14,7 +14,7 @@
 #include "base/ipc/channel.h"
 #include "base/monotime.h"
 #include "base/os/systemd_notify.h"
-#include "supervisord/cluster/requests.h"
+#include "supervisord/cluster/request_transport.h"
 #include "supervisord/core/state/maint_query.h"
 #include "supervisord/core/state/operator_save.h"
 #include "supervisord/policy/role.h"
@@ -40,7 +40,7 @@ struct syn_hold_state {
  * -EOPNOTSUPP.
  */
 struct core_request_handler {
-    requests_handler *handle;
+    request_handler_fn *handle;
     void *owner;
 };
 
@@ -65,9 +65,9 @@ struct core {
      */
     bool is_removed;
     bool is_cluster_goal_sent;
-    struct requests *requests;
+    struct request_transport *requests;
     /* Handlers for requests from other nodes, registered during startup. */
-    struct core_request_handler request_handlers[REQUESTS_TYPE_COUNT];
+    struct core_request_handler request_handlers[REQUEST_TYPE_COUNT];
     /* The heartbeat configuration and payload last sent to regha-vrrp. */
     struct vrrp_cluster_goal sent_cluster_goal;
     struct breakers *breakers;

@@ -34,7 +34,7 @@ static const uint8_t key[1][32] = {{1, 2, 3}};
 struct node {
     struct world world;
     struct facts facts;
-    struct requests *requests;
+    struct request_transport *requests;
     struct bundles *bundles;
     struct settings settings;
     struct settings_node node_settings[NODES];
@@ -63,7 +63,7 @@ struct fixture {
     struct node nodes[NODES];
 };
 
-static void dispatch(void *owner, const struct requests_call *call, struct monotime now)
+static void dispatch(void *owner, const struct incoming_request *call, struct monotime now)
 {
     bundle_server_handle_request(((struct node *)owner)->bundles, call, now);
 }
@@ -103,8 +103,9 @@ static void start_node(struct fixture *fixture, int self)
     struct node *node = &fixture->nodes[self];
     struct err err;
 
-    assert_int_equal(requests_new(fixture->loop, dispatch, node, &node->requests, &err), 0);
-    requests_apply_settings(node->requests, &node->settings, key, 1);
+    assert_int_equal(request_transport_new(fixture->loop, dispatch, node, &node->requests, &err),
+                     0);
+    request_transport_apply_settings(node->requests, &node->settings, key, 1);
     node->world_registry.bundle = (struct world_bundle){.generation = 0};
     node->world_registry.agreement = agreement_new(&node->world_registry);
     node->bundles = bundles_new(fixture->loop, &node->world, node->requests, &node->facts);
@@ -118,7 +119,7 @@ static void stop_node(struct fixture *fixture, int node_index)
 {
     struct node *node = &fixture->nodes[node_index];
 
-    requests_free(node->requests);
+    request_transport_free(node->requests);
     bundles_free(node->bundles);
     agreement_free(node->world_registry.agreement);
     node->requests = NULL;
@@ -580,7 +581,7 @@ static void new_bundle_stays_if_previous_also_fails(void **state)
     await_trial(fixture, BUNDLE_ORDER_TRIAL_ACCEPTED);
 }
 
-static void handle_answer(void *owner, const struct requests_reply *reply, struct monotime now)
+static void handle_answer(void *owner, const struct request_reply *reply, struct monotime now)
 {
     (void)now;
     ((struct fixture *)owner)->result = reply->result;
@@ -595,7 +596,7 @@ static bool is_answered(struct fixture *fixture)
  * Sends an offer or commit from n1 to n2 and checks the result. An offered bundle does not match
  * its digest.
  */
-static void send_bundle_request(struct fixture *fixture, enum requests_type type, size_t cut_bytes,
+static void send_bundle_request(struct fixture *fixture, enum request_type type, size_t cut_bytes,
                                 const char *node_list_digest, int result)
 {
     const struct blob *blob = agreement_of(fixture, 0)->local_bundle;
@@ -610,17 +611,17 @@ static void send_bundle_request(struct fixture *fixture, enum requests_type type
     assert_true(head_bytes > 0);
     memcpy(body + head_bytes, blob->bytes, blob->length_bytes);
     /* If not truncated, corrupt it. */
-    body[head_bytes] ^= type == REQUESTS_BUNDLE_OFFER && cut_bytes == 0;
-    const struct requests_outgoing request = {
-        .node = 1,
-        .type = type,
-        .body = body,
-        .body_bytes = (size_t)head_bytes + blob->length_bytes - cut_bytes,
-        .deadline = monotime_add(monotime_now(), 5 * NS_PER_S),
-        .on_reply = handle_answer,
-        .owner = fixture};
+    body[head_bytes] ^= type == REQUEST_TYPE_BUNDLE_OFFER && cut_bytes == 0;
+    const struct outgoing_request request = {.node = 1,
+                                             .type = type,
+                                             .body = body,
+                                             .body_bytes = (size_t)head_bytes + blob->length_bytes -
+                                                           cut_bytes,
+                                             .deadline = monotime_add(monotime_now(), 5 * NS_PER_S),
+                                             .on_reply = handle_answer,
+                                             .owner = fixture};
     fixture->result = INT32_MAX;
-    assert_int_equal(requests_send(fixture->nodes[0].requests, &request), 0);
+    assert_int_equal(request_transport_send(fixture->nodes[0].requests, &request), 0);
     await(fixture, "an answer", is_answered);
     assert_int_equal(fixture->result, result);
 }
@@ -633,8 +634,8 @@ static void corrupt_offer_is_rejected(void **state)
     publish_first_generation(fixture);
     digest_compute("others", 6, other);
     const char *node_list_digest = fixture->nodes[0].bundles->node_list_digest;
-    send_bundle_request(fixture, REQUESTS_BUNDLE_OFFER, 0, node_list_digest, -EPROTO);
-    send_bundle_request(fixture, REQUESTS_BUNDLE_OFFER, 3, node_list_digest, -EPROTO);
+    send_bundle_request(fixture, REQUEST_TYPE_BUNDLE_OFFER, 0, node_list_digest, -EPROTO);
+    send_bundle_request(fixture, REQUEST_TYPE_BUNDLE_OFFER, 3, node_list_digest, -EPROTO);
     assert_int_equal(bundle_status(fixture, 1)->damaged_counts[WORLD_BUNDLE_OFFERED], 2);
     await_generation(fixture, 1);
     assert_int_equal(agreement_of(fixture, 1)->state.own_report.acknowledged.generation, 1);
@@ -650,9 +651,9 @@ static void commit_with_other_node_list_is_rejected(void **state)
 
     publish_first_generation(fixture);
     digest_compute("others", 6, other);
-    send_bundle_request(fixture, REQUESTS_BUNDLE_COMMIT, 0, other, BUNDLE_ORDER_NODES_DIFFER);
+    send_bundle_request(fixture, REQUEST_TYPE_BUNDLE_COMMIT, 0, other, BUNDLE_ORDER_NODES_DIFFER);
     assert_int_equal(agreement_of(fixture, 1)->state.own_report.current.generation, 1);
-    send_bundle_request(fixture, REQUESTS_BUNDLE_COMMIT, 0,
+    send_bundle_request(fixture, REQUEST_TYPE_BUNDLE_COMMIT, 0,
                         fixture->nodes[0].bundles->node_list_digest, 0);
     assert_int_equal(agreement_of(fixture, 1)->state.own_report.current.generation, 9);
 }

@@ -27,7 +27,7 @@ static struct peer_status make_largest_status(size_t nodes)
     struct peer_status status;
 
     memset(&status, 0, sizeof(status));
-    status.serial = 0x80706050;
+    status.sequence_number = 0x80706050;
     snprintf(status.version, sizeof(status.version), "1.22.333~beta4-5+deb12u6");
     status.mode = 2;
     status.is_paused = true;
@@ -38,19 +38,20 @@ static struct peer_status make_largest_status(size_t nodes)
         registry->name_hash = (uint32_t)(0xe0000000 + i);
         snprintf(registry->digest, sizeof(registry->digest), "%012x", 0xabcdef00 + (unsigned)i);
         registry->state = 2;
-        registry->flags = PEER_STATUS_READY;
-        registry->failed_age_ns = i == 0 ? PEER_STATUS_NEVER : (int64_t)i * MS;
+        registry->flags = PEER_STATUS_REGISTRY_READY;
+        registry->last_failure_age_ns = i == 0 ? PEER_STATUS_AGE_NEVER : (int64_t)i * MS;
     }
     for (size_t i = 0; i < PEER_STATUS_PROBES_MAX; i++)
         status.probes[status.probe_count++] = (struct peer_status_probe){
-            (uint32_t)(0xf0000000 + i), 2, PEER_STATUS_NEVER, (int64_t)i * MS, 0};
-    for (size_t vrid = 1; vrid < PEER_STATUS_VRIDS; vrid++) {
+            (uint32_t)(0xf0000000 + i), 2, PEER_STATUS_AGE_NEVER, (int64_t)i * MS, 0};
+    for (size_t vrid = 1; vrid < PEER_STATUS_VRID_COUNT; vrid++) {
         status.routers[vrid].flags =
-            vrid % 2 || nodes == 1 ? PEER_STATUS_ELIGIBLE : PEER_STATUS_FORCED;
-        status.routers[vrid].successor_hash = (uint32_t)(0xd0000000 + vrid % nodes);
+            vrid % 2 || nodes == 1 ? PEER_STATUS_MAY_BECOME_ACTIVE : PEER_STATUS_HANDOVER_FORCED;
+        status.routers[vrid].handover_target_hash = (uint32_t)(0xd0000000 + vrid % nodes);
     }
-    status.sources[status.source_count++] = (struct address){AF_INET, 32, {192, 0, 2, 11}};
-    status.sources[status.source_count++] =
+    status.advert_sources[status.advert_source_count++] =
+        (struct address){AF_INET, 32, {192, 0, 2, 11}};
+    status.advert_sources[status.advert_source_count++] =
         (struct address){AF_INET6, 128, {0xfe, 0x80, [15] = 11}};
     return status;
 }
@@ -61,12 +62,19 @@ static void all_fields_round_trip(void **unused)
     uint8_t bytes[4096];
 
     (void)unused;
-    for (uint32_t i = 0; i < PEER_STATUS_SHARES_MAX; i++)
-        status.shares[status.share_count++] = (struct peer_status_share){
-            i,          UINT64_MAX - i, UINT64_C(1) << 40, 0xc0000000 + i, 7, status.sources[i % 2],
-            i % 3 == 0, i == 1,         0xabcdef01};
-    status.probes[1].blocker = 2;
-    status.shares_pending = true;
+    for (uint32_t i = 0; i < PEER_STATUS_LB_PORTS_MAX; i++)
+        status.lb_ports[status.lb_port_count++] =
+            (struct peer_status_lb_port){i,
+                                         UINT64_MAX - i,
+                                         UINT64_C(1) << 40,
+                                         0xc0000000 + i,
+                                         7,
+                                         status.advert_sources[i % 2],
+                                         i % 3 == 0,
+                                         i == 1,
+                                         0xabcdef01};
+    status.probes[1].pull_blocker = 2;
+    status.lb_ports_not_ready = true;
     const size_t length = peer_status_encode(&status, bytes, sizeof(bytes));
     assert_true(peer_status_decode(bytes, length, &decoded));
     assert_memory_equal(&decoded, &status, sizeof(status));
@@ -174,9 +182,9 @@ static void decodes_status_of_older_version(void **unused)
     assert_true(peer_status_decode(older, older_length, &decoded));
     assert_int_equal(decoded.registry_count, status.registry_count);
     assert_string_equal(decoded.registries[1].digest, status.registries[1].digest);
-    assert_int_equal(decoded.probes[3].success_age_ns, PEER_STATUS_NEVER);
+    assert_int_equal(decoded.probes[3].success_age_ns, PEER_STATUS_AGE_NEVER);
     assert_int_equal(decoded.probes[3].failure_age_ns,
-                     PEER_STATUS_NEVER); /* Not sent, so there is no age. */
+                     PEER_STATUS_AGE_NEVER); /* Not sent, so there is no age. */
     assert_int_equal(decoded.probes[3].name_hash, status.probes[3].name_hash);
     /* A message with a header and no items is valid. */
     assert_true(peer_status_decode(bytes, 2, &decoded));

@@ -45,7 +45,7 @@ static int open_link(struct request_link *link, bool is_client,
 
     assert_int_equal(socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0, fds), 0);
     request_link_init(link, fds[0], is_client, keys, ends);
-    link->body_max = BODY_MAX;
+    link->max_body_bytes = BODY_MAX;
     return fds[1];
 }
 
@@ -94,12 +94,12 @@ static enum request_link_event run_until(struct pair *pair, struct request_link 
         enum request_link_event event;
 
         do {
-            event = request_link_run(link);
+            event = request_link_process_io(link);
             if (event == until || event == REQUEST_LINK_FAILED)
                 return event;
         } while (event != REQUEST_LINK_WOULD_BLOCK);
         struct request_link *other = link == &pair->client ? &pair->server : &pair->client;
-        while ((event = request_link_run(other)) != REQUEST_LINK_WOULD_BLOCK &&
+        while ((event = request_link_process_io(other)) != REQUEST_LINK_WOULD_BLOCK &&
                event != REQUEST_LINK_FAILED)
             ;
         if (relay(pair, pair->client_fd, pair->server_fd, 0) +
@@ -140,7 +140,8 @@ static void exchange(const struct request_link_keys *client, const struct reques
     assert_int_equal(pair->server.input.header.uid, 1000);
     assert_int_equal(pair->server.input.header.timeout_ms, 5000);
     assert_memory_equal(pair->server.input.header.id, request_header.id, sizeof(request_header.id));
-    assert_int_equal(run_until(pair, &pair->server, REQUEST_LINK_RECEIVED), REQUEST_LINK_RECEIVED);
+    assert_int_equal(run_until(pair, &pair->server, REQUEST_LINK_MESSAGE_RECEIVED),
+                     REQUEST_LINK_MESSAGE_RECEIVED);
     assert_int_equal(pair->server.input.body_received_bytes, body_bytes);
     if (body_bytes > 0)
         assert_memory_equal(pair->server.input.body, body, body_bytes);
@@ -149,7 +150,8 @@ static void exchange(const struct request_link_keys *client, const struct reques
     reply.result = -6;
     send_body(&pair->server, &reply, body, body_bytes);
     assert_int_equal(request_link_poll_events(&pair->server), LOOP_WRITE);
-    assert_int_equal(run_until(pair, &pair->client, REQUEST_LINK_RECEIVED), REQUEST_LINK_RECEIVED);
+    assert_int_equal(run_until(pair, &pair->client, REQUEST_LINK_MESSAGE_RECEIVED),
+                     REQUEST_LINK_MESSAGE_RECEIVED);
     assert_int_equal(pair->client.input.header.result, -6);
     assert_int_equal(pair->client.input.body_received_bytes, body_bytes);
     if (body_bytes > 0)
@@ -181,10 +183,12 @@ static void keys_can_be_rotated_node_by_node(void **unused)
     }
 }
 
-static void expect_drop(struct pair *pair, struct request_link *link, enum request_frame_drop drop)
+static void expect_drop(struct pair *pair, struct request_link *link,
+                        enum request_frame_drop_reason drop)
 {
     assert_int_equal(run_until(pair, link, REQUEST_LINK_HEADER_RECEIVED), REQUEST_LINK_FAILED);
-    assert_string_equal(request_frame_drop_name(link->drop_reason), request_frame_drop_name(drop));
+    assert_string_equal(request_frame_drop_reason_name(link->drop_reason),
+                        request_frame_drop_reason_name(drop));
     assert_null(link->input.body);
     pair_free(pair);
 }
@@ -222,17 +226,17 @@ static void rejects_replayed_traffic(void **unused)
 
     (void)unused;
     send_body(&recorded->client, &request_header, NULL, 0);
-    assert_int_equal(run_until(recorded, &recorded->server, REQUEST_LINK_RECEIVED),
-                     REQUEST_LINK_RECEIVED);
+    assert_int_equal(run_until(recorded, &recorded->server, REQUEST_LINK_MESSAGE_RECEIVED),
+                     REQUEST_LINK_MESSAGE_RECEIVED);
     reply.kind = REQUEST_FRAME_REPLY;
     send_body(&recorded->server, &reply, NULL, 0);
-    assert_int_equal(run_until(recorded, &recorded->client, REQUEST_LINK_RECEIVED),
-                     REQUEST_LINK_RECEIVED);
+    assert_int_equal(run_until(recorded, &recorded->client, REQUEST_LINK_MESSAGE_RECEIVED),
+                     REQUEST_LINK_MESSAGE_RECEIVED);
     struct pair *next = pair_new(&old_key, &old_key, &endpoints);
     assert_int_equal(send(next->server_fd, recorded->recorded[0], recorded->recorded_bytes[0], 0),
                      recorded->recorded_bytes[0]);
-    assert_int_equal(request_link_run(&next->server), REQUEST_LINK_WOULD_BLOCK);
-    assert_int_equal(request_link_run(&next->server), REQUEST_LINK_FAILED);
+    assert_int_equal(request_link_process_io(&next->server), REQUEST_LINK_WOULD_BLOCK);
+    assert_int_equal(request_link_process_io(&next->server), REQUEST_LINK_FAILED);
     assert_int_equal(next->server.drop_reason, REQUEST_FRAME_AUTH_FAILED);
     pair_free(next);
     next = pair_new(&old_key, &old_key, &endpoints);
@@ -240,10 +244,10 @@ static void rejects_replayed_traffic(void **unused)
     assert_int_equal(send(next->client_fd, recorded->recorded[1], recorded->recorded_bytes[1], 0),
                      recorded->recorded_bytes[1]);
     enum request_link_event event;
-    while ((event = request_link_run(&next->client)) == REQUEST_LINK_SENT)
+    while ((event = request_link_process_io(&next->client)) == REQUEST_LINK_MESSAGE_SENT)
         ;
     if (event == REQUEST_LINK_WOULD_BLOCK)
-        while ((event = request_link_run(&next->client)) == REQUEST_LINK_SENT)
+        while ((event = request_link_process_io(&next->client)) == REQUEST_LINK_MESSAGE_SENT)
             ;
     assert_int_equal(event, REQUEST_LINK_FAILED);
     assert_int_equal(next->client.drop_reason, REQUEST_FRAME_AUTH_FAILED);
@@ -258,7 +262,8 @@ static void rejects_request_in_place_of_reply(void **unused)
 
     (void)unused;
     send_body(&pair->client, &request_header, NULL, 0);
-    assert_int_equal(run_until(pair, &pair->server, REQUEST_LINK_RECEIVED), REQUEST_LINK_RECEIVED);
+    assert_int_equal(run_until(pair, &pair->server, REQUEST_LINK_MESSAGE_RECEIVED),
+                     REQUEST_LINK_MESSAGE_RECEIVED);
     send_body(&pair->server, &request_header, NULL, 0); /* A request instead of a reply. */
     expect_drop(pair, &pair->client, REQUEST_FRAME_MALFORMED);
 }
@@ -278,13 +283,13 @@ static void rejects_any_modified_byte(void **unused)
 
         send_body(&pair->client, &request_header, NULL, 0);
         for (int step = 0; step < 8; step++) {
-            (void)request_link_run(&pair->client);
+            (void)request_link_process_io(&pair->client);
             const ssize_t got = recv(pair->client_fd, bytes, sizeof(bytes), 0);
             for (ssize_t byte = 0; byte < got; byte++, used++)
                 bytes[byte] ^= used == i ? 0x10 : 0;
             if (got > 0)
                 (void)send(pair->server_fd, bytes, (size_t)got, MSG_NOSIGNAL);
-            if (request_link_run(&pair->server) == REQUEST_LINK_FAILED)
+            if (request_link_process_io(&pair->server) == REQUEST_LINK_FAILED)
                 break;
             assert_false(pair->server.input.has_header);
             (void)relay(pair, pair->server_fd, pair->client_fd, 1);
@@ -310,14 +315,14 @@ static void early_eof_is_reported_as_truncated(void **unused)
                      REQUEST_LINK_HEADER_RECEIVED);
     assert_int_equal(shutdown(pair->server_fd, SHUT_WR), 0);
     enum request_link_event event;
-    while ((event = request_link_run(&pair->server)) == REQUEST_LINK_WOULD_BLOCK)
+    while ((event = request_link_process_io(&pair->server)) == REQUEST_LINK_WOULD_BLOCK)
         ;
-    assert_true(event == REQUEST_LINK_FAILED || event == REQUEST_LINK_RECEIVED);
+    assert_true(event == REQUEST_LINK_FAILED || event == REQUEST_LINK_MESSAGE_RECEIVED);
     pair_free(pair);
     pair = pair_new(&old_key, &old_key, &endpoints);
     assert_int_equal(send(pair->server_fd, "RGRQ", 4, 0), 4);
     assert_int_equal(shutdown(pair->server_fd, SHUT_WR), 0);
-    assert_int_equal(request_link_run(&pair->server), REQUEST_LINK_FAILED);
+    assert_int_equal(request_link_process_io(&pair->server), REQUEST_LINK_FAILED);
     assert_int_equal(pair->server.drop_reason, REQUEST_FRAME_TRUNCATED);
     pair_free(pair);
 }
@@ -335,8 +340,8 @@ static void rejects_oversized_body(void **unused)
 /* The length field of a record is not encrypted, so it must be checked against the buffer size. */
 static void rejects_invalid_record_length(void **unused)
 {
-    static const size_t lengths[] = {0, REQUEST_FRAME_HEADER_MAX + 1, REQUEST_FRAME_RECORD_BYTES,
-                                     UINT32_MAX};
+    static const size_t lengths[] = {0, REQUEST_FRAME_HEADER_BYTES_MAX + 1,
+                                     REQUEST_FRAME_RECORD_BYTES_MAX, UINT32_MAX};
 
     (void)unused;
     for (size_t i = 0; i < ARRAY_SIZE(lengths); i++) {
@@ -359,8 +364,8 @@ static void send_record(const struct pair *pair, uint64_t number, const uint8_t 
     const size_t total_bytes = REQUEST_FRAME_LENGTH_BYTES + plain_bytes + REQUEST_CRYPTO_TAG_BYTES;
 
     request_frame_encode_length(plain_bytes, bytes);
-    request_crypto_encrypt(&pair->client.session.to_server, number, plain, plain_bytes,
-                           bytes + REQUEST_FRAME_LENGTH_BYTES);
+    request_crypto_encrypt(&pair->client.session_keys.client_to_server_key, number, plain,
+                           plain_bytes, bytes + REQUEST_FRAME_LENGTH_BYTES);
     assert_int_equal(send(pair->server_fd, bytes, total_bytes, 0), total_bytes);
 }
 
@@ -377,11 +382,11 @@ static void rejects_body_longer_than_announced(void **unused)
     request_frame_encode_header(&head, bytes);
     (void)run_until(pair, &pair->server, REQUEST_LINK_HEADER_RECEIVED); /* Exchange the hellos. */
     send_record(pair, 0, bytes, sizeof(bytes));
-    assert_int_equal(request_link_run(&pair->server), REQUEST_LINK_HEADER_RECEIVED);
+    assert_int_equal(request_link_process_io(&pair->server), REQUEST_LINK_HEADER_RECEIVED);
     send_record(pair, 1, body, 4);
-    assert_int_equal(request_link_run(&pair->server), REQUEST_LINK_WOULD_BLOCK);
+    assert_int_equal(request_link_process_io(&pair->server), REQUEST_LINK_WOULD_BLOCK);
     send_record(pair, 2, body, 7);
-    assert_int_equal(request_link_run(&pair->server), REQUEST_LINK_FAILED);
+    assert_int_equal(request_link_process_io(&pair->server), REQUEST_LINK_FAILED);
     assert_int_equal(pair->server.drop_reason, REQUEST_FRAME_BAD_LENGTH);
     pair_free(pair);
 }
@@ -391,7 +396,7 @@ static void validates_hello(void **unused)
     static const struct {
         const char *rule;
         uint8_t bytes[8];
-        enum request_frame_drop drop;
+        enum request_frame_drop_reason drop;
     } rows[] = {
         {"another protocol", "GET / HT", REQUEST_FRAME_BAD_HELLO},
         {"another major version", {'R', 'G', 'R', 'Q', 2, 0}, REQUEST_FRAME_BAD_VERSION},
@@ -411,7 +416,7 @@ static void validates_hello(void **unused)
     struct pair *pair = pair_new(&old_key, &old_key, &endpoints);
     uint8_t zero[REQUEST_FRAME_HELLO_BYTES] = {'R', 'G', 'R', 'Q', 1};
     assert_int_equal(send(pair->server_fd, zero, sizeof(zero), 0), sizeof(zero));
-    assert_int_equal(request_link_run(&pair->server), REQUEST_LINK_FAILED);
+    assert_int_equal(request_link_process_io(&pair->server), REQUEST_LINK_FAILED);
     assert_int_equal(pair->server.drop_reason, REQUEST_FRAME_BAD_HELLO);
     pair_free(pair);
 }
@@ -423,14 +428,15 @@ static void validates_hello(void **unused)
 static void replies_with_own_version_on_mismatch(void **unused)
 {
     struct pair *pair = pair_new(&old_key, &old_key, &endpoints);
-    uint8_t hello[REQUEST_FRAME_HELLO_BYTES] = {'R', 'G', 'R', 'Q', REQUEST_FRAME_MAJOR + 1};
+    uint8_t hello[REQUEST_FRAME_HELLO_BYTES] = {'R', 'G', 'R', 'Q',
+                                                REQUEST_FRAME_MAJOR_VERSION + 1};
 
     (void)unused;
     assert_int_equal(send(pair->server_fd, hello, sizeof(hello), 0), sizeof(hello));
-    assert_int_equal(request_link_run(&pair->server), REQUEST_LINK_FAILED);
+    assert_int_equal(request_link_process_io(&pair->server), REQUEST_LINK_FAILED);
     assert_int_equal(pair->server.drop_reason, REQUEST_FRAME_BAD_VERSION);
     assert_int_equal(recv(pair->server_fd, hello, sizeof(hello), MSG_DONTWAIT), sizeof(hello));
-    assert_int_equal(hello[4], REQUEST_FRAME_MAJOR);
+    assert_int_equal(hello[4], REQUEST_FRAME_MAJOR_VERSION);
     pair_free(pair);
 }
 
@@ -453,15 +459,15 @@ static void accepts_newer_minor_version(void **unused)
     uint8_t bytes[REQUEST_FRAME_HEADER_BYTES + 20] = {0};
 
     (void)unused;
-    pair->client.endpoints.client_hello[5] = REQUEST_FRAME_MINOR + 1;
+    pair->client.endpoints.client_hello[5] = REQUEST_FRAME_MINOR_VERSION + 1;
     memcpy(pair->client.output.bytes, pair->client.endpoints.client_hello,
            REQUEST_FRAME_HELLO_BYTES);
     (void)run_until(pair, &pair->server, REQUEST_LINK_HEADER_RECEIVED); /* Exchange the hellos. */
     write_header_of_length(bytes, sizeof(bytes));
     send_record(pair, 0, bytes, sizeof(bytes));
-    assert_int_equal(request_link_run(&pair->server), REQUEST_LINK_HEADER_RECEIVED);
+    assert_int_equal(request_link_process_io(&pair->server), REQUEST_LINK_HEADER_RECEIVED);
     assert_int_equal(pair->server.input.header.uid, request_header.uid);
-    assert_int_equal(request_link_run(&pair->server), REQUEST_LINK_RECEIVED);
+    assert_int_equal(request_link_process_io(&pair->server), REQUEST_LINK_MESSAGE_RECEIVED);
     pair_free(pair);
 }
 
@@ -469,7 +475,7 @@ static void accepts_newer_minor_version(void **unused)
 static void parses_shorter_and_longer_headers(void **unused)
 {
     const size_t length_without_timeout = REQUEST_FRAME_HEADER_BYTES - sizeof(uint32_t);
-    uint8_t bytes[REQUEST_FRAME_HEADER_MAX + 1];
+    uint8_t bytes[REQUEST_FRAME_HEADER_BYTES_MAX + 1];
     struct request_frame_header head;
 
     (void)unused;
@@ -481,7 +487,8 @@ static void parses_shorter_and_longer_headers(void **unused)
     for (size_t length = length_without_timeout + 1; length <= sizeof(bytes); length++) {
         write_header_of_length(bytes, length);
         assert_int_equal(request_frame_parse_header(bytes, length, 10, &head),
-                         length < REQUEST_FRAME_HEADER_BYTES || length > REQUEST_FRAME_HEADER_MAX
+                         length < REQUEST_FRAME_HEADER_BYTES ||
+                                 length > REQUEST_FRAME_HEADER_BYTES_MAX
                              ? REQUEST_FRAME_MALFORMED
                              : REQUEST_FRAME_ACCEPTED);
     }

@@ -13,7 +13,7 @@
 #include <cmocka.h>
 
 #include "supervisord/cluster/request_context.h"
-#include "supervisord/cluster/requests.h"
+#include "supervisord/cluster/request_transport.h"
 
 #define NODES        3
 #define UNKNOWN_HOST 9 /* 127.0.0.9 is not a configured node. */
@@ -29,9 +29,9 @@ struct fixture;
 struct node {
     struct fixture *fixture;
     struct settings settings;
-    struct requests *requests;
+    struct request_transport *requests;
     size_t calls;
-    struct requests_call last_call;
+    struct incoming_request last_call;
     bool withholds_reply; /* Do not reply for now. */
 };
 
@@ -71,7 +71,7 @@ static void handle_poll_timer(struct loop_timer *timer, struct monotime now)
         (void)loop_timer_set(fixture->loop, timer, monotime_add(now, NS_PER_MS));
 }
 
-static void handle_call(void *owner, const struct requests_call *call, struct monotime now)
+static void handle_call(void *owner, const struct incoming_request *call, struct monotime now)
 {
     struct node *node = owner;
 
@@ -79,10 +79,11 @@ static void handle_call(void *owner, const struct requests_call *call, struct mo
     node->calls++;
     node->last_call = *call;
     if (!node->withholds_reply)
-        requests_send_reply(node->requests, call->call_id, 3, call->body, call->body_bytes);
+        request_transport_send_reply(node->requests, call->call_id, 3, call->body,
+                                     call->body_bytes);
 }
 
-static void handle_answer(void *owner, const struct requests_reply *reply, struct monotime now)
+static void handle_answer(void *owner, const struct request_reply *reply, struct monotime now)
 {
     struct fixture *fixture = owner;
 
@@ -128,9 +129,10 @@ static struct fixture *fixture_new(void)
                                            .node_count = NODES,
                                            .nodes = fixture->node_settings,
                                            .cluster.port = fixture->port};
-        assert_int_equal(requests_new(fixture->loop, handle_call, node, &node->requests, &err), 0);
+        assert_int_equal(
+            request_transport_new(fixture->loop, handle_call, node, &node->requests, &err), 0);
         if (i < 2)
-            requests_apply_settings(node->requests, &node->settings, key, 1);
+            request_transport_apply_settings(node->requests, &node->settings, key, 1);
     }
     return fixture;
 }
@@ -138,7 +140,7 @@ static struct fixture *fixture_new(void)
 static void fixture_free(struct fixture *fixture)
 {
     for (int i = 0; i < NODES; i++)
-        requests_free(fixture->nodes[i].requests);
+        request_transport_free(fixture->nodes[i].requests);
     loop_timer_cancel(fixture->loop, &fixture->timeout_timer);
     loop_timer_cancel(fixture->loop, &fixture->poll_timer);
     loop_free(fixture->loop);
@@ -164,23 +166,23 @@ static void run_until(struct fixture *fixture, const uint64_t *counter, uint64_t
 }
 
 static int send_request(struct fixture *fixture, size_t from,
-                        const struct requests_outgoing *request, int64_t timeout_ns)
+                        const struct outgoing_request *request, int64_t timeout_ns)
 {
-    struct requests_outgoing whole = *request;
+    struct outgoing_request whole = *request;
 
     whole.uid = 1000;
     whole.deadline = monotime_add(monotime_now(), timeout_ns);
     whole.on_reply = handle_answer;
     whole.owner = fixture;
-    return requests_send(fixture->nodes[from].requests, &whole);
+    return request_transport_send(fixture->nodes[from].requests, &whole);
 }
 
 static int send_text(struct fixture *fixture, size_t from, size_t to, int type, const char *body)
 {
-    const struct requests_outgoing request = {.node = to,
-                                              .type = (enum requests_type)type,
-                                              .body = (const uint8_t *)body,
-                                              .body_bytes = strlen(body)};
+    const struct outgoing_request request = {.node = to,
+                                             .type = (enum request_type)type,
+                                             .body = (const uint8_t *)body,
+                                             .body_bytes = strlen(body)};
 
     return send_request(fixture, from, &request, 5 * NS_PER_S);
 }
@@ -197,30 +199,34 @@ static int send_and_wait(struct fixture *fixture, size_t from, size_t to, int ty
 }
 
 static const uint64_t *rejected_counter(const struct fixture *fixture, size_t node,
-                                        enum request_frame_drop drop)
+                                        enum request_frame_drop_reason drop)
 {
-    return &requests_counters(fixture->nodes[node].requests)->rejected[drop];
+    return &request_transport_get_counters(fixture->nodes[node].requests)->rejected_counts[drop];
 }
 
 static void request_and_reply_between_nodes(void **unused)
 {
     struct fixture *fixture = fixture_new();
-    const struct requests_counters *client_counters = requests_counters(fixture->nodes[0].requests);
-    const struct requests_counters *server_counters = requests_counters(fixture->nodes[1].requests);
+    const struct request_counters *client_counters =
+        request_transport_get_counters(fixture->nodes[0].requests);
+    const struct request_counters *server_counters =
+        request_transport_get_counters(fixture->nodes[1].requests);
 
     (void)unused;
-    assert_int_equal(send_and_wait(fixture, 0, 1, REQUESTS_ECHO, "hallo"), 0);
+    assert_int_equal(send_and_wait(fixture, 0, 1, REQUEST_TYPE_ECHO, "hallo"), 0);
     assert_string_equal(fixture->body, "hallo");
     assert_int_equal(fixture->nodes[1].calls, 0); /* The requests module answers echoes itself. */
-    assert_int_equal(send_and_wait(fixture, 0, 1, REQUESTS_COMMAND, "drain"), 3);
+    assert_int_equal(send_and_wait(fixture, 0, 1, REQUEST_TYPE_COMMAND, "drain"), 3);
     assert_string_equal(fixture->body, "drain");
     assert_int_equal(fixture->nodes[1].calls, 1);
     assert_int_equal(fixture->nodes[1].last_call.node, 0);
     assert_int_equal(fixture->nodes[1].last_call.uid, 1000);
-    assert_int_equal(fixture->nodes[1].last_call.type, REQUESTS_COMMAND);
-    assert_int_equal(send_and_wait(fixture, 1, 0, REQUESTS_COMMAND, ""), 3);
-    assert_int_equal(client_counters->sent[REQUESTS_COMMAND][REQUESTS_DONE], 1);
-    assert_int_equal(server_counters->served[REQUESTS_COMMAND][REQUESTS_DONE], 1);
+    assert_int_equal(fixture->nodes[1].last_call.type, REQUEST_TYPE_COMMAND);
+    assert_int_equal(send_and_wait(fixture, 1, 0, REQUEST_TYPE_COMMAND, ""), 3);
+    assert_int_equal(
+        client_counters->outgoing_counts[REQUEST_TYPE_COMMAND][REQUEST_OUTCOME_SUCCEEDED], 1);
+    assert_int_equal(
+        server_counters->incoming_counts[REQUEST_TYPE_COMMAND][REQUEST_OUTCOME_SUCCEEDED], 1);
     fixture_free(fixture);
 }
 
@@ -229,7 +235,7 @@ static void rejects_unknown_request_type(void **unused)
     struct fixture *fixture = fixture_new();
 
     (void)unused;
-    assert_int_equal(send_and_wait(fixture, 0, 1, REQUESTS_TYPE_COUNT + 3, "?"), -EOPNOTSUPP);
+    assert_int_equal(send_and_wait(fixture, 0, 1, REQUEST_TYPE_COUNT + 3, "?"), -EOPNOTSUPP);
     assert_int_equal(fixture->nodes[1].calls, 0);
     fixture_free(fixture);
 }
@@ -239,20 +245,21 @@ static void reports_why_request_failed(void **unused)
     struct fixture *fixture = fixture_new();
 
     (void)unused;
-    assert_int_equal(send_text(fixture, 2, 1, REQUESTS_ECHO, ""), -ENOKEY);
-    assert_int_equal(send_text(fixture, 0, 0, REQUESTS_ECHO, ""), -EINVAL);
-    assert_int_equal(send_text(fixture, 0, NODES, REQUESTS_ECHO, ""), -EINVAL);
-    assert_int_equal(send_and_wait(fixture, 0, 2, REQUESTS_ECHO, ""), -ECONNREFUSED);
+    assert_int_equal(send_text(fixture, 2, 1, REQUEST_TYPE_ECHO, ""), -ENOKEY);
+    assert_int_equal(send_text(fixture, 0, 0, REQUEST_TYPE_ECHO, ""), -EINVAL);
+    assert_int_equal(send_text(fixture, 0, NODES, REQUEST_TYPE_ECHO, ""), -EINVAL);
+    assert_int_equal(send_and_wait(fixture, 0, 2, REQUEST_TYPE_ECHO, ""), -ECONNREFUSED);
     fixture->nodes[1].withholds_reply = true;
-    const struct requests_outgoing unanswered = {.node = 1, .type = REQUESTS_COMMAND};
+    const struct outgoing_request unanswered = {.node = 1, .type = REQUEST_TYPE_COMMAND};
     assert_int_equal(send_request(fixture, 0, &unanswered, 50 * NS_PER_MS), 0);
     run(fixture);
     assert_int_equal(fixture->result, -ETIMEDOUT);
-    requests_send_reply(fixture->nodes[1].requests, fixture->nodes[1].last_call.call_id, 0, NULL,
-                        0); /* The reply comes after the timeout. */
-    assert_int_equal(send_text(fixture, 0, 1, REQUESTS_COMMAND, ""), 0);
+    request_transport_send_reply(fixture->nodes[1].requests, fixture->nodes[1].last_call.call_id, 0,
+                                 NULL, 0); /* The reply comes after the timeout. */
+    assert_int_equal(send_text(fixture, 0, 1, REQUEST_TYPE_COMMAND, ""), 0);
     fixture->nodes[0].settings.node_count = 1; /* The peer is removed from the settings. */
-    requests_apply_settings(fixture->nodes[0].requests, &fixture->nodes[0].settings, key, 1);
+    request_transport_apply_settings(fixture->nodes[0].requests, &fixture->nodes[0].settings, key,
+                                     1);
     run(fixture);
     assert_int_equal(fixture->result, -ECANCELED);
     fixture_free(fixture);
@@ -278,10 +285,10 @@ static void detects_major_version_mismatch(void **unused)
         uint8_t hello[REQUEST_FRAME_HELLO_BYTES];
         const int fd = accept(listen_fd, NULL, NULL);
         const bool is_greeted = recv(fd, hello, sizeof(hello), MSG_WAITALL) == sizeof(hello);
-        hello[4] = REQUEST_FRAME_MAJOR + 1;
+        hello[4] = REQUEST_FRAME_MAJOR_VERSION + 1;
         _exit(is_greeted && send(fd, hello, sizeof(hello), 0) == sizeof(hello) ? 0 : 1);
     }
-    assert_int_equal(send_and_wait(fixture, 0, 2, REQUESTS_ECHO, "x"), -EPROTONOSUPPORT);
+    assert_int_equal(send_and_wait(fixture, 0, 2, REQUEST_TYPE_ECHO, "x"), -EPROTONOSUPPORT);
     assert_int_equal(*rejected_counter(fixture, 0, REQUEST_FRAME_BAD_VERSION), 1);
     assert_int_equal(waitpid(child, NULL, 0), child);
     close(listen_fd);
@@ -294,12 +301,14 @@ static void accepts_only_configured_keys(void **unused)
     struct fixture *fixture = fixture_new();
 
     (void)unused;
-    requests_apply_settings(fixture->nodes[2].requests, &fixture->nodes[2].settings, other_key, 1);
-    assert_int_equal(send_and_wait(fixture, 2, 1, REQUESTS_ECHO, "x"), -EPROTO);
+    request_transport_apply_settings(fixture->nodes[2].requests, &fixture->nodes[2].settings,
+                                     other_key, 1);
+    assert_int_equal(send_and_wait(fixture, 2, 1, REQUEST_TYPE_ECHO, "x"), -EPROTO);
     assert_true(*rejected_counter(fixture, 1, REQUEST_FRAME_AUTH_FAILED) > 0);
-    requests_apply_settings(fixture->nodes[1].requests, &fixture->nodes[1].settings, both_keys, 2);
-    assert_int_equal(send_and_wait(fixture, 2, 1, REQUESTS_ECHO, "x"), 0);
-    assert_int_equal(send_and_wait(fixture, 0, 1, REQUESTS_ECHO, "x"), 0);
+    request_transport_apply_settings(fixture->nodes[1].requests, &fixture->nodes[1].settings,
+                                     both_keys, 2);
+    assert_int_equal(send_and_wait(fixture, 2, 1, REQUEST_TYPE_ECHO, "x"), 0);
+    assert_int_equal(send_and_wait(fixture, 0, 1, REQUEST_TYPE_ECHO, "x"), 0);
     fixture_free(fixture);
 }
 
@@ -340,9 +349,9 @@ static void idle_connections_do_not_block_peers(void **unused)
     for (int i = 0; i < 40; i++)
         fds[i] = connect_from(fixture, i % 2 ? 1 : 3);
     for (int i = 0; i < 5; i++)
-        assert_int_equal(send_and_wait(fixture, 0, 1, REQUESTS_ECHO, "x"), 0);
-    assert_true(*rejected_counter(fixture, 1, REQUEST_FRAME_BUSY) > 0);
-    requests_set_handshake_timeout(fixture->nodes[1].requests, 20 * NS_PER_MS);
+        assert_int_equal(send_and_wait(fixture, 0, 1, REQUEST_TYPE_ECHO, "x"), 0);
+    assert_true(*rejected_counter(fixture, 1, REQUEST_FRAME_SERVER_BUSY) > 0);
+    request_transport_set_handshake_timeout(fixture->nodes[1].requests, 20 * NS_PER_MS);
     const int slow = connect_from(fixture, 1);
     assert_int_equal(send(slow, "RGRQ", 4, 0), 4);
     run_until(fixture, rejected_counter(fixture, 1, REQUEST_FRAME_TIMED_OUT), 1);
@@ -359,11 +368,12 @@ static int send_raw_request(struct fixture *fixture, const char *id, uint32_t ti
     const struct request_crypto_endpoints ends = {
         fixture->node_settings[0].address, fixture->node_settings[1].address, {0}, {0}};
     struct request_frame_header head = {
-        .kind = REQUEST_FRAME_REQUEST, .type = REQUESTS_COMMAND, .timeout_ms = timeout_ms};
+        .kind = REQUEST_FRAME_REQUEST, .type = REQUEST_TYPE_COMMAND, .timeout_ms = timeout_ms};
     struct request_link *link = calloc(1, sizeof(*link));
     const size_t before = fixture->nodes[1].calls;
     const uint64_t *repeated =
-        &requests_counters(fixture->nodes[1].requests)->served[REQUESTS_COMMAND][REQUESTS_REPEATED];
+        &request_transport_get_counters(fixture->nodes[1].requests)
+             ->incoming_counts[REQUEST_TYPE_COMMAND][REQUEST_OUTCOME_FROM_CACHE];
     const uint64_t repeated_before = *repeated;
     enum request_link_event event = REQUEST_LINK_WOULD_BLOCK;
     int result;
@@ -371,19 +381,19 @@ static int send_raw_request(struct fixture *fixture, const char *id, uint32_t ti
     snprintf((char *)head.id, sizeof(head.id), "%s", id);
     request_link_init(link, connect_from(fixture, 1), true, &keys_of_link, &ends);
     request_link_send(link, &head, NULL);
-    for (int step = 0; step < 1000 && event != REQUEST_LINK_RECEIVED; step++) {
+    for (int step = 0; step < 1000 && event != REQUEST_LINK_MESSAGE_RECEIVED; step++) {
         struct timeval receive_timeout = {0, 1000};
         (void)setsockopt(link->fd, SOL_SOCKET, SO_RCVTIMEO, &receive_timeout,
                          sizeof(receive_timeout));
-        event = request_link_run(link);
+        event = request_link_process_io(link);
         (void)loop_timer_set(fixture->loop, &fixture->timeout_timer, monotime_now());
         (void)loop_run(fixture->loop);
         if (fixture->nodes[1].withholds_reply && (fixture->nodes[1].calls > before))
             break;
         assert_int_not_equal(event, REQUEST_LINK_FAILED);
     }
-    result = event == REQUEST_LINK_RECEIVED ? link->input.header.result : -1;
-    if (event == REQUEST_LINK_RECEIVED)
+    result = event == REQUEST_LINK_MESSAGE_RECEIVED ? link->input.header.result : -1;
+    if (event == REQUEST_LINK_MESSAGE_RECEIVED)
         assert_int_equal(fixture->nodes[1].calls - before + *repeated - repeated_before, 1);
     request_link_fini(link);
     free(link);
@@ -404,8 +414,8 @@ static void repeated_request_is_executed_once(void **unused)
     fixture->nodes[1].withholds_reply = true;
     assert_int_equal(send_raw_request(fixture, "three", 5000), -1);
     assert_int_equal(fixture->nodes[1].calls, 3);
-    requests_send_reply(fixture->nodes[1].requests, fixture->nodes[1].last_call.call_id, 4, NULL,
-                        0);
+    request_transport_send_reply(fixture->nodes[1].requests, fixture->nodes[1].last_call.call_id, 4,
+                                 NULL, 0);
     assert_int_equal(send_raw_request(fixture, "three", 5000), 4);
     assert_int_equal(fixture->nodes[1].calls, 3);
     fixture_free(fixture);
@@ -436,9 +446,9 @@ static void free_cancels_pending_requests(void **unused)
     (void)unused;
     fixture->nodes[1].withholds_reply = true;
     for (int i = 0; i < 64; i++)
-        assert_int_equal(send_text(fixture, 0, 1, REQUESTS_COMMAND, "x"), 0);
-    assert_int_equal(send_text(fixture, 0, 1, REQUESTS_COMMAND, "x"), -EBUSY);
-    requests_free(fixture->nodes[0].requests);
+        assert_int_equal(send_text(fixture, 0, 1, REQUEST_TYPE_COMMAND, "x"), 0);
+    assert_int_equal(send_text(fixture, 0, 1, REQUEST_TYPE_COMMAND, "x"), -EBUSY);
+    request_transport_free(fixture->nodes[0].requests);
     fixture->nodes[0].requests = NULL;
     assert_int_equal(fixture->reply_count, 64);
     assert_int_equal(fixture->result, -ECANCELED);

@@ -93,7 +93,7 @@ static void rejects_ineligible_successor(void **unused)
     n1->status.routers[vrid].flags = 0;
     expect("switchover registry to n1", WORLD_RESULT_PRECONDITION_UNMET,
            "it does not say that it is eligible");
-    n1->status.routers[vrid].flags = PEER_STATUS_ELIGIBLE;
+    n1->status.routers[vrid].flags = PEER_STATUS_MAY_BECOME_ACTIVE;
     n1->settings.witness = true;
     expect("switchover registry to n1", WORLD_RESULT_PRECONDITION_UNMET, "it is a witness");
     n1->settings.witness = false;
@@ -102,7 +102,7 @@ static void rejects_ineligible_successor(void **unused)
     n1->status.routers[51].flags = 0;
     expect("switchover registry to n1", WORLD_RESULT_PRECONDITION_UNMET,
            "its registry failed there");
-    n1->status.routers[51].flags = PEER_STATUS_ELIGIBLE;
+    n1->status.routers[51].flags = PEER_STATUS_MAY_BECOME_ACTIVE;
     snprintf(n1->status.registries[0].digest, PEER_STATUS_DIGEST_BYTES, "another");
     snprintf(fixture->registries[0].status.local_config_digest, REGISTRY_DIGEST_BYTES, "ours");
     fixture->registries[0].bundle.generation = 0;
@@ -149,7 +149,7 @@ static void switchover_waits_until_successor_serves(void **unused)
     n4->status.registry_count = 1;
     n4->status.registries[0].name_hash = peer_status_hash_name("registry");
     expect(NULL, COMMAND_PENDING, "");
-    n4->status.registries[0].flags = PEER_STATUS_READY;
+    n4->status.registries[0].flags = PEER_STATUS_REGISTRY_READY;
     expect(NULL, WORLD_RESULT_DONE, "virtual router registry is held by n4 after 0 s");
     assert_null(call.wait.poll_result);
 }

@@ -44,7 +44,7 @@ struct fixture {
     char reply[128];
 };
 
-static void dispatch(void *owner, const struct requests_call *call, struct monotime now)
+static void dispatch(void *owner, const struct incoming_request *call, struct monotime now)
 {
     struct core *core = owner;
     const struct core_request_handler *handler = &core->request_handlers[call->type];
@@ -52,7 +52,7 @@ static void dispatch(void *owner, const struct requests_call *call, struct monot
     if (handler->handle)
         handler->handle(handler->owner, call, now);
     else
-        requests_send_reply(core->requests, call->call_id, -EOPNOTSUPP, NULL, 0);
+        request_transport_send_reply(core->requests, call->call_id, -EOPNOTSUPP, NULL, 0);
 }
 
 static int find_free_port(const struct address *address)
@@ -88,9 +88,9 @@ static void node_init(struct fixture *fixture, int self, int port)
     world->events = node->events;
     node->core.loop = fixture->loop;
     node->desk.core = &node->core;
-    assert_int_equal(requests_new(fixture->loop, dispatch, &node->core, &node->core.requests, &err),
-                     0);
-    requests_apply_settings(node->core.requests, &node->settings, key, 1);
+    assert_int_equal(
+        request_transport_new(fixture->loop, dispatch, &node->core, &node->core.requests, &err), 0);
+    request_transport_apply_settings(node->core.requests, &node->settings, key, 1);
     assert_int_equal(remote_new(&node->desk, &node->remote, &err), 0);
 }
 
@@ -136,7 +136,7 @@ static void fixture_free(struct fixture *fixture)
     command_cleanup(&fixture->call);
     for (int i = 0; i < NODES; i++) {
         remote_free(fixture->nodes[i].remote);
-        requests_free(fixture->nodes[i].core.requests);
+        request_transport_free(fixture->nodes[i].core.requests);
     }
     loop_timer_cancel(fixture->loop, &fixture->step);
     loop_free(fixture->loop);
@@ -200,7 +200,7 @@ static void waits_for_long_running_remote_command(void **unused)
     fixture_free(fixture);
 }
 
-static void handle_reply(void *owner, const struct requests_reply *reply, struct monotime now)
+static void handle_reply(void *owner, const struct request_reply *reply, struct monotime now)
 {
     struct fixture *fixture = owner;
 
@@ -214,15 +214,15 @@ static void handle_reply(void *owner, const struct requests_reply *reply, struct
 /* Sends a raw line, as a node of another version could, and expects it to be rejected. */
 static void expect_refusal(struct fixture *fixture, const char *line, const char *text)
 {
-    const struct requests_outgoing request = {.node = 1,
-                                              .type = REQUESTS_COMMAND,
-                                              .body = (const uint8_t *)line,
-                                              .body_bytes = strlen(line),
-                                              .deadline = monotime_add(monotime_now(), TIMEOUT_NS),
-                                              .on_reply = handle_reply,
-                                              .owner = fixture};
+    const struct outgoing_request request = {.node = 1,
+                                             .type = REQUEST_TYPE_COMMAND,
+                                             .body = (const uint8_t *)line,
+                                             .body_bytes = strlen(line),
+                                             .deadline = monotime_add(monotime_now(), TIMEOUT_NS),
+                                             .on_reply = handle_reply,
+                                             .owner = fixture};
 
-    assert_int_equal(requests_send(fixture->nodes[0].core.requests, &request), 0);
+    assert_int_equal(request_transport_send(fixture->nodes[0].core.requests, &request), 0);
     assert_int_equal(loop_run(fixture->loop), 0);
     assert_string_equal(fixture->reply, text);
     assert_int_equal(fixture->result, WORLD_RESULT_USAGE_ERROR);
@@ -250,9 +250,10 @@ static void reports_why_remote_command_failed(void **unused)
     struct fixture *fixture = fixture_new();
 
     (void)unused;
-    fixture->nodes[1].core.request_handlers[REQUESTS_COMMAND].handle = NULL;
+    fixture->nodes[1].core.request_handlers[REQUEST_TYPE_COMMAND].handle = NULL;
     expect(fixture, "ready n2", WORLD_RESULT_FAILED, "n2 cannot do that");
-    requests_apply_settings(fixture->nodes[1].core.requests, &fixture->nodes[1].settings, key, 0);
+    request_transport_apply_settings(fixture->nodes[1].core.requests, &fixture->nodes[1].settings,
+                                     key, 0);
     expect(fixture, "ready n2", WORLD_RESULT_PRECONDITION_UNMET,
            "n2 cannot be asked: Connection refused");
     fixture_free(fixture);

@@ -444,7 +444,7 @@ static void test_reports_what_blocks_pulls(void **state)
                                    PROBE_PULL_ERROR_REDIRECT};
     expect_issue(1, "may fail at its virtual address: blobs are redirected to a server");
     fixture.peers[0].status.probes[0].health = PROBE_DOWN;
-    fixture.peers[0].status.probes[0].blocker = UINT8_MAX;
+    fixture.peers[0].status.probes[0].pull_blocker = UINT8_MAX;
     expect_issue(2, "registry fail at its virtual address: see its probe");
 }
 

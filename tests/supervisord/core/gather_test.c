@@ -232,11 +232,12 @@ static void test_stop_override_is_inputs(void **unused)
     fixture.peers[0].reachable = true;
     fixture.peers[0].status_at = fixture.now;
     fixture.peers[0].status.registry_count = 1;
-    fixture.peers[0].status.registries[0] = (struct peer_status_registry){
-        .name_hash = peer_status_hash_name(override->name), .failed_age_ns = PEER_STATUS_NEVER};
+    fixture.peers[0].status.registries[0] =
+        (struct peer_status_registry){.name_hash = peer_status_hash_name(override->name),
+                                      .last_failure_age_ns = PEER_STATUS_AGE_NEVER};
     gather_inputs(&core, &fixture.routers[0], fixture.now, &got);
     assert_int_equal(got.inputs.peers[0].stopped_mask, 0);
-    fixture.peers[0].status.registries[0].flags = PEER_STATUS_STOPPED;
+    fixture.peers[0].status.registries[0].flags = PEER_STATUS_REGISTRY_STOPPED;
     gather_inputs(&core, &fixture.routers[0], fixture.now, &got);
     assert_int_equal(got.inputs.peers[0].stopped_mask, 1);
 }
@@ -296,7 +297,7 @@ static void test_peers_substitute_for_disabled_storage_probe(void **unused)
     other->status_at = fixture.now;
     other->status.probe_count = 1;
     other->status.probes[0] = (struct peer_status_probe){
-        peer_status_hash_name(storage_probe->params.name), PROBE_UP, 0, PEER_STATUS_NEVER, 0};
+        peer_status_hash_name(storage_probe->params.name), PROBE_UP, 0, PEER_STATUS_AGE_NEVER, 0};
     other->peer_success_since[0] = fixture.now;
     gather_inputs(&core, &fixture.routers[0], fixture.now, &got);
     /* Too recent: what failed together with the storage may still be recovering. */

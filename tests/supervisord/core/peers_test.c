@@ -263,8 +263,8 @@ static void peer_overrides_and_eligibility_are_received(void **unused)
     n1->router.is_reported = n1->router.status.kernel_ready = true;
     n1->router.status.state = VRRP_BACKUP;
     deliver_heartbeat(n1, n2, true);
-    assert_int_equal(status->routers[51].flags, PEER_STATUS_ELIGIBLE);
-    assert_int_equal(peer_status_registry(status, "registry")->failed_age_ns, 7 * NS_PER_S);
+    assert_int_equal(status->routers[51].flags, PEER_STATUS_MAY_BECOME_ACTIVE);
+    assert_int_equal(peer_status_registry(status, "registry")->last_failure_age_ns, 7 * NS_PER_S);
     assert_int_equal(n2->nodes[0].status_at.ns, now.ns);
     /* The local node has a status in the same format. */
     assert_int_equal(n2->nodes[1].status.mode, OPERATOR_READY);
@@ -333,13 +333,13 @@ static void status_covers_max_routers_and_registries(void **unused)
     for (size_t i = 0; i < SETTINGS_REGISTRIES_MAX; i++)
         assert_int_equal(
             peer_status_registry(status, n1_config->registries[i].settings.params.name)->flags,
-            PEER_STATUS_READY);
+            PEER_STATUS_REGISTRY_READY);
     for (size_t i = 0; i < n1->core.world.router_count; i += 2)
         n1_config->routers[i].handover =
             (struct handover){.phase = HANDOVER_RELEASING, .successor = 1};
     deliver_heartbeat(n1, n2, true);
     for (size_t vrid = 1; vrid <= SETTINGS_ROUTERS_MAX; vrid++)
-        assert_int_equal(n2->nodes[0].status.routers[vrid].successor_hash,
+        assert_int_equal(n2->nodes[0].status.routers[vrid].handover_target_hash,
                          peer_status_hash_name("n2"));
     probe_set_free(n1->core.world.probes);
     loop_free(loop);
@@ -415,7 +415,7 @@ static void peer_storage_success_shows_failure_is_local(void **unused)
 {
     struct fixture *n2 = fixture_new(1, 'a');
     struct core *core = &n2->core;
-    struct peer_status status = {.serial = 1, .probe_count = 1};
+    struct peer_status status = {.sequence_number = 1, .probe_count = 1};
     struct vrrp_peer_state state = {.name = "n1", .reachable = true, .seen_ns = 1};
     struct probe_params params[2] = {
         {.type = PROBE_TYPE_MINIO, .name = "store"},
@@ -436,7 +436,7 @@ static void peer_storage_success_shows_failure_is_local(void **unused)
     probe_set_mark_applicable(core->world.probes, 0, false, monotime_now());
     assert_int_equal(loop_run(core->loop), 0);
     status.probes[0] = (struct peer_status_probe){peer_status_hash_name("store"), PROBE_UP, 0,
-                                                  PEER_STATUS_NEVER, 0};
+                                                  PEER_STATUS_AGE_NEVER, 0};
     state.blob_bytes = (uint16_t)peer_status_encode(&status, state.blob, sizeof(state.blob));
     peers_handle_state(core, &state, monotime_add(monotime_now(), 5 * NS_PER_S));
     assert_int_not_equal(n2->nodes[0].peer_success_since[0].ns, 0);

@@ -455,7 +455,7 @@ static void node_that_steps_aside_stays_eligible(void **state)
     const struct monotime now = monotime_now();
     struct world_node other = {.reachable = true, .status_at = now}, *pointer = &other;
 
-    other.status.routers[fixture->router.settings.params.vrid].successor_hash =
+    other.status.routers[fixture->router.settings.params.vrid].handover_target_hash =
         peer_status_hash_name("n3");
     fixture->core.world.nodes = &pointer;
     fixture->core.world.node_count = 1;

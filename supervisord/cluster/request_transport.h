@@ -14,45 +14,50 @@
  * Nothing here blocks, and a hung peer costs a bounded number of descriptors and bytes. For
  * compatibility between versions, an unknown type is answered with -EOPNOTSUPP.
  */
-#ifndef SUPERVISORD_REQUESTS_H
-#define SUPERVISORD_REQUESTS_H
+#ifndef SUPERVISORD_CLUSTER_REQUEST_TRANSPORT_H
+#define SUPERVISORD_CLUSTER_REQUEST_TRANSPORT_H
 
 #include "base/loop.h"
 #include "supervisord/cluster/request_types.h"
 #include "supervisord/settings/settings.h"
 #include "vrrp/params.h"
 
-struct requests;
+struct request_transport;
 
-int requests_new(struct loop *loop, requests_handler *handle, void *owner,
-                 struct requests **ret_requests, struct err *err);
-void requests_free(struct requests *requests); /* Accepts NULL. */
+int request_transport_new(struct loop *loop, request_handler_fn *handler, void *owner,
+                          struct request_transport **ret_transport, struct err *err);
+void request_transport_free(struct request_transport *transport); /* Accepts NULL. */
 
 /*
  * Applies a new node list, port and cluster keys. The first of `keys` is used for sending. Without
  * a key, no request is accepted or sent.
  */
-void requests_apply_settings(struct requests *requests, const struct settings *settings,
-                             const uint8_t (*keys)[32], size_t key_count);
+void request_transport_apply_settings(struct request_transport *transport,
+                                      const struct settings *settings, const uint8_t (*keys)[32],
+                                      size_t key_count);
 
 /*
  * Sends a request. Returns 0 or a negative errno. On success, on_reply() is called exactly once,
  * never from within this function.
  */
-int requests_send(struct requests *requests, const struct requests_outgoing *request);
+int request_transport_send(struct request_transport *transport,
+                           const struct outgoing_request *request);
 
 /* Replies to an incoming request. The reply is dropped if the client no longer waits for it. */
-void requests_send_reply(struct requests *requests, uint64_t call, int32_t result,
-                         const uint8_t *body, size_t body_bytes);
+void request_transport_send_reply(struct request_transport *transport, uint64_t call_id,
+                                  int32_t result, const uint8_t *body, size_t body_bytes);
 
 /* Sets the time that a connection has to authenticate. For tests. */
-void requests_set_handshake_timeout(struct requests *requests, int64_t handshake_ns);
+void request_transport_set_handshake_timeout(struct request_transport *transport,
+                                             int64_t timeout_ns);
 
-const struct requests_counters *requests_counters(const struct requests *requests);
+const struct request_counters *
+request_transport_get_counters(const struct request_transport *transport);
 
-const char *requests_outcome_name(enum requests_outcome outcome); /* For example "repeated". */
+const char *
+request_transport_outcome_name(enum request_outcome outcome); /* For example "repeated". */
 
 /* Returns the type's name for the journal and metrics, for example "bundle-offer". */
-const char *requests_type_name(enum requests_type type);
+const char *request_transport_type_name(enum request_type type);
 
 #endif

@@ -1,0 +1,134 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/cluster/request_transport.h"
+
+#include <errno.h>
+#include <stdlib.h>
+
+#include "base/macro.h"
+#include "supervisord/cluster/request_client.h"
+#include "supervisord/cluster/request_server.h"
+
+struct request_transport {
+    struct request_context context;
+    struct request_server server;
+    struct request_client client;
+};
+
+int request_transport_new(struct loop *loop, request_handler_fn *handler, void *owner,
+                          struct request_transport **ret_transport, struct err *err)
+{
+    struct request_transport *transport;
+
+    if (request_crypto_init() < 0)
+        return err_set(err, EIO, "there is no randomness to be had");
+    transport = calloc(1, sizeof(*transport));
+    if (!transport)
+        return err_set(err, ENOMEM, "no memory for requests");
+    transport->context.loop = loop;
+    request_server_init(&transport->server, &transport->context, handler, owner);
+    request_client_init(&transport->client, &transport->context);
+    *ret_transport = transport;
+    return 0;
+}
+
+void request_transport_free(struct request_transport *transport)
+{
+    if (!transport)
+        return;
+    request_client_fini(&transport->client);
+    request_server_fini(&transport->server);
+    request_crypto_wipe(&transport->context.keys, sizeof(transport->context.keys));
+    free(transport);
+}
+
+static void fill_context_from_settings(const struct settings *settings, const uint8_t (*keys)[32],
+                                       size_t key_count, struct request_context *context)
+{
+    context->port = (uint16_t)settings->cluster.port;
+    context->node_count = MIN(settings->node_count, SETTINGS_NODES_MAX);
+    for (size_t i = 0; i < context->node_count; i++)
+        context->nodes[i] = settings->nodes[i].address;
+    request_crypto_wipe(&context->keys,
+                        sizeof(context->keys)); /* Also wipes a key that is no longer in use. */
+    if (settings->self == SETTINGS_NO_NODE || settings->node_count < 2)
+        return;
+    context->self_index = (size_t)settings->self;
+    for (size_t i = 0; i < key_count && i < REQUEST_LINK_KEYS_MAX; i++)
+        context->keys.keys[context->keys.count++] = request_crypto_derive_subkey(keys[i]);
+}
+
+static bool has_same_listen_settings(const struct request_context *a,
+                                     const struct request_context *b)
+{
+    return (a->keys.count > 0) == (b->keys.count > 0) && a->port == b->port &&
+           address_is_same(&a->nodes[a->self_index], &b->nodes[b->self_index]);
+}
+
+void request_transport_apply_settings(struct request_transport *transport,
+                                      const struct settings *settings, const uint8_t (*keys)[32],
+                                      size_t key_count)
+{
+    struct request_context new_context = transport->context;
+
+    fill_context_from_settings(settings, keys, key_count, &new_context);
+    const bool keep_listener = has_same_listen_settings(&transport->context, &new_context) &&
+                               transport->server.listener_io.fd >= 0;
+    request_client_reconfigure(&transport->client, &new_context);
+    transport->context = new_context;
+    request_crypto_wipe(&new_context.keys, sizeof(new_context.keys));
+    if (!keep_listener)
+        request_server_reopen_listener(&transport->server, monotime_now());
+}
+
+int request_transport_send(struct request_transport *transport,
+                           const struct outgoing_request *request)
+{
+    const struct request_context *context = &transport->context;
+
+    if (context->keys.count == 0)
+        return -ENOKEY;
+    if (request->node >= context->node_count || request->node == context->self_index)
+        return -EINVAL;
+    if (request->body_bytes > REQUEST_BODY_BYTES_MAX)
+        return -EMSGSIZE;
+    return request_client_send(&transport->client, request);
+}
+
+void request_transport_send_reply(struct request_transport *transport, uint64_t call_id,
+                                  int32_t result, const uint8_t *body, size_t body_bytes)
+{
+    if (body_bytes > REQUEST_BODY_BYTES_MAX)
+        request_server_reply(&transport->server, call_id, -EMSGSIZE, NULL, 0);
+    else
+        request_server_reply(&transport->server, call_id, result, body, body_bytes);
+}
+
+void request_transport_set_handshake_timeout(struct request_transport *transport,
+                                             int64_t timeout_ns)
+{
+    transport->server.handshake_timeout_ns = timeout_ns;
+}
+
+const struct request_counters *
+request_transport_get_counters(const struct request_transport *transport)
+{
+    return &transport->context.counters;
+}
+
+const char *request_transport_outcome_name(enum request_outcome outcome)
+{
+    static const char *const names[REQUEST_OUTCOME_COUNT] = {"done", "refused", "repeated",
+                                                             "failed"};
+
+    return names[outcome];
+}
+
+const char *request_transport_type_name(enum request_type type)
+{
+    static const char *const names[REQUEST_TYPE_COUNT + 1] = {
+        "echo",         "verb",          "bundle-state", "bundle-offer",
+        "bundle-fetch", "bundle-commit", "gc",           "unknown",
+    };
+
+    return names[type < REQUEST_TYPE_COUNT ? type : REQUEST_TYPE_COUNT];
+}
