@@ -16,7 +16,7 @@
 #include "base/os/confine.h"
 #include "base/os/process.h"
 #include "supervisord/commands/control.h"
-#include "supervisord/commands/remote.h"
+#include "supervisord/commands/remote_executor.h"
 #include "supervisord/configtest/configtest.h"
 #include "supervisord/console/fields/errors.h"
 #include "supervisord/console/http/server.h"
@@ -164,9 +164,9 @@ struct daemon {
     struct loop *loop;
     struct core core;
     struct command_context command_context;
-    struct control *control;
+    struct control_server *control;
     struct http_server *http;
-    struct remote *remote_commands;
+    struct remote_executor *remote_commands;
 };
 
 static void handle_signal(void *owner, int signal_number, struct monotime now)
@@ -211,7 +211,7 @@ static void handle_settings_change(void *owner)
     const struct settings *settings = daemon->core.world.settings;
     struct err err;
 
-    if (control_apply_path(daemon->control, settings->control.socket, &err) < 0)
+    if (control_apply_socket_path(daemon->control, settings->control.socket, &err) < 0)
         log_err("the control socket stays where it was", "reason=\"%s\"", err.text);
     open_metrics_listener(daemon);
 }
@@ -228,7 +228,7 @@ static int open_listeners(struct daemon *daemon, struct err *err)
         .context = &daemon->command_context,
         .path = daemon->core.world.settings->control.socket,
     };
-    r = remote_new(&daemon->command_context, &daemon->remote_commands, err);
+    r = remote_executor_new(&daemon->command_context, &daemon->remote_commands, err);
     if (r == 0)
         r = control_open(daemon->loop, &params, &daemon->control, err);
     if (r < 0)
@@ -280,9 +280,9 @@ static int run_daemon(const struct options *options)
     }
     http_server_close(daemon->http);
     control_close(daemon->control);
-    remote_free(daemon->remote_commands);
+    remote_executor_free(daemon->remote_commands);
     core_close(&daemon->core);
-    fields_errors_free(daemon->command_context.baseline);
+    fields_errors_free(daemon->command_context.error_baseline);
     loop_free(daemon->loop);
     free(daemon);
     return status;

@@ -11,9 +11,9 @@
  * Timeout for rereading a registry's configuration files. regha-launcher allows 2 s per read, and
  * first waits for a read in progress.
  */
-#define FILE_READ_TIMEOUT_NS (10 * NS_PER_S)
+#define CONFIG_FILE_READ_TIMEOUT_NS (10 * NS_PER_S)
 
-static struct world_registry *find_registry(struct command_call *call)
+static struct world_registry *find_registry_from_argument(struct command_call *call)
 {
     return command_call_find_registry(call, call->argument_count > 0 ? call->arguments[0] : NULL);
 }
@@ -23,66 +23,69 @@ static const char *registry_name(const struct world_registry *registry)
     return registry->settings.params.name;
 }
 
-static int request_file_read(struct command_call *call, command_handler *on_read)
+static int request_config_file_read(struct command_call *call, command_handler *on_files_read)
 {
-    struct world_registry *registry = find_registry(call);
+    struct world_registry *registry = find_registry_from_argument(call);
     struct err err;
 
     if (!registry)
         return WORLD_RESULT_USAGE_ERROR;
-    if (launcher_request_file_reread(call->context->core, registry, &call->read_serial, &err) < 0)
-        return command_call_end(call, WORLD_RESULT_PRECONDITION_UNMET, "%s", err.text);
-    return command_call_wait(call, on_read, FILE_READ_TIMEOUT_NS,
-                             "regha-launcher reads the files of registry %s",
-                             registry_name(registry));
+    if (launcher_request_file_reread(call->context->core, registry, &call->file_read_serial, &err) <
+        0)
+        return command_call_finish(call, WORLD_RESULT_PRECONDITION_UNMET, "%s", err.text);
+    return command_call_set_pending(call, on_files_read, CONFIG_FILE_READ_TIMEOUT_NS,
+                                    "regha-launcher reads the files of registry %s",
+                                    registry_name(registry));
 }
 
 /*
  * Returns the registry once regha-launcher has reread its configuration files for this command.
  * Otherwise returns NULL and stores the handler's result in `ret_result`.
  */
-static struct world_registry *find_reread_registry(struct command_call *call, int *ret_result)
+static struct world_registry *get_registry_after_file_read(struct command_call *call,
+                                                           int *ret_result)
 {
-    struct world_registry *registry = find_registry(call);
+    struct world_registry *registry = find_registry_from_argument(call);
 
     *ret_result = registry ? COMMAND_PENDING : WORLD_RESULT_FAILED;
-    if (!registry || registry->status.config_read_serial < call->read_serial)
+    if (!registry || registry->status.config_read_serial < call->file_read_serial)
         return NULL;
     if (registry->status.config_read_error[0] == '\0')
         return registry;
-    *ret_result = command_call_end(call, WORLD_RESULT_PRECONDITION_UNMET,
-                                   "the files of registry %s cannot be read: %s",
-                                   registry_name(registry), registry->status.config_read_error);
+    *ret_result = command_call_finish(call, WORLD_RESULT_PRECONDITION_UNMET,
+                                      "the files of registry %s cannot be read: %s",
+                                      registry_name(registry), registry->status.config_read_error);
     return NULL;
 }
 
-static int write_diff(struct command_call *call)
+static int write_config_diff(struct command_call *call)
 {
     int result;
-    const struct world_registry *registry = find_reread_registry(call, &result);
+    const struct world_registry *registry = get_registry_after_file_read(call, &result);
     struct err err;
 
     if (!registry)
         return result;
     if (bundle_publish_diff(registry, call->out, &err) < 0)
-        return command_call_end(call, WORLD_RESULT_PRECONDITION_UNMET, "%s", err.text);
+        return command_call_finish(call, WORLD_RESULT_PRECONDITION_UNMET, "%s", err.text);
     return WORLD_RESULT_DONE;
 }
 
 static int poll_publish_result(struct command_call *call)
 {
-    const struct world_registry *registry = find_registry(call);
+    const struct world_registry *registry = find_registry_from_argument(call);
 
     if (!registry)
         return WORLD_RESULT_FAILED;
-    const struct world_bundle_attempt *attempt = &registry->bundle.attempt;
-    const unsigned long long generation = attempt->generation;
-    if (attempt->is_running)
+    const struct world_bundle_attempt *publish_attempt = &registry->bundle.attempt;
+    const unsigned long long generation = publish_attempt->generation;
+    if (publish_attempt->is_running)
         return COMMAND_PENDING;
-    if (!attempt->succeeded)
-        return command_call_end(call, WORLD_RESULT_FAILED, "generation %llu is not published: %s",
-                                generation, attempt->message);
-    return command_call_end(call, WORLD_RESULT_DONE, "generation %llu is current", generation);
+    if (!publish_attempt->succeeded)
+        return command_call_finish(call, WORLD_RESULT_FAILED,
+                                   "generation %llu is not published: %s", generation,
+                                   publish_attempt->message);
+    return command_call_finish(call, WORLD_RESULT_DONE, "generation %llu is current", generation);
 }
 
 static int start_publish(struct command_call *call, struct world_registry *registry,
@@ -92,18 +95,18 @@ static int start_publish(struct command_call *call, struct world_registry *regis
     const int r = bundle_publish_begin(registry, generation, call->uid, &err);
 
     if (r == -EALREADY)
-        return command_call_end(call, WORLD_RESULT_DONE, "nothing to publish: %s", err.text);
+        return command_call_finish(call, WORLD_RESULT_DONE, "nothing to publish: %s", err.text);
     if (r < 0)
-        return command_call_end(call, WORLD_RESULT_PRECONDITION_UNMET, "not published: %s",
-                                err.text);
-    return command_call_wait(call, poll_publish_result, PUBLISH_TIMEOUT_NS,
-                             "the nodes agree on it");
+        return command_call_finish(call, WORLD_RESULT_PRECONDITION_UNMET, "not published: %s",
+                                   err.text);
+    return command_call_set_pending(call, poll_publish_result, PUBLISH_TIMEOUT_NS,
+                                    "the nodes agree on it");
 }
 
-static int publish_files(struct command_call *call)
+static int publish_local_config_files(struct command_call *call)
 {
     int result;
-    struct world_registry *registry = find_reread_registry(call, &result);
+    struct world_registry *registry = get_registry_after_file_read(call, &result);
 
     return registry ? start_publish(call, registry, 0) : result;
 }
@@ -112,63 +115,64 @@ static int publish_files(struct command_call *call)
  * Has regha-launcher read the configuration files a second time, because the new configuration may
  * reference different files.
  */
-static int request_second_file_read(struct command_call *call, command_handler *on_read)
+static int request_second_config_file_read(struct command_call *call,
+                                           command_handler *on_files_read)
 {
-    const struct world_registry *registry = find_registry(call);
+    const struct world_registry *registry = find_registry_from_argument(call);
 
     if (!registry)
         return WORLD_RESULT_FAILED;
-    return registry->status.config_read_serial < call->read_serial
+    return registry->status.config_read_serial < call->file_read_serial
                ? COMMAND_PENDING
-               : request_file_read(call, on_read);
+               : request_config_file_read(call, on_files_read);
 }
 
-static int reread_then_diff(struct command_call *call)
+static int reread_files_then_diff(struct command_call *call)
 {
-    return request_second_file_read(call, write_diff);
+    return request_second_config_file_read(call, write_config_diff);
 }
 
-static int reread_then_publish(struct command_call *call)
+static int reread_files_then_publish(struct command_call *call)
 {
-    return request_second_file_read(call, publish_files);
+    return request_second_config_file_read(call, publish_local_config_files);
 }
 
 int command_bundle_diff(struct command_call *call)
 {
-    return request_file_read(call, reread_then_diff);
+    return request_config_file_read(call, reread_files_then_diff);
 }
 
 int command_bundle_publish(struct command_call *call)
 {
-    return request_file_read(call, reread_then_publish);
+    return request_config_file_read(call, reread_files_then_publish);
 }
 
 int command_bundle_rollback(struct command_call *call)
 {
-    struct world_registry *registry = find_registry(call);
+    struct world_registry *registry = find_registry_from_argument(call);
     char *end;
     const unsigned long long generation = strtoull(call->arguments[1], &end, 10);
 
     if (!registry)
         return WORLD_RESULT_USAGE_ERROR;
     if (*end != '\0' || generation == 0)
-        return command_call_end(call, WORLD_RESULT_USAGE_ERROR,
-                                "\"%.40s\" is no generation; see bundle history",
-                                call->arguments[1]);
+        return command_call_finish(call, WORLD_RESULT_USAGE_ERROR,
+                                   "\"%.40s\" is no generation; see bundle history",
+                                   call->arguments[1]);
     return start_publish(call, registry, generation);
 }
 
-int command_bundle_forget(struct command_call *call)
+int command_bundle_resume_voting(struct command_call *call)
 {
-    struct world_registry *registry = find_registry(call);
+    struct world_registry *registry = find_registry_from_argument(call);
     struct err err;
 
     if (!registry)
         return WORLD_RESULT_USAGE_ERROR;
     const int r = bundle_publish_forget_lost_votes(registry, call->uid, &err);
     if (r < 0)
-        return command_call_end(
+        return command_call_finish(
             call, r == -EALREADY ? WORLD_RESULT_DONE : WORLD_RESULT_PRECONDITION_UNMET, "%s",
             err.text);
-    return command_call_end(call, WORLD_RESULT_DONE, "this node votes again");
+    return command_call_finish(call, WORLD_RESULT_DONE, "this node votes again");
 }

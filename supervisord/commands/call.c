@@ -5,20 +5,20 @@
 
 #include "base/edit_distance.h"
 
-int command_call_wait(struct command_call *call, command_handler *poll_result, int64_t timeout_ns,
-                      const char *format, ...)
+int command_call_set_pending(struct command_call *call, command_handler *poll_handler,
+                             int64_t timeout_ns, const char *format, ...)
 {
     va_list args;
 
-    call->wait.poll_result = poll_result;
-    call->wait.deadline = monotime_add(call->now, timeout_ns);
+    call->pending.poll_handler = poll_handler;
+    call->pending.deadline = monotime_add(call->now, timeout_ns);
     va_start(args, format);
-    vsnprintf(call->wait.description, sizeof(call->wait.description), format, args);
+    vsnprintf(call->pending.description, sizeof(call->pending.description), format, args);
     va_end(args);
     return COMMAND_PENDING;
 }
 
-int command_call_end(struct command_call *call, int result, const char *format, ...)
+int command_call_finish(struct command_call *call, int result, const char *format, ...)
 {
     va_list args;
 

@@ -21,35 +21,35 @@
 #include "supervisord/console/show.h"
 #include "supervisord/core/core.h"
 
-enum command_level {
+enum command_permission_level {
     COMMAND_LEVEL_NONE,
     COMMAND_LEVEL_USER,     /* May view the state. */
     COMMAND_LEVEL_OPERATOR, /* May change what is running. */
     COMMAND_LEVEL_ADMIN,    /* May change the configuration. */
 };
 
-#define COMMAND_GROUP_USER     PROCESS_SOCKET_GROUP
-#define COMMAND_GROUP_OPERATOR "regha-operator"
+#define COMMAND_USER_UNIX_GROUP     PROCESS_SOCKET_GROUP
+#define COMMAND_OPERATOR_UNIX_GROUP "regha-operator"
 
 struct command_context {
     struct core *core;
     /* Counter values at the last `clear counters`; NULL if there was none. */
-    struct show_baseline *baseline;
+    struct show_baseline *error_baseline;
     struct log_limit denial_log_limit;
-    int forwarded_count; /* Number of commands pending on other nodes. */
+    int pending_forward_count; /* Number of commands pending on other nodes. */
 };
 
 #define COMMAND_PENDING  (-1) /* No result yet; poll until there is one. */
 #define COMMAND_NO_REPLY (-2) /* Done, and no reply is to be sent. */
 
 struct command_call;
-struct command_forward;
+struct forwarded_command;
 
 /* Returns an enum world_result, COMMAND_PENDING or COMMAND_NO_REPLY. */
 typedef int command_handler(struct command_call *call);
 
 /* Which node executes the command. */
-enum command_location {
+enum command_target_node {
     COMMAND_RUNS_LOCALLY,
     COMMAND_RUNS_ON_NAMED_NODE,  /* The node named in an argument, by default the local node. */
     COMMAND_RUNS_ON_ACTIVE_NODE, /* The Active node, which the handler determines. */
@@ -59,23 +59,24 @@ enum command_location {
  * One row of the command table, which is the source for the server, `help`, shell completion and
  * reghactl(1).
  */
-struct command_row {
-    const char *name;          /* For example "show info". */
-    const char *arguments;     /* Synopsis of the arguments, for example "[NAME]"; may be empty. */
+struct command_definition {
+    const char *name; /* For example "show info". */
+    const char
+        *argument_synopsis;    /* Synopsis of the arguments, for example "[NAME]"; may be empty. */
     size_t min_args, max_args; /* Allowed number of arguments. */
-    enum command_level level;
+    enum command_permission_level required_level;
     /* The command changes something, so it cannot be abbreviated and is logged. */
     bool is_mutating;
-    enum command_location location;
+    enum command_target_node runs_on;
     /* The handler. If NULL, the command shows the table `topic` and accepts -j. */
-    command_handler *run;
-    enum show_topic topic;
+    command_handler *handler;
+    enum show_topic show_topic;
     const char *help;
 };
 
-struct command_wait {
+struct command_pending_state {
     /* Called repeatedly until it returns a result; NULL unless the command is pending. */
-    command_handler *poll_result;
+    command_handler *poll_handler;
     struct monotime deadline;
     char description[128]; /* What the command waits for; shown as progress and on timeout. */
 };
@@ -85,29 +86,30 @@ struct command_wait {
 struct command_call {
     struct command_context *context;
     uid_t uid; /* User who issued the command, on this or another node. */
-    enum command_level level;
-    bool is_remote;          /* The command came from another node. */
-    bool shows_prompt;       /* Keep the connection open and print a prompt after each line. */
+    enum command_permission_level permission_level;
+    bool is_from_other_node; /* The command came from another node. */
+    bool is_interactive;     /* Keep the connection open and print a prompt after each line. */
     bool prints_exit_status; /* End each reply with "# rc=N". */
     bool should_quit;
 
     /* The running command. Its arguments point into the connection's line buffer. */
-    const struct command_row *row;
+    const struct command_definition *definition;
     char line_text[COMMAND_LINE_TEXT_BYTES]; /* The whole command as one string, for the journal. */
-    struct line_command command;
+    struct parsed_command command;
     size_t argument_count; /* Number of arguments after the command's name. */
     char **arguments;
-    bool is_json;
+    bool wants_json;
     struct monotime started_at, now;
-    struct command_wait wait;
+    struct command_pending_state pending;
 
     /* State that some handlers keep while they are pending. */
     /* For bundle commands: serial number of the file read requested from regha-launcher. */
-    uint32_t read_serial;
+    uint32_t file_read_serial;
     /* For "drain" and "maint": the node's mode and flags to restore if the command fails. */
-    enum operator_mode previous_mode;
-    unsigned previous_flags;
-    struct command_forward *forward; /* The command forwarded to another node, if any. */
+    enum operator_mode previous_node_mode;
+    unsigned previous_mode_flags;
+    struct forwarded_command
+        *forwarded_command; /* The command forwarded to another node, if any. */
 
     /* The output, complete once the command has finished. */
     FILE *out;
@@ -119,14 +121,14 @@ struct command_call {
  * Marks the command as pending and returns COMMAND_PENDING, for the handler to return. The final
  * result comes from `poll_result`, or is WORLD_RESULT_TIMEOUT after `timeout_ns`.
  */
-__attribute__((format(printf, 4, 5))) int command_call_wait(struct command_call *call,
-                                                            command_handler *poll_result,
-                                                            int64_t timeout_ns, const char *format,
-                                                            ...);
+__attribute__((format(printf, 4, 5))) int command_call_set_pending(struct command_call *call,
+                                                                   command_handler *poll_handler,
+                                                                   int64_t timeout_ns,
+                                                                   const char *format, ...);
 
 /* Writes a final line of output and returns `result`, for the handler to return. */
-__attribute__((format(printf, 3, 4))) int command_call_end(struct command_call *call, int result,
-                                                           const char *format, ...);
+__attribute__((format(printf, 3, 4))) int command_call_finish(struct command_call *call, int result,
+                                                              const char *format, ...);
 
 /* Formats the time that the command has taken so far. */
 const char *command_call_format_elapsed(const struct command_call *call,

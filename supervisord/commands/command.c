@@ -8,7 +8,7 @@
 
 #include "base/edit_distance.h"
 #include "base/macro.h"
-#include "supervisord/commands/command_remote.h"
+#include "supervisord/commands/remote.h"
 #include "supervisord/commands/table.h"
 
 /* Looking up the command in the table. */
@@ -17,22 +17,23 @@
  * Returns the number of words in the command name `row` if the input starts with these words;
  * otherwise 0. With `exact`, abbreviations do not match.
  */
-static size_t match_row(const char *row, const struct line_command *command, bool exact)
+static size_t match_command_name(const char *command_name, const struct parsed_command *command,
+                                 bool require_exact)
 {
     size_t count = 0;
 
-    while (*row != '\0') {
-        const size_t length = strcspn(row, " ");
+    while (*command_name != '\0') {
+        const size_t length = strcspn(command_name, " ");
         const size_t input_length = count < command->count ? strlen(command->args[count]) : 0;
 
         /* A two-letter word such as "gc" cannot be abbreviated, so "show g" means "show guard". */
         if (input_length == 0 || input_length > length ||
-            ((exact || length <= 2) && input_length < length) ||
-            strncmp(row, command->args[count], input_length) != 0)
+            ((require_exact || length <= 2) && input_length < length) ||
+            strncmp(command_name, command->args[count], input_length) != 0)
             return 0;
         count++;
-        row += length;
-        row += *row == ' ';
+        command_name += length;
+        command_name += *command_name == ' ';
     }
     return count;
 }
@@ -40,22 +41,23 @@ static size_t match_row(const char *row, const struct line_command *command, boo
 /*
  * Returns the table row with the longest name that matches the start of the input exactly, or NULL.
  */
-static const struct command_row *find_exact_row(const struct line_command *command)
+static const struct command_definition *
+find_command_by_full_name(const struct parsed_command *command)
 {
-    const struct command_row *matching_row = NULL;
+    const struct command_definition *matching_command = NULL;
     size_t longest_match = 0;
 
-    for (size_t i = 0; i < command_table_count; i++) {
-        const size_t count = match_row(command_table_rows[i].name, command, true);
+    for (size_t i = 0; i < command_table_entry_count; i++) {
+        const size_t count = match_command_name(command_table_entries[i].name, command, true);
 
-        matching_row = count > longest_match ? &command_table_rows[i] : matching_row;
+        matching_command = count > longest_match ? &command_table_entries[i] : matching_command;
         longest_match = MAX(count, longest_match);
     }
-    return matching_row;
+    return matching_command;
 }
 
 /* Joins the first `max_words` words of the command, for comparison and display. */
-static const char *join_words(const struct line_command *command, size_t max_words,
+static const char *join_words(const struct parsed_command *command, size_t max_words,
                               char text[COMMAND_LINE_TEXT_BYTES])
 {
     size_t used_bytes = 0;
@@ -83,33 +85,33 @@ static int report_unknown_command(struct command_call *call)
     char input_words[COMMAND_LINE_TEXT_BYTES];
     size_t best_distance = SIZE_MAX;
 
-    for (size_t i = 0; i < command_table_count; i++) {
-        const char *words = command_table_rows[i].name;
-        const size_t distance = edit_distance_compute(
+    for (size_t i = 0; i < command_table_entry_count; i++) {
+        const char *words = command_table_entries[i].name;
+        const size_t name_distance = edit_distance_compute(
             join_words(&call->command, count_words(words), input_words), words);
 
         /* Suggest a command only if at most a third of its characters differ. */
-        if (distance < best_distance && distance * 3 <= strlen(words)) {
-            best_distance = distance;
+        if (name_distance < best_distance && name_distance * 3 <= strlen(words)) {
+            best_distance = name_distance;
             best_match = words;
         }
     }
-    return command_call_end(call, WORLD_RESULT_USAGE_ERROR, "unknown command \"%s\"%s%s",
-                            call->line_text, best_match ? ", the nearest one is: " : "; try: help",
-                            best_match ? best_match : "");
+    return command_call_finish(
+        call, WORLD_RESULT_USAGE_ERROR, "unknown command \"%s\"%s%s", call->line_text,
+        best_match ? ", the nearest one is: " : "; try: help", best_match ? best_match : "");
 }
 
 /*
  * If the input is only the first word of commands, such as "show", lists the possible next words.
  * Returns whether there are any.
  */
-static bool list_continuations(struct command_call *call)
+static bool list_subcommands(struct command_call *call)
 {
     const size_t input_length = strlen(call->line_text);
     int count = 0;
 
-    for (size_t i = 0; call->command.count == 1 && i < command_table_count; i++) {
-        const char *words = command_table_rows[i].name;
+    for (size_t i = 0; call->command.count == 1 && i < command_table_entry_count; i++) {
+        const char *words = command_table_entries[i].name;
 
         if (input_length > 0 && strncmp(words, call->line_text, input_length) == 0 &&
             words[input_length] == ' ')
@@ -126,64 +128,66 @@ static bool list_continuations(struct command_call *call)
  * unique. A command that changes something must be spelled out, because in a later version the
  * abbreviation may match another command.
  */
-static const struct command_row *find_abbreviated_row(struct command_call *call)
+static const struct command_definition *find_command_by_abbreviation(struct command_call *call)
 {
-    const struct command_row *matching_row = NULL;
+    const struct command_definition *matching_command = NULL;
     char names[512];
     size_t used_bytes = 0, count = 0;
 
-    for (size_t i = 0; i < command_table_count; i++) {
-        if (match_row(command_table_rows[i].name, &call->command, false) == 0)
+    for (size_t i = 0; i < command_table_entry_count; i++) {
+        if (match_command_name(command_table_entries[i].name, &call->command, false) == 0)
             continue;
-        matching_row = &command_table_rows[i];
+        matching_command = &command_table_entries[i];
         if (used_bytes < sizeof(names))
             used_bytes += (size_t)snprintf(names + used_bytes, sizeof(names) - used_bytes, "%s %s",
-                                           count > 0 ? "," : "", matching_row->name);
+                                           count > 0 ? "," : "", matching_command->name);
         count++;
     }
-    if (count == 1 && !matching_row->is_mutating)
-        return matching_row;
+    if (count == 1 && !matching_command->is_mutating)
+        return matching_command;
     if (count == 1)
         fprintf(call->out, "write it out, for it changes something:%s\n", names);
     else if (count > 1)
         fprintf(call->out, "ambiguous, may be:%s\n", names);
-    else if (!list_continuations(call))
+    else if (!list_subcommands(call))
         (void)report_unknown_command(call);
     return NULL;
 }
 
 /* Executing the command. */
 
-static void count_result(struct command_context *context, size_t row, int result)
+static void count_command_result(struct command_context *context, size_t command_index, int result)
 {
     struct world *world = &context->core->world;
 
-    assert(result >= 0 && result < WORLD_RESULT_COUNT && row < WORLD_COMMANDS_MAX);
+    assert(result >= 0 && result < WORLD_RESULT_COUNT && command_index < WORLD_COMMANDS_MAX);
     world->command_counts[result != WORLD_RESULT_DONE]++;
-    world->command_results[row][result]++;
+    world->command_results[command_index][result]++;
 }
 
-void command_register_names(struct world *world)
+void command_register_names_for_metrics(struct world *world)
 {
-    for (size_t i = 0; i < command_table_count; i++)
-        world->command_names[i] = command_table_rows[i].name;
+    for (size_t i = 0; i < command_table_entry_count; i++)
+        world->command_names[i] = command_table_entries[i].name;
 }
 
-void command_count_error(struct command_context *context)
+void command_count_invalid_input(struct command_context *context)
 {
-    count_result(context, WORLD_COMMANDS_MAX - 1, WORLD_RESULT_USAGE_ERROR);
+    count_command_result(context, WORLD_COMMANDS_MAX - 1, WORLD_RESULT_USAGE_ERROR);
 }
 
 static int deny_permission(struct command_call *call)
 {
-    static const char *const levels[] = {"none of them", "at level user", "at level operator",
-                                         "at level admin"};
-    static const char *const allowed_users[] = {"", "members of group " COMMAND_GROUP_USER,
-                                                "members of group " COMMAND_GROUP_OPERATOR, "root"};
+    static const char *const level_descriptions[] = {"none of them", "at level user",
+                                                     "at level operator", "at level admin"};
+    static const char *const allowed_users[] = {"", "members of group " COMMAND_USER_UNIX_GROUP,
+                                                "members of group " COMMAND_OPERATOR_UNIX_GROUP,
+                                                "root"};
 
-    return command_call_end(
+    return command_call_finish(
         call, WORLD_RESULT_DENIED, "permission denied: \"%s\" is for %s, uid %u is %s",
-        call->row->name, allowed_users[call->row->level], (unsigned)call->uid, levels[call->level]);
+        call->definition->name, allowed_users[call->definition->required_level],
+        (unsigned)call->uid, level_descriptions[call->permission_level]);
 }
 
 /* Removes the argument that names a node, if there is one. Returns the node's index, or -1. */
@@ -204,28 +208,32 @@ static int extract_node_argument(struct command_call *call)
     return -1;
 }
 
-static int run_row(struct command_call *call)
+static int validate_and_dispatch_command(struct command_call *call)
 {
-    const struct command_row *row = call->row;
+    const struct command_definition *definition = call->definition;
     const struct world *world = &call->context->core->world;
 
-    if (call->is_remote && row->location == COMMAND_RUNS_LOCALLY)
-        return command_call_end(call, WORLD_RESULT_USAGE_ERROR, "that is not done for other nodes");
-    if (call->level < row->level)
+    if (call->is_from_other_node && definition->runs_on == COMMAND_RUNS_LOCALLY)
+        return command_call_finish(call, WORLD_RESULT_USAGE_ERROR,
+                                   "that is not done for other nodes");
+    if (call->permission_level < definition->required_level)
         return deny_permission(call);
-    const int node = row->location == COMMAND_RUNS_ON_NAMED_NODE ? extract_node_argument(call) : -1;
-    if (node >= 0 && !world->nodes[node]->is_local && !call->is_remote)
+    const int node =
+        definition->runs_on == COMMAND_RUNS_ON_NAMED_NODE ? extract_node_argument(call) : -1;
+    if (node >= 0 && !world->nodes[node]->is_local && !call->is_from_other_node)
         return command_remote_forward(call, node);
-    if (row->location == COMMAND_RUNS_ON_NAMED_NODE && node < 0 &&
-        call->argument_count > row->max_args && call->arguments[0][0] != '-')
-        return command_call_end(call, WORLD_RESULT_USAGE_ERROR,
-                                "there is no node \"%.40s\"; see show nodes", call->arguments[0]);
-    if (call->argument_count < row->min_args || call->argument_count > row->max_args)
-        return command_call_end(call, WORLD_RESULT_USAGE_ERROR, "usage: %s%s%s", row->name,
-                                row->arguments[0] ? " " : "", row->arguments);
-    if (call->is_json && row->run && row->run != command_gc_run)
-        return command_call_end(call, WORLD_RESULT_USAGE_ERROR, "-j goes with show and gc only");
-    return row->run ? row->run(call) : command_table_show(call);
+    if (definition->runs_on == COMMAND_RUNS_ON_NAMED_NODE && node < 0 &&
+        call->argument_count > definition->max_args && call->arguments[0][0] != '-')
+        return command_call_finish(call, WORLD_RESULT_USAGE_ERROR,
+                                   "there is no node \"%.40s\"; see show nodes",
+                                   call->arguments[0]);
+    if (call->argument_count < definition->min_args || call->argument_count > definition->max_args)
+        return command_call_finish(call, WORLD_RESULT_USAGE_ERROR, "usage: %s%s%s",
+                                   definition->name, definition->argument_synopsis[0] ? " " : "",
+                                   definition->argument_synopsis);
+    if (call->wants_json && definition->handler && definition->handler != command_gc_run)
+        return command_call_finish(call, WORLD_RESULT_USAGE_ERROR, "-j goes with show and gc only");
+    return definition->handler ? definition->handler(call) : command_table_run_show_command(call);
 }
 
 /* Logs denied commands and commands that change something. */
@@ -239,7 +247,7 @@ static void log_command(struct command_call *call, int result)
         log_limit_allows(&call->context->denial_log_limit, NS_PER_S, call->now, &suppressed_count))
         log_warning("a command was denied", "uid=%u command=\"%s\" suppressed=%llu",
                     (unsigned)call->uid, quoted_line, (unsigned long long)suppressed_count);
-    if (result != WORLD_RESULT_DENIED && call->row->is_mutating)
+    if (result != WORLD_RESULT_DENIED && call->definition->is_mutating)
         log_info("a command was given", "uid=%u command=\"%s\" result=%s", (unsigned)call->uid,
                  quoted_line, world_result_name((enum world_result)result));
 }
@@ -249,23 +257,24 @@ static int finish_command(struct command_call *call, int result)
 {
     char duration[DISPLAY_DURATION_BYTES];
 
-    if (result == COMMAND_PENDING && !monotime_reached(call->wait.deadline, call->now))
+    if (result == COMMAND_PENDING && !monotime_reached(call->pending.deadline, call->now))
         return result;
     if (result == COMMAND_PENDING)
-        result =
-            command_call_end(call, WORLD_RESULT_TIMEOUT, "not done after %s: %s; see show history",
-                             command_call_format_elapsed(call, duration), call->wait.description);
-    const int counted_result = result == COMMAND_NO_REPLY ? WORLD_RESULT_DONE : result;
-    call->wait.poll_result = NULL;
+        result = command_call_finish(
+            call, WORLD_RESULT_TIMEOUT, "not done after %s: %s; see show history",
+            command_call_format_elapsed(call, duration), call->pending.description);
+    const int result_for_metrics = result == COMMAND_NO_REPLY ? WORLD_RESULT_DONE : result;
+    call->pending.poll_handler = NULL;
     if (fclose(call->out) != 0)
         call->output_bytes = 0; /* Out of memory. */
     call->out = NULL;
-    if (!call->row) {
-        command_count_error(call->context);
+    if (!call->definition) {
+        command_count_invalid_input(call->context);
         return result;
     }
-    count_result(call->context, (size_t)(call->row - command_table_rows), counted_result);
-    log_command(call, counted_result);
+    count_command_result(call->context, (size_t)(call->definition - command_table_entries),
+                         result_for_metrics);
+    log_command(call, result_for_metrics);
     return result;
 }
 
@@ -273,20 +282,21 @@ static int finish_command(struct command_call *call, int result)
  * Copies the command's words and extracts -j. The words are sanitized, because they are echoed to
  * terminals.
  */
-static void copy_arguments(struct command_call *call, const struct line_command *command)
+static void copy_arguments(struct command_call *call, const struct parsed_command *command)
 {
     call->command.count = 0;
-    call->is_json = false;
+    call->wants_json = false;
     for (size_t i = 0; i < command->count; i++) {
         if (strcmp(command->args[i], "-j") == 0)
-            call->is_json = true;
+            call->wants_json = true;
         else
             call->command.args[call->command.count++] = display_sanitize(command->args[i]);
     }
-    join_words(&call->command, LINE_ARGS_MAX, call->line_text);
+    join_words(&call->command, CONTROL_LINE_MAX_ARGS, call->line_text);
 }
 
-int command_run(struct command_call *call, const struct line_command *command, struct monotime now)
+int command_run(struct command_call *call, const struct parsed_command *command,
+                struct monotime now)
 {
     command_cleanup(call);
     call->started_at = call->now = now;
@@ -294,27 +304,27 @@ int command_run(struct command_call *call, const struct line_command *command, s
     if (!call->out)
         return WORLD_RESULT_FAILED;
     copy_arguments(call, command);
-    call->row = find_exact_row(&call->command);
-    if (!call->row)
-        call->row = find_abbreviated_row(call);
-    if (!call->row)
+    call->definition = find_command_by_full_name(&call->command);
+    if (!call->definition)
+        call->definition = find_command_by_abbreviation(call);
+    if (!call->definition)
         return finish_command(call, WORLD_RESULT_USAGE_ERROR);
-    const size_t name_word_count = count_words(call->row->name);
+    const size_t name_word_count = count_words(call->definition->name);
     call->argument_count = call->command.count - name_word_count;
     call->arguments = call->command.args + name_word_count;
-    return finish_command(call, run_row(call));
+    return finish_command(call, validate_and_dispatch_command(call));
 }
 
 int command_poll(struct command_call *call, struct monotime now)
 {
     call->now = now;
-    return finish_command(call, call->wait.poll_result(call));
+    return finish_command(call, call->pending.poll_handler(call));
 }
 
 void command_cleanup(struct command_call *call)
 {
-    command_remote_abandon(call);
-    call->wait.poll_result = NULL;
+    command_remote_discard_reply(call);
+    call->pending.poll_handler = NULL;
     if (call->out)
         fclose(call->out);
     call->out = NULL;

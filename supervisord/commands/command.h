@@ -16,7 +16,8 @@
  * Runs one command; `command` must stay valid until it finishes. Returns an enum world_result,
  * COMMAND_PENDING or COMMAND_NO_REPLY.
  */
-int command_run(struct command_call *call, const struct line_command *command, struct monotime now);
+int command_run(struct command_call *call, const struct parsed_command *command,
+                struct monotime now);
 
 /* Continues a pending command. Returns the same values as command_run(). */
 int command_poll(struct command_call *call, struct monotime now);
@@ -25,9 +26,9 @@ int command_poll(struct command_call *call, struct monotime now);
 void command_cleanup(struct command_call *call);
 
 /* Counts a line that is not a valid command. */
-void command_count_error(struct command_context *context);
+void command_count_invalid_input(struct command_context *context);
 
 /* Stores the command names in `world`, for the per-command metrics. */
-void command_register_names(struct world *world);
+void command_register_names_for_metrics(struct world *world);
 
 #endif

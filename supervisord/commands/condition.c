@@ -9,7 +9,7 @@
  * Longest timeout that the "wait" command accepts. It also limits how long the connection of a
  * vanished client stays open.
  */
-#define WAIT_MAX_NS (600 * NS_PER_S)
+#define WAIT_COMMAND_MAX_TIMEOUT_NS (600 * NS_PER_S)
 
 /*
  * Tests a condition on the named virtual router, registry, probe or node. Returns the name of its
@@ -22,8 +22,8 @@ typedef const char *condition_check_fn(const struct world *world, const char *na
  * A dual-stack virtual router meets the condition only if both its IPv4 and IPv6 instances are in
  * `state`.
  */
-static const char *check_router(const struct world *world, const char *name, enum vrrp_state state,
-                                bool *ret_is_met)
+static const char *check_router_state(const struct world *world, const char *name,
+                                      enum vrrp_state state, bool *ret_is_met)
 {
     const char *current_state = NULL;
 
@@ -40,17 +40,20 @@ static const char *check_router(const struct world *world, const char *name, enu
     return current_state;
 }
 
-static const char *check_active(const struct world *world, const char *name, bool *ret_is_met)
+static const char *check_router_active(const struct world *world, const char *name,
+                                       bool *ret_is_met)
 {
-    return check_router(world, name, VRRP_ACTIVE, ret_is_met);
+    return check_router_state(world, name, VRRP_ACTIVE, ret_is_met);
 }
 
-static const char *check_backup(const struct world *world, const char *name, bool *ret_is_met)
+static const char *check_router_backup(const struct world *world, const char *name,
+                                       bool *ret_is_met)
 {
-    return check_router(world, name, VRRP_BACKUP, ret_is_met);
+    return check_router_state(world, name, VRRP_BACKUP, ret_is_met);
 }
 
-static const char *check_ready(const struct world *world, const char *name, bool *ret_is_met)
+static const char *check_registry_ready(const struct world *world, const char *name,
+                                        bool *ret_is_met)
 {
     const struct world_registry *registry = world_find_registry(world, name);
 
@@ -61,7 +64,7 @@ static const char *check_ready(const struct world *world, const char *name, bool
     return registry->is_reported ? registry_message_state_name(registry->status.state) : "unknown";
 }
 
-static const char *check_up(const struct world *world, const char *name, bool *ret_is_met)
+static const char *check_probe_up(const struct world *world, const char *name, bool *ret_is_met)
 {
     const struct probe_state *probe = world->probes ? probe_set_find(world->probes, name) : NULL;
 
@@ -69,7 +72,8 @@ static const char *check_up(const struct world *world, const char *name, bool *r
     return probe ? world_ready_health_name(world, probe) : NULL;
 }
 
-static const char *check_reachable(const struct world *world, const char *name, bool *ret_is_met)
+static const char *check_node_reachable(const struct world *world, const char *name,
+                                        bool *ret_is_met)
 {
     const struct world_node *node = world_find_node(world, name);
 
@@ -77,40 +81,42 @@ static const char *check_reachable(const struct world *world, const char *name, 
     return node ? "silent" : NULL;
 }
 
-static const struct condition {
-    const char *keyword, *kind, *show_table;
+static const struct wait_condition {
+    const char *keyword, *object_kind, *show_topic_name;
     condition_check_fn *check;
-} conditions[] = {
-    {"active", "virtual router", "routers", check_active},
-    {"backup", "virtual router", "routers", check_backup},
-    {"ready", "registry", "registries", check_ready},
-    {"up", "probe", "probes", check_up},
-    {"heard", "node", "nodes", check_reachable},
+} wait_conditions[] = {
+    {"active", "virtual router", "routers", check_router_active},
+    {"backup", "virtual router", "routers", check_router_backup},
+    {"ready", "registry", "registries", check_registry_ready},
+    {"up", "probe", "probes", check_probe_up},
+    {"heard", "node", "nodes", check_node_reachable},
     {NULL, NULL, NULL, NULL},
 };
 
-static int poll_condition(struct command_call *call)
+static int poll_wait_condition(struct command_call *call)
 {
     const char *const keyword = call->arguments[1], *const name = call->arguments[2];
-    const struct condition *condition = conditions;
+    const struct wait_condition *condition = wait_conditions;
     char duration[DISPLAY_DURATION_BYTES];
     bool is_met = false;
 
     while (condition->keyword && strcmp(condition->keyword, keyword) != 0)
         condition++;
     if (!condition->keyword)
-        return command_call_end(call, WORLD_RESULT_USAGE_ERROR,
-                                "\"%.40s\" is none of active, backup, ready, up, heard", keyword);
+        return command_call_finish(call, WORLD_RESULT_USAGE_ERROR,
+                                   "\"%.40s\" is none of active, backup, ready, up, heard",
+                                   keyword);
     const char *current_state = condition->check(&call->context->core->world, name, &is_met);
     if (!current_state)
-        return command_call_end(call, WORLD_RESULT_USAGE_ERROR,
-                                "there is no %s \"%s\"; see show %s", condition->kind, name,
-                                condition->show_table);
+        return command_call_finish(call, WORLD_RESULT_USAGE_ERROR,
+                                   "there is no %s \"%s\"; see show %s", condition->object_kind,
+                                   name, condition->show_topic_name);
     if (is_met)
-        return command_call_end(call, WORLD_RESULT_DONE, "%s %s is %s after %s", condition->kind,
-                                name, keyword, command_call_format_elapsed(call, duration));
-    snprintf(call->wait.description, sizeof(call->wait.description), "%s %.40s is %s, not %s",
-             condition->kind, name, current_state, keyword);
+        return command_call_finish(call, WORLD_RESULT_DONE, "%s %s is %s after %s",
+                                   condition->object_kind, name, keyword,
+                                   command_call_format_elapsed(call, duration));
+    snprintf(call->pending.description, sizeof(call->pending.description), "%s %.40s is %s, not %s",
+             condition->object_kind, name, current_state, keyword);
     return COMMAND_PENDING;
 }
 
@@ -119,9 +125,11 @@ int command_condition_wait(struct command_call *call)
     const char *const timeout_text = call->arguments[0];
     int64_t timeout_ns = 0;
 
-    if (duration_parse(timeout_text, &timeout_ns) < 0 || timeout_ns < 0 || timeout_ns > WAIT_MAX_NS)
-        return command_call_end(call, WORLD_RESULT_USAGE_ERROR,
-                                "\"%.40s\" is no span up to 10m; write it as in 30s", timeout_text);
-    (void)command_call_wait(call, poll_condition, timeout_ns, "%s", "");
-    return poll_condition(call);
+    if (duration_parse(timeout_text, &timeout_ns) < 0 || timeout_ns < 0 ||
+        timeout_ns > WAIT_COMMAND_MAX_TIMEOUT_NS)
+        return command_call_finish(call, WORLD_RESULT_USAGE_ERROR,
+                                   "\"%.40s\" is no span up to 10m; write it as in 30s",
+                                   timeout_text);
+    (void)command_call_set_pending(call, poll_wait_condition, timeout_ns, "%s", "");
+    return poll_wait_condition(call);
 }

@@ -18,25 +18,25 @@
  * client.
  */
 
-#define NO_GROUP ((gid_t)-1)
+#define INVALID_GID ((gid_t)-1)
 /*
  * Maximum number of groups read for a client. NGROUPS_MAX is 65536, but no real user has that many.
  */
-#define GROUPS_MAX     512
-#define LISTEN_BACKLOG 64
+#define CLIENT_GROUPS_MAX 512
+#define LISTEN_BACKLOG    64
 
-static gid_t find_group(const char *name)
+static gid_t lookup_group_id(const char *name)
 {
     const struct group *group = getgrnam(name);
 
-    return group ? group->gr_gid : NO_GROUP;
+    return group ? group->gr_gid : INVALID_GID;
 }
 
 struct control_socket_groups control_socket_groups(void)
 {
     return (struct control_socket_groups){
-        .user = find_group(COMMAND_GROUP_USER),
-        .operator= find_group(COMMAND_GROUP_OPERATOR),
+        .user_gid = lookup_group_id(COMMAND_USER_UNIX_GROUP),
+        .operator_gid = lookup_group_id(COMMAND_OPERATOR_UNIX_GROUP),
     };
 }
 
@@ -44,17 +44,18 @@ struct control_socket_groups control_socket_groups(void)
 static int resolve_socket_path(const char *path, char resolved_path[CONTROL_SOCKET_PATH_BYTES],
                                struct err *err)
 {
-    char target[CONTROL_SOCKET_PATH_BYTES];
-    const ssize_t length = readlink(path, target, sizeof(target) - 1);
-    const char *slash = strrchr(path, '/');
+    char link_target[CONTROL_SOCKET_PATH_BYTES];
+    const ssize_t length = readlink(path, link_target, sizeof(link_target) - 1);
+    const char *last_slash = strrchr(path, '/');
     int bytes;
 
     if (length < 0) {
         bytes = snprintf(resolved_path, CONTROL_SOCKET_PATH_BYTES, "%s", path);
     } else {
-        target[length] = '\0';
+        link_target[length] = '\0';
         bytes = snprintf(resolved_path, CONTROL_SOCKET_PATH_BYTES, "%.*s%s",
-                         target[0] == '/' || !slash ? 0 : (int)(slash - path + 1), path, target);
+                         link_target[0] == '/' || !last_slash ? 0 : (int)(last_slash - path + 1),
+                         path, link_target);
     }
     if (bytes <= 0 || bytes >= CONTROL_SOCKET_PATH_BYTES)
         return err_set(err, ENAMETOOLONG,
@@ -73,7 +74,7 @@ static struct sockaddr_un make_unix_address(const char *resolved_path)
 }
 
 /* Whether a process listens at the address. A full backlog counts as listening. */
-static bool is_listening(const struct sockaddr_un *address)
+static bool is_socket_in_use(const struct sockaddr_un *address)
 {
     CLEANUP(cleanup_close)
     int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
@@ -92,7 +93,7 @@ static int remove_stale_socket(const char *resolved_path, const struct sockaddr_
         return 0; /* bind() reports any real problem. */
     if (!S_ISSOCK(file_status.st_mode))
         return err_set(err, EEXIST, "%s exists and is no socket; it is not touched", resolved_path);
-    if (is_listening(address))
+    if (is_socket_in_use(address))
         return err_set(err, EADDRINUSE, "another reghad answers on %s; is one running?",
                        resolved_path);
     if (unlink(resolved_path) < 0)
@@ -100,15 +101,15 @@ static int remove_stale_socket(const char *resolved_path, const struct sockaddr_
     return 0;
 }
 
-static int set_permissions(const char *resolved_path, gid_t group, struct err *err)
+static int set_socket_permissions(const char *resolved_path, gid_t group, struct err *err)
 {
     /*
      * Owner and group may read and write. If the group does not exist, only root and reghad's user
      * can connect.
      */
-    if (group != NO_GROUP && chown(resolved_path, (uid_t)-1, group) < 0)
+    if (group != INVALID_GID && chown(resolved_path, (uid_t)-1, group) < 0)
         log_warning("the control socket cannot be given to its group", "group=%s error=\"%s\"",
-                    COMMAND_GROUP_USER, strerror(errno));
+                    COMMAND_USER_UNIX_GROUP, strerror(errno));
     if (chmod(resolved_path, 0660) < 0)
         return err_set_from_errno(err, "cannot set the mode of the control socket %s",
                                   resolved_path);
@@ -124,7 +125,7 @@ static int control_socket_open(const char *path, gid_t group, struct control_soc
 {
     struct control_socket new_socket = {.fd = -1};
     struct sockaddr_un address;
-    struct stat status = {0};
+    struct stat file_status = {0};
     int result = resolve_socket_path(path, new_socket.path, err);
 
     if (result < 0)
@@ -143,17 +144,17 @@ static int control_socket_open(const char *path, gid_t group, struct control_soc
     /*
      * No client can connect before listen(), so the permissions already apply to the first client.
      */
-    result = set_permissions(new_socket.path, group, err);
+    result = set_socket_permissions(new_socket.path, group, err);
     if (result == 0 && listen(fd, LISTEN_BACKLOG) < 0)
         result = err_set_from_errno(err, "cannot listen on %s", new_socket.path);
-    if (result == 0 && lstat(new_socket.path, &status) < 0)
+    if (result == 0 && lstat(new_socket.path, &file_status) < 0)
         result = err_set_from_errno(err, "the control socket %s has vanished", new_socket.path);
     if (result < 0) {
         (void)unlink(new_socket.path); /* Best effort; the next start replaces a leftover socket. */
         return result;
     }
-    new_socket.device = status.st_dev;
-    new_socket.inode = status.st_ino;
+    new_socket.device = file_status.st_dev;
+    new_socket.inode = file_status.st_ino;
     new_socket.fd = cleanup_take_fd(&fd);
     *ret_socket = new_socket;
     return 0;
@@ -161,31 +162,31 @@ static int control_socket_open(const char *path, gid_t group, struct control_soc
 
 static void control_socket_close(struct control_socket *socket)
 {
-    struct stat status;
+    struct stat file_status;
 
     if (socket->fd < 0)
         return;
-    if (lstat(socket->path, &status) == 0 && status.st_dev == socket->device &&
-        status.st_ino == socket->inode)
+    if (lstat(socket->path, &file_status) == 0 && file_status.st_dev == socket->device &&
+        file_status.st_ino == socket->inode)
         (void)unlink(socket->path); /* On failure, the next start replaces the socket. */
     close(socket->fd);
     socket->fd = -1;
 }
 
-enum command_level
+enum command_permission_level
 control_socket_level_for_user(uid_t uid, const gid_t *groups, size_t count,
                               const struct control_socket_groups *privileged_groups)
 {
-    enum command_level level = COMMAND_LEVEL_NONE;
+    enum command_permission_level level = COMMAND_LEVEL_NONE;
 
     if (uid == 0)
         return COMMAND_LEVEL_ADMIN;
     for (size_t i = 0; i < count; i++) {
-        if (groups[i] == NO_GROUP)
+        if (groups[i] == INVALID_GID)
             continue;
-        if (groups[i] == privileged_groups->operator)
+        if (groups[i] == privileged_groups->operator_gid)
             return COMMAND_LEVEL_OPERATOR;
-        if (groups[i] == privileged_groups->user)
+        if (groups[i] == privileged_groups->user_gid)
             level = COMMAND_LEVEL_USER;
     }
     return level;
@@ -195,54 +196,55 @@ control_socket_level_for_user(uid_t uid, const gid_t *groups, size_t count,
  * Returns the permission level of the client on `fd`, using SO_PEERCRED and SO_PEERGROUPS; see
  * unix(7).
  */
-static enum command_level get_client_level(int fd, const struct control_socket_groups *groups,
-                                           uid_t *ret_uid)
+static enum command_permission_level
+get_client_permission_level(int fd, const struct control_socket_groups *groups, uid_t *ret_uid)
 {
-    struct ucred peer = {.uid = (uid_t)-1};
-    socklen_t bytes = sizeof(peer);
-    gid_t group_ids[GROUPS_MAX];
+    struct ucred peer_credentials = {.uid = (uid_t)-1};
+    socklen_t bytes = sizeof(peer_credentials);
+    gid_t group_ids[CLIENT_GROUPS_MAX];
     size_t count = 0;
 
-    if (getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &peer, &bytes) < 0) {
+    if (getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &peer_credentials, &bytes) < 0) {
         *ret_uid = (uid_t)-1;
         return COMMAND_LEVEL_NONE;
     }
-    *ret_uid = peer.uid;
+    *ret_uid = peer_credentials.uid;
     bytes = sizeof(group_ids) - sizeof(group_ids[0]);
     if (getsockopt(fd, SOL_SOCKET, SO_PEERGROUPS, group_ids, &bytes) == 0)
         count = bytes / sizeof(group_ids[0]);
     group_ids[count++] =
-        peer.gid; /* The supplementary groups do not always include the primary group. */
-    return control_socket_level_for_user(peer.uid, group_ids, count, groups);
+        peer_credentials
+            .gid; /* The supplementary groups do not always include the primary group. */
+    return control_socket_level_for_user(peer_credentials.uid, group_ids, count, groups);
 }
 
 /* Accepting and limiting sessions. */
 
 /* Retry delay while accept() fails because no file descriptor is free. */
-#define ACCEPT_RETRY_DELAY_NS (100 * NS_PER_MS)
-#define ACCEPTS_PER_CALL      8
+#define ACCEPT_RETRY_DELAY_NS  (100 * NS_PER_MS)
+#define MAX_ACCEPTS_PER_WAKEUP 8
 
-struct control {
+struct control_server {
     struct loop *loop;
     struct command_context *context;
     struct control_socket_groups groups;
     struct control_socket socket;
     struct loop_io listener;
-    struct loop_timer retry_timer;
-    const struct session_limits *limits;
+    struct loop_timer accept_retry_timer;
+    const struct session_timeouts *limits;
     struct log_limit refusal_log_limit;
-    struct session_pool pool;
+    struct session_pool session_pool;
     struct session *clients[CONTROL_CLIENTS_MAX];
 };
 
 static void remove_session(void *owner, struct session *session)
 {
-    struct control *control = owner;
+    struct control_server *control = owner;
 
-    for (size_t i = 0; i < control->pool.count; i++) {
+    for (size_t i = 0; i < control->session_pool.session_count; i++) {
         if (control->clients[i] != session)
             continue;
-        control->clients[i] = control->clients[--control->pool.count];
+        control->clients[i] = control->clients[--control->session_pool.session_count];
         return;
     }
 }
@@ -251,7 +253,7 @@ static void remove_session(void *owner, struct session *session)
  * Rejects a client because all slots are in use. The send does not block and may fail; the client
  * still sees the connection close.
  */
-static void refuse_client(struct control *control, int fd, struct monotime now)
+static void refuse_client(struct control_server *control, int fd, struct monotime now)
 {
     static const char message[] = "too many connections, try again\n# rc=1\n\n";
     uint64_t suppressed_count = 0;
@@ -267,22 +269,24 @@ static void refuse_client(struct control *control, int fd, struct monotime now)
  * Returns the connection limit for a level. The last slots are reserved, so that other users cannot
  * lock out root.
  */
-static size_t max_clients_for(enum command_level level)
+static size_t max_clients_for_level(enum command_permission_level level)
 {
-    static const size_t reserved_slots[] = {[COMMAND_LEVEL_NONE] = 2 * CONTROL_RESERVED_SLOTS,
-                                            [COMMAND_LEVEL_USER] = 2 * CONTROL_RESERVED_SLOTS,
-                                            [COMMAND_LEVEL_OPERATOR] = CONTROL_RESERVED_SLOTS,
-                                            [COMMAND_LEVEL_ADMIN] = 0};
+    static const size_t reserved_slots[] = {
+        [COMMAND_LEVEL_NONE] = 2 * CONTROL_RESERVED_CLIENT_SLOTS,
+        [COMMAND_LEVEL_USER] = 2 * CONTROL_RESERVED_CLIENT_SLOTS,
+        [COMMAND_LEVEL_OPERATOR] = CONTROL_RESERVED_CLIENT_SLOTS,
+        [COMMAND_LEVEL_ADMIN] = 0};
 
     return CONTROL_CLIENTS_MAX - reserved_slots[level];
 }
 
-static void accept_client(struct control *control, int fd, struct monotime now)
+static void accept_client(struct control_server *control, int fd, struct monotime now)
 {
     uid_t uid = (uid_t)-1;
-    const enum command_level level = get_client_level(fd, &control->groups, &uid);
+    const enum command_permission_level level =
+        get_client_permission_level(fd, &control->groups, &uid);
 
-    if (control->pool.count >= max_clients_for(level)) {
+    if (control->session_pool.session_count >= max_clients_for_level(level)) {
         refuse_client(control, fd, now);
         return;
     }
@@ -292,33 +296,33 @@ static void accept_client(struct control *control, int fd, struct monotime now)
         .uid = uid,
         .level = level,
         .limits = control->limits,
-        .pool = &control->pool,
+        .pool = &control->session_pool,
         .on_end = remove_session,
         .owner = control,
     };
     struct session *session = session_new(control->loop, &params, now);
 
     if (session)
-        control->clients[control->pool.count++] = session;
+        control->clients[control->session_pool.session_count++] = session;
     else
         close(fd);
 }
 
-static void handle_listener(struct loop_io *io, unsigned events, struct monotime now)
+static void handle_incoming_connections(struct loop_io *io, unsigned events, struct monotime now)
 {
-    struct control *control = io->owner;
+    struct control_server *control = io->owner;
 
     (void)events;
     /*
      * Accept only a few connections at a time, so that finished clients can free their slots during
      * a burst.
      */
-    for (int i = 0; i < ACCEPTS_PER_CALL; i++) {
+    for (int i = 0; i < MAX_ACCEPTS_PER_WAKEUP; i++) {
         const int fd = accept4(io->fd, NULL, NULL, SOCK_CLOEXEC | SOCK_NONBLOCK);
 
         if (fd < 0 && (errno == EMFILE || errno == ENFILE || errno == ENOMEM)) {
             loop_io_stop(control->loop, io);
-            (void)loop_timer_set(control->loop, &control->retry_timer,
+            (void)loop_timer_set(control->loop, &control->accept_retry_timer,
                                  monotime_add(now, ACCEPT_RETRY_DELAY_NS));
             return;
         }
@@ -328,41 +332,42 @@ static void handle_listener(struct loop_io *io, unsigned events, struct monotime
     }
 }
 
-static int start_accepting(struct control *control)
+static int start_accepting(struct control_server *control)
 {
     control->listener = (struct loop_io){
         .name = "control socket",
         .fd = control->socket.fd,
-        .handler = handle_listener,
+        .handler = handle_incoming_connections,
         .owner = control,
     };
     return loop_io_start(control->loop, &control->listener, LOOP_READ);
 }
 
-static void handle_retry_timer(struct loop_timer *timer, struct monotime now)
+static void handle_accept_retry_timer(struct loop_timer *timer, struct monotime now)
 {
-    struct control *control = timer->owner;
+    struct control_server *control = timer->owner;
 
     if (start_accepting(control) < 0)
         (void)loop_timer_set(control->loop, timer, monotime_add(now, ACCEPT_RETRY_DELAY_NS));
 }
 
 int control_open(struct loop *loop, const struct control_params *params,
-                 struct control **ret_control, struct err *err)
+                 struct control_server **ret_control, struct err *err)
 {
-    struct control *control = calloc(1, sizeof(*control));
+    struct control_server *control = calloc(1, sizeof(*control));
     int result;
 
     if (!control)
         return err_set(err, ENOMEM, "no memory for the control socket");
     control->loop = loop;
     control->context = params->context;
-    command_register_names(&params->context->core->world);
-    control->limits = params->limits ? params->limits : &session_limits_default;
+    command_register_names_for_metrics(&params->context->core->world);
+    control->limits = params->limits ? params->limits : &session_default_timeouts;
     control->socket.fd = -1;
-    loop_timer_init(&control->retry_timer, "control pause", handle_retry_timer, control);
+    loop_timer_init(&control->accept_retry_timer, "control pause", handle_accept_retry_timer,
+                    control);
     control->groups = control_socket_groups();
-    result = control_socket_open(params->path, control->groups.user, &control->socket, err);
+    result = control_socket_open(params->path, control->groups.user_gid, &control->socket, err);
     if (result == 0) {
         result = start_accepting(control);
         if (result < 0)
@@ -376,19 +381,19 @@ int control_open(struct loop *loop, const struct control_params *params,
     return 0;
 }
 
-void control_close(struct control *control)
+void control_close(struct control_server *control)
 {
     if (!control)
         return;
-    while (control->pool.count > 0)
-        session_free(control->clients[--control->pool.count]);
-    loop_timer_cancel(control->loop, &control->retry_timer);
+    while (control->session_pool.session_count > 0)
+        session_free(control->clients[--control->session_pool.session_count]);
+    loop_timer_cancel(control->loop, &control->accept_retry_timer);
     loop_io_stop(control->loop, &control->listener);
     control_socket_close(&control->socket);
     free(control);
 }
 
-int control_apply_path(struct control *control, const char *path, struct err *err)
+int control_apply_socket_path(struct control_server *control, const char *path, struct err *err)
 {
     struct control_socket new_socket = {.fd = -1};
     char resolved_path[CONTROL_SOCKET_PATH_BYTES];
@@ -396,10 +401,10 @@ int control_apply_path(struct control *control, const char *path, struct err *er
 
     if (result < 0 || strcmp(resolved_path, control->socket.path) == 0)
         return result;
-    result = control_socket_open(path, control->groups.user, &new_socket, err);
+    result = control_socket_open(path, control->groups.user_gid, &new_socket, err);
     if (result < 0)
         return result;
-    loop_timer_cancel(control->loop, &control->retry_timer);
+    loop_timer_cancel(control->loop, &control->accept_retry_timer);
     loop_io_stop(control->loop, &control->listener);
     control_socket_close(&control->socket);
     control->socket = new_socket;
@@ -407,7 +412,7 @@ int control_apply_path(struct control *control, const char *path, struct err *er
     return result < 0 ? err_set(err, -result, "cannot watch the control socket") : 0;
 }
 
-size_t control_client_count(const struct control *control)
+size_t control_client_count(const struct control_server *control)
 {
-    return control->pool.count;
+    return control->session_pool.session_count;
 }

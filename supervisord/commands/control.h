@@ -32,27 +32,27 @@ struct control_socket {
 };
 
 struct control_socket_groups {
-    gid_t user, operator; /* (gid_t)-1 if the group does not exist. */
+    gid_t user_gid, operator_gid; /* (gid_t)-1 if the group does not exist. */
 };
 
 struct control_socket_groups control_socket_groups(void);
 
 /* Returns the permission level for a user ID and its groups. */
-enum command_level
+enum command_permission_level
 control_socket_level_for_user(uid_t uid, const gid_t *groups, size_t count,
                               const struct control_socket_groups *privileged_groups);
 
 #define CONTROL_CLIENTS_MAX 32
 /* Number of client slots reserved for root. The same number is reserved for operators. */
-#define CONTROL_RESERVED_SLOTS 4
+#define CONTROL_RESERVED_CLIENT_SLOTS 4
 
-struct control;
-struct session_limits;
+struct control_server;
+struct session_timeouts;
 
 struct control_params {
-    struct command_context *context;     /* Must outlive the control object. */
-    const char *path;                    /* Path of the socket, or of a symlink to it. */
-    const struct session_limits *limits; /* NULL selects the defaults. */
+    struct command_context *context;       /* Must outlive the control object. */
+    const char *path;                      /* Path of the socket, or of a symlink to it. */
+    const struct session_timeouts *limits; /* NULL selects the defaults. */
 };
 
 /*
@@ -61,20 +61,20 @@ struct control_params {
  * negative errno.
  */
 int control_open(struct loop *loop, const struct control_params *params,
-                 struct control **ret_control, struct err *err);
+                 struct control_server **ret_control, struct err *err);
 
 /*
  * Closes all connections immediately, and removes the socket file unless another process has
  * replaced it. Accepts NULL.
  */
-void control_close(struct control *control);
+void control_close(struct control_server *control);
 
 /*
  * Moves the socket if a reload has changed `path`. Connections stay open, so this may be called
  * from a running command. On failure the old socket is kept.
  */
-int control_apply_path(struct control *control, const char *path, struct err *err);
+int control_apply_socket_path(struct control_server *control, const char *path, struct err *err);
 
-size_t control_client_count(const struct control *control);
+size_t control_client_count(const struct control_server *control);
 
 #endif

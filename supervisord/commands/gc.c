@@ -7,14 +7,14 @@
 #include "supervisord/console/format/field_table.h"
 #include "supervisord/core/gc/coordinator.h"
 
-#define GC_TIMEOUT_NS (7 * 24 * NS_PER_HOUR)
+#define GC_COMMAND_TIMEOUT_NS (7 * 24 * NS_PER_HOUR)
 
 struct gc_options {
     /* Name of the registry; NULL if omitted, which is allowed if there is only one. */
     const char *registry_name;
-    bool dry_run, readonly, remove_dangling_tags, stop;
+    bool dry_run, readonly, remove_dangling_tags, should_stop;
     /* Minimum age of untagged manifests to delete (--untagged); 0 selects the configured value. */
-    int64_t untagged_age_ns;
+    int64_t untagged_min_age_ns;
 };
 
 static bool parse_options(const struct command_call *call, struct gc_options *options)
@@ -31,30 +31,30 @@ static bool parse_options(const struct command_call *call, struct gc_options *op
         else if (strcmp(argument, "--remove-dangling-tags") == 0)
             options->remove_dangling_tags = true;
         else if (strcmp(argument, "--stop") == 0)
-            options->stop = true;
+            options->should_stop = true;
         else if (strcmp(argument, "--untagged") == 0)
             is_valid = ++i < call->argument_count &&
-                       duration_parse(call->arguments[i], &options->untagged_age_ns) == 0 &&
-                       options->untagged_age_ns >= NS_PER_S;
+                       duration_parse(call->arguments[i], &options->untagged_min_age_ns) == 0 &&
+                       options->untagged_min_age_ns >= NS_PER_S;
         else if (argument[0] != '-' && !options->registry_name)
             options->registry_name = argument;
         else
             is_valid = false;
     }
-    return is_valid &&
-           !(options->stop && (options->dry_run || options->readonly ||
-                               options->remove_dangling_tags || options->untagged_age_ns));
+    return is_valid && !(options->should_stop &&
+                         (options->dry_run || options->readonly || options->remove_dangling_tags ||
+                          options->untagged_min_age_ns));
 }
 
-static void write_offenders(const struct gc_coordinator_offenders *offenders, uint64_t count,
-                            FILE *out)
+static void write_storage_problems(const struct gc_coordinator_offenders *problems, uint64_t count,
+                                   FILE *out)
 {
     for (size_t i = 0; i < MIN(count, GC_COORDINATOR_OFFENDERS_MAX); i++) {
-        const struct gc_offender *offender = &offenders->entries[i];
+        const struct gc_offender *problem = &problems->entries[i];
 
         fprintf(out, "  %s%s%s: %s\n    remedy: %s\n",
-                offender->repository[0] ? offender->repository : "storage",
-                offender->tag[0] ? ":" : "", offender->tag, offender->problem, offender->remedy);
+                problem->repository[0] ? problem->repository : "storage",
+                problem->tag[0] ? ":" : "", problem->tag, problem->problem, problem->remedy);
     }
     if (count > GC_COORDINATOR_OFFENDERS_MAX)
         fprintf(out, "  and %llu more; the log of reghad has all %llu\n",
@@ -68,15 +68,15 @@ static void write_json_member(const char *prefix, const char *name, const char *
     field_table_write_json_text(value, out);
 }
 
-static void write_json_offenders(const struct gc_coordinator_offenders *offenders, uint64_t count,
-                                 FILE *out)
+static void write_storage_problems_json(const struct gc_coordinator_offenders *problems,
+                                        uint64_t count, FILE *out)
 {
     fprintf(out, ",\"offender_count\":%llu,\"offenders\":[", (unsigned long long)count);
     for (size_t i = 0; i < MIN(count, GC_COORDINATOR_OFFENDERS_MAX); i++) {
-        write_json_member(i == 0 ? "{" : ",{", "repository", offenders->entries[i].repository, out);
-        write_json_member(",", "tag", offenders->entries[i].tag, out);
-        write_json_member(",", "problem", offenders->entries[i].problem, out);
-        write_json_member(",", "remedy", offenders->entries[i].remedy, out);
+        write_json_member(i == 0 ? "{" : ",{", "repository", problems->entries[i].repository, out);
+        write_json_member(",", "tag", problems->entries[i].tag, out);
+        write_json_member(",", "problem", problems->entries[i].problem, out);
+        write_json_member(",", "remedy", problems->entries[i].remedy, out);
         fputc('}', out);
     }
     fputc(']', out);
@@ -86,20 +86,20 @@ static void write_json_offenders(const struct gc_coordinator_offenders *offender
  * Writes the result of the gc command as text or JSON, and returns `result`. `offenders` lists the
  * problems found in the storage and may be NULL.
  */
-static int write_result(struct command_call *call, int result, const char *text,
-                        const struct gc_coordinator_offenders *offenders)
+static int write_gc_result(struct command_call *call, int result, const char *text,
+                           const struct gc_coordinator_offenders *problems)
 {
-    const uint64_t count = offenders ? offenders->count : 0;
+    const uint64_t count = problems ? problems->count : 0;
 
-    if (!call->is_json) {
+    if (!call->wants_json) {
         fprintf(call->out, "%s\n", text);
-        write_offenders(offenders, count, call->out);
+        write_storage_problems(problems, count, call->out);
         return result;
     }
     write_json_member("{", "result", world_result_name((enum world_result)result), call->out);
     write_json_member(",", "text", text, call->out);
-    write_json_offenders(offenders, count, call->out);
-    return command_call_end(call, result, "}");
+    write_storage_problems_json(problems, count, call->out);
+    return command_call_finish(call, result, "}");
 }
 
 static int poll_gc_result(struct command_call *call)
@@ -113,13 +113,13 @@ static int poll_gc_result(struct command_call *call)
         return WORLD_RESULT_FAILED;
     world_gc_format_summary(&registry->gc, summary);
     if (registry->gc.is_running) {
-        snprintf(call->wait.description, sizeof(call->wait.description), "%.127s", summary);
+        snprintf(call->pending.description, sizeof(call->pending.description), "%.127s", summary);
         return COMMAND_PENDING;
     }
-    return write_result(
+    return write_gc_result(
         call,
-        options.stop || registry->gc.report.phase == GC_PHASE_DONE ? WORLD_RESULT_DONE
-                                                                   : WORLD_RESULT_FAILED,
+        options.should_stop || registry->gc.report.phase == GC_PHASE_DONE ? WORLD_RESULT_DONE
+                                                                          : WORLD_RESULT_FAILED,
         summary, gc_coordinator_offenders(call->context->core, registry->settings.params.name));
 }
 
@@ -130,8 +130,9 @@ int command_gc_run(struct command_call *call)
     struct err err;
 
     if (!parse_options(call, &options))
-        return command_call_end(call, WORLD_RESULT_USAGE_ERROR,
-                                "usage: gc %s; AGE is as 720h, at least 1s", call->row->arguments);
+        return command_call_finish(call, WORLD_RESULT_USAGE_ERROR,
+                                   "usage: gc %s; AGE is as 720h, at least 1s",
+                                   call->definition->argument_synopsis);
     struct world_registry *registry = command_call_find_registry(call, options.registry_name);
     if (!registry)
         return WORLD_RESULT_USAGE_ERROR;
@@ -139,18 +140,19 @@ int command_gc_run(struct command_call *call)
                          .dry_run = options.dry_run,
                          .readonly = options.readonly,
                          .remove_dangling_tags = options.remove_dangling_tags};
-    if (options.untagged_age_ns > 0)
-        job.settings.untagged_ns = options.untagged_age_ns;
-    if (options.stop && !registry->gc.is_running)
-        return write_result(call, WORLD_RESULT_PRECONDITION_UNMET,
-                            "no collection runs on this node", NULL);
-    if (options.stop) {
+    if (options.untagged_min_age_ns > 0)
+        job.settings.untagged_ns = options.untagged_min_age_ns;
+    if (options.should_stop && !registry->gc.is_running)
+        return write_gc_result(call, WORLD_RESULT_PRECONDITION_UNMET,
+                               "no collection runs on this node", NULL);
+    if (options.should_stop) {
         gc_coordinator_stop(core);
     } else if (gc_coordinator_start(core, registry, job, call->now, &err) < 0) {
         char text[WORLD_GC_SUMMARY_BYTES];
 
         snprintf(text, sizeof(text), "nothing was deleted: %s", display_sanitize(err.text));
-        return write_result(call, WORLD_RESULT_PRECONDITION_UNMET, text, NULL);
+        return write_gc_result(call, WORLD_RESULT_PRECONDITION_UNMET, text, NULL);
     }
-    return command_call_wait(call, poll_gc_result, GC_TIMEOUT_NS, "the collector is told");
+    return command_call_set_pending(call, poll_gc_result, GC_COMMAND_TIMEOUT_NS,
+                                    "the collector is told");
 }

@@ -16,7 +16,7 @@ static bool is_blank(char character)
     return character == ' ';
 }
 
-static bool is_control(char character)
+static bool is_control_character(char character)
 {
     const unsigned char byte = (unsigned char)character;
 
@@ -43,7 +43,7 @@ static bool parse_argument(struct parser *parser)
     return !in_quotes;
 }
 
-static enum line_error parse_command(struct parser *parser, struct line_command *command)
+static enum line_parse_error parse_command(struct parser *parser, struct parsed_command *command)
 {
     for (;;) {
         char *argument, delimiter;
@@ -52,57 +52,58 @@ static enum line_error parse_command(struct parser *parser, struct line_command 
                is_blank(parser->line[parser->read_offset]))
             parser->read_offset++;
         if (parser->read_offset == parser->length_bytes || parser->line[parser->read_offset] == ';')
-            return LINE_OK;
-        if (command->count == LINE_ARGS_MAX)
-            return LINE_TOO_MANY_ARGS;
+            return LINE_PARSE_OK;
+        if (command->count == CONTROL_LINE_MAX_ARGS)
+            return LINE_ERROR_TOO_MANY_ARGS;
         parser->write_offset = parser->read_offset;
         argument = parser->line + parser->write_offset;
         if (!parse_argument(parser))
-            return LINE_UNCLOSED_QUOTE;
+            return LINE_ERROR_UNCLOSED_QUOTE;
         command->args[command->count++] = argument;
         delimiter =
             parser->read_offset < parser->length_bytes ? parser->line[parser->read_offset] : ' ';
         parser->line[parser->write_offset] = '\0'; /* May overwrite the delimiter. */
         if (delimiter == ';')
-            return LINE_OK;
+            return LINE_PARSE_OK;
         parser->read_offset += parser->read_offset < parser->length_bytes;
     }
 }
 
-enum line_error line_parse_next_command(char *line, size_t length_bytes, size_t *ret_offset,
-                                        struct line_command *ret_command)
+enum line_parse_error line_parse_next_command(char *line, size_t length_bytes, size_t *ret_offset,
+                                              struct parsed_command *ret_command)
 {
     struct parser parser = {line, length_bytes, *ret_offset, 0};
-    enum line_error error;
+    enum line_parse_error error;
 
     ret_command->count = 0;
     for (size_t i = parser.read_offset; i < length_bytes; i++) {
         /* Replace tabs even inside quotes, so that no tab can be echoed in a reply. */
         if (line[i] == '\t')
             line[i] = ' ';
-        if (is_control(line[i])) {
+        if (is_control_character(line[i])) {
             *ret_offset = length_bytes;
-            return LINE_CONTROL_CHARACTER;
+            return LINE_ERROR_CONTROL_CHARACTER;
         }
     }
     error = parse_command(&parser, ret_command);
-    *ret_offset = error == LINE_OK && parser.read_offset < length_bytes ? parser.read_offset + 1
-                                                                        : length_bytes;
-    if (error != LINE_OK)
+    *ret_offset = error == LINE_PARSE_OK && parser.read_offset < length_bytes
+                      ? parser.read_offset + 1
+                      : length_bytes;
+    if (error != LINE_PARSE_OK)
         ret_command->count = 0;
     return error;
 }
 
-const char *line_error_text(enum line_error error)
+const char *line_error_text(enum line_parse_error error)
 {
     switch (error) {
-    case LINE_OK:
+    case LINE_PARSE_OK:
         return "";
-    case LINE_CONTROL_CHARACTER:
+    case LINE_ERROR_CONTROL_CHARACTER:
         return "the line holds a control character";
-    case LINE_UNCLOSED_QUOTE:
+    case LINE_ERROR_UNCLOSED_QUOTE:
         return "a quote is not closed";
-    case LINE_TOO_MANY_ARGS:
+    case LINE_ERROR_TOO_MANY_ARGS:
         return "too many words";
     }
     return "";

@@ -11,20 +11,20 @@
 
 #include <stddef.h>
 
-#define LINE_BYTES    4096 /* Maximum length of a line, including the newline. */
-#define LINE_ARGS_MAX 16
+#define CONTROL_LINE_MAX_BYTES 4096 /* Maximum length of a line, including the newline. */
+#define CONTROL_LINE_MAX_ARGS  16
 
-enum line_error {
-    LINE_OK,
-    LINE_CONTROL_CHARACTER,
-    LINE_UNCLOSED_QUOTE,
-    LINE_TOO_MANY_ARGS,
+enum line_parse_error {
+    LINE_PARSE_OK,
+    LINE_ERROR_CONTROL_CHARACTER,
+    LINE_ERROR_UNCLOSED_QUOTE,
+    LINE_ERROR_TOO_MANY_ARGS,
 };
 
 /* One command. Its arguments point into the line. */
-struct line_command {
+struct parsed_command {
     size_t count; /* 0 for an empty command. */
-    char *args[LINE_ARGS_MAX];
+    char *args[CONTROL_LINE_MAX_ARGS];
 };
 
 /*
@@ -32,9 +32,9 @@ struct line_command {
  * is modified in place and needs one spare byte after `length_bytes`. An error consumes the rest of
  * the line.
  */
-enum line_error line_parse_next_command(char *line, size_t length_bytes, size_t *ret_offset,
-                                        struct line_command *ret_command);
+enum line_parse_error line_parse_next_command(char *line, size_t length_bytes, size_t *ret_offset,
+                                              struct parsed_command *ret_command);
 
-const char *line_error_text(enum line_error error);
+const char *line_error_text(enum line_parse_error error);
 
 #endif

@@ -8,34 +8,35 @@
 #include "supervisord/core/operator.h"
 #include "supervisord/core/share/shares.h"
 
-#define SAVE_TIMEOUT_NS        (3 * NS_PER_S)
-#define MINIO_QUERY_TIMEOUT_NS (15 * NS_PER_S)
-#define DRAIN_MARGIN_NS        (30 * NS_PER_S)
+#define STATE_SAVE_TIMEOUT_NS   (3 * NS_PER_S)
+#define MINIO_QUERY_TIMEOUT_NS  (15 * NS_PER_S)
+#define DRAIN_TIMEOUT_MARGIN_NS (30 * NS_PER_S)
 
 /*
  * Waits until the operator's change is saved on disk, so that it survives a restart. The change is
  * already in effect.
  */
-static int poll_saved(struct command_call *call)
+static int poll_operator_state_saved(struct command_call *call)
 {
     if (!call->context->core->world.operator_unsaved)
         return WORLD_RESULT_DONE;
-    if (!monotime_reached(call->wait.deadline, call->now))
+    if (!monotime_reached(call->pending.deadline, call->now))
         return COMMAND_PENDING;
-    return command_call_end(call, WORLD_RESULT_FAILED,
-                            "it is not on the disk, and would be forgotten at a restart");
+    return command_call_finish(call, WORLD_RESULT_FAILED,
+                               "it is not on the disk, and would be forgotten at a restart");
 }
 
-static int wait_until_saved(struct command_call *call)
+static int wait_until_operator_state_saved(struct command_call *call)
 {
-    return command_call_wait(call, poll_saved, SAVE_TIMEOUT_NS, "it is written to the disk");
+    return command_call_set_pending(call, poll_operator_state_saved, STATE_SAVE_TIMEOUT_NS,
+                                    "it is written to the disk");
 }
 
-int command_node_ready(struct command_call *call)
+int command_node_return_to_service(struct command_call *call)
 {
     core_operator_set_mode(call->context->core, OPERATOR_READY, call->uid, 0, call->now);
     fputs("this node takes part again\n", call->out);
-    return wait_until_saved(call);
+    return wait_until_operator_state_saved(call);
 }
 
 int command_node_pause(struct command_call *call)
@@ -45,9 +46,9 @@ int command_node_pause(struct command_call *call)
 
     if (call->argument_count > 0 &&
         (duration_parse(call->arguments[0], &duration_ns) < 0 || duration_ns <= 0))
-        return command_call_end(call, WORLD_RESULT_USAGE_ERROR,
-                                "\"%.40s\" is neither a node nor a span; write a span as in 30m",
-                                call->arguments[0]);
+        return command_call_finish(call, WORLD_RESULT_USAGE_ERROR,
+                                   "\"%.40s\" is neither a node nor a span; write a span as in 30m",
+                                   call->arguments[0]);
     /* A duration that overflows the clock means forever. */
     if (call->argument_count > 0 &&
         __builtin_add_overflow(call->context->core->world.wall_ns, duration_ns, &until_ns))
@@ -55,25 +56,25 @@ int command_node_pause(struct command_call *call)
     core_operator_pause(call->context->core, until_ns, call->uid, call->now);
     fprintf(call->out, "paused until %s: nothing changes by itself\n",
             until_ns != OPERATOR_FOREVER ? display_time(until_ns, text) : "it is resumed");
-    return wait_until_saved(call);
+    return wait_until_operator_state_saved(call);
 }
 
 int command_node_resume(struct command_call *call)
 {
     core_operator_pause(call->context->core, 0, call->uid, call->now);
     fputs("resumed\n", call->out);
-    return wait_until_saved(call);
+    return wait_until_operator_state_saved(call);
 }
 
-static int set_probe_enabled(struct command_call *call, bool enabled, const char *message)
+static int set_probe_enabled(struct command_call *call, bool should_enable, const char *message)
 {
     const char *name = call->arguments[0];
     struct err err;
 
-    if (core_operator_enable_probe(call->context->core, name, enabled, call->uid, &err) < 0)
-        return command_call_end(call, WORLD_RESULT_USAGE_ERROR, "%s", err.text);
+    if (core_operator_enable_probe(call->context->core, name, should_enable, call->uid, &err) < 0)
+        return command_call_finish(call, WORLD_RESULT_USAGE_ERROR, "%s", err.text);
     fprintf(call->out, "probe %s %s\n", name, message);
-    return wait_until_saved(call);
+    return wait_until_operator_state_saved(call);
 }
 
 int command_node_enable_probe(struct command_call *call)
@@ -89,7 +90,7 @@ int command_node_disable_probe(struct command_call *call)
 
 /* The drain and maint commands. */
 
-static bool parse_flags(struct command_call *call, unsigned *ret_flags)
+static bool parse_drain_flags(struct command_call *call, unsigned *ret_flags)
 {
     *ret_flags = 0;
     for (size_t i = 0; i < call->argument_count; i++) {
@@ -102,7 +103,7 @@ static bool parse_flags(struct command_call *call, unsigned *ret_flags)
             return false;
         } else {
             fprintf(call->out, "\"%.40s\" is no option; usage: %s %s\n", call->arguments[i],
-                    call->row->name, call->row->arguments);
+                    call->definition->name, call->definition->argument_synopsis);
             return false;
         }
     }
@@ -153,17 +154,17 @@ static const struct world_registry *find_running_registry(const struct world *wo
 }
 
 static const struct world_router *find_failed_handover(const struct world *world,
-                                                       struct monotime since)
+                                                       struct monotime not_before)
 {
     for (size_t i = 0; i < world->router_count; i++)
         if (world->routers[i]->handover.phase == HANDOVER_FAILED &&
-            world->routers[i]->handover.phase_started_at.ns >= since.ns &&
+            world->routers[i]->handover.phase_started_at.ns >= not_before.ns &&
             world->routers[i]->status.state == VRRP_ACTIVE)
             return world->routers[i];
     return NULL;
 }
 
-static int report_drained(struct command_call *call)
+static int report_drain_complete(struct command_call *call)
 {
     const struct world *world = &call->context->core->world;
     char duration[DISPLAY_DURATION_BYTES], address[ADDRESS_TEXT_BYTES];
@@ -175,36 +176,37 @@ static int report_drained(struct command_call *call)
                     status->active.family != 0 ? address_format_host(&status->active, address)
                                                : "nobody that is heard");
     }
-    return command_call_end(call, WORLD_RESULT_DONE, "%s after %s; reghactl ready ends it",
-                            operator_mode_name(world->operator.mode),
-                            command_call_format_elapsed(call, duration));
+    return command_call_finish(call, WORLD_RESULT_DONE, "%s after %s; reghactl ready ends it",
+                               operator_mode_name(world->operator.mode),
+                               command_call_format_elapsed(call, duration));
 }
 
-static int poll_drained(struct command_call *call)
+static int poll_drain_progress(struct command_call *call)
 {
     const struct world *world = &call->context->core->world;
     const struct world_router *failed_router = find_failed_handover(world, call->started_at);
     const struct world_router *active_router = find_active_router(world);
     const struct world_registry *running_registry = find_running_registry(world);
-    const struct world_share *draining_share = shares_find_draining_port(world, NULL);
+    const struct world_share *draining_port = shares_find_draining_port(world, NULL);
 
     if (world->operator.mode == OPERATOR_READY)
-        return command_call_end(call, WORLD_RESULT_FAILED, "somebody said that this node is ready");
+        return command_call_finish(call, WORLD_RESULT_FAILED,
+                                   "somebody said that this node is ready");
     if (failed_router && !world->operator_forced) {
-        core_operator_set_mode(call->context->core, call->previous_mode, call->uid,
-                               call->previous_flags, call->now);
-        return command_call_end(call, WORLD_RESULT_FAILED, "%s; this node stays as it was: %s",
-                                failed_router->handover.failure_reason,
-                                operator_mode_name(call->previous_mode));
+        core_operator_set_mode(call->context->core, call->previous_node_mode, call->uid,
+                               call->previous_mode_flags, call->now);
+        return command_call_finish(call, WORLD_RESULT_FAILED, "%s; this node stays as it was: %s",
+                                   failed_router->handover.failure_reason,
+                                   operator_mode_name(call->previous_node_mode));
     }
-    if (!active_router && draining_share) {
-        snprintf(call->wait.description, sizeof(call->wait.description),
-                 "connections at port %u go on", draining_share->settings.port);
+    if (!active_router && draining_port) {
+        snprintf(call->pending.description, sizeof(call->pending.description),
+                 "connections at port %u go on", draining_port->settings.port);
         return COMMAND_PENDING;
     }
     if (!active_router && !running_registry && !world->operator_unsaved)
-        return report_drained(call);
-    snprintf(call->wait.description, sizeof(call->wait.description), "%s %s",
+        return report_drain_complete(call);
+    snprintf(call->pending.description, sizeof(call->pending.description), "%s %s",
              active_router      ? active_router->settings.params.name
              : running_registry ? running_registry->settings.params.name
                                 : "state",
@@ -219,9 +221,10 @@ static int wait_until_drained(struct command_call *call)
     const struct world *world = &call->context->core->world;
     int64_t longest_drain_ns = 0;
 
-    call->previous_mode = world->operator.mode;
-    call->previous_flags = (world->operator.mode_is_transient ? CORE_OPERATOR_UNTIL_RESTART : 0) |
-                           (world->operator_forced ? CORE_OPERATOR_FORCED : 0);
+    call->previous_node_mode = world->operator.mode;
+    call->previous_mode_flags =
+        (world->operator.mode_is_transient ? CORE_OPERATOR_UNTIL_RESTART : 0) |
+        (world->operator_forced ? CORE_OPERATOR_FORCED : 0);
     for (size_t i = 0; i < world->registry_count; i++) {
         const struct settings_registry *registry = &world->registries[i]->settings;
         const int64_t registry_drain_ns =
@@ -230,8 +233,8 @@ static int wait_until_drained(struct command_call *call)
     }
     if (world->share_count > 0)
         longest_drain_ns += world->settings->policy.share_drain_ns;
-    return command_call_wait(call, poll_drained, longest_drain_ns + DRAIN_MARGIN_NS,
-                             "it is handed over");
+    return command_call_set_pending(
+        call, poll_drain_progress, longest_drain_ns + DRAIN_TIMEOUT_MARGIN_NS, "it is handed over");
 }
 
 static int start_drain(struct command_call *call, enum operator_mode mode, unsigned flags)
@@ -249,7 +252,7 @@ int command_node_drain(struct command_call *call)
     const enum operator_mode mode = world->operator.mode;
     unsigned flags;
 
-    if (!parse_flags(call, &flags))
+    if (!parse_drain_flags(call, &flags))
         return WORLD_RESULT_USAGE_ERROR;
     if (!(flags & CORE_OPERATOR_UNTIL_RESTART) || mode == OPERATOR_READY)
         return start_drain(call, OPERATOR_DRAINED, flags);
@@ -259,26 +262,27 @@ int command_node_drain(struct command_call *call)
      */
     if (find_active_router(world) || find_running_registry(world))
         return wait_until_drained(call);
-    return command_call_end(call, WORLD_RESULT_DONE, "this node is %s already",
-                            operator_mode_name(mode));
+    return command_call_finish(call, WORLD_RESULT_DONE, "this node is %s already",
+                               operator_mode_name(mode));
 }
 
-static int poll_maint_query(struct command_call *call)
+static int poll_minio_maintenance_query(struct command_call *call)
 {
     const struct maint_result *reply = &call->context->core->world.maint_result;
     const char *detail = reply->text[0] ? reply->text : "no answer";
 
-    if (reply->kind == MAINT_RESULT_PENDING && !monotime_reached(call->wait.deadline, call->now))
+    if (reply->kind == MAINT_RESULT_PENDING && !monotime_reached(call->pending.deadline, call->now))
         return COMMAND_PENDING;
     if (reply->kind == MAINT_RESULT_QUORUM_NEEDED)
-        return command_call_end(call, WORLD_RESULT_PRECONDITION_UNMET,
-                                "MinIO needs this node for its quorum (%s); --force goes on",
-                                detail);
+        return command_call_finish(call, WORLD_RESULT_PRECONDITION_UNMET,
+                                   "MinIO needs this node for its quorum (%s); --force goes on",
+                                   detail);
     if (reply->kind == MAINT_RESULT_HEALING)
-        return command_call_end(call, WORLD_RESULT_PRECONDITION_UNMET,
-                                "MinIO heals drives, and until they are whole no node should leave "
-                                "(%s); --force goes on",
-                                detail);
+        return command_call_finish(
+            call, WORLD_RESULT_PRECONDITION_UNMET,
+            "MinIO heals drives, and until they are whole no node should leave "
+            "(%s); --force goes on",
+            detail);
     if (reply->kind == MAINT_RESULT_NO_SERVER)
         fputs("MinIO was not asked: no probe of it is configured\n", call->out);
     else if (reply->kind == MAINT_RESULT_ABSENT)
@@ -286,23 +290,24 @@ static int poll_maint_query(struct command_call *call)
     else if (reply->kind == MAINT_RESULT_ALLOWED)
         fprintf(call->out, "MinIO may do without this node (%s)\n", detail);
     else
-        return command_call_end(
+        return command_call_finish(
             call, WORLD_RESULT_PRECONDITION_UNMET,
             "MinIO did not say whether it may do without this node (%s); --force goes on", detail);
     return start_drain(call, OPERATOR_MAINTENANCE, 0);
 }
 
-int command_node_maint(struct command_call *call)
+int command_node_enter_maintenance(struct command_call *call)
 {
     struct core *core = call->context->core;
     unsigned flags;
 
-    if (!parse_flags(call, &flags))
+    if (!parse_drain_flags(call, &flags))
         return WORLD_RESULT_USAGE_ERROR;
     if (flags & CORE_OPERATOR_FORCED)
         return start_drain(call, OPERATOR_MAINTENANCE, flags);
     if (!can_drain(call))
         return WORLD_RESULT_PRECONDITION_UNMET;
     maint_query_start(&core->maint_query, core->world.settings, call->now);
-    return command_call_wait(call, poll_maint_query, MINIO_QUERY_TIMEOUT_NS, "MinIO is asked");
+    return command_call_set_pending(call, poll_minio_maintenance_query, MINIO_QUERY_TIMEOUT_NS,
+                                    "MinIO is asked");
 }

@@ -5,28 +5,28 @@
 #include "supervisord/core/operator.h"
 #include "supervisord/world/ready.h"
 
-#define RESTART_MARGIN_NS      (5 * NS_PER_S)
-#define STATE_CHANGE_MARGIN_NS (45 * NS_PER_S)
+#define RESTART_TIMEOUT_MARGIN_NS      (5 * NS_PER_S)
+#define STATE_CHANGE_TIMEOUT_MARGIN_NS (45 * NS_PER_S)
 
 static int wait_for_registry(struct command_call *call, const struct world_registry *registry,
-                             command_handler *poll_result, int64_t margin_ns)
+                             command_handler *poll_handler, int64_t timeout_margin_ns)
 {
-    return command_call_wait(call, poll_result,
-                             registry->settings.params.drain_timeout_ns +
-                                 registry->settings.start_timeout_ns + margin_ns,
-                             "registry %s is told", registry->settings.params.name);
+    return command_call_set_pending(call, poll_handler,
+                                    registry->settings.params.drain_timeout_ns +
+                                        registry->settings.start_timeout_ns + timeout_margin_ns,
+                                    "registry %s is told", registry->settings.params.name);
 }
 
 static int report_progress(struct command_call *call, const struct world_registry *registry)
 {
-    snprintf(call->wait.description, sizeof(call->wait.description), "registry %s is %s%s",
+    snprintf(call->pending.description, sizeof(call->pending.description), "registry %s is %s%s",
              registry->settings.params.name,
              registry_message_state_name((enum registry_state)registry->status.state),
              registry->should_run ? ", not ready" : "");
     return COMMAND_PENDING;
 }
 
-static int poll_restarted(struct command_call *call)
+static int poll_restart_progress(struct command_call *call)
 {
     const struct world *world = &call->context->core->world;
     const char *name = call->arguments[0];
@@ -34,15 +34,15 @@ static int poll_restarted(struct command_call *call)
     char duration[DISPLAY_DURATION_BYTES];
 
     if (!registry || !registry->should_run)
-        return command_call_end(call, WORLD_RESULT_PRECONDITION_UNMET,
-                                "registry %s is no longer to run on this node", name);
+        return command_call_finish(call, WORLD_RESULT_PRECONDITION_UNMET,
+                                   "registry %s is no longer to run on this node", name);
     if (registry->status.state == REGISTRY_FAILED)
-        return command_call_end(call, WORLD_RESULT_FAILED, "registry %s failed: %s", name,
-                                registry->status.detail);
+        return command_call_finish(call, WORLD_RESULT_FAILED, "registry %s failed: %s", name,
+                                   registry->status.detail);
     if (registry->status.started_ns < call->started_at.ns || registry->status.pid == 0 ||
         !world_ready_serves(world, registry))
         return report_progress(call, registry);
-    return command_call_end(
+    return command_call_finish(
         call, WORLD_RESULT_DONE, "registry %s runs again as process %lld, ready after %s", name,
         (long long)registry->status.pid, command_call_format_elapsed(call, duration));
 }
@@ -53,15 +53,15 @@ static int restart_registry(struct command_call *call, const struct world_regist
     struct err err;
 
     if (!core->world.processes[WORLD_PROCESS_LAUNCHER].connected)
-        return command_call_end(call, WORLD_RESULT_PRECONDITION_UNMET,
-                                "regha-launcher is away; see journalctl -u regha-launcher");
+        return command_call_finish(call, WORLD_RESULT_PRECONDITION_UNMET,
+                                   "regha-launcher is away; see journalctl -u regha-launcher");
     if (!registry->should_run)
-        return command_call_end(call, WORLD_RESULT_PRECONDITION_UNMET,
-                                "registry %s is not to run on this node: %s",
-                                registry->settings.params.name, registry->reason);
+        return command_call_finish(call, WORLD_RESULT_PRECONDITION_UNMET,
+                                   "registry %s is not to run on this node: %s",
+                                   registry->settings.params.name, registry->reason);
     if (core_operator_restart_registry(core, registry->settings.params.name, &err) < 0)
-        return command_call_end(call, WORLD_RESULT_FAILED, "%s", err.text);
-    return wait_for_registry(call, registry, poll_restarted, RESTART_MARGIN_NS);
+        return command_call_finish(call, WORLD_RESULT_FAILED, "%s", err.text);
+    return wait_for_registry(call, registry, poll_restart_progress, RESTART_TIMEOUT_MARGIN_NS);
 }
 
 /* Waits until the registry is in its desired state and the operator's change is saved on disk. */
@@ -72,8 +72,8 @@ static int poll_state_change(struct command_call *call)
     char duration[DISPLAY_DURATION_BYTES];
 
     if (!registry)
-        return command_call_end(call, WORLD_RESULT_FAILED, "registry %s is gone",
-                                call->arguments[0]);
+        return command_call_finish(call, WORLD_RESULT_FAILED, "registry %s is gone",
+                                   call->arguments[0]);
     const bool is_in_desired_state = registry->should_run
                                          ? registry->status.state == REGISTRY_RUNNING &&
                                                registry->status.readonly == registry->readonly &&
@@ -81,14 +81,14 @@ static int poll_state_change(struct command_call *call)
                                          : registry->status.pid == 0;
     if (!is_in_desired_state || world->operator_unsaved)
         return report_progress(call, registry);
-    return command_call_end(call, WORLD_RESULT_DONE, "registry %s is %s%s after %s (%s)",
-                            registry->settings.params.name,
-                            registry->should_run ? "running" : "stopped",
-                            registry->readonly ? ", read-only" : "",
-                            command_call_format_elapsed(call, duration), registry->reason);
+    return command_call_finish(call, WORLD_RESULT_DONE, "registry %s is %s%s after %s (%s)",
+                               registry->settings.params.name,
+                               registry->should_run ? "running" : "stopped",
+                               registry->readonly ? ", read-only" : "",
+                               command_call_format_elapsed(call, duration), registry->reason);
 }
 
-int command_registry_run(struct command_call *call)
+int command_registry_run_action(struct command_call *call)
 {
     struct core *core = call->context->core;
     const char *name = call->arguments[0], *action = call->arguments[1];
@@ -109,12 +109,12 @@ int command_registry_run(struct command_call *call)
     else if (strcmp(action, "readwrite") == 0)
         r = core_operator_set_write_override(core, name, OPERATOR_WRITE_READWRITE, call->uid, &err);
     else
-        return command_call_end(call, WORLD_RESULT_USAGE_ERROR,
-                                "\"%.40s\" is none of start, stop, restart, readonly, readwrite",
-                                action);
+        return command_call_finish(call, WORLD_RESULT_USAGE_ERROR,
+                                   "\"%.40s\" is none of start, stop, restart, readonly, readwrite",
+                                   action);
     if (r < 0)
-        return command_call_end(call, WORLD_RESULT_FAILED, "%s", err.text);
-    return wait_for_registry(call, registry, poll_state_change, STATE_CHANGE_MARGIN_NS);
+        return command_call_finish(call, WORLD_RESULT_FAILED, "%s", err.text);
+    return wait_for_registry(call, registry, poll_state_change, STATE_CHANGE_TIMEOUT_MARGIN_NS);
 }
 
 int command_registry_clear_failures(struct command_call *call)
@@ -125,8 +125,8 @@ int command_registry_clear_failures(struct command_call *call)
     if (name && !command_call_find_registry(call, name))
         return WORLD_RESULT_USAGE_ERROR;
     core_operator_clear_failures(core, name, call->uid);
-    return command_call_end(call, WORLD_RESULT_DONE, "what failed here is forgotten%s",
-                            operator_is_paused(&core->world.operator, core->world.wall_ns)
-                                ? "; this node is judged anew after the pause"
-                                : "");
+    return command_call_finish(call, WORLD_RESULT_DONE, "what failed here is forgotten%s",
+                               operator_is_paused(&core->world.operator, core->world.wall_ns)
+                                   ? "; this node is judged anew after the pause"
+                                   : "");
 }

@@ -5,132 +5,163 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define POLL_INTERVAL_NS    (20 * NS_PER_MS)
-#define REMOTE_COMMANDS_MAX 8 /* Maximum number of concurrent remote commands. */
-
-/* One running command from another node. */
-struct slot {
-    uint64_t call_id; /* Identifies the incoming request; 0 marks a free slot. */
-    struct command_call call;
-    char line[LINE_BYTES + 1];
-};
-
-struct remote {
+struct forwarded_command {
     struct command_context *context;
-    struct loop_timer poll_timer;
-    struct slot slots[REMOTE_COMMANDS_MAX];
+    struct command_call *call; /* NULL if the client's connection has closed. */
+    char node_name[SETTINGS_NAME_BYTES];
+    bool is_answered;
+    int result; /* An enum world_result, or a negative errno if there was no reply. */
 };
 
-static void send_reply(struct remote *remote, uint64_t call_id, int result, const char *text)
+int command_remote_find_node(const struct world *world, const char *name)
 {
-    request_transport_send_reply(remote->context->core->requests, call_id, result,
-                                 (const uint8_t *)text, strlen(text));
+    for (size_t i = 0; i < world->node_count; i++)
+        if (strcmp(world->nodes[i]->settings.name, name) == 0)
+            return (int)i;
+    return -1;
 }
 
-/* Sends the reply if the command has finished. Returns whether it is still pending. */
-static bool finish_command(struct remote *remote, struct slot *slot, int result)
+/* Writes an argument with quoting, so that the other node parses it unchanged. */
+static void write_quoted_argument(FILE *line, const char *argument)
 {
-    if (result == COMMAND_PENDING)
-        return true;
-    send_reply(remote, slot->call_id, result < 0 ? WORLD_RESULT_DONE : result,
-               slot->call.output_text ? slot->call.output_text : "");
-    command_cleanup(&slot->call);
-    slot->call_id = 0;
-    return false;
-}
-
-static void handle_poll(struct loop_timer *timer, struct monotime now)
-{
-    struct remote *remote = timer->owner;
-    bool any_pending = false;
-
-    for (size_t i = 0; i < REMOTE_COMMANDS_MAX; i++) {
-        struct slot *slot = &remote->slots[i];
-
-        if (slot->call_id != 0)
-            any_pending |= finish_command(remote, slot, command_poll(&slot->call, now));
+    fputs(" \"", line);
+    for (; *argument != '\0'; argument++) {
+        if (*argument == '"' || *argument == '\\')
+            fputc('\\', line);
+        fputc(*argument, line);
     }
-    if (any_pending)
-        (void)loop_timer_set(remote->context->core->loop, timer,
-                             monotime_add(now, POLL_INTERVAL_NS));
+    fputc('"', line);
 }
 
-static void log_command(const struct remote *remote, const struct incoming_request *request,
-                        const char *line)
+static void format_command_line(const struct command_call *call, char text[CONTROL_LINE_MAX_BYTES])
 {
-    char quoted_line[256];
+    FILE *line = fmemopen(text, CONTROL_LINE_MAX_BYTES, "w");
 
-    log_info("a command came from another node", "node=%s uid=%u command=\"%s\"",
-             remote->context->core->world.nodes[request->node]->settings.name,
-             (unsigned)request->uid, log_quote(line, quoted_line, sizeof(quoted_line)));
+    text[0] = '\0';
+    if (!line)
+        return;
+    fputs(call->definition->name, line);
+    for (size_t i = 0; i < call->argument_count; i++)
+        write_quoted_argument(line, call->arguments[i]);
+    fclose(line);
+    text[CONTROL_LINE_MAX_BYTES - 1] = '\0';
 }
 
-static struct slot *find_free_slot(struct remote *remote)
+/* Copies the reply, replacing control characters because it is shown on terminals. */
+static void copy_reply_text(const struct request_reply *reply, FILE *out)
 {
-    for (size_t i = 0; i < REMOTE_COMMANDS_MAX; i++)
-        if (remote->slots[i].call_id == 0)
-            return &remote->slots[i];
-    return NULL;
+    for (size_t i = 0; i < reply->body_bytes; i++) {
+        const uint8_t byte = reply->body[i];
+
+        fputc(byte == '\n' || (byte >= ' ' && byte < 0x7f) ? byte : '?', out);
+    }
+    if (reply->body_bytes > 0 && reply->body[reply->body_bytes - 1] != '\n')
+        fputc('\n', out);
 }
 
-static void handle_request(void *owner, const struct incoming_request *request, struct monotime now)
+static void handle_reply(void *owner, const struct request_reply *reply, struct monotime now)
 {
-    struct remote *remote = owner;
-    struct slot *slot = find_free_slot(remote);
-    struct line_command command = {0};
-    size_t offset = 0;
+    struct forwarded_command *forward = owner;
 
-    if (request->body_bytes >= LINE_BYTES) {
-        send_reply(remote, request->call_id, WORLD_RESULT_USAGE_ERROR, "the line is too long\n");
+    (void)now;
+    forward->context->pending_forward_count--;
+    if (!forward->call) {
+        free(forward);
         return;
     }
-    if (!slot) {
-        send_reply(remote, request->call_id, WORLD_RESULT_FAILED,
-                   "too much is being done for other nodes\n");
-        return;
-    }
-    if (request->body_bytes > 0)
-        memcpy(slot->line, request->body, request->body_bytes);
-    slot->line[request->body_bytes] = '\0';
-    log_command(remote, request, slot->line);
-    if (line_parse_next_command(slot->line, request->body_bytes, &offset, &command) != LINE_OK ||
-        offset < request->body_bytes || command.count == 0) {
-        send_reply(remote, request->call_id, WORLD_RESULT_USAGE_ERROR,
-                   "that is not done for other nodes\n");
-        return;
-    }
-    slot->call_id = request->call_id;
-    slot->call = (struct command_call){.context = remote->context,
-                                       .uid = request->uid,
-                                       .level = COMMAND_LEVEL_OPERATOR,
-                                       .is_remote = true};
-    if (finish_command(remote, slot, command_run(&slot->call, &command, now)))
-        (void)loop_timer_set(remote->context->core->loop, &remote->poll_timer,
-                             monotime_add(now, POLL_INTERVAL_NS));
+    forward->is_answered = true;
+    forward->result = reply->result < WORLD_RESULT_COUNT ? reply->result : WORLD_RESULT_FAILED;
+    if (reply->result >= 0)
+        copy_reply_text(reply, forward->call->out);
 }
 
-int remote_new(struct command_context *context, struct remote **ret_remote, struct err *err)
+static int report_forwarding_failure(struct command_call *call, const char *name, int error_number)
 {
-    struct remote *remote = calloc(1, sizeof(*remote));
-
-    if (!remote)
-        return err_set(err, ENOMEM, "no memory for commands of other nodes");
-    remote->context = context;
-    loop_timer_init(&remote->poll_timer, "commands of other nodes", handle_poll, remote);
-    context->core->request_handlers[REQUEST_TYPE_COMMAND] =
-        (struct core_request_handler){handle_request, remote};
-    *ret_remote = remote;
-    return 0;
+    switch (error_number) {
+    case ETIMEDOUT:
+        return command_call_finish(call, WORLD_RESULT_TIMEOUT,
+                                   "%s did not answer in time; whether it did it is not known",
+                                   name);
+    case EOPNOTSUPP:
+        return command_call_finish(call, WORLD_RESULT_FAILED,
+                                   "%s cannot do that: its version does not know it", name);
+    case EPROTONOSUPPORT:
+        return command_call_finish(
+            call, WORLD_RESULT_PRECONDITION_UNMET,
+            "%s cannot be asked: its version and this one do not understand each other", name);
+    case EPROTO:
+        return command_call_finish(
+            call, WORLD_RESULT_PRECONDITION_UNMET,
+            "%s cut the connection: it has another cluster key, or other nodes", name);
+    case ENOKEY:
+        return command_call_finish(call, WORLD_RESULT_PRECONDITION_UNMET,
+                                   "%s cannot be asked: there is no cluster key here", name);
+    default:
+        return command_call_finish(call, WORLD_RESULT_PRECONDITION_UNMET, "%s cannot be asked: %s",
+                                   name, strerror(error_number));
+    }
 }
 
-void remote_free(struct remote *remote)
+static int poll_forwarded_reply(struct command_call *call)
 {
-    if (!remote)
-        return;
-    remote->context->core->request_handlers[REQUEST_TYPE_COMMAND] =
-        (struct core_request_handler){NULL, NULL};
-    loop_timer_cancel(remote->context->core->loop, &remote->poll_timer);
-    for (size_t i = 0; i < REMOTE_COMMANDS_MAX; i++)
-        command_cleanup(&remote->slots[i].call);
-    free(remote);
+    struct forwarded_command *forward = call->forwarded_command;
+
+    if (!forward->is_answered)
+        return COMMAND_PENDING;
+    const int result = forward->result < 0
+                           ? report_forwarding_failure(call, forward->node_name, -forward->result)
+                           : forward->result;
+    free(forward);
+    call->forwarded_command = NULL;
+    return result;
+}
+
+static int send_command_line(struct forwarded_command *forward, int node)
+{
+    struct command_call *call = forward->call;
+    char line[CONTROL_LINE_MAX_BYTES];
+
+    if (call->context->pending_forward_count == COMMAND_REMOTE_PENDING_MAX)
+        return -EBUSY;
+    format_command_line(call, line);
+    const struct outgoing_request request = {
+        .node = (size_t)node,
+        .type = REQUEST_TYPE_COMMAND,
+        .uid = call->uid,
+        .body = (const uint8_t *)line,
+        .body_bytes = strlen(line),
+        .deadline = monotime_add(call->now, COMMAND_REMOTE_TIMEOUT_NS),
+        .on_reply = handle_reply,
+        .owner = forward,
+    };
+    return request_transport_send(call->context->core->requests, &request);
+}
+
+int command_remote_forward(struct command_call *call, int node)
+{
+    const char *name = call->context->core->world.nodes[node]->settings.name;
+    struct forwarded_command *forward = calloc(1, sizeof(*forward));
+
+    if (!forward)
+        return report_forwarding_failure(call, name, ENOMEM);
+    forward->context = call->context;
+    forward->call = call;
+    snprintf(forward->node_name, sizeof(forward->node_name), "%s", name);
+    const int r = send_command_line(forward, node);
+    if (r < 0) {
+        free(forward);
+        return report_forwarding_failure(call, name, -r);
+    }
+    call->context->pending_forward_count++;
+    call->forwarded_command = forward;
+    return command_call_set_pending(call, poll_forwarded_reply, INT64_MAX, "%s does it", name);
+}
+
+void command_remote_discard_reply(struct command_call *call)
+{
+    if (call->forwarded_command && call->forwarded_command->is_answered)
+        free(call->forwarded_command);
+    else if (call->forwarded_command)
+        call->forwarded_command->call = NULL;
+    call->forwarded_command = NULL;
 }

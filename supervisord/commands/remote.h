@@ -1,21 +1,33 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * remote - runs the commands that other nodes forward with command_remote.
+ * command_remote - forwards a command to another node, as in `drain n2`.
  *
- * Each command arrives as a REQUESTS_COMMAND request and occupies a slot until it is answered. It
- * runs at operator level, because an operator of one node may operate the whole cluster. The log
- * records the sending node and the user ID. The command table defines which commands other nodes
- * may run.
+ * The command line is sent in an encrypted request (cluster/requests) to the remote module on that
+ * node, and the reply becomes the command's output. The request owns the struct command_forward; if
+ * the client's connection closes first, the reply is discarded.
  */
-#ifndef SUPERVISORD_REMOTE_H
-#define SUPERVISORD_REMOTE_H
+#ifndef SUPERVISORD_COMMANDS_REMOTE_H
+#define SUPERVISORD_COMMANDS_REMOTE_H
 
-#include "supervisord/commands/command.h"
+#include "supervisord/commands/call.h"
 
-struct remote;
+/*
+ * Timeout of a forwarded command. It exceeds the longest command, a drain, so that the other node
+ * times out first.
+ */
+#define COMMAND_REMOTE_TIMEOUT_NS  (280 * NS_PER_S)
+#define COMMAND_REMOTE_PENDING_MAX 16 /* Maximum number of forwarded commands at a time. */
 
-/* Registers the handler for REQUESTS_COMMAND. `context` must outlive the new object. */
-int remote_new(struct command_context *context, struct remote **ret_remote, struct err *err);
-void remote_free(struct remote *remote); /* Accepts NULL. */
+/*
+ * Forwards the command to the node with index `node`. Returns the result for the command handler to
+ * return.
+ */
+int command_remote_forward(struct command_call *call, int node);
+
+/* Call if the client's connection closes before the reply arrives. */
+void command_remote_discard_reply(struct command_call *call);
+
+/* Returns the index of the named node, or -1. */
+int command_remote_find_node(const struct world *world, const char *name);
 
 #endif

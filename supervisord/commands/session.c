@@ -8,11 +8,11 @@
 #include <unistd.h>
 
 enum phase {
-    PHASE_NONE,
-    PHASE_READ,
-    PHASE_WRITE,
-    PHASE_POLL,
-    PHASE_THROTTLED,
+    SESSION_PHASE_NONE,
+    SESSION_PHASE_READING,
+    SESSION_PHASE_WRITING,
+    SESSION_PHASE_COMMAND_PENDING,
+    SESSION_PHASE_THROTTLED,
 };
 
 struct session {
@@ -21,15 +21,15 @@ struct session {
     struct command_call call;
     struct loop_io io;
     struct loop_timer timer;
-    char input[LINE_BYTES +
+    char input[CONTROL_LINE_MAX_BYTES +
                1]; /* One extra byte for the NUL that line_parse_next_command() may write. */
     size_t input_bytes;
     size_t line_bytes;  /* Length of the line being executed; 0 if there is none. */
     size_t line_offset; /* Number of bytes of the current line that have been executed. */
     char *output;
-    size_t output_bytes, output_sent;
+    size_t output_bytes, output_sent_bytes;
     bool should_close;                /* Close the connection once the output is written. */
-    bool input_closed;                /* The client has closed its sending side. */
+    bool is_input_closed;             /* The client has closed its sending side. */
     struct monotime next_progress_at; /* When to send the next progress message. */
     /* Rate limit: this session runs no command before this time. */
     struct monotime throttled_until;
@@ -45,18 +45,18 @@ struct session {
  */
 #define SESSION_THROTTLE_FACTOR 2
 
-const struct session_limits session_limits_default = {
+const struct session_timeouts session_default_timeouts = {
     .line_timeout_ns = 10 * NS_PER_S,
     .prompt_timeout_ns = 300 * NS_PER_S,
     .write_timeout_ns = 10 * NS_PER_S,
     .poll_interval_ns = 50 * NS_PER_MS,
 };
 
-static void drop_output(struct session *session)
+static void free_output_buffer(struct session *session)
 {
     free(session->output);
     session->output = NULL;
-    session->output_bytes = session->output_sent = 0;
+    session->output_bytes = session->output_sent_bytes = 0;
 }
 
 void session_free(struct session *session)
@@ -65,7 +65,7 @@ void session_free(struct session *session)
     loop_io_stop(session->loop, &session->io);
     close(session->io.fd);
     command_cleanup(&session->call);
-    drop_output(session);
+    free_output_buffer(session);
     free(session);
 }
 
@@ -122,12 +122,12 @@ static void queue_reply(struct session *session, char *text, size_t bytes, int r
     append_text(session, "\n");
 }
 
-static void queue_error(struct session *session, const char *message)
+static void queue_error_reply(struct session *session, const char *message)
 {
     char text[128];
     const int bytes = snprintf(text, sizeof(text), "%s\n", message);
 
-    command_count_error(session->call.context);
+    command_count_invalid_input(session->call.context);
     queue_reply(session, text, (size_t)bytes, WORLD_RESULT_USAGE_ERROR);
 }
 
@@ -144,22 +144,22 @@ static void finish_line(struct session *session)
             session->input_bytes - session->line_bytes);
     session->input_bytes -= session->line_bytes;
     session->line_bytes = session->line_offset = 0;
-    session->phase = PHASE_NONE;
-    if (session->call.should_quit || !session->call.shows_prompt)
+    session->phase = SESSION_PHASE_NONE;
+    if (session->call.should_quit || !session->call.is_interactive)
         session->should_close = true;
     else
         append_text(session, "> ");
 }
 
-static bool is_pending(const struct session *session)
+static bool has_pending_command(const struct session *session)
 {
-    return session->call.wait.poll_result;
+    return session->call.pending.poll_handler;
 }
 
 /* Finishes a command. After the last command of a line, the next line can be read. */
 static void finish_command(struct session *session)
 {
-    session->phase = PHASE_NONE; /* The next command gets a new deadline. */
+    session->phase = SESSION_PHASE_NONE; /* The next command gets a new deadline. */
     if (session->line_offset >= session->line_bytes - 1 || session->call.should_quit ||
         session->should_close)
         finish_line(session);
@@ -175,9 +175,9 @@ static void throttle_session(struct session *session, struct monotime started_at
     const struct monotime now = monotime_now();
     const int64_t run_time_ns = monotime_since(started_at, now);
 
-    pool->next_run_at = monotime_add(now, run_time_ns);
+    pool->next_command_at = monotime_add(now, run_time_ns);
     session->throttled_until =
-        monotime_add(now, SESSION_THROTTLE_FACTOR * (int64_t)pool->count * run_time_ns);
+        monotime_add(now, SESSION_THROTTLE_FACTOR * (int64_t)pool->session_count * run_time_ns);
 }
 
 /*
@@ -186,28 +186,29 @@ static void throttle_session(struct session *session, struct monotime started_at
  */
 static struct monotime next_allowed_run_time(const struct session *session)
 {
-    const struct monotime pool_next_run = session->params.pool->next_run_at;
+    const struct monotime pool_next_command_at = session->params.pool->next_command_at;
 
-    return monotime_reached(session->throttled_until, pool_next_run) ? pool_next_run
-                                                                     : session->throttled_until;
+    return monotime_reached(session->throttled_until, pool_next_command_at)
+               ? pool_next_command_at
+               : session->throttled_until;
 }
 
 static void run_next_command(struct session *session, struct monotime now)
 {
-    struct line_command command;
-    const enum line_error error = line_parse_next_command(session->input, session->line_bytes - 1,
-                                                          &session->line_offset, &command);
+    struct parsed_command command;
+    const enum line_parse_error error = line_parse_next_command(
+        session->input, session->line_bytes - 1, &session->line_offset, &command);
 
-    if (error != LINE_OK)
-        queue_error(session, line_error_text(error));
+    if (error != LINE_PARSE_OK)
+        queue_error_reply(session, line_error_text(error));
     if (command.count > 0)
         reply_if_done(session, command_run(&session->call, &command, now));
-    if (!is_pending(session))
+    if (!has_pending_command(session))
         finish_command(session);
     throttle_session(session, now);
 }
 
-static bool find_line(struct session *session)
+static bool find_next_input_line(struct session *session)
 {
     const char *newline = memchr(session->input, '\n', session->input_bytes);
 
@@ -223,25 +224,26 @@ static bool find_line(struct session *session)
 
 static bool has_output(const struct session *session)
 {
-    return session->output_sent < session->output_bytes;
+    return session->output_sent_bytes < session->output_bytes;
 }
 
 /*
  * Writes as much output as possible without blocking. Returns whether the connection is still open.
  */
-static bool write_available(struct session *session)
+static bool write_until_blocked(struct session *session)
 {
     while (has_output(session)) {
-        const ssize_t sent_bytes = send(session->io.fd, session->output + session->output_sent,
-                                        session->output_bytes - session->output_sent, MSG_NOSIGNAL);
+        const ssize_t sent_bytes =
+            send(session->io.fd, session->output + session->output_sent_bytes,
+                 session->output_bytes - session->output_sent_bytes, MSG_NOSIGNAL);
 
         if (sent_bytes < 0 && (errno == EAGAIN || errno == EINTR))
             return true;
         if (sent_bytes < 0)
             return false;
-        session->output_sent += (size_t)sent_bytes;
+        session->output_sent_bytes += (size_t)sent_bytes;
     }
-    drop_output(session);
+    free_output_buffer(session);
     return true;
 }
 
@@ -253,43 +255,47 @@ static bool has_unexecuted_input(const struct session *session)
 static enum phase determine_phase(const struct session *session)
 {
     if (has_output(session))
-        return PHASE_WRITE;
-    if (is_pending(session))
-        return PHASE_POLL;
-    return has_unexecuted_input(session) ? PHASE_THROTTLED : PHASE_READ;
+        return SESSION_PHASE_WRITING;
+    if (has_pending_command(session))
+        return SESSION_PHASE_COMMAND_PENDING;
+    return has_unexecuted_input(session) ? SESSION_PHASE_THROTTLED : SESSION_PHASE_READING;
 }
 
-static struct monotime phase_deadline(const struct session *session, struct monotime now)
+static struct monotime compute_phase_deadline(const struct session *session, struct monotime now)
 {
-    const struct session_limits *limits = session->params.limits;
+    const struct session_timeouts *limits = session->params.limits;
 
     switch (session->phase) {
-    case PHASE_WRITE:
+    case SESSION_PHASE_WRITING:
         return monotime_add(now, limits->write_timeout_ns);
-    case PHASE_POLL:
+    case SESSION_PHASE_COMMAND_PENDING:
         return monotime_add(now, limits->poll_interval_ns);
-    case PHASE_THROTTLED:
+    case SESSION_PHASE_THROTTLED:
         return next_allowed_run_time(session);
-    case PHASE_NONE:
-    case PHASE_READ:
+    case SESSION_PHASE_NONE:
+    case SESSION_PHASE_READING:
         break;
     }
-    return monotime_add(now, session->call.shows_prompt ? limits->prompt_timeout_ns
-                                                        : limits->line_timeout_ns);
+    return monotime_add(now, session->call.is_interactive ? limits->prompt_timeout_ns
+                                                          : limits->line_timeout_ns);
 }
 
 /* Registers the I/O events and the deadline of the next phase. */
 static void enter_next_phase(struct session *session, struct monotime now)
 {
     static const unsigned events[] = {
-        [PHASE_NONE] = 0, [PHASE_READ] = LOOP_READ, [PHASE_WRITE] = LOOP_WRITE,
-        [PHASE_POLL] = 0, [PHASE_THROTTLED] = 0,
+        [SESSION_PHASE_NONE] = 0,
+        [SESSION_PHASE_READING] = LOOP_READ,
+        [SESSION_PHASE_WRITING] = LOOP_WRITE,
+        [SESSION_PHASE_COMMAND_PENDING] = 0,
+        [SESSION_PHASE_THROTTLED] = 0,
     };
     const enum phase phase = determine_phase(session);
 
-    if (phase != session->phase || phase == PHASE_POLL || phase == PHASE_THROTTLED) {
+    if (phase != session->phase || phase == SESSION_PHASE_COMMAND_PENDING ||
+        phase == SESSION_PHASE_THROTTLED) {
         session->phase = phase;
-        session->deadline = phase_deadline(session, now);
+        session->deadline = compute_phase_deadline(session, now);
     }
     if (loop_io_start(session->loop, &session->io, events[phase]) < 0 ||
         loop_timer_set(session->loop, &session->timer, session->deadline) < 0)
@@ -302,20 +308,20 @@ static void enter_next_phase(struct session *session, struct monotime now)
  */
 static void advance_session(struct session *session, struct monotime now)
 {
-    bool is_open = write_available(session);
+    bool is_open = write_until_blocked(session);
 
-    if (is_open && !has_output(session) && !is_pending(session) && !session->should_close &&
-        monotime_reached(next_allowed_run_time(session), now) &&
-        (session->line_bytes > 0 || find_line(session))) {
+    if (is_open && !has_output(session) && !has_pending_command(session) &&
+        !session->should_close && monotime_reached(next_allowed_run_time(session), now) &&
+        (session->line_bytes > 0 || find_next_input_line(session))) {
         run_next_command(session, now);
-        is_open = write_available(session);
+        is_open = write_until_blocked(session);
     }
     if (!is_open) {
         end_session(session);
         return;
     }
-    if (!has_output(session) && !is_pending(session) &&
-        (session->should_close || (session->input_closed && !has_unexecuted_input(session)))) {
+    if (!has_output(session) && !has_pending_command(session) &&
+        (session->should_close || (session->is_input_closed && !has_unexecuted_input(session)))) {
         end_session(session);
         return;
     }
@@ -324,22 +330,23 @@ static void advance_session(struct session *session, struct monotime now)
 
 static void refuse_long_line(struct session *session)
 {
-    queue_error(session, "the line is longer than 4095 characters");
+    queue_error_reply(session, "the line is longer than 4095 characters");
     session->should_close = true;
 }
 
 /* Reads the available input without blocking. Returns whether the connection is still open. */
-static bool read_available(struct session *session)
+static bool read_available_input(struct session *session)
 {
     const ssize_t received_bytes = recv(session->io.fd, session->input + session->input_bytes,
-                                        LINE_BYTES - session->input_bytes, 0);
+                                        CONTROL_LINE_MAX_BYTES - session->input_bytes, 0);
 
     if (received_bytes < 0)
         return errno == EAGAIN || errno == EINTR;
     if (received_bytes == 0)
-        session->input_closed = true; /* An incomplete line is discarded. */
+        session->is_input_closed = true; /* An incomplete line is discarded. */
     session->input_bytes += (size_t)received_bytes;
-    if (session->input_bytes == LINE_BYTES && !memchr(session->input, '\n', LINE_BYTES))
+    if (session->input_bytes == CONTROL_LINE_MAX_BYTES &&
+        !memchr(session->input, '\n', CONTROL_LINE_MAX_BYTES))
         refuse_long_line(session);
     return true;
 }
@@ -348,7 +355,7 @@ static void handle_io(struct loop_io *io, unsigned events, struct monotime now)
 {
     struct session *session = io->owner;
 
-    if ((events & LOOP_READ) && !read_available(session)) {
+    if ((events & LOOP_READ) && !read_available_input(session)) {
         end_session(session);
         return;
     }
@@ -368,7 +375,7 @@ static void send_progress(struct session *session, struct monotime now)
         return;
     session->next_progress_at = monotime_add(now, SESSION_PROGRESS_INTERVAL_NS);
     snprintf(text, sizeof(text), "# at work for %d s: %s\n", (int)(elapsed_ns / NS_PER_S),
-             session->call.wait.description);
+             session->call.pending.description);
     if (elapsed_ns >= SESSION_PROGRESS_INTERVAL_NS)
         append_text(session, text);
 }
@@ -377,16 +384,16 @@ static void handle_timer(struct loop_timer *timer, struct monotime now)
 {
     struct session *session = timer->owner;
 
-    if (session->phase == PHASE_THROTTLED) {
+    if (session->phase == SESSION_PHASE_THROTTLED) {
         advance_session(session, now);
         return;
     }
-    if (has_output(session) || !is_pending(session)) {
+    if (has_output(session) || !has_pending_command(session)) {
         end_session(session); /* Timeout: the client does not read or sends nothing. */
         return;
     }
     reply_if_done(session, command_poll(&session->call, now));
-    if (is_pending(session))
+    if (has_pending_command(session))
         send_progress(session, now);
     else
         finish_command(session);
@@ -403,7 +410,7 @@ struct session *session_new(struct loop *loop, const struct session_params *para
     session->loop = loop;
     session->params = *params;
     session->call = (struct command_call){
-        .context = params->context, .uid = params->uid, .level = params->level};
+        .context = params->context, .uid = params->uid, .permission_level = params->level};
     session->io = (struct loop_io){
         .name = "control client",
         .fd = params->fd,
@@ -411,7 +418,7 @@ struct session *session_new(struct loop *loop, const struct session_params *para
         .owner = session,
     };
     loop_timer_init(&session->timer, "control client", handle_timer, session);
-    session->phase = PHASE_READ;
+    session->phase = SESSION_PHASE_READING;
     session->deadline = monotime_add(now, params->limits->line_timeout_ns);
     if (loop_io_start(loop, &session->io, LOOP_READ) < 0)
         goto fail;

@@ -16,19 +16,20 @@
 #include "supervisord/commands/command.h"
 
 /* Timeouts and intervals of a control socket session. */
-struct session_limits {
+struct session_timeouts {
     int64_t line_timeout_ns;   /* Timeout for receiving a line. */
     int64_t prompt_timeout_ns; /* Timeout for receiving a line in `prompt` mode. */
     int64_t write_timeout_ns;  /* Timeout for the client to read a reply. */
     int64_t poll_interval_ns;  /* Polling interval for a pending command. */
 };
 
-extern const struct session_limits session_limits_default;
+extern const struct session_timeouts session_default_timeouts;
 
 /* Rate limiting state shared by all sessions. */
 struct session_pool {
-    size_t count;
-    struct monotime next_run_at; /* Earliest time at which any session may run its next command. */
+    size_t session_count;
+    struct monotime
+        next_command_at; /* Earliest time at which any session may run its next command. */
 };
 
 struct session;
@@ -37,8 +38,8 @@ struct session_params {
     struct command_context *context;
     int fd; /* The session takes ownership on success. */
     uid_t uid;
-    enum command_level level;
-    const struct session_limits *limits;
+    enum command_permission_level level;
+    const struct session_timeouts *limits;
     struct session_pool *pool;
     /* Called when the connection ends. The session frees itself afterwards. */
     void (*on_end)(void *owner, struct session *session);

@@ -7,48 +7,50 @@
 #include "supervisord/world/event.h"
 #include "supervisord/world/redact.h"
 
-static void write_show_table(const struct command_call *call, const struct command_row *row,
-                             const char *argument, FILE *out)
+static void write_show_table(const struct command_call *call,
+                             const struct command_definition *command, const char *argument,
+                             FILE *out)
 {
     const struct show show = {.world = &call->context->core->world,
                               .now = call->now,
                               .argument = argument,
-                              .baseline = call->context->baseline};
+                              .baseline = call->context->error_baseline};
     struct err err;
 
-    fprintf(out, "== %s%s%s\n", row->name, argument ? " " : "", argument ? argument : "");
-    if (show_write(&show, row->topic, false, out, &err) < 0)
+    fprintf(out, "== %s%s%s\n", command->name, argument ? " " : "", argument ? argument : "");
+    if (show_write(&show, command->show_topic, false, out, &err) < 0)
         fprintf(out, "%s\n", err.text);
 }
 
 /* Writes one `show` table, with all retained events and the details of each probe. */
-static void write_table_with_details(const struct command_call *call, const struct command_row *row,
-                                     FILE *out)
+static void write_table_with_details(const struct command_call *call,
+                                     const struct command_definition *command, FILE *out)
 {
     const struct probe_set *probes = call->context->core->world.probes;
     char event_limit[16];
 
     snprintf(event_limit, sizeof(event_limit), "%d", WORLD_EVENTS_MAX);
-    write_show_table(call, row, row->topic == SHOW_EVENTS ? event_limit : NULL, out);
-    for (size_t i = 0; row->topic == SHOW_PROBES && probes && i < probe_set_count(probes); i++)
-        write_show_table(call, row, probe_set_get_state(probes, i)->params.name, out);
+    write_show_table(call, command, command->show_topic == SHOW_EVENTS ? event_limit : NULL, out);
+    for (size_t i = 0; command->show_topic == SHOW_PROBES && probes && i < probe_set_count(probes);
+         i++)
+        write_show_table(call, command, probe_set_get_state(probes, i)->params.name, out);
 }
 
-static void write_support_dump(const struct command_call *call, const struct command_row *rows,
-                               size_t count, FILE *out)
+static void write_support_dump(const struct command_call *call,
+                               const struct command_definition *commands, size_t count, FILE *out)
 {
     const struct world *world = &call->context->core->world;
     struct metrics_input input = {.world = world, .now = call->now};
-    bool is_written[SHOW_TOPICS] = {false};
+    bool is_topic_written[SHOW_TOPICS] = {false};
     char time[DISPLAY_TIME_BYTES];
 
     fprintf(out, "regha " REGHA_VERSION ", %s\n", display_time(world->wall_ns, time));
     for (size_t i = 0; i < count; i++) {
         /* Skip commands that are not `show` tables, and aliases of a table already written. */
-        if (rows[i].run || is_written[rows[i].topic])
+        if (commands[i].handler || is_topic_written[commands[i].show_topic])
             continue;
-        is_written[rows[i].topic] = true;
-        write_table_with_details(call, &rows[i], out);
+        is_topic_written[commands[i].show_topic] = true;
+        write_table_with_details(call, &commands[i], out);
     }
     fputs("== status\n", out); /* The status document adds the details that the tables omit. */
     (void)show_write_status(world, call->now, out);
@@ -57,17 +59,18 @@ static void write_support_dump(const struct command_call *call, const struct com
     metrics_write(&input, false, out);
 }
 
-int command_support_dump(struct command_call *call, const struct command_row *rows, size_t count)
+int command_support_dump(struct command_call *call, const struct command_definition *commands,
+                         size_t count)
 {
     char *text = NULL;
     size_t bytes = 0;
     FILE *out = open_memstream(&text, &bytes);
 
     if (out)
-        write_support_dump(call, rows, count, out);
+        write_support_dump(call, commands, count, out);
     if (!out || fclose(out) != 0) {
         free(text);
-        return command_call_end(call, WORLD_RESULT_FAILED, "out of memory");
+        return command_call_finish(call, WORLD_RESULT_FAILED, "out of memory");
     }
     redact_write(text, call->out);
     free(text);

@@ -2,7 +2,7 @@
 #include <string.h>
 
 #include "base/edit_distance.h"
-#include "supervisord/commands/command_remote.h"
+#include "supervisord/commands/remote.h"
 #include "supervisord/commands/table.h"
 #include "supervisord/core/handover/handover.h"
 #include "supervisord/settings/model/router_family.h"
@@ -10,45 +10,45 @@
 #include "supervisord/world/leader.h"
 
 /* Time after a handover within which the target node must report that its registries serve. */
-#define CONFIRM_TIMEOUT_NS (5 * NS_PER_S)
+#define TAKEOVER_CONFIRM_TIMEOUT_NS (5 * NS_PER_S)
 
-#define GROUP_SUFFIX_BYTES (VRRP_PARAMS_NAME_BYTES + sizeof(", with its group ,"))
+#define SYNC_GROUP_PHRASE_BYTES (VRRP_PARAMS_NAME_BYTES + sizeof(", with its group ,"))
 
-struct switch_request {
+struct switchover_options {
     const char *router_name;
     int target_node; /* Index of the target node, or HANDOVER_ANY_NODE. */
     bool is_dry_run, is_forced;
-    char **reason_words; /* The reason given for --force: all remaining arguments. */
+    char **force_reason_args; /* The reason given for --force: all remaining arguments. */
 };
 
 static int report_usage_error(struct command_call *call)
 {
-    return command_call_end(call, WORLD_RESULT_USAGE_ERROR, "usage: %s %s", call->row->name,
-                            call->row->arguments);
+    return command_call_finish(call, WORLD_RESULT_USAGE_ERROR, "usage: %s %s",
+                               call->definition->name, call->definition->argument_synopsis);
 }
 
-static int parse_request(struct command_call *call, struct switch_request *request)
+static int parse_switchover_options(struct command_call *call, struct switchover_options *request)
 {
     const struct world *world = &call->context->core->world;
 
-    *request = (struct switch_request){.router_name = call->arguments[0],
-                                       .target_node = HANDOVER_ANY_NODE};
+    *request = (struct switchover_options){.router_name = call->arguments[0],
+                                           .target_node = HANDOVER_ANY_NODE};
     for (size_t i = 1; i < call->argument_count; i++) {
         const char *argument = call->arguments[i];
-        const bool has_next = i + 1 < call->argument_count;
+        const bool has_next_argument = i + 1 < call->argument_count;
 
         if (strcmp(argument, "--dry-run") == 0) {
             request->is_dry_run = true;
-        } else if (strcmp(argument, "--force") == 0 && has_next) {
+        } else if (strcmp(argument, "--force") == 0 && has_next_argument) {
             request->is_forced = true;
-            request->reason_words = call->arguments + i + 1;
+            request->force_reason_args = call->arguments + i + 1;
             return WORLD_RESULT_DONE; /* All remaining arguments are the reason. */
-        } else if (strcmp(argument, "to") == 0 && has_next) {
+        } else if (strcmp(argument, "to") == 0 && has_next_argument) {
             request->target_node = command_remote_find_node(world, call->arguments[++i]);
             if (request->target_node < 0)
-                return command_call_end(call, WORLD_RESULT_USAGE_ERROR,
-                                        "there is no node \"%.40s\"; see show nodes",
-                                        call->arguments[i]);
+                return command_call_finish(call, WORLD_RESULT_USAGE_ERROR,
+                                           "there is no node \"%.40s\"; see show nodes",
+                                           call->arguments[i]);
         } else {
             return report_usage_error(call);
         }
@@ -60,7 +60,7 @@ static int parse_request(struct command_call *call, struct switch_request *reque
  * Finds a virtual router by name and returns the leader of its sync group, or NULL if there is no
  * such router.
  */
-static struct world_router *find_group_leader(const struct world *world, const char *name)
+static struct world_router *find_sync_group_leader(const struct world *world, const char *name)
 {
     const struct world_router *router = world_find_router(world, name, AF_UNSPEC);
 
@@ -71,8 +71,9 @@ static struct world_router *find_group_leader(const struct world *world, const c
  * Formats the text ", with its group NAME," that messages append to a virtual router's name. Empty
  * if the group has no other members.
  */
-static const char *format_group_suffix(const struct world *world, const struct world_router *router,
-                                       char text[GROUP_SUFFIX_BYTES])
+static const char *format_sync_group_phrase(const struct world *world,
+                                            const struct world_router *router,
+                                            char text[SYNC_GROUP_PHRASE_BYTES])
 {
     const struct vrrp_params *params = &router->settings.params;
 
@@ -80,11 +81,11 @@ static const char *format_group_suffix(const struct world *world, const struct w
     for (size_t i = 0; i < world->router_count; i++)
         if (world->routers[i]->leader == router &&
             strcmp(world->routers[i]->settings.params.name, params->name) != 0)
-            snprintf(text, GROUP_SUFFIX_BYTES, ", with its group %s,", params->group);
+            snprintf(text, SYNC_GROUP_PHRASE_BYTES, ", with its group %s,", params->group);
     return text;
 }
 
-static int report_no_router(struct command_call *call, const char *name)
+static int report_unknown_router(struct command_call *call, const char *name)
 {
     const struct world *world = &call->context->core->world;
     const char *nearest_name = NULL;
@@ -92,10 +93,10 @@ static int report_no_router(struct command_call *call, const char *name)
     for (size_t i = 0; i < world->router_count; i++)
         nearest_name =
             edit_distance_pick_closer(name, nearest_name, world->routers[i]->settings.params.name);
-    return command_call_end(call, WORLD_RESULT_USAGE_ERROR,
-                            "there is no virtual router \"%.40s\"%s%s", name,
-                            nearest_name ? ", the nearest name is " : "; see show routers",
-                            nearest_name ? nearest_name : "");
+    return command_call_finish(call, WORLD_RESULT_USAGE_ERROR,
+                               "there is no virtual router \"%.40s\"%s%s", name,
+                               nearest_name ? ", the nearest name is " : "; see show routers",
+                               nearest_name ? nearest_name : "");
 }
 
 /*
@@ -116,9 +117,9 @@ static int find_active_node(const struct world *world, const struct world_router
 }
 
 /* Returns why the virtual router should not move to `node`, or NULL if it may. */
-static const char *blocked_reason(const struct command_call *call,
-                                  const struct world_router *router, const struct world_node *node,
-                                  bool is_forced)
+static const char *get_handover_blocked_reason(const struct command_call *call,
+                                               const struct world_router *router,
+                                               const struct world_node *node, bool is_forced)
 {
     const struct world *world = &call->context->core->world;
     const char *reason = world_candidate_blocked_reason(world, router, node, is_forced, call->now);
@@ -141,15 +142,15 @@ static int node_priority(const struct world_router *router, const struct world_n
  * Returns the handover target: the requested node, or by default the eligible node with the highest
  * priority. Returns -1 if no node is eligible.
  */
-static int choose_target(struct command_call *call, const struct world_router *router,
-                         const struct switch_request *request)
+static int choose_handover_target(struct command_call *call, const struct world_router *router,
+                                  const struct switchover_options *request)
 {
     const struct world *world = &call->context->core->world;
     int best_node = -1;
 
     for (size_t i = 0; i < world->node_count; i++) {
         const struct world_node *node = world->nodes[i];
-        const char *reason = blocked_reason(call, router, node, request->is_forced);
+        const char *reason = get_handover_blocked_reason(call, router, node, request->is_forced);
 
         if (node->is_local ||
             (request->target_node != HANDOVER_ANY_NODE && request->target_node != (int)i))
@@ -164,8 +165,8 @@ static int choose_target(struct command_call *call, const struct world_router *r
     return best_node;
 }
 
-static bool would_preempt_back(const struct world *world, const struct world_router *router,
-                               int target)
+static bool would_preempt_after_handover(const struct world *world,
+                                         const struct world_router *router, int target)
 {
     int64_t delay_ns;
 
@@ -177,14 +178,14 @@ static bool would_preempt_back(const struct world *world, const struct world_rou
  * Logs the operator's reason for a forced failover. This must happen now, because the arguments are
  * no longer available when the reply is sent.
  */
-static void log_forced_reason(const struct command_call *call, const struct switch_request *request,
-                              int target)
+static void log_forced_failover(const struct command_call *call,
+                                const struct switchover_options *request, int target)
 {
     char reason[256] = "", quoted_reason[512];
     size_t used_bytes = 0;
 
-    for (char **argument = request->reason_words; argument < call->arguments + call->argument_count;
-         argument++)
+    for (char **argument = request->force_reason_args;
+         argument < call->arguments + call->argument_count; argument++)
         if (used_bytes < sizeof(reason))
             used_bytes += (size_t)snprintf(reason + used_bytes, sizeof(reason) - used_bytes, "%s%s",
                                            used_bytes > 0 ? " " : "", *argument);
@@ -196,99 +197,100 @@ static void log_forced_reason(const struct command_call *call, const struct swit
 static command_handler poll_handover;
 
 static int start_handover(struct command_call *call, struct world_router *router,
-                          const struct switch_request *request, int target)
+                          const struct switchover_options *request, int target)
 {
     const struct core_handover_request handover = {target, request->is_forced};
     struct err err;
 
     if (core_handover_begin(call->context->core, router, &handover, call->now, &err) < 0)
-        return command_call_end(call, WORLD_RESULT_PRECONDITION_UNMET, "%s", err.text);
+        return command_call_finish(call, WORLD_RESULT_PRECONDITION_UNMET, "%s", err.text);
     if (request->is_forced)
-        log_forced_reason(call, request, target);
-    return command_call_wait(call, poll_handover, COMMAND_REMOTE_TIMEOUT_NS, "%s is handed over",
-                             request->router_name);
+        log_forced_failover(call, request, target);
+    return command_call_set_pending(call, poll_handover, COMMAND_REMOTE_TIMEOUT_NS,
+                                    "%s is handed over", request->router_name);
 }
 
 /* Hands over a router for which this node is Active. */
-static int hand_over(struct command_call *call, struct world_router *router,
-                     const struct switch_request *request)
+static int hand_over_active_router(struct command_call *call, struct world_router *router,
+                                   const struct switchover_options *request)
 {
     const struct world *world = &call->context->core->world;
-    char group[GROUP_SUFFIX_BYTES];
+    char group[SYNC_GROUP_PHRASE_BYTES];
 
     if (request->target_node != HANDOVER_ANY_NODE && world->nodes[request->target_node]->is_local)
-        return command_call_end(call, WORLD_RESULT_DONE, "%s holds virtual router %s already",
-                                world->nodes[request->target_node]->settings.name,
-                                request->router_name);
+        return command_call_finish(call, WORLD_RESULT_DONE, "%s holds virtual router %s already",
+                                   world->nodes[request->target_node]->settings.name,
+                                   request->router_name);
     if (operator_is_paused(&world->operator, world->wall_ns) && !request->is_forced)
-        return command_call_end(call, WORLD_RESULT_PRECONDITION_UNMET,
-                                "this node is paused: nothing changes by itself; see resume");
-    const int target = choose_target(call, router, request);
+        return command_call_finish(call, WORLD_RESULT_PRECONDITION_UNMET,
+                                   "this node is paused: nothing changes by itself; see resume");
+    const int target = choose_handover_target(call, router, request);
     if (target < 0)
         return WORLD_RESULT_PRECONDITION_UNMET;
     const char *target_name = world->nodes[target]->settings.name;
-    if (would_preempt_back(world, router, target) && !request->is_forced)
-        return command_call_end(call, WORLD_RESULT_PRECONDITION_UNMET,
-                                "%s would not keep it: preempt is set, and this node has the "
-                                "higher priority; drain it instead",
-                                target_name);
+    if (would_preempt_after_handover(world, router, target) && !request->is_forced)
+        return command_call_finish(call, WORLD_RESULT_PRECONDITION_UNMET,
+                                   "%s would not keep it: preempt is set, and this node has the "
+                                   "higher priority; drain it instead",
+                                   target_name);
     if (request->is_dry_run)
-        return command_call_end(
+        return command_call_finish(
             call, WORLD_RESULT_DONE,
             "virtual router %s%s would go to %s: it is heard, %s; nothing was changed",
-            request->router_name, format_group_suffix(world, router, group), target_name,
+            request->router_name, format_sync_group_phrase(world, router, group), target_name,
             request->is_forced ? "and no more is asked for" : "eligible, and of one configuration");
     return start_handover(call, router, request, target);
 }
 
-static int run_switch(struct command_call *call, const struct switch_request *request)
+static int run_or_forward_switchover(struct command_call *call,
+                                     const struct switchover_options *request)
 {
     const struct world *world = &call->context->core->world;
-    struct world_router *router = find_group_leader(world, request->router_name);
+    struct world_router *router = find_sync_group_leader(world, request->router_name);
 
     if (!router)
-        return report_no_router(call, request->router_name);
+        return report_unknown_router(call, request->router_name);
     const int active_node = find_active_node(world, router);
     if (active_node < 0)
-        return command_call_end(call, WORLD_RESULT_PRECONDITION_UNMET,
-                                "no node is known to hold virtual router %s; see show routers",
-                                request->router_name);
+        return command_call_finish(call, WORLD_RESULT_PRECONDITION_UNMET,
+                                   "no node is known to hold virtual router %s; see show routers",
+                                   request->router_name);
     if (world->nodes[active_node]->is_local)
-        return hand_over(call, router, request);
-    if (call->is_remote)
-        return command_call_end(call, WORLD_RESULT_PRECONDITION_UNMET,
-                                "virtual router %s is not held here any more",
-                                request->router_name);
+        return hand_over_active_router(call, router, request);
+    if (call->is_from_other_node)
+        return command_call_finish(call, WORLD_RESULT_PRECONDITION_UNMET,
+                                   "virtual router %s is not held here any more",
+                                   request->router_name);
     return command_remote_forward(call, active_node);
 }
 
-int command_switch_run(struct command_call *call)
+int command_switch_run_switchover(struct command_call *call)
 {
-    struct switch_request request;
-    const int result = parse_request(call, &request);
+    struct switchover_options request;
+    const int result = parse_switchover_options(call, &request);
 
     if (result == WORLD_RESULT_DONE && request.is_forced)
         return report_usage_error(call);
-    return result == WORLD_RESULT_DONE ? run_switch(call, &request) : result;
+    return result == WORLD_RESULT_DONE ? run_or_forward_switchover(call, &request) : result;
 }
 
-int command_switch_force(struct command_call *call)
+int command_switch_force_failover(struct command_call *call)
 {
-    struct switch_request request;
-    const int result = parse_request(call, &request);
+    struct switchover_options request;
+    const int result = parse_switchover_options(call, &request);
 
     if (result == WORLD_RESULT_DONE &&
-        (!request.is_forced || request.reason_words[0][0] == '\0' || request.is_dry_run))
+        (!request.is_forced || request.force_reason_args[0][0] == '\0' || request.is_dry_run))
         return report_usage_error(call);
-    return result == WORLD_RESULT_DONE ? run_switch(call, &request) : result;
+    return result == WORLD_RESULT_DONE ? run_or_forward_switchover(call, &request) : result;
 }
 
 /*
  * Whether `node` is seen as Active and, unless the handover was forced, reports that all registries
  * of the sync group serve.
  */
-static bool is_confirmed_by(const struct world *world, const struct world_router *router,
-                            const struct world_node *node)
+static bool is_takeover_confirmed(const struct world *world, const struct world_router *router,
+                                  const struct world_node *node)
 {
     const int active_node = find_active_node(world, router);
 
@@ -301,7 +303,7 @@ static int report_handover_failure(struct command_call *call, const struct world
     const bool was_rolled_back = router->status.state == VRRP_ACTIVE;
     const int target_node = handover_destination(&router->handover);
 
-    return command_call_end(
+    return command_call_finish(
         call, WORLD_RESULT_FAILED, "the hand-over%s%s %s: %s; virtual router %s is %s",
         target_node >= 0 ? " to " : "",
         target_node >= 0 ? call->context->core->world.nodes[target_node]->settings.name : "",
@@ -315,18 +317,18 @@ static int report_handover_done(struct command_call *call, const struct world_ro
 {
     const struct world *world = &call->context->core->world;
     const char *target_name = world->nodes[router->handover.successor]->settings.name;
-    char duration[DISPLAY_DURATION_BYTES], group[GROUP_SUFFIX_BYTES];
+    char duration[DISPLAY_DURATION_BYTES], group[SYNC_GROUP_PHRASE_BYTES];
 
     command_call_format_elapsed(call, duration);
     if (!is_confirmed)
-        return command_call_end(
+        return command_call_finish(
             call, WORLD_RESULT_FAILED,
             "virtual router %s left this node %s ago, and %s does not say that it serves",
             call->arguments[0], duration, target_name);
-    return command_call_end(
+    return command_call_finish(
         call, WORLD_RESULT_DONE,
         "virtual router %s%s is held by %s after %s, %s; what served here has ended",
-        call->arguments[0], format_group_suffix(world, router, group), target_name, duration,
+        call->arguments[0], format_sync_group_phrase(world, router, group), target_name, duration,
         router->handover.is_verified ? "which answers a read through the address"
                                      : "by its own word");
 }
@@ -334,24 +336,24 @@ static int report_handover_done(struct command_call *call, const struct world_ro
 static int poll_handover(struct command_call *call)
 {
     const struct world *world = &call->context->core->world;
-    const struct world_router *router = find_group_leader(world, call->arguments[0]);
+    const struct world_router *router = find_sync_group_leader(world, call->arguments[0]);
 
     if (!router || router->handover.started_at.ns < call->started_at.ns)
-        return command_call_end(call, WORLD_RESULT_FAILED,
-                                "virtual router %s is gone from the configuration",
-                                call->arguments[0]);
+        return command_call_finish(call, WORLD_RESULT_FAILED,
+                                   "virtual router %s is gone from the configuration",
+                                   call->arguments[0]);
     if (router->handover.phase == HANDOVER_FAILED)
         return report_handover_failure(call, router);
     if (router->handover.phase == HANDOVER_DONE && router->handover.successor >= 0) {
         const struct monotime deadline =
-            monotime_add(router->handover.phase_started_at, CONFIRM_TIMEOUT_NS);
+            monotime_add(router->handover.phase_started_at, TAKEOVER_CONFIRM_TIMEOUT_NS);
         const bool is_confirmed =
-            is_confirmed_by(world, router, world->nodes[router->handover.successor]);
+            is_takeover_confirmed(world, router, world->nodes[router->handover.successor]);
 
         if (is_confirmed || monotime_reached(deadline, call->now))
             return report_handover_done(call, router, is_confirmed);
     }
-    snprintf(call->wait.description, sizeof(call->wait.description), "%s %s", call->arguments[0],
-             handover_phase_name(router->handover.phase));
+    snprintf(call->pending.description, sizeof(call->pending.description), "%s %s",
+             call->arguments[0], handover_phase_name(router->handover.phase));
     return COMMAND_PENDING;
 }

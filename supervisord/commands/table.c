@@ -8,21 +8,22 @@
 #include "supervisord/console/fields/errors.h"
 #include "supervisord/console/health/health.h"
 
-int command_table_show(struct command_call *call)
+int command_table_run_show_command(struct command_call *call)
 {
     const struct show show = {
         .world = &call->context->core->world,
         .now = call->now,
         .argument = call->argument_count > 0 ? call->arguments[0] : NULL,
-        .baseline = call->context->baseline,
+        .baseline = call->context->error_baseline,
     };
     struct err err;
-    const int r = show_write(&show, call->row->topic, call->is_json, call->out, &err);
+    const int r =
+        show_write(&show, call->definition->show_topic, call->wants_json, call->out, &err);
 
     if (r < 0)
-        return command_call_end(call, r == -ENOMEM ? WORLD_RESULT_FAILED : WORLD_RESULT_USAGE_ERROR,
-                                "%s", err.text);
-    if (call->is_json)
+        return command_call_finish(
+            call, r == -ENOMEM ? WORLD_RESULT_FAILED : WORLD_RESULT_USAGE_ERROR, "%s", err.text);
+    if (call->wants_json)
         fputc('\n', call->out);
     return WORLD_RESULT_DONE;
 }
@@ -30,14 +31,17 @@ int command_table_show(struct command_call *call)
 /*
  * Whether the row's name starts with the arguments of `help`. Without arguments, every row matches.
  */
-static bool matches_help_topic(const struct command_row *row, const struct command_call *call)
+static bool matches_help_topic(const struct command_definition *command,
+                               const struct command_call *call)
 {
-    const char *cursor = row->name;
+    const char *cursor = command->name;
 
-    for (size_t word = 0; word < call->argument_count; word++) {
-        const size_t input_length = strlen(call->arguments[word]), length = strcspn(cursor, " ");
+    for (size_t word_index = 0; word_index < call->argument_count; word_index++) {
+        const size_t input_length = strlen(call->arguments[word_index]),
+                     length = strcspn(cursor, " ");
 
-        if (input_length != length || strncmp(cursor, call->arguments[word], input_length) != 0)
+        if (input_length != length ||
+            strncmp(cursor, call->arguments[word_index], input_length) != 0)
             return false;
         cursor += length + (cursor[length] == ' ');
     }
@@ -48,29 +52,30 @@ static int run_help(struct command_call *call)
 {
     size_t count = 0;
 
-    for (size_t i = 0; i < command_table_count; i++) {
-        const struct command_row *row = &command_table_rows[i];
+    for (size_t i = 0; i < command_table_entry_count; i++) {
+        const struct command_definition *command = &command_table_entries[i];
         char synopsis[128];
 
-        if (row->level > call->level || !matches_help_topic(row, call))
+        if (command->required_level > call->permission_level || !matches_help_topic(command, call))
             continue;
         count++;
-        snprintf(synopsis, sizeof(synopsis), "%s%s%s", row->name, row->arguments[0] ? " " : "",
-                 row->arguments);
-        fprintf(call->out, "%-24s  %s\n", synopsis, row->help);
+        snprintf(synopsis, sizeof(synopsis), "%s%s%s", command->name,
+                 command->argument_synopsis[0] ? " " : "", command->argument_synopsis);
+        fprintf(call->out, "%-24s  %s\n", synopsis, command->help);
     }
     if (count == 0)
-        return command_call_end(call, WORLD_RESULT_USAGE_ERROR, "no command begins so; try: help");
+        return command_call_finish(call, WORLD_RESULT_USAGE_ERROR,
+                                   "no command begins so; try: help");
     if (call->argument_count > 0)
         return WORLD_RESULT_DONE;
-    return command_call_end(call, WORLD_RESULT_DONE,
-                            "Words of show may be cut short; -j after them gives JSON; ';' "
-                            "separates commands.");
+    return command_call_finish(call, WORLD_RESULT_DONE,
+                               "Words of show may be cut short; -j after them gives JSON; ';' "
+                               "separates commands.");
 }
 
-static int run_prompt(struct command_call *call)
+static int enable_interactive_mode(struct command_call *call)
 {
-    call->shows_prompt = true;
+    call->is_interactive = true;
     return COMMAND_NO_REPLY;
 }
 
@@ -85,7 +90,7 @@ static int run_set_exit_status(struct command_call *call)
     const bool is_enabled = strcmp(call->arguments[0], "on") == 0;
 
     if (!is_enabled && strcmp(call->arguments[0], "off") != 0)
-        return command_call_end(call, WORLD_RESULT_USAGE_ERROR, "usage: set exit-status on|off");
+        return command_call_finish(call, WORLD_RESULT_USAGE_ERROR, "usage: set exit-status on|off");
     call->prints_exit_status = is_enabled;
     return COMMAND_NO_REPLY;
 }
@@ -102,11 +107,11 @@ static void store_worst_issue(void *owner, const struct health_issue *issue)
         *worst_issue = *issue;
 }
 
-static int run_nagios(struct command_call *call)
+static int run_nagios_check(struct command_call *call)
 {
     static const char *const state_names[] = {"OK", "WARNING", "CRITICAL"};
     const struct world *world = &call->context->core->world;
-    const int health = health_write(world, call->now, NULL);
+    const int health_level = health_write(world, call->now, NULL);
     struct health_issue worst_issue = {.message = ""};
     size_t active_count = 0;
 
@@ -114,10 +119,10 @@ static int run_nagios(struct command_call *call)
     for (size_t i = 0; i < world->router_count; i++)
         active_count +=
             world->routers[i]->is_reported && world->routers[i]->status.state == VRRP_ACTIVE;
-    return command_call_end(call, health, "REGHA %s - %s%s%s|active=%zu;;;0;%zu",
-                            state_names[health], world_role_name(world),
-                            worst_issue.message[0] ? ": " : "", worst_issue.message, active_count,
-                            world->router_count);
+    return command_call_finish(call, health_level, "REGHA %s - %s%s%s|active=%zu;;;0;%zu",
+                               state_names[health_level], world_role_name(world),
+                               worst_issue.message[0] ? ": " : "", worst_issue.message,
+                               active_count, world->router_count);
 }
 
 static int run_clear_counters(struct command_call *call)
@@ -125,18 +130,18 @@ static int run_clear_counters(struct command_call *call)
     struct show_baseline *baseline = fields_errors_baseline(&call->context->core->world);
 
     if (!baseline)
-        return command_call_end(call, WORLD_RESULT_FAILED, "out of memory");
-    fields_errors_free(call->context->baseline);
-    call->context->baseline = baseline;
-    return command_call_end(call, WORLD_RESULT_DONE,
-                            "show errors counts from now on; metrics go on");
+        return command_call_finish(call, WORLD_RESULT_FAILED, "out of memory");
+    fields_errors_free(call->context->error_baseline);
+    call->context->error_baseline = baseline;
+    return command_call_finish(call, WORLD_RESULT_DONE,
+                               "show errors counts from now on; metrics go on");
 }
 
 static int run_configcheck(struct command_call *call)
 {
     if (core_check(call->context->core, call->out) < 0)
         return WORLD_RESULT_FAILED;
-    return command_call_end(call, WORLD_RESULT_DONE, "the configuration file is right");
+    return command_call_finish(call, WORLD_RESULT_DONE, "the configuration file is right");
 }
 
 static int run_reload(struct command_call *call)
@@ -145,121 +150,132 @@ static int run_reload(struct command_call *call)
     struct err err = {""};
 
     if (core_reload(core, call->now, &err) == 0)
-        return command_call_end(call, WORLD_RESULT_DONE,
-                                "the configuration has been read and applied");
+        return command_call_finish(call, WORLD_RESULT_DONE,
+                                   "the configuration has been read and applied");
     const char *errors = core->world.reload.errors;
     if (errors && errors[0])
         fputs(errors, call->out);
     else
         fprintf(call->out, "%s\n", err.text);
-    return command_call_end(call, WORLD_RESULT_FAILED, "refused; the former configuration runs on");
+    return command_call_finish(call, WORLD_RESULT_FAILED,
+                               "refused; the former configuration runs on");
 }
 
 static int run_support_dump(struct command_call *call)
 {
-    return command_support_dump(call, command_table_rows, command_table_count);
+    return command_support_dump(call, command_table_entries, command_table_entry_count);
 }
 
 /*
  * Row initializers for each kind of command: argument synopsis, argument counts, level and handler.
  */
-#define SHOW(what) "", 0, 0, COMMAND_LEVEL_USER, false, COMMAND_RUNS_LOCALLY, NULL, what
-#define SHOW_WITH_ARGUMENT(what, arguments)                                                        \
-    arguments, 0, 1, COMMAND_LEVEL_USER, false, COMMAND_RUNS_LOCALLY, NULL, what
-#define READ_ONLY(arguments, min_args, max_args, level, run)                                       \
+#define SHOW_COMMAND(topic) "", 0, 0, COMMAND_LEVEL_USER, false, COMMAND_RUNS_LOCALLY, NULL, topic
+#define SHOW_COMMAND_WITH_ARG(topic, arguments)                                                    \
+    arguments, 0, 1, COMMAND_LEVEL_USER, false, COMMAND_RUNS_LOCALLY, NULL, topic
+#define READ_ONLY_COMMAND(arguments, min_args, max_args, level, run)                               \
     arguments, min_args, max_args, level, false, COMMAND_RUNS_LOCALLY, run, SHOW_INFO
-#define MUTATING(arguments, min_args, max_args, level, run)                                        \
+#define MUTATING_COMMAND(arguments, min_args, max_args, level, run)                                \
     arguments, min_args, max_args, level, true, COMMAND_RUNS_LOCALLY, run, SHOW_INFO
-#define ON_NODE(arguments, max_args, run)                                                          \
+#define NAMED_NODE_COMMAND(arguments, max_args, run)                                               \
     arguments, 0, max_args, COMMAND_LEVEL_OPERATOR, true, COMMAND_RUNS_ON_NAMED_NODE, run, SHOW_INFO
-#define ON_ACTIVE(arguments, min_args, max_args, run)                                              \
+#define ACTIVE_NODE_COMMAND(arguments, min_args, max_args, run)                                    \
     arguments, min_args, max_args, COMMAND_LEVEL_OPERATOR, true, COMMAND_RUNS_ON_ACTIVE_NODE, run, \
         SHOW_INFO
 
-const struct command_row command_table_rows[] = {
-    {"show info", SHOW(SHOW_INFO), "this node at a glance"},
-    {"show health", SHOW(SHOW_HEALTH), "all that is not as it should be"},
-    {"show nodes", SHOW(SHOW_NODES), "the nodes, and when they were heard"},
-    {"show routers", SHOW(SHOW_ROUTERS), "virtual routers and their states"},
-    {"show vips", SHOW(SHOW_VIPS), "virtual addresses in the kernel"},
-    {"show shares", SHOW(SHOW_SHARES), "ports that all nodes serve, and each node's part"},
-    {"show guard", SHOW(SHOW_GUARD), "kernel guard per virtual router"},
-    {"show timers", SHOW(SHOW_TIMERS), "the longest that takeovers, starts and probes may take"},
-    {"show probes", SHOW_WITH_ARGUMENT(SHOW_PROBES, "[NAME]"), "probes, or all about one"},
-    {"show breakers", SHOW(SHOW_BREAKERS), "storage peers, and which are cut off"},
-    {"show bundle", SHOW(SHOW_BUNDLE), "the configuration that the nodes agreed to run"},
-    {"bundle show", SHOW(SHOW_BUNDLE), "the same as show bundle"},
-    {"bundle history", SHOW(SHOW_BUNDLE_HISTORY), "the last generations, to roll back to"},
-    {"bundle diff", READ_ONLY("[NAME]", 0, 1, COMMAND_LEVEL_OPERATOR, command_bundle_diff),
+const struct command_definition command_table_entries[] = {
+    {"show info", SHOW_COMMAND(SHOW_INFO), "this node at a glance"},
+    {"show health", SHOW_COMMAND(SHOW_HEALTH), "all that is not as it should be"},
+    {"show nodes", SHOW_COMMAND(SHOW_NODES), "the nodes, and when they were heard"},
+    {"show routers", SHOW_COMMAND(SHOW_ROUTERS), "virtual routers and their states"},
+    {"show vips", SHOW_COMMAND(SHOW_VIPS), "virtual addresses in the kernel"},
+    {"show shares", SHOW_COMMAND(SHOW_SHARES), "ports that all nodes serve, and each node's part"},
+    {"show guard", SHOW_COMMAND(SHOW_GUARD), "kernel guard per virtual router"},
+    {"show timers", SHOW_COMMAND(SHOW_TIMERS),
+     "the longest that takeovers, starts and probes may take"},
+    {"show probes", SHOW_COMMAND_WITH_ARG(SHOW_PROBES, "[NAME]"), "probes, or all about one"},
+    {"show breakers", SHOW_COMMAND(SHOW_BREAKERS), "storage peers, and which are cut off"},
+    {"show bundle", SHOW_COMMAND(SHOW_BUNDLE), "the configuration that the nodes agreed to run"},
+    {"bundle show", SHOW_COMMAND(SHOW_BUNDLE), "the same as show bundle"},
+    {"bundle history", SHOW_COMMAND(SHOW_BUNDLE_HISTORY), "the last generations, to roll back to"},
+    {"bundle diff", READ_ONLY_COMMAND("[NAME]", 0, 1, COMMAND_LEVEL_OPERATOR, command_bundle_diff),
      "differences between the files here and the current bundle"},
-    {"bundle publish", MUTATING("[NAME]", 0, 1, COMMAND_LEVEL_ADMIN, command_bundle_publish),
+    {"bundle publish",
+     MUTATING_COMMAND("[NAME]", 0, 1, COMMAND_LEVEL_ADMIN, command_bundle_publish),
      "have the nodes agree on the files of this one"},
     {"bundle rollback",
-     MUTATING("NAME GENERATION", 2, 2, COMMAND_LEVEL_ADMIN, command_bundle_rollback),
+     MUTATING_COMMAND("NAME GENERATION", 2, 2, COMMAND_LEVEL_ADMIN, command_bundle_rollback),
      "have the nodes agree on a former generation again"},
-    {"bundle forget", MUTATING("[NAME]", 0, 1, COMMAND_LEVEL_ADMIN, command_bundle_forget),
+    {"bundle forget",
+     MUTATING_COMMAND("[NAME]", 0, 1, COMMAND_LEVEL_ADMIN, command_bundle_resume_voting),
      "have a node that lost its memory vote, though not all are heard"},
-    {"show registries", SHOW(SHOW_REGISTRIES), "registries, why they run"},
-    {"show gc", SHOW(SHOW_GC), "the latest collection of garbage on this node"},
-    {"show processes", SHOW(SHOW_PROCESSES), "the processes of regha here"},
-    {"show history", SHOW_WITH_ARGUMENT(SHOW_HISTORY, "[N]"), "the last changes and causes"},
-    {"show events", SHOW_WITH_ARGUMENT(SHOW_EVENTS, "[N]"), "the last events of every kind"},
-    {"show errors", SHOW(SHOW_ERRORS), "counters of what should not be"},
-    {"show config", SHOW(SHOW_CONFIG), "the configuration in force"},
+    {"show registries", SHOW_COMMAND(SHOW_REGISTRIES), "registries, why they run"},
+    {"show gc", SHOW_COMMAND(SHOW_GC), "the latest collection of garbage on this node"},
+    {"show processes", SHOW_COMMAND(SHOW_PROCESSES), "the processes of regha here"},
+    {"show history", SHOW_COMMAND_WITH_ARG(SHOW_HISTORY, "[N]"), "the last changes and causes"},
+    {"show events", SHOW_COMMAND_WITH_ARG(SHOW_EVENTS, "[N]"), "the last events of every kind"},
+    {"show errors", SHOW_COMMAND(SHOW_ERRORS), "counters of what should not be"},
+    {"show config", SHOW_COMMAND(SHOW_CONFIG), "the configuration in force"},
     {"show env", "", 0, 0, COMMAND_LEVEL_OPERATOR, false, COMMAND_RUNS_LOCALLY, NULL, SHOW_ENV,
      "the environment, without secrets"},
-    {"show version", SHOW(SHOW_VERSION), "versions of the programs"},
-    {"reload", MUTATING("", 0, 0, COMMAND_LEVEL_ADMIN, run_reload), "read the configuration again"},
-    {"dump support", READ_ONLY("", 0, 0, COMMAND_LEVEL_OPERATOR, run_support_dump),
+    {"show version", SHOW_COMMAND(SHOW_VERSION), "versions of the programs"},
+    {"reload", MUTATING_COMMAND("", 0, 0, COMMAND_LEVEL_ADMIN, run_reload),
+     "read the configuration again"},
+    {"dump support", READ_ONLY_COMMAND("", 0, 0, COMMAND_LEVEL_OPERATOR, run_support_dump),
      "all that is known here as one text for a report, without secrets"},
-    {"configcheck", READ_ONLY("", 0, 0, COMMAND_LEVEL_OPERATOR, run_configcheck),
+    {"configcheck", READ_ONLY_COMMAND("", 0, 0, COMMAND_LEVEL_OPERATOR, run_configcheck),
      "judge the file, change nothing"},
     {"registry",
-     MUTATING("NAME start|stop|restart|readonly|readwrite", 2, 2, COMMAND_LEVEL_OPERATOR,
-              command_registry_run),
+     MUTATING_COMMAND("NAME start|stop|restart|readonly|readwrite", 2, 2, COMMAND_LEVEL_OPERATOR,
+                      command_registry_run_action),
      "start, stop or restart a registry on this node, or make it read-only"},
     {"gc",
-     MUTATING("[NAME] [--dry-run] [--untagged AGE] [--readonly] [--remove-dangling-tags] [--stop]",
-              0, 6, COMMAND_LEVEL_ADMIN, command_gc_run),
+     MUTATING_COMMAND(
+         "[NAME] [--dry-run] [--untagged AGE] [--readonly] [--remove-dangling-tags] [--stop]", 0, 6,
+         COMMAND_LEVEL_ADMIN, command_gc_run),
      "delete from the storage what no image needs"},
-    {"switchover", ON_ACTIVE("VROUTER [to NODE] [--dry-run]", 1, 4, command_switch_run),
+    {"switchover",
+     ACTIVE_NODE_COMMAND("VROUTER [to NODE] [--dry-run]", 1, 4, command_switch_run_switchover),
      "hand a virtual router over to a node that was made ready"},
     {"failover",
-     ON_ACTIVE("VROUTER [to NODE] --force REASON", 3, LINE_ARGS_MAX, command_switch_force),
+     ACTIVE_NODE_COMMAND("VROUTER [to NODE] --force REASON", 3, CONTROL_LINE_MAX_ARGS,
+                         command_switch_force_failover),
      "the same at once, whether or not that node is well"},
-    {"drain", ON_NODE("[NODE] [--force] [--once]", 2, command_node_drain),
+    {"drain", NAMED_NODE_COMMAND("[NODE] [--force] [--once]", 2, command_node_drain),
      "hand over what this node holds, and hold nothing"},
-    {"maint", ON_NODE("[NODE] [--force]", 1, command_node_maint),
+    {"maint", NAMED_NODE_COMMAND("[NODE] [--force]", 1, command_node_enter_maintenance),
      "ask MinIO whether this node may leave, then drain it"},
-    {"ready", ON_NODE("[NODE]", 0, command_node_ready), "take part again after drain or maint"},
-    {"pause", ON_NODE("[NODE] [FOR]", 1, command_node_pause),
+    {"ready", NAMED_NODE_COMMAND("[NODE]", 0, command_node_return_to_service),
+     "take part again after drain or maint"},
+    {"pause", NAMED_NODE_COMMAND("[NODE] [FOR]", 1, command_node_pause),
      "let nothing change by itself, for a while"},
-    {"resume", ON_NODE("[NODE]", 0, command_node_resume), "end a pause"},
-    {"disable probe", MUTATING("NAME", 1, 1, COMMAND_LEVEL_OPERATOR, command_node_disable_probe),
+    {"resume", NAMED_NODE_COMMAND("[NODE]", 0, command_node_resume), "end a pause"},
+    {"disable probe",
+     MUTATING_COMMAND("NAME", 1, 1, COMMAND_LEVEL_OPERATOR, command_node_disable_probe),
      "neither ask a probe nor count it, until it is enabled"},
-    {"enable probe", MUTATING("NAME", 1, 1, COMMAND_LEVEL_OPERATOR, command_node_enable_probe),
+    {"enable probe",
+     MUTATING_COMMAND("NAME", 1, 1, COMMAND_LEVEL_OPERATOR, command_node_enable_probe),
      "ask a probe again that was disabled"},
-    {"clear counters", MUTATING("", 0, 0, COMMAND_LEVEL_OPERATOR, run_clear_counters),
+    {"clear counters", MUTATING_COMMAND("", 0, 0, COMMAND_LEVEL_OPERATOR, run_clear_counters),
      "count errors from now on"},
     {"clear failures",
-     MUTATING("[NAME]", 0, 1, COMMAND_LEVEL_OPERATOR, command_registry_clear_failures),
+     MUTATING_COMMAND("[NAME]", 0, 1, COMMAND_LEVEL_OPERATOR, command_registry_clear_failures),
      "let registries that failed here be tried again"},
     {"wait",
-     READ_ONLY("DELAY active|backup|ready|up|heard NAME", 3, 3, COMMAND_LEVEL_USER,
-               command_condition_wait),
+     READ_ONLY_COMMAND("DELAY active|backup|ready|up|heard NAME", 3, 3, COMMAND_LEVEL_USER,
+                       command_condition_wait),
      "wait until that is so here, or DELAY is over"},
-    {"nagios", READ_ONLY("", 0, 0, COMMAND_LEVEL_USER, run_nagios),
+    {"nagios", READ_ONLY_COMMAND("", 0, 0, COMMAND_LEVEL_USER, run_nagios_check),
      "one line, and 0, 1 or 2 as result"},
-    {"help", READ_ONLY("[COMMAND]", 0, 3, COMMAND_LEVEL_NONE, run_help),
+    {"help", READ_ONLY_COMMAND("[COMMAND]", 0, 3, COMMAND_LEVEL_NONE, run_help),
      "these commands, or one of them"},
-    {"prompt", READ_ONLY("", 0, 0, COMMAND_LEVEL_NONE, run_prompt),
+    {"prompt", READ_ONLY_COMMAND("", 0, 0, COMMAND_LEVEL_NONE, enable_interactive_mode),
      "more than one line, with a prompt"},
-    {"quit", READ_ONLY("", 0, 0, COMMAND_LEVEL_NONE, run_quit), "end the connection"},
-    {"set exit-status", READ_ONLY("on|off", 1, 1, COMMAND_LEVEL_NONE, run_set_exit_status),
+    {"quit", READ_ONLY_COMMAND("", 0, 0, COMMAND_LEVEL_NONE, run_quit), "end the connection"},
+    {"set exit-status", READ_ONLY_COMMAND("on|off", 1, 1, COMMAND_LEVEL_NONE, run_set_exit_status),
      "end each answer with a line # rc=N"},
 };
 
-const size_t command_table_count = ARRAY_SIZE(command_table_rows);
+const size_t command_table_entry_count = ARRAY_SIZE(command_table_entries);
 
-_Static_assert(ARRAY_SIZE(command_table_rows) < WORLD_COMMANDS_MAX,
+_Static_assert(ARRAY_SIZE(command_table_entries) < WORLD_COMMANDS_MAX,
                "each command has its counters in the world, and one is for none of them");

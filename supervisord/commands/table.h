@@ -20,22 +20,23 @@
  * - commands/support: dumps reghad's complete state for a bug report.
  */
 
-command_handler command_node_drain, command_node_maint, command_node_ready, command_node_pause,
-    command_node_resume, command_node_enable_probe, command_node_disable_probe;
-command_handler command_registry_run, command_registry_clear_failures;
-command_handler command_switch_run, command_switch_force;
+command_handler command_node_drain, command_node_enter_maintenance, command_node_return_to_service,
+    command_node_pause, command_node_resume, command_node_enable_probe, command_node_disable_probe;
+command_handler command_registry_run_action, command_registry_clear_failures;
+command_handler command_switch_run_switchover, command_switch_force_failover;
 command_handler command_bundle_diff, command_bundle_publish, command_bundle_rollback,
-    command_bundle_forget;
+    command_bundle_resume_voting;
 command_handler command_gc_run;
 command_handler command_condition_wait;
-int command_support_dump(struct command_call *call, const struct command_row *rows, size_t count);
+int command_support_dump(struct command_call *call, const struct command_definition *commands,
+                         size_t count);
 
 /* All commands of the control socket. */
 
-extern const struct command_row command_table_rows[];
-extern const size_t command_table_count;
+extern const struct command_definition command_table_entries[];
+extern const size_t command_table_entry_count;
 
 /* Runs a `show` command, that is, a row without a handler. */
-int command_table_show(struct command_call *call);
+int command_table_run_show_command(struct command_call *call);
 
 #endif

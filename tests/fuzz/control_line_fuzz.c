@@ -26,7 +26,7 @@ static void check_result(const struct command_call *call, int result)
 {
     assert(result == COMMAND_PENDING || result == COMMAND_NO_REPLY ||
            (result >= WORLD_RESULT_DONE && result < WORLD_RESULT_COUNT));
-    assert((result == COMMAND_PENDING) == (call->wait.poll_result != NULL));
+    assert((result == COMMAND_PENDING) == (call->pending.poll_handler != NULL));
     for (size_t i = 0; result != COMMAND_PENDING && i < call->output_bytes; i++)
         assert((unsigned char)call->output_text[i] >= 0x20 || call->output_text[i] == '\n');
 }
@@ -47,29 +47,29 @@ static void complete_remote_command(struct command_call *call, bool is_in_time)
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
 {
     struct command_context dispatcher = {.core = &core_fixture.core};
-    struct command_call call = {.context = &dispatcher, .level = COMMAND_LEVEL_ADMIN};
-    char line[LINE_BYTES + 1];
+    struct command_call call = {.context = &dispatcher, .permission_level = COMMAND_LEVEL_ADMIN};
+    char line[CONTROL_LINE_MAX_BYTES + 1];
     size_t offset = 0;
 
-    if (size > LINE_BYTES)
-        size = LINE_BYTES;
+    if (size > CONTROL_LINE_MAX_BYTES)
+        size = CONTROL_LINE_MAX_BYTES;
     memcpy(line, bytes, size);
     core_fixture_init();
     do {
-        struct line_command command;
-        const enum line_error error = line_parse_next_command(line, size, &offset, &command);
+        struct parsed_command command;
+        const enum line_parse_error error = line_parse_next_command(line, size, &offset, &command);
 
-        assert(offset <= size && command.count <= LINE_ARGS_MAX);
-        assert(error == LINE_OK || command.count == 0);
+        assert(offset <= size && command.count <= CONTROL_LINE_MAX_ARGS);
+        assert(error == LINE_PARSE_OK || command.count == 0);
         if (command.count > 0)
             check_result(&call, command_run(&call, &command, core_fixture.world.now));
-        if (call.wait.poll_result)
+        if (call.pending.poll_handler)
             check_result(&call, command_poll(&call, core_fixture.world.now));
-        if (call.forward)
+        if (call.forwarded_command)
             complete_remote_command(&call, offset % 2 == 0);
     } while (offset < size);
     command_cleanup(&call);
-    assert(dispatcher.forwarded_count == 0);
-    fields_errors_free(dispatcher.baseline);
+    assert(dispatcher.pending_forward_count == 0);
+    fields_errors_free(dispatcher.error_baseline);
     return 0;
 }

@@ -417,7 +417,7 @@ void world_fixture_init(struct world_fixture *fixture)
     world->reload.attempts = 1;
     world->reload.last_succeeded = true;
     world->reload.last_wall_ns = WALL_NS + 60 * NS_PER_S;
-    command_register_names(world);
+    command_register_names_for_metrics(world);
     world->command_counts[0] = 12;
     world->command_counts[1] = 1;
     world->command_results[0][WORLD_RESULT_DONE] = 12;

@@ -53,12 +53,12 @@ static struct settings *read_configuration(void)
 static char *dump_support(struct core *core)
 {
     struct command_context desk = {.core = core};
-    struct command_call call = {.context = &desk, .level = COMMAND_LEVEL_OPERATOR};
+    struct command_call call = {.context = &desk, .permission_level = COMMAND_LEVEL_OPERATOR};
     char line[] = "dump support";
-    struct line_command command = {0};
+    struct parsed_command command = {0};
     size_t offset = 0;
 
-    assert_int_equal(line_parse_next_command(line, strlen(line), &offset, &command), LINE_OK);
+    assert_int_equal(line_parse_next_command(line, strlen(line), &offset, &command), LINE_PARSE_OK);
     assert_int_equal(command_run(&call, &command, monotime_now()), WORLD_RESULT_DONE);
     return call.output_text;
 }

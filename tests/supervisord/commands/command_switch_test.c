@@ -27,7 +27,8 @@ static void reset_fixture(void)
 {
     command_cleanup(&call);
     core_fixture_init();
-    call = (struct command_call){.context = &desk, .uid = 1000, .level = COMMAND_LEVEL_OPERATOR};
+    call = (struct command_call){
+        .context = &desk, .uid = 1000, .permission_level = COMMAND_LEVEL_OPERATOR};
     core_fixture_make_peers_eligible();
     for (int i = 0; i < 4; i++)
         fixture->peers[i].settings.priority = 150 - 10 * i;
@@ -40,12 +41,13 @@ static void reset_fixture(void)
 static void expect(const char *line, int result, const char *text)
 {
     static char copy[256];
-    struct line_command command;
+    struct parsed_command command;
     size_t offset = 0;
 
     snprintf(copy, sizeof(copy), "%s", line ? line : "");
     if (line)
-        assert_int_equal(line_parse_next_command(copy, strlen(copy), &offset, &command), LINE_OK);
+        assert_int_equal(line_parse_next_command(copy, strlen(copy), &offset, &command),
+                         LINE_PARSE_OK);
     assert_int_equal(line ? command_run(&call, &command, fixture->now)
                           : command_poll(&call, fixture->now),
                      result);
@@ -151,7 +153,7 @@ static void switchover_waits_until_successor_serves(void **unused)
     expect(NULL, COMMAND_PENDING, "");
     n4->status.registries[0].flags = PEER_STATUS_REGISTRY_READY;
     expect(NULL, WORLD_RESULT_DONE, "virtual router registry is held by n4 after 0 s");
-    assert_null(call.wait.poll_result);
+    assert_null(call.pending.poll_handler);
 }
 
 static void reports_failed_or_timed_out_switchover(void **unused)
@@ -172,7 +174,7 @@ static void reports_failed_or_timed_out_switchover(void **unused)
     handover->phase_started_at = (struct monotime){fixture->now.ns - 60 * NS_PER_S};
     expect(NULL, WORLD_RESULT_FAILED, "n4 does not say that it serves");
     expect("switchover registry to n4", COMMAND_PENDING, "");
-    call.wait.deadline = fixture->now;
+    call.pending.deadline = fixture->now;
     expect(NULL, WORLD_RESULT_TIMEOUT, "not done after 0 s: registry prepares");
 }
 
@@ -200,9 +202,9 @@ static void switchover_is_forwarded_to_active_node(void **unused)
     expect(NULL, COMMAND_PENDING, "");
     core_fixture_reply(WORLD_RESULT_PRECONDITION_UNMET, "said there");
     expect(NULL, WORLD_RESULT_PRECONDITION_UNMET, "said there\n");
-    call.is_remote = true;
+    call.is_from_other_node = true;
     expect("switchover registry to n1", WORLD_RESULT_PRECONDITION_UNMET, "not held here any more");
-    call.is_remote = false;
+    call.is_from_other_node = false;
     fixture->routers[0].status.active = (struct address){0};
     expect("switchover registry to n1", WORLD_RESULT_PRECONDITION_UNMET,
            "no node is known to hold");
@@ -226,7 +228,7 @@ static void node_commands_are_forwarded(void **unused)
     expect("drain n9", WORLD_RESULT_USAGE_ERROR, "");
     core_fixture.result = -ENOKEY;
     expect("drain n4", WORLD_RESULT_PRECONDITION_UNMET, "there is no cluster key here");
-    call.level = COMMAND_LEVEL_USER;
+    call.permission_level = COMMAND_LEVEL_USER;
     expect("drain n4", WORLD_RESULT_DENIED, "permission denied");
     assert_int_equal(core_fixture.requests_sent, 3);
 }

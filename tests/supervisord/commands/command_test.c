@@ -25,7 +25,8 @@ static int set_up(void **state)
     memset(world->command_counts, 0, sizeof(world->command_counts));
     memset(world->command_results, 0, sizeof(world->command_results));
     command_cleanup(&call); /* Needed if a test calls set_up() again. */
-    call = (struct command_call){.context = &desk, .uid = 1000, .level = COMMAND_LEVEL_ADMIN};
+    call = (struct command_call){
+        .context = &desk, .uid = 1000, .permission_level = COMMAND_LEVEL_ADMIN};
     return 0;
 }
 
@@ -33,22 +34,22 @@ static int tear_down(void **state)
 {
     (void)state;
     command_cleanup(&call);
-    fields_errors_free(desk.baseline);
-    desk.baseline = NULL;
+    fields_errors_free(desk.error_baseline);
+    desk.error_baseline = NULL;
     return 0;
 }
 
 /* Runs a command, or polls the pending one if `line` is NULL. */
 static int run_command(const char *line)
 {
-    static char copy[LINE_BYTES + 1];
-    struct line_command command = {0};
+    static char copy[CONTROL_LINE_MAX_BYTES + 1];
+    struct parsed_command command = {0};
     size_t offset = 0;
 
     if (!line)
         return command_poll(&call, fixture->now);
     snprintf(copy, sizeof(copy), "%s", line);
-    assert_int_equal(line_parse_next_command(copy, strlen(copy), &offset, &command), LINE_OK);
+    assert_int_equal(line_parse_next_command(copy, strlen(copy), &offset, &command), LINE_PARSE_OK);
     return command_run(&call, &command, fixture->now);
 }
 
@@ -144,18 +145,18 @@ static void test_rejects_unknown_node(void **state)
 static void test_denial_names_required_group(void **state)
 {
     (void)state;
-    call.level = COMMAND_LEVEL_NONE;
+    call.permission_level = COMMAND_LEVEL_NONE;
     expect("show info", WORLD_RESULT_DENIED,
            "permission denied: \"show info\" is for members of group "
            "regha, uid 1000 is none of them\n");
-    call.level = COMMAND_LEVEL_USER;
+    call.permission_level = COMMAND_LEVEL_USER;
     expect("show env", WORLD_RESULT_DENIED,
            "permission denied: \"show env\" is for members of group "
            "regha-operator, uid 1000 is at level user\n");
     expect("registry registry restart", WORLD_RESULT_DENIED,
            "permission denied: \"registry\" is for members of group regha-operator, uid 1000 is "
            "at level user\n");
-    call.level = COMMAND_LEVEL_OPERATOR;
+    call.permission_level = COMMAND_LEVEL_OPERATOR;
     expect("reload", WORLD_RESULT_DENIED,
            "permission denied: \"reload\" is for root, uid 1000 is at level operator\n");
     assert_int_equal(core_fixture.reloads + (int)fixture->registries[0].restart_serial, 0);
@@ -168,12 +169,12 @@ static void test_denial_names_required_group(void **state)
 static void test_every_command_enforces_its_level(void **state)
 {
     (void)state;
-    for (size_t i = 0; i < command_table_count; i++) {
-        const struct command_row entry = command_table_rows[i];
+    for (size_t i = 0; i < command_table_entry_count; i++) {
+        const struct command_definition entry = command_table_entries[i];
 
-        if (entry.level == COMMAND_LEVEL_NONE)
+        if (entry.required_level == COMMAND_LEVEL_NONE)
             continue;
-        call.level = (enum command_level)(entry.level - 1);
+        call.permission_level = (enum command_permission_level)(entry.required_level - 1);
         assert_int_equal(run_command(entry.name), WORLD_RESULT_DENIED);
         assert_non_null(strstr(
             "show info show health show nodes show routers show vips show shares show guard show timers "
@@ -190,9 +191,9 @@ static void test_every_command_enforces_its_level(void **state)
 static void test_session_commands_set_flags(void **state)
 {
     (void)state;
-    call.level = COMMAND_LEVEL_NONE;
+    call.permission_level = COMMAND_LEVEL_NONE;
     expect("prompt", COMMAND_NO_REPLY, "");
-    assert_true(call.shows_prompt);
+    assert_true(call.is_interactive);
     expect("set exit-status on", COMMAND_NO_REPLY, "");
     assert_true(call.prints_exit_status);
     expect("set exit-status off", COMMAND_NO_REPLY, "");
@@ -207,7 +208,7 @@ static void test_help_lists_only_permitted_commands(void **state)
     (void)state;
     assert_int_equal(run_command("help"), WORLD_RESULT_DONE);
     golden_check("help.txt", call.output_text);
-    call.level = COMMAND_LEVEL_USER;
+    call.permission_level = COMMAND_LEVEL_USER;
     assert_int_equal(run_command("help"), WORLD_RESULT_DONE);
     assert_null(strstr(call.output_text, "reload"));
 }
@@ -412,7 +413,7 @@ static void test_commands_are_counted_by_result(void **state)
     size_t reload_index = 0;
 
     (void)state;
-    while (strcmp(command_table_rows[reload_index].name, "reload") != 0)
+    while (strcmp(command_table_entries[reload_index].name, "reload") != 0)
         reload_index++;
     expect("reload", WORLD_RESULT_DONE, "the configuration has been read and applied\n");
     assert_int_equal(world->command_results[reload_index][WORLD_RESULT_DONE], 1);
@@ -452,15 +453,15 @@ static void test_drain_waits_for_handover_and_exit(void **state)
     assert_int_equal(world->operator.mode, OPERATOR_DRAINED);
     fixture->routers[0].handover.phase = HANDOVER_PREPARING;
     expect(NULL, COMMAND_PENDING, "");
-    assert_string_equal(call.wait.description, "registry prepares");
+    assert_string_equal(call.pending.description, "registry prepares");
     simulate_drained();
     fixture->routers[0].handover.phase = HANDOVER_DONE;
     fixture->registries[0].status.pid = 7;
     expect(NULL, COMMAND_PENDING, "");
-    assert_string_equal(call.wait.description, "registry drains");
+    assert_string_equal(call.pending.description, "registry drains");
     fixture->registries[0].status.pid = 0;
     expect_output_contains(NULL, "drained after 0 s; reghactl ready ends it\n");
-    assert_null(call.wait.poll_result);
+    assert_null(call.pending.poll_handler);
 }
 
 static void test_failed_drain_restores_previous_mode(void **state)
@@ -512,7 +513,7 @@ static void test_maint_checks_minio_quorum_first(void **state)
     expect(NULL, WORLD_RESULT_PRECONDITION_UNMET,
            "MinIO did not say whether it may do without this node (m: timeout); --force goes on\n");
     expect("maint", COMMAND_PENDING, "");
-    call.wait.deadline = fixture->now;
+    call.pending.deadline = fixture->now;
     expect(NULL, WORLD_RESULT_PRECONDITION_UNMET,
            "MinIO did not say whether it may do without this node (m: timeout); --force goes on\n");
     assert_int_equal(world->operator.mode, OPERATOR_READY);
@@ -568,7 +569,7 @@ static void test_ready_pause_and_resume_set_overrides(void **state)
     expect("pause", COMMAND_PENDING, "");
     assert_int_equal(world->operator.paused_until_wall_ns, OPERATOR_FOREVER);
     world->operator_unsaved = true;
-    call.wait.deadline = fixture->now;
+    call.pending.deadline = fixture->now;
     expect(NULL, WORLD_RESULT_FAILED,
            "paused until it is resumed: nothing changes by itself\n"
            "it is not on the disk, and would be forgotten at a restart\n");
@@ -603,7 +604,7 @@ static void test_registry_stop_and_readonly_overrides(void **state)
            "registry registry is running, read-only after 0 s (because)\n");
     expect("registry registry readwrite", COMMAND_PENDING, "");
     registry->readonly = false;
-    call.wait.deadline = fixture->now;
+    call.pending.deadline = fixture->now;
     expect(NULL, WORLD_RESULT_TIMEOUT,
            "not done after 0 s: registry registry is running, not ready; see show history\n");
 }
@@ -634,7 +635,7 @@ static void test_wait_returns_on_condition_or_timeout(void **state)
     (void)state;
     expect("wait 30s active registry", WORLD_RESULT_DONE,
            "virtual router registry is active after 0 s\n");
-    assert_null(call.wait.poll_result);
+    assert_null(call.pending.poll_handler);
     expect("wait 0s backup storage", WORLD_RESULT_DONE,
            "virtual router storage is backup after 0 s\n");
     expect("wait 0s active storage", WORLD_RESULT_TIMEOUT,
@@ -670,7 +671,7 @@ static void test_wait_rejects_invalid_arguments(void **state)
            "\"great\" is none of active, backup, ready, up, heard\n");
     expect("wait 30s ready registri", WORLD_RESULT_USAGE_ERROR,
            "there is no registry \"registri\"; see show registries\n");
-    assert_null(call.wait.poll_result);
+    assert_null(call.pending.poll_handler);
     expect("wait 30s ready", WORLD_RESULT_USAGE_ERROR,
            "usage: wait DELAY active|backup|ready|up|heard NAME\n");
 }
@@ -731,33 +732,34 @@ static const char *mdoc_arguments(const char *arguments)
 }
 
 /* Formats the two lines with which the command's manual entry must begin. */
-static void format_manual_entry(const struct command_row *entry, char lines[2][256])
+static void format_manual_entry(const struct command_definition *entry, char lines[2][256])
 {
-    snprintf(lines[0], 256, ".It Ic %s%s\n", entry->name, mdoc_arguments(entry->arguments));
+    snprintf(lines[0], 256, ".It Ic %s%s\n", entry->name, mdoc_arguments(entry->argument_synopsis));
     snprintf(lines[1], 256, "%c%s.\n", entry->help[0] - 'a' + 'A', entry->help + 1);
 }
 
 static size_t find_entry(const char *line, const char *next)
 {
-    for (size_t i = 0; i < command_table_count; i++) {
-        const struct command_row entry = command_table_rows[i];
+    for (size_t i = 0; i < command_table_entry_count; i++) {
+        const struct command_definition entry = command_table_entries[i];
         char lines[2][256];
 
         format_manual_entry(&entry, lines);
         if (strcmp(line, lines[0]) == 0 && strcmp(next, lines[1]) == 0)
             return i;
     }
-    return command_table_count;
+    return command_table_entry_count;
 }
 
-static enum command_level level_of(const char *title, enum command_level before)
+static enum command_permission_level level_of(const char *title,
+                                              enum command_permission_level before)
 {
     static const char *const titles[] = {".Ss Every level\n", ".Ss Level user\n",
                                          ".Ss Level operator\n", ".Ss Level admin\n"};
 
     for (int i = 0; i < 4; i++) {
         if (strcmp(title, titles[i]) == 0)
-            return (enum command_level)i;
+            return (enum command_permission_level)i;
     }
     return before;
 }
@@ -770,7 +772,7 @@ static void test_manual_matches_command_table(void **state)
 {
     FILE *manual = fopen("../../../man/reghactl.1", "re");
     char line[256] = "", next[256] = "";
-    enum command_level level = COMMAND_LEVEL_NONE;
+    enum command_permission_level level = COMMAND_LEVEL_NONE;
     bool seen[WORLD_COMMANDS_MAX] = {false}, in_commands_section = false;
 
     (void)state;
@@ -782,17 +784,17 @@ static void test_manual_matches_command_table(void **state)
         if (in_commands_section && strncmp(line, ".It Ic ", 7) == 0) {
             const size_t row_index = find_entry(line, next);
 
-            if (row_index == command_table_count)
+            if (row_index == command_table_entry_count)
                 fail_msg("in the manual, but not in the table: %s%s", line, next);
-            assert_int_equal(command_table_rows[row_index].level, level);
+            assert_int_equal(command_table_entries[row_index].required_level, level);
             seen[row_index] = true;
         }
         memcpy(line, next, sizeof(line));
     }
     fclose(manual);
-    for (size_t i = 0; i < command_table_count; i++) {
+    for (size_t i = 0; i < command_table_entry_count; i++) {
         if (!seen[i])
-            fail_msg("not in the manual: %s", command_table_rows[i].name);
+            fail_msg("not in the manual: %s", command_table_entries[i].name);
     }
 }
 

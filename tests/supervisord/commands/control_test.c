@@ -33,16 +33,16 @@
 static struct world_fixture fixture;
 static char dir[] = "/tmp/regha-control-XXXXXX";
 static char path[64], other_path[64];
-static struct control *control;
+static struct control_server *control;
 
 /* Only tests that wait to be disconnected use timeouts that a busy machine could reach. */
-static const struct session_limits long_timeouts = {
+static const struct session_timeouts long_timeouts = {
     .line_timeout_ns = 60 * NS_PER_S,
     .prompt_timeout_ns = 60 * NS_PER_S,
     .write_timeout_ns = 60 * NS_PER_S,
     .poll_interval_ns = 10 * NS_PER_MS,
 };
-static const struct session_limits short_timeouts = {
+static const struct session_timeouts short_timeouts = {
     .line_timeout_ns = NS_PER_S,
     .prompt_timeout_ns = 2 * NS_PER_S,
     .write_timeout_ns = NS_PER_S,
@@ -63,7 +63,7 @@ int __wrap_core_reload(struct core *unused_core, struct monotime now, struct err
 {
     (void)unused_core;
     (void)now;
-    return control_apply_path(control, other_path, err);
+    return control_apply_socket_path(control, other_path, err);
 }
 
 int __wrap_core_check(struct core *unused_core, FILE *out)
@@ -86,7 +86,7 @@ int __wrap_core_operator_restart_registry(struct core *unused_core, const char *
     return 0;
 }
 
-static int serve(int ready_fd, const struct session_limits *limits)
+static int serve(int ready_fd, const struct session_timeouts *limits)
 {
     struct control_params params = {&desk, path, limits};
     struct loop *loop = NULL;
@@ -106,7 +106,7 @@ static int serve(int ready_fd, const struct session_limits *limits)
 
 static pid_t server;
 
-static int start_server(const struct session_limits *limits)
+static int start_server(const struct session_timeouts *limits)
 {
     int ready[2];
     char byte;
@@ -439,7 +439,7 @@ static void test_long_command_list_does_not_starve_others(void **state)
 static void test_open_fails_if_path_is_in_use_or_invalid(void **state)
 {
     struct control_params params = {&desk, path, NULL};
-    struct control *second = NULL;
+    struct control_server *second = NULL;
     struct loop *loop = NULL;
     struct err err;
     char want[128];
@@ -495,7 +495,7 @@ static void test_level_follows_uid_and_groups(void **state)
         uid_t uid;
         gid_t groups[3];
         const struct control_socket_groups *wanted;
-        enum command_level level;
+        enum command_permission_level level;
     } rows[] = {
         {"root is admin", 0, {5, 6, 7}, &wanted, COMMAND_LEVEL_ADMIN},
         {"in no group", 1000, {5, 6, 7}, &wanted, COMMAND_LEVEL_NONE},

@@ -19,10 +19,11 @@ static const char *split_and_format(const char *text, size_t length, char format
     line[length] = 'X'; /* The spare byte after the line need not be NUL. */
     formatted[0] = '\0';
     do {
-        struct line_command command;
-        const enum line_error error = line_parse_next_command(line, length, &offset, &command);
+        struct parsed_command command;
+        const enum line_parse_error error =
+            line_parse_next_command(line, length, &offset, &command);
 
-        if (error != LINE_OK)
+        if (error != LINE_PARSE_OK)
             used += (size_t)snprintf(formatted + used, 256 - used, "!%d", error);
         for (size_t i = 0; i < command.count; i++)
             used += (size_t)snprintf(formatted + used, 256 - used, "%s|", command.args[i]);
@@ -62,8 +63,8 @@ static void test_splits_line_into_commands_and_words(void **state)
                             rows[i].want);
     }
     assert_string_equal(split_and_format("he\0lp", 5, formatted), "!1;");
-    for (int i = LINE_CONTROL_CHARACTER; i <= LINE_TOO_MANY_ARGS; i++)
-        assert_true(strlen(line_error_text((enum line_error)i)) > 0);
+    for (int i = LINE_ERROR_CONTROL_CHARACTER; i <= LINE_ERROR_TOO_MANY_ARGS; i++)
+        assert_true(strlen(line_error_text((enum line_parse_error)i)) > 0);
 }
 
 int main(void)

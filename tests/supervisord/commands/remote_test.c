@@ -13,8 +13,8 @@
 #include <cmocka.h>
 
 #include "base/macro.h"
-#include "supervisord/commands/command_remote.h"
 #include "supervisord/commands/remote.h"
+#include "supervisord/commands/remote_executor.h"
 #include "supervisord/world/event.h"
 #include "tests/supervisord/pointers.h"
 
@@ -30,7 +30,7 @@ struct node {
     struct world_node *node_pointers[NODES];
     struct world_event events[WORLD_EVENTS_MAX];
     struct command_context desk;
-    struct remote *remote;
+    struct remote_executor *remote;
 };
 
 struct fixture {
@@ -91,7 +91,7 @@ static void node_init(struct fixture *fixture, int self, int port)
     assert_int_equal(
         request_transport_new(fixture->loop, dispatch, &node->core, &node->core.requests, &err), 0);
     request_transport_apply_settings(node->core.requests, &node->settings, key, 1);
-    assert_int_equal(remote_new(&node->desk, &node->remote, &err), 0);
+    assert_int_equal(remote_executor_new(&node->desk, &node->remote, &err), 0);
 }
 
 /*
@@ -100,9 +100,9 @@ static void node_init(struct fixture *fixture, int self, int port)
 static void handle_step(struct loop_timer *timer, struct monotime now)
 {
     struct fixture *fixture = timer->owner;
-    bool waits = fixture->nodes[0].desk.forwarded_count > 0;
+    bool waits = fixture->nodes[0].desk.pending_forward_count > 0;
 
-    if (fixture->call.wait.poll_result) {
+    if (fixture->call.pending.poll_handler) {
         fixture->result = command_poll(&fixture->call, now);
         waits = fixture->result == COMMAND_PENDING;
     }
@@ -135,7 +135,7 @@ static void fixture_free(struct fixture *fixture)
 {
     command_cleanup(&fixture->call);
     for (int i = 0; i < NODES; i++) {
-        remote_free(fixture->nodes[i].remote);
+        remote_executor_free(fixture->nodes[i].remote);
         request_transport_free(fixture->nodes[i].core.requests);
     }
     loop_timer_cancel(fixture->loop, &fixture->step);
@@ -145,15 +145,15 @@ static void fixture_free(struct fixture *fixture)
 
 static int start_command(struct fixture *fixture, struct command_call *call, const char *line)
 {
-    static char copy[LINE_BYTES];
-    struct line_command command;
+    static char copy[CONTROL_LINE_MAX_BYTES];
+    struct parsed_command command;
     size_t offset = 0;
 
     snprintf(copy, sizeof(copy), "%s", line);
-    assert_int_equal(line_parse_next_command(copy, strlen(copy), &offset, &command), LINE_OK);
+    assert_int_equal(line_parse_next_command(copy, strlen(copy), &offset, &command), LINE_PARSE_OK);
     call->context = &fixture->nodes[0].desk;
     call->uid = 1000;
-    call->level = COMMAND_LEVEL_OPERATOR;
+    call->permission_level = COMMAND_LEVEL_OPERATOR;
     return command_run(call, &command, monotime_now());
 }
 
@@ -233,7 +233,7 @@ static void rejects_commands_not_allowed_remotely(void **unused)
     static const char *const lines[] = {
         "reload", "show env", "registry r restart", "prompt", "ready; reload", "", "\"ready"};
     struct fixture *fixture = fixture_new();
-    char longest[LINE_BYTES + 10];
+    char longest[CONTROL_LINE_MAX_BYTES + 10];
 
     (void)unused;
     for (size_t i = 0; i < ARRAY_SIZE(lines); i++)
@@ -272,7 +272,7 @@ static void pending_remote_commands_are_limited(void **unused)
     assert_string_equal(call.output_text, "n2 cannot be asked: Device or resource busy\n");
     command_cleanup(&call);
     run(fixture);
-    assert_int_equal(fixture->nodes[0].desk.forwarded_count, 0);
+    assert_int_equal(fixture->nodes[0].desk.pending_forward_count, 0);
     expect(fixture, "ready n2", WORLD_RESULT_DONE, "this node takes part again");
     fixture_free(fixture);
 }

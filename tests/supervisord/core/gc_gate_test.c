@@ -86,7 +86,7 @@ static int set_up(void **state)
     core_fixture_init();
     world_fixture_init_healthy(&core_fixture.world);
     *world = core_fixture.world.world;
-    command_register_names(world);
+    command_register_names_for_metrics(world);
     world->breakers = (struct breaker_view){.peer_count = 1};
     core->may_send_goals = registry->settings.has_drain_timeout = registry->is_goal_sent =
         registry->last_goal.should_run = true;

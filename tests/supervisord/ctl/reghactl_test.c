@@ -37,7 +37,7 @@ static int serve(int ready_fd)
 {
     struct command_context dispatcher = {.core = &core};
     const struct control_params params = {&dispatcher, path, NULL};
-    struct control *control = NULL;
+    struct control_server *control = NULL;
     struct loop *loop = NULL;
     struct err err;
 
