@@ -6,20 +6,20 @@
 #include <unistd.h>
 
 #include "supervisord/configtest/drain_order.h"
-#include "supervisord/configtest/store.h"
+#include "supervisord/configtest/storage.h"
 #include "supervisord/import/other_daemon.h"
 #include "supervisord/settings/host.h"
 #include "supervisord/setup/reach.h"
 
 /* Limits the run time, because checking whether an address is in use may take half a second. */
-#define PROBED_ADDRESSES_MAX 4
+#define VIP_CONFLICT_CHECKS_MAX 4
 
 /* Prints each line of `text` as a warning. */
 static void write_warnings(char *text, FILE *err)
 {
-    char *rest = text;
+    char *remaining_text = text;
 
-    for (char *line = strsep(&rest, "\n"); line; line = strsep(&rest, "\n"))
+    for (char *line = strsep(&remaining_text, "\n"); line; line = strsep(&remaining_text, "\n"))
         if (*line)
             fprintf(err, "warning: %s\n", line);
 }
@@ -28,7 +28,7 @@ static void write_warnings(char *text, FILE *err)
  * Prints which cluster key file is used for sending and which old key file is also accepted. This
  * helps during key rotation.
  */
-static void write_cluster_key_usage(const struct settings *settings, FILE *out)
+static void write_cluster_key_summary(const struct settings *settings, FILE *out)
 {
     const struct settings_cluster *cluster = &settings->cluster;
 
@@ -51,7 +51,7 @@ static void write_success_summary(const char *path, const struct settings *setti
     else
         fprintf(out, "%s: configuration is valid, this node is %s\n", path,
                 settings->nodes[settings->self].name);
-    write_cluster_key_usage(settings, out);
+    write_cluster_key_summary(settings, out);
     fputs("ports to open:\n", out);
     settings_write_ports(settings, out);
 }
@@ -60,7 +60,7 @@ static void write_success_summary(const char *path, const struct settings *setti
  * Warns about another VRRP daemon on this host. That daemon and regha would both become Active,
  * because they do not receive each other's adverts.
  */
-static void warn_of_other_daemon(const struct settings *settings, FILE *err)
+static void warn_about_other_vrrp_daemon(const struct settings *settings, FILE *err)
 {
     struct import_other_daemon other_daemon = {.is_running = false};
 
@@ -109,7 +109,7 @@ static void warn_if_vip_in_use(const struct settings *settings, const struct set
     const struct address *address = NULL;
     char text[ADDRESS_TEXT_BYTES];
 
-    for (size_t i = 0; i < settings->router_count && i < PROBED_ADDRESSES_MAX && !address; i++) {
+    for (size_t i = 0; i < settings->router_count && i < VIP_CONFLICT_CHECKS_MAX && !address; i++) {
         address = vrrp_params_client_address(&settings->routers[i].params);
         address = is_address_in_use(settings, host, address) ? address : NULL;
     }
@@ -124,17 +124,17 @@ static void warn_if_vip_in_use(const struct settings *settings, const struct set
  * Warns about problems with the local storage, the virtual addresses and the shutdown order. Does
  * nothing if this host is not one of the configured nodes.
  */
-static void warn_of_environment(const struct settings *settings, const struct settings_host *host,
-                                FILE *err)
+static void warn_about_host_problems(const struct settings *settings,
+                                     const struct settings_host *host, FILE *err)
 {
     if (settings->self == SETTINGS_NO_NODE)
         return;
-    configtest_store_warn(settings, host, err);
+    configtest_storage_check(settings, host, err);
     warn_if_vip_in_use(settings, host, err);
-    drain_order_warn(err);
+    drain_order_warn_if_missing(err);
 }
 
-static int validate_config(const char *path, const struct settings_host *host, bool dump,
+static int validate_config(const char *path, const struct settings_host *host, bool should_dump,
                            FILE *streams[2])
 {
     struct settings *settings;
@@ -148,28 +148,28 @@ static int validate_config(const char *path, const struct settings_host *host, b
         write_warnings(warnings, err);
     free(warnings);
     if (result < 0)
-        return CONFIGTEST_INVALID;
-    warn_of_other_daemon(settings, err);
-    warn_of_environment(settings, host, err);
-    write_success_summary(path, settings, dump ? err : out);
-    if (dump)
+        return CONFIGTEST_EXIT_INVALID;
+    warn_about_other_vrrp_daemon(settings, err);
+    warn_about_host_problems(settings, host, err);
+    write_success_summary(path, settings, should_dump ? err : out);
+    if (should_dump)
         settings_dump(settings, out);
     settings_free(settings);
-    return CONFIGTEST_VALID;
+    return CONFIGTEST_EXIT_VALID;
 }
 
-int configtest_run(const char *path, bool dump, FILE *out, FILE *err)
+int configtest_run(const char *path, bool should_dump, FILE *out, FILE *err)
 {
     struct host *host;
-    struct err cause;
+    struct err error;
 
-    if (host_new(&host, &cause) < 0) {
-        fprintf(err, "%s\n", cause.text);
-        return CONFIGTEST_INVALID;
+    if (host_new(&host, &error) < 0) {
+        fprintf(err, "%s\n", error.text);
+        return CONFIGTEST_EXIT_INVALID;
     }
-    const struct settings_host host_queries = host_settings(host);
+    const struct settings_host host_callbacks = host_settings(host);
     FILE *streams[2] = {out, err};
-    const int status = validate_config(path, &host_queries, dump, streams);
+    const int status = validate_config(path, &host_callbacks, should_dump, streams);
     host_free(host);
     return status;
 }

@@ -9,8 +9,8 @@
 #include <stdbool.h>
 #include <stdio.h>
 
-#define CONFIGTEST_VALID 0
-#define CONFIGTEST_INVALID                                                                         \
+#define CONFIGTEST_EXIT_VALID 0
+#define CONFIGTEST_EXIT_INVALID                                                                    \
     78 /* EX_CONFIG from sysexits.h; systemd does not restart reghad after this status. */
 
 /*
@@ -19,6 +19,6 @@
  * - Without `dump`, `out` receives a summary with the ports to open.
  * - With `dump`, `out` receives the effective configuration and the summary goes to `err`.
  */
-int configtest_run(const char *path, bool dump, FILE *out, FILE *err);
+int configtest_run(const char *path, bool should_dump, FILE *out, FILE *err);
 
 #endif

@@ -9,10 +9,10 @@
 #include "base/cleanup.h"
 #include "base/file.h"
 
-#define SERVICE_SUFFIX ".service"
-#define DOCKER_PREFIX  "docker-"
-#define DROP_IN_DIR    "/etc/systemd/system/regha-drain.service.d"
-#define DROP_IN_BYTES  65536
+#define SERVICE_SUFFIX         ".service"
+#define DOCKER_SCOPE_PREFIX    "docker-"
+#define DROP_IN_DIR            "/etc/systemd/system/regha-drain.service.d"
+#define DROP_IN_FILE_MAX_BYTES 65536
 
 static bool ends_with(const char *text, size_t length, const char *suffix)
 {
@@ -22,18 +22,19 @@ static bool ends_with(const char *text, size_t length, const char *suffix)
            memcmp(text + length - suffix_length, suffix, suffix_length) == 0;
 }
 
-bool drain_order_parse_unit(const char *line, char ret_unit[DRAIN_ORDER_UNIT_BYTES])
+bool drain_order_parse_cgroup_unit(const char *line, char ret_unit[DRAIN_ORDER_UNIT_NAME_BYTES])
 {
     for (const char *path_component = strchr(line, '/'); path_component;
          path_component = strchr(path_component, '/')) {
         const size_t length = strcspn(++path_component, "/\n");
 
         if (ends_with(path_component, length, ".scope") &&
-            strncmp(path_component, DOCKER_PREFIX, strlen(DOCKER_PREFIX)) == 0) {
+            strncmp(path_component, DOCKER_SCOPE_PREFIX, strlen(DOCKER_SCOPE_PREFIX)) == 0) {
             memcpy(ret_unit, "docker.service", sizeof("docker.service"));
             return true;
         }
-        if (!ends_with(path_component, length, SERVICE_SUFFIX) || length >= DRAIN_ORDER_UNIT_BYTES)
+        if (!ends_with(path_component, length, SERVICE_SUFFIX) ||
+            length >= DRAIN_ORDER_UNIT_NAME_BYTES)
             continue;
         memcpy(ret_unit, path_component, length);
         ret_unit[length] = '\0';
@@ -42,7 +43,7 @@ bool drain_order_parse_unit(const char *line, char ret_unit[DRAIN_ORDER_UNIT_BYT
     return false;
 }
 
-bool drain_order_lists_unit(const char *text, const char *unit)
+bool drain_order_has_after_dependency(const char *text, const char *unit)
 {
     const size_t length = strlen(unit);
 
@@ -65,30 +66,31 @@ static void cleanup_dir(DIR **dir)
         closedir(*dir);
 }
 
-static bool is_drain_ordered_after(const char *unit)
+static bool is_drain_service_ordered_after(const char *unit)
 {
     CLEANUP(cleanup_dir)
     DIR *dir = opendir(DROP_IN_DIR);
     const struct dirent *entry;
     /* regha-drain.service already has After=minio.service. */
-    bool found = strcmp(unit, "minio.service") == 0;
+    bool is_ordered = strcmp(unit, "minio.service") == 0;
 
-    while (!found && dir && (entry = readdir(dir))) {
+    while (!is_ordered && dir && (entry = readdir(dir))) {
         CLEANUP(file_free)
         struct file file = {.bytes = NULL};
         char path[sizeof(DROP_IN_DIR) + NAME_MAX + 1];
         struct err err;
 
         snprintf(path, sizeof(path), DROP_IN_DIR "/%s", entry->d_name);
-        found = ends_with(path, strlen(path), ".conf") &&
-                file_read(path, DROP_IN_BYTES, &file, &err) == 0 &&
-                drain_order_lists_unit(file.bytes, unit);
+        is_ordered = ends_with(path, strlen(path), ".conf") &&
+                     file_read(path, DROP_IN_FILE_MAX_BYTES, &file, &err) == 0 &&
+                     drain_order_has_after_dependency(file.bytes, unit);
     }
-    return found;
+    return is_ordered;
 }
 
 /* Reads the first line of /proc/`pid`/`name`. Returns false if the process has exited. */
-static bool read_proc_line(const char *pid, const char *name, char line[DRAIN_ORDER_UNIT_BYTES])
+static bool read_proc_line(const char *pid, const char *name,
+                           char line[DRAIN_ORDER_UNIT_NAME_BYTES])
 {
     char path[NAME_MAX + 16];
 
@@ -96,18 +98,18 @@ static bool read_proc_line(const char *pid, const char *name, char line[DRAIN_OR
     FILE *const file = fopen(path, "re");
     if (!file)
         return false;
-    const bool has_line = fgets(line, DRAIN_ORDER_UNIT_BYTES, file) != NULL;
+    const bool has_line = fgets(line, DRAIN_ORDER_UNIT_NAME_BYTES, file) != NULL;
     fclose(file);
     return has_line;
 }
 
-static void warn_if_unordered(const char *pid, FILE *err)
+static void warn_if_minio_lacks_ordering(const char *pid, FILE *err)
 {
-    char line[DRAIN_ORDER_UNIT_BYTES], unit[DRAIN_ORDER_UNIT_BYTES];
+    char line[DRAIN_ORDER_UNIT_NAME_BYTES], unit[DRAIN_ORDER_UNIT_NAME_BYTES];
 
     if (!read_proc_line(pid, "comm", line) || strcmp(line, "minio\n") != 0 ||
-        !read_proc_line(pid, "cgroup", line) || !drain_order_parse_unit(line, unit) ||
-        is_drain_ordered_after(unit))
+        !read_proc_line(pid, "cgroup", line) || !drain_order_parse_cgroup_unit(line, unit) ||
+        is_drain_service_ordered_after(unit))
         return;
     fprintf(
         err,
@@ -116,13 +118,13 @@ static void warn_if_unordered(const char *pid, FILE *err)
         unit);
 }
 
-void drain_order_warn(FILE *err)
+void drain_order_warn_if_missing(FILE *err)
 {
     CLEANUP(cleanup_dir)
-    DIR *processes = opendir("/proc");
+    DIR *proc_dir = opendir("/proc");
     const struct dirent *entry;
 
-    while (processes && (entry = readdir(processes)))
+    while (proc_dir && (entry = readdir(proc_dir)))
         if (isdigit((unsigned char)entry->d_name[0]))
-            warn_if_unordered(entry->d_name, err);
+            warn_if_minio_lacks_ordering(entry->d_name, err);
 }

@@ -12,22 +12,22 @@
 #include <stdbool.h>
 #include <stdio.h>
 
-#define DRAIN_ORDER_UNIT_BYTES 256
+#define DRAIN_ORDER_UNIT_NAME_BYTES 256
 
 /*
  * Parses a line of /proc/PID/cgroup and returns in `ret_unit` the systemd unit that stops the
  * process at shutdown. For a Docker container the unit is docker.service. Returns false if the line
  * names no unit.
  */
-bool drain_order_parse_unit(const char *line, char ret_unit[DRAIN_ORDER_UNIT_BYTES]);
+bool drain_order_parse_cgroup_unit(const char *line, char ret_unit[DRAIN_ORDER_UNIT_NAME_BYTES]);
 
 /* Whether the systemd drop-in file with the content `text` lists `unit` in After=. */
-bool drain_order_lists_unit(const char *text, const char *unit);
+bool drain_order_has_after_dependency(const char *text, const char *unit);
 
 /*
  * Warns about each local MinIO process whose systemd unit is missing from After= in the drop-ins of
  * regha-drain.service in /etc.
  */
-void drain_order_warn(FILE *err);
+void drain_order_warn_if_missing(FILE *err);
 
 #endif

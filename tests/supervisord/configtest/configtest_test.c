@@ -52,7 +52,7 @@ static void test_accepts_valid_config(void **state)
     struct outcome outcome = run_configtest(VALID_CONFIG, false);
 
     (void)state;
-    assert_int_equal(outcome.status, CONFIGTEST_VALID);
+    assert_int_equal(outcome.status, CONFIGTEST_EXIT_VALID);
     assert_non_null(strstr(outcome.out, ": configuration is valid\nports to open:\n"));
     assert_non_null(strstr(outcome.out, "IP protocol 112"));
     assert_non_null(strstr(outcome.err, "warning: "));
@@ -87,7 +87,7 @@ static void test_reports_cluster_keys_in_use(void **state)
              "understood, too\n",
              key);
     struct outcome outcome = run_configtest(configuration, false);
-    assert_int_equal(outcome.status, CONFIGTEST_VALID);
+    assert_int_equal(outcome.status, CONFIGTEST_EXIT_VALID);
     assert_non_null(strstr(outcome.out, wanted));
     free_outcome(&outcome);
     unlink(key);
@@ -101,7 +101,7 @@ static void test_rejects_invalid_config(void **state)
     struct outcome outcome = run_configtest("nodes = ();\n", false);
 
     (void)state;
-    assert_int_equal(outcome.status, CONFIGTEST_INVALID);
+    assert_int_equal(outcome.status, CONFIGTEST_EXIT_INVALID);
     assert_string_equal(outcome.out, "");
     assert_non_null(strstr(outcome.err, ":1: nodes: has 0 elements"));
     assert_null(strstr(outcome.err, "warning"));
@@ -114,10 +114,10 @@ static void test_dump_is_a_valid_config(void **state)
     struct outcome outcome = run_configtest(VALID_CONFIG, true);
 
     (void)state;
-    assert_int_equal(outcome.status, CONFIGTEST_VALID);
+    assert_int_equal(outcome.status, CONFIGTEST_EXIT_VALID);
     assert_non_null(strstr(outcome.err, ": configuration is valid\n"));
     struct outcome again = run_configtest(outcome.out, true);
-    assert_int_equal(again.status, CONFIGTEST_VALID);
+    assert_int_equal(again.status, CONFIGTEST_EXIT_VALID);
     free_outcome(&again);
     free_outcome(&outcome);
 }

@@ -30,11 +30,11 @@ static void test_finds_unit_in_cgroup_line(void **state)
         {"0::/\n", NULL},
         {"", NULL},
     };
-    char unit[DRAIN_ORDER_UNIT_BYTES];
+    char unit[DRAIN_ORDER_UNIT_NAME_BYTES];
 
     (void)state;
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
-        const bool found = drain_order_parse_unit(rows[i].line, unit);
+        const bool found = drain_order_parse_cgroup_unit(rows[i].line, unit);
 
         if (found != (rows[i].unit != NULL) || (found && strcmp(unit, rows[i].unit) != 0))
             fail_msg("%s: %s", rows[i].line, found ? unit : "none");
@@ -48,15 +48,15 @@ static void test_finds_unit_in_after_directive(void **state)
         "Before=x.service\n\nAfter=docker.service";
 
     (void)state;
-    assert_true(drain_order_lists_unit(text, "my-minio.service"));
-    assert_true(drain_order_lists_unit(text, "minio@data.service"));
-    assert_true(drain_order_lists_unit(text, "docker.service"));
-    assert_false(drain_order_lists_unit(text, "minio.service"));
-    assert_false(drain_order_lists_unit(text, "minio@data"));
-    assert_false(drain_order_lists_unit(text, "x.service"));
-    assert_false(drain_order_lists_unit(text, "other.service"));
-    assert_false(drain_order_lists_unit("After=", "x.service"));
-    assert_false(drain_order_lists_unit("", "x.service"));
+    assert_true(drain_order_has_after_dependency(text, "my-minio.service"));
+    assert_true(drain_order_has_after_dependency(text, "minio@data.service"));
+    assert_true(drain_order_has_after_dependency(text, "docker.service"));
+    assert_false(drain_order_has_after_dependency(text, "minio.service"));
+    assert_false(drain_order_has_after_dependency(text, "minio@data"));
+    assert_false(drain_order_has_after_dependency(text, "x.service"));
+    assert_false(drain_order_has_after_dependency(text, "other.service"));
+    assert_false(drain_order_has_after_dependency("After=", "x.service"));
+    assert_false(drain_order_has_after_dependency("", "x.service"));
 }
 
 int main(void)

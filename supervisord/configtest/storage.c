@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "supervisord/configtest/store.h"
+#include "supervisord/configtest/storage.h"
 
 #include <string.h>
 
@@ -9,15 +9,15 @@
 #include "supervisord/settings/host.h"
 #include "supervisord/setup/reach.h"
 
-static int get_s3_credentials(void *owner, const char *config, struct s3_config *ret_s3)
+static int get_s3_credentials(void *owner, const char *config, struct s3_config *ret_s3_config)
 {
     (void)config;
-    *ret_s3 = *(const struct s3_config *)owner;
+    *ret_s3_config = *(const struct s3_config *)owner;
     return 0;
 }
 
-static void handle_result(void *owner, const struct probe_state *state, bool health_changed,
-                          struct monotime now)
+static void stop_loop_on_probe_result(void *owner, const struct probe_state *state,
+                                      bool health_changed, struct monotime now)
 {
     (void)state;
     (void)health_changed;
@@ -26,18 +26,20 @@ static void handle_result(void *owner, const struct probe_state *state, bool hea
 }
 
 /* Runs the S3 bucket probe once, within the probe's timeout, and prints a warning if it fails. */
-static void probe_bucket_once(const struct probe_params *probe, struct s3_config *s3, FILE *err)
+static void probe_bucket_once(const struct probe_params *probe, struct s3_config *s3_config,
+                              FILE *err)
 {
     struct loop *loop = NULL;
     struct probe_set *probe_set = NULL;
-    struct err cause;
+    struct err error;
 
-    if (loop_new(NS_PER_S, &loop, &cause) == 0 &&
-        probe_set_new(loop, handle_result, loop, &probe_set, &cause) == 0)
+    if (loop_new(NS_PER_S, &loop, &error) == 0 &&
+        probe_set_new(loop, stop_loop_on_probe_result, loop, &probe_set, &error) == 0)
         probe_set_use_s3_config_source(
-            probe_set, (struct probe_s3_config_source){.owner = s3, .find = get_s3_credentials});
-    if (!probe_set || probe_set_apply_params(probe_set, probe, 1, &cause) < 0)
-        fprintf(err, "warning: bucket %s is not tried: %s\n", probe->bucket.name, cause.text);
+            probe_set,
+            (struct probe_s3_config_source){.owner = s3_config, .find = get_s3_credentials});
+    if (!probe_set || probe_set_apply_params(probe_set, probe, 1, &error) < 0)
+        fprintf(err, "warning: bucket %s is not tried: %s\n", probe->bucket.name, error.text);
     else if (loop_run(loop) == 0 &&
              probe_set_get_state(probe_set, 0)->outcome == PROBE_OUTCOME_FAILURE)
         fprintf(err, "warning: bucket %s at %s cannot be read with the keys of %s: %s\n",
@@ -51,8 +53,8 @@ static void probe_bucket_once(const struct probe_params *probe, struct s3_config
  * Warns if the registry's S3 bucket cannot be read. Skips the check if the registry's environment
  * file is unreadable, because that file may set other S3 credentials.
  */
-static void warn_of_bucket(const struct settings *settings,
-                           const struct settings_registry *registry, FILE *err)
+static void warn_if_bucket_unreadable(const struct settings *settings,
+                                      const struct settings_registry *registry, FILE *err)
 {
     struct registry_storage storage;
     struct err ignored_error;
@@ -74,28 +76,29 @@ static void warn_of_bucket(const struct settings *settings,
  * Checks the registry's S3 storage if it runs on this host. Remote storage is checked only by the
  * running daemon's probes.
  */
-static void warn_of_store(const struct settings *settings, const struct settings_registry *registry,
-                          const struct settings_host *host, FILE *err)
+static void check_local_s3_storage(const struct settings *settings,
+                                   const struct settings_registry *registry,
+                                   const struct settings_host *host, FILE *err)
 {
-    const struct registry_facts *facts;
+    const struct registry_facts *registry_info;
     char interface[IFNAMSIZ];
     struct address address;
     struct url url;
 
-    if (host->find_facts(host->owner, &registry->params, &facts) < 0 ||
-        url_parse(facts->s3_url, &url) != URL_OK || address_parse(url.host, &address) < 0 ||
+    if (host->find_facts(host->owner, &registry->params, &registry_info) < 0 ||
+        url_parse(registry_info->s3_url, &url) != URL_OK || address_parse(url.host, &address) < 0 ||
         host->find_address(host->owner, &address, interface) < 0)
         return;
     if (setup_reach_check(&address, url.port) == SETUP_REACH_LISTENS)
-        warn_of_bucket(settings, registry, err);
+        warn_if_bucket_unreadable(settings, registry, err);
     else
         fprintf(err, "warning: nothing listens at %s, where %s stores: is MinIO started here?\n",
-                facts->s3_url, registry->params.config_path);
+                registry_info->s3_url, registry->params.config_path);
 }
 
-void configtest_store_warn(const struct settings *settings, const struct settings_host *host,
-                           FILE *err)
+void configtest_storage_check(const struct settings *settings, const struct settings_host *host,
+                              FILE *err)
 {
     for (size_t i = 0; i < settings->registry_count; i++)
-        warn_of_store(settings, &settings->registries[i], host, err);
+        check_local_s3_storage(settings, &settings->registries[i], host, err);
 }

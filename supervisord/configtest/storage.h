@@ -5,14 +5,14 @@
  * The storage must listen, have the bucket, and accept the credentials in config.yml. The check
  * blocks and writes nothing to the storage.
  */
-#ifndef SUPERVISORD_CONFIGTEST_STORE_H
-#define SUPERVISORD_CONFIGTEST_STORE_H
+#ifndef SUPERVISORD_CONFIGTEST_STORAGE_H
+#define SUPERVISORD_CONFIGTEST_STORAGE_H
 
 #include <stdio.h>
 
 #include "supervisord/settings/settings.h"
 
-void configtest_store_warn(const struct settings *settings, const struct settings_host *host,
-                           FILE *err);
+void configtest_storage_check(const struct settings *settings, const struct settings_host *host,
+                              FILE *err);
 
 #endif
