@@ -197,7 +197,7 @@ static void open_metrics_listener(struct daemon *daemon)
     const struct world *world = &daemon->core.world;
     struct err err;
     const int r = daemon->http
-                      ? http_server_apply(daemon->http, world->settings, &err)
+                      ? http_server_apply_settings(daemon->http, world->settings, &err)
                       : http_server_open(daemon->loop, world, world->settings, &daemon->http, &err);
 
     if (r < 0)
@@ -282,7 +282,7 @@ static int run_daemon(const struct options *options)
     control_close(daemon->control);
     remote_executor_free(daemon->remote_commands);
     core_close(&daemon->core);
-    fields_errors_free(daemon->command_context.error_baseline);
+    fields_errors_free_snapshot(daemon->command_context.error_baseline);
     loop_free(daemon->loop);
     free(daemon);
     return status;

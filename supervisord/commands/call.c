@@ -30,9 +30,9 @@ int command_call_finish(struct command_call *call, int result, const char *forma
 }
 
 const char *command_call_format_elapsed(const struct command_call *call,
-                                        char text[DISPLAY_DURATION_BYTES])
+                                        char text[DISPLAY_DURATION_TEXT_BYTES])
 {
-    return display_duration(monotime_since(call->started_at, call->now), text);
+    return display_format_duration(monotime_since(call->started_at, call->now), text);
 }
 
 struct world_registry *command_call_find_registry(struct command_call *call, const char *name)

@@ -34,7 +34,7 @@ enum command_permission_level {
 struct command_context {
     struct core *core;
     /* Counter values at the last `clear counters`; NULL if there was none. */
-    struct show_baseline *error_baseline;
+    struct error_count_snapshot *error_baseline;
     struct log_limit denial_log_limit;
     int pending_forward_count; /* Number of commands pending on other nodes. */
 };
@@ -132,7 +132,7 @@ __attribute__((format(printf, 3, 4))) int command_call_finish(struct command_cal
 
 /* Formats the time that the command has taken so far. */
 const char *command_call_format_elapsed(const struct command_call *call,
-                                        char text[DISPLAY_DURATION_BYTES]);
+                                        char text[DISPLAY_DURATION_TEXT_BYTES]);
 
 /*
  * Returns the registry `name`, or the only registry if `name` is NULL. If there is no match, writes

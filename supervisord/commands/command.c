@@ -255,7 +255,7 @@ static void log_command(struct command_call *call, int result)
 /* Finishes the command, unless it is still pending and has time left. */
 static int finish_command(struct command_call *call, int result)
 {
-    char duration[DISPLAY_DURATION_BYTES];
+    char duration[DISPLAY_DURATION_TEXT_BYTES];
 
     if (result == COMMAND_PENDING && !monotime_reached(call->pending.deadline, call->now))
         return result;

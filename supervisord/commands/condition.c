@@ -97,7 +97,7 @@ static int poll_wait_condition(struct command_call *call)
 {
     const char *const keyword = call->arguments[1], *const name = call->arguments[2];
     const struct wait_condition *condition = wait_conditions;
-    char duration[DISPLAY_DURATION_BYTES];
+    char duration[DISPLAY_DURATION_TEXT_BYTES];
     bool is_met = false;
 
     while (condition->keyword && strcmp(condition->keyword, keyword) != 0)

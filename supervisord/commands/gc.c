@@ -65,7 +65,7 @@ static void write_storage_problems(const struct gc_coordinator_offenders *proble
 static void write_json_member(const char *prefix, const char *name, const char *value, FILE *out)
 {
     fprintf(out, "%s\"%s\":", prefix, name);
-    field_table_write_json_text(value, out);
+    field_table_write_json_string(value, out);
 }
 
 static void write_storage_problems_json(const struct gc_coordinator_offenders *problems,

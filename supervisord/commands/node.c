@@ -42,7 +42,7 @@ int command_node_return_to_service(struct command_call *call)
 int command_node_pause(struct command_call *call)
 {
     int64_t until_ns = OPERATOR_FOREVER, duration_ns = 0;
-    char text[DISPLAY_TIME_BYTES];
+    char text[DISPLAY_TIME_TEXT_BYTES];
 
     if (call->argument_count > 0 &&
         (duration_parse(call->arguments[0], &duration_ns) < 0 || duration_ns <= 0))
@@ -55,7 +55,8 @@ int command_node_pause(struct command_call *call)
         until_ns = OPERATOR_FOREVER;
     core_operator_pause(call->context->core, until_ns, call->uid, call->now);
     fprintf(call->out, "paused until %s: nothing changes by itself\n",
-            until_ns != OPERATOR_FOREVER ? display_time(until_ns, text) : "it is resumed");
+            until_ns != OPERATOR_FOREVER ? display_format_local_time(until_ns, text)
+                                         : "it is resumed");
     return wait_until_operator_state_saved(call);
 }
 
@@ -167,7 +168,7 @@ static const struct world_router *find_failed_handover(const struct world *world
 static int report_drain_complete(struct command_call *call)
 {
     const struct world *world = &call->context->core->world;
-    char duration[DISPLAY_DURATION_BYTES], address[ADDRESS_TEXT_BYTES];
+    char duration[DISPLAY_DURATION_TEXT_BYTES], address[ADDRESS_TEXT_BYTES];
 
     for (size_t i = 0; i < world->router_count; i++) {
         const struct vrrp_status *status = &world->routers[i]->status;

@@ -31,7 +31,7 @@ static int poll_restart_progress(struct command_call *call)
     const struct world *world = &call->context->core->world;
     const char *name = call->arguments[0];
     const struct world_registry *registry = world_find_registry(world, name);
-    char duration[DISPLAY_DURATION_BYTES];
+    char duration[DISPLAY_DURATION_TEXT_BYTES];
 
     if (!registry || !registry->should_run)
         return command_call_finish(call, WORLD_RESULT_PRECONDITION_UNMET,
@@ -69,7 +69,7 @@ static int poll_state_change(struct command_call *call)
 {
     const struct world *world = &call->context->core->world;
     const struct world_registry *registry = world_find_registry(world, call->arguments[0]);
-    char duration[DISPLAY_DURATION_BYTES];
+    char duration[DISPLAY_DURATION_TEXT_BYTES];
 
     if (!registry)
         return command_call_finish(call, WORLD_RESULT_FAILED, "registry %s is gone",

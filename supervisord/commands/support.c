@@ -11,10 +11,10 @@ static void write_show_table(const struct command_call *call,
                              const struct command_definition *command, const char *argument,
                              FILE *out)
 {
-    const struct show show = {.world = &call->context->core->world,
-                              .now = call->now,
-                              .argument = argument,
-                              .baseline = call->context->error_baseline};
+    const struct show_request show = {.world = &call->context->core->world,
+                                      .now = call->now,
+                                      .argument = argument,
+                                      .error_baseline = call->context->error_baseline};
     struct err err;
 
     fprintf(out, "== %s%s%s\n", command->name, argument ? " " : "", argument ? argument : "");
@@ -30,9 +30,10 @@ static void write_table_with_details(const struct command_call *call,
     char event_limit[16];
 
     snprintf(event_limit, sizeof(event_limit), "%d", WORLD_EVENTS_MAX);
-    write_show_table(call, command, command->show_topic == SHOW_EVENTS ? event_limit : NULL, out);
-    for (size_t i = 0; command->show_topic == SHOW_PROBES && probes && i < probe_set_count(probes);
-         i++)
+    write_show_table(call, command, command->show_topic == SHOW_TOPIC_EVENTS ? event_limit : NULL,
+                     out);
+    for (size_t i = 0;
+         command->show_topic == SHOW_TOPIC_PROBES && probes && i < probe_set_count(probes); i++)
         write_show_table(call, command, probe_set_get_state(probes, i)->params.name, out);
 }
 
@@ -41,10 +42,10 @@ static void write_support_dump(const struct command_call *call,
 {
     const struct world *world = &call->context->core->world;
     struct metrics_input input = {.world = world, .now = call->now};
-    bool is_topic_written[SHOW_TOPICS] = {false};
-    char time[DISPLAY_TIME_BYTES];
+    bool is_topic_written[SHOW_TOPIC_COUNT] = {false};
+    char time[DISPLAY_TIME_TEXT_BYTES];
 
-    fprintf(out, "regha " REGHA_VERSION ", %s\n", display_time(world->wall_ns, time));
+    fprintf(out, "regha " REGHA_VERSION ", %s\n", display_format_local_time(world->wall_ns, time));
     for (size_t i = 0; i < count; i++) {
         /* Skip commands that are not `show` tables, and aliases of a table already written. */
         if (commands[i].handler || is_topic_written[commands[i].show_topic])
@@ -53,7 +54,7 @@ static void write_support_dump(const struct command_call *call,
         write_table_with_details(call, &commands[i], out);
     }
     fputs("== status\n", out); /* The status document adds the details that the tables omit. */
-    (void)show_write_status(world, call->now, out);
+    (void)show_write_status_json(world, call->now, out);
     fputs("== metrics\n", out);
     metrics_read_fd_usage(&input);
     metrics_write(&input, false, out);

@@ -317,7 +317,7 @@ static int report_handover_done(struct command_call *call, const struct world_ro
 {
     const struct world *world = &call->context->core->world;
     const char *target_name = world->nodes[router->handover.successor]->settings.name;
-    char duration[DISPLAY_DURATION_BYTES], group[SYNC_GROUP_PHRASE_BYTES];
+    char duration[DISPLAY_DURATION_TEXT_BYTES], group[SYNC_GROUP_PHRASE_BYTES];
 
     command_call_format_elapsed(call, duration);
     if (!is_confirmed)

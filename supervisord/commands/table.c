@@ -10,11 +10,11 @@
 
 int command_table_run_show_command(struct command_call *call)
 {
-    const struct show show = {
+    const struct show_request show = {
         .world = &call->context->core->world,
         .now = call->now,
         .argument = call->argument_count > 0 ? call->arguments[0] : NULL,
-        .baseline = call->context->error_baseline,
+        .error_baseline = call->context->error_baseline,
     };
     struct err err;
     const int r =
@@ -103,7 +103,7 @@ static void store_worst_issue(void *owner, const struct health_issue *issue)
 {
     struct health_issue *worst_issue = owner;
 
-    if (worst_issue->message[0] == '\0' && issue->level > HEALTH_NOTE)
+    if (worst_issue->message[0] == '\0' && issue->level > HEALTH_NOTICE)
         *worst_issue = *issue;
 }
 
@@ -127,11 +127,12 @@ static int run_nagios_check(struct command_call *call)
 
 static int run_clear_counters(struct command_call *call)
 {
-    struct show_baseline *baseline = fields_errors_baseline(&call->context->core->world);
+    struct error_count_snapshot *baseline =
+        fields_errors_take_snapshot(&call->context->core->world);
 
     if (!baseline)
         return command_call_finish(call, WORLD_RESULT_FAILED, "out of memory");
-    fields_errors_free(call->context->error_baseline);
+    fields_errors_free_snapshot(call->context->error_baseline);
     call->context->error_baseline = baseline;
     return command_call_finish(call, WORLD_RESULT_DONE,
                                "show errors counts from now on; metrics go on");
@@ -173,30 +174,34 @@ static int run_support_dump(struct command_call *call)
 #define SHOW_COMMAND_WITH_ARG(topic, arguments)                                                    \
     arguments, 0, 1, COMMAND_LEVEL_USER, false, COMMAND_RUNS_LOCALLY, NULL, topic
 #define READ_ONLY_COMMAND(arguments, min_args, max_args, level, run)                               \
-    arguments, min_args, max_args, level, false, COMMAND_RUNS_LOCALLY, run, SHOW_INFO
+    arguments, min_args, max_args, level, false, COMMAND_RUNS_LOCALLY, run, SHOW_TOPIC_NODE_INFO
 #define MUTATING_COMMAND(arguments, min_args, max_args, level, run)                                \
-    arguments, min_args, max_args, level, true, COMMAND_RUNS_LOCALLY, run, SHOW_INFO
+    arguments, min_args, max_args, level, true, COMMAND_RUNS_LOCALLY, run, SHOW_TOPIC_NODE_INFO
 #define NAMED_NODE_COMMAND(arguments, max_args, run)                                               \
-    arguments, 0, max_args, COMMAND_LEVEL_OPERATOR, true, COMMAND_RUNS_ON_NAMED_NODE, run, SHOW_INFO
+    arguments, 0, max_args, COMMAND_LEVEL_OPERATOR, true, COMMAND_RUNS_ON_NAMED_NODE, run,         \
+        SHOW_TOPIC_NODE_INFO
 #define ACTIVE_NODE_COMMAND(arguments, min_args, max_args, run)                                    \
     arguments, min_args, max_args, COMMAND_LEVEL_OPERATOR, true, COMMAND_RUNS_ON_ACTIVE_NODE, run, \
-        SHOW_INFO
+        SHOW_TOPIC_NODE_INFO
 
 const struct command_definition command_table_entries[] = {
-    {"show info", SHOW_COMMAND(SHOW_INFO), "this node at a glance"},
-    {"show health", SHOW_COMMAND(SHOW_HEALTH), "all that is not as it should be"},
-    {"show nodes", SHOW_COMMAND(SHOW_NODES), "the nodes, and when they were heard"},
-    {"show routers", SHOW_COMMAND(SHOW_ROUTERS), "virtual routers and their states"},
-    {"show vips", SHOW_COMMAND(SHOW_VIPS), "virtual addresses in the kernel"},
-    {"show shares", SHOW_COMMAND(SHOW_SHARES), "ports that all nodes serve, and each node's part"},
-    {"show guard", SHOW_COMMAND(SHOW_GUARD), "kernel guard per virtual router"},
-    {"show timers", SHOW_COMMAND(SHOW_TIMERS),
+    {"show info", SHOW_COMMAND(SHOW_TOPIC_NODE_INFO), "this node at a glance"},
+    {"show health", SHOW_COMMAND(SHOW_TOPIC_HEALTH), "all that is not as it should be"},
+    {"show nodes", SHOW_COMMAND(SHOW_TOPIC_NODES), "the nodes, and when they were heard"},
+    {"show routers", SHOW_COMMAND(SHOW_TOPIC_ROUTERS), "virtual routers and their states"},
+    {"show vips", SHOW_COMMAND(SHOW_TOPIC_VIPS), "virtual addresses in the kernel"},
+    {"show shares", SHOW_COMMAND(SHOW_TOPIC_LB_PORTS),
+     "ports that all nodes serve, and each node's part"},
+    {"show guard", SHOW_COMMAND(SHOW_TOPIC_FENCING_GUARD), "kernel guard per virtual router"},
+    {"show timers", SHOW_COMMAND(SHOW_TOPIC_TIMERS),
      "the longest that takeovers, starts and probes may take"},
-    {"show probes", SHOW_COMMAND_WITH_ARG(SHOW_PROBES, "[NAME]"), "probes, or all about one"},
-    {"show breakers", SHOW_COMMAND(SHOW_BREAKERS), "storage peers, and which are cut off"},
-    {"show bundle", SHOW_COMMAND(SHOW_BUNDLE), "the configuration that the nodes agreed to run"},
-    {"bundle show", SHOW_COMMAND(SHOW_BUNDLE), "the same as show bundle"},
-    {"bundle history", SHOW_COMMAND(SHOW_BUNDLE_HISTORY), "the last generations, to roll back to"},
+    {"show probes", SHOW_COMMAND_WITH_ARG(SHOW_TOPIC_PROBES, "[NAME]"), "probes, or all about one"},
+    {"show breakers", SHOW_COMMAND(SHOW_TOPIC_BREAKERS), "storage peers, and which are cut off"},
+    {"show bundle", SHOW_COMMAND(SHOW_TOPIC_BUNDLE),
+     "the configuration that the nodes agreed to run"},
+    {"bundle show", SHOW_COMMAND(SHOW_TOPIC_BUNDLE), "the same as show bundle"},
+    {"bundle history", SHOW_COMMAND(SHOW_TOPIC_BUNDLE_HISTORY),
+     "the last generations, to roll back to"},
     {"bundle diff", READ_ONLY_COMMAND("[NAME]", 0, 1, COMMAND_LEVEL_OPERATOR, command_bundle_diff),
      "differences between the files here and the current bundle"},
     {"bundle publish",
@@ -208,16 +213,18 @@ const struct command_definition command_table_entries[] = {
     {"bundle forget",
      MUTATING_COMMAND("[NAME]", 0, 1, COMMAND_LEVEL_ADMIN, command_bundle_resume_voting),
      "have a node that lost its memory vote, though not all are heard"},
-    {"show registries", SHOW_COMMAND(SHOW_REGISTRIES), "registries, why they run"},
-    {"show gc", SHOW_COMMAND(SHOW_GC), "the latest collection of garbage on this node"},
-    {"show processes", SHOW_COMMAND(SHOW_PROCESSES), "the processes of regha here"},
-    {"show history", SHOW_COMMAND_WITH_ARG(SHOW_HISTORY, "[N]"), "the last changes and causes"},
-    {"show events", SHOW_COMMAND_WITH_ARG(SHOW_EVENTS, "[N]"), "the last events of every kind"},
-    {"show errors", SHOW_COMMAND(SHOW_ERRORS), "counters of what should not be"},
-    {"show config", SHOW_COMMAND(SHOW_CONFIG), "the configuration in force"},
-    {"show env", "", 0, 0, COMMAND_LEVEL_OPERATOR, false, COMMAND_RUNS_LOCALLY, NULL, SHOW_ENV,
-     "the environment, without secrets"},
-    {"show version", SHOW_COMMAND(SHOW_VERSION), "versions of the programs"},
+    {"show registries", SHOW_COMMAND(SHOW_TOPIC_REGISTRIES), "registries, why they run"},
+    {"show gc", SHOW_COMMAND(SHOW_TOPIC_GC), "the latest collection of garbage on this node"},
+    {"show processes", SHOW_COMMAND(SHOW_TOPIC_PROCESSES), "the processes of regha here"},
+    {"show history", SHOW_COMMAND_WITH_ARG(SHOW_TOPIC_HISTORY, "[N]"),
+     "the last changes and causes"},
+    {"show events", SHOW_COMMAND_WITH_ARG(SHOW_TOPIC_EVENTS, "[N]"),
+     "the last events of every kind"},
+    {"show errors", SHOW_COMMAND(SHOW_TOPIC_ERRORS), "counters of what should not be"},
+    {"show config", SHOW_COMMAND(SHOW_TOPIC_CONFIG), "the configuration in force"},
+    {"show env", "", 0, 0, COMMAND_LEVEL_OPERATOR, false, COMMAND_RUNS_LOCALLY, NULL,
+     SHOW_TOPIC_ENV, "the environment, without secrets"},
+    {"show version", SHOW_COMMAND(SHOW_TOPIC_VERSION), "versions of the programs"},
     {"reload", MUTATING_COMMAND("", 0, 0, COMMAND_LEVEL_ADMIN, run_reload),
      "read the configuration again"},
     {"dump support", READ_ONLY_COMMAND("", 0, 0, COMMAND_LEVEL_OPERATOR, run_support_dump),

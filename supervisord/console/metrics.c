@@ -11,117 +11,121 @@
 
 void metrics_read_fd_usage(struct metrics_input *input)
 {
-    struct rlimit limit = {0};
+    struct rlimit fd_limit = {0};
     DIR *dir = opendir("/proc/self/fd");
 
-    input->open_files = 0;
+    input->open_fd_count = 0;
     while (dir && readdir(dir))
-        input->open_files++;
+        input->open_fd_count++;
     if (dir)
         closedir(dir);
     /* Exclude ".", ".." and the descriptor of the directory itself. */
-    input->open_files -= MIN(input->open_files, 3);
-    if (getrlimit(RLIMIT_NOFILE, &limit) == 0)
-        input->max_files = limit.rlim_cur;
+    input->open_fd_count -= MIN(input->open_fd_count, 3);
+    if (getrlimit(RLIMIT_NOFILE, &fd_limit) == 0)
+        input->max_open_fds = fd_limit.rlim_cur;
 }
 
 /* State for writing all series of one metric. */
-struct series {
+struct series_writer {
     struct metric metric;
     const struct field_table *table;
     const struct field *field;
-    const char *label; /* Name of the label that carries the state, counter name or text. */
+    const char
+        *value_label_name; /* Name of the label that carries the state, counter name or text. */
 };
 
-static void write_value_sample(struct field_walk *walk, const struct series *series,
+static void write_value_sample(struct field_iterator *iterator, const struct series_writer *writer,
                                struct metric_labels *labels)
 {
-    const struct field *field = series->field;
-    const struct metric *metric = &series->metric;
-    const struct field_value value = field_read(walk, field);
+    const struct field *field = writer->field;
+    const struct metric *metric = &writer->metric;
+    const struct field_value value = field_read(iterator, field);
 
-    if (!value.is_known)
+    if (!value.has_value)
         return;
     if (field->kind >= FIELD_KIND_DURATION)
         metric_write_seconds(metric, labels, value.number);
-    else if (field->kind < FIELD_KIND_COUNTS)
-        metric_write_count_with_label(metric, labels, series->label, value.text, 1);
+    else if (field->kind < FIELD_KIND_COUNTER_ARRAY)
+        metric_write_integer_with_label(metric, labels, writer->value_label_name, value.text, 1);
     else if (field->kind != FIELD_KIND_STATE)
-        metric_write_count(metric, labels, (uint64_t)value.number);
-    for (int state = 0; field->kind == FIELD_KIND_STATE && state < field->end; state++)
-        metric_write_count_with_label(metric, labels, series->label, field->name(state),
-                                      state == value.number);
+        metric_write_integer(metric, labels, (uint64_t)value.number);
+    for (int state = 0; field->kind == FIELD_KIND_STATE && state < field->enum_end; state++)
+        metric_write_integer_with_label(metric, labels, writer->value_label_name,
+                                        field->enum_name(state), state == value.number);
 }
 
-static void write_counts(const struct field_context *ctx, const struct series *series,
-                         struct metric_labels *labels)
+static void write_enum_counter_samples(const struct field_context *ctx,
+                                       const struct series_writer *writer,
+                                       struct metric_labels *labels)
 {
-    const struct field *field = series->field;
+    const struct field *field = writer->field;
 
-    for (int counter_index = field->first_counter; counter_index < field->end; counter_index++)
-        metric_write_count_with_label(&series->metric, labels, series->label,
-                                      field->name(counter_index),
-                                      field_count(ctx, field, counter_index));
+    for (int counter_index = field->enum_first; counter_index < field->enum_end; counter_index++)
+        metric_write_integer_with_label(&writer->metric, labels, writer->value_label_name,
+                                        field->enum_name(counter_index),
+                                        field_get_counter(ctx, field, counter_index));
 }
 
-static void write_object(struct field_walk *walk)
+static void write_object_samples(struct field_iterator *iterator)
 {
-    const struct series *series = walk->owner;
-    const struct field *field = series->field;
-    const struct field_condition *metric_condition = &field->metric.known;
+    const struct series_writer *writer = iterator->owner;
+    const struct field *field = writer->field;
+    const struct field_condition *metric_condition = &field->metric.export_if;
     const bool has_metric_condition =
         metric_condition->evaluate || metric_condition->location.size_bytes > 0;
     struct metric_labels labels;
 
     labels.used_bytes = 0;
-    if (!field_is_known(&walk->ctx, field, has_metric_condition ? metric_condition : &field->known))
+    if (!field_has_value(&iterator->ctx, field,
+                         has_metric_condition ? metric_condition : &field->valid_if))
         return;
-    if (field->metric.label)
-        field->metric.label(&walk->ctx, &labels);
-    else if (series->table->label)
-        series->table->label(&walk->ctx, &labels);
-    if (field->metric.emit)
-        field->metric.emit(&series->metric, &labels, &walk->ctx);
-    else if (field->kind == FIELD_KIND_COUNTS || field->kind == FIELD_KIND_SUM)
-        write_counts(&walk->ctx, series, &labels);
+    if (field->metric.add_labels)
+        field->metric.add_labels(&iterator->ctx, &labels);
+    else if (writer->table->add_labels)
+        writer->table->add_labels(&iterator->ctx, &labels);
+    if (field->metric.write_samples)
+        field->metric.write_samples(&writer->metric, &labels, &iterator->ctx);
+    else if (field->kind == FIELD_KIND_COUNTER_ARRAY || field->kind == FIELD_KIND_COUNTER_SUM)
+        write_enum_counter_samples(&iterator->ctx, writer, &labels);
     else if (field->kind == FIELD_KIND_QUANTILE)
-        metric_write_histogram(&series->metric, &labels, field_histogram(&walk->ctx, field));
+        metric_write_histogram(&writer->metric, &labels,
+                               field_get_histogram(&iterator->ctx, field));
     else
-        write_value_sample(walk, series, &labels);
+        write_value_sample(iterator, writer, &labels);
 }
 
-static void write_metric(struct field_walk *walk, struct series *series)
+static void write_metric(struct field_iterator *iterator, struct series_writer *writer)
 {
-    const struct field_metric *metric = &series->field->metric;
-    const char *label = metric->labels ? strrchr(metric->labels, ' ') : NULL;
+    const struct field_metric *metric = &writer->field->metric;
+    const char *label = metric->label_names ? strrchr(metric->label_names, ' ') : NULL;
 
-    series->metric.name = metric->name;
-    series->label = label ? label + 1 : metric->labels;
-    metric_write_header(&series->metric, metric->type, series->field->help);
-    series->table->each(walk);
-    if (metric->emit_extra)
-        metric->emit_extra(&series->metric, &walk->ctx);
+    writer->metric.name = metric->name;
+    writer->value_label_name = label ? label + 1 : metric->label_names;
+    metric_write_header(&writer->metric, metric->type, writer->field->help);
+    writer->table->for_each_object(iterator);
+    if (metric->write_extra_samples)
+        metric->write_extra_samples(&writer->metric, &iterator->ctx);
 }
 
-int metrics_write(const struct metrics_input *input, bool openmetrics, FILE *out)
+int metrics_write(const struct metrics_input *input, bool use_openmetrics, FILE *out)
 {
     const struct field_context ctx = {.world = input->world,
                                       .now = input->now,
-                                      .open_files = input->open_files,
-                                      .max_files = input->max_files};
-    struct series series = {.metric = {out, openmetrics, NULL}};
-    struct field_walk walk = {.visit = write_object, .owner = &series};
+                                      .open_fd_count = input->open_fd_count,
+                                      .max_open_fds = input->max_open_fds};
+    struct series_writer writer = {.metric = {out, use_openmetrics, NULL}};
+    struct field_iterator iterator = {.visit = write_object_samples, .owner = &writer};
 
-    if (field_walk_start(&walk, &ctx) < 0)
+    if (field_iterator_start(&iterator, &ctx) < 0)
         return -ENOMEM;
-    for (size_t i = 0; (series.table = fields_at(i)) != NULL; i++) {
-        if (series.table->is_compat && !input->world->settings->metrics.compat)
+    for (size_t i = 0; (writer.table = fields_get_table(i)) != NULL; i++) {
+        if (writer.table->is_keepalived_compat && !input->world->settings->metrics.compat)
             continue;
-        for (series.field = series.table->fields; series.field->help; series.field++)
-            if (series.field->metric.name)
-                write_metric(&walk, &series);
+        for (writer.field = writer.table->fields; writer.field->help; writer.field++)
+            if (writer.field->metric.name)
+                write_metric(&iterator, &writer);
     }
-    if (openmetrics)
+    if (use_openmetrics)
         metric_write_eof(out);
-    return field_walk_end(&walk);
+    return field_iterator_end(&iterator);
 }

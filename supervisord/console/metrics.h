@@ -14,13 +14,13 @@ struct metrics_input {
     const struct world *world;
     struct monotime now;
     /* reghad's number of open file descriptors and its limit; see metrics_read_fd_usage(). */
-    uint64_t open_files, max_files;
+    uint64_t open_fd_count, max_open_fds;
 };
 
 /* Fills in the number of open file descriptors of this process and its limit. */
 void metrics_read_fd_usage(struct metrics_input *input);
 
 /* Returns 0 or -ENOMEM. */
-int metrics_write(const struct metrics_input *input, bool openmetrics, FILE *out);
+int metrics_write(const struct metrics_input *input, bool use_openmetrics, FILE *out);
 
 #endif

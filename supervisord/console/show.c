@@ -13,28 +13,29 @@
 #include "supervisord/console/format/field_table.h"
 #include "supervisord/console/health/health.h"
 
-#define HISTORY_DEFAULT_LINES 20
-#define EVENTS_DEFAULT_LINES  50
+#define DEFAULT_HISTORY_LINE_COUNT 20
+#define DEFAULT_EVENT_LINE_COUNT   50
 
 static int set_no_memory_error(struct err *err)
 {
     return err_set(err, ENOMEM, "out of memory");
 }
 
-static int write_config(const struct show *show, bool json, FILE *out, struct err *err)
+static int write_config(const struct show_request *request, bool as_json, FILE *out,
+                        struct err *err)
 {
     char *text = NULL;
     size_t bytes = 0;
     FILE *dump;
 
-    if (!json) {
-        settings_dump(show->world->settings, out);
+    if (!as_json) {
+        settings_dump(request->world->settings, out);
         return 0;
     }
     dump = open_memstream(&text, &bytes);
     if (!dump)
         return set_no_memory_error(err);
-    settings_dump(show->world->settings, dump);
+    settings_dump(request->world->settings, dump);
     if (fclose(dump) != 0) {
         free(text);
         return set_no_memory_error(err);
@@ -45,36 +46,36 @@ static int write_config(const struct show *show, bool json, FILE *out, struct er
         if (*end != '\0')
             *end++ = '\0';
         fputs(line == text ? "" : ",\n ", out);
-        field_table_write_json_text(display_sanitize(line), out);
+        field_table_write_json_string(display_sanitize(line), out);
     }
     fputs("]}", out);
     free(text);
     return 0;
 }
 
-static void write_health(const struct show *show, FILE *out)
+static void write_health(const struct show_request *request, FILE *out)
 {
     static const char *const health_summaries[] = {
         "well: this node does what it is for\n",
         "degraded: this node serves, or could, with the troubles above\n",
         "down: what this node ought to serve is not served\n",
     };
-    const int worst_level = health_write(show->world, show->now, out);
+    const int worst_level = health_write(request->world, request->now, out);
 
     fputs(health_summaries[worst_level], out);
 }
 
-static int check_probe_name(const struct show *show, struct err *err)
+static int check_probe_name(const struct show_request *request, struct err *err)
 {
-    const struct probe_set *probes = show->world->probes;
+    const struct probe_set *probes = request->world->probes;
     const char *nearest_name = NULL;
     size_t min_distance = 4;
 
-    if (probes && probe_set_find(probes, show->argument))
+    if (probes && probe_set_find(probes, request->argument))
         return 0;
     for (size_t i = 0; probes && i < probe_set_count(probes); i++) {
         const char *name = probe_set_get_state(probes, i)->params.name;
-        const size_t distance = edit_distance_compute(show->argument, name);
+        const size_t distance = edit_distance_compute(request->argument, name);
 
         if (distance < min_distance) {
             min_distance = distance;
@@ -83,12 +84,12 @@ static int check_probe_name(const struct show *show, struct err *err)
     }
     if (nearest_name)
         return err_set(err, ENOENT, "there is no probe \"%.60s\", the nearest name is %s",
-                       show->argument, nearest_name);
-    return err_set(err, ENOENT, "there is no probe \"%.60s\"; see show probes", show->argument);
+                       request->argument, nearest_name);
+    return err_set(err, ENOENT, "there is no probe \"%.60s\"; see show probes", request->argument);
 }
 
-static int parse_line_count(const char *text, uint64_t default_count, uint64_t *ret_number,
-                            struct err *err)
+static int parse_event_count(const char *text, uint64_t default_count, uint64_t *ret_number,
+                             struct err *err)
 {
     char *end = NULL;
     unsigned long number;
@@ -107,94 +108,103 @@ static int parse_line_count(const char *text, uint64_t default_count, uint64_t *
     return 0;
 }
 
-static const struct field_table *const tables[SHOW_TOPICS] = {
-    [SHOW_INFO] = &fields_info,
-    [SHOW_HEALTH] = &fields_health,
-    [SHOW_NODES] = &fields_node,
-    [SHOW_ROUTERS] = &fields_router,
-    [SHOW_GUARD] = &fields_guard,
-    [SHOW_TIMERS] = &fields_timers,
-    [SHOW_VIPS] = &fields_address,
-    [SHOW_SHARES] = &fields_share,
-    [SHOW_PROBES] = &fields_probe,
-    [SHOW_REGISTRIES] = &fields_registry,
-    [SHOW_GC] = &fields_gc,
-    [SHOW_BUNDLE] = &fields_bundle,
-    [SHOW_BUNDLE_HISTORY] = &fields_bundle_history,
-    [SHOW_BREAKERS] = &fields_breaker,
-    [SHOW_PROCESSES] = &fields_process,
-    [SHOW_HISTORY] = &fields_history,
-    [SHOW_EVENTS] = &fields_events,
-    [SHOW_ERRORS] = &fields_errors,
-    [SHOW_ENV] = &fields_environment,
-    [SHOW_VERSION] = &fields_version,
+static const struct field_table *const tables_by_topic[SHOW_TOPIC_COUNT] = {
+    [SHOW_TOPIC_NODE_INFO] = &node_info_field_table,
+    [SHOW_TOPIC_HEALTH] = &health_issue_field_table,
+    [SHOW_TOPIC_NODES] = &node_field_table,
+    [SHOW_TOPIC_ROUTERS] = &router_field_table,
+    [SHOW_TOPIC_FENCING_GUARD] = &fencing_guard_field_table,
+    [SHOW_TOPIC_TIMERS] = &timer_field_table,
+    [SHOW_TOPIC_VIPS] = &address_field_table,
+    [SHOW_TOPIC_LB_PORTS] = &lb_port_field_table,
+    [SHOW_TOPIC_PROBES] = &probe_field_table,
+    [SHOW_TOPIC_REGISTRIES] = &registry_field_table,
+    [SHOW_TOPIC_GC] = &gc_field_table,
+    [SHOW_TOPIC_BUNDLE] = &bundle_field_table,
+    [SHOW_TOPIC_BUNDLE_HISTORY] = &bundle_history_field_table,
+    [SHOW_TOPIC_BREAKERS] = &breaker_field_table,
+    [SHOW_TOPIC_PROCESSES] = &process_field_table,
+    [SHOW_TOPIC_HISTORY] = &state_change_field_table,
+    [SHOW_TOPIC_EVENTS] = &event_field_table,
+    [SHOW_TOPIC_ERRORS] = &error_count_field_table,
+    [SHOW_TOPIC_ENV] = &environment_field_table,
+    [SHOW_TOPIC_VERSION] = &version_field_table,
 };
 
-static int write_table(const struct show *show, enum show_topic topic,
+static int write_table(const struct show_request *request, enum show_topic topic,
                        enum field_table_format format, FILE *out, struct err *err)
 {
-    struct field_context ctx = {.world = show->world, .now = show->now, .baseline = show->baseline};
+    struct field_context ctx = {
+        .world = request->world, .now = request->now, .error_baseline = request->error_baseline};
     int result = 0;
 
-    if (topic == SHOW_HISTORY || topic == SHOW_EVENTS)
-        result = parse_line_count(
-            show->argument, topic == SHOW_HISTORY ? HISTORY_DEFAULT_LINES : EVENTS_DEFAULT_LINES,
-            &ctx.max_events, err);
-    if (topic == SHOW_PROBES && show->argument)
-        result = check_probe_name(show, err);
+    if (topic == SHOW_TOPIC_HISTORY || topic == SHOW_TOPIC_EVENTS)
+        result = parse_event_count(request->argument,
+                                   topic == SHOW_TOPIC_HISTORY ? DEFAULT_HISTORY_LINE_COUNT
+                                                               : DEFAULT_EVENT_LINE_COUNT,
+                                   &ctx.max_events, err);
+    if (topic == SHOW_TOPIC_PROBES && request->argument)
+        result = check_probe_name(request, err);
     if (result < 0)
         return result;
-    ctx.name_filter = topic == SHOW_PROBES ? show->argument : NULL;
-    return field_table_write(tables[topic], &ctx, format, out) < 0 ? set_no_memory_error(err) : 0;
+    ctx.name_filter = topic == SHOW_TOPIC_PROBES ? request->argument : NULL;
+    return field_table_write(tables_by_topic[topic], &ctx, format, out) < 0
+               ? set_no_memory_error(err)
+               : 0;
 }
 
-int show_write(const struct show *show, enum show_topic topic, bool json, FILE *out,
+int show_write(const struct show_request *request, enum show_topic topic, bool as_json, FILE *out,
                struct err *err)
 {
-    const bool is_single_object =
-        topic == SHOW_INFO || topic == SHOW_VERSION || (topic == SHOW_PROBES && show->argument);
+    const bool is_single_object = topic == SHOW_TOPIC_NODE_INFO || topic == SHOW_TOPIC_VERSION ||
+                                  (topic == SHOW_TOPIC_PROBES && request->argument);
 
-    if (topic == SHOW_CONFIG)
-        return write_config(show, json, out, err);
-    if (topic == SHOW_HEALTH && !json) {
-        write_health(show, out);
+    if (topic == SHOW_TOPIC_CONFIG)
+        return write_config(request, as_json, out, err);
+    if (topic == SHOW_TOPIC_HEALTH && !as_json) {
+        write_health(request, out);
         return 0;
     }
-    if (json)
-        return write_table(show, topic,
-                           is_single_object ? FIELD_TABLE_JSON_DETAIL : FIELD_TABLE_JSON, out, err);
-    return write_table(show, topic, is_single_object ? FIELD_TABLE_DETAIL : FIELD_TABLE_ROWS, out,
-                       err);
+    if (as_json)
+        return write_table(request, topic,
+                           is_single_object ? FIELD_TABLE_FORMAT_JSON_OBJECT
+                                            : FIELD_TABLE_FORMAT_JSON_ARRAY,
+                           out, err);
+    return write_table(
+        request, topic,
+        is_single_object ? FIELD_TABLE_FORMAT_TEXT_DETAIL : FIELD_TABLE_FORMAT_TEXT_ROWS, out, err);
 }
 
-int show_write_html(const struct show *show, enum show_topic topic, FILE *out)
+int show_write_html(const struct show_request *request, enum show_topic topic, FILE *out)
 {
     struct err err;
 
-    fprintf(out, "<section>\n<h2>%s</h2>\n", tables[topic]->title);
-    if (write_table(show, topic, FIELD_TABLE_HTML, out, &err) < 0)
+    fprintf(out, "<section>\n<h2>%s</h2>\n", tables_by_topic[topic]->title);
+    if (write_table(request, topic, FIELD_TABLE_FORMAT_HTML, out, &err) < 0)
         return -ENOMEM;
     fputs("</section>\n", out);
     return 0;
 }
 
-int show_write_status(const struct world *world, struct monotime now, FILE *out)
+int show_write_status_json(const struct world *world, struct monotime now, FILE *out)
 {
     static const struct {
         const char *key;
         enum show_topic topic;
-    } parts[] = {
-        {"info", SHOW_INFO},           {"health", SHOW_HEALTH},         {"routers", SHOW_ROUTERS},
-        {"vips", SHOW_VIPS},           {"registries", SHOW_REGISTRIES}, {"probes", SHOW_PROBES},
-        {"breakers", SHOW_BREAKERS},   {"bundle", SHOW_BUNDLE},         {"nodes", SHOW_NODES},
-        {"processes", SHOW_PROCESSES}, {"history", SHOW_HISTORY},       {"shares", SHOW_SHARES},
+    } sections[] = {
+        {"info", SHOW_TOPIC_NODE_INFO},        {"health", SHOW_TOPIC_HEALTH},
+        {"routers", SHOW_TOPIC_ROUTERS},       {"vips", SHOW_TOPIC_VIPS},
+        {"registries", SHOW_TOPIC_REGISTRIES}, {"probes", SHOW_TOPIC_PROBES},
+        {"breakers", SHOW_TOPIC_BREAKERS},     {"bundle", SHOW_TOPIC_BUNDLE},
+        {"nodes", SHOW_TOPIC_NODES},           {"processes", SHOW_TOPIC_PROCESSES},
+        {"history", SHOW_TOPIC_HISTORY},       {"shares", SHOW_TOPIC_LB_PORTS},
     };
-    const struct show show = {.world = world, .now = now};
+    const struct show_request request = {.world = world, .now = now};
     struct err err;
 
-    for (size_t i = 0; i < ARRAY_SIZE(parts); i++) {
-        fprintf(out, "%s\"%s\":", i == 0 ? "{" : ",\n", parts[i].key);
-        if (show_write(&show, parts[i].topic, true, out, &err) < 0)
+    for (size_t i = 0; i < ARRAY_SIZE(sections); i++) {
+        fprintf(out, "%s\"%s\":", i == 0 ? "{" : ",\n", sections[i].key);
+        if (show_write(&request, sections[i].topic, true, out, &err) < 0)
             return -ENOMEM;
     }
     fputs("}\n", out);

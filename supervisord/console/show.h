@@ -15,33 +15,33 @@
 #include "supervisord/world/world.h"
 
 enum show_topic {
-    SHOW_INFO,
-    SHOW_HEALTH,
-    SHOW_NODES,
-    SHOW_ROUTERS,
-    SHOW_VIPS,
-    SHOW_SHARES,
-    SHOW_GUARD,
-    SHOW_TIMERS,
-    SHOW_PROBES,
-    SHOW_BREAKERS,
-    SHOW_BUNDLE,
-    SHOW_BUNDLE_HISTORY,
-    SHOW_REGISTRIES,
-    SHOW_GC,
-    SHOW_PROCESSES,
-    SHOW_HISTORY,
-    SHOW_EVENTS,
-    SHOW_CONFIG,
-    SHOW_ERRORS,
-    SHOW_ENV,
-    SHOW_VERSION,
-    SHOW_TOPICS,
+    SHOW_TOPIC_NODE_INFO,
+    SHOW_TOPIC_HEALTH,
+    SHOW_TOPIC_NODES,
+    SHOW_TOPIC_ROUTERS,
+    SHOW_TOPIC_VIPS,
+    SHOW_TOPIC_LB_PORTS,
+    SHOW_TOPIC_FENCING_GUARD,
+    SHOW_TOPIC_TIMERS,
+    SHOW_TOPIC_PROBES,
+    SHOW_TOPIC_BREAKERS,
+    SHOW_TOPIC_BUNDLE,
+    SHOW_TOPIC_BUNDLE_HISTORY,
+    SHOW_TOPIC_REGISTRIES,
+    SHOW_TOPIC_GC,
+    SHOW_TOPIC_PROCESSES,
+    SHOW_TOPIC_HISTORY,
+    SHOW_TOPIC_EVENTS,
+    SHOW_TOPIC_CONFIG,
+    SHOW_TOPIC_ERRORS,
+    SHOW_TOPIC_ENV,
+    SHOW_TOPIC_VERSION,
+    SHOW_TOPIC_COUNT,
 };
 
-struct show_baseline;
+struct error_count_snapshot;
 
-struct show {
+struct show_request {
     const struct world *world;
     struct monotime now;
     const char *argument; /* Argument of the command, or NULL. */
@@ -49,7 +49,7 @@ struct show {
      * Error counts saved by `clear counters`, which SHOW_ERRORS subtracts; NULL counts from
      * startup.
      */
-    const struct show_baseline *baseline;
+    const struct error_count_snapshot *error_baseline;
 };
 
 /*
@@ -57,13 +57,13 @@ struct show {
  * names no object, -EINVAL if `argument` is not a valid number, or -ENOMEM. On error, `err` has the
  * message and nothing is written.
  */
-int show_write(const struct show *show, enum show_topic topic, bool json, FILE *out,
+int show_write(const struct show_request *request, enum show_topic topic, bool as_json, FILE *out,
                struct err *err);
 
 /* Writes one table as a section of the status page. Returns 0 or -ENOMEM. */
-int show_write_html(const struct show *show, enum show_topic topic, FILE *out);
+int show_write_html(const struct show_request *request, enum show_topic topic, FILE *out);
 
 /* Writes the combined JSON object for /api/v1/status. Returns 0 or -ENOMEM. */
-int show_write_status(const struct world *world, struct monotime now, FILE *out);
+int show_write_status_json(const struct world *world, struct monotime now, FILE *out);
 
 #endif

@@ -210,14 +210,14 @@ static void log_decision(struct core *core, struct world_router *router,
         WORLD_EVENT_DECISION, verdict->cause > ROLE_STARTING ? LOG_LEVEL_WARNING : LOG_LEVEL_INFO,
         router->settings.params.name, role_cause_text(previous_verdict->cause),
         role_cause_text(verdict->cause)};
-    char inputs_text[160], duration[DISPLAY_DURATION_BYTES];
+    char inputs_text[160], duration[DISPLAY_DURATION_TEXT_BYTES];
 
     gather_describe(gathered_inputs, now, inputs_text, sizeof(inputs_text));
     journal_add(&core->world, now, &entry, "%s%scandidate=%s priority=%u after=\"%s\": %s",
                 cause_name, cause_name[0] ? " " : "", verdict->is_candidate ? "yes" : "no",
                 verdict->priority,
                 previous_change_at.ns != 0
-                    ? display_duration(monotime_since(previous_change_at, now), duration)
+                    ? display_format_duration(monotime_since(previous_change_at, now), duration)
                     : "start",
                 inputs_text);
     router->verdict_changed_at = now;

@@ -159,7 +159,7 @@ static void log_conflict(struct world *world, const struct vrrp_address_conflict
                                         ""};
     const uint8_t *mac = report->mac;
     char address[ADDRESS_TEXT_BYTES], source[ADDRESS_TEXT_BYTES] = "",
-                                      count_text[DISPLAY_DURATION_BYTES];
+                                      count_text[DISPLAY_DURATION_TEXT_BYTES];
 
     if (report->source.family != 0)
         (void)address_format_host(&report->source, source);
@@ -168,7 +168,7 @@ static void log_conflict(struct world *world, const struct vrrp_address_conflict
                 address_format_host(&report->address, address),
                 report->held ? "is held here" : "no node of ours holds", mac[0], mac[1], mac[2],
                 mac[3], mac[4], mac[5], source[0] != '\0' ? " " : "", source, report->interface,
-                display_occurrences(report->count, count_text));
+                display_format_occurrences(report->count, count_text));
 }
 
 /*

@@ -70,6 +70,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
     } while (offset < size);
     command_cleanup(&call);
     assert(dispatcher.pending_forward_count == 0);
-    fields_errors_free(dispatcher.error_baseline);
+    fields_errors_free_snapshot(dispatcher.error_baseline);
     return 0;
 }

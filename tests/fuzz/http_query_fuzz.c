@@ -33,7 +33,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
     const char *parts[PARTS] = {NULL};
     char *text = calloc(1, size + 1);
     struct http_page_request request;
-    struct http_page_answer response;
+    struct http_page_response response;
 
     assert(text);
     memcpy(text, bytes, size);
@@ -44,15 +44,15 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
     request = (struct http_page_request){
         .method = parts[0],
         .path = parts[1] ? parts[1] : "/",
-        .accept = parts[2],
-        .vrouter = parts[3],
+        .accept_header = parts[2],
+        .router_name = parts[3],
         .has_body = size % 7 == 6,
     };
-    response = http_page_answer(&fixture.world, &request, fixture.now, NS_PER_S);
+    response = http_page_response(&fixture.world, &request, fixture.now, NS_PER_S);
     assert(response.body && response.body_bytes == strlen(response.body));
     assert(response.status == 200 || response.status == 404 || response.status == 405 ||
            response.status == 413 || response.status == 503);
-    assert(response.status != 405 || response.allow);
+    assert(response.status != 405 || response.allowed_methods);
     free(response.body);
     free(text);
     return 0;

@@ -16,32 +16,33 @@ enum keepalived_state {
     KEEPALIVED_FAULT,
 };
 
-static void visit_world(struct field_walk *walk)
+static void visit_local_node(struct field_iterator *iterator)
 {
-    field_visit(walk, walk->ctx.world, 0);
+    field_visit(iterator, iterator->ctx.world, 0);
 }
 
 static const struct field node_fields[] = {
-    {FIELD_VALUE(FLAG, world, processes[WORLD_PROCESS_VRRP].connected),
+    {FIELD_MEMBER(FLAG, world, processes[WORLD_PROCESS_VRRP].connected),
      FIELD_GAUGE("keepalived_up"), .help = "Whether reghad is connected to regha-vrrp."},
     {.help = NULL},
 };
 
-const struct field_table fields_compat = {
+const struct field_table keepalived_node_field_table = {
     .title = "As the keepalived exporter",
     .fields = node_fields,
-    .each = visit_world,
-    .is_compat = true,
+    .for_each_object = visit_local_node,
+    .is_keepalived_compat = true,
 };
 
-static void visit_reported_routers(struct field_walk *walk)
+static void visit_reported_routers(struct field_iterator *iterator)
 {
-    for (size_t i = 0; i < walk->ctx.world->router_count; i++)
-        if (walk->ctx.world->routers[i]->is_reported)
-            field_visit(walk, walk->ctx.world->routers[i], i);
+    for (size_t i = 0; i < iterator->ctx.world->router_count; i++)
+        if (iterator->ctx.world->routers[i]->is_reported)
+            field_visit(iterator, iterator->ctx.world->routers[i], i);
 }
 
-static void label_instance(const struct field_context *ctx, struct metric_labels *labels)
+static void add_keepalived_instance_labels(const struct field_context *ctx,
+                                           struct metric_labels *labels)
 {
     const struct world_router *router = ctx->object;
     char vrid[8];
@@ -52,7 +53,7 @@ static void label_instance(const struct field_context *ctx, struct metric_labels
     metric_add_label(labels, "vrid", vrid);
 }
 
-static enum keepalived_state state_of(const struct world_router *router)
+static enum keepalived_state get_keepalived_state(const struct world_router *router)
 {
     if (router->status.state == VRRP_ACTIVE)
         return KEEPALIVED_MASTER;
@@ -61,77 +62,85 @@ static enum keepalived_state state_of(const struct world_router *router)
     return router->status.candidate ? KEEPALIVED_FAULT : KEEPALIVED_INIT;
 }
 
-static void emit_state(const struct metric *metric, struct metric_labels *labels,
-                       const struct field_context *ctx)
+static void write_keepalived_state_samples(const struct metric *metric,
+                                           struct metric_labels *labels,
+                                           const struct field_context *ctx)
 {
     const struct world_router *router = ctx->object;
     char address[ADDRESS_TEXT_BYTES];
 
     for (int i = 0; i < router->settings.params.address_count; i++)
-        metric_write_count_with_label(
+        metric_write_integer_with_label(
             metric, labels, "ip_address",
-            address_format_host(&router->settings.params.addresses[i], address), state_of(router));
+            address_format_host(&router->settings.params.addresses[i], address),
+            get_keepalived_state(router));
 }
 
-static int64_t count_transitions(const struct world_router *router, int from, int to)
+static int64_t count_transitions(const struct world_router *router, int from_state, int to_state)
 {
     uint64_t sum = 0;
 
     for (int reason = 0; reason < VRRP_REASONS; reason++)
-        sum += router->transition_counts[from][to][reason];
+        sum += router->transition_counts[from_state][to_state][reason];
     return (int64_t)sum;
 }
 
-FIELD_DEFINE_NUMBER(became_active_count, world_router,
-                    count_transitions(object, VRRP_INITIALIZE, VRRP_ACTIVE) +
-                        count_transitions(object, VRRP_BACKUP, VRRP_ACTIVE))
-FIELD_DEFINE_NUMBER(left_active_count, world_router,
-                    count_transitions(object, VRRP_ACTIVE, VRRP_BACKUP) +
-                        count_transitions(object, VRRP_ACTIVE, VRRP_INITIALIZE))
+FIELD_DEFINE_NUMBER_GETTER(count_transitions_to_active, world_router,
+                           count_transitions(object, VRRP_INITIALIZE, VRRP_ACTIVE) +
+                               count_transitions(object, VRRP_BACKUP, VRRP_ACTIVE))
+FIELD_DEFINE_NUMBER_GETTER(count_transitions_from_active, world_router,
+                           count_transitions(object, VRRP_ACTIVE, VRRP_BACKUP) +
+                               count_transitions(object, VRRP_ACTIVE, VRRP_INITIALIZE))
 
-#define DISCARDED(reason) (int64_t) object->counters.discarded[VRRP_DROP_##reason]
+#define DISCARDED_ADVERT_COUNT(reason) (int64_t) object->counters.discarded[VRRP_DROP_##reason]
 
-FIELD_DEFINE_NUMBER(wrong_length_count, world_router, DISCARDED(LENGTH) + DISCARDED(TRUNCATED))
-FIELD_DEFINE_NUMBER(wrong_interval_count, world_router,
-                    DISCARDED(INTERVAL) + DISCARDED(INTERVAL_MISMATCH))
-FIELD_DEFINE_NUMBER(wrong_addresses_count, world_router,
-                    DISCARDED(ADDRESS_COUNT) + DISCARDED(LINK_LOCAL) + DISCARDED(ADDRESSES))
+FIELD_DEFINE_NUMBER_GETTER(count_advert_length_errors, world_router,
+                           DISCARDED_ADVERT_COUNT(LENGTH) + DISCARDED_ADVERT_COUNT(TRUNCATED))
+FIELD_DEFINE_NUMBER_GETTER(count_advert_interval_errors, world_router,
+                           DISCARDED_ADVERT_COUNT(INTERVAL) +
+                               DISCARDED_ADVERT_COUNT(INTERVAL_MISMATCH))
+FIELD_DEFINE_NUMBER_GETTER(count_address_list_errors, world_router,
+                           DISCARDED_ADVERT_COUNT(ADDRESS_COUNT) +
+                               DISCARDED_ADVERT_COUNT(LINK_LOCAL) +
+                               DISCARDED_ADVERT_COUNT(ADDRESSES))
 
-#define COUNTER(metric_name) FIELD_COUNTER("keepalived_" metric_name "_total")
+#define KEEPALIVED_COUNTER(metric_name) FIELD_COUNTER("keepalived_" metric_name "_total")
 
-static const struct field fields[] = {
-    {FIELD_GAUGE("keepalived_vrrp_state", "ip_address", .emit = emit_state),
+static const struct field router_fields[] = {
+    {FIELD_GAUGE("keepalived_vrrp_state", "ip_address",
+                 .write_samples = write_keepalived_state_samples),
      .help = "0 INIT, 1 BACKUP, 2 MASTER, 3 FAULT."},
-    {FIELD_VALUE(NUMBER, world_router, counters.adverts_received),
-     COUNTER("advertisements_received"), .help = "Adverts received."},
-    {FIELD_VALUE(NUMBER, world_router, counters.adverts_sent), COUNTER("advertisements_sent"),
-     .help = "Adverts sent."},
-    {FIELD_GET(NUMBER, became_active_count), COUNTER("become_master"),
+    {FIELD_MEMBER(NUMBER, world_router, counters.adverts_received),
+     KEEPALIVED_COUNTER("advertisements_received"), .help = "Adverts received."},
+    {FIELD_MEMBER(NUMBER, world_router, counters.adverts_sent),
+     KEEPALIVED_COUNTER("advertisements_sent"), .help = "Adverts sent."},
+    {FIELD_FROM_GETTER(NUMBER, count_transitions_to_active), KEEPALIVED_COUNTER("become_master"),
      .help = "Changes to Active."},
-    {FIELD_GET(NUMBER, left_active_count), COUNTER("release_master"),
+    {FIELD_FROM_GETTER(NUMBER, count_transitions_from_active), KEEPALIVED_COUNTER("release_master"),
      .help = "Changes from Active."},
-    {FIELD_GET(NUMBER, wrong_length_count), COUNTER("packet_length_errors"),
-     .help = "Adverts of a wrong length."},
-    {FIELD_GET(NUMBER, wrong_interval_count), COUNTER("advertisements_interval_errors"),
+    {FIELD_FROM_GETTER(NUMBER, count_advert_length_errors),
+     KEEPALIVED_COUNTER("packet_length_errors"), .help = "Adverts of a wrong length."},
+    {FIELD_FROM_GETTER(NUMBER, count_advert_interval_errors),
+     KEEPALIVED_COUNTER("advertisements_interval_errors"),
      .help = "Adverts with a wrong interval."},
-    {FIELD_VALUE(NUMBER, world_router, counters.discarded[VRRP_DROP_TTL]), COUNTER("ip_ttl_errors"),
-     .help = "Adverts with a TTL other than 255."},
-    {FIELD_VALUE(NUMBER, world_router, counters.discarded[VRRP_DROP_TYPE]),
-     COUNTER("invalid_type_received"), .help = "Packets that are no adverts."},
-    {FIELD_GET(NUMBER, wrong_addresses_count), COUNTER("address_list_errors"),
-     .help = "Adverts with wrong addresses."},
-    {FIELD_VALUE(NUMBER, world_router, counters.resignations_received),
-     COUNTER("priority_zero_received"), .help = "Adverts with priority 0 received."},
-    {FIELD_VALUE(NUMBER, world_router, counters.resignations_sent), COUNTER("priority_zero_sent"),
-     .help = "Adverts with priority 0 sent."},
+    {FIELD_MEMBER(NUMBER, world_router, counters.discarded[VRRP_DROP_TTL]),
+     KEEPALIVED_COUNTER("ip_ttl_errors"), .help = "Adverts with a TTL other than 255."},
+    {FIELD_MEMBER(NUMBER, world_router, counters.discarded[VRRP_DROP_TYPE]),
+     KEEPALIVED_COUNTER("invalid_type_received"), .help = "Packets that are no adverts."},
+    {FIELD_FROM_GETTER(NUMBER, count_address_list_errors),
+     KEEPALIVED_COUNTER("address_list_errors"), .help = "Adverts with wrong addresses."},
+    {FIELD_MEMBER(NUMBER, world_router, counters.resignations_received),
+     KEEPALIVED_COUNTER("priority_zero_received"), .help = "Adverts with priority 0 received."},
+    {FIELD_MEMBER(NUMBER, world_router, counters.resignations_sent),
+     KEEPALIVED_COUNTER("priority_zero_sent"), .help = "Adverts with priority 0 sent."},
     {.help = NULL},
 };
 
-const struct field_table fields_compat_routers = {
+const struct field_table keepalived_router_field_table = {
     .title = "Virtual routers as keepalived has them",
-    .fields = fields,
-    .each = visit_reported_routers,
-    .label = label_instance,
-    .labels = "iname, intf, vrid",
-    .is_compat = true,
+    .fields = router_fields,
+    .for_each_object = visit_reported_routers,
+    .add_labels = add_keepalived_instance_labels,
+    .label_names = "iname, intf, vrid",
+    .is_keepalived_compat = true,
 };

@@ -12,16 +12,16 @@ struct count {
     uint64_t count;
 };
 
-struct show_baseline {
+struct error_count_snapshot {
     size_t used_count, capacity;
     struct count *counts;
-    bool out_of_memory;
+    bool is_out_of_memory;
 };
 
-FIELD_DEFINE_NAMES(drop_name, vrrp_message_drop_name, vrrp_drop)
-FIELD_DEFINE_NAMES(reason_name, probe_verdict_reason_name, probe_failure_reason)
-FIELD_DEFINE_NAMES(cause_name, registry_message_cause_name, registry_exit_cause)
-FIELD_DEFINE_NAMES(frame_drop_name, vrrp_message_frame_drop_name, vrrp_frame_drop)
+FIELD_DEFINE_ENUM_NAME_FN(advert_drop_reason_name, vrrp_message_drop_name, vrrp_drop)
+FIELD_DEFINE_ENUM_NAME_FN(reason_name, probe_verdict_reason_name, probe_failure_reason)
+FIELD_DEFINE_ENUM_NAME_FN(exit_cause_name, registry_message_cause_name, registry_exit_cause)
+FIELD_DEFINE_ENUM_NAME_FN(heartbeat_drop_reason_name, vrrp_message_frame_drop_name, vrrp_frame_drop)
 
 static void write_router_name(const struct field_context *ctx, FILE *out)
 {
@@ -31,135 +31,144 @@ static void write_router_name(const struct field_context *ctx, FILE *out)
             fields_router_family_name(router->settings.params.family));
 }
 
-static void visit_interfaces(struct field_walk *walk)
+static void visit_interfaces(struct field_iterator *iterator)
 {
-    for (size_t i = 0; i < walk->ctx.world->stray_count; i++)
-        field_visit(walk, &walk->ctx.world->strays[i], i);
+    for (size_t i = 0; i < iterator->ctx.world->stray_count; i++)
+        field_visit(iterator, &iterator->ctx.world->strays[i], i);
 }
 
-static void write_nothing(const struct field_context *ctx, FILE *out)
+static void write_empty_name(const struct field_context *ctx, FILE *out)
 {
     (void)ctx, (void)out; /* Counters of this node itself are shown without an object name. */
 }
 
-static const struct field interface_fields[] = {{FIELD_VALUE(NAME, vrrp_strays, interface)}};
-static const struct field_table interfaces = {.fields = interface_fields, .each = visit_interfaces};
+static const struct field interface_fields[] = {{FIELD_MEMBER(STRING, vrrp_strays, interface)}};
+static const struct field_table interface_table = {.fields = interface_fields,
+                                                   .for_each_object = visit_interfaces};
 
 /* The objects that have error counters, and a description of each counter. */
-static const struct source {
-    const char *kind;
+static const struct error_source {
+    const char *object_kind;
     const struct field_table *table;
-    void (*write)(const struct field_context *ctx,
-                  FILE *out); /* Writes the object's name; NULL uses its first field. */
+    void (*write_object_name)(const struct field_context *ctx,
+                              FILE *out); /* Writes the object's name; NULL uses its first field. */
     struct field counters[5];
-} sources[] = {
-    {"router", &fields_router, write_router_name,
-     .counters = {{"discarded", FIELD_COUNTS(COUNTS, world_router, counters.discarded, drop_name,
-                                             VRRP_ACCEPTED + 1, VRRP_DROP_REASONS)},
-                  {"adverts late", FIELD_VALUE(NUMBER, world_router, counters.adverts_late)},
-                  {"send errors", FIELD_VALUE(NUMBER, world_router, counters.send_errors)},
+} error_sources[] = {
+    {"router", &router_field_table, write_router_name,
+     .counters = {{"discarded", FIELD_COUNTERS_BY_ENUM(COUNTER_ARRAY, world_router,
+                                                       counters.discarded, advert_drop_reason_name,
+                                                       VRRP_ACCEPTED + 1, VRRP_DROP_REASONS)},
+                  {"adverts late", FIELD_MEMBER(NUMBER, world_router, counters.adverts_late)},
+                  {"send errors", FIELD_MEMBER(NUMBER, world_router, counters.send_errors)},
                   {"addresses restored",
-                   FIELD_VALUE(NUMBER, world_router, kernel_status.restored_count)}}},
-    {"interface", &interfaces,
-     .counters = {{"discarded", FIELD_COUNTS(COUNTS, vrrp_strays, discarded, drop_name,
-                                             VRRP_ACCEPTED + 1, VRRP_DROP_REASONS)}}},
-    {"probe", &fields_probe,
-     .counters = {{"failed", FIELD_COUNTS(COUNTS, probe_state, failures, reason_name,
+                   FIELD_MEMBER(NUMBER, world_router, kernel_status.restored_count)}}},
+    {"interface", &interface_table,
+     .counters = {{"discarded", FIELD_COUNTERS_BY_ENUM(COUNTER_ARRAY, vrrp_strays, discarded,
+                                                       advert_drop_reason_name, VRRP_ACCEPTED + 1,
+                                                       VRRP_DROP_REASONS)}}},
+    {"probe", &probe_field_table,
+     .counters = {{"failed",
+                   FIELD_COUNTERS_BY_ENUM(COUNTER_ARRAY, probe_state, failures, reason_name,
                                           PROBE_REASON_NONE + 1, PROBE_REASON_COUNT)}}},
-    {"registry", &fields_registry,
-     .counters = {{"ended",
-                   FIELD_COUNTS(COUNTS, world_registry, status.exit_counts, cause_name,
+    {"registry", &registry_field_table,
+     .counters = {{"ended", FIELD_COUNTERS_BY_ENUM(
+                                COUNTER_ARRAY, world_registry, status.exit_counts, exit_cause_name,
                                 REGISTRY_EXIT_KILLED_BY_LAUNCHER, REGISTRY_EXIT_CAUSE_COUNT)}}},
     /*
      * The drop reasons RECEIVER and INCARNATION are skipped because they are not errors. They occur
      * normally after a restart, until two nodes have exchanged their incarnation numbers.
      */
-    {"node", &fields_node,
+    {"node", &node_field_table,
      .counters = {{"frames rejected",
-                   FIELD_COUNTS(COUNTS, world_node, rejected_counts, frame_drop_name,
-                                VRRP_FRAME_ACCEPTED + 1, VRRP_FRAME_RECEIVER)},
+                   FIELD_COUNTERS_BY_ENUM(COUNTER_ARRAY, world_node, rejected_counts,
+                                          heartbeat_drop_reason_name, VRRP_FRAME_ACCEPTED + 1,
+                                          VRRP_FRAME_RECEIVER)},
                   {"frames rejected",
-                   FIELD_COUNTS(COUNTS, world_node, rejected_counts, frame_drop_name,
-                                VRRP_FRAME_INCARNATION + 1, VRRP_FRAME_DROPS)}}},
-    {"process", &fields_process,
-     .counters = {{"restarted", FIELD_VALUE(NUMBER, world_process, restarts)},
-                  {"stalled", FIELD_VALUE(NUMBER, world_process, state.stall_count)}}},
-    {"reload", &fields_info, write_nothing,
-     .counters = {{"refused", FIELD_VALUE(NUMBER, world, reload.failures)}}},
-    {"command", &fields_info, write_nothing,
-     .counters = {{"refused", FIELD_VALUE(NUMBER, world, command_counts[1])}}},
+                   FIELD_COUNTERS_BY_ENUM(COUNTER_ARRAY, world_node, rejected_counts,
+                                          heartbeat_drop_reason_name, VRRP_FRAME_INCARNATION + 1,
+                                          VRRP_FRAME_DROPS)}}},
+    {"process", &process_field_table,
+     .counters = {{"restarted", FIELD_MEMBER(NUMBER, world_process, restarts)},
+                  {"stalled", FIELD_MEMBER(NUMBER, world_process, state.stall_count)}}},
+    {"reload", &node_info_field_table, write_empty_name,
+     .counters = {{"refused", FIELD_MEMBER(NUMBER, world, reload.failures)}}},
+    {"command", &node_info_field_table, write_empty_name,
+     .counters = {{"refused", FIELD_MEMBER(NUMBER, world, command_counts[1])}}},
 };
 
-struct counter {
-    struct show_baseline *list;
-    const struct source *source;
+struct error_collector {
+    struct error_count_snapshot *snapshot;
+    const struct error_source *source;
 };
 
-static void append_count(struct show_baseline *list, const struct count *count)
+static void append_error_count(struct error_count_snapshot *snapshot, const struct count *count)
 {
-    struct count *counts = list->counts;
+    struct count *counts = snapshot->counts;
 
-    if (count->count == 0 || list->out_of_memory)
+    if (count->count == 0 || snapshot->is_out_of_memory)
         return;
-    if (list->used_count == list->capacity) {
-        counts = reallocarray(counts, 2 * list->capacity + 16, sizeof(*counts));
-        list->out_of_memory = !counts;
+    if (snapshot->used_count == snapshot->capacity) {
+        counts = reallocarray(counts, 2 * snapshot->capacity + 16, sizeof(*counts));
+        snapshot->is_out_of_memory = !counts;
         if (!counts)
             return;
-        list->counts = counts;
-        list->capacity = 2 * list->capacity + 16;
+        snapshot->counts = counts;
+        snapshot->capacity = 2 * snapshot->capacity + 16;
     }
-    counts[list->used_count++] = *count;
+    counts[snapshot->used_count++] = *count;
 }
 
-static void count_object(struct field_walk *walk)
+static void collect_object_errors(struct field_iterator *iterator)
 {
-    const struct counter *counter = walk->owner;
-    const struct field name_field = {FIELD_WRITE(NAME, counter->source->write)};
+    const struct error_collector *collector = iterator->owner;
+    const struct field name_field = {
+        FIELD_FROM_WRITER(STRING, collector->source->write_object_name)};
     struct count count = {.count = 0};
 
-    snprintf(count.kind, sizeof(count.kind), "%s", counter->source->kind);
+    snprintf(count.kind, sizeof(count.kind), "%s", collector->source->object_kind);
     snprintf(count.object, sizeof(count.object), "%s",
-             field_read(walk, counter->source->write ? &name_field : counter->source->table->fields)
+             field_read(iterator, collector->source->write_object_name
+                                      ? &name_field
+                                      : collector->source->table->fields)
                  .text);
-    for (const struct field *field = counter->source->counters; field->key; field++) {
-        for (int counter_index = field->first_counter; counter_index < field->end;
+    for (const struct field *field = collector->source->counters; field->json_key; field++) {
+        for (int counter_index = field->enum_first; counter_index < field->enum_end;
              counter_index++) {
-            snprintf(count.description, sizeof(count.description), "%s %s", field->key,
-                     field->name(counter_index));
-            count.count = field_count(&walk->ctx, field, counter_index);
-            append_count(counter->list, &count);
+            snprintf(count.description, sizeof(count.description), "%s %s", field->json_key,
+                     field->enum_name(counter_index));
+            count.count = field_get_counter(&iterator->ctx, field, counter_index);
+            append_error_count(collector->snapshot, &count);
         }
         if (field->kind != FIELD_KIND_NUMBER)
             continue;
-        snprintf(count.description, sizeof(count.description), "%s", field->key);
-        count.count = (uint64_t)field_read(walk, field).number;
-        append_count(counter->list, &count);
+        snprintf(count.description, sizeof(count.description), "%s", field->json_key);
+        count.count = (uint64_t)field_read(iterator, field).number;
+        append_error_count(collector->snapshot, &count);
     }
 }
 
-struct show_baseline *fields_errors_baseline(const struct world *world)
+struct error_count_snapshot *fields_errors_take_snapshot(const struct world *world)
 {
-    struct show_baseline *list = calloc(1, sizeof(*list));
+    struct error_count_snapshot *snapshot = calloc(1, sizeof(*snapshot));
     const struct field_context ctx = {.world = world};
-    struct counter counter = {.list = list};
-    struct field_walk walk = {.visit = count_object, .owner = &counter};
+    struct error_collector collector = {.snapshot = snapshot};
+    struct field_iterator iterator = {.visit = collect_object_errors, .owner = &collector};
 
-    if (!list || field_walk_start(&walk, &ctx) < 0) {
-        free(list);
+    if (!snapshot || field_iterator_start(&iterator, &ctx) < 0) {
+        free(snapshot);
         return NULL;
     }
-    for (size_t i = 0; i < ARRAY_SIZE(sources); i++) {
-        counter.source = &sources[i];
-        sources[i].table->each(&walk);
+    for (size_t i = 0; i < ARRAY_SIZE(error_sources); i++) {
+        collector.source = &error_sources[i];
+        error_sources[i].table->for_each_object(&iterator);
     }
-    if (field_walk_end(&walk) == 0 && !list->out_of_memory)
-        return list;
-    fields_errors_free(list);
+    if (field_iterator_end(&iterator) == 0 && !snapshot->is_out_of_memory)
+        return snapshot;
+    fields_errors_free_snapshot(snapshot);
     return NULL;
 }
 
-void fields_errors_free(struct show_baseline *baseline)
+void fields_errors_free_snapshot(struct error_count_snapshot *baseline)
 {
     if (!baseline)
         return;
@@ -171,47 +180,48 @@ void fields_errors_free(struct show_baseline *baseline)
  * Returns the value saved by `clear counters`, which is subtracted from `current`. Returns 0 if the
  * counter has since been reset by a process restart.
  */
-static uint64_t baseline_count(const struct show_baseline *baseline, const struct count *current)
+static uint64_t get_count_at_last_clear(const struct error_count_snapshot *baseline,
+                                        const struct count *current)
 {
     for (size_t i = 0; baseline && i < baseline->used_count; i++) {
-        const struct count *saved = &baseline->counts[i];
+        const struct count *saved_entry = &baseline->counts[i];
 
-        if (strcmp(saved->kind, current->kind) == 0 &&
-            strcmp(saved->object, current->object) == 0 &&
-            strcmp(saved->description, current->description) == 0)
-            return saved->count <= current->count ? saved->count : 0;
+        if (strcmp(saved_entry->kind, current->kind) == 0 &&
+            strcmp(saved_entry->object, current->object) == 0 &&
+            strcmp(saved_entry->description, current->description) == 0)
+            return saved_entry->count <= current->count ? saved_entry->count : 0;
     }
     return 0;
 }
 
-static void visit_errors(struct field_walk *walk)
+static void visit_errors(struct field_iterator *iterator)
 {
-    struct show_baseline *list = fields_errors_baseline(walk->ctx.world);
+    struct error_count_snapshot *snapshot = fields_errors_take_snapshot(iterator->ctx.world);
 
-    for (size_t i = 0; list && i < list->used_count; i++) {
-        struct count count = list->counts[i];
+    for (size_t i = 0; snapshot && i < snapshot->used_count; i++) {
+        struct count count = snapshot->counts[i];
 
-        count.count -= baseline_count(walk->ctx.baseline, &count);
+        count.count -= get_count_at_last_clear(iterator->ctx.error_baseline, &count);
         if (count.count > 0)
-            field_visit(walk, &count, 0);
+            field_visit(iterator, &count, 0);
     }
-    fields_errors_free(list);
+    fields_errors_free_snapshot(snapshot);
 }
 
-static const struct field fields[] = {
-    {"count", "COUNT", FIELD_VALUE(NUMBER, count, count),
+static const struct field error_fields[] = {
+    {"count", "COUNT", FIELD_MEMBER(NUMBER, count, count),
      .help = "Occurrences since the last clear counters."},
-    {"kind", "KIND", FIELD_VALUE(NAME, count, kind),
+    {"kind", "KIND", FIELD_MEMBER(STRING, count, kind),
      .help = "Kind of object: router, probe, registry and so on."},
-    {"object", "NAME", FIELD_VALUE(TEXT, count, object), .help = "Name of the object."},
-    {"what", "WHAT", FIELD_VALUE(NAME, count, description), .help = "The error."},
+    {"object", "NAME", FIELD_MEMBER(OPTIONAL_STRING, count, object), .help = "Name of the object."},
+    {"what", "WHAT", FIELD_MEMBER(STRING, count, description), .help = "The error."},
     {.help = NULL},
 };
 
-const struct field_table fields_errors = {
+const struct field_table error_count_field_table = {
     .title = "Errors",
     .command = "show errors",
     .empty_message = "no errors",
-    .fields = fields,
-    .each = visit_errors,
+    .fields = error_fields,
+    .for_each_object = visit_errors,
 };

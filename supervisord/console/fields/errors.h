@@ -5,13 +5,13 @@
 
 #include "supervisord/world/world.h"
 
-struct show_baseline;
+struct error_count_snapshot;
 
 /*
  * Takes a snapshot of the counters for `clear counters`. `show errors` subtracts it; the metrics
  * are never reset. Returns NULL if out of memory.
  */
-struct show_baseline *fields_errors_baseline(const struct world *world);
-void fields_errors_free(struct show_baseline *baseline); /* Accepts NULL. */
+struct error_count_snapshot *fields_errors_take_snapshot(const struct world *world);
+void fields_errors_free_snapshot(struct error_count_snapshot *baseline); /* Accepts NULL. */
 
 #endif

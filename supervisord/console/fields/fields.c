@@ -3,17 +3,31 @@
 
 #include "base/macro.h"
 
-const struct field_table *fields_at(size_t i)
+const struct field_table *fields_get_table(size_t i)
 {
     static const struct field_table *const tables[] = {
-        &fields_info,           &fields_health,      &fields_node,
-        &fields_router,         &fields_address,     &fields_share,
-        &fields_guard,          &fields_timers,      &fields_probe,
-        &fields_breaker,        &fields_registry,    &fields_bundle,
-        &fields_bundle_history, &fields_gc,          &fields_process,
-        &fields_history,        &fields_events,      &fields_errors,
-        &fields_version,        &fields_environment, &fields_compat,
-        &fields_compat_routers,
+        &node_info_field_table,
+        &health_issue_field_table,
+        &node_field_table,
+        &router_field_table,
+        &address_field_table,
+        &lb_port_field_table,
+        &fencing_guard_field_table,
+        &timer_field_table,
+        &probe_field_table,
+        &breaker_field_table,
+        &registry_field_table,
+        &bundle_field_table,
+        &bundle_history_field_table,
+        &gc_field_table,
+        &process_field_table,
+        &state_change_field_table,
+        &event_field_table,
+        &error_count_field_table,
+        &version_field_table,
+        &environment_field_table,
+        &keepalived_node_field_table,
+        &keepalived_router_field_table,
     };
 
     return i < ARRAY_SIZE(tables) ? tables[i] : NULL;

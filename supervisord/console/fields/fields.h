@@ -9,16 +9,20 @@
 
 #include "supervisord/console/format/field.h"
 
-extern const struct field_table fields_info, fields_version, fields_environment;
-extern const struct field_table fields_node, fields_process;
-extern const struct field_table fields_router, fields_address, fields_guard, fields_timers;
-extern const struct field_table fields_probe, fields_registry, fields_bundle, fields_bundle_history;
-extern const struct field_table fields_breaker, fields_gc, fields_share, fields_health;
-extern const struct field_table fields_history, fields_events, fields_errors;
-extern const struct field_table fields_compat,
-    fields_compat_routers; /* Metrics only, compatible with the keepalived exporter. */
+extern const struct field_table node_info_field_table, version_field_table, environment_field_table;
+extern const struct field_table node_field_table, process_field_table;
+extern const struct field_table router_field_table, address_field_table, fencing_guard_field_table,
+    timer_field_table;
+extern const struct field_table probe_field_table, registry_field_table, bundle_field_table,
+    bundle_history_field_table;
+extern const struct field_table breaker_field_table, gc_field_table, lb_port_field_table,
+    health_issue_field_table;
+extern const struct field_table state_change_field_table, event_field_table,
+    error_count_field_table;
+extern const struct field_table keepalived_node_field_table,
+    keepalived_router_field_table; /* Metrics only, compatible with the keepalived exporter. */
 
 /* Returns field table number `i`, in the order of the manual, or NULL past the last table. */
-const struct field_table *fields_at(size_t i);
+const struct field_table *fields_get_table(size_t i);
 
 #endif

@@ -1,19 +1,20 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "supervisord/console/fields/registry.h"
 
-#define VALUE(kind, member) FIELD_VALUE(kind, world_registry, gc.member)
-#define LAST_RUN(kind, member)                                                                     \
-    VALUE(kind, report.member), .known = FIELD_IF_SET(world_registry, gc.report.phase)
+#define GC_MEMBER(kind, member) FIELD_MEMBER(kind, world_registry, gc.member)
+#define LAST_GC_RUN_MEMBER(kind, member)                                                           \
+    GC_MEMBER(kind, report.member), .valid_if = FIELD_IF_SET(world_registry, gc.report.phase)
 
-FIELD_DEFINE_NAMES(phase_name, gc_message_phase_name, gc_phase)
-FIELD_DEFINE_NUMBER(is_paused, world_registry,
-                    world_gc_has_effect(&ctx->world->gc_pause, object->settings.params.name,
-                                        WORLD_GC_STOPPED | WORLD_GC_READONLY))
-FIELD_DEFINE_NUMBER(pause_remaining_ns, world_registry,
-                    is_paused(ctx) ? monotime_since(ctx->now, ctx->world->gc_pause.until)
-                                   : FIELD_NONE)
+FIELD_DEFINE_ENUM_NAME_FN(phase_name, gc_message_phase_name, gc_phase)
+FIELD_DEFINE_NUMBER_GETTER(is_registry_paused_for_gc, world_registry,
+                           world_gc_has_effect(&ctx->world->gc_pause, object->settings.params.name,
+                                               WORLD_GC_STOPPED | WORLD_GC_READONLY))
+FIELD_DEFINE_NUMBER_GETTER(get_remaining_pause_ns, world_registry,
+                           is_registry_paused_for_gc(ctx)
+                               ? monotime_since(ctx->now, ctx->world->gc_pause.until)
+                               : FIELD_NO_VALUE)
 
-static void write_summary(const struct field_context *ctx, FILE *out)
+static void write_gc_summary(const struct field_context *ctx, FILE *out)
 {
     const struct world_registry *registry = ctx->object;
     char summary[WORLD_GC_SUMMARY_BYTES];
@@ -21,67 +22,71 @@ static void write_summary(const struct field_context *ctx, FILE *out)
     fputs(world_gc_format_summary(&registry->gc, summary), out);
 }
 
-static const struct field fields[] = {
-    {"registry", "REGISTRY", FIELD_VALUE(NAME, world_registry, settings.params.name),
+static const struct field gc_fields[] = {
+    {"registry", "REGISTRY", FIELD_MEMBER(STRING, world_registry, settings.params.name),
      .help = "Name of the registry."},
-    {"phase", "PHASE", FIELD_ENUM(world_registry, gc.report.phase, phase_name),
+    {"phase", "PHASE", FIELD_ENUM_MEMBER(world_registry, gc.report.phase, phase_name),
      .help = "The latest phase: none, starting, marking, sweeping, done or failed."},
-    {"running", NULL, VALUE(FLAG, is_running), FIELD_GAUGE("regha_gc_running"),
+    {"running", NULL, GC_MEMBER(FLAG, is_running), FIELD_GAUGE("regha_gc_running"),
      .help = "Whether a collector runs on this node."},
-    {"dry_run", NULL, VALUE(FLAG, dry_run), .help = "Whether the latest collection is a dry run."},
-    {"closed", "CLOSED", FIELD_GET(FLAG, is_paused), FIELD_GAUGE("regha_gc_closed"),
+    {"dry_run", NULL, GC_MEMBER(FLAG, dry_run),
+     .help = "Whether the latest collection is a dry run."},
+    {"closed", "CLOSED", FIELD_FROM_GETTER(FLAG, is_registry_paused_for_gc),
+     FIELD_GAUGE("regha_gc_closed"),
      .help = "Whether the registry is stopped or read-only here for the collector of any node."},
-    {"opens_in_seconds", "OPENS IN", FIELD_GET(DURATION, pause_remaining_ns),
+    {"opens_in_seconds", "OPENS IN", FIELD_FROM_GETTER(DURATION, get_remaining_pause_ns),
      .help = "Time until this node opens by itself."},
-    {"stored_blobs", NULL, LAST_RUN(NUMBER, stored.blobs),
+    {"stored_blobs", NULL, LAST_GC_RUN_MEMBER(NUMBER, stored.blobs),
      .help = "Blobs that the latest collection found."},
-    {"stored_bytes", NULL, LAST_RUN(NUMBER, stored.bytes), FIELD_GAUGE("regha_gc_stored_bytes"),
+    {"stored_bytes", NULL, LAST_GC_RUN_MEMBER(NUMBER, stored.bytes),
+     FIELD_GAUGE("regha_gc_stored_bytes"),
      .help = "Size of the blobs that the latest collection found."},
-    {"garbage_blobs", NULL, LAST_RUN(NUMBER, garbage.blobs),
+    {"garbage_blobs", NULL, LAST_GC_RUN_MEMBER(NUMBER, garbage.blobs),
      .help = "Blobs that the latest collection found to be garbage."},
-    {"garbage_manifests", NULL, LAST_RUN(NUMBER, garbage.manifests),
+    {"garbage_manifests", NULL, LAST_GC_RUN_MEMBER(NUMBER, garbage.manifests),
      .help = "Untagged manifests among the garbage."},
-    {"garbage_bytes", NULL, LAST_RUN(NUMBER, garbage.bytes), FIELD_GAUGE("regha_gc_garbage_bytes"),
+    {"garbage_bytes", NULL, LAST_GC_RUN_MEMBER(NUMBER, garbage.bytes),
+     FIELD_GAUGE("regha_gc_garbage_bytes"),
      .help = "Size of the garbage that the latest collection found."},
-    {"deleted_blobs", NULL, LAST_RUN(NUMBER, deleted.blobs),
+    {"deleted_blobs", NULL, LAST_GC_RUN_MEMBER(NUMBER, deleted.blobs),
      .help = "Blobs that the latest collection deleted."},
-    {"deleted_bytes", NULL, LAST_RUN(NUMBER, deleted.bytes),
+    {"deleted_bytes", NULL, LAST_GC_RUN_MEMBER(NUMBER, deleted.bytes),
      .help = "Size of the blobs that the latest collection deleted."},
-    {"spared_blobs", NULL, LAST_RUN(NUMBER, young_blobs),
+    {"spared_blobs", NULL, LAST_GC_RUN_MEMBER(NUMBER, young_blobs),
      .help = "Blobs that no manifest names, kept for the grace."},
-    {"untagged_manifests", NULL, LAST_RUN(NUMBER, untagged_manifests),
+    {"untagged_manifests", NULL, LAST_GC_RUN_MEMBER(NUMBER, untagged_manifests),
      .help = "Manifests that no tag leads to, and that were kept."},
-    {"requests", NULL, LAST_RUN(NUMBER, request_count),
+    {"requests", NULL, LAST_GC_RUN_MEMBER(NUMBER, request_count),
      .help = "Requests of the latest collection to the storage."},
-    {"closes", NULL, LAST_RUN(NUMBER, pause_count),
+    {"closes", NULL, LAST_GC_RUN_MEMBER(NUMBER, pause_count),
      .help = "Times that the latest collection closed the nodes."},
-    {"longest_close_seconds", NULL, LAST_RUN(DURATION, longest_pause_ns),
+    {"longest_close_seconds", NULL, LAST_GC_RUN_MEMBER(DURATION, longest_pause_ns),
      FIELD_GAUGE("regha_gc_longest_close_seconds"),
      .help = "Longest close of the latest collection, without the start of the registries."},
-    {FIELD_COUNTS(COUNTS, world_registry, gc.outcome_counts, phase_name, GC_PHASE_DONE,
-                  GC_PHASE_COUNT),
+    {FIELD_COUNTERS_BY_ENUM(COUNTER_ARRAY, world_registry, gc.outcome_counts, phase_name,
+                            GC_PHASE_DONE, GC_PHASE_COUNT),
      FIELD_COUNTER("regha_gc_collections_total", "result"),
      .help = "Collections on this node without dry runs, by result."},
-    {VALUE(NUMBER, freed_bytes), FIELD_COUNTER("regha_gc_freed_bytes_total"),
+    {GC_MEMBER(NUMBER, freed_bytes), FIELD_COUNTER("regha_gc_freed_bytes_total"),
      .help = "Size of the blobs that collections on this node deleted."},
-    {"last_success", "LAST SUCCESS", VALUE(TIME, last_success_wall_ns),
+    {"last_success", "LAST SUCCESS", GC_MEMBER(WALL_TIME, last_success_wall_ns),
      FIELD_GAUGE("regha_gc_last_success_timestamp_seconds"),
      .help = "When a collection on this node last went well."},
-    {"next", "NEXT", VALUE(TIME, next_run_wall_ns),
+    {"next", "NEXT", GC_MEMBER(WALL_TIME, next_run_wall_ns),
      .help = "When the Active node begins the next scheduled collection."},
-    {"postponed", "POSTPONED", VALUE(TEXT, postponed_reason),
+    {"postponed", "POSTPONED", GC_MEMBER(OPTIONAL_STRING, postponed_reason),
      .help = "Why a collection that is due has not begun."},
-    {"text", "RESULT", FIELD_WRITE(TEXT, write_summary),
+    {"text", "RESULT", FIELD_FROM_WRITER(OPTIONAL_STRING, write_gc_summary),
      .help = "Progress or result of the latest collection."},
     {.help = NULL},
 };
 
-const struct field_table fields_gc = {
+const struct field_table gc_field_table = {
     .title = "Garbage collection",
     .command = "show gc",
     .empty_message = "no registries",
-    .fields = fields,
-    .each = fields_registry_visit_all,
-    .label = fields_registry_label,
-    .labels = "registry",
+    .fields = gc_fields,
+    .for_each_object = fields_registry_visit_all,
+    .add_labels = fields_registry_add_label,
+    .label_names = "registry",
 };

@@ -7,21 +7,22 @@ static void visit_issue(void *owner, const struct health_issue *issue)
     field_visit(owner, issue, 0);
 }
 
-static void visit_issues(struct field_walk *walk)
+static void visit_issues(struct field_iterator *iterator)
 {
-    health_list_issues(walk->ctx.world, walk->ctx.now, visit_issue, walk);
+    health_list_issues(iterator->ctx.world, iterator->ctx.now, visit_issue, iterator);
 }
 
-FIELD_DEFINE_NAMES(level_name, health_level_name, health_level)
+FIELD_DEFINE_ENUM_NAME_FN(level_name, health_level_name, health_level)
 
-static const struct field fields[] = {
-    {"level", "LEVEL", FIELD_ENUM(health_issue, level, level_name),
+static const struct field health_issue_fields[] = {
+    {"level", "LEVEL", FIELD_ENUM_MEMBER(health_issue, level, level_name),
      .help = "Severity: down, degraded, or note, which does not lower the health."},
-    {"kind", "KIND", FIELD_VALUE(NAME, health_issue, kind), .help = "Kind of the object."},
-    {"object", "NAME", FIELD_VALUE(TEXT, health_issue, object),
+    {"kind", "KIND", FIELD_MEMBER(STRING, health_issue, object_kind),
+     .help = "Kind of the object."},
+    {"object", "NAME", FIELD_MEMBER(OPTIONAL_STRING, health_issue, object_name),
      .help = "Name of the object; absent for this node."},
-    {"what", "WHAT", FIELD_VALUE(NAME, health_issue, message), .help = "The trouble in words."},
-    {"look_at", "LOOK AT", FIELD_VALUE(TEXT, health_issue, hint),
+    {"what", "WHAT", FIELD_MEMBER(STRING, health_issue, message), .help = "The trouble in words."},
+    {"look_at", "LOOK AT", FIELD_MEMBER(OPTIONAL_STRING, health_issue, hint),
      .help = "Command or place to look at next."},
     {.help = NULL},
 };
@@ -30,10 +31,10 @@ static const struct field fields[] = {
  * Table of health issues for JSON and the status page. Plain `show health` uses health_write()
  * instead.
  */
-const struct field_table fields_health = {
+const struct field_table health_issue_field_table = {
     .title = "Troubles",
     .command = "show health",
     .empty_message = "no troubles",
-    .fields = fields,
-    .each = visit_issues,
+    .fields = health_issue_fields,
+    .for_each_object = visit_issues,
 };

@@ -8,49 +8,52 @@
 #include "supervisord/console/health/health.h"
 #include "supervisord/world/redact.h"
 
-static void visit_world(struct field_walk *walk)
+static void visit_local_node(struct field_iterator *iterator)
 {
-    field_visit(walk, walk->ctx.world, 0);
+    field_visit(iterator, iterator->ctx.world, 0);
 }
 
-FIELD_DEFINE_CONTAINER(settings_of, world, object->settings)
-FIELD_DEFINE_CONTAINER(self_of, world,
-                       object->settings->self == SETTINGS_NO_NODE
-                           ? NULL
-                           : &object->settings->nodes[object->settings->self])
-FIELD_DEFINE_CONTAINER(requests_of, world, object->request_counters)
-FIELD_DEFINE_CONTAINER(lateness_of, world,
-                       object->probes ? probe_set_get_start_delays(object->probes) : NULL)
-FIELD_DEFINE_CONTAINER(context_of, world, ctx)
-FIELD_DEFINE_TEXT(write_version, world, REGHA_VERSION)
-FIELD_DEFINE_TEXT(write_role, world, world_role_name(object))
-FIELD_DEFINE_TEXT(write_reload_result, world,
-                  object->reload.attempts == 0    ? "never asked for"
-                  : object->reload.last_succeeded ? "done"
-                                                  : "refused")
-FIELD_DEFINE_NUMBER(health_level_of, world, health_write(object, ctx->now, NULL))
-FIELD_DEFINE_NAMES(health_name, health_status_name, health_level)
-FIELD_DEFINE_NAMES(mode_name, operator_mode_name, operator_mode)
-FIELD_DEFINE_NAMES(drop_name, request_frame_drop_reason_name, request_frame_drop_reason)
-FIELD_DEFINE_NAMES(type_name, request_transport_type_name, request_type)
-FIELD_DEFINE_NAMES(outcome_name, request_transport_outcome_name, request_outcome)
+FIELD_DEFINE_STRUCT_GETTER(get_settings, world, object->settings)
+FIELD_DEFINE_STRUCT_GETTER(get_local_node_settings, world,
+                           object->settings->self == SETTINGS_NO_NODE
+                               ? NULL
+                               : &object->settings->nodes[object->settings->self])
+FIELD_DEFINE_STRUCT_GETTER(get_request_counters, world, object->request_counters)
+FIELD_DEFINE_STRUCT_GETTER(get_probe_delay_histogram, world,
+                           object->probes ? probe_set_get_start_delays(object->probes) : NULL)
+FIELD_DEFINE_STRUCT_GETTER(get_field_context, world, ctx)
+FIELD_DEFINE_TEXT_WRITER(write_version, world, REGHA_VERSION)
+FIELD_DEFINE_TEXT_WRITER(write_overall_vrrp_state, world, world_role_name(object))
+FIELD_DEFINE_TEXT_WRITER(write_reload_result, world,
+                         object->reload.attempts == 0    ? "never asked for"
+                         : object->reload.last_succeeded ? "done"
+                                                         : "refused")
+FIELD_DEFINE_NUMBER_GETTER(get_node_health_level, world, health_write(object, ctx->now, NULL))
+FIELD_DEFINE_ENUM_NAME_FN(health_name, health_status_name, health_level)
+FIELD_DEFINE_ENUM_NAME_FN(mode_name, operator_mode_name, operator_mode)
+FIELD_DEFINE_ENUM_NAME_FN(request_drop_reason_name, request_frame_drop_reason_name,
+                          request_frame_drop_reason)
+FIELD_DEFINE_ENUM_NAME_FN(type_name, request_transport_type_name, request_type)
+FIELD_DEFINE_ENUM_NAME_FN(outcome_name, request_transport_outcome_name, request_outcome)
 
-FIELD_DEFINE_NUMBER(mode_age_ns, world, object->wall_ns - object->operator.mode_wall_ns)
-FIELD_DEFINE_NUMBER(is_paused, world, operator_is_paused(&object->operator, object->wall_ns))
+FIELD_DEFINE_NUMBER_GETTER(get_time_in_mode_ns, world,
+                           object->wall_ns - object->operator.mode_wall_ns)
+FIELD_DEFINE_NUMBER_GETTER(is_automation_paused, world,
+                           operator_is_paused(&object->operator, object->wall_ns))
 
-FIELD_DEFINE_NUMBER(did_last_reload_succeed, world,
-                    object->reload.attempts == 0 || object->reload.last_succeeded)
-FIELD_DEFINE_NUMBER(count_probes, world,
-                    object->probes ? (int64_t)probe_set_count(object->probes) : 0)
+FIELD_DEFINE_NUMBER_GETTER(did_last_reload_succeed, world,
+                           object->reload.attempts == 0 || object->reload.last_succeeded)
+FIELD_DEFINE_NUMBER_GETTER(count_probes, world,
+                           object->probes ? (int64_t)probe_set_count(object->probes) : 0)
 
 /* Only probes that an operator has disabled get a series. */
-static void emit_disabled_probes(const struct metric *metric, struct metric_labels *labels,
-                                 const struct field_context *ctx)
+static void write_disabled_probe_samples(const struct metric *metric, struct metric_labels *labels,
+                                         const struct field_context *ctx)
 {
     const struct operator_state *state = &ctx->world->operator;
 
     for (size_t i = 0; i < state->probe_count; i++)
-        metric_write_count_with_label(metric, labels, "probe", state->probes[i].name, 1);
+        metric_write_integer_with_label(metric, labels, "probe", state->probes[i].name, 1);
 }
 
 static int64_t count_peers(const struct world *world, bool only_reachable)
@@ -62,10 +65,10 @@ static int64_t count_peers(const struct world *world, bool only_reachable)
     return count;
 }
 
-FIELD_DEFINE_NUMBER(expected_peer_count, world, count_peers(object, false))
-FIELD_DEFINE_NUMBER(reachable_peer_count, world, count_peers(object, true))
+FIELD_DEFINE_NUMBER_GETTER(count_configured_peers, world, count_peers(object, false))
+FIELD_DEFINE_NUMBER_GETTER(count_reachable_peers, world, count_peers(object, true))
 
-static void write_processes(const struct field_context *ctx, FILE *out)
+static void write_connected_process_count(const struct field_context *ctx, FILE *out)
 {
     int count = 0;
 
@@ -78,23 +81,24 @@ static void write_processes(const struct field_context *ctx, FILE *out)
  * Writes the counters of control commands. The series for the result "done" always exists; series
  * for other results appear when they first occur.
  */
-static void emit_commands(const struct metric *metric, struct metric_labels *labels,
-                          const struct field_context *ctx)
+static void write_command_samples(const struct metric *metric, struct metric_labels *labels,
+                                  const struct field_context *ctx)
 {
     const struct world *world = ctx->world;
 
     for (int i = 0; i < WORLD_COMMANDS_MAX * WORLD_RESULT_COUNT; i++) {
-        const int verb = i / WORLD_RESULT_COUNT, result = i % WORLD_RESULT_COUNT;
-        const bool is_unknown = verb == WORLD_COMMANDS_MAX - 1;
-        const uint64_t count = world->command_results[verb][result];
+        const int command_index = i / WORLD_RESULT_COUNT, result = i % WORLD_RESULT_COUNT;
+        const bool is_unknown = command_index == WORLD_COMMANDS_MAX - 1;
+        const uint64_t count = world->command_results[command_index][result];
 
-        if ((!world->command_names[verb] && !is_unknown) ||
+        if ((!world->command_names[command_index] && !is_unknown) ||
             (count == 0 && (result != WORLD_RESULT_DONE || is_unknown)))
             continue;
         labels->used_bytes = 0;
-        metric_add_label(labels, "verb", is_unknown ? "unknown" : world->command_names[verb]);
-        metric_write_count_with_label(metric, labels, "result",
-                                      world_result_name((enum world_result)result), count);
+        metric_add_label(labels, "verb",
+                         is_unknown ? "unknown" : world->command_names[command_index]);
+        metric_write_integer_with_label(metric, labels, "result",
+                                        world_result_name((enum world_result)result), count);
     }
 }
 
@@ -102,9 +106,9 @@ static void emit_commands(const struct metric *metric, struct metric_labels *lab
  * Writes the counters of requests between nodes for one `side` (sent or served). The series for the
  * outcome "done" always exists; others appear when they first occur.
  */
-static void
-emit_request_counts(const struct metric *metric, const char *side,
-                    const uint64_t counts[REQUEST_TYPE_COUNT + 1][REQUEST_OUTCOME_COUNT])
+static void write_request_direction_samples(
+    const struct metric *metric, const char *direction,
+    const uint64_t counts[REQUEST_TYPE_COUNT + 1][REQUEST_OUTCOME_COUNT])
 {
     for (int i = 0; i < (REQUEST_TYPE_COUNT + 1) * REQUEST_OUTCOME_COUNT; i++) {
         const int type = i / REQUEST_OUTCOME_COUNT, outcome = i % REQUEST_OUTCOME_COUNT;
@@ -112,113 +116,122 @@ emit_request_counts(const struct metric *metric, const char *side,
 
         if (counts[type][outcome] == 0 && outcome != REQUEST_OUTCOME_SUCCEEDED)
             continue;
-        metric_add_label(&labels, "side", side);
+        metric_add_label(&labels, "side", direction);
         metric_add_label(&labels, "type", type_name(type));
-        metric_write_count_with_label(metric, &labels, "result", outcome_name(outcome),
-                                      counts[type][outcome]);
+        metric_write_integer_with_label(metric, &labels, "result", outcome_name(outcome),
+                                        counts[type][outcome]);
     }
 }
 
-static void emit_requests(const struct metric *metric, struct metric_labels *labels,
-                          const struct field_context *ctx)
+static void write_request_samples(const struct metric *metric, struct metric_labels *labels,
+                                  const struct field_context *ctx)
 {
     (void)labels; /* Unused, because emit_request_counts() builds its own labels. */
-    emit_request_counts(metric, "asked", ctx->world->request_counters->outgoing_counts);
-    emit_request_counts(metric, "served", ctx->world->request_counters->incoming_counts);
+    write_request_direction_samples(metric, "asked", ctx->world->request_counters->outgoing_counts);
+    write_request_direction_samples(metric, "served",
+                                    ctx->world->request_counters->incoming_counts);
 }
 
-#define VALUE(kind, member) FIELD_VALUE(kind, world, member)
+#define STATE_MEMBER(kind, member) FIELD_MEMBER(kind, world, member)
 
 static const struct field info_fields[] = {
-    {"node", "node", FIELD_VALUE(TEXT, settings_node, name), .container = self_of,
-     .help = "Name of this node."},
-    {"cluster", "cluster", FIELD_VALUE(TEXT, settings, cluster.name), .container = settings_of,
-     .help = "Name of the cluster."},
-    {"version", "version", FIELD_WRITE(NAME, write_version),
-     FIELD_INFO("regha_build_info", "version"), .help = "Version of reghad."},
-    {"pid", "pid", VALUE(NUMBER, processes[WORLD_PROCESS_REGHAD].state.pid),
+    {"node", "node", FIELD_MEMBER(OPTIONAL_STRING, settings_node, name),
+     .get_container = get_local_node_settings, .help = "Name of this node."},
+    {"cluster", "cluster", FIELD_MEMBER(OPTIONAL_STRING, settings, cluster.name),
+     .get_container = get_settings, .help = "Name of the cluster."},
+    {"version", "version", FIELD_FROM_WRITER(STRING, write_version),
+     FIELD_INFO_METRIC("regha_build_info", "version"), .help = "Version of reghad."},
+    {"pid", "pid", STATE_MEMBER(NUMBER, processes[WORLD_PROCESS_REGHAD].state.pid),
      .help = "Process ID of reghad."},
-    {"role", "role", FIELD_WRITE(NAME, write_role),
+    {"role", "role", FIELD_FROM_WRITER(STRING, write_overall_vrrp_state),
      .help = "State that all virtual routers here have, or mixed."},
-    {"health", "health", FIELD_GET(STATE, health_level_of), .name = health_name,
-     .end = HEALTH_DOWN + 1, FIELD_GAUGE("regha_health", "state"),
+    {"health", "health", FIELD_FROM_GETTER(STATE, get_node_health_level), .enum_name = health_name,
+     .enum_end = HEALTH_DOWN + 1, FIELD_GAUGE("regha_health", "state"),
      .help = "Health of this node, as in reghactl show health."},
-    {FIELD_GET(NUMBER, expected_peer_count), FIELD_GAUGE("regha_peers_expected"),
+    {FIELD_FROM_GETTER(NUMBER, count_configured_peers), FIELD_GAUGE("regha_peers_expected"),
      .help = "Other nodes in the configuration."},
-    {FIELD_GET(NUMBER, reachable_peer_count), FIELD_GAUGE("regha_peers_reachable"),
+    {FIELD_FROM_GETTER(NUMBER, count_reachable_peers), FIELD_GAUGE("regha_peers_reachable"),
      .help = "Other nodes that are heard."},
-    {"mode", "mode", FIELD_STATE(world, operator.mode, mode_name, OPERATOR_MODE_COUNT),
+    {"mode", "mode", FIELD_STATE_MEMBER(world, operator.mode, mode_name, OPERATOR_MODE_COUNT),
      FIELD_GAUGE("regha_maintenance", "state"), .help = "Mode that an operator set for this node."},
-    {"mode_seconds", "said, ago", FIELD_GET(DURATION, mode_age_ns),
-     .known = FIELD_IF_SET(world, operator.mode_wall_ns),
+    {"mode_seconds", "said, ago", FIELD_FROM_GETTER(DURATION, get_time_in_mode_ns),
+     .valid_if = FIELD_IF_SET(world, operator.mode_wall_ns),
      .help = "Time since an operator set the mode."},
-    {"mode_uid", "by uid", VALUE(NUMBER, operator.mode_uid),
-     .known = FIELD_IF_SET(world, operator.mode_wall_ns), .help = "User ID of that operator."},
-    {FIELD_GET(FLAG, is_paused), FIELD_GAUGE("regha_paused"),
+    {"mode_uid", "by uid", STATE_MEMBER(NUMBER, operator.mode_uid),
+     .valid_if = FIELD_IF_SET(world, operator.mode_wall_ns), .help = "User ID of that operator."},
+    {FIELD_FROM_GETTER(FLAG, is_automation_paused), FIELD_GAUGE("regha_paused"),
      .help = "Whether an operator paused automatic changes."},
-    {"paused_until", "paused until", VALUE(TIME, operator.paused_until_wall_ns),
-     .known = FIELD_IF(is_paused), .forever_text = "resumed",
+    {"paused_until", "paused until", STATE_MEMBER(WALL_TIME, operator.paused_until_wall_ns),
+     .valid_if = FIELD_IF_TRUE(is_automation_paused), .infinite_time_text = "resumed",
      .help = "End of the pause, or the word resumed if it lasts until reghactl resume."},
-    {"paused_uid", "paused by uid", VALUE(NUMBER, operator.paused_uid),
-     .known = FIELD_IF(is_paused), .help = "User ID of the operator who paused automatic changes."},
-    {"started", "started", VALUE(TIME, started_wall_ns), FIELD_GAUGE("process_start_time_seconds"),
-     .help = "Time when reghad was started."},
-    {"uptime_seconds", "running for", VALUE(SINCE, started_at),
+    {"paused_uid", "paused by uid", STATE_MEMBER(NUMBER, operator.paused_uid),
+     .valid_if = FIELD_IF_TRUE(is_automation_paused),
+     .help = "User ID of the operator who paused automatic changes."},
+    {"started", "started", STATE_MEMBER(WALL_TIME, started_wall_ns),
+     FIELD_GAUGE("process_start_time_seconds"), .help = "Time when reghad was started."},
+    {"uptime_seconds", "running for", STATE_MEMBER(ELAPSED, started_at),
      .help = "Time since reghad was started."},
-    {"configuration", "configuration", VALUE(NAME, settings_path),
+    {"configuration", "configuration", STATE_MEMBER(STRING, settings_path),
      .help = "Path of the configuration file."},
-    {"last_reload", "last reload", FIELD_WRITE(NAME, write_reload_result),
+    {"last_reload", "last reload", FIELD_FROM_WRITER(STRING, write_reload_result),
      .help = "Result of the last reload of the configuration."},
-    {FIELD_GET(FLAG, did_last_reload_succeed), FIELD_GAUGE("regha_reload_success"),
+    {FIELD_FROM_GETTER(FLAG, did_last_reload_succeed), FIELD_GAUGE("regha_reload_success"),
      .help = "Whether the last reload was applied."},
-    {VALUE(NUMBER, reload.failures), FIELD_COUNTER("regha_reload_failures_total"),
+    {STATE_MEMBER(NUMBER, reload.failures), FIELD_COUNTER("regha_reload_failures_total"),
      .help = "Reloads that were refused."},
-    {"last_reload_time", "at", VALUE(TIME, reload.last_wall_ns),
+    {"last_reload_time", "at", STATE_MEMBER(WALL_TIME, reload.last_wall_ns),
      .help = "Time of the last reload."},
-    {"routers", "virtual routers", VALUE(NUMBER, router_count),
+    {"routers", "virtual routers", STATE_MEMBER(NUMBER, router_count),
      .help = "Virtual routers; one with IPv4 and IPv6 counts twice."},
-    {"registries", "registries", VALUE(NUMBER, registry_count), .help = "Registries."},
-    {"probes", "probes", FIELD_GET(NUMBER, count_probes), .help = "Probes."},
-    {"probes_late_p99_seconds", "99 % asked late by", .kind = FIELD_KIND_QUANTILE, .percent = 99,
-     .container = lateness_of, FIELD_HISTOGRAM("regha_probe_lateness_seconds"),
+    {"registries", "registries", STATE_MEMBER(NUMBER, registry_count), .help = "Registries."},
+    {"probes", "probes", FIELD_FROM_GETTER(NUMBER, count_probes), .help = "Probes."},
+    {"probes_late_p99_seconds", "99 % asked late by", .kind = FIELD_KIND_QUANTILE, .percentile = 99,
+     .get_container = get_probe_delay_histogram,
+     FIELD_HISTOGRAM_METRIC("regha_probe_lateness_seconds"),
      .help = "Delay of probe attempts after the time they were due."},
-    {FIELD_GAUGE("regha_probe_disabled", "probe", .emit = emit_disabled_probes),
+    {FIELD_GAUGE("regha_probe_disabled", "probe", .write_samples = write_disabled_probe_samples),
      .help = "Probes that an operator disabled; the others have no series."},
-    {"nodes", "nodes", VALUE(NUMBER, node_count),
+    {"nodes", "nodes", STATE_MEMBER(NUMBER, node_count),
      .help = "Nodes in the configuration, including this one."},
-    {"processes", "processes here", FIELD_WRITE(NAME, write_processes),
+    {"processes", "processes here", FIELD_FROM_WRITER(STRING, write_connected_process_count),
      .help = "Processes of regha on this node that run, out of all."},
-    {VALUE(NUMBER, breakers.peer_count), FIELD_GAUGE("regha_breaker_peers"),
+    {STATE_MEMBER(NUMBER, breakers.peer_count), FIELD_GAUGE("regha_breaker_peers"),
      .help = "Storage peers that the circuit breaker watches."},
-    {"events", "events", VALUE(NUMBER, event_count), FIELD_COUNTER("regha_events_total"),
+    {"events", "events", STATE_MEMBER(NUMBER, event_count), FIELD_COUNTER("regha_events_total"),
      .help = "Events of every kind."},
-    {"commands_done", "commands done", VALUE(NUMBER, command_counts[0]),
-     FIELD_COUNTER("regha_control_commands_total", "verb, result", .emit = emit_commands),
+    {"commands_done", "commands done", STATE_MEMBER(NUMBER, command_counts[0]),
+     FIELD_COUNTER("regha_control_commands_total", "verb, result",
+                   .write_samples = write_command_samples),
      .help = "Commands on the control socket, by result."},
-    {"commands_refused", "commands refused", VALUE(NUMBER, command_counts[1]),
+    {"commands_refused", "commands refused", STATE_MEMBER(NUMBER, command_counts[1]),
      .help = "Commands on the control socket that were refused or failed."},
-    {.known = FIELD_IF_SET(world, request_counters),
-     FIELD_COUNTER("regha_requests_total", "side, type, result", .emit = emit_requests),
+    {.valid_if = FIELD_IF_SET(world, request_counters),
+     FIELD_COUNTER("regha_requests_total", "side, type, result",
+                   .write_samples = write_request_samples),
      .help = "Requests between this node and the others, by type and result."},
-    {FIELD_COUNTS(COUNTS, request_counters, rejected_counts, drop_name, REQUEST_FRAME_ACCEPTED + 1,
-                  REQUEST_FRAME_DROP_REASON_COUNT),
-     .container = requests_of, FIELD_COUNTER("regha_requests_rejected_total", "reason"),
+    {FIELD_COUNTERS_BY_ENUM(COUNTER_ARRAY, request_counters, rejected_counts,
+                            request_drop_reason_name, REQUEST_FRAME_ACCEPTED + 1,
+                            REQUEST_FRAME_DROP_REASON_COUNT),
+     .get_container = get_request_counters,
+     FIELD_COUNTER("regha_requests_rejected_total", "reason"),
      .help = "Connections between nodes that were closed as invalid, by reason."},
-    {VALUE(DURATION, processes[WORLD_PROCESS_REGHAD].state.cpu_ns),
+    {STATE_MEMBER(DURATION, processes[WORLD_PROCESS_REGHAD].state.cpu_ns),
      FIELD_COUNTER("process_cpu_seconds_total"), .help = "User and system time of reghad."},
-    {VALUE(NUMBER, processes[WORLD_PROCESS_REGHAD].state.resident_bytes),
+    {STATE_MEMBER(NUMBER, processes[WORLD_PROCESS_REGHAD].state.resident_bytes),
      FIELD_GAUGE("process_resident_memory_bytes"), .help = "Resident memory of reghad."},
-    {FIELD_VALUE(NUMBER, field_context, open_files), .container = context_of,
+    {FIELD_MEMBER(NUMBER, field_context, open_fd_count), .get_container = get_field_context,
      FIELD_GAUGE("process_open_fds"), .help = "Files that reghad has open."},
-    {FIELD_VALUE(NUMBER, field_context, max_files), .container = context_of,
+    {FIELD_MEMBER(NUMBER, field_context, max_open_fds), .get_container = get_field_context,
      FIELD_GAUGE("process_max_fds"), .help = "Files that reghad may have open."},
     {.help = NULL},
 };
 
-const struct field_table fields_info = {
-    .title = "This node", .command = "show info", .fields = info_fields, .each = visit_world};
+const struct field_table node_info_field_table = {.title = "This node",
+                                                  .command = "show info",
+                                                  .fields = info_fields,
+                                                  .for_each_object = visit_local_node};
 
-static void write_kernel(const struct field_context *ctx, FILE *out)
+static void write_kernel_version(const struct field_context *ctx, FILE *out)
 {
     struct utsname host;
 
@@ -227,31 +240,35 @@ static void write_kernel(const struct field_context *ctx, FILE *out)
         fprintf(out, "%s %s", host.sysname, host.release);
 }
 
-FIELD_DEFINE_TEXT(write_compiler, world, __VERSION__)
+FIELD_DEFINE_TEXT_WRITER(write_compiler_version, world, __VERSION__)
 
 static const struct field version_fields[] = {
-    {"reghad", "reghad", FIELD_WRITE(NAME, write_version), .help = "Version of reghad."},
-    {"regha_vrrp", "regha-vrrp", VALUE(TEXT, processes[WORLD_PROCESS_VRRP].state.version),
+    {"reghad", "reghad", FIELD_FROM_WRITER(STRING, write_version), .help = "Version of reghad."},
+    {"regha_vrrp", "regha-vrrp",
+     STATE_MEMBER(OPTIONAL_STRING, processes[WORLD_PROCESS_VRRP].state.version),
      .help = "Version of regha-vrrp."},
-    {"regha_net", "regha-net", VALUE(TEXT, processes[WORLD_PROCESS_NET].state.version),
+    {"regha_net", "regha-net",
+     STATE_MEMBER(OPTIONAL_STRING, processes[WORLD_PROCESS_NET].state.version),
      .help = "Version of regha-net."},
     {"regha_launcher", "regha-launcher",
-     VALUE(TEXT, processes[WORLD_PROCESS_LAUNCHER].state.version),
+     STATE_MEMBER(OPTIONAL_STRING, processes[WORLD_PROCESS_LAUNCHER].state.version),
      .help = "Version of regha-launcher."},
-    {"kernel", "kernel", FIELD_WRITE(TEXT, write_kernel),
+    {"kernel", "kernel", FIELD_FROM_WRITER(OPTIONAL_STRING, write_kernel_version),
      .help = "Name and version of the kernel."},
-    {"compiler", "compiler", FIELD_WRITE(NAME, write_compiler),
+    {"compiler", "compiler", FIELD_FROM_WRITER(STRING, write_compiler_version),
      .help = "The compiler that built reghad."},
     {.help = NULL},
 };
 
-const struct field_table fields_version = {
-    .title = "Versions", .command = "show version", .fields = version_fields, .each = visit_world};
+const struct field_table version_field_table = {.title = "Versions",
+                                                .command = "show version",
+                                                .fields = version_fields,
+                                                .for_each_object = visit_local_node};
 
-static void visit_environment_variables(struct field_walk *walk)
+static void visit_environment_variables(struct field_iterator *iterator)
 {
     for (char **entry = environ; entry && *entry; entry++)
-        field_visit(walk, *entry, strcspn(*entry, "="));
+        field_visit(iterator, *entry, strcspn(*entry, "="));
 }
 
 static void write_variable_name(const struct field_context *ctx, FILE *out)
@@ -270,14 +287,15 @@ static void write_variable_value(const struct field_context *ctx, FILE *out)
 }
 
 static const struct field environment_fields[] = {
-    {"name", "NAME", FIELD_WRITE(NAME, write_variable_name), .help = "Name of the variable."},
-    {"value", "VALUE", FIELD_WRITE(NAME, write_variable_value),
+    {"name", "NAME", FIELD_FROM_WRITER(STRING, write_variable_name),
+     .help = "Name of the variable."},
+    {"value", "VALUE", FIELD_FROM_WRITER(STRING, write_variable_value),
      .help = "Its value, unless the name says that it may be a secret."},
     {.help = NULL},
 };
 
-const struct field_table fields_environment = {.title = "Environment of reghad",
-                                               .command = "show env",
-                                               .empty_message = "the environment is empty",
-                                               .fields = environment_fields,
-                                               .each = visit_environment_variables};
+const struct field_table environment_field_table = {.title = "Environment of reghad",
+                                                    .command = "show env",
+                                                    .empty_message = "the environment is empty",
+                                                    .fields = environment_fields,
+                                                    .for_each_object = visit_environment_variables};

@@ -10,12 +10,12 @@
 static const struct world_event *find_previous_change(const struct world *world,
                                                       const struct world_event *event)
 {
-    for (uint64_t number = event->number - 1; number > 0; number--) {
-        const struct world_event *earlier_event = world_event_find(world, number);
+    for (uint64_t event_number = event->number - 1; event_number > 0; event_number--) {
+        const struct world_event *earlier_event = world_event_find(world, event_number);
 
         if (!earlier_event)
             return NULL;
-        number = earlier_event->number;
+        event_number = earlier_event->number;
         if (earlier_event->kind == event->kind &&
             strcmp(earlier_event->object_name, event->object_name) == 0 &&
             strcmp(earlier_event->to_state, event->from_state) == 0)
@@ -43,90 +43,98 @@ static bool is_state_change(const struct world *world, const struct world_event 
 }
 
 /* Visits the requested number of most recent events, oldest first. */
-static void visit_events(struct field_walk *walk, bool changes_only)
+static void visit_events(struct field_iterator *iterator, bool only_state_changes)
 {
-    const struct world *world = walk->ctx.world;
-    uint64_t first_number = world->event_count + 1, remaining_count = walk->ctx.max_events;
+    const struct world *world = iterator->ctx.world;
+    uint64_t first_event_number = world->event_count + 1,
+             remaining_count = iterator->ctx.max_events;
 
-    for (uint64_t number = world->event_count; number > 0 && remaining_count > 0; number--) {
-        const struct world_event *event = world_event_find(world, number);
+    for (uint64_t event_number = world->event_count; event_number > 0 && remaining_count > 0;
+         event_number--) {
+        const struct world_event *event = world_event_find(world, event_number);
 
         if (!event)
             break;
-        number = event->number;
-        if (changes_only && !is_state_change(world, event))
+        event_number = event->number;
+        if (only_state_changes && !is_state_change(world, event))
             continue;
-        first_number = number;
+        first_event_number = event_number;
         remaining_count--;
     }
-    for (uint64_t number = first_number; number <= world->event_count; number++) {
-        const struct world_event *event = world_event_find(world, number);
+    for (uint64_t event_number = first_event_number; event_number <= world->event_count;
+         event_number++) {
+        const struct world_event *event = world_event_find(world, event_number);
 
-        if (event->number == number && (!changes_only || is_state_change(world, event)))
-            field_visit(walk, event, 0);
+        if (event->number == event_number && (!only_state_changes || is_state_change(world, event)))
+            field_visit(iterator, event, 0);
     }
 }
 
-static void visit_state_changes(struct field_walk *walk)
+static void visit_state_changes(struct field_iterator *iterator)
 {
-    visit_events(walk, true);
+    visit_events(iterator, true);
 }
 
-static void visit_all_events(struct field_walk *walk)
+static void visit_all_events(struct field_iterator *iterator)
 {
-    visit_events(walk, false);
+    visit_events(iterator, false);
 }
 
-static int64_t previous_state_ns(const struct field_context *ctx)
+static int64_t get_previous_state_duration_ns(const struct field_context *ctx)
 {
     const struct world_event *event = ctx->object,
                              *previous_event = find_previous_change(ctx->world, event);
 
     return previous_event ? monotime_since(previous_event->occurred_at, event->occurred_at)
-                          : FIELD_NONE;
+                          : FIELD_NO_VALUE;
 }
 
-FIELD_DEFINE_NAMES(kind_name, world_event_kind_name, world_event_kind)
+FIELD_DEFINE_ENUM_NAME_FN(kind_name, world_event_kind_name, world_event_kind)
 
 static const struct field history_fields[] = {
-    {"time", "TIME", FIELD_VALUE(TIME, world_event, wall_ns), .help = "Time of the change."},
-    {"kind", "KIND", FIELD_ENUM(world_event, kind, kind_name), .help = "Kind of the object."},
-    {"object", "NAME", FIELD_VALUE(NAME, world_event, object_name), .help = "Name of the object."},
-    {"from", "FROM", FIELD_VALUE(TEXT, world_event, from_state), .help = "The former state."},
-    {"to", "TO", FIELD_VALUE(NAME, world_event, to_state), .help = "The new state."},
-    {"former_seconds", "AFTER", FIELD_GET(DURATION, previous_state_ns),
+    {"time", "TIME", FIELD_MEMBER(WALL_TIME, world_event, wall_ns), .help = "Time of the change."},
+    {"kind", "KIND", FIELD_ENUM_MEMBER(world_event, kind, kind_name),
+     .help = "Kind of the object."},
+    {"object", "NAME", FIELD_MEMBER(STRING, world_event, object_name),
+     .help = "Name of the object."},
+    {"from", "FROM", FIELD_MEMBER(OPTIONAL_STRING, world_event, from_state),
+     .help = "The former state."},
+    {"to", "TO", FIELD_MEMBER(STRING, world_event, to_state), .help = "The new state."},
+    {"former_seconds", "AFTER", FIELD_FROM_GETTER(DURATION, get_previous_state_duration_ns),
      .help = "Duration of the former state."},
-    {"cause", "CAUSE", FIELD_VALUE(TEXT, world_event, text), .help = "Cause of the change."},
+    {"cause", "CAUSE", FIELD_MEMBER(OPTIONAL_STRING, world_event, text),
+     .help = "Cause of the change."},
     {.help = NULL},
 };
 
-const struct field_table fields_history = {
+const struct field_table state_change_field_table = {
     .title = "Last changes",
     .command = "show history",
     .empty_message = "nothing has happened yet",
     .fields = history_fields,
-    .each = visit_state_changes,
+    .for_each_object = visit_state_changes,
 };
 
 static const struct field event_fields[] = {
-    {"number", "NUMBER", FIELD_VALUE(NUMBER, world_event, number),
+    {"number", "NUMBER", FIELD_MEMBER(NUMBER, world_event, number),
      .help = "Number of the event; reghad starts with 1."},
-    {"time", "TIME", FIELD_VALUE(TIME, world_event, wall_ns), .help = "Time of the event."},
-    {"kind", "KIND", FIELD_ENUM(world_event, kind, kind_name),
+    {"time", "TIME", FIELD_MEMBER(WALL_TIME, world_event, wall_ns), .help = "Time of the event."},
+    {"kind", "KIND", FIELD_ENUM_MEMBER(world_event, kind, kind_name),
      .help = "Kind of the object that the event is about."},
-    {"object", "NAME", FIELD_VALUE(TEXT, world_event, object_name), .help = "Name of the object."},
-    {"from", "FROM", FIELD_VALUE(TEXT, world_event, from_state),
+    {"object", "NAME", FIELD_MEMBER(OPTIONAL_STRING, world_event, object_name),
+     .help = "Name of the object."},
+    {"from", "FROM", FIELD_MEMBER(OPTIONAL_STRING, world_event, from_state),
      .help = "The former state, if the event is a change of state."},
-    {"to", "TO", FIELD_VALUE(TEXT, world_event, to_state), .help = "The new state."},
-    {"text", "TEXT", FIELD_VALUE(TEXT, world_event, text),
+    {"to", "TO", FIELD_MEMBER(OPTIONAL_STRING, world_event, to_state), .help = "The new state."},
+    {"text", "TEXT", FIELD_MEMBER(OPTIONAL_STRING, world_event, text),
      .help = "The event in words, with its cause."},
     {.help = NULL},
 };
 
-const struct field_table fields_events = {
+const struct field_table event_field_table = {
     .title = "Last events",
     .command = "show events",
     .empty_message = "nothing has happened yet",
     .fields = event_fields,
-    .each = visit_all_events,
+    .for_each_object = visit_all_events,
 };

@@ -1,33 +1,35 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "supervisord/console/fields/fields.h"
 
-static void visit_nodes(struct field_walk *walk)
+static void visit_nodes(struct field_iterator *iterator)
 {
-    for (size_t i = 0; i < walk->ctx.world->node_count; i++)
-        field_visit(walk, walk->ctx.world->nodes[i], i);
+    for (size_t i = 0; i < iterator->ctx.world->node_count; i++)
+        field_visit(iterator, iterator->ctx.world->nodes[i], i);
 }
 
-static void label_node(const struct field_context *ctx, struct metric_labels *labels)
+static void add_node_label(const struct field_context *ctx, struct metric_labels *labels)
 {
     const struct world_node *node = ctx->object;
 
     metric_add_label(labels, "node", node->settings.name);
 }
 
-FIELD_DEFINE_NUMBER(is_reachable, world_node, object->is_local || object->reachable)
+FIELD_DEFINE_NUMBER_GETTER(is_reachable, world_node, object->is_local || object->reachable)
 
 /* The local node has no last-seen time, because it receives no heartbeats from itself. */
-FIELD_DEFINE_NUMBER(last_seen_ns, world_node, object->is_local ? 0 : object->last_seen.ns)
-FIELD_DEFINE_NAMES(role_name, vrrp_message_state_name, vrrp_state)
-FIELD_DEFINE_NAMES(registry_state_label, registry_message_state_name, registry_state)
+FIELD_DEFINE_NUMBER_GETTER(get_last_seen_ns, world_node,
+                           object->is_local ? 0 : object->last_seen.ns)
+FIELD_DEFINE_ENUM_NAME_FN(vrrp_state_text, vrrp_message_state_name, vrrp_state)
+FIELD_DEFINE_ENUM_NAME_FN(registry_state_text, registry_message_state_name, registry_state)
 
 /*
  * A peer's status is known once any heartbeat has arrived, because the first one carries the
  * complete status.
  */
-FIELD_DEFINE_NUMBER(is_status_known, world_node, object->is_local || object->last_seen.ns != 0)
+FIELD_DEFINE_NUMBER_GETTER(is_status_known, world_node,
+                           object->is_local || object->last_seen.ns != 0)
 
-static void write_mode(const struct field_context *ctx, FILE *out)
+static void write_operator_mode(const struct field_context *ctx, FILE *out)
 {
     const struct world_node *node = ctx->object;
 
@@ -39,20 +41,22 @@ static void write_mode(const struct field_context *ctx, FILE *out)
  * Writes the counts of rejected heartbeat frames. Frames from unknown senders are counted under the
  * local node.
  */
-static void emit_rejected_frames(const struct metric *metric, struct metric_labels *labels,
-                                 const struct field_context *ctx)
+static void write_rejected_heartbeat_samples(const struct metric *metric,
+                                             struct metric_labels *labels,
+                                             const struct field_context *ctx)
 {
     const struct world_node *node = ctx->object;
 
-    for (int drop = VRRP_FRAME_ACCEPTED + 1; drop < VRRP_FRAME_DROPS; drop++)
-        if (node->is_local == (drop == VRRP_FRAME_UNKNOWN_SENDER))
-            metric_write_count_with_label(metric, labels, "reason",
-                                          vrrp_message_frame_drop_name((enum vrrp_frame_drop)drop),
-                                          node->rejected_counts[drop]);
+    for (int drop_reason = VRRP_FRAME_ACCEPTED + 1; drop_reason < VRRP_FRAME_DROPS; drop_reason++)
+        if (node->is_local == (drop_reason == VRRP_FRAME_UNKNOWN_SENDER))
+            metric_write_integer_with_label(
+                metric, labels, "reason",
+                vrrp_message_frame_drop_name((enum vrrp_frame_drop)drop_reason),
+                node->rejected_counts[drop_reason]);
 }
 
 /* Writes the URL of the node's status page. All nodes use the same port. */
-static void write_page_url(const struct field_context *ctx, FILE *out)
+static void write_status_page_url(const struct field_context *ctx, FILE *out)
 {
     const struct world_node *node = ctx->object;
     const bool is_ipv6 = node->settings.address.family == AF_INET6;
@@ -64,40 +68,44 @@ static void write_page_url(const struct field_context *ctx, FILE *out)
                 ctx->world->settings->metrics.port);
 }
 
-static const struct field fields[] = {
-    {"name", "NAME", FIELD_VALUE(NAME, world_node, settings.name), .link = write_page_url,
-     .help = "Name of the node."},
-    {"address", "ADDRESS", FIELD_VALUE(ADDRESS, world_node, settings.address),
+static const struct field node_fields[] = {
+    {"name", "NAME", FIELD_MEMBER(STRING, world_node, settings.name),
+     .write_url = write_status_page_url, .help = "Name of the node."},
+    {"address", "ADDRESS", FIELD_MEMBER(ADDRESS, world_node, settings.address),
      .help = "Address of the node."},
-    {"self", "SELF", FIELD_VALUE(FLAG, world_node, is_local),
+    {"self", "SELF", FIELD_MEMBER(FLAG, world_node, is_local),
      .help = "Whether this is the node that answers."},
-    {"witness", "WITNESS", FIELD_VALUE(FLAG, world_node, settings.witness),
+    {"witness", "WITNESS", FIELD_MEMBER(FLAG, world_node, settings.witness),
      .help = "Whether the node is a witness, which never holds an address."},
-    {"reachable", "REACHED", FIELD_GET(FLAG, is_reachable),
+    {"reachable", "REACHED", FIELD_FROM_GETTER(FLAG, is_reachable),
      .help = "Whether frames of the node arrive."},
-    {"seen_seconds", "SEEN, AGO", FIELD_GET(AGO, last_seen_ns),
+    {"seen_seconds", "SEEN, AGO", FIELD_FROM_GETTER(OPTIONAL_ELAPSED, get_last_seen_ns),
      FIELD_GAUGE("regha_peer_last_seen_seconds"), .help = "Time since the last frame of the node."},
-    {FIELD_COUNTER("regha_peer_frames_rejected_total", "reason", .emit = emit_rejected_frames),
+    {FIELD_COUNTER("regha_peer_frames_rejected_total", "reason",
+                   .write_samples = write_rejected_heartbeat_samples),
      .help = "Rejected frames of the node; for this node, frames from unknown addresses."},
-    {"mode", "MODE", FIELD_WRITE(NAME, write_mode), .known = FIELD_IF(is_status_known),
+    {"mode", "MODE", FIELD_FROM_WRITER(STRING, write_operator_mode),
+     .valid_if = FIELD_IF_TRUE(is_status_known),
      .help = "Mode that an operator set for the node, and whether it is paused."},
-    {"role", "ROLE", FIELD_ENUM(world_node, role, role_name), .known = FIELD_IF(is_status_known),
+    {"role", "ROLE", FIELD_ENUM_MEMBER(world_node, role, vrrp_state_text),
+     .valid_if = FIELD_IF_TRUE(is_status_known),
      .help = "State of the node's first virtual router."},
-    {"registry", "REGISTRY", FIELD_ENUM(world_node, registry_state, registry_state_label),
-     .known = FIELD_IF(is_status_known), .help = "State of the node's first registry."},
-    {"digest", "FILES", FIELD_VALUE(TEXT, world_node, digest), .known = FIELD_IF(is_status_known),
+    {"registry", "REGISTRY", FIELD_ENUM_MEMBER(world_node, registry_state, registry_state_text),
+     .valid_if = FIELD_IF_TRUE(is_status_known), .help = "State of the node's first registry."},
+    {"digest", "FILES", FIELD_MEMBER(OPTIONAL_STRING, world_node, digest),
+     .valid_if = FIELD_IF_TRUE(is_status_known),
      .help = "Beginning of the digest of that registry's configuration."},
-    {"version", "VERSION", FIELD_VALUE(TEXT, world_node, version),
-     .known = FIELD_IF(is_status_known), .help = "Version of regha on the node."},
+    {"version", "VERSION", FIELD_MEMBER(OPTIONAL_STRING, world_node, version),
+     .valid_if = FIELD_IF_TRUE(is_status_known), .help = "Version of regha on the node."},
     {.help = NULL},
 };
 
-const struct field_table fields_node = {
+const struct field_table node_field_table = {
     .title = "Nodes",
     .command = "show nodes",
     .empty_message = "no nodes",
-    .fields = fields,
-    .each = visit_nodes,
-    .label = label_node,
-    .labels = "node",
+    .fields = node_fields,
+    .for_each_object = visit_nodes,
+    .add_labels = add_node_label,
+    .label_names = "node",
 };

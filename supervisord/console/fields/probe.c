@@ -4,61 +4,62 @@
 #include "supervisord/console/fields/fields.h"
 #include "supervisord/world/ready.h"
 
-static void visit_probes(struct field_walk *walk)
+static void visit_probes(struct field_iterator *iterator)
 {
-    const struct probe_set *probes = walk->ctx.world->probes;
+    const struct probe_set *probes = iterator->ctx.world->probes;
 
     for (size_t i = 0; probes && i < probe_set_count(probes); i++) {
         const struct probe_state *probe = probe_set_get_state(probes, i);
 
-        if (!walk->ctx.name_filter || strcmp(walk->ctx.name_filter, probe->params.name) == 0)
-            field_visit(walk, probe, i);
+        if (!iterator->ctx.name_filter ||
+            strcmp(iterator->ctx.name_filter, probe->params.name) == 0)
+            field_visit(iterator, probe, i);
     }
 }
 
-static void label_name(const struct field_context *ctx, struct metric_labels *labels)
+static void add_probe_name_label(const struct field_context *ctx, struct metric_labels *labels)
 {
     const struct probe_state *probe = ctx->object;
 
     metric_add_label(labels, "probe", probe->params.name);
 }
 
-static void label_probe(const struct field_context *ctx, struct metric_labels *labels)
+static void add_probe_labels(const struct field_context *ctx, struct metric_labels *labels)
 {
     const struct probe_state *probe = ctx->object;
 
-    label_name(ctx, labels);
+    add_probe_name_label(ctx, labels);
     metric_add_label(labels, "type", probe_params_type_name((enum probe_type)probe->params.type));
     metric_add_label(labels, "scope",
                      probe_params_scope_name((enum probe_failure_scope)probe->params.scope));
 }
 
-FIELD_DEFINE_NAMES(type_name, probe_params_type_name, probe_type)
-FIELD_DEFINE_NAMES(scope_name, probe_params_scope_name, probe_failure_scope)
-FIELD_DEFINE_NAMES(health_name, probe_health_name, probe_health)
-FIELD_DEFINE_NAMES(reason_name, probe_verdict_reason_name, probe_failure_reason)
+FIELD_DEFINE_ENUM_NAME_FN(type_name, probe_params_type_name, probe_type)
+FIELD_DEFINE_ENUM_NAME_FN(scope_name, probe_params_scope_name, probe_failure_scope)
+FIELD_DEFINE_ENUM_NAME_FN(health_name, probe_health_name, probe_health)
+FIELD_DEFINE_ENUM_NAME_FN(reason_name, probe_verdict_reason_name, probe_failure_reason)
 
-FIELD_DEFINE_TEXT(write_health, probe_state, world_ready_health_name(ctx->world, object))
-FIELD_DEFINE_NUMBER(has_verdict, probe_state,
-                    object->health == PROBE_UP || object->health == PROBE_DOWN)
-FIELD_DEFINE_NUMBER(is_up, probe_state, object->health == PROBE_UP)
+FIELD_DEFINE_TEXT_WRITER(write_health, probe_state, world_ready_health_name(ctx->world, object))
+FIELD_DEFINE_NUMBER_GETTER(is_health_known, probe_state,
+                           object->health == PROBE_UP || object->health == PROBE_DOWN)
+FIELD_DEFINE_NUMBER_GETTER(is_probe_up, probe_state, object->health == PROBE_UP)
 
 /* Writes the recent attempts, newest last: '+' passed, '!' failed, '?' inconclusive. */
-static void write_history(const struct field_context *ctx, FILE *out)
+static void write_attempt_history(const struct field_context *ctx, FILE *out)
 {
-    static const char outcome_marks[] = {[PROBE_OUTCOME_UNKNOWN] = '?',
-                                         [PROBE_OUTCOME_SUCCESS] = '+',
-                                         [PROBE_OUTCOME_FAILURE] = '!'};
+    static const char outcome_symbols[] = {[PROBE_OUTCOME_UNKNOWN] = '?',
+                                           [PROBE_OUTCOME_SUCCESS] = '+',
+                                           [PROBE_OUTCOME_FAILURE] = '!'};
     const struct probe_state *probe = ctx->object;
 
     for (unsigned i = 0; i < probe->history_count; i++) {
         const unsigned slot = probe->history_next + PROBE_HISTORY_LENGTH - probe->history_count + i;
 
-        fputc(outcome_marks[probe->outcome_history[slot % PROBE_HISTORY_LENGTH]], out);
+        fputc(outcome_symbols[probe->outcome_history[slot % PROBE_HISTORY_LENGTH]], out);
     }
 }
 
-static void write_read_target(const struct field_context *ctx, FILE *out)
+static void write_object_to_read(const struct field_context *ctx, FILE *out)
 {
     const struct probe_state *probe = ctx->object;
     const struct probe_params *params = &probe->params;
@@ -69,7 +70,7 @@ static void write_read_target(const struct field_context *ctx, FILE *out)
         fputs(params->read_reference, out);
 }
 
-static void write_write_target(const struct field_context *ctx, FILE *out)
+static void write_object_to_write(const struct field_context *ctx, FILE *out)
 {
     const struct probe_state *probe = ctx->object;
     const struct probe_params *params = &probe->params;
@@ -79,26 +80,26 @@ static void write_write_target(const struct field_context *ctx, FILE *out)
 }
 
 /* Writes the expected response, such as "status 200-299 or 401-401, header X, body ...". */
-static void write_expectations(const struct field_context *ctx, FILE *out)
+static void write_expected_response(const struct field_context *ctx, FILE *out)
 {
     const struct probe_state *probe = ctx->object;
     const struct probe_params *params = &probe->params;
-    const struct probe_expectation *expected = &params->expected;
+    const struct probe_expectation *expectation = &params->expected;
 
     for (size_t i = 0; i < params->status_range_count; i++)
         fprintf(out, i > 0 ? " or %u-%u" : "status %u-%u", params->status_ranges[i].min,
                 params->status_ranges[i].max);
-    if (expected->header[0] != '\0')
-        fprintf(out, ", header %s", expected->header);
-    if (expected->body_pattern[0] != '\0')
-        fprintf(out, ", body %s", expected->body_pattern);
-    if (expected->json_pointer[0] != '\0')
-        fprintf(out, ", json %s %s", expected->json_pointer, expected->json_value);
+    if (expectation->header[0] != '\0')
+        fprintf(out, ", header %s", expectation->header);
+    if (expectation->body_pattern[0] != '\0')
+        fprintf(out, ", body %s", expectation->body_pattern);
+    if (expectation->json_pointer[0] != '\0')
+        fprintf(out, ", json %s %s", expectation->json_pointer, expectation->json_value);
     for (size_t i = 0; i < params->components_bytes; i += strlen(params->components + i) + 1)
         fprintf(out, "%s%s", i > 0 ? " " : "components ", params->components + i);
 }
 
-static void write_required_by(const struct field_context *ctx, FILE *out)
+static void write_routers_requiring_probe(const struct field_context *ctx, FILE *out)
 {
     const struct probe_state *probe = ctx->object;
     const char *separator = "";
@@ -115,143 +116,151 @@ static void write_required_by(const struct field_context *ctx, FILE *out)
     }
 }
 
-static int64_t ability_flag(enum probe_storage_access value)
+static int64_t tristate_to_field_value(enum probe_storage_access value)
 {
-    return value == PROBE_ACCESS_UNKNOWN ? FIELD_NONE : value == PROBE_ACCESS_WORKS;
+    return value == PROBE_ACCESS_UNKNOWN ? FIELD_NO_VALUE : value == PROBE_ACCESS_WORKS;
 }
 
-FIELD_DEFINE_NUMBER(is_readable, probe_state, ability_flag(object->readable))
-FIELD_DEFINE_NUMBER(is_writable, probe_state, ability_flag(object->writable))
+FIELD_DEFINE_NUMBER_GETTER(did_last_read_succeed, probe_state,
+                           tristate_to_field_value(object->readable))
+FIELD_DEFINE_NUMBER_GETTER(did_last_write_succeed, probe_state,
+                           tristate_to_field_value(object->writable))
 
 /*
  * Returns whether the storage is readable or writable, or FIELD_NONE if the probe does not test
  * that. S3 and file probes test it directly (`observed`). A MinIO probe shows it only if it queries
  * the quorum endpoint `check`.
  */
-static int64_t storage_flag(const struct field_context *ctx, enum probe_minio_check check,
-                            int64_t observed_flag)
+static int64_t get_storage_access_result(const struct field_context *ctx,
+                                         enum probe_minio_check check, int64_t direct_result)
 {
     const struct probe_state *probe = ctx->object;
 
     if (probe->params.type == PROBE_TYPE_S3 || probe->params.file.require_space)
-        return observed_flag;
+        return direct_result;
     return probe->params.type == PROBE_TYPE_MINIO && probe->params.minio_check == check &&
-                   has_verdict(ctx)
-               ? is_up(ctx)
-               : FIELD_NONE;
+                   is_health_known(ctx)
+               ? is_probe_up(ctx)
+               : FIELD_NO_VALUE;
 }
 
 static int64_t is_storage_readable(const struct field_context *ctx)
 {
-    return storage_flag(ctx, PROBE_MINIO_CHECK_CLUSTER_READ, is_readable(ctx));
+    return get_storage_access_result(ctx, PROBE_MINIO_CHECK_CLUSTER_READ,
+                                     did_last_read_succeed(ctx));
 }
 
 static int64_t is_storage_writable(const struct field_context *ctx)
 {
-    return storage_flag(ctx, PROBE_MINIO_CHECK_CLUSTER, is_writable(ctx));
+    return get_storage_access_result(ctx, PROBE_MINIO_CHECK_CLUSTER, did_last_write_succeed(ctx));
 }
 
-#define VALUE(kind, member) FIELD_VALUE(kind, probe_state, member)
+#define PROBE_MEMBER(kind, member) FIELD_MEMBER(kind, probe_state, member)
 
-static const struct field fields[] = {
-    {"name", "NAME", "name", VALUE(NAME, params.name), .help = "Name of the probe."},
-    {"type", "TYPE", "type", FIELD_ENUM(probe_state, params.type, type_name),
+static const struct field probe_fields[] = {
+    {"name", "NAME", "name", PROBE_MEMBER(STRING, params.name), .help = "Name of the probe."},
+    {"type", "TYPE", "type", FIELD_ENUM_MEMBER(probe_state, params.type, type_name),
      .help = "Type of the probe."},
-    {"scope", "SCOPE", "scope", FIELD_ENUM(probe_state, params.scope, scope_name),
+    {"scope", "SCOPE", "scope", FIELD_ENUM_MEMBER(probe_state, params.scope, scope_name),
      .help = "local for a service of this node, shared for the storage of all nodes."},
-    {"health", "HEALTH", "health", FIELD_WRITE(NAME, write_health),
+    {"health", "HEALTH", "health", FIELD_FROM_WRITER(STRING, write_health),
      .help = "Health of the probe: up, down, unknown, disabled or not-applicable."},
-    {FIELD_GET(FLAG, is_up), .known = FIELD_IF(has_verdict), FIELD_GAUGE("regha_probe_up"),
+    {FIELD_FROM_GETTER(FLAG, is_probe_up), .valid_if = FIELD_IF_TRUE(is_health_known),
+     FIELD_GAUGE("regha_probe_up"),
      .help = "Whether the probe is up; absent while that is not known."},
-    {FIELD_STATE(probe_state, health, health_name, PROBE_HEALTH_COUNT),
+    {FIELD_STATE_MEMBER(probe_state, health, health_name, PROBE_HEALTH_COUNT),
      FIELD_GAUGE("regha_probe_state", "state"), .help = "Health of the probe."},
-    {"health_seconds", "FOR", "for", VALUE(AGO, health_changed_at),
+    {"health_seconds", "FOR", "for", PROBE_MEMBER(OPTIONAL_ELAPSED, health_changed_at),
      .help = "Time since the health last changed."},
-    {"age_seconds", "ASKED", "asked, ago", VALUE(AGO, ended_at),
+    {"age_seconds", "ASKED", "asked, ago", PROBE_MEMBER(OPTIONAL_ELAPSED, ended_at),
      .help = "Time since the last attempt ended."},
-    {"duration_seconds", "TOOK", "took", VALUE(DURATION, duration_ns),
-     .known = FIELD_IF_SET(probe_state, attempts), .help = "Duration of the last attempt."},
-    {"shallow", "SHALLOW", "shallow", VALUE(FLAG, storage_untested),
+    {"duration_seconds", "TOOK", "took", PROBE_MEMBER(DURATION, duration_ns),
+     .valid_if = FIELD_IF_SET(probe_state, attempts), .help = "Duration of the last attempt."},
+    {"shallow", "SHALLOW", "shallow", PROBE_MEMBER(FLAG, storage_untested),
      FIELD_GAUGE("regha_probe_shallow"),
      .help = "Whether the registry demanded credentials, so that nothing was read."},
-    {"url", NULL, "url", VALUE(NAME, params.url), .help = "URL that the probe asks."},
-    {"read", NULL, "reads", FIELD_WRITE(TEXT, write_read_target),
+    {"url", NULL, "url", PROBE_MEMBER(STRING, params.url), .help = "URL that the probe asks."},
+    {"read", NULL, "reads", FIELD_FROM_WRITER(OPTIONAL_STRING, write_object_to_read),
      .help = "Image or object that the probe reads."},
-    {"write", NULL, "writes", FIELD_WRITE(TEXT, write_write_target),
+    {"write", NULL, "writes", FIELD_FROM_WRITER(OPTIONAL_STRING, write_object_to_write),
      .help = "Object that the probe writes."},
-    {"wants", NULL, "wants", FIELD_WRITE(TEXT, write_expectations),
+    {"wants", NULL, "wants", FIELD_FROM_WRITER(OPTIONAL_STRING, write_expected_response),
      .help = "Conditions for the answer beyond those of the type."},
-    {"credentials", NULL, "credentials", VALUE(TEXT, params.credential_name),
+    {"credentials", NULL, "credentials", PROBE_MEMBER(OPTIONAL_STRING, params.credential_name),
      .help = "Name of the credentials that the probe uses."},
-    {"server_name", NULL, "TLS name", VALUE(TEXT, params.server_name),
+    {"server_name", NULL, "TLS name", PROBE_MEMBER(OPTIONAL_STRING, params.server_name),
      .help = "Server name for TLS, if it differs from the host of the URL."},
-    {"cert_file", NULL, "certificate", VALUE(TEXT, params.cert_file),
+    {"cert_file", NULL, "certificate", PROBE_MEMBER(OPTIONAL_STRING, params.cert_file),
      .help = "File of the client certificate for TLS."},
-    {"depends", NULL, "depends on", VALUE(TEXT, params.storage_probe_name),
+    {"depends", NULL, "depends on", PROBE_MEMBER(OPTIONAL_STRING, params.storage_probe_name),
      .help = "Probe of the storage that this service reads from."},
-    {"required_by", NULL, "required by", FIELD_WRITE(LIST, write_required_by),
+    {"required_by", NULL, "required by", FIELD_FROM_WRITER(LIST, write_routers_requiring_probe),
      .help = "Virtual routers that require this probe."},
-    {"interval_seconds", NULL, "interval", VALUE(DURATION, params.interval_ns),
+    {"interval_seconds", NULL, "interval", PROBE_MEMBER(DURATION, params.interval_ns),
      .help = "Time from one attempt to the next."},
-    {"timeout_seconds", NULL, "timeout", VALUE(DURATION, params.timeout_ns),
+    {"timeout_seconds", NULL, "timeout", PROBE_MEMBER(DURATION, params.timeout_ns),
      .help = "Time after which an attempt without an answer has failed."},
-    {"rise", NULL, "rise", VALUE(NUMBER, params.rise),
+    {"rise", NULL, "rise", PROBE_MEMBER(NUMBER, params.rise),
      .help = "Successful attempts in a row after which the probe is up."},
-    {"fall", NULL, "fall", VALUE(NUMBER, params.fall),
+    {"fall", NULL, "fall", PROBE_MEMBER(NUMBER, params.fall),
      .help = "Failed attempts in a row after which the probe is down."},
-    {"streak", NULL, "equal in a row", VALUE(NUMBER, consecutive_count),
+    {"streak", NULL, "equal in a row", PROBE_MEMBER(NUMBER, consecutive_count),
      .help = "Attempts in a row with the same result, up to now."},
-    {"attempts", NULL, "attempts", VALUE(NUMBER, attempts),
+    {"attempts", NULL, "attempts", PROBE_MEMBER(NUMBER, attempts),
      .help = "Attempts since reghad started the probe."},
     {"failures", NULL, "failures",
-     FIELD_COUNTS(COUNTS, probe_state, failures, reason_name, PROBE_REASON_NONE + 1,
-                  PROBE_REASON_COUNT),
+     FIELD_COUNTERS_BY_ENUM(COUNTER_ARRAY, probe_state, failures, reason_name,
+                            PROBE_REASON_NONE + 1, PROBE_REASON_COUNT),
      FIELD_COUNTER("regha_probe_failures_total", "reason"),
      .help = "Attempts that failed or had no clear result, by reason."},
     {"duration_p50_seconds", "P50", "half took at most",
-     FIELD_QUANTILE(probe_state, duration_histogram, 50),
-     FIELD_HISTOGRAM("regha_probe_duration_seconds"),
+     FIELD_PERCENTILE_MEMBER(probe_state, duration_histogram, 50),
+     FIELD_HISTOGRAM_METRIC("regha_probe_duration_seconds"),
      .help = "Duration of attempts; half of them took at most this long."},
     {"duration_p95_seconds", "P95", "95 % took at most",
-     FIELD_QUANTILE(probe_state, duration_histogram, 95),
+     FIELD_PERCENTILE_MEMBER(probe_state, duration_histogram, 95),
      .help = "Duration that 95 of 100 attempts did not exceed."},
     {"duration_p99_seconds", "P99", "99 % took at most",
-     FIELD_QUANTILE(probe_state, duration_histogram, 99),
+     FIELD_PERCENTILE_MEMBER(probe_state, duration_histogram, 99),
      .help = "Duration that 99 of 100 attempts did not exceed."},
-    {"history", "HISTORY", "history", FIELD_WRITE(TEXT, write_history),
+    {"history", "HISTORY", "history", FIELD_FROM_WRITER(OPTIONAL_STRING, write_attempt_history),
      .help = "Last attempts, the newest at the right: + passed, ! failed, ? unclear."},
-    {"late_seconds", NULL, "asked late by", VALUE(DURATION, start_delay_ns),
-     .known = FIELD_IF_SET(probe_state, attempts),
+    {"late_seconds", NULL, "asked late by", PROBE_MEMBER(DURATION, start_delay_ns),
+     .valid_if = FIELD_IF_SET(probe_state, attempts),
      .help = "Delay of the last attempt after the time it was due."},
-    {"last_success_seconds", NULL, "last success, ago", VALUE(AGO, success_started_at),
+    {"last_success_seconds", NULL, "last success, ago",
+     PROBE_MEMBER(OPTIONAL_ELAPSED, success_started_at),
      .help = "Time since the last successful attempt."},
-    {"first_failure_seconds", NULL, "failing for", VALUE(AGO, failure_started_at),
+    {"first_failure_seconds", NULL, "failing for",
+     PROBE_MEMBER(OPTIONAL_ELAPSED, failure_started_at),
      .help = "Time since the first failure after that attempt."},
-    {"readable", NULL, "readable", FIELD_GET(FLAG, is_readable),
+    {"readable", NULL, "readable", FIELD_FROM_GETTER(FLAG, did_last_read_succeed),
      .help = "Whether the last attempt could read the storage, if the probe tests that."},
-    {FIELD_GET(FLAG, is_storage_readable), FIELD_GAUGE("regha_store_readable", .label = label_name),
+    {FIELD_FROM_GETTER(FLAG, is_storage_readable),
+     FIELD_GAUGE("regha_store_readable", .add_labels = add_probe_name_label),
      .help = "Whether the storage can be read; its only label is probe."},
-    {"writable", NULL, "writable", FIELD_GET(FLAG, is_writable),
+    {"writable", NULL, "writable", FIELD_FROM_GETTER(FLAG, did_last_write_succeed),
      .help = "Whether the last attempt could write to the storage, if the probe tests that."},
-    {FIELD_GET(FLAG, is_storage_writable), FIELD_GAUGE("regha_store_writable", .label = label_name),
+    {FIELD_FROM_GETTER(FLAG, is_storage_writable),
+     FIELD_GAUGE("regha_store_writable", .add_labels = add_probe_name_label),
      .help = "Whether the storage can be written to; its only label is probe."},
-    {"write_quorum", NULL, "write quorum", VALUE(ID, write_quorum),
+    {"write_quorum", NULL, "write quorum", PROBE_MEMBER(NONZERO_NUMBER, write_quorum),
      .help = "Drives that MinIO needs for writing."},
-    {"read_quorum", NULL, "read quorum", VALUE(ID, read_quorum),
+    {"read_quorum", NULL, "read quorum", PROBE_MEMBER(NONZERO_NUMBER, read_quorum),
      .help = "Drives that MinIO needs for reading."},
-    {"server_status", NULL, "server status", VALUE(TEXT, server_status),
+    {"server_status", NULL, "server status", PROBE_MEMBER(OPTIONAL_STRING, server_status),
      .help = "Status that MinIO reports."},
-    {"last_result", "LAST RESULT", "last result", VALUE(TEXT, text),
+    {"last_result", "LAST RESULT", "last result", PROBE_MEMBER(OPTIONAL_STRING, text),
      .help = "Result of the last attempt in words."},
     {.help = NULL},
 };
 
-const struct field_table fields_probe = {
+const struct field_table probe_field_table = {
     .title = "Probes",
     .command = "show probes",
     .empty_message = "no probes",
-    .fields = fields,
-    .each = visit_probes,
-    .label = label_probe,
-    .labels = "probe, type, scope",
+    .fields = probe_fields,
+    .for_each_object = visit_probes,
+    .add_labels = add_probe_labels,
+    .label_names = "probe, type, scope",
 };

@@ -3,28 +3,28 @@
 
 #include "supervisord/console/fields/fields.h"
 
-static void visit_processes(struct field_walk *walk)
+static void visit_processes(struct field_iterator *iterator)
 {
     for (size_t kind = 0; kind < WORLD_PROCESS_COUNT; kind++)
-        field_visit(walk, &walk->ctx.world->processes[kind], kind);
+        field_visit(iterator, &iterator->ctx.world->processes[kind], kind);
 }
 
-static const char *process_name_of(const struct field_context *ctx)
+static const char *get_process_name(const struct field_context *ctx)
 {
     return world_process_name((enum world_process_kind)ctx->index);
 }
 
-static void write_name(const struct field_context *ctx, FILE *out)
+static void write_process_name(const struct field_context *ctx, FILE *out)
 {
-    fputs(process_name_of(ctx), out);
+    fputs(get_process_name(ctx), out);
 }
 
-static void label_process(const struct field_context *ctx, struct metric_labels *labels)
+static void add_process_label(const struct field_context *ctx, struct metric_labels *labels)
 {
-    metric_add_label(labels, "process", process_name_of(ctx));
+    metric_add_label(labels, "process", get_process_name(ctx));
 }
 
-static struct histogram build_lag_histogram(const struct field_context *ctx)
+static struct histogram build_loop_lag_histogram(const struct field_context *ctx)
 {
     const struct world_process *process = ctx->object;
     struct histogram histogram = {.count = process->state.timer_lag_count,
@@ -35,71 +35,72 @@ static struct histogram build_lag_histogram(const struct field_context *ctx)
     return histogram;
 }
 
-static int64_t lag_p99_ns(const struct field_context *ctx)
+static int64_t get_loop_lag_p99_ns(const struct field_context *ctx)
 {
-    const struct histogram histogram = build_lag_histogram(ctx);
+    const struct histogram histogram = build_loop_lag_histogram(ctx);
 
-    return field_quantile_ns(&histogram, 99);
+    return field_get_percentile_ns(&histogram, 99);
 }
 
-static void emit_lag(const struct metric *metric, struct metric_labels *labels,
-                     const struct field_context *ctx)
+static void write_loop_lag_samples(const struct metric *metric, struct metric_labels *labels,
+                                   const struct field_context *ctx)
 {
-    const struct histogram histogram = build_lag_histogram(ctx);
+    const struct histogram histogram = build_loop_lag_histogram(ctx);
 
     metric_write_histogram(metric, labels, &histogram);
 }
 
-static void emit_stalled_callbacks(const struct metric *metric, struct metric_labels *labels,
-                                   const struct field_context *ctx)
+static void write_stalled_callback_samples(const struct metric *metric,
+                                           struct metric_labels *labels,
+                                           const struct field_context *ctx)
 {
     const struct world_process *process = ctx->object;
 
     for (int i = 0; i < process->state.stalled_callback_count; i++)
-        metric_write_count_with_label(metric, labels, "callback",
-                                      process->state.stalled_callbacks[i].name,
-                                      process->state.stalled_callbacks[i].count);
+        metric_write_integer_with_label(metric, labels, "callback",
+                                        process->state.stalled_callbacks[i].name,
+                                        process->state.stalled_callbacks[i].count);
 }
 
-static const struct field fields[] = {
-    {"name", "NAME", FIELD_WRITE(NAME, write_name), .help = "Name of the program."},
-    {"connected", "CONNECTED", FIELD_VALUE(FLAG, world_process, connected),
+static const struct field process_fields[] = {
+    {"name", "NAME", FIELD_FROM_WRITER(STRING, write_process_name), .help = "Name of the program."},
+    {"connected", "CONNECTED", FIELD_MEMBER(FLAG, world_process, connected),
      FIELD_GAUGE("regha_process_up"), .help = "Whether reghad is connected to the process."},
-    {"pid", "PID", FIELD_VALUE(NUMBER, world_process, state.pid), .help = "Process ID."},
-    {"run_seconds", "FOR", FIELD_VALUE(SINCE, world_process, state.started_ns),
+    {"pid", "PID", FIELD_MEMBER(NUMBER, world_process, state.pid), .help = "Process ID."},
+    {"run_seconds", "FOR", FIELD_MEMBER(ELAPSED, world_process, state.started_ns),
      .help = "Time since the process was started."},
-    {"restarts", "RESTARTS", FIELD_VALUE(NUMBER, world_process, restarts),
+    {"restarts", "RESTARTS", FIELD_MEMBER(NUMBER, world_process, restarts),
      FIELD_COUNTER("regha_process_restarts_total"),
      .help = "Times that the process was started again."},
-    {"cpu_seconds", "CPU", FIELD_VALUE(DURATION, world_process, state.cpu_ns),
+    {"cpu_seconds", "CPU", FIELD_MEMBER(DURATION, world_process, state.cpu_ns),
      FIELD_COUNTER("regha_process_cpu_seconds_total"),
      .help = "User and system time of the process."},
     {"resident_kibibytes", "RESIDENT KIB",
-     FIELD_VALUE(KIBIBYTES, world_process, state.resident_bytes),
+     FIELD_MEMBER(KIBIBYTES, world_process, state.resident_bytes),
      FIELD_GAUGE("regha_process_resident_memory_bytes"), .help = "Resident memory of the process."},
-    {"lag_p99_seconds", "LAG 99 %", FIELD_GET(DURATION, lag_p99_ns),
-     FIELD_HISTOGRAM("regha_loop_lag_seconds", .emit = emit_lag),
+    {"lag_p99_seconds", "LAG 99 %", FIELD_FROM_GETTER(DURATION, get_loop_lag_p99_ns),
+     FIELD_HISTOGRAM_METRIC("regha_loop_lag_seconds", .write_samples = write_loop_lag_samples),
      .help = "Delay of timers in the event loop of the process."},
-    {"stalls", "STALLS", FIELD_VALUE(NUMBER, world_process, state.stall_count),
+    {"stalls", "STALLS", FIELD_MEMBER(NUMBER, world_process, state.stall_count),
      FIELD_COUNTER("regha_loop_stalls_total"),
      .help = "Callbacks that blocked the event loop for too long."},
     {FIELD_COUNTER("regha_loop_stalled_callbacks_total", "callback",
-                   .emit = emit_stalled_callbacks),
+                   .write_samples = write_stalled_callback_samples),
      .help = "Blocking callbacks by name, for the first eight of each process."},
-    {"worst_stall_seconds", "WORST", FIELD_VALUE(DURATION, world_process, state.longest_stall_ns),
+    {"worst_stall_seconds", "WORST", FIELD_MEMBER(DURATION, world_process, state.longest_stall_ns),
      .help = "Duration of the longest blocking callback."},
-    {"worst_stall", "IN", FIELD_VALUE(TEXT, world_process, state.longest_stall_handler),
+    {"worst_stall", "IN", FIELD_MEMBER(OPTIONAL_STRING, world_process, state.longest_stall_handler),
      .help = "Name of the longest blocking callback."},
-    {"version", "VERSION", FIELD_VALUE(TEXT, world_process, state.version),
+    {"version", "VERSION", FIELD_MEMBER(OPTIONAL_STRING, world_process, state.version),
      .help = "Version of the program."},
     {.help = NULL},
 };
 
-const struct field_table fields_process = {
+const struct field_table process_field_table = {
     .title = "Processes on this node",
     .command = "show processes",
-    .fields = fields,
-    .each = visit_processes,
-    .label = label_process,
-    .labels = "process",
+    .fields = process_fields,
+    .for_each_object = visit_processes,
+    .add_labels = add_process_label,
+    .label_names = "process",
 };

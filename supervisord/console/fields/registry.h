@@ -5,16 +5,16 @@
 
 #include "supervisord/console/fields/fields.h"
 
-void fields_registry_visit_all(struct field_walk *walk);
-void fields_registry_label(const struct field_context *ctx, struct metric_labels *labels);
+void fields_registry_visit_all(struct field_iterator *iterator);
+void fields_registry_add_label(const struct field_context *ctx, struct metric_labels *labels);
 
 /* Field condition: regha-launcher has reported the registry's status. */
-#define FIELDS_REGISTRY_IF_REPORTED FIELD_IF_SET(world_registry, is_reported)
+#define FIELDS_REGISTRY_IF_STATUS_KNOWN FIELD_IF_SET(world_registry, is_reported)
 
 /*
  * Writes the state of the registry's configuration bundle: "confirmed", "unconfirmed", "own files"
  * or "awaited".
  */
-void fields_registry_write_bundle(const struct field_context *ctx, FILE *out);
+void fields_registry_write_bundle_state(const struct field_context *ctx, FILE *out);
 
 #endif

@@ -3,10 +3,10 @@
 
 #include <string.h>
 
-void fields_router_visit_all(struct field_walk *walk)
+void fields_router_visit_all(struct field_iterator *iterator)
 {
-    for (size_t i = 0; i < walk->ctx.world->router_count; i++)
-        field_visit(walk, walk->ctx.world->routers[i], i);
+    for (size_t i = 0; i < iterator->ctx.world->router_count; i++)
+        field_visit(iterator, iterator->ctx.world->routers[i], i);
 }
 
 const char *fields_router_family_name(int family)
@@ -14,7 +14,7 @@ const char *fields_router_family_name(int family)
     return family == AF_INET6 ? "ipv6" : "ipv4";
 }
 
-void fields_router_label(const struct field_context *ctx, struct metric_labels *labels)
+void fields_router_add_labels(const struct field_context *ctx, struct metric_labels *labels)
 {
     const struct world_router *router = ctx->object;
     char vrid[8];
@@ -35,35 +35,37 @@ static void write_addresses(const struct field_context *ctx, FILE *out)
                 address_format(&router->settings.params.addresses[i], address));
 }
 
-FIELD_DEFINE_NAMES(state_name, vrrp_message_state_name, vrrp_state)
-FIELD_DEFINE_NAMES(reason_name, vrrp_message_reason_name, vrrp_reason)
-FIELD_DEFINE_NAMES(drop_name, vrrp_message_drop_name, vrrp_drop)
-FIELD_DEFINE_NAMES(phase_name, handover_phase_name, handover_phase)
+FIELD_DEFINE_ENUM_NAME_FN(state_name, vrrp_message_state_name, vrrp_state)
+FIELD_DEFINE_ENUM_NAME_FN(reason_name, vrrp_message_reason_name, vrrp_reason)
+FIELD_DEFINE_ENUM_NAME_FN(advert_drop_reason_name, vrrp_message_drop_name, vrrp_drop)
+FIELD_DEFINE_ENUM_NAME_FN(phase_name, handover_phase_name, handover_phase)
 
 static const char *hook_state_name(int state)
 {
     return registry_message_hook_state_name((unsigned)state);
 }
 
-static void label_interface(const struct field_context *ctx, struct metric_labels *labels)
+static void add_labels_with_interface(const struct field_context *ctx, struct metric_labels *labels)
 {
     const struct world_router *router = ctx->object;
 
-    fields_router_label(ctx, labels);
+    fields_router_add_labels(ctx, labels);
     metric_add_label(labels, "interface", router->status.interface);
 }
 
 /* Exports the discarded packets that belong to no virtual router. */
-static void emit_strays(const struct metric *metric, const struct field_context *ctx)
+static void write_unmatched_packet_samples(const struct metric *metric,
+                                           const struct field_context *ctx)
 {
     for (size_t i = 0; i < ctx->world->stray_count; i++) {
-        const struct vrrp_strays *strays = &ctx->world->strays[i];
+        const struct vrrp_strays *unmatched_packets = &ctx->world->strays[i];
         struct metric_labels labels = {0};
 
-        metric_add_label(&labels, "interface", strays->interface);
-        for (int drop = VRRP_ACCEPTED + 1; drop < VRRP_DROP_REASONS; drop++)
-            metric_write_count_with_label(metric, &labels, "reason", drop_name(drop),
-                                          strays->discarded[drop]);
+        metric_add_label(&labels, "interface", unmatched_packets->interface);
+        for (int drop_reason = VRRP_ACCEPTED + 1; drop_reason < VRRP_DROP_REASONS; drop_reason++)
+            metric_write_integer_with_label(metric, &labels, "reason",
+                                            advert_drop_reason_name(drop_reason),
+                                            unmatched_packets->discarded[drop_reason]);
     }
 }
 
@@ -71,8 +73,8 @@ static void emit_strays(const struct metric *metric, const struct field_context 
  * Writes the transition counters. Most combinations of old state, new state and reason never occur,
  * so a series appears only once its count is nonzero.
  */
-static void emit_transitions(const struct metric *metric, struct metric_labels *labels,
-                             const struct field_context *ctx)
+static void write_transition_samples(const struct metric *metric, struct metric_labels *labels,
+                                     const struct field_context *ctx)
 {
     const struct world_router *router = ctx->object;
     const uint64_t *counts = &router->transition_counts[0][0][0];
@@ -85,8 +87,8 @@ static void emit_transitions(const struct metric *metric, struct metric_labels *
         transition_labels = *labels;
         metric_add_label(&transition_labels, "from", state_name(i / VRRP_REASONS / VRRP_STATES));
         metric_add_label(&transition_labels, "to", state_name(i / VRRP_REASONS % VRRP_STATES));
-        metric_write_count_with_label(metric, &transition_labels, "reason",
-                                      reason_name(i % VRRP_REASONS), counts[i]);
+        metric_write_integer_with_label(metric, &transition_labels, "reason",
+                                        reason_name(i % VRRP_REASONS), counts[i]);
     }
 }
 
@@ -94,13 +96,14 @@ static void emit_transitions(const struct metric *metric, struct metric_labels *
  * Returns the last planned handover from this node, or NULL. For a group of virtual routers, it is
  * stored in the group's leading router.
  */
-FIELD_DEFINE_CONTAINER(handover_of, world_router,
-                       object->leader->handover.phase == HANDOVER_NONE ? NULL
-                                                                       : &object->leader->handover)
+FIELD_DEFINE_STRUCT_GETTER(get_last_handover, world_router,
+                           object->leader->handover.phase == HANDOVER_NONE
+                               ? NULL
+                               : &object->leader->handover)
 
-static const void *successor_of(const struct field_context *ctx)
+static const void *get_handover_target_node(const struct field_context *ctx)
 {
-    const struct handover *handover = handover_of(ctx);
+    const struct handover *handover = get_last_handover(ctx);
 
     return handover && handover->successor >= 0 &&
                    (size_t)handover->successor < ctx->world->node_count
@@ -108,30 +111,30 @@ static const void *successor_of(const struct field_context *ctx)
                : NULL;
 }
 
-void fields_router_write_mac_bytes(const uint8_t mac[KERNEL_MAC_BYTES], FILE *out)
+void fields_router_write_mac_address(const uint8_t mac[KERNEL_MAC_BYTES], FILE *out)
 {
     fprintf(out, "%02x:%02x:%02x:%02x:%02x:%02x", mac[0], mac[1], mac[2], mac[3], mac[4], mac[5]);
 }
 
-void fields_router_write_mac(const struct field_context *ctx, FILE *out)
+void fields_router_write_virtual_mac(const struct field_context *ctx, FILE *out)
 {
     const struct world_router *router = ctx->object;
     uint8_t mac[KERNEL_MAC_BYTES];
 
     kernel_message_virtual_mac(router->settings.params.family, router->settings.params.vrid, mac);
-    fields_router_write_mac_bytes(mac, out);
+    fields_router_write_mac_address(mac, out);
 }
 
 /* True if the virtual router uses a virtual MAC address and its device exists. */
-FIELD_DEFINE_NUMBER(has_virtual_mac_device, world_router,
-                    object->settings.params.virtual_mac && object->is_kernel_status_known &&
-                        object->kernel_status.device_index != 0)
+FIELD_DEFINE_NUMBER_GETTER(has_virtual_mac_device, world_router,
+                           object->settings.params.virtual_mac && object->is_kernel_status_known &&
+                               object->kernel_status.device_index != 0)
 
-static void label_device(const struct field_context *ctx, struct metric_labels *labels)
+static void add_labels_with_device(const struct field_context *ctx, struct metric_labels *labels)
 {
     const struct world_router *router = ctx->object;
 
-    fields_router_label(ctx, labels);
+    fields_router_add_labels(ctx, labels);
     metric_add_label(labels, "device", router->kernel_status.device);
 }
 
@@ -142,116 +145,128 @@ static void write_ineligible_reason(const struct field_context *ctx, FILE *out)
     fputs(world_router_ineligible_reason(ctx->object, text), out);
 }
 
-#define VALUE(kind, member) FIELD_VALUE(kind, world_router, member)
+#define ROUTER_MEMBER(kind, member) FIELD_MEMBER(kind, world_router, member)
 /* Field condition: regha-vrrp has reported the virtual router's status. */
-#define IF_STATUS_REPORTED FIELD_IF_SET(world_router, is_reported)
-#define IF_HAS_HOOK        FIELD_IF_SET(world_router, hook_status.name)
+#define IF_STATUS_REPORTED     FIELD_IF_SET(world_router, is_reported)
+#define IF_HAS_TRANSITION_HOOK FIELD_IF_SET(world_router, hook_status.name)
 
-static const struct field fields[] = {
-    {"name", "NAME", VALUE(NAME, settings.params.name), .help = "Name of the virtual router."},
-    {"vrid", "VRID", VALUE(NUMBER, settings.params.vrid),
+static const struct field router_fields[] = {
+    {"name", "NAME", ROUTER_MEMBER(STRING, settings.params.name),
+     .help = "Name of the virtual router."},
+    {"vrid", "VRID", ROUTER_MEMBER(NUMBER, settings.params.vrid),
      .help = "VRID, the number of the virtual router."},
     {"family", "FAMILY",
-     FIELD_ENUM(world_router, settings.params.family, fields_router_family_name),
+     FIELD_ENUM_MEMBER(world_router, settings.params.family, fields_router_family_name),
      .help = "ipv4 or ipv6; a virtual router of both is shown twice."},
-    {"state", "STATE", FIELD_STATE(world_router, status.state, state_name, VRRP_STATES),
-     .known = IF_STATUS_REPORTED, FIELD_GAUGE("regha_vrrp_state", "state"),
+    {"state", "STATE", FIELD_STATE_MEMBER(world_router, status.state, state_name, VRRP_STATES),
+     .valid_if = IF_STATUS_REPORTED, FIELD_GAUGE("regha_vrrp_state", "state"),
      .help = "State of the virtual router on this node."},
-    {"state_seconds", "FOR", VALUE(SINCE, status.since_ns), .known = IF_STATUS_REPORTED,
-     .help = "Time since the state last changed."},
-    {"priority", "PRIORITY", VALUE(NUMBER, status.priority), .known = IF_STATUS_REPORTED,
+    {"state_seconds", "FOR", ROUTER_MEMBER(ELAPSED, status.since_ns),
+     .valid_if = IF_STATUS_REPORTED, .help = "Time since the state last changed."},
+    {"priority", "PRIORITY", ROUTER_MEMBER(NUMBER, status.priority), .valid_if = IF_STATUS_REPORTED,
      FIELD_GAUGE("regha_vrrp_priority"), .help = "Priority that the virtual router advertises."},
-    {"active", "ACTIVE", VALUE(ADDRESS, status.active), .known = IF_STATUS_REPORTED,
+    {"active", "ACTIVE", ROUTER_MEMBER(ADDRESS, status.active), .valid_if = IF_STATUS_REPORTED,
      .help = "Address of the Active router that this node hears."},
-    {"left_active_seconds", "WAS ACTIVE", VALUE(AGO, left_active_at),
+    {"left_active_seconds", "WAS ACTIVE", ROUTER_MEMBER(OPTIONAL_ELAPSED, left_active_at),
      FIELD_GAUGE("regha_vrrp_left_active_seconds"),
      .help = "Time since this node stopped being Active; absent if it is, or never was."},
-    {"interface", "INTERFACE", VALUE(NAME, status.interface), .known = IF_STATUS_REPORTED,
-     .help = "Interface that adverts are sent and received on."},
-    {"advert_interval_seconds", NULL, VALUE(DURATION, status.advert_interval_ns),
-     .known = IF_STATUS_REPORTED,
+    {"interface", "INTERFACE", ROUTER_MEMBER(STRING, status.interface),
+     .valid_if = IF_STATUS_REPORTED, .help = "Interface that adverts are sent and received on."},
+    {"advert_interval_seconds", NULL, ROUTER_MEMBER(DURATION, status.advert_interval_ns),
+     .valid_if = IF_STATUS_REPORTED,
      .help = "Time from one advert to the next, as the Active router has it."},
-    {"down_interval_seconds", NULL, VALUE(DURATION, status.down_interval_ns),
-     .known = IF_STATUS_REPORTED, .help = "Time without adverts after which this node takes over."},
-    {"orphaned", NULL, VALUE(FLAG, status.orphaned), .known = IF_STATUS_REPORTED,
+    {"down_interval_seconds", NULL, ROUTER_MEMBER(DURATION, status.down_interval_ns),
+     .valid_if = IF_STATUS_REPORTED,
+     .help = "Time without adverts after which this node takes over."},
+    {"orphaned", NULL, ROUTER_MEMBER(FLAG, status.orphaned), .valid_if = IF_STATUS_REPORTED,
      FIELD_GAUGE("regha_orphaned"),
      .help = "Whether regha-vrrp was without reghad for longer than orphan_grace."},
-    {"gap", NULL, VALUE(FLAG, status.is_missing_adverts), .known = IF_STATUS_REPORTED,
+    {"gap", NULL, ROUTER_MEMBER(FLAG, status.is_missing_adverts), .valid_if = IF_STATUS_REPORTED,
      FIELD_GAUGE("regha_vrrp_gap"),
      .help = "Whether only other virtual routers of the group hear an Active."},
-    {"adverts_sent", NULL, VALUE(NUMBER, counters.adverts_sent), .known = IF_STATUS_REPORTED,
-     FIELD_COUNTER("regha_vrrp_adverts_sent_total"), .help = "Adverts sent."},
-    {"adverts_received", NULL, VALUE(NUMBER, counters.adverts_received),
-     .known = IF_STATUS_REPORTED, FIELD_COUNTER("regha_vrrp_adverts_received_total"),
+    {"adverts_sent", NULL, ROUTER_MEMBER(NUMBER, counters.adverts_sent),
+     .valid_if = IF_STATUS_REPORTED, FIELD_COUNTER("regha_vrrp_adverts_sent_total"),
+     .help = "Adverts sent."},
+    {"adverts_received", NULL, ROUTER_MEMBER(NUMBER, counters.adverts_received),
+     .valid_if = IF_STATUS_REPORTED, FIELD_COUNTER("regha_vrrp_adverts_received_total"),
      .help = "Adverts received and accepted."},
-    {"adverts_late", NULL, VALUE(NUMBER, counters.adverts_late), .known = IF_STATUS_REPORTED,
-     FIELD_COUNTER("regha_vrrp_advert_late_total"),
+    {"adverts_late", NULL, ROUTER_MEMBER(NUMBER, counters.adverts_late),
+     .valid_if = IF_STATUS_REPORTED, FIELD_COUNTER("regha_vrrp_advert_late_total"),
      .help = "Adverts sent more than a tenth of the interval too late."},
-    {VALUE(NUMBER, counters.resignations_sent), .known = IF_STATUS_REPORTED,
+    {ROUTER_MEMBER(NUMBER, counters.resignations_sent), .valid_if = IF_STATUS_REPORTED,
      FIELD_COUNTER("regha_vrrp_resignations_sent_total"), .help = "Adverts with priority 0 sent."},
-    {VALUE(NUMBER, counters.resignations_received), .known = IF_STATUS_REPORTED,
+    {ROUTER_MEMBER(NUMBER, counters.resignations_received), .valid_if = IF_STATUS_REPORTED,
      FIELD_COUNTER("regha_vrrp_resignations_received_total"),
      .help = "Adverts with priority 0 received."},
     {"packets_discarded", NULL,
-     FIELD_COUNTS(SUM, world_router, counters.discarded, drop_name, VRRP_ACCEPTED + 1,
-                  VRRP_DROP_REASONS),
-     .known = IF_STATUS_REPORTED,
+     FIELD_COUNTERS_BY_ENUM(COUNTER_SUM, world_router, counters.discarded, advert_drop_reason_name,
+                            VRRP_ACCEPTED + 1, VRRP_DROP_REASONS),
+     .valid_if = IF_STATUS_REPORTED,
      FIELD_COUNTER("regha_vrrp_packets_discarded_total", "interface, reason",
-                   .label = label_interface, .emit_extra = emit_strays),
+                   .add_labels = add_labels_with_interface,
+                   .write_extra_samples = write_unmatched_packet_samples),
      .help = "Discarded packets, by reason; one in 16 is counted for foreign VRIDs."},
-    {"send_errors", NULL, VALUE(NUMBER, counters.send_errors), .known = IF_STATUS_REPORTED,
-     FIELD_COUNTER("regha_vrrp_send_errors_total"), .help = "Adverts that could not be sent."},
-    {.known = IF_STATUS_REPORTED,
-     FIELD_COUNTER("regha_vrrp_transitions_total", "from, to, reason", .emit = emit_transitions),
+    {"send_errors", NULL, ROUTER_MEMBER(NUMBER, counters.send_errors),
+     .valid_if = IF_STATUS_REPORTED, FIELD_COUNTER("regha_vrrp_send_errors_total"),
+     .help = "Adverts that could not be sent."},
+    {.valid_if = IF_STATUS_REPORTED,
+     FIELD_COUNTER("regha_vrrp_transitions_total", "from, to, reason",
+                   .write_samples = write_transition_samples),
      .help = "Changes of state; a series appears with the first change."},
-    {FIELD_QUANTILE(world_router, failover_times, 99), .known = IF_STATUS_REPORTED,
-     FIELD_HISTOGRAM("regha_failover_duration_seconds"),
+    {FIELD_PERCENTILE_MEMBER(world_router, failover_times, 99), .valid_if = IF_STATUS_REPORTED,
+     FIELD_HISTOGRAM_METRIC("regha_failover_duration_seconds"),
      .help = "Time from the last advert of the former Active until this node served."},
-    {"group", "GROUP", VALUE(TEXT, settings.params.group),
+    {"group", "GROUP", ROUTER_MEMBER(OPTIONAL_STRING, settings.params.group),
      FIELD_GAUGE("regha_vrrp_group_info", "group"),
      .help = "Group of virtual routers that move together."},
-    {"addresses", "ADDRESSES", FIELD_WRITE(LIST, write_addresses), .help = "Virtual addresses."},
-    {"eligible", "ELIGIBLE", VALUE(FLAG, eligible),
-     FIELD_GAUGE("regha_vrrp_eligible", .known = IF_STATUS_REPORTED),
+    {"addresses", "ADDRESSES", FIELD_FROM_WRITER(LIST, write_addresses),
+     .help = "Virtual addresses."},
+    {"eligible", "ELIGIBLE", ROUTER_MEMBER(FLAG, eligible),
+     FIELD_GAUGE("regha_vrrp_eligible", .export_if = IF_STATUS_REPORTED),
      .help = "Whether this node may become Active."},
-    {"why_not", "WHY NOT", FIELD_WRITE(TEXT, write_ineligible_reason),
+    {"why_not", "WHY NOT", FIELD_FROM_WRITER(OPTIONAL_STRING, write_ineligible_reason),
      .help = "Why this node may not become Active."},
-    {"handover", NULL, FIELD_ENUM(handover, phase, phase_name), .container = handover_of,
-     .help = "Phase of the last hand-over to another node."},
-    {"handover_to", NULL, FIELD_VALUE(TEXT, world_node, settings.name), .container = successor_of,
+    {"handover", NULL, FIELD_ENUM_MEMBER(handover, phase, phase_name),
+     .get_container = get_last_handover, .help = "Phase of the last hand-over to another node."},
+    {"handover_to", NULL, FIELD_MEMBER(OPTIONAL_STRING, world_node, settings.name),
+     .get_container = get_handover_target_node,
      .help = "Node that the virtual router is handed over to."},
-    {"handover_phase_seconds", NULL, FIELD_VALUE(SINCE, handover, phase_started_at),
-     .container = handover_of, .help = "Time since this phase began."},
-    {"handover_failed", NULL, FIELD_VALUE(TEXT, handover, failure_reason), .container = handover_of,
-     .help = "Why the hand-over failed."},
-    {"hook_state", NULL, FIELD_ENUM(world_router, hook_status.state, hook_state_name),
-     .known = IF_HAS_HOOK, .help = "State that was last passed to the programs of on_transition."},
-    {"hook_running", NULL, VALUE(FLAG, hook_status.running), .known = IF_HAS_HOOK,
-     .help = "Whether a program of on_transition is running."},
-    {VALUE(NUMBER, hook_status.run_count),
-     FIELD_COUNTER("regha_hook_runs_total", .known = IF_STATUS_REPORTED),
+    {"handover_phase_seconds", NULL, FIELD_MEMBER(ELAPSED, handover, phase_started_at),
+     .get_container = get_last_handover, .help = "Time since this phase began."},
+    {"handover_failed", NULL, FIELD_MEMBER(OPTIONAL_STRING, handover, failure_reason),
+     .get_container = get_last_handover, .help = "Why the hand-over failed."},
+    {"hook_state", NULL, FIELD_ENUM_MEMBER(world_router, hook_status.state, hook_state_name),
+     .valid_if = IF_HAS_TRANSITION_HOOK,
+     .help = "State that was last passed to the programs of on_transition."},
+    {"hook_running", NULL, ROUTER_MEMBER(FLAG, hook_status.running),
+     .valid_if = IF_HAS_TRANSITION_HOOK, .help = "Whether a program of on_transition is running."},
+    {ROUTER_MEMBER(NUMBER, hook_status.run_count),
+     FIELD_COUNTER("regha_hook_runs_total", .export_if = IF_STATUS_REPORTED),
      .help = "Programs of on_transition that were started."},
-    {"hook_failures", NULL, VALUE(NUMBER, hook_status.failures), .known = IF_HAS_HOOK,
-     FIELD_COUNTER("regha_hook_failures_total", .known = IF_STATUS_REPORTED),
+    {"hook_failures", NULL, ROUTER_MEMBER(NUMBER, hook_status.failures),
+     .valid_if = IF_HAS_TRANSITION_HOOK,
+     FIELD_COUNTER("regha_hook_failures_total", .export_if = IF_STATUS_REPORTED),
      .help = "Programs of on_transition that failed, hung or could not be started."},
-    {"hook_error", NULL, VALUE(TEXT, hook_status.last_error), .known = IF_HAS_HOOK,
+    {"hook_error", NULL, ROUTER_MEMBER(OPTIONAL_STRING, hook_status.last_error),
+     .valid_if = IF_HAS_TRANSITION_HOOK,
      .help = "Error of the last program of on_transition that failed."},
-    {"virtual_mac", NULL, FIELD_WRITE(TEXT, fields_router_write_mac),
-     .known = FIELDS_ROUTER_IF_VIRTUAL_MAC,
+    {"virtual_mac", NULL, FIELD_FROM_WRITER(OPTIONAL_STRING, fields_router_write_virtual_mac),
+     .valid_if = FIELDS_ROUTER_IF_HAS_VIRTUAL_MAC,
      FIELD_GAUGE("regha_vrrp_virtual_mac_info", "device, mac",
-                 .known = FIELD_IF(has_virtual_mac_device), .label = label_device),
+                 .export_if = FIELD_IF_TRUE(has_virtual_mac_device),
+                 .add_labels = add_labels_with_device),
      .help = "Virtual MAC address that moves with the addresses, if there is one."},
-    {"device", NULL, VALUE(TEXT, kernel_status.device), .known = FIELDS_ROUTER_IF_KERNEL_REPORTED,
-     .help = "Device that the addresses are on."},
+    {"device", NULL, ROUTER_MEMBER(OPTIONAL_STRING, kernel_status.device),
+     .valid_if = FIELDS_ROUTER_IF_KERNEL_STATUS_KNOWN, .help = "Device that the addresses are on."},
     {.help = NULL},
 };
 
-const struct field_table fields_router = {
+const struct field_table router_field_table = {
     .title = "Virtual routers",
     .command = "show routers",
     .empty_message = "no virtual routers",
-    .fields = fields,
-    .each = fields_router_visit_all,
-    .label = fields_router_label,
-    .labels = FIELDS_ROUTER_LABELS,
+    .fields = router_fields,
+    .for_each_object = fields_router_visit_all,
+    .add_labels = fields_router_add_labels,
+    .label_names = FIELDS_ROUTER_METRIC_LABEL_NAMES,
 };

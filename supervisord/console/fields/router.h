@@ -5,19 +5,19 @@
 
 #include "supervisord/console/fields/fields.h"
 
-#define FIELDS_ROUTER_LABELS "vrouter, vrid, family"
+#define FIELDS_ROUTER_METRIC_LABEL_NAMES "vrouter, vrid, family"
 /* Field condition: regha-net has reported the kernel state of the virtual router's addresses. */
-#define FIELDS_ROUTER_IF_KERNEL_REPORTED FIELD_IF_SET(world_router, is_kernel_status_known)
-#define FIELDS_ROUTER_IF_VIRTUAL_MAC     FIELD_IF_SET(world_router, settings.params.virtual_mac)
+#define FIELDS_ROUTER_IF_KERNEL_STATUS_KNOWN FIELD_IF_SET(world_router, is_kernel_status_known)
+#define FIELDS_ROUTER_IF_HAS_VIRTUAL_MAC     FIELD_IF_SET(world_router, settings.params.virtual_mac)
 
-void fields_router_visit_all(struct field_walk *walk);
+void fields_router_visit_all(struct field_iterator *iterator);
 
 /* Adds the labels that every virtual router series has. */
-void fields_router_label(const struct field_context *ctx, struct metric_labels *labels);
+void fields_router_add_labels(const struct field_context *ctx, struct metric_labels *labels);
 
 const char *fields_router_family_name(int family); /* Returns "ipv4" or "ipv6". */
 
-void fields_router_write_mac(const struct field_context *ctx, FILE *out);
-void fields_router_write_mac_bytes(const uint8_t mac[KERNEL_MAC_BYTES], FILE *out);
+void fields_router_write_virtual_mac(const struct field_context *ctx, FILE *out);
+void fields_router_write_mac_address(const uint8_t mac[KERNEL_MAC_BYTES], FILE *out);
 
 #endif

@@ -7,146 +7,157 @@
 #include "vrrp/params.h"
 
 /* One row of `show timers`: the worst-case length of a delay, computed from the configuration. */
-struct timer {
-    const char *name, *object;
+struct timer_row {
+    const char *name, *object_name;
     int64_t duration_ns;
-    const char *meaning;
+    const char *description;
 };
 
-static void add_row(struct field_walk *walk, const char *name, const char *object,
-                    int64_t duration_ns, const char *meaning)
+static void add_timer_row(struct field_iterator *iterator, const char *name, const char *object,
+                          int64_t duration_ns, const char *description)
 {
-    const struct timer timer = {name, object, duration_ns, meaning};
+    const struct timer_row row = {name, object, duration_ns, description};
 
-    field_visit(walk, &timer, 0);
+    field_visit(iterator, &row, 0);
 }
 
 /*
  * Returns the Active router's advert interval once regha-vrrp has reported it, otherwise the
  * configured one.
  */
-static int64_t interval_ns(const struct world_router *router)
+static int64_t get_advert_interval_ns(const struct world_router *router)
 {
     return router->is_reported ? router->status.advert_interval_ns
                                : router->settings.params.advert_interval_ns;
 }
 
-static int64_t skew_ns(const struct world_router *router, int priority)
+static int64_t get_skew_time_ns(const struct world_router *router, int priority)
 {
     return vrrp_params_skew_ns(router->settings.params.version, (uint8_t)priority,
-                               interval_ns(router));
+                               get_advert_interval_ns(router));
 }
 
 /*
  * Returns the worst-case takeover time. It applies if the only remaining node is the one with the
  * longest VRRP Skew_Time.
  */
-static int64_t takeover_ns(const struct settings *settings, const struct world_router *router)
+static int64_t get_worst_case_takeover_ns(const struct settings *settings,
+                                          const struct world_router *router)
 {
-    int64_t longest_ns = skew_ns(router, router->settings.params.priority);
+    int64_t max_skew_ns = get_skew_time_ns(router, router->settings.params.priority);
 
     for (size_t i = 0; i < settings->node_count; i++) {
         const struct settings_node *node = &settings->nodes[i];
-        const int64_t wait_ns =
-            node->witness ? 0 : skew_ns(router, *router_family_priority(&router->settings, node));
+        const int64_t node_skew_ns =
+            node->witness
+                ? 0
+                : get_skew_time_ns(router, *router_family_priority(&router->settings, node));
 
-        longest_ns = MAX(wait_ns, longest_ns);
+        max_skew_ns = MAX(node_skew_ns, max_skew_ns);
     }
-    return vrrp_params_down_timeout_ns(interval_ns(router)) + longest_ns;
+    return vrrp_params_down_timeout_ns(get_advert_interval_ns(router)) + max_skew_ns;
 }
 
-static void add_router_timers(struct field_walk *walk, const struct settings *settings,
+static void add_router_timers(struct field_iterator *iterator, const struct settings *settings,
                               const struct world_router *router)
 {
     const struct vrrp_params *params = &router->settings.params;
-    const int64_t skew = skew_ns(router, params->priority);
-    const int64_t base_timeout_ns = vrrp_params_down_timeout_ns(interval_ns(router));
+    const int64_t skew_time_ns = get_skew_time_ns(router, params->priority);
+    const int64_t timeout_without_skew_ns =
+        vrrp_params_down_timeout_ns(get_advert_interval_ns(router));
 
-    add_row(walk, "advert", params->name, interval_ns(router), "from one advert to the next");
-    add_row(walk, "skew", params->name, skew, "this node's wait after a resignation");
-    add_row(walk, "down", params->name,
-            router->is_reported ? router->status.down_interval_ns : base_timeout_ns + skew,
-            "without adverts until this node takes over");
+    add_timer_row(iterator, "advert", params->name, get_advert_interval_ns(router),
+                  "from one advert to the next");
+    add_timer_row(iterator, "skew", params->name, skew_time_ns,
+                  "this node's wait after a resignation");
+    add_timer_row(iterator, "down", params->name,
+                  router->is_reported ? router->status.down_interval_ns
+                                      : timeout_without_skew_ns + skew_time_ns,
+                  "without adverts until this node takes over");
     if (params->guard_ns > 0)
-        add_row(walk, "guard", params->name, params->guard_ns,
-                "from the last advert until the kernel silences a node that stands still");
-    add_row(walk, "takeover", params->name, takeover_ns(settings, router),
-            "from the last advert until the last node that is left takes over");
+        add_timer_row(iterator, "guard", params->name, params->guard_ns,
+                      "from the last advert until the kernel silences a node that stands still");
+    add_timer_row(iterator, "takeover", params->name, get_worst_case_takeover_ns(settings, router),
+                  "from the last advert until the last node that is left takes over");
 }
 
 /*
  * Adds the timer rows of one registry. Its failover time includes the start timeout only in
  * active-standby mode, because an active-active registry is already running.
  */
-static void add_registry_timers(struct field_walk *walk, const struct world_registry *entry)
+static void add_registry_timers(struct field_iterator *iterator, const struct world_registry *entry)
 {
     const struct settings_registry *registry = &entry->settings;
     const bool needs_start = registry->mode == RUN_MODE_ACTIVE_STANDBY;
 
-    add_row(walk, "start", registry->params.name, registry->start_timeout_ns,
-            "from its start until a failing probe counts against it");
-    add_row(walk, "drain", registry->params.name, registry->params.drain_timeout_ns,
-            "from the order to end until it is killed");
+    add_timer_row(iterator, "start", registry->params.name, registry->start_timeout_ns,
+                  "from its start until a failing probe counts against it");
+    add_timer_row(iterator, "drain", registry->params.name, registry->params.drain_timeout_ns,
+                  "from the order to end until it is killed");
     if (entry->tracked_router)
-        add_row(walk, "service", registry->params.name,
-                takeover_ns(walk->ctx.world->settings, entry->tracked_router) +
-                    (needs_start ? registry->start_timeout_ns : 0),
-                needs_start ? "takeover and start: until it serves, or counts as failed"
-                            : "takeover: it runs there already");
+        add_timer_row(
+            iterator, "service", registry->params.name,
+            get_worst_case_takeover_ns(iterator->ctx.world->settings, entry->tracked_router) +
+                (needs_start ? registry->start_timeout_ns : 0),
+            needs_start ? "takeover and start: until it serves, or counts as failed"
+                        : "takeover: it runs there already");
 }
 
-static void add_probe_timers(struct field_walk *walk, const struct probe_set *probes)
+static void add_probe_timers(struct field_iterator *iterator, const struct probe_set *probes)
 {
     for (size_t i = 0; probes && i < probe_set_count(probes); i++) {
         const struct probe_params *params = &probe_set_get_state(probes, i)->params;
 
-        add_row(walk, "judged-down", params->name,
-                probe_schedule_worst_case_ns(params, params->fall),
-                "from when it begins to fail until it is down");
-        add_row(walk, "judged-up", params->name, probe_schedule_worst_case_ns(params, params->rise),
-                "from when it is well again until it is up");
+        add_timer_row(iterator, "judged-down", params->name,
+                      probe_schedule_worst_case_ns(params, params->fall),
+                      "from when it begins to fail until it is down");
+        add_timer_row(iterator, "judged-up", params->name,
+                      probe_schedule_worst_case_ns(params, params->rise),
+                      "from when it is well again until it is up");
     }
 }
 
-static void add_breaker_timers(struct field_walk *walk, const struct settings_breaker *breaker)
+static void add_breaker_timers(struct field_iterator *iterator,
+                               const struct settings_breaker *breaker)
 {
     if (breaker->watched_peer_count == 0 || breaker->max_open == 0)
         return;
-    add_row(walk, "breaker-connect", "", breaker->connect_timeout_ns,
-            "without a connection until a peer is in doubt");
-    add_row(walk, "breaker-silence", "", breaker->silence_ns,
-            "nothing heard of its host until that is silent");
-    add_row(
-        walk, "breaker-answer", "", breaker->answer_timeout_ns,
+    add_timer_row(iterator, "breaker-connect", "", breaker->connect_timeout_ns,
+                  "without a connection until a peer is in doubt");
+    add_timer_row(iterator, "breaker-silence", "", breaker->silence_ns,
+                  "nothing heard of its host until that is silent");
+    add_timer_row(
+        iterator, "breaker-answer", "", breaker->answer_timeout_ns,
         "without an answer until it is cut off though its host is heard; longer after slow answers");
 }
 
-static void visit_timers(struct field_walk *walk)
+static void visit_timers(struct field_iterator *iterator)
 {
-    const struct world *world = walk->ctx.world;
+    const struct world *world = iterator->ctx.world;
 
     for (size_t i = 0; i < world->router_count; i++)
-        add_router_timers(walk, world->settings, world->routers[i]);
+        add_router_timers(iterator, world->settings, world->routers[i]);
     for (size_t i = 0; i < world->registry_count; i++)
-        add_registry_timers(walk, world->registries[i]);
-    add_probe_timers(walk, world->probes);
-    add_breaker_timers(walk, &world->settings->breaker);
+        add_registry_timers(iterator, world->registries[i]);
+    add_probe_timers(iterator, world->probes);
+    add_breaker_timers(iterator, &world->settings->breaker);
 }
 
-static const struct field fields[] = {
-    {"timer", "TIMER", FIELD_VALUE(NAME, timer, name), .help = "Name of the timer."},
-    {"object", "OF", FIELD_VALUE(TEXT, timer, object),
+static const struct field timer_fields[] = {
+    {"timer", "TIMER", FIELD_MEMBER(STRING, timer_row, name), .help = "Name of the timer."},
+    {"object", "OF", FIELD_MEMBER(OPTIONAL_STRING, timer_row, object_name),
      .help = "Virtual router, registry or probe that the timer belongs to."},
-    {"span_seconds", "AT MOST", FIELD_VALUE(DURATION, timer, duration_ns),
+    {"span_seconds", "AT MOST", FIELD_MEMBER(DURATION, timer_row, duration_ns),
      .help = "Longest time that it takes."},
-    {"meaning", "MEANING", FIELD_VALUE(NAME, timer, meaning), .help = "Meaning of the timer."},
+    {"meaning", "MEANING", FIELD_MEMBER(STRING, timer_row, description),
+     .help = "Meaning of the timer."},
     {.help = NULL},
 };
 
-const struct field_table fields_timers = {
+const struct field_table timer_field_table = {
     .title = "Timers",
     .command = "show timers",
     .empty_message = "nothing is waited for",
-    .fields = fields,
-    .each = visit_timers,
+    .fields = timer_fields,
+    .for_each_object = visit_timers,
 };

@@ -7,82 +7,84 @@
 
 #include "base/monotime.h"
 
-#define MINUTE_S 60
-#define HOUR_S   (60 * MINUTE_S)
-#define DAY_S    (24 * HOUR_S)
+#define SECONDS_PER_MINUTE 60
+#define SECONDS_PER_HOUR   (60 * SECONDS_PER_MINUTE)
+#define SECONDS_PER_DAY    (24 * SECONDS_PER_HOUR)
 
-static const char *format_two_units(int64_t duration_s, char text[DISPLAY_DURATION_BYTES])
+static const char *format_duration_in_two_units(int64_t duration_s,
+                                                char text[DISPLAY_DURATION_TEXT_BYTES])
 {
     static const struct {
-        int64_t major_s, minor_s;
-        const char *major, *minor;
+        int64_t large_unit_s, small_unit_s;
+        const char *large_unit_name, *small_unit_name;
     } units[] = {
-        {DAY_S, HOUR_S, "d", "h"},
-        {HOUR_S, MINUTE_S, "h", "m"},
-        {MINUTE_S, 1, "m", "s"},
+        {SECONDS_PER_DAY, SECONDS_PER_HOUR, "d", "h"},
+        {SECONDS_PER_HOUR, SECONDS_PER_MINUTE, "h", "m"},
+        {SECONDS_PER_MINUTE, 1, "m", "s"},
     };
     size_t i = 0;
 
-    while (duration_s < units[i].major_s)
+    while (duration_s < units[i].large_unit_s)
         i++;
-    snprintf(text, DISPLAY_DURATION_BYTES, "%lld %s %lld %s",
-             (long long)(duration_s / units[i].major_s), units[i].major,
-             (long long)(duration_s % units[i].major_s / units[i].minor_s), units[i].minor);
+    snprintf(text, DISPLAY_DURATION_TEXT_BYTES, "%lld %s %lld %s",
+             (long long)(duration_s / units[i].large_unit_s), units[i].large_unit_name,
+             (long long)(duration_s % units[i].large_unit_s / units[i].small_unit_s),
+             units[i].small_unit_name);
     return text;
 }
 
-const char *display_duration(int64_t duration_ns, char text[DISPLAY_DURATION_BYTES])
+const char *display_format_duration(int64_t duration_ns, char text[DISPLAY_DURATION_TEXT_BYTES])
 {
-    if (duration_ns >= MINUTE_S * NS_PER_S)
-        return format_two_units(duration_ns / NS_PER_S, text);
+    if (duration_ns >= SECONDS_PER_MINUTE * NS_PER_S)
+        return format_duration_in_two_units(duration_ns / NS_PER_S, text);
     if (duration_ns >= 10 * NS_PER_S)
-        snprintf(text, DISPLAY_DURATION_BYTES, "%d s", (int)(duration_ns / NS_PER_S));
+        snprintf(text, DISPLAY_DURATION_TEXT_BYTES, "%d s", (int)(duration_ns / NS_PER_S));
     else if (duration_ns >= NS_PER_S)
-        snprintf(text, DISPLAY_DURATION_BYTES, "%d.%d s", (int)(duration_ns / NS_PER_S),
+        snprintf(text, DISPLAY_DURATION_TEXT_BYTES, "%d.%d s", (int)(duration_ns / NS_PER_S),
                  (int)(duration_ns % NS_PER_S / (100 * NS_PER_MS)));
     else if (duration_ns >= NS_PER_MS)
-        snprintf(text, DISPLAY_DURATION_BYTES, "%d ms", (int)(duration_ns / NS_PER_MS));
+        snprintf(text, DISPLAY_DURATION_TEXT_BYTES, "%d ms", (int)(duration_ns / NS_PER_MS));
     else if (duration_ns >= NS_PER_US)
-        snprintf(text, DISPLAY_DURATION_BYTES, "%d us", (int)(duration_ns / NS_PER_US));
+        snprintf(text, DISPLAY_DURATION_TEXT_BYTES, "%d us", (int)(duration_ns / NS_PER_US));
     else
-        snprintf(text, DISPLAY_DURATION_BYTES, "0 s");
+        snprintf(text, DISPLAY_DURATION_TEXT_BYTES, "0 s");
     return text;
 }
 
-const char *display_occurrences(uint64_t count, char text[DISPLAY_DURATION_BYTES])
+const char *display_format_occurrences(uint64_t count, char text[DISPLAY_DURATION_TEXT_BYTES])
 {
-    snprintf(text, DISPLAY_DURATION_BYTES, "%llu times", (unsigned long long)count);
+    snprintf(text, DISPLAY_DURATION_TEXT_BYTES, "%llu times", (unsigned long long)count);
     return count == 1 ? "once" : text;
 }
 
-static int millisecond_part_of(int64_t wall_ns)
+static int get_millisecond_part(int64_t wall_ns)
 {
     return (int)(wall_ns % NS_PER_S / NS_PER_MS);
 }
 
-const char *display_time(int64_t wall_ns, char text[DISPLAY_TIME_BYTES])
+const char *display_format_local_time(int64_t wall_ns, char text[DISPLAY_TIME_TEXT_BYTES])
 {
     const time_t wall_s = (time_t)(wall_ns / NS_PER_S);
-    struct tm calendar = {0};
+    struct tm broken_down_time = {0};
     size_t used_bytes;
 
-    localtime_r(&wall_s, &calendar);
-    used_bytes = strftime(text, DISPLAY_TIME_BYTES, "%Y-%m-%d %H:%M:%S", &calendar);
-    snprintf(text + used_bytes, DISPLAY_TIME_BYTES - used_bytes, ".%03d",
-             millisecond_part_of(wall_ns));
+    localtime_r(&wall_s, &broken_down_time);
+    used_bytes = strftime(text, DISPLAY_TIME_TEXT_BYTES, "%Y-%m-%d %H:%M:%S", &broken_down_time);
+    snprintf(text + used_bytes, DISPLAY_TIME_TEXT_BYTES - used_bytes, ".%03d",
+             get_millisecond_part(wall_ns));
     return text;
 }
 
-const char *display_time_utc(int64_t wall_ns, char text[DISPLAY_TIME_BYTES])
+const char *display_format_utc_time(int64_t wall_ns, char text[DISPLAY_TIME_TEXT_BYTES])
 {
     const time_t wall_s = (time_t)(wall_ns / NS_PER_S);
-    struct tm calendar = {0};
+    struct tm broken_down_time = {0};
     size_t used_bytes;
 
-    gmtime_r(&wall_s, &calendar);
-    used_bytes = strftime(text, DISPLAY_TIME_BYTES, "%Y-%m-%dT%H:%M:%S", &calendar);
-    snprintf(text + used_bytes, DISPLAY_TIME_BYTES - used_bytes, ".%03dZ",
-             millisecond_part_of(wall_ns));
+    gmtime_r(&wall_s, &broken_down_time);
+    used_bytes = strftime(text, DISPLAY_TIME_TEXT_BYTES, "%Y-%m-%dT%H:%M:%S", &broken_down_time);
+    snprintf(text + used_bytes, DISPLAY_TIME_TEXT_BYTES - used_bytes, ".%03dZ",
+             get_millisecond_part(wall_ns));
     return text;
 }
 

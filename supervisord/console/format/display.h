@@ -10,23 +10,23 @@
 
 #include <stdint.h>
 
-#define DISPLAY_DURATION_BYTES 32
-#define DISPLAY_TIME_BYTES     40
+#define DISPLAY_DURATION_TEXT_BYTES 32
+#define DISPLAY_TIME_TEXT_BYTES     40
 
 /*
  * Formats like "850 us", "34 ms", "3.2 s", "3 m 12 s", "5 h 3 m" or "12 d 4 h". A negative duration
  * is "0 s".
  */
-const char *display_duration(int64_t duration_ns, char text[DISPLAY_DURATION_BYTES]);
+const char *display_format_duration(int64_t duration_ns, char text[DISPLAY_DURATION_TEXT_BYTES]);
 
 /* Formats a count as "once" or "2 times". */
-const char *display_occurrences(uint64_t count, char text[DISPLAY_DURATION_BYTES]);
+const char *display_format_occurrences(uint64_t count, char text[DISPLAY_DURATION_TEXT_BYTES]);
 
 /* Formats like "2026-11-22 15:20:01.123", in local time. */
-const char *display_time(int64_t wall_ns, char text[DISPLAY_TIME_BYTES]);
+const char *display_format_local_time(int64_t wall_ns, char text[DISPLAY_TIME_TEXT_BYTES]);
 
 /* Formats like "2026-11-22T14:20:01.123Z" (RFC 3339). */
-const char *display_time_utc(int64_t wall_ns, char text[DISPLAY_TIME_BYTES]);
+const char *display_format_utc_time(int64_t wall_ns, char text[DISPLAY_TIME_TEXT_BYTES]);
 
 /* Replaces control characters and invalid UTF-8 with '?' in place. Returns `text`. */
 char *display_sanitize(char *text);

@@ -21,43 +21,44 @@
 #include "supervisord/world/event.h"
 #include "supervisord/world/world.h"
 
-struct show_baseline;
+struct error_count_snapshot;
 
 /* The object whose fields are being read, and the parameters of the request. */
 struct field_context {
     const struct world *world;
     struct monotime now;
-    const char *name_filter;              /* Name of the single object to show; NULL shows all. */
-    uint64_t max_events;                  /* Maximum number of events to show. */
-    const struct show_baseline *baseline; /* Error counts to subtract; NULL counts from startup. */
+    const char *name_filter; /* Name of the single object to show; NULL shows all. */
+    uint64_t max_events;     /* Maximum number of events to show. */
+    const struct error_count_snapshot
+        *error_baseline; /* Error counts to subtract; NULL counts from startup. */
     /* reghad's number of open file descriptors and its limit; see metrics_read_fd_usage(). */
-    uint64_t open_files, max_files;
+    uint64_t open_fd_count, max_open_fds;
     const void *object; /* The current object; its type depends on the table. */
     size_t index;       /* Selects an element of the object, such as one of its addresses. */
 };
 
 enum field_kind {
-    FIELD_KIND_NAME,    /* String, shown even if empty. */
-    FIELD_KIND_TEXT,    /* String; empty means no value. */
-    FIELD_KIND_DIGEST,  /* Like FIELD_KIND_TEXT, but abbreviated for human readers. */
-    FIELD_KIND_ADDRESS, /* IP address without its prefix length. */
+    FIELD_KIND_STRING,          /* String, shown even if empty. */
+    FIELD_KIND_OPTIONAL_STRING, /* String; empty means no value. */
+    FIELD_KIND_DIGEST,          /* Like FIELD_KIND_TEXT, but abbreviated for human readers. */
+    FIELD_KIND_ADDRESS,         /* IP address without its prefix length. */
     FIELD_KIND_ENUM, /* Enum value, shown as the string that the field's name() callback returns. */
     FIELD_KIND_LIST, /* Space-separated list. */
-    FIELD_KIND_COUNTS, /* One counter per enum value; only nonzero counters are shown. */
+    FIELD_KIND_COUNTER_ARRAY, /* One counter per enum value; only nonzero counters are shown. */
 
-    FIELD_KIND_SUM, /* Like FIELD_KIND_COUNTS, but shown as the total. */
+    FIELD_KIND_COUNTER_SUM, /* Like FIELD_KIND_COUNTS, but shown as the total. */
     FIELD_KIND_NUMBER,
-    FIELD_KIND_ID,        /* Number; 0 means no value. */
-    FIELD_KIND_KIBIBYTES, /* Shown in KiB, but stored and exported as a metric in bytes. */
+    FIELD_KIND_NONZERO_NUMBER, /* Number; 0 means no value. */
+    FIELD_KIND_KIBIBYTES,      /* Shown in KiB, but stored and exported as a metric in bytes. */
 
     FIELD_KIND_FLAG,
     FIELD_KIND_STATE, /* Enum value or "unknown"; its metric has one series per state. */
 
-    FIELD_KIND_DURATION, /* Duration. This and all following kinds are in nanoseconds. */
-    FIELD_KIND_SINCE,    /* CLOCK_MONOTONIC timestamp, shown as the elapsed time. */
-    FIELD_KIND_AGO,      /* Like FIELD_KIND_SINCE, but 0 means never. */
-    FIELD_KIND_QUANTILE, /* Histogram, shown as its percentile `percent`. */
-    FIELD_KIND_TIME,     /* CLOCK_REALTIME timestamp; 0 means never. */
+    FIELD_KIND_DURATION,         /* Duration. This and all following kinds are in nanoseconds. */
+    FIELD_KIND_ELAPSED,          /* CLOCK_MONOTONIC timestamp, shown as the elapsed time. */
+    FIELD_KIND_OPTIONAL_ELAPSED, /* Like FIELD_KIND_SINCE, but 0 means never. */
+    FIELD_KIND_QUANTILE,         /* Histogram, shown as its percentile `percent`. */
+    FIELD_KIND_WALL_TIME,        /* CLOCK_REALTIME timestamp; 0 means never. */
 };
 
 /* Location and type of a value within its object. */
@@ -77,7 +78,7 @@ struct field_condition {
 };
 
 /* Returned by a numeric getter if there is no value. */
-#define FIELD_NONE INT64_MIN
+#define FIELD_NO_VALUE INT64_MIN
 
 struct field_metric {
     enum metric_type type;
@@ -86,23 +87,23 @@ struct field_metric {
      * Names of the labels beyond those of the table, such as "device, mac". The last label gets the
      * field's state, counter name or text as its value.
      */
-    const char *labels;
+    const char *label_names;
     /* Condition for exporting the metric; if set, it overrides the field's own condition. */
-    struct field_condition known;
+    struct field_condition export_if;
     /* Adds the metric's labels; if set, it replaces the table's label() callback. */
-    void (*label)(const struct field_context *ctx, struct metric_labels *labels);
+    void (*add_labels)(const struct field_context *ctx, struct metric_labels *labels);
     /*
      * Optional custom output: emit() writes the series of one object, and emit_extra() writes
      * series that belong to no object.
      */
-    void (*emit)(const struct metric *metric, struct metric_labels *labels,
-                 const struct field_context *ctx);
-    void (*emit_extra)(const struct metric *metric, const struct field_context *ctx);
+    void (*write_samples)(const struct metric *metric, struct metric_labels *labels,
+                          const struct field_context *ctx);
+    void (*write_extra_samples)(const struct metric *metric, const struct field_context *ctx);
 };
 
 struct field {
-    const char *key;   /* JSON key; NULL if the field is only a metric. */
-    const char *title; /* Column heading or label; NULL hides the field in text and HTML. */
+    const char *json_key; /* JSON key; NULL if the field is only a metric. */
+    const char *title;    /* Column heading or label; NULL hides the field in text and HTML. */
     /* Label in the single-object view. Without `title`, the field appears only there. */
     const char *detail_title;
     enum field_kind kind;
@@ -111,29 +112,29 @@ struct field {
      * Optional: returns the struct that contains the value, or NULL if that struct does not exist.
      * Without this callback, `location` refers to the current object.
      */
-    const void *(*container)(const struct field_context *ctx);
+    const void *(*get_container)(const struct field_context *ctx);
     /* Getter for a number, used instead of `location`. */
     int64_t (*get_number)(const struct field_context *ctx);
     /* Writer for a string or list, used instead of `location`. */
-    void (*write)(const struct field_context *ctx, FILE *out);
-    const char *(*name)(int value);
-    int first_counter, end; /* Range of the enum values for name(); `end` is exclusive. */
-    int percent;
-    const char *forever_text; /* Text shown for the timestamp INT64_MAX. */
-    void (*link)(const struct field_context *ctx,
-                 FILE *out); /* Optional: writes the URL of a page about the object. */
-    struct field_condition known;
+    void (*write_text)(const struct field_context *ctx, FILE *out);
+    const char *(*enum_name)(int value);
+    int enum_first, enum_end; /* Range of the enum values for name(); `end` is exclusive. */
+    int percentile;
+    const char *infinite_time_text; /* Text shown for the timestamp INT64_MAX. */
+    void (*write_url)(const struct field_context *ctx,
+                      FILE *out); /* Optional: writes the URL of a page about the object. */
+    struct field_condition valid_if;
     struct field_metric metric;
     const char *help; /* One sentence for the manual and the Prometheus HELP line. */
 };
 
-struct field_walk {
+struct field_iterator {
     struct field_context ctx;
-    void (*visit)(struct field_walk *walk); /* The renderer's callback for each object. */
-    void *owner;                            /* The renderer's state. */
-    FILE *scratch;                          /* Memory stream in which string values are built. */
-    char *text;
-    size_t text_bytes;
+    void (*visit)(struct field_iterator *iterator); /* The renderer's callback for each object. */
+    void *owner;                                    /* The renderer's state. */
+    FILE *scratch_stream; /* Memory stream in which string values are built. */
+    char *scratch_text;
+    size_t scratch_bytes;
 };
 
 struct field_table {
@@ -142,16 +143,16 @@ struct field_table {
     const char *command;
     const char *empty_message;  /* Message shown if there are no objects. */
     const struct field *fields; /* Terminated by a field whose `help` is NULL. */
-    void (*each)(struct field_walk *walk);
+    void (*for_each_object)(struct field_iterator *iterator);
     /* Adds the labels common to all metrics of the table; may be NULL. */
-    void (*label)(const struct field_context *ctx, struct metric_labels *labels);
-    const char *labels; /* Names of the labels that label() adds, for the manual. */
-    bool is_compat;     /* Export the metrics only if metrics.compat is "keepalived". */
+    void (*add_labels)(const struct field_context *ctx, struct metric_labels *labels);
+    const char *label_names;   /* Names of the labels that label() adds, for the manual. */
+    bool is_keepalived_compat; /* Export the metrics only if metrics.compat is "keepalived". */
 };
 
 /* Result of field_read(). */
 struct field_value {
-    bool is_known;
+    bool has_value;
     /* Numeric value; a duration in nanoseconds for the kinds SINCE, AGO and QUANTILE. */
     int64_t number;
     const char *text; /* For strings and lists; valid until the next field_read(). */
@@ -161,32 +162,34 @@ struct field_value {
  * Starts an iteration over a table's objects. Returns 0 or -ENOMEM. `ctx->object` is ignored,
  * because the table's each() callback sets it.
  */
-int field_walk_start(struct field_walk *walk, const struct field_context *ctx);
+int field_iterator_start(struct field_iterator *iterator, const struct field_context *ctx);
 /* Ends the iteration. Returns -ENOMEM if any string could not be built during it, otherwise 0. */
-int field_walk_end(struct field_walk *walk);
+int field_iterator_end(struct field_iterator *iterator);
 
 /* Passes the next object to the renderer; called by a table's each(). */
-void field_visit(struct field_walk *walk, const void *object, size_t item_index);
+void field_visit(struct field_iterator *iterator, const void *object, size_t item_index);
 
 /*
  * Returns true if the field has a value for the current object: its containing struct exists and
  * `condition` is met.
  */
-bool field_is_known(const struct field_context *ctx, const struct field *field,
-                    const struct field_condition *condition);
+bool field_has_value(const struct field_context *ctx, const struct field *field,
+                     const struct field_condition *condition);
 
 /* Reads the value. Call this only if field_is_known() returned true. */
-struct field_value field_read(struct field_walk *walk, const struct field *field);
+struct field_value field_read(struct field_iterator *iterator, const struct field *field);
 
 /*
  * field_count() returns one counter of a COUNTS or SUM field; field_histogram() returns the
  * histogram of a QUANTILE field.
  */
-uint64_t field_count(const struct field_context *ctx, const struct field *field, int counter_index);
-const struct histogram *field_histogram(const struct field_context *ctx, const struct field *field);
+uint64_t field_get_counter(const struct field_context *ctx, const struct field *field,
+                           int counter_index);
+const struct histogram *field_get_histogram(const struct field_context *ctx,
+                                            const struct field *field);
 
 /* Returns FIELD_NONE if the histogram is empty or the percentile is above the last bucket. */
-int64_t field_quantile_ns(const struct histogram *histogram, int percent);
+int64_t field_get_percentile_ns(const struct histogram *histogram, int percent);
 
 /*
  * Macros for writing the rows of a field table.
@@ -202,25 +205,28 @@ int64_t field_quantile_ns(const struct histogram *histogram, int percent);
 
 /* Building blocks of a row. `member` may be nested, such as status.priority. */
 #define FIELD_MEMBER_EXPR(struct_tag, member) ((struct struct_tag *)0)->member
-#define FIELD_LOCATION(struct_tag, member)                                                                            \
+#define FIELD_MEMBER_LOCATION(struct_tag, member)                                                                     \
     {                                                                                                                 \
         .offset = offsetof(struct struct_tag, member), .size_bytes = sizeof(FIELD_MEMBER_EXPR(struct_tag, member)), \
         .is_signed = _Generic(&FIELD_MEMBER_EXPR(struct_tag, member), int * : true, default : false),        \
         .is_pointer = _Generic(&FIELD_MEMBER_EXPR(struct_tag, member), char ** : true, const char ** : true, \
                                default : false) \
     }
-#define FIELD_VALUE(kind_suffix, struct_tag, member)                                               \
-    .kind = FIELD_KIND_##kind_suffix, .location = FIELD_LOCATION(struct_tag, member)
-#define FIELD_ENUM(struct_tag, member, names) FIELD_VALUE(ENUM, struct_tag, member), .name = (names)
-#define FIELD_STATE(struct_tag, member, names, count)                                              \
-    FIELD_VALUE(STATE, struct_tag, member), .name = (names), .end = (count)
-#define FIELD_COUNTS(kind_suffix, struct_tag, member, names, first_value, count)                   \
-    FIELD_VALUE(kind_suffix, struct_tag, member[0]),                                               \
-        .name = (names), .first_counter = (first_value), .end = (count)
-#define FIELD_QUANTILE(struct_tag, member, percentile)                                             \
-    FIELD_VALUE(QUANTILE, struct_tag, member), .percent = (percentile)
-#define FIELD_GET(kind_suffix, getter)   .kind = FIELD_KIND_##kind_suffix, .get_number = (getter)
-#define FIELD_WRITE(kind_suffix, writer) .kind = FIELD_KIND_##kind_suffix, .write = (writer)
+#define FIELD_MEMBER(kind_suffix, struct_tag, member)                                              \
+    .kind = FIELD_KIND_##kind_suffix, .location = FIELD_MEMBER_LOCATION(struct_tag, member)
+#define FIELD_ENUM_MEMBER(struct_tag, member, name_fn)                                             \
+    FIELD_MEMBER(ENUM, struct_tag, member), .enum_name = (name_fn)
+#define FIELD_STATE_MEMBER(struct_tag, member, name_fn, count)                                     \
+    FIELD_MEMBER(STATE, struct_tag, member), .enum_name = (name_fn), .enum_end = (count)
+#define FIELD_COUNTERS_BY_ENUM(kind_suffix, struct_tag, member, name_fn, first_value, count)       \
+    FIELD_MEMBER(kind_suffix, struct_tag, member[0]),                                              \
+        .enum_name = (name_fn), .enum_first = (first_value), .enum_end = (count)
+#define FIELD_PERCENTILE_MEMBER(struct_tag, member, percentile_rank)                               \
+    FIELD_MEMBER(QUANTILE, struct_tag, member), .percentile = (percentile_rank)
+#define FIELD_FROM_GETTER(kind_suffix, getter)                                                     \
+    .kind = FIELD_KIND_##kind_suffix, .get_number = (getter)
+#define FIELD_FROM_WRITER(kind_suffix, writer)                                                     \
+    .kind = FIELD_KIND_##kind_suffix, .write_text = (writer)
 
 /*
  * Initializers for struct field_condition: the field has a value if `member` is nonzero, or if
@@ -228,9 +234,9 @@ int64_t field_quantile_ns(const struct histogram *histogram, int percent);
  */
 #define FIELD_IF_SET(struct_tag, member)                                                           \
     {                                                                                              \
-        .location = FIELD_LOCATION(struct_tag, member)                                             \
+        .location = FIELD_MEMBER_LOCATION(struct_tag, member)                                      \
     }
-#define FIELD_IF(function)                                                                         \
+#define FIELD_IF_TRUE(function)                                                                    \
     {                                                                                              \
         .evaluate = (function)                                                                     \
     }
@@ -239,10 +245,10 @@ int64_t field_quantile_ns(const struct histogram *histogram, int percent);
  * These export a field as a metric. The arguments are the metric's name, its extra labels, and then
  * any other members of struct field_metric.
  */
-#define FIELD_GAUGE(...)     .metric = {.type = METRIC_GAUGE, .name = __VA_ARGS__}
-#define FIELD_COUNTER(...)   .metric = {.type = METRIC_COUNTER, .name = __VA_ARGS__}
-#define FIELD_HISTOGRAM(...) .metric = {.type = METRIC_HISTOGRAM, .name = __VA_ARGS__}
-#define FIELD_INFO(...)      .metric = {.type = METRIC_INFO, .name = __VA_ARGS__}
+#define FIELD_GAUGE(...)            .metric = {.type = METRIC_GAUGE, .name = __VA_ARGS__}
+#define FIELD_COUNTER(...)          .metric = {.type = METRIC_COUNTER, .name = __VA_ARGS__}
+#define FIELD_HISTOGRAM_METRIC(...) .metric = {.type = METRIC_HISTOGRAM, .name = __VA_ARGS__}
+#define FIELD_INFO_METRIC(...)      .metric = {.type = METRIC_INFO, .name = __VA_ARGS__}
 
 /*
  * Define a getter from a single expression, which can refer to the object as `object` and to the
@@ -255,11 +261,11 @@ int64_t field_quantile_ns(const struct histogram *histogram, int percent);
         (void)object;                                                                              \
         return expression;                                                                         \
     }
-#define FIELD_DEFINE_NUMBER(name, struct_tag, expression)                                          \
+#define FIELD_DEFINE_NUMBER_GETTER(name, struct_tag, expression)                                   \
     FIELD_DEFINE_GETTER(int64_t, name, struct_tag, expression)
-#define FIELD_DEFINE_CONTAINER(name, struct_tag, expression)                                       \
+#define FIELD_DEFINE_STRUCT_GETTER(name, struct_tag, expression)                                   \
     FIELD_DEFINE_GETTER(const void *, name, struct_tag, expression)
-#define FIELD_DEFINE_TEXT(name, struct_tag, expression)                                            \
+#define FIELD_DEFINE_TEXT_WRITER(name, struct_tag, expression)                                     \
     static void name(const struct field_context *ctx, FILE *out)                                   \
     {                                                                                              \
         const struct struct_tag *object = ctx->object;                                             \
@@ -271,8 +277,8 @@ int64_t field_quantile_ns(const struct histogram *histogram, int percent);
  * Defines `names`, a wrapper that lets an enum-to-string `function` serve as a field's name()
  * callback, which takes an int.
  */
-#define FIELD_DEFINE_NAMES(names, function, type)                                                  \
-    static const char *names(int value)                                                            \
+#define FIELD_DEFINE_ENUM_NAME_FN(wrapper_name, function, type)                                    \
+    static const char *wrapper_name(int value)                                                     \
     {                                                                                              \
         return function((enum type)value);                                                         \
     }

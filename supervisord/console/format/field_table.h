@@ -12,11 +12,11 @@
 #include "supervisord/console/format/field.h"
 
 enum field_table_format {
-    FIELD_TABLE_ROWS,        /* Text: a heading line, then one line per object. */
-    FIELD_TABLE_DETAIL,      /* Text: a single object, one line per field. */
-    FIELD_TABLE_HTML,        /* An HTML table element. */
-    FIELD_TABLE_JSON,        /* A JSON array of objects. */
-    FIELD_TABLE_JSON_DETAIL, /* A single JSON object. */
+    FIELD_TABLE_FORMAT_TEXT_ROWS,   /* Text: a heading line, then one line per object. */
+    FIELD_TABLE_FORMAT_TEXT_DETAIL, /* Text: a single object, one line per field. */
+    FIELD_TABLE_FORMAT_HTML,        /* An HTML table element. */
+    FIELD_TABLE_FORMAT_JSON_ARRAY,  /* A JSON array of objects. */
+    FIELD_TABLE_FORMAT_JSON_OBJECT, /* A single JSON object. */
 };
 
 /* Returns 0 or -ENOMEM. JSON output has no trailing newline. */
@@ -24,6 +24,6 @@ int field_table_write(const struct field_table *table, const struct field_contex
                       enum field_table_format format, FILE *out);
 
 /* Writes `text`, which must not contain control characters, as a quoted JSON string. */
-void field_table_write_json_text(const char *text, FILE *out);
+void field_table_write_json_string(const char *text, FILE *out);
 
 #endif

@@ -6,7 +6,7 @@
 
 #include "base/macro.h"
 
-static const char *entity_for(char character)
+static const char *get_html_entity(char character)
 {
     switch (character) {
     case '&':
@@ -24,10 +24,10 @@ static const char *entity_for(char character)
     }
 }
 
-void html_write(const char *text, FILE *out)
+void html_write_escaped(const char *text, FILE *out)
 {
     for (; *text != '\0'; text++) {
-        const char *entity = entity_for(*text);
+        const char *entity = get_html_entity(*text);
 
         if (entity)
             fputs(entity, out);
@@ -36,11 +36,11 @@ void html_write(const char *text, FILE *out)
     }
 }
 
-const char *html_class(const char *state)
+const char *html_css_class_for_state(const char *state)
 {
     static const struct {
         const char *state, *class;
-    } classes[] = {
+    } classes_by_state[] = {
         {"active", "good"},   {"up", "good"},
         {"running", "good"},  {"well", "good"},
         {"backup", "calm"},   {"stopped", "calm"},
@@ -55,9 +55,9 @@ const char *html_class(const char *state)
         {"lost", "bad"},      {"unreached", "bad"},
     };
 
-    for (size_t i = 0; i < ARRAY_SIZE(classes); i++) {
-        if (strcmp(classes[i].state, state) == 0)
-            return classes[i].class;
+    for (size_t i = 0; i < ARRAY_SIZE(classes_by_state); i++) {
+        if (strcmp(classes_by_state[i].state, state) == 0)
+            return classes_by_state[i].class;
     }
     return "";
 }

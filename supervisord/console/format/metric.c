@@ -16,21 +16,21 @@ const char *metric_type_name(enum metric_type type)
  * Returns the length of the metric family's name. In OpenMetrics, that name omits the suffix
  * "_total" or "_info".
  */
-static int family_length(const struct metric *metric, enum metric_type type)
+static int metric_family_name_length(const struct metric *metric, enum metric_type type)
 {
     const size_t length = strlen(metric->name);
 
-    if (metric->openmetrics && type == METRIC_COUNTER)
+    if (metric->use_openmetrics && type == METRIC_COUNTER)
         return (int)(length - strlen("_total"));
-    if (metric->openmetrics && type == METRIC_INFO)
+    if (metric->use_openmetrics && type == METRIC_INFO)
         return (int)(length - strlen("_info"));
     return (int)length;
 }
 
 void metric_write_header(const struct metric *metric, enum metric_type type, const char *help)
 {
-    const int length = family_length(metric, type);
-    const bool is_info_as_gauge = type == METRIC_INFO && !metric->openmetrics;
+    const int length = metric_family_name_length(metric, type);
+    const bool is_info_as_gauge = type == METRIC_INFO && !metric->use_openmetrics;
 
     fprintf(metric->out, "# HELP %.*s %s\n# TYPE %.*s %s\n", length, metric->name, help, length,
             metric->name, metric_type_name(is_info_as_gauge ? METRIC_GAUGE : type));
@@ -41,7 +41,7 @@ void metric_write_eof(FILE *out)
     fputs("# EOF\n", out);
 }
 
-static const char *escape_sequence(char character)
+static const char *get_label_escape_sequence(char character)
 {
     switch (character) {
     case '\\':
@@ -70,7 +70,7 @@ void metric_add_label(struct metric_labels *labels, const char *name, const char
     text[length++] = '=';
     text[length++] = '"';
     for (; *value != '\0' && length + 3 < METRIC_LABELS_BYTES; value++) {
-        const char *escape = escape_sequence(*value);
+        const char *escape = get_label_escape_sequence(*value);
 
         if (escape)
             text[length++] = escape[0];
@@ -115,30 +115,30 @@ static void write_sample_prefix(const struct metric *metric, const char *suffix,
     write_text(metric->out, " ");
 }
 
-void metric_write_count(const struct metric *metric, const struct metric_labels *labels,
-                        uint64_t value)
+void metric_write_integer(const struct metric *metric, const struct metric_labels *labels,
+                          uint64_t value)
 {
     write_sample_prefix(metric, "", labels);
     write_number(metric->out, value);
     write_text(metric->out, "\n");
 }
 
-void metric_write_count_with_label(const struct metric *metric, struct metric_labels *labels,
-                                   const char *name, const char *value, uint64_t count)
+void metric_write_integer_with_label(const struct metric *metric, struct metric_labels *labels,
+                                     const char *name, const char *value, uint64_t count)
 {
     const size_t saved_length = labels->used_bytes;
 
     metric_add_label(labels, name, value);
-    metric_write_count(metric, labels, count);
+    metric_write_integer(metric, labels, count);
     labels->used_bytes = saved_length;
 }
 
 /* Writes seconds with nanosecond precision and without trailing zeros. */
 static void write_seconds(FILE *out, int64_t duration_ns)
 {
-    const uint64_t ns = duration_ns < 0 ? (uint64_t)-duration_ns : (uint64_t)duration_ns;
+    const uint64_t absolute_ns = duration_ns < 0 ? (uint64_t)-duration_ns : (uint64_t)duration_ns;
     char fraction[] = ".000000000";
-    uint64_t remainder_ns = ns % (uint64_t)NS_PER_S;
+    uint64_t remainder_ns = absolute_ns % (uint64_t)NS_PER_S;
     size_t digits = sizeof(fraction) - 1;
 
     for (size_t i = digits - 1; i > 0; i--, remainder_ns /= 10)
@@ -147,7 +147,7 @@ static void write_seconds(FILE *out, int64_t duration_ns)
         digits--;
     if (duration_ns < 0)
         write_text(out, "-");
-    write_number(out, ns / (uint64_t)NS_PER_S);
+    write_number(out, absolute_ns / (uint64_t)NS_PER_S);
     (void)fwrite_unlocked(fraction, 1, digits, out);
 }
 
@@ -159,8 +159,8 @@ void metric_write_seconds(const struct metric *metric, const struct metric_label
     write_text(metric->out, "\n");
 }
 
-static void write_bucket(const struct metric *metric, const struct metric_labels *labels,
-                         int64_t bound_ns, uint64_t count)
+static void write_histogram_bucket(const struct metric *metric, const struct metric_labels *labels,
+                                   int64_t upper_bound_ns, uint64_t count)
 {
     write_text(metric->out, metric->name);
     write_text(metric->out, "_bucket{");
@@ -169,12 +169,12 @@ static void write_bucket(const struct metric *metric, const struct metric_labels
         write_text(metric->out, ",");
     }
     write_text(metric->out, "le=\"");
-    if (bound_ns == INT64_MAX)
+    if (upper_bound_ns == INT64_MAX)
         write_text(metric->out, "+Inf");
     else
-        write_seconds(metric->out, bound_ns);
+        write_seconds(metric->out, upper_bound_ns);
     /* OpenMetrics requires bucket bounds to be floats, such as "1.0". */
-    if (metric->openmetrics && bound_ns != INT64_MAX && bound_ns % NS_PER_S == 0)
+    if (metric->use_openmetrics && upper_bound_ns != INT64_MAX && upper_bound_ns % NS_PER_S == 0)
         write_text(metric->out, ".0");
     write_text(metric->out, "\"} ");
     write_number(metric->out, count);
@@ -188,9 +188,9 @@ void metric_write_histogram(const struct metric *metric, const struct metric_lab
 
     for (int i = 0; i < HISTOGRAM_BUCKETS; i++) {
         cumulative_count += histogram->bucket_counts[i];
-        write_bucket(metric, labels, histogram_bounds_ns[i], cumulative_count);
+        write_histogram_bucket(metric, labels, histogram_bounds_ns[i], cumulative_count);
     }
-    write_bucket(metric, labels, INT64_MAX, histogram->count);
+    write_histogram_bucket(metric, labels, INT64_MAX, histogram->count);
     write_sample_prefix(metric, "_sum", labels);
     write_seconds(metric->out, histogram->sum_ns);
     write_text(metric->out, "\n");

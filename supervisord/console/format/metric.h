@@ -25,7 +25,7 @@ enum metric_type {
 /* The metric that is currently being written. */
 struct metric {
     FILE *out;
-    bool openmetrics;
+    bool use_openmetrics;
     const char *name;
 };
 
@@ -44,11 +44,11 @@ void metric_write_eof(FILE *out); /* Writes the "# EOF" line of OpenMetrics. */
 void metric_add_label(struct metric_labels *labels, const char *name, const char *value);
 
 /* Writes an integer sample. `labels` may be NULL. */
-void metric_write_count(const struct metric *metric, const struct metric_labels *labels,
-                        uint64_t value);
+void metric_write_integer(const struct metric *metric, const struct metric_labels *labels,
+                          uint64_t value);
 /* Like metric_write_count(), with one additional label. */
-void metric_write_count_with_label(const struct metric *metric, struct metric_labels *labels,
-                                   const char *name, const char *value, uint64_t count);
+void metric_write_integer_with_label(const struct metric *metric, struct metric_labels *labels,
+                                     const char *name, const char *value, uint64_t count);
 void metric_write_seconds(const struct metric *metric, const struct metric_labels *labels,
                           int64_t duration_ns);
 void metric_write_histogram(const struct metric *metric, const struct metric_labels *labels,

@@ -9,11 +9,11 @@
 #include "supervisord/world/ready.h"
 
 /* Time after startup during which unreachable peers are not reported. */
-#define PEER_GRACE_NS      (10 * NS_PER_S)
-#define CLOCK_SKEW_NOTE_NS (30 * NS_PER_S) /* A smaller clock skew is harmless. */
+#define PEER_STARTUP_GRACE_NS        (10 * NS_PER_S)
+#define CLOCK_SKEW_NOTE_THRESHOLD_NS (30 * NS_PER_S) /* A smaller clock skew is harmless. */
 /* S3 rejects requests at a skew of 15 minutes. */
-#define CLOCK_SKEW_DEGRADED_NS (10 * 60 * NS_PER_S)
-#define REJECTED_FRAME_REPORT_NS                                                                   \
+#define CLOCK_SKEW_DEGRADED_THRESHOLD_NS (10 * 60 * NS_PER_S)
+#define REJECTED_HEARTBEAT_ISSUE_LIFETIME_NS                                                       \
     (30 *                                                                                          \
      NS_PER_S) /* How long a rejected heartbeat frame stays reported as a health issue; heartbeats may be 10 s apart. */
 
@@ -21,37 +21,38 @@
 static void check_operator_overrides(struct health_report *report)
 {
     const struct operator_state *state = &report->world->operator;
-    char duration_text[DISPLAY_DURATION_BYTES], time_text[DISPLAY_TIME_BYTES];
+    char duration_text[DISPLAY_DURATION_TEXT_BYTES], time_text[DISPLAY_TIME_TEXT_BYTES];
 
     if (state->mode != OPERATOR_READY)
         health_report_add(
             report, HEALTH_DEGRADED, "reghactl ready",
             "this node has been %s for %s, by uid %u: it takes no virtual address",
             state->mode == OPERATOR_DRAINED ? "drained" : "in maintenance",
-            display_duration(report->world->wall_ns - state->mode_wall_ns, duration_text),
+            display_format_duration(report->world->wall_ns - state->mode_wall_ns, duration_text),
             (unsigned)state->mode_uid);
     if (operator_is_paused(state, report->world->wall_ns))
         health_report_add(
             report, HEALTH_DEGRADED, "reghactl resume",
             "paused for %s, by uid %u: nothing changes by itself until %s",
-            display_duration(report->world->wall_ns - state->paused_wall_ns, duration_text),
+            display_format_duration(report->world->wall_ns - state->paused_wall_ns, duration_text),
             (unsigned)state->paused_uid,
             state->paused_until_wall_ns == OPERATOR_FOREVER
                 ? "it is resumed"
-                : display_time(state->paused_until_wall_ns, time_text));
+                : display_format_local_time(state->paused_until_wall_ns, time_text));
     for (size_t i = 0; i < state->probe_count; i++)
         health_report_add(
             report, HEALTH_DEGRADED, "reghactl enable probe",
             "probe %s was disabled by uid %u, %s ago: it is not asked and counts for nothing",
             state->probes[i].name, (unsigned)state->probes[i].uid,
-            display_duration(report->world->wall_ns - state->probes[i].wall_ns, duration_text));
+            display_format_duration(report->world->wall_ns - state->probes[i].wall_ns,
+                                    duration_text));
     if (report->world->operator_state_lost)
         health_report_add(report, HEALTH_DEGRADED,
                           "reghactl show history; say it again, or reghactl ready",
                           "what operators said of this node before could not be read, so it takes "
                           "part, whether or not it was drained");
     if (report->world->operator_unsaved)
-        health_report_add(report, HEALTH_NOTE, "the disk of " PROCESS_STATE_DIR,
+        health_report_add(report, HEALTH_NOTICE, "the disk of " PROCESS_STATE_DIR,
                           "the operator's settings for this node are not saved on the disk");
 }
 
@@ -59,7 +60,7 @@ static void check_operator_overrides(struct health_report *report)
  * Reports that the host's saved nftables ruleset contains regha's tables. The suggested command
  * removes them, because regha installs them itself at runtime.
  */
-static void check_saved_rules(struct health_report *report)
+static void check_saved_nftables_ruleset(struct health_report *report)
 {
     const char *path = report->world->saved_rules.path;
     char hint[120];
@@ -82,7 +83,7 @@ static void check_cluster_key(struct health_report *report)
     const struct world *world = report->world;
 
     if (world->lacks_cluster_key)
-        health_report_add(report, world->registry_count > 0 ? HEALTH_DEGRADED : HEALTH_NOTE,
+        health_report_add(report, world->registry_count > 0 ? HEALTH_DEGRADED : HEALTH_NOTICE,
                           world->settings->cluster.key_file,
                           "this node has no cluster key: it neither hears the other nodes nor is "
                           "heard by them; copy the key of another node, and restart reghad");
@@ -91,7 +92,7 @@ static void check_cluster_key(struct health_report *report)
 static void check_this_node(struct health_report *report)
 {
     const struct world *world = report->world;
-    char text[DISPLAY_TIME_BYTES];
+    char text[DISPLAY_TIME_TEXT_BYTES];
 
     health_report_set_object(report, "node", "");
     if (world->stopping)
@@ -103,10 +104,10 @@ static void check_this_node(struct health_report *report)
     if (world->reload.attempts > 0 && !world->reload.last_succeeded)
         health_report_add(report, HEALTH_DEGRADED, "reghactl configcheck",
                           "the reload of %s was refused, the former configuration runs on",
-                          display_time(world->reload.last_wall_ns, text));
+                          display_format_local_time(world->reload.last_wall_ns, text));
     check_cluster_key(report);
     check_operator_overrides(report);
-    check_saved_rules(report);
+    check_saved_nftables_ruleset(report);
     if (world->router_count == 0 && world->registry_count == 0)
         health_report_add(
             report, HEALTH_DEGRADED, "regha.conf(5)",
@@ -114,14 +115,14 @@ static void check_this_node(struct health_report *report)
 }
 
 /* Health impact of a process that is not running. */
-struct impact {
+struct outage_impact {
     enum health_level level;
-    const char *effect;
+    const char *description;
 };
 
-static struct impact impact_of(struct health_report *report, int kind)
+static struct outage_impact get_process_outage_impact(struct health_report *report, int kind)
 {
-    static const struct impact impacts[WORLD_PROCESS_COUNT] = {
+    static const struct outage_impact impact_by_process[WORLD_PROCESS_COUNT] = {
         [WORLD_PROCESS_VRRP] = {HEALTH_DOWN,
                                 "this node can neither take nor keep a virtual address"},
         [WORLD_PROCESS_NET] = {HEALTH_DOWN,
@@ -132,9 +133,9 @@ static struct impact impact_of(struct health_report *report, int kind)
 
     for (size_t i = 0; kind == WORLD_PROCESS_LAUNCHER && i < report->world->registry_count; i++)
         if (world_ready_is_lost(report->world, report->world->registries[i], report->now))
-            return (struct impact){
+            return (struct outage_impact){
                 HEALTH_DOWN, "a registry that is to run here does not, and cannot be started"};
-    return impacts[kind];
+    return impact_by_process[kind];
 }
 
 static void check_processes(struct health_report *report)
@@ -142,9 +143,9 @@ static void check_processes(struct health_report *report)
     for (int kind = WORLD_PROCESS_VRRP; kind < WORLD_PROCESS_COUNT; kind++) {
         const struct world_process *process = &report->world->processes[kind];
         const char *name = world_process_name((enum world_process_kind)kind);
-        const struct impact impact = impact_of(report, kind);
-        char duration_text[DISPLAY_DURATION_BYTES + 8], count_text[DISPLAY_DURATION_BYTES],
-            hint[64];
+        const struct outage_impact impact = get_process_outage_impact(report, kind);
+        char duration_text[DISPLAY_DURATION_TEXT_BYTES + 8],
+            count_text[DISPLAY_DURATION_TEXT_BYTES], hint[64];
 
         health_report_set_object(report, "process", name);
         snprintf(hint, sizeof(hint), "journalctl -u %s", name);
@@ -152,12 +153,12 @@ static void check_processes(struct health_report *report)
             health_report_add(
                 report, impact.level, hint, "%s is away %s: %s", name,
                 health_report_format_since(process->changed_at.ns, report->now, duration_text),
-                impact.effect);
+                impact.description);
         else if (process->restarts > 0)
-            health_report_add(
-                report, HEALTH_NOTE, hint, "%s came back %s, last %s ago", name,
-                display_occurrences(process->restarts, count_text),
-                display_duration(monotime_since(process->changed_at, report->now), duration_text));
+            health_report_add(report, HEALTH_NOTICE, hint, "%s came back %s, last %s ago", name,
+                              display_format_occurrences(process->restarts, count_text),
+                              display_format_duration(
+                                  monotime_since(process->changed_at, report->now), duration_text));
     }
 }
 
@@ -165,14 +166,14 @@ static void check_processes(struct health_report *report)
  * Returns true if the peer's heartbeat frames arrive but fail authentication, so it has a different
  * cluster key.
  */
-static bool has_different_key(struct health_report *report, const struct world_node *node)
+static bool has_different_cluster_key(struct health_report *report, const struct world_node *node)
 {
     return !node->is_local && !node->reachable && node->wrong_key_at.ns != 0 &&
-           monotime_since(node->wrong_key_at, report->now) < REJECTED_FRAME_REPORT_NS;
+           monotime_since(node->wrong_key_at, report->now) < REJECTED_HEARTBEAT_ISSUE_LIFETIME_NS;
 }
 
 /* Reports a peer whose regha.conf differs, because the file must be identical on every node. */
-static void compare_settings(struct health_report *report, const struct world_node *node)
+static void check_peer_config_matches(struct health_report *report, const struct world_node *node)
 {
     const uint32_t peer_hash = node->status.settings_hash;
 
@@ -186,32 +187,35 @@ static void compare_settings(struct health_report *report, const struct world_no
  * Reports clock skew between this node and a peer. The measurement can be off by up to one second
  * plus one heartbeat interval.
  */
-static void compare_clocks(struct health_report *report, const struct world_node *node)
+static void check_peer_clock_skew(struct health_report *report, const struct world_node *node)
 {
-    const int64_t ahead_ns = node->clock_ahead_ns;
-    const int64_t skew_ns = ahead_ns < 0 ? -ahead_ns : ahead_ns;
-    char duration[DISPLAY_DURATION_BYTES];
+    const int64_t peer_ahead_ns = node->clock_ahead_ns;
+    const int64_t skew_ns = peer_ahead_ns < 0 ? -peer_ahead_ns : peer_ahead_ns;
+    char duration[DISPLAY_DURATION_TEXT_BYTES];
 
-    if (skew_ns >= CLOCK_SKEW_NOTE_NS)
-        health_report_add(report, skew_ns < CLOCK_SKEW_DEGRADED_NS ? HEALTH_NOTE : HEALTH_DEGRADED,
-                          "timedatectl on both",
-                          "the clock of node %s is %s %s this node's: S3 refuses requests of a "
-                          "clock that is 15 minutes off",
-                          node->settings.name, display_duration(skew_ns, duration),
-                          ahead_ns < 0 ? "behind" : "ahead of");
+    if (skew_ns >= CLOCK_SKEW_NOTE_THRESHOLD_NS)
+        health_report_add(
+            report, skew_ns < CLOCK_SKEW_DEGRADED_THRESHOLD_NS ? HEALTH_NOTICE : HEALTH_DEGRADED,
+            "timedatectl on both",
+            "the clock of node %s is %s %s this node's: S3 refuses requests of a "
+            "clock that is 15 minutes off",
+            node->settings.name, display_format_duration(skew_ns, duration),
+            peer_ahead_ns < 0 ? "behind" : "ahead of");
 }
 
 /* Reports a sender that has the cluster key but is not listed in `nodes`. */
-static void check_unlisted_sender(struct health_report *report, const struct world_node *self)
+static void check_for_unlisted_node(struct health_report *report,
+                                    const struct world_node *local_node)
 {
     char address[ADDRESS_TEXT_BYTES];
 
-    if (self->unlisted_sender_at.ns != 0 &&
-        monotime_since(self->unlisted_sender_at, report->now) < REJECTED_FRAME_REPORT_NS)
+    if (local_node->unlisted_sender_at.ns != 0 &&
+        monotime_since(local_node->unlisted_sender_at, report->now) <
+            REJECTED_HEARTBEAT_ISSUE_LIFETIME_NS)
         health_report_add(report, HEALTH_DEGRADED, "nodes in regha.conf on every node",
                           "%s speaks with our cluster key and is not in nodes: its frames are "
                           "refused",
-                          address_format_host(&self->unlisted_sender, address));
+                          address_format_host(&local_node->unlisted_sender, address));
 }
 
 /* Returns true if a virtual router here is Backup and receives its VRRP adverts from `node`. */
@@ -231,7 +235,7 @@ static void report_unreachable_peer(struct health_report *report, const struct w
                                     const char *address)
 {
     const int port = report->world->settings->cluster.port;
-    char duration_text[DISPLAY_DURATION_BYTES + 8], hint[128];
+    char duration_text[DISPLAY_DURATION_TEXT_BYTES + 8], hint[128];
 
     snprintf(hint, sizeof(hint), "firewalls on both; reghactl show health on that node");
     if (receives_adverts_from(report->world, node)) {
@@ -250,15 +254,15 @@ static void report_unreachable_peer(struct health_report *report, const struct w
 static void check_peer(struct health_report *report, const struct world_node *node)
 {
     const struct settings_cluster *cluster = &report->world->settings->cluster;
-    char address[ADDRESS_TEXT_BYTES], duration_text[DISPLAY_DURATION_BYTES + 8],
+    char address[ADDRESS_TEXT_BYTES], duration_text[DISPLAY_DURATION_TEXT_BYTES + 8],
         hint[SETTINGS_PATH_BYTES + 96];
 
     health_report_set_object(report, "node", node->settings.name);
     if (node->is_local)
-        check_unlisted_sender(report, node);
+        check_for_unlisted_node(report, node);
     if (!node->is_local && node->reachable) {
-        compare_settings(report, node);
-        compare_clocks(report, node);
+        check_peer_config_matches(report, node);
+        check_peer_clock_skew(report, node);
     }
     if (node->is_local || node->reachable)
         return;
@@ -266,7 +270,7 @@ static void check_peer(struct health_report *report, const struct world_node *no
     snprintf(hint, sizeof(hint),
              "reghactl key check %s on both, and restart reghad where it was changed",
              cluster->key_file);
-    if (has_different_key(report, node))
+    if (has_different_cluster_key(report, node))
         health_report_add(report, HEALTH_DEGRADED, hint,
                           "node %s (%s) has another cluster key: its frames come and are refused",
                           node->settings.name, address);
@@ -283,50 +287,52 @@ static void check_peer(struct health_report *report, const struct world_node *no
 static void check_peers(struct health_report *report)
 {
     const struct world *world = report->world;
-    size_t peer_count = 0, seen_count = 0;
+    size_t peer_count = 0, seen_peer_count = 0;
 
     for (size_t i = 0; i < world->node_count; i++) {
         peer_count += !world->nodes[i]->is_local;
-        seen_count += !world->nodes[i]->is_local && (world->nodes[i]->last_seen.ns != 0 ||
-                                                     has_different_key(report, world->nodes[i]));
+        seen_peer_count +=
+            !world->nodes[i]->is_local && (world->nodes[i]->last_seen.ns != 0 ||
+                                           has_different_cluster_key(report, world->nodes[i]));
     }
     if (peer_count == 0 || world->lacks_cluster_key ||
-        monotime_since(world->started_at, report->now) < PEER_GRACE_NS)
+        monotime_since(world->started_at, report->now) < PEER_STARTUP_GRACE_NS)
         return;
     health_report_set_object(report, "node", "");
-    if (seen_count == 0)
+    if (seen_peer_count == 0)
         health_report_add(
-            report, HEALTH_NOTE,
+            report, HEALTH_NOTICE,
             "journalctl -u reghad -u regha-vrrp; the cluster key; UDP between the nodes",
             "no other node has been heard: plain VRRP goes on, but configurations are not compared");
-    for (size_t i = 0; seen_count > 0 && i < world->node_count; i++)
+    for (size_t i = 0; seen_peer_count > 0 && i < world->node_count; i++)
         check_peer(report, world->nodes[i]);
 }
 
-static void check_all(struct health_report *report)
+static void run_all_health_checks(struct health_report *report)
 {
     const struct world *world = report->world;
 
     check_this_node(report);
     check_processes(report);
     for (size_t i = 0; i < world->router_count; i++)
-        health_router_report(report, world->routers[i]);
+        health_router_check(report, world->routers[i]);
     for (size_t i = 0; i < world->share_count; i++)
-        health_router_report_share(report, &world->shares[i]);
-    health_registry_report(report);
-    health_registry_report_probes(report);
+        health_router_check_lb_port(report, &world->shares[i]);
+    health_registry_check_all(report);
+    health_registry_check_probes(report);
     check_peers(report);
-    health_registry_report_breakers(report);
+    health_registry_check_breakers(report);
 }
 
 void health_list_issues(const struct world *world, struct monotime now,
-                        void (*add)(void *owner, const struct health_issue *issue), void *owner)
+                        void (*on_issue)(void *owner, const struct health_issue *issue),
+                        void *owner)
 {
-    for (int level = HEALTH_DOWN; level >= HEALTH_NOTE; level--) {
+    for (int level = HEALTH_DOWN; level >= HEALTH_NOTICE; level--) {
         struct health_report report = {
-            .world = world, .now = now, .level = (enum health_level)level, add, owner};
+            .world = world, .now = now, .level = (enum health_level)level, on_issue, owner};
 
-        check_all(&report);
+        run_all_health_checks(&report);
     }
 }
 
@@ -339,7 +345,7 @@ const char *health_level_name(enum health_level level)
 
 const char *health_status_name(enum health_level worst_level)
 {
-    return worst_level == HEALTH_NOTE ? "well" : health_level_name(worst_level);
+    return worst_level == HEALTH_NOTICE ? "well" : health_level_name(worst_level);
 }
 
 struct writer {
@@ -347,7 +353,7 @@ struct writer {
     enum health_level worst_level;
 };
 
-static void write_line(void *owner, const struct health_issue *issue)
+static void write_issue_line(void *owner, const struct health_issue *issue)
 {
     struct writer *writer = owner;
 
@@ -363,8 +369,8 @@ static void write_line(void *owner, const struct health_issue *issue)
 
 int health_write(const struct world *world, struct monotime now, FILE *out)
 {
-    struct writer writer = {out, HEALTH_NOTE};
+    struct writer writer = {out, HEALTH_NOTICE};
 
-    health_list_issues(world, now, write_line, &writer);
+    health_list_issues(world, now, write_issue_line, &writer);
     return (int)writer.worst_level;
 }

@@ -18,7 +18,8 @@
  * registry issues.
  */
 void health_list_issues(const struct world *world, struct monotime now,
-                        void (*add)(void *owner, const struct health_issue *issue), void *owner);
+                        void (*on_issue)(void *owner, const struct health_issue *issue),
+                        void *owner);
 
 /*
  * Writes one line per issue to `out`, most severe first, or only evaluates the health if `out` is

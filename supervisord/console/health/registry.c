@@ -8,13 +8,13 @@
 #include "supervisord/world/ready.h"
 
 /* Time after startup during which missing connections to a storage peer are not reported. */
-#define CONNECTION_GRACE_NS   (60 * NS_PER_S)
-#define PROBE_UNKNOWN_GRACE_S 30
+#define STORAGE_CONNECTION_GRACE_NS (60 * NS_PER_S)
+#define INCONCLUSIVE_PROBE_GRACE_S  30
 
 /*
  * Returns true if the probe fails on every node that reports it, or if no other node is reachable.
  */
-static bool fails_everywhere(struct health_report *report, const char *probe_name)
+static bool does_probe_fail_on_all_nodes(struct health_report *report, const char *probe_name)
 {
     size_t peer_count = 0, down_count = 0;
 
@@ -57,7 +57,7 @@ static bool is_non_minio_storage(struct health_report *report,
 }
 
 /* Returns true if no reachable node can read the storage that this failed probe checks. */
-static bool is_unreadable(struct health_report *report, const struct probe_state *probe)
+static bool is_storage_unreadable(struct health_report *report, const struct probe_state *probe)
 {
     const bool read_failed = probe->params.type == PROBE_TYPE_S3 || probe->params.file.require_space
                                  ? probe->readable != PROBE_ACCESS_WORKS
@@ -65,12 +65,12 @@ static bool is_unreadable(struct health_report *report, const struct probe_state
                                        probe->params.minio_check == PROBE_MINIO_CHECK_CLUSTER_READ;
 
     return read_failed && probe->params.scope == PROBE_SCOPE_SHARED &&
-           fails_everywhere(report, probe->params.name);
+           does_probe_fail_on_all_nodes(report, probe->params.name);
 }
 
 static void check_probe(struct health_report *report, const struct probe_state *probe)
 {
-    char duration_text[DISPLAY_DURATION_BYTES + 8], hint[64];
+    char duration_text[DISPLAY_DURATION_TEXT_BYTES + 8], hint[64];
 
     /*
      * A probe of a registry's virtual address is reported by check_client_reachability() instead.
@@ -79,7 +79,7 @@ static void check_probe(struct health_report *report, const struct probe_state *
         return;
     health_report_set_object(report, "probe", probe->params.name);
     snprintf(hint, sizeof(hint), "reghactl show probes %s", probe->params.name);
-    if (probe->health == PROBE_DOWN && is_unreadable(report, probe))
+    if (probe->health == PROBE_DOWN && is_storage_unreadable(report, probe))
         health_report_add(
             report, HEALTH_DOWN, hint,
             "no node that is heard can read the storage %s, so no image can be pulled: %s: %s",
@@ -104,19 +104,19 @@ static void check_probe(struct health_report *report, const struct probe_state *
                           probe->params.name, probe->text);
     else if (probe->health == PROBE_UNKNOWN && probe->attempts > 0 &&
              monotime_since(report->world->started_at, report->now) >
-                 PROBE_UNKNOWN_GRACE_S * NS_PER_S &&
+                 INCONCLUSIVE_PROBE_GRACE_S * NS_PER_S &&
              !is_non_minio_storage(report, probe))
-        health_report_add(report, HEALTH_NOTE, hint, "probe %s has no clear result: %s",
+        health_report_add(report, HEALTH_NOTICE, hint, "probe %s has no clear result: %s",
                           probe->params.name, probe->text);
     if (probe->storage_untested && probe->health != PROBE_NOT_APPLICABLE)
         health_report_add(
-            report, HEALTH_NOTE, hint,
+            report, HEALTH_NOTICE, hint,
             "probe %s is shallow: the registry asks for credentials, so nothing is read from "
             "storage (%s)",
             probe->params.name, probe->text);
 }
 
-void health_registry_report_probes(struct health_report *report)
+void health_registry_check_probes(struct health_report *report)
 {
     const struct probe_set *probes = report->world->probes;
 
@@ -125,7 +125,7 @@ void health_registry_report_probes(struct health_report *report)
 }
 
 /* A registry that is still STARTING counts as running once a probe finds it serving. */
-static bool is_running(const struct world *world, const struct world_registry *registry)
+static bool is_registry_running(const struct world *world, const struct world_registry *registry)
 {
     return registry->status.state == REGISTRY_RUNNING ||
            (registry->status.state == REGISTRY_STARTING && world_ready_serves(world, registry));
@@ -138,9 +138,9 @@ static bool is_running(const struct world *world, const struct world_registry *r
 static bool is_still_starting(const struct world_registry *registry, struct monotime now)
 {
     const struct registry_status *status = &registry->status;
-    const int64_t since_ns = monotime_since((struct monotime){status->started_ns}, now);
+    const int64_t elapsed_ns = monotime_since((struct monotime){status->started_ns}, now);
 
-    return status->state == REGISTRY_STARTING && since_ns < registry->settings.start_timeout_ns;
+    return status->state == REGISTRY_STARTING && elapsed_ns < registry->settings.start_timeout_ns;
 }
 
 /*
@@ -148,7 +148,7 @@ static bool is_still_starting(const struct world_registry *registry, struct mono
  * this does not wait for the probe's fall count: two failed attempts suffice, or one if the probe
  * is not up yet.
  */
-static bool are_reads_failing(const struct probe_state *ready_probe)
+static bool are_storage_reads_failing(const struct probe_state *ready_probe)
 {
     return ready_probe && ready_probe->outcome == PROBE_OUTCOME_FAILURE &&
            (ready_probe->failure_origin == PROBE_ORIGIN_STORAGE_ERROR ||
@@ -160,8 +160,8 @@ static bool are_reads_failing(const struct probe_state *ready_probe)
  * Returns the error text for failing reads. It prefers the storage probe's error, because the
  * registry rarely reports more than "UNKNOWN".
  */
-static const char *read_failure_cause(const struct health_report *report,
-                                      const struct probe_state *ready_probe)
+static const char *get_read_failure_cause(const struct health_report *report,
+                                          const struct probe_state *ready_probe)
 {
     const struct probe_state *storage_probe =
         ready_probe->params.storage_probe_name[0]
@@ -178,14 +178,15 @@ static void check_gc(struct health_report *report, const struct world_registry *
 {
     const struct world_gc_pause *gc_pause = &report->world->gc_pause;
     const char *name = registry->settings.params.name;
-    char duration[DISPLAY_DURATION_BYTES];
+    char duration[DISPLAY_DURATION_TEXT_BYTES];
 
     if (world_gc_has_effect(gc_pause, name, WORLD_GC_STOPPED))
-        health_report_add(report, HEALTH_NOTE, "reghactl show gc",
-                          "registry %s is closed for gc, and opens within %s", name,
-                          display_duration(monotime_since(report->now, gc_pause->until), duration));
+        health_report_add(
+            report, HEALTH_NOTICE, "reghactl show gc",
+            "registry %s is closed for gc, and opens within %s", name,
+            display_format_duration(monotime_since(report->now, gc_pause->until), duration));
     if (registry->gc.report.phase == GC_PHASE_FAILED && !registry->gc.dry_run)
-        health_report_add(report, HEALTH_NOTE, "reghactl show gc",
+        health_report_add(report, HEALTH_NOTICE, "reghactl show gc",
                           "the last gc of registry %s failed", name);
 }
 
@@ -193,7 +194,7 @@ static void check_gc(struct health_report *report, const struct world_registry *
  * Returns a hint to append if the registry is a pull-through cache that has exited. A cache exits
  * at startup if its upstream is unreachable, which its exit status does not show.
  */
-static const char *cache_hint(const struct world_registry *registry)
+static const char *pull_through_cache_hint(const struct world_registry *registry)
 {
     return registry->settings.is_pull_through_cache &&
                    registry->status.cause == REGISTRY_EXIT_ON_ITS_OWN
@@ -201,36 +202,36 @@ static const char *cache_hint(const struct world_registry *registry)
                : "";
 }
 
-static void check_required_registry(struct health_report *report,
-                                    const struct world_registry *registry, const char *hint)
+static void check_registry_that_should_run(struct health_report *report,
+                                           const struct world_registry *registry, const char *hint)
 {
     const struct registry_status *status = &registry->status;
     const struct probe_state *ready_probe = world_ready_probe(report->world, registry);
     const char *name = registry->settings.params.name;
-    char duration_text[DISPLAY_DURATION_BYTES + 8];
+    char duration_text[DISPLAY_DURATION_TEXT_BYTES + 8];
 
-    if (is_running(report->world, registry) && are_reads_failing(ready_probe))
+    if (is_registry_running(report->world, registry) && are_storage_reads_failing(ready_probe))
         health_report_add(
             report, HEALTH_DOWN, hint,
             "reads fail: %s; registry %s answers, and its storage does not serve it %s",
-            read_failure_cause(report, ready_probe), name,
+            get_read_failure_cause(report, ready_probe), name,
             health_report_format_since(ready_probe->failure_started_at.ns != 0
                                            ? ready_probe->failure_started_at.ns
                                            : registry->status.started_ns,
                                        report->now, duration_text));
-    else if (is_running(report->world, registry) && ready_probe &&
+    else if (is_registry_running(report->world, registry) && ready_probe &&
              ready_probe->health == PROBE_DOWN)
         health_report_add(report, HEALTH_DOWN, hint,
                           "registry %s runs here and does not serve %s: probe %s: %s", name,
                           health_report_format_since(ready_probe->health_changed_at.ns, report->now,
                                                      duration_text),
                           ready_probe->params.name, ready_probe->text);
-    else if (is_running(report->world, registry) && ready_probe &&
+    else if (is_registry_running(report->world, registry) && ready_probe &&
              !world_ready_serves(report->world, registry))
         health_report_add(report, HEALTH_DEGRADED, hint,
                           "registry %s runs here, and whether it serves is not known yet%s%s", name,
                           ready_probe->text[0] != '\0' ? ": " : "", ready_probe->text);
-    else if (is_running(report->world, registry))
+    else if (is_registry_running(report->world, registry))
         return;
     else if (is_still_starting(registry, report->now))
         health_report_add(report, HEALTH_DEGRADED, hint,
@@ -239,7 +240,7 @@ static void check_required_registry(struct health_report *report,
         health_report_add(report, HEALTH_DOWN, hint, "registry %s is to run here and is %s: %s%s",
                           name, registry_message_state_name((enum registry_state)status->state),
                           status->detail[0] ? status->detail : "it has not been started",
-                          cache_hint(registry));
+                          pull_through_cache_hint(registry));
 }
 
 /* Reports operator overrides, because they persist until revoked and are easily forgotten. */
@@ -264,11 +265,12 @@ static void check_registry_override(struct health_report *report, const char *na
  * Reports a new registry configuration that failed verification after it was rolled out. The issue
  * remains until the files change or the registry serves with that configuration.
  */
-static void check_config_trial(struct health_report *report, const struct world_registry *registry)
+static void check_config_rollout(struct health_report *report,
+                                 const struct world_registry *registry)
 {
-    const struct bundle_order_trial *trial = &registry->bundle.trial;
-    const bool is_rolled_back = trial->state == BUNDLE_ORDER_TRIAL_ROLLBACK ||
-                                trial->state == BUNDLE_ORDER_TRIAL_ROLLED_BACK;
+    const struct bundle_order_trial *rollout_check = &registry->bundle.trial;
+    const bool is_rolled_back = rollout_check->state == BUNDLE_ORDER_TRIAL_ROLLBACK ||
+                                rollout_check->state == BUNDLE_ORDER_TRIAL_ROLLED_BACK;
     const char *name = registry->settings.params.name;
 
     if (is_rolled_back && registry->bundle.differs_from_local_files)
@@ -276,13 +278,14 @@ static void check_config_trial(struct health_report *report, const struct world_
             report, HEALTH_DEGRADED, "reghactl bundle diff; bundle publish tries it again",
             "registry %s did not serve with generation %llu of its configuration, and "
             "has the former one back: %s",
-            name, (unsigned long long)trial->other_version.generation, trial->reason);
-    if (trial->state == BUNDLE_ORDER_TRIAL_BOTH_FAILED)
+            name, (unsigned long long)rollout_check->other_version.generation,
+            rollout_check->reason);
+    if (rollout_check->state == BUNDLE_ORDER_TRIAL_BOTH_FAILED)
         health_report_add(
             report, HEALTH_DEGRADED, "reghactl bundle history",
             "registry %s serves neither with generation %llu of its configuration nor "
             "with the former one: %s",
-            name, (unsigned long long)trial->generation, trial->reason);
+            name, (unsigned long long)rollout_check->generation, rollout_check->reason);
 }
 
 /*
@@ -296,7 +299,7 @@ static void check_standby_registry(struct health_report *report,
 
     if (status->state == REGISTRY_FAILED)
         health_report_add(report, HEALTH_DEGRADED, hint, "registry %s failed: %s%s", name,
-                          status->detail, cache_hint(registry));
+                          status->detail, pull_through_cache_hint(registry));
     else if (status->state == REGISTRY_STOPPED && (status->cause == REGISTRY_EXIT_PORT_TAKEN ||
                                                    status->cause == REGISTRY_EXIT_START_REFUSED))
         health_report_add(report, HEALTH_DEGRADED, hint,
@@ -308,21 +311,23 @@ static void check_standby_registry(struct health_report *report,
  * Reports that the registry responds at its virtual address but image pulls are blocked. Returns
  * false if no node has detected this.
  */
-static bool check_pull_blocker(struct health_report *report, const struct world_registry *registry,
-                               const struct probe_state *own_probe,
-                               enum world_clients_status reachability)
+static bool check_for_blocked_pulls(struct health_report *report,
+                                    const struct world_registry *registry,
+                                    const struct probe_state *local_vip_probe,
+                                    enum world_clients_status reachability)
 {
     const bool is_down = reachability == WORLD_CLIENTS_NOT_SERVED;
-    const char *cause =
-        own_probe && own_probe->pull_error != PROBE_PULL_ERROR_NONE ? own_probe->text : NULL;
-    const struct world_node *blocked_node =
+    const char *cause = local_vip_probe && local_vip_probe->pull_error != PROBE_PULL_ERROR_NONE
+                            ? local_vip_probe->text
+                            : NULL;
+    const struct world_node *reporting_node =
         cause ? NULL : world_clients_find_blocked(report->world, registry, report->now, &cause);
     char hint[128];
 
     if (!cause)
         return false;
     snprintf(hint, sizeof(hint), "reghactl show probes %s%s%s", registry->settings.vip_probe,
-             blocked_node ? " on " : "", blocked_node ? blocked_node->settings.name : "");
+             reporting_node ? " on " : "", reporting_node ? reporting_node->settings.name : "");
     health_report_add(report, is_down ? HEALTH_DOWN : HEALTH_DEGRADED, hint,
                       "pulls from registry %s %s at its virtual address: %s",
                       registry->settings.params.name, is_down ? "fail" : "may fail", cause);
@@ -336,27 +341,27 @@ static bool check_pull_blocker(struct health_report *report, const struct world_
 static void check_client_reachability(struct health_report *report,
                                       const struct world_registry *registry)
 {
-    const struct probe_state *own_probe =
+    const struct probe_state *local_vip_probe =
         report->world->probes ? probe_set_find(report->world->probes, registry->settings.vip_probe)
                               : NULL;
-    const bool fails_here = own_probe && own_probe->health == PROBE_DOWN;
+    const bool fails_locally = local_vip_probe && local_vip_probe->health == PROBE_DOWN;
     char names[128], hint[80];
     const enum world_clients_status reachability =
         world_clients_evaluate(report->world, registry, report->now, names);
 
-    if (check_pull_blocker(report, registry, own_probe, reachability) &&
+    if (check_for_blocked_pulls(report, registry, local_vip_probe, reachability) &&
         reachability == WORLD_CLIENTS_NOT_SERVED)
         return;
     if (names[0] == '\0')
         return;
     snprintf(hint, sizeof(hint), "reghactl show probes %s%s", registry->settings.vip_probe,
-             fails_here ? "" : " on these nodes");
+             fails_locally ? "" : " on these nodes");
     health_report_add(
         report, reachability == WORLD_CLIENTS_NOT_SERVED ? HEALTH_DOWN : HEALTH_DEGRADED, hint,
         "registry %s does not answer at its virtual address when %s ask%s%s%s%s",
         registry->settings.params.name, names, strchr(names, ',') ? "" : "s",
         reachability == WORLD_CLIENTS_PARTLY_SERVED ? ", though it answers others" : "",
-        fails_here ? ": " : "", fails_here ? own_probe->text : "");
+        fails_locally ? ": " : "", fails_locally ? local_vip_probe->text : "");
 }
 
 /*
@@ -368,7 +373,7 @@ static void check_certificate(struct health_report *report, const struct world_r
     const int64_t expiry_s = registry->status.certificate_expiry_s;
     const int64_t remaining_s = expiry_s - report->world->wall_ns / NS_PER_S;
     const char *name = registry->settings.params.name;
-    char duration[DISPLAY_DURATION_BYTES];
+    char duration[DISPLAY_DURATION_TEXT_BYTES];
 
     if (expiry_s == 0 || remaining_s >= CERTIFICATE_EXPIRES_SOON_S)
         return;
@@ -376,12 +381,12 @@ static void check_certificate(struct health_report *report, const struct world_r
         health_report_add(report, registry->should_run ? HEALTH_DOWN : HEALTH_DEGRADED,
                           registry->settings.params.config_path,
                           "the certificate of registry %s ended %s ago: clients refuse it", name,
-                          display_duration(-remaining_s * NS_PER_S, duration));
+                          display_format_duration(-remaining_s * NS_PER_S, duration));
     else
         health_report_add(
-            report, remaining_s < CERTIFICATE_EXPIRES_VERY_SOON_S ? HEALTH_DEGRADED : HEALTH_NOTE,
+            report, remaining_s < CERTIFICATE_EXPIRES_VERY_SOON_S ? HEALTH_DEGRADED : HEALTH_NOTICE,
             registry->settings.params.config_path, "the certificate of registry %s ends in %s",
-            name, display_duration(remaining_s * NS_PER_S, duration));
+            name, display_format_duration(remaining_s * NS_PER_S, duration));
 }
 
 static void check_registry(struct health_report *report, const struct world_registry *registry)
@@ -393,7 +398,7 @@ static void check_registry(struct health_report *report, const struct world_regi
     health_report_set_object(report, "registry", name);
     snprintf(hint, sizeof(hint), "reghactl show registries; journalctl -t regha-registry-%s", name);
     check_registry_override(report, name);
-    check_config_trial(report, registry);
+    check_config_rollout(report, registry);
     if (registry->bundle.is_unwritable)
         health_report_add(report, HEALTH_DEGRADED, "reghactl show bundle",
                           "this node cannot vote on the configuration of registry %s: %s", name,
@@ -402,7 +407,7 @@ static void check_registry(struct health_report *report, const struct world_regi
         health_report_add(report, HEALTH_DEGRADED, "reghactl show history",
                           "registry %s is read-only: pushes are refused", name);
     if (registry->is_reported && registry->should_run)
-        check_required_registry(report, registry, hint);
+        check_registry_that_should_run(report, registry, hint);
     else if (registry->is_reported)
         check_standby_registry(report, registry, hint);
     check_client_reachability(report, registry);
@@ -428,7 +433,7 @@ static void check_registry(struct health_report *report, const struct world_regi
             "registry %s is not configured identically: %s", name, registry->drift_description);
 }
 
-void health_registry_report(struct health_report *report)
+void health_registry_check_all(struct health_report *report)
 {
     for (size_t i = 0; i < report->world->registry_count; i++)
         check_registry(report, report->world->registries[i]);
@@ -440,10 +445,10 @@ void health_registry_report(struct health_report *report)
  */
 static void check_breaker(struct health_report *report, const struct breaker_view_peer *peer)
 {
-    const struct breaker_view *view = &report->world->breakers;
-    const bool just_started =
-        monotime_since(report->world->started_at, report->now) < CONNECTION_GRACE_NS;
-    char text[DISPLAY_DURATION_BYTES + 8];
+    const struct breaker_view *breakers = &report->world->breakers;
+    const bool is_in_startup_grace =
+        monotime_since(report->world->started_at, report->now) < STORAGE_CONNECTION_GRACE_NS;
+    char text[DISPLAY_DURATION_TEXT_BYTES + 8];
 
     health_report_set_object(report, "breaker", peer->label);
     if (peer->verdict.state == BREAKER_OPEN)
@@ -452,30 +457,30 @@ static void check_breaker(struct health_report *report, const struct breaker_vie
                           peer->node,
                           health_report_format_since(peer->state_entered_at.ns, report->now, text));
     else if (peer->unanswered_since.ns != 0 && peer->verdict.is_suspect &&
-             monotime_since(peer->unanswered_since, report->now) >= HEALTH_REPORT_SETTLE_NS)
+             monotime_since(peer->unanswered_since, report->now) >= HEALTH_MISMATCH_GRACE_NS)
         health_report_add(report, HEALTH_DEGRADED, "its host, and MinIO there",
                           "storage peer %s (%s) does not answer %s and is not cut off: %s",
                           peer->label, peer->node,
                           health_report_format_since(peer->unanswered_since.ns, report->now, text),
                           breaker_reason_name(peer->verdict.reason));
-    if (view->is_known && view->is_supported && !just_started && peer->answered_at.ns != 0 &&
-        !world_breaker_has_effect(view, peer))
+    if (breakers->is_known && breakers->is_supported && !is_in_startup_grace &&
+        peer->answered_at.ns != 0 && !world_breaker_has_effect(breakers, peer))
         health_report_add(
-            report, HEALTH_NOTE, "reghactl show breakers",
+            report, HEALTH_NOTICE, "reghactl show breakers",
             "no connection from here to storage peer %s is seen: cutting it off would have no "
             "effect here",
             peer->label);
 }
 
-void health_registry_report_breakers(struct health_report *report)
+void health_registry_check_breakers(struct health_report *report)
 {
-    const struct breaker_view *view = &report->world->breakers;
+    const struct breaker_view *breakers = &report->world->breakers;
 
     health_report_set_object(report, "breaker", "");
-    if (view->peer_count > 0 && view->is_known && !view->is_supported)
+    if (breakers->peer_count > 0 && breakers->is_known && !breakers->is_supported)
         health_report_add(
             report, HEALTH_DEGRADED, "journalctl -u regha-net",
             "silent storage peers cannot be cut off on this kernel: a dead host stalls reads");
-    for (size_t i = 0; i < view->peer_count; i++)
-        check_breaker(report, &view->peers[i]);
+    for (size_t i = 0; i < breakers->peer_count; i++)
+        check_breaker(report, &breakers->peers[i]);
 }

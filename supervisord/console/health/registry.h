@@ -7,8 +7,8 @@
 
 #include "supervisord/console/health/report.h"
 
-void health_registry_report(struct health_report *report);
-void health_registry_report_probes(struct health_report *report);
-void health_registry_report_breakers(struct health_report *report);
+void health_registry_check_all(struct health_report *report);
+void health_registry_check_probes(struct health_report *report);
+void health_registry_check_breakers(struct health_report *report);
 
 #endif

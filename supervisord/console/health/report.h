@@ -14,7 +14,7 @@
 
 /* Severity of a health issue. The values are also the return values of health_write(). */
 enum health_level {
-    HEALTH_NOTE, /* Informational; the node is still healthy. */
+    HEALTH_NOTICE, /* Informational; the node is still healthy. */
     /* The node serves, but the next fault may cause an outage, or it cannot take over. */
     HEALTH_DEGRADED,
     HEALTH_DOWN, /* Something that this node should serve is not served. */
@@ -24,22 +24,22 @@ enum health_level {
 
 struct health_issue {
     enum health_level level;
-    const char *kind;                /* Kind of object, such as "router" or "registry". */
-    char object[64];                 /* Name of the object; "" for this node. */
+    const char *object_kind;         /* Kind of object, such as "router" or "registry". */
+    char object_name[64];            /* Name of the object; "" for this node. */
     char message[HEALTH_TEXT_BYTES]; /* Describes the problem. */
     char hint[HEALTH_TEXT_BYTES];    /* Where to look next; may be "". */
 };
 
 /* A difference between desired and actual state is reported only if it lasts longer than this. */
-#define HEALTH_REPORT_SETTLE_NS (2 * NS_PER_S)
+#define HEALTH_MISMATCH_GRACE_NS (2 * NS_PER_S)
 
 struct health_report {
     const struct world *world;
     struct monotime now;
     enum health_level level; /* Issues of other levels are ignored. */
-    void (*add)(void *owner, const struct health_issue *issue);
+    void (*on_issue)(void *owner, const struct health_issue *issue);
     void *owner;
-    const char *kind, *object; /* The object that subsequent issues refer to. */
+    const char *object_kind, *object_name; /* The object that subsequent issues refer to. */
 };
 
 /*
@@ -58,7 +58,7 @@ __attribute__((format(printf, 4, 5))) void health_report_add(const struct health
  * Formats the time since `at_ns` as "for 3 m 12 s", or returns "since reghad started" if `at_ns` is
  * not set.
  */
-const char *health_report_format_since(int64_t at_ns, struct monotime now,
-                                       char text[DISPLAY_DURATION_BYTES + 8]);
+const char *health_report_format_since(int64_t start_ns, struct monotime now,
+                                       char text[DISPLAY_DURATION_TEXT_BYTES + 8]);
 
 #endif

@@ -6,12 +6,12 @@
 #include "base/macro.h"
 
 /* An address conflict is reported for this long after it was last seen. */
-#define CONFLICT_REPORT_NS (90 * NS_PER_S)
+#define CONFLICT_ISSUE_LIFETIME_NS (90 * NS_PER_S)
 /* A stall of regha-vrrp is reported as a health issue for this long afterward. */
-#define STALL_REPORT_NS (600 * NS_PER_S)
+#define STALL_ISSUE_LIFETIME_NS (600 * NS_PER_S)
 
-static void format_unsettled_addresses(const struct kernel_status *status, char *text,
-                                       size_t size_bytes)
+static void format_mismatched_addresses(const struct kernel_status *status, char *text,
+                                        size_t size_bytes)
 {
     size_t used_bytes = 0;
 
@@ -34,9 +34,9 @@ static void check_kernel_addresses(struct health_report *report, const struct wo
 
     if (!router->is_kernel_status_known || status->settled ||
         monotime_since((struct monotime){status->changed_ns}, report->now) <
-            HEALTH_REPORT_SETTLE_NS)
+            HEALTH_MISMATCH_GRACE_NS)
         return;
-    format_unsettled_addresses(status, addresses, sizeof(addresses));
+    format_mismatched_addresses(status, addresses, sizeof(addresses));
     snprintf(hint, sizeof(hint), "ip address show dev %s; journalctl -u regha-net",
              status->interface);
     if (status->should_own)
@@ -55,7 +55,7 @@ static void check_kernel_addresses(struct health_report *report, const struct wo
 /* During a failover, both nodes may appear Active for this long. */
 static int64_t split_brain_grace_ns(const struct world *world)
 {
-    return HEALTH_REPORT_SETTLE_NS + 3 * world->settings->cluster.heartbeat_ns;
+    return HEALTH_MISMATCH_GRACE_NS + 3 * world->settings->cluster.heartbeat_ns;
 }
 
 /*
@@ -69,7 +69,7 @@ static void check_split_brain(struct health_report *report, const struct world_r
     const struct monotime peer_active_since = world_node_active_since(node, params);
     const struct monotime own_active_since = {router->status.since_ns};
     const struct monotime both_active_since = monotime_max(peer_active_since, own_active_since);
-    char duration_text[DISPLAY_DURATION_BYTES + 8], hint[256];
+    char duration_text[DISPLAY_DURATION_TEXT_BYTES + 8], hint[256];
 
     if (router->status.state != VRRP_ACTIVE || peer_active_since.ns == 0 ||
         monotime_since(both_active_since, report->now) < split_brain_grace_ns(report->world))
@@ -104,19 +104,20 @@ static void check_address_conflicts(struct health_report *report, const struct w
         const struct vrrp_address_conflict *conflict =
             world_find_conflicting_host(router, own_address);
         const bool conflict_persists = world_conflict_persists(router, own_address, report->now);
-        char address[ADDRESS_TEXT_BYTES], duration_text[DISPLAY_DURATION_BYTES];
+        char address[ADDRESS_TEXT_BYTES], duration_text[DISPLAY_DURATION_TEXT_BYTES];
 
         if (!conflict || !conflict->held ||
-            monotime_since((struct monotime){conflict->at_ns}, report->now) > CONFLICT_REPORT_NS)
+            monotime_since((struct monotime){conflict->at_ns}, report->now) >
+                CONFLICT_ISSUE_LIFETIME_NS)
             continue;
         health_report_add(
-            report, conflict_persists ? HEALTH_DOWN : HEALTH_NOTE,
+            report, conflict_persists ? HEALTH_DOWN : HEALTH_NOTICE,
             "reghactl show vips; vrid and addresses in reghad -t --dump on every node",
             "another host %s %s, too, which is held here%s, last seen %s ago",
             conflict_persists ? "has" : "had", address_format_host(own_address, address),
             conflict_persists ? ": clients reach it or this node by chance" : "",
-            display_duration(monotime_since((struct monotime){conflict->at_ns}, report->now),
-                             duration_text));
+            display_format_duration(monotime_since((struct monotime){conflict->at_ns}, report->now),
+                                    duration_text));
     }
 }
 
@@ -131,30 +132,31 @@ static void check_duplicate_node_address(struct health_report *report,
                           address_format_host(&router->status.source, address));
 }
 
-static void check_stall(struct health_report *report, const struct vrrp_status *status)
+static void check_recent_vrrp_stall(struct health_report *report, const struct vrrp_status *status)
 {
-    const int64_t ago_ns = monotime_since((struct monotime){status->last_stall_ns}, report->now);
-    char duration_text[DISPLAY_DURATION_BYTES];
+    const int64_t time_since_stall_ns =
+        monotime_since((struct monotime){status->last_stall_ns}, report->now);
+    char duration_text[DISPLAY_DURATION_TEXT_BYTES];
 
-    if (status->last_stall_ns != 0 && ago_ns < STALL_REPORT_NS)
-        health_report_add(report, HEALTH_NOTE,
-                          "journalctl -u regha-vrrp; VIRTUAL MACHINES in reghad(8)",
-                          "virtual router %s stood still %s ago: was this machine paused?",
-                          status->name, display_duration(ago_ns, duration_text));
+    if (status->last_stall_ns != 0 && time_since_stall_ns < STALL_ISSUE_LIFETIME_NS)
+        health_report_add(
+            report, HEALTH_NOTICE, "journalctl -u regha-vrrp; VIRTUAL MACHINES in reghad(8)",
+            "virtual router %s stood still %s ago: was this machine paused?", status->name,
+            display_format_duration(time_since_stall_ns, duration_text));
 }
 
 /*
  * Reports virtual addresses that lack the self-fencing guard. The guard is briefly absent after a
  * change of state, interface or ruleset, so recent changes are ignored.
  */
-static void check_guard(struct health_report *report, const struct world_router *router)
+static void check_fencing_guard(struct health_report *report, const struct world_router *router)
 {
     const struct kernel_status *status = &router->kernel_status;
 
     if (!router->is_kernel_status_known || !status->should_own || status->guarded ||
         router->settings.params.guard_ns == 0 ||
         monotime_since((struct monotime){status->changed_ns}, report->now) <
-            HEALTH_REPORT_SETTLE_NS)
+            HEALTH_MISMATCH_GRACE_NS)
         return;
     health_report_add(
         report, HEALTH_DEGRADED, "reghactl show guard; journalctl -u regha-net -u regha-vrrp",
@@ -166,9 +168,9 @@ static void check_guard(struct health_report *report, const struct world_router 
 /* Rejected adverts that indicate a misconfiguration. With VRRPv2 they can cause split brain. */
 static const struct {
     /* VRRP_ACCEPTED marks `other_drop` as unused; its counter is always 0. */
-    enum vrrp_drop drop, other_drop;
+    enum vrrp_drop drop_reason, second_drop_reason;
     const char *hint, *message; /* `message` completes "N adverts for VRID N ...". */
-} suspicious_drops[] = {
+} misconfiguration_drops[] = {
     {VRRP_DROP_FOREIGN_SOURCE, VRRP_ACCEPTED, "reghactl show errors; another keepalived or router",
      "came from no node and were ignored"},
     {VRRP_DROP_OWN_SOURCE, VRRP_ACCEPTED, "ip neighbour; switch loops",
@@ -189,33 +191,34 @@ static const struct {
 static void check_mismatched_adverts(struct health_report *report,
                                      const struct world_router *router)
 {
-    const int64_t report_duration_ns =
-        HEALTH_REPORT_SETTLE_NS + 3 * router->settings.params.advert_interval_ns;
+    const int64_t issue_lifetime_ns =
+        HEALTH_MISMATCH_GRACE_NS + 3 * router->settings.params.advert_interval_ns;
 
     if (router->status.state == VRRP_ACTIVE && router->mismatch_at.ns != 0 &&
-        monotime_since(router->mismatch_at, report->now) < report_duration_ns)
+        monotime_since(router->mismatch_at, report->now) < issue_lifetime_ns)
         health_report_add(report, HEALTH_DEGRADED, "reghactl show errors; regha-migrate(7)",
                           "virtual router %s is Active here and on a router whose adverts are "
                           "refused: both may hold its addresses",
                           router->status.name);
 }
 
-static void check_discards(struct health_report *report, const struct world_router *router)
+static void check_discarded_adverts(struct health_report *report, const struct world_router *router)
 {
-    const uint64_t *discarded = router->counters.discarded;
+    const uint64_t *discard_counts = router->counters.discarded;
 
-    for (size_t i = 0; i < ARRAY_SIZE(suspicious_drops); i++) {
+    for (size_t i = 0; i < ARRAY_SIZE(misconfiguration_drops); i++) {
         const unsigned long long count =
-            discarded[suspicious_drops[i].drop] + discarded[suspicious_drops[i].other_drop];
+            discard_counts[misconfiguration_drops[i].drop_reason] +
+            discard_counts[misconfiguration_drops[i].second_drop_reason];
         if (count > 0)
-            health_report_add(report, HEALTH_NOTE, suspicious_drops[i].hint,
+            health_report_add(report, HEALTH_NOTICE, misconfiguration_drops[i].hint,
                               "%llu advert%s for VRID %u %s", count, count == 1 ? "" : "s",
-                              router->status.vrid, suspicious_drops[i].message);
+                              router->status.vrid, misconfiguration_drops[i].message);
     }
 }
 
 /* Hints for the operator, indexed by the reason why this node may not become Active. */
-static const char *const cause_hints[ROLE_CAUSE_COUNT] = {
+static const char *const ineligibility_hints[ROLE_CAUSE_COUNT] = {
     [ROLE_HEALTHY] = "reghactl show history",
     [ROLE_WITNESS] = "witness in regha.conf(5)",
     [ROLE_VRID_IN_USE] = "systemctl status keepalived; regha-migrate(7)",
@@ -257,21 +260,21 @@ static bool is_active_on_peer(const struct health_report *report, const struct w
     return reachable_count == 0;
 }
 
-void health_router_report(struct health_report *report, const struct world_router *router)
+void health_router_check(struct health_report *report, const struct world_router *router)
 {
     const struct vrrp_status *status = &router->status;
     const char *name = router->settings.params.name;
-    char duration_text[DISPLAY_DURATION_BYTES + 8], hint[64], reason_buffer[128];
+    char duration_text[DISPLAY_DURATION_TEXT_BYTES + 8], hint[64], reason_buffer[128];
     health_report_set_object(report, "router", name);
     snprintf(hint, sizeof(hint), "ip link show %s; journalctl -u regha-vrrp", status->interface);
     if (!router->is_reported) {
         if (report->world->processes[WORLD_PROCESS_VRRP].connected &&
-            monotime_since(report->world->started_at, report->now) > HEALTH_REPORT_SETTLE_NS)
+            monotime_since(report->world->started_at, report->now) > HEALTH_MISMATCH_GRACE_NS)
             health_report_add(report, HEALTH_DEGRADED, "journalctl -u regha-vrrp",
                               "regha-vrrp has not reported virtual router %s", name);
         return;
     }
-    const char *interface_issue = world_router_interface_issue(router, reason_buffer);
+    const char *link_issue = world_router_interface_issue(router, reason_buffer);
     const bool peer_is_active = is_active_on_peer(report, router);
     if (status->state == VRRP_INITIALIZE)
         health_report_add(report, peer_is_active ? HEALTH_DEGRADED : HEALTH_DOWN, hint,
@@ -279,23 +282,23 @@ void health_router_report(struct health_report *report, const struct world_route
                           status->interface,
                           health_report_format_since(status->since_ns, report->now, duration_text),
                           peer_is_active ? "" : ", and no node holds its addresses",
-                          interface_issue ? ": " : "", interface_issue ? interface_issue : "");
+                          link_issue ? ": " : "", link_issue ? link_issue : "");
     else if (status->is_missing_adverts)
         health_report_add(report, HEALTH_DEGRADED, hint,
                           "virtual router %s hears no advert on %s, but others of its group do",
                           name, status->interface);
     else if (status->state == VRRP_BACKUP && status->active.family == 0 &&
              monotime_since((struct monotime){status->since_ns}, report->now) >
-                 HEALTH_REPORT_SETTLE_NS)
+                 HEALTH_MISMATCH_GRACE_NS)
         health_report_add(report, HEALTH_DOWN, "reghactl show routers on every node",
                           "virtual router %s is Backup here, and no Active is heard", name);
     if (router->cause == ROLE_READS_FAIL && status->state == VRRP_ACTIVE)
-        health_report_add(report, HEALTH_DOWN, cause_hints[router->cause],
+        health_report_add(report, HEALTH_DOWN, ineligibility_hints[router->cause],
                           "virtual router %s stays here: %s", name, router->ineligible_reason);
     else if (!router->eligible)
         health_report_add(
             report, status->state == VRRP_ACTIVE ? HEALTH_DOWN : HEALTH_DEGRADED,
-            cause_hints[router->cause],
+            ineligibility_hints[router->cause],
             status->state == VRRP_ACTIVE
                 ? "virtual router %s should be Active on another node, but none takes over: %s"
                 : "virtual router %s may not become Active here: %s",
@@ -309,12 +312,12 @@ void health_router_report(struct health_report *report, const struct world_route
     for (size_t i = 0; i < report->world->node_count; i++)
         check_split_brain(report, router, report->world->nodes[i]);
     check_duplicate_node_address(report, router);
-    check_stall(report, status);
+    check_recent_vrrp_stall(report, status);
     check_mismatched_adverts(report, router);
     check_address_conflicts(report, router);
     check_kernel_addresses(report, router);
-    check_guard(report, router);
-    check_discards(report, router);
+    check_fencing_guard(report, router);
+    check_discarded_adverts(report, router);
 }
 
 /* Health checks for load-balanced (shared) ports. */
@@ -323,19 +326,19 @@ void health_router_report(struct health_report *report, const struct world_route
  * Grace period after a peer becomes reachable, in which it can report its load-balanced ports and
  * answer path tests.
  */
-#define SHARE_SETTLE_NS (10 * NS_PER_S)
+#define LB_PEER_GRACE_NS (10 * NS_PER_S)
 
 /*
  * Reports why a peer gets no connections of a load-balanced port. Unreachable peers are skipped,
  * because they are reported separately.
  */
-static void check_share_node(const struct health_report *report,
-                             const struct world_share_node *node, const char *port)
+static void check_lb_peer(const struct health_report *report, const struct world_share_node *node,
+                          const char *port)
 {
     const struct world_node *peer = node->node;
 
     if (peer->is_local || peer->settings.witness || !peer->reachable ||
-        monotime_since(peer->reachable_changed_at, report->now) < SHARE_SETTLE_NS)
+        monotime_since(peer->reachable_changed_at, report->now) < LB_PEER_GRACE_NS)
         return;
     if (node->state == SHARE_PATH_DOWN)
         health_report_add(report, HEALTH_DEGRADED,
@@ -344,36 +347,37 @@ static void check_share_node(const struct health_report *report,
                           "%s gets no connections of %s: packets with a client's source address do "
                           "not get there and back",
                           peer->settings.name, port);
-    if (node->state == SHARE_ABSENT && monotime_since(node->since, report->now) >= SHARE_SETTLE_NS)
-        health_report_add(report, HEALTH_NOTE, "its version, configuration and health",
+    if (node->state == SHARE_ABSENT && monotime_since(node->since, report->now) >= LB_PEER_GRACE_NS)
+        health_report_add(report, HEALTH_NOTICE, "its version, configuration and health",
                           "%s gets no connections of %s: it does not share that port",
                           peer->settings.name, port);
 }
 
-void health_router_report_share(struct health_report *report, const struct world_share *share)
+void health_router_check_lb_port(struct health_report *report, const struct world_share *lb_port)
 {
     static const char *const failure_reasons[KERNEL_SHARE_STATE_COUNT] = {
         [KERNEL_SHARE_NO_ADDRESS] = "its interface has no address of its own in that network",
         [KERNEL_SHARE_NO_ROUTES] = "the kernel refuses the routes",
         [KERNEL_SHARE_NO_RULES] = "the kernel refuses the rules",
     };
-    const char *failure = failure_reasons[share->status.state];
+    const char *failure_reason = failure_reasons[lb_port->status.state];
     char port[2 * SETTINGS_NAME_BYTES];
 
-    snprintf(port, sizeof(port), "port %u of %s%s", share->settings.port, share->settings.router,
-             share->settings.family == AF_INET6 ? " (IPv6)" : "");
-    health_report_set_object(report, "share", share->settings.router);
-    if (failure)
-        health_report_add(report, HEALTH_NOTE, "journalctl -u regha-net; SHARED PORTS in reghad(8)",
+    snprintf(port, sizeof(port), "port %u of %s%s", lb_port->settings.port,
+             lb_port->settings.router, lb_port->settings.family == AF_INET6 ? " (IPv6)" : "");
+    health_report_set_object(report, "share", lb_port->settings.router);
+    if (failure_reason)
+        health_report_add(report, HEALTH_NOTICE,
+                          "journalctl -u regha-net; SHARED PORTS in reghad(8)",
                           "%s is not shared out here, so this node serves it only while it is "
                           "Active, and alone: %s",
-                          port, failure);
-    if (!monotime_reached(share->syn_backoff.until, report->now))
-        health_report_add(report, HEALTH_NOTE,
+                          port, failure_reason);
+    if (!monotime_reached(lb_port->syn_backoff.until, report->now))
+        health_report_add(report, HEALTH_NOTICE,
                           "the firewall here; SHARED PORTS in reghad(8); then reghactl reload",
                           "this node takes no connections of %s for a while: the last %llu that it "
                           "was handed got no answer",
-                          port, (unsigned long long)share->status.unanswered_syns);
-    for (size_t i = 0; i < share->node_count && !failure; i++)
-        check_share_node(report, &share->nodes[i], port);
+                          port, (unsigned long long)lb_port->status.unanswered_syns);
+    for (size_t i = 0; i < lb_port->node_count && !failure_reason; i++)
+        check_lb_peer(report, &lb_port->nodes[i], port);
 }

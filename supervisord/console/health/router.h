@@ -7,8 +7,8 @@
 
 #include "supervisord/console/health/report.h"
 
-void health_router_report(struct health_report *report, const struct world_router *router);
+void health_router_check(struct health_report *report, const struct world_router *router);
 
-void health_router_report_share(struct health_report *report, const struct world_share *share);
+void health_router_check_lb_port(struct health_report *report, const struct world_share *lb_port);
 
 #endif

@@ -25,7 +25,7 @@
  * CSS that shows rows as wrapping tiles, each cell below its title, so that nothing is cut off. '$'
  * stands for the table's selector.
  */
-static const char tiles_css[] =
+static const char grid_layout_css[] =
     "$,$ tbody{display:block}\n"
     "$ tr{display:grid;grid-template-columns:repeat(auto-fill,minmax(7.2rem,1fr));gap:.3rem .9rem;"
     "padding:.5rem 0;border-top:1px solid var(--line)}\n"
@@ -37,7 +37,7 @@ static const char tiles_css[] =
     "$ td.long:last-child{grid-column:1/-1}\n"
     "$ td.none:last-child{display:none}\n";
 
-static const char style[] =
+static const char page_css[] =
     ":root{color-scheme:light dark;--ink:#1d2733;--dim:#66727f;--paper:#f5f7f9;--card:#fff;"
     "--line:#dfe5ea;--good:#1a7f4b;--fair:#a86500;--bad:#c02b2b;--calm:#4a6785}\n"
     "@media(prefers-color-scheme:dark){:root{--ink:#e4e9ee;--dim:#8d99a6;--paper:#12171d;"
@@ -79,19 +79,19 @@ static const char *node_name(const struct world *world)
     return settings->self == SETTINGS_NO_NODE ? "this node" : settings->nodes[settings->self].name;
 }
 
-static void write_badge(const char *state, FILE *out)
+static void write_state_badge(const char *state, FILE *out)
 {
-    fprintf(out, "<span class=\"badge %s\">", html_class(state));
-    html_write(state, out);
+    fprintf(out, "<span class=\"badge %s\">", html_css_class_for_state(state));
+    html_write_escaped(state, out);
     fputs("</span>\n", out);
 }
 
-static void write_tiles(const char *media, const char *table, FILE *out)
+static void write_grid_layout_css(const char *media_query, const char *table_selector, FILE *out)
 {
-    fprintf(out, "@media(%s){\n", media);
-    for (const char *cursor = tiles_css; *cursor != '\0'; cursor++)
+    fprintf(out, "@media(%s){\n", media_query);
+    for (const char *cursor = grid_layout_css; *cursor != '\0'; cursor++)
         if (*cursor == '$')
-            fputs(table, out);
+            fputs(table_selector, out);
         else
             fputc(*cursor, out);
     fputs("}\n", out);
@@ -99,9 +99,9 @@ static void write_tiles(const char *media, const char *table, FILE *out)
 
 static void write_style(FILE *out)
 {
-    fprintf(out, "<style>\n%s", style);
-    write_tiles("max-width:110rem", ".wide", out);
-    write_tiles("max-width:50rem", "table", out);
+    fprintf(out, "<style>\n%s", page_css);
+    write_grid_layout_css("max-width:110rem", ".wide", out);
+    write_grid_layout_css("max-width:50rem", "table", out);
     fputs("@media(max-width:50rem){td.none{display:none}}\n", out);
     fputs("</style>\n", out);
 }
@@ -111,22 +111,22 @@ static void write_header(const struct world *world, struct monotime now, FILE *o
     fputs("<!DOCTYPE html>\n<html lang=\"en\">\n<head>\n<meta charset=\"utf-8\">\n", out);
     fprintf(out, "<meta http-equiv=\"refresh\" content=\"%d\">\n", PAGE_REFRESH_S);
     fputs("<meta name=\"viewport\" content=\"width=device-width,initial-scale=1\">\n<title>", out);
-    html_write(node_name(world), out);
+    html_write_escaped(node_name(world), out);
     fprintf(out, " %s, %s</title>\n", world_role_name(world), health_text(world, now));
     write_style(out);
     fputs("</head>\n<body>\n<main>\n<header>\n<h1>", out);
-    html_write(node_name(world), out);
+    html_write_escaped(node_name(world), out);
     fputs("</h1>\n", out);
-    write_badge(world_role_name(world), out);
-    write_badge(health_text(world, now), out);
+    write_state_badge(world_role_name(world), out);
+    write_state_badge(health_text(world, now), out);
     fputs("<span class=\"dim\">", out);
-    html_write(world->settings->cluster.name, out);
+    html_write_escaped(world->settings->cluster.name, out);
     fputs("</span>\n</header>\n", out);
 }
 
 static void write_footer(const struct world *world, struct monotime now, int64_t wall_ns, FILE *out)
 {
-    char time[DISPLAY_TIME_BYTES], uptime[DISPLAY_DURATION_BYTES];
+    char time[DISPLAY_TIME_TEXT_BYTES], uptime[DISPLAY_DURATION_TEXT_BYTES];
 
     fprintf(
         out,
@@ -136,25 +136,26 @@ static void write_footer(const struct world *world, struct monotime now, int64_t
         "Programs read <a href=\"/metrics\">/metrics</a> and "
         "<a href=\"/api/v1/status\">/api/v1/status</a>.</footer>\n"
         "</main>\n</body>\n</html>\n",
-        REGHA_VERSION, display_time(wall_ns, time),
-        display_duration(monotime_since(world->started_at, now), uptime), PAGE_REFRESH_S);
+        REGHA_VERSION, display_format_local_time(wall_ns, time),
+        display_format_duration(monotime_since(world->started_at, now), uptime), PAGE_REFRESH_S);
 }
 
 /* Returns 0 or -ENOMEM. `wall_ns` is the CLOCK_REALTIME time shown in the footer. */
 static int write_status_page(const struct world *world, struct monotime now, int64_t wall_ns,
                              FILE *out)
 {
-    static const enum show_topic parts[] = {
-        SHOW_HEALTH, SHOW_ROUTERS, SHOW_VIPS,      SHOW_SHARES,  SHOW_REGISTRIES,
-        SHOW_PROBES, SHOW_NODES,   SHOW_PROCESSES, SHOW_HISTORY,
+    static const enum show_topic sections[] = {
+        SHOW_TOPIC_HEALTH,   SHOW_TOPIC_ROUTERS,    SHOW_TOPIC_VIPS,
+        SHOW_TOPIC_LB_PORTS, SHOW_TOPIC_REGISTRIES, SHOW_TOPIC_PROBES,
+        SHOW_TOPIC_NODES,    SHOW_TOPIC_PROCESSES,  SHOW_TOPIC_HISTORY,
     };
-    const struct show show = {.world = world, .now = now};
+    const struct show_request request = {.world = world, .now = now};
     int result = 0;
 
     write_header(world, now, out);
-    for (size_t i = 0; result == 0 && i < ARRAY_SIZE(parts); i++)
-        if (parts[i] != SHOW_SHARES || world->share_count > 0)
-            result = show_write_html(&show, parts[i], out);
+    for (size_t i = 0; result == 0 && i < ARRAY_SIZE(sections); i++)
+        if (sections[i] != SHOW_TOPIC_LB_PORTS || world->share_count > 0)
+            result = show_write_html(&request, sections[i], out);
     if (result < 0)
         return result;
     write_footer(world, now, wall_ns, out);
@@ -163,7 +164,7 @@ static int write_status_page(const struct world *world, struct monotime now, int
 
 /* Routing of HTTP requests. */
 
-#define BUFFER_BYTES             16384
+#define RESPONSE_BUFFER_BYTES    16384
 #define CONTENT_TYPE_TEXT        "text/plain; charset=utf-8"
 #define CONTENT_TYPE_HTML        "text/html; charset=utf-8"
 #define CONTENT_TYPE_JSON        "application/json"
@@ -176,30 +177,31 @@ struct reply {
     struct monotime now;
     int64_t wall_ns;
     FILE *out;
-    const char *type;
+    const char *content_type;
 };
 
-static unsigned write_metrics(struct reply *reply)
+static unsigned handle_metrics_endpoint(struct reply *reply)
 {
-    const char *accept = reply->request->accept;
-    const bool openmetrics = accept && strstr(accept, "application/openmetrics-text");
+    const char *accept_header = reply->request->accept_header;
+    const bool use_openmetrics =
+        accept_header && strstr(accept_header, "application/openmetrics-text");
     struct metrics_input input = {.world = reply->world, .now = reply->now};
 
     metrics_read_fd_usage(&input);
-    reply->type = openmetrics ? CONTENT_TYPE_OPENMETRICS : CONTENT_TYPE_METRICS;
-    return metrics_write(&input, openmetrics, reply->out) < 0 ? 500 : 200;
+    reply->content_type = use_openmetrics ? CONTENT_TYPE_OPENMETRICS : CONTENT_TYPE_METRICS;
+    return metrics_write(&input, use_openmetrics, reply->out) < 0 ? 500 : 200;
 }
 
 static unsigned handle_status_page(struct reply *reply)
 {
-    reply->type = CONTENT_TYPE_HTML;
+    reply->content_type = CONTENT_TYPE_HTML;
     return write_status_page(reply->world, reply->now, reply->wall_ns, reply->out) < 0 ? 500 : 200;
 }
 
-static unsigned write_status(struct reply *reply)
+static unsigned handle_status_json_endpoint(struct reply *reply)
 {
-    reply->type = CONTENT_TYPE_JSON;
-    return show_write_status(reply->world, reply->now, reply->out) < 0 ? 500 : 200;
+    reply->content_type = CONTENT_TYPE_JSON;
+    return show_write_status_json(reply->world, reply->now, reply->out) < 0 ? 500 : 200;
 }
 
 static unsigned write_check_result(struct reply *reply, bool is_ok, const char *state)
@@ -213,9 +215,9 @@ static unsigned write_check_result(struct reply *reply, bool is_ok, const char *
  * any virtual router, is in `desired_state`. /backup also requires that none of these routers is
  * Active.
  */
-static unsigned write_role(struct reply *reply, enum vrrp_state desired_state)
+static unsigned respond_with_vrrp_state_check(struct reply *reply, enum vrrp_state desired_state)
 {
-    const char *name = reply->request->vrouter;
+    const char *name = reply->request->router_name;
     size_t match_count = 0, in_state_count = 0, active_count = 0;
 
     for (size_t i = 0; i < reply->world->router_count; i++) {
@@ -236,60 +238,60 @@ static unsigned write_role(struct reply *reply, enum vrrp_state desired_state)
         vrrp_message_state_name(desired_state));
 }
 
-static unsigned write_active(struct reply *reply)
+static unsigned handle_active_endpoint(struct reply *reply)
 {
-    return write_role(reply, VRRP_ACTIVE);
+    return respond_with_vrrp_state_check(reply, VRRP_ACTIVE);
 }
 
-static unsigned write_backup(struct reply *reply)
+static unsigned handle_backup_endpoint(struct reply *reply)
 {
-    return write_role(reply, VRRP_BACKUP);
+    return respond_with_vrrp_state_check(reply, VRRP_BACKUP);
 }
 
 /*
  * Returns true if reghad is connected to all processes and has the status of every virtual router.
  */
-static bool is_ready(const struct world *world)
+static bool is_daemon_ready(const struct world *world)
 {
-    bool ready = !world->stopping && !world->waiting_for_address;
+    bool all_ready = !world->stopping && !world->waiting_for_address;
 
     for (int kind = 0; kind < WORLD_PROCESS_COUNT; kind++)
-        ready = ready && world->processes[kind].connected;
+        all_ready = all_ready && world->processes[kind].connected;
     for (size_t i = 0; i < world->router_count; i++)
-        ready = ready && world->routers[i]->is_reported;
-    return ready;
+        all_ready = all_ready && world->routers[i]->is_reported;
+    return all_ready;
 }
 
-static unsigned write_ready(struct reply *reply)
+static unsigned handle_readiness_endpoint(struct reply *reply)
 {
-    return write_check_result(reply, is_ready(reply->world), "ready");
+    return write_check_result(reply, is_daemon_ready(reply->world), "ready");
 }
 
-static unsigned write_live(struct reply *reply)
+static unsigned handle_liveness_endpoint(struct reply *reply)
 {
     return write_check_result(reply, true, "live");
 }
 
-static unsigned write_health(struct reply *reply)
+static unsigned handle_health_endpoint(struct reply *reply)
 {
     return health_write(reply->world, reply->now, reply->out) < 2 ? 200 : 503;
 }
 
 struct route {
     const char *path;
-    unsigned (*write)(struct reply *reply);
+    unsigned (*handler)(struct reply *reply);
     bool allows_options; /* Also accepts OPTIONS, which load balancers use for health checks. */
 };
 
 static const struct route routes[] = {
     {"/", handle_status_page, false},
-    {"/metrics", write_metrics, false},
-    {"/api/v1/status", write_status, false},
-    {"/active", write_active, true},
-    {"/backup", write_backup, true},
-    {"/ready", write_ready, true},
-    {"/live", write_live, true},
-    {"/health", write_health, true},
+    {"/metrics", handle_metrics_endpoint, false},
+    {"/api/v1/status", handle_status_json_endpoint, false},
+    {"/active", handle_active_endpoint, true},
+    {"/backup", handle_backup_endpoint, true},
+    {"/ready", handle_readiness_endpoint, true},
+    {"/live", handle_liveness_endpoint, true},
+    {"/health", handle_health_endpoint, true},
 };
 
 static const struct route *find_route(const char *path)
@@ -301,37 +303,38 @@ static const struct route *find_route(const char *path)
     return NULL;
 }
 
-static bool is_method(const struct http_page_request *request, const char *method)
+static bool has_method(const struct http_page_request *request, const char *method)
 {
     return strcmp(request->method, method) == 0;
 }
 
-static unsigned write_error(struct reply *reply, unsigned status, const char *message)
+static unsigned write_error_response(struct reply *reply, unsigned status, const char *message)
 {
     fprintf(reply->out, "%s\n", message);
     return status;
 }
 
-static unsigned write_response(struct reply *reply, const char **ret_allow)
+static unsigned route_request(struct reply *reply, const char **ret_allowed_methods)
 {
     const struct http_page_request *request = reply->request;
     const struct route *route = find_route(request->path);
-    const bool is_options = route && route->allows_options && is_method(request, "OPTIONS");
+    const bool is_options_request =
+        route && route->allows_options && has_method(request, "OPTIONS");
 
     if (request->has_body)
-        return write_error(reply, 413, "a request must not have a body");
-    if (!is_method(request, "GET") && !is_method(request, "HEAD") && !is_options) {
-        *ret_allow = route && route->allows_options ? "GET, HEAD, OPTIONS" : "GET, HEAD";
-        return write_error(reply, 405, "only GET and HEAD are answered here");
+        return write_error_response(reply, 413, "a request must not have a body");
+    if (!has_method(request, "GET") && !has_method(request, "HEAD") && !is_options_request) {
+        *ret_allowed_methods = route && route->allows_options ? "GET, HEAD, OPTIONS" : "GET, HEAD";
+        return write_error_response(reply, 405, "only GET and HEAD are answered here");
     }
     if (!route)
-        return write_error(
+        return write_error_response(
             reply, 404,
             "there is no such page; there are /, /metrics, /api/v1/status, /active, /backup, /ready, "
             "/live and /health");
-    if (is_options)
-        *ret_allow = "GET, HEAD, OPTIONS";
-    return route->write(reply);
+    if (is_options_request)
+        *ret_allowed_methods = "GET, HEAD, OPTIONS";
+    return route->handler(reply);
 }
 
 /*
@@ -362,13 +365,13 @@ static ssize_t append_text(void *owner, const char *chunk, size_t bytes)
     return (ssize_t)bytes;
 }
 
-struct http_page_answer http_page_answer(const struct world *world,
-                                         const struct http_page_request *request,
-                                         struct monotime now, int64_t wall_ns)
+struct http_page_response http_page_response(const struct world *world,
+                                             const struct http_page_request *request,
+                                             struct monotime now, int64_t wall_ns)
 {
-    struct http_page_answer response = {.status = 500, .type = CONTENT_TYPE_TEXT};
+    struct http_page_response response = {.status = 500, .content_type = CONTENT_TYPE_TEXT};
     struct reply reply = {world, request, now, wall_ns, NULL, CONTENT_TYPE_TEXT};
-    struct text text = {calloc(1, BUFFER_BYTES + 1), 0, BUFFER_BYTES};
+    struct text text = {calloc(1, RESPONSE_BUFFER_BYTES + 1), 0, RESPONSE_BUFFER_BYTES};
 
     reply.out = fopencookie(&text, "w", (cookie_io_functions_t){.write = append_text});
     if (!reply.out || !text.bytes) {
@@ -378,13 +381,13 @@ struct http_page_answer http_page_answer(const struct world *world,
         return response;
     }
     /* A failure is ignored, because it only makes the output slower. */
-    (void)setvbuf(reply.out, NULL, _IOFBF, BUFFER_BYTES);
-    response.status = write_response(&reply, &response.allow);
-    response.type = reply.type;
+    (void)setvbuf(reply.out, NULL, _IOFBF, RESPONSE_BUFFER_BYTES);
+    response.status = route_request(&reply, &response.allowed_methods);
+    response.content_type = reply.content_type;
     const bool is_truncated = ferror(reply.out);
     if (fclose(reply.out) != 0 || is_truncated) {
         free(text.bytes);
-        return (struct http_page_answer){.status = 500, .type = CONTENT_TYPE_TEXT};
+        return (struct http_page_response){.status = 500, .content_type = CONTENT_TYPE_TEXT};
     }
     response.body = text.bytes;
     response.body_bytes = text.used_bytes;

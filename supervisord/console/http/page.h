@@ -10,17 +10,17 @@
 
 struct http_page_request {
     const char *method;
-    const char *path;    /* Without the query string. */
-    const char *accept;  /* Accept header, or NULL. */
-    const char *vrouter; /* Query parameter "vrouter", or NULL. */
+    const char *path;          /* Without the query string. */
+    const char *accept_header; /* Accept header, or NULL. */
+    const char *router_name;   /* Query parameter "vrouter", or NULL. */
     bool has_body;
 };
 
-struct http_page_answer {
+struct http_page_response {
     unsigned status;
-    const char *type;  /* Value of the Content-Type header. */
-    const char *allow; /* Allow header for 405 and OPTIONS, or NULL. */
-    char *body;        /* The caller frees it; NULL if out of memory. */
+    const char *content_type;    /* Value of the Content-Type header. */
+    const char *allowed_methods; /* Allow header for 405 and OPTIONS, or NULL. */
+    char *body;                  /* The caller frees it; NULL if out of memory. */
     size_t body_bytes;
 };
 
@@ -28,8 +28,8 @@ struct http_page_answer {
  * Builds the response to `request`. `wall_ns` is the CLOCK_REALTIME time to show on the status
  * page.
  */
-struct http_page_answer http_page_answer(const struct world *world,
-                                         const struct http_page_request *request,
-                                         struct monotime now, int64_t wall_ns);
+struct http_page_response http_page_response(const struct world *world,
+                                             const struct http_page_request *request,
+                                             struct monotime now, int64_t wall_ns);
 
 #endif

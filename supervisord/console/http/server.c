@@ -17,11 +17,11 @@
 
 /* Length of the accept queue of the HTTP server's listening socket. */
 
-#define BACKLOG 128
+#define LISTEN_BACKLOG 128
 
 int http_server_listen(const struct address *address, uint16_t port, struct err *err)
 {
-    static const int on = 1;
+    static const int option_enabled = 1;
     struct sockaddr_storage storage;
     const socklen_t bytes = address_to_sockaddr(address, port, 0, &storage);
     char text[ADDRESS_TEXT_BYTES];
@@ -34,13 +34,13 @@ int http_server_listen(const struct address *address, uint16_t port, struct err 
      * Bind even if connections of a previous reghad linger or the address is not configured yet;
      * see ip(7).
      */
-    if (setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof(on)) < 0 ||
-        setsockopt(fd, IPPROTO_IP, IP_FREEBIND, &on, sizeof(on)) < 0)
+    if (setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &option_enabled, sizeof(option_enabled)) < 0 ||
+        setsockopt(fd, IPPROTO_IP, IP_FREEBIND, &option_enabled, sizeof(option_enabled)) < 0)
         return err_set_from_errno(err, "cannot prepare a socket for metrics");
     if (bind(fd, (const struct sockaddr *)&storage, bytes) < 0)
         return err_set_from_errno(err, "cannot bind metrics to %s port %u",
                                   address_format_host(address, text), port);
-    if (listen(fd, BACKLOG) < 0)
+    if (listen(fd, LISTEN_BACKLOG) < 0)
         return err_set_from_errno(err, "cannot listen for metrics on %s port %u",
                                   address_format_host(address, text), port);
     return cleanup_take_fd(&fd);
@@ -66,7 +66,7 @@ struct listener {
     struct MHD_Daemon *daemon; /* NULL if not started. */
     struct loop_io io;         /* Watches the daemon's epoll descriptor. */
     struct loop_timer timer;
-    struct client clients[HTTP_SERVER_CONNECTIONS];
+    struct client clients[HTTP_SERVER_MAX_CONNECTIONS];
 };
 
 struct http_server {
@@ -83,23 +83,24 @@ static void add_header(struct MHD_Response *response, const char *name, const ch
     (void)MHD_add_response_header(response, name, value);
 }
 
-static struct MHD_Response *make_response(const struct http_page_answer *page)
+static struct MHD_Response *make_mhd_response(const struct http_page_response *page_response)
 {
-    struct MHD_Response *response =
-        MHD_create_response_from_buffer(page->body_bytes, page->body, MHD_RESPMEM_MUST_FREE);
+    struct MHD_Response *response = MHD_create_response_from_buffer(
+        page_response->body_bytes, page_response->body, MHD_RESPMEM_MUST_FREE);
 
     if (!response)
         return NULL;
-    add_header(response, "Content-Type", page->type);
+    add_header(response, "Content-Type", page_response->content_type);
     add_header(response, "Cache-Control", "no-store");
     add_header(response, "X-Content-Type-Options", "nosniff");
     add_header(response, "Referrer-Policy", "no-referrer");
     add_header(response, "Content-Security-Policy",
                "default-src 'none'; style-src 'unsafe-inline'; base-uri 'none'; "
                "form-action 'none'; frame-ancestors 'none'");
-    if (page->allow)
-        add_header(response, "Allow", page->allow);
-    if (page->status >= 400 && page->status != 503) /* Close the connection after an error. */
+    if (page_response->allowed_methods)
+        add_header(response, "Allow", page_response->allowed_methods);
+    if (page_response->status >= 400 &&
+        page_response->status != 503) /* Close the connection after an error. */
         add_header(response, "Connection", "close");
     return response;
 }
@@ -114,24 +115,24 @@ static bool has_body(struct MHD_Connection *connection)
 
 /* Handles one HTTP request; libmicrohttpd calls this as its MHD_AccessHandlerCallback. */
 static enum MHD_Result handle_request(void *owner, struct MHD_Connection *connection,
-                                      const char *url, const char *method, const char *version,
-                                      const char *upload, size_t *upload_bytes, void **state)
+                                      const char *url, const char *method, const char *http_version,
+                                      const char *upload_data, size_t *upload_bytes, void **state)
 {
     struct listener *listener = owner;
     const struct http_page_request request = {
         .method = method,
         .path = url,
-        .accept = MHD_lookup_connection_value(connection, MHD_HEADER_KIND, "Accept"),
-        .vrouter = MHD_lookup_connection_value(connection, MHD_GET_ARGUMENT_KIND, "vrouter"),
+        .accept_header = MHD_lookup_connection_value(connection, MHD_HEADER_KIND, "Accept"),
+        .router_name = MHD_lookup_connection_value(connection, MHD_GET_ARGUMENT_KIND, "vrouter"),
         .has_body = has_body(connection),
     };
-    struct http_page_answer page;
+    struct http_page_response page_response;
     struct MHD_Response *response;
     enum MHD_Result result;
     struct timespec wall_time;
 
-    (void)version;
-    (void)upload;
+    (void)http_version;
+    (void)upload_data;
     (void)upload_bytes;
     /*
      * libmicrohttpd calls this function twice per request, and keeps the connection alive only if
@@ -143,21 +144,21 @@ static enum MHD_Result handle_request(void *owner, struct MHD_Connection *connec
         return MHD_YES;
     }
     clock_gettime(CLOCK_REALTIME, &wall_time);
-    page = http_page_answer(listener->server->world, &request, listener->server->now,
-                            wall_time.tv_sec * NS_PER_S + wall_time.tv_nsec);
-    if (!page.body)
+    page_response = http_page_response(listener->server->world, &request, listener->server->now,
+                                       wall_time.tv_sec * NS_PER_S + wall_time.tv_nsec);
+    if (!page_response.body)
         return MHD_NO;
-    response = make_response(&page);
+    response = make_mhd_response(&page_response);
     if (!response) {
-        free(page.body);
+        free(page_response.body);
         return MHD_NO;
     }
-    result = MHD_queue_response(connection, page.status, response);
+    result = MHD_queue_response(connection, page_response.status, response);
     MHD_destroy_response(response);
     return result;
 }
 
-static int fd_of(struct MHD_Connection *connection)
+static int get_connection_fd(struct MHD_Connection *connection)
 {
     const union MHD_ConnectionInfo *info =
         MHD_get_connection_info(connection, MHD_CONNECTION_INFO_CONNECTION_FD);
@@ -166,8 +167,8 @@ static int fd_of(struct MHD_Connection *connection)
 }
 
 /* Called when a connection is opened or closed. */
-static void handle_connection(void *owner, struct MHD_Connection *connection, void **context,
-                              enum MHD_ConnectionNotificationCode event)
+static void handle_connection_event(void *owner, struct MHD_Connection *connection, void **context,
+                                    enum MHD_ConnectionNotificationCode event)
 {
     struct listener *listener = owner;
     struct client *client = *context;
@@ -177,11 +178,11 @@ static void handle_connection(void *owner, struct MHD_Connection *connection, vo
             client->fd = -1;
         return;
     }
-    for (int i = 0; i < HTTP_SERVER_CONNECTIONS; i++) {
+    for (int i = 0; i < HTTP_SERVER_MAX_CONNECTIONS; i++) {
         client = &listener->clients[i];
         if (client->fd >= 0)
             continue;
-        client->fd = fd_of(connection);
+        client->fd = get_connection_fd(connection);
         client->deadline =
             monotime_add(listener->server->now, listener->server->request_timeout_ns);
         *context = client;
@@ -190,8 +191,8 @@ static void handle_connection(void *owner, struct MHD_Connection *connection, vo
 }
 
 /* Restarts the timeout for the next request on the connection. */
-static void handle_completed(void *owner, struct MHD_Connection *connection, void **state,
-                             enum MHD_RequestTerminationCode termination)
+static void handle_request_completed(void *owner, struct MHD_Connection *connection, void **state,
+                                     enum MHD_RequestTerminationCode termination_code)
 {
     struct listener *listener = owner;
     const union MHD_ConnectionInfo *info =
@@ -199,28 +200,29 @@ static void handle_completed(void *owner, struct MHD_Connection *connection, voi
     struct client *client = info ? info->socket_context : NULL;
 
     (void)state;
-    (void)termination;
+    (void)termination_code;
     if (client)
         client->deadline =
             monotime_add(listener->server->now, listener->server->request_timeout_ns);
 }
 
-__attribute__((format(printf, 2, 0))) static void handle_log(void *owner, const char *format,
-                                                             va_list args)
+__attribute__((format(printf, 2, 0))) static void
+log_microhttpd_message(void *owner, const char *format, va_list args)
 {
-    char text[256], quoted[512];
+    char text[256], quoted_text[512];
 
     (void)owner;
     vsnprintf(text, sizeof(text), format, args);
-    log_debug("the HTTP library says", "text=\"%s\"", log_quote(text, quoted, sizeof(quoted)));
+    log_debug("the HTTP library says", "text=\"%s\"",
+              log_quote(text, quoted_text, sizeof(quoted_text)));
 }
 
 /* Shuts down the connections that have timed out. Returns the next deadline. */
-static struct monotime shut_down_expired(struct listener *listener, struct monotime now)
+static struct monotime shut_down_expired_connections(struct listener *listener, struct monotime now)
 {
     struct monotime next_deadline = MONOTIME_NEVER;
 
-    for (int i = 0; i < HTTP_SERVER_CONNECTIONS; i++) {
+    for (int i = 0; i < HTTP_SERVER_MAX_CONNECTIONS; i++) {
         struct client *client = &listener->clients[i];
 
         if (client->fd < 0)
@@ -235,18 +237,18 @@ static struct monotime shut_down_expired(struct listener *listener, struct monot
 }
 
 /* Lets libmicrohttpd process its pending work, and schedules the next timeout. */
-static void run_daemon(struct listener *listener, struct monotime now)
+static void run_microhttpd(struct listener *listener, struct monotime now)
 {
     struct monotime next_deadline;
     MHD_UNSIGNED_LONG_LONG timeout_ms;
 
     listener->server->now = now;
-    next_deadline = shut_down_expired(listener, now);
+    next_deadline = shut_down_expired_connections(listener, now);
     (void)MHD_run(listener->daemon); /* Fails only for a daemon with threads. */
     /*
      * Check again, so that the next deadline includes the connections that MHD_run() just accepted.
      */
-    next_deadline = monotime_min(next_deadline, shut_down_expired(listener, now));
+    next_deadline = monotime_min(next_deadline, shut_down_expired_connections(listener, now));
     if (MHD_get_timeout(listener->daemon, &timeout_ms) == MHD_YES)
         next_deadline =
             monotime_min(next_deadline, monotime_add(now, (int64_t)timeout_ms * NS_PER_MS));
@@ -257,12 +259,12 @@ static void run_daemon(struct listener *listener, struct monotime now)
 static void handle_io(struct loop_io *io, unsigned events, struct monotime now)
 {
     (void)events;
-    run_daemon(io->owner, now);
+    run_microhttpd(io->owner, now);
 }
 
 static void handle_timer(struct loop_timer *timer, struct monotime now)
 {
-    run_daemon(timer->owner, now);
+    run_microhttpd(timer->owner, now);
 }
 
 static void listener_free(struct listener *listener)
@@ -276,7 +278,7 @@ static void listener_free(struct listener *listener)
     free(listener);
 }
 
-static struct MHD_Daemon *start_daemon(struct listener *listener, int fd)
+static struct MHD_Daemon *start_microhttpd(struct listener *listener, int fd)
 {
     const unsigned flags = MHD_USE_EPOLL | MHD_USE_ERROR_LOG |
                            (listener->address.family == AF_INET6 ? (unsigned)MHD_USE_IPv6 : 0);
@@ -284,17 +286,17 @@ static struct MHD_Daemon *start_daemon(struct listener *listener, int fd)
     /* clang-format off: pairs */
     return MHD_start_daemon(
         flags, listener->port, NULL, NULL, handle_request, listener, MHD_OPTION_EXTERNAL_LOGGER,
-        handle_log, NULL, MHD_OPTION_LISTEN_SOCKET, fd, MHD_OPTION_CONNECTION_LIMIT,
-        (unsigned)HTTP_SERVER_CONNECTIONS, MHD_OPTION_PER_IP_CONNECTION_LIMIT,
-        (unsigned)HTTP_SERVER_CONNECTIONS_PER_CLIENT, MHD_OPTION_CONNECTION_MEMORY_LIMIT,
-        (size_t)HTTP_SERVER_REQUEST_BYTES, MHD_OPTION_CONNECTION_TIMEOUT,
+        log_microhttpd_message, NULL, MHD_OPTION_LISTEN_SOCKET, fd, MHD_OPTION_CONNECTION_LIMIT,
+        (unsigned)HTTP_SERVER_MAX_CONNECTIONS, MHD_OPTION_PER_IP_CONNECTION_LIMIT,
+        (unsigned)HTTP_SERVER_MAX_CONNECTIONS_PER_CLIENT, MHD_OPTION_CONNECTION_MEMORY_LIMIT,
+        (size_t)HTTP_SERVER_CONNECTION_MEMORY_BYTES, MHD_OPTION_CONNECTION_TIMEOUT,
         (unsigned)(HTTP_SERVER_REQUEST_TIMEOUT_NS / NS_PER_S), MHD_OPTION_NOTIFY_CONNECTION,
-        handle_connection, listener, MHD_OPTION_NOTIFY_COMPLETED, handle_completed, listener,
-        MHD_OPTION_END);
+        handle_connection_event, listener, MHD_OPTION_NOTIFY_COMPLETED, handle_request_completed,
+        listener, MHD_OPTION_END);
     /* clang-format on */
 }
 
-static int watch_daemon(struct listener *listener, struct err *err)
+static int watch_microhttpd_epoll_fd(struct listener *listener, struct err *err)
 {
     const union MHD_DaemonInfo *info =
         MHD_get_daemon_info(listener->daemon, MHD_DAEMON_INFO_EPOLL_FD);
@@ -324,17 +326,17 @@ static int listener_new(struct http_server *server, const struct address *addres
     listener->address = *address;
     listener->port = port;
     loop_timer_init(&listener->timer, "http", handle_timer, listener);
-    for (int i = 0; i < HTTP_SERVER_CONNECTIONS; i++)
+    for (int i = 0; i < HTTP_SERVER_MAX_CONNECTIONS; i++)
         listener->clients[i].fd = -1;
     fd = http_server_listen(address, port, err);
     if (fd < 0) {
         free(listener);
         return fd;
     }
-    listener->daemon = start_daemon(listener, fd);
+    listener->daemon = start_microhttpd(listener, fd);
     if (!listener->daemon)
         close(fd);
-    result = listener->daemon ? watch_daemon(listener, err)
+    result = listener->daemon ? watch_microhttpd_epoll_fd(listener, err)
                               : err_set(err, EMFILE, "cannot start the HTTP server");
     if (result < 0) {
         listener_free(listener);
@@ -378,8 +380,9 @@ static struct listener *detach_matching_listener(struct http_server *server,
 }
 
 /* Rolls back a failed update: restores the reused listeners and closes the new ones. */
-static void roll_back(struct http_server *server, struct listener *reused_listeners[LISTENER_COUNT],
-                      struct listener *new_listeners[LISTENER_COUNT])
+static void roll_back_listeners(struct http_server *server,
+                                struct listener *reused_listeners[LISTENER_COUNT],
+                                struct listener *new_listeners[LISTENER_COUNT])
 {
     for (size_t i = 0; i < LISTENER_COUNT; i++) {
         size_t slot = 0;
@@ -393,7 +396,8 @@ static void roll_back(struct http_server *server, struct listener *reused_listen
     }
 }
 
-int http_server_apply(struct http_server *server, const struct settings *settings, struct err *err)
+int http_server_apply_settings(struct http_server *server, const struct settings *settings,
+                               struct err *err)
 {
     const uint16_t port = (uint16_t)settings->metrics.port;
     struct listener *new_listeners[LISTENER_COUNT] = {NULL},
@@ -408,7 +412,7 @@ int http_server_apply(struct http_server *server, const struct settings *setting
         if (!reused_listeners[i])
             result = listener_new(server, &desired_addresses[i], port, &new_listeners[i], err);
         if (result < 0) {
-            roll_back(server, reused_listeners, new_listeners);
+            roll_back_listeners(server, reused_listeners, new_listeners);
             return result;
         }
     }
@@ -430,7 +434,7 @@ int http_server_open(struct loop *loop, const struct world *world, const struct 
     server->loop = loop;
     server->world = world;
     server->request_timeout_ns = HTTP_SERVER_REQUEST_TIMEOUT_NS;
-    result = http_server_apply(server, settings, err);
+    result = http_server_apply_settings(server, settings, err);
     if (result < 0) {
         http_server_close(server);
         return result;

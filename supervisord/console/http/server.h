@@ -17,14 +17,14 @@
 #include "base/net/address.h"
 #include "supervisord/world/world.h"
 
-#define HTTP_SERVER_CONNECTIONS 64 /* Maximum number of connections per listening address. */
+#define HTTP_SERVER_MAX_CONNECTIONS 64 /* Maximum number of connections per listening address. */
 /* Limit per client, so that one host cannot use all connections. */
-#define HTTP_SERVER_CONNECTIONS_PER_CLIENT 16
+#define HTTP_SERVER_MAX_CONNECTIONS_PER_CLIENT 16
 /*
  * Memory limit per connection, which holds the request line, the headers and libmicrohttpd's
  * overhead.
  */
-#define HTTP_SERVER_REQUEST_BYTES 16384
+#define HTTP_SERVER_CONNECTION_MEMORY_BYTES 16384
 #define HTTP_SERVER_REQUEST_TIMEOUT_NS                                                             \
     (10 * NS_PER_S) /* Timeout of each request, from its first byte. */
 
@@ -43,7 +43,8 @@ void http_server_close(struct http_server *server); /* Accepts NULL. */
  * Updates the listeners after a reload. Unchanged listeners keep their connections. On failure
  * nothing changes.
  */
-int http_server_apply(struct http_server *server, const struct settings *settings, struct err *err);
+int http_server_apply_settings(struct http_server *server, const struct settings *settings,
+                               struct err *err);
 
 /* Overrides HTTP_SERVER_REQUEST_TIMEOUT_NS; for tests. */
 void http_server_set_timeout(struct http_server *server, int64_t request_timeout_ns);

@@ -9,20 +9,21 @@
 
 #include "supervisord/console/fields/fields.h"
 
-#define MARKER      ".\\\" fields\n"
-#define WRAP_COLUMN 60 /* Lists of values wrap after this column. */
+#define FIELD_LIST_PLACEHOLDER ".\\\" fields\n"
+#define WRAP_COLUMN            60 /* Lists of values wrap after this column. */
 
-static const char *type_of(const struct field *field)
+static const char *get_json_type_name(const struct field *field)
 {
-    if (field->kind == FIELD_KIND_LIST || field->kind == FIELD_KIND_COUNTS)
+    if (field->kind == FIELD_KIND_LIST || field->kind == FIELD_KIND_COUNTER_ARRAY)
         return "list";
     if (field->kind == FIELD_KIND_FLAG)
         return "boolean";
-    if (field->kind == FIELD_KIND_TIME)
+    if (field->kind == FIELD_KIND_WALL_TIME)
         return "time";
     if (field->kind >= FIELD_KIND_DURATION)
         return "seconds";
-    return field->kind >= FIELD_KIND_SUM && field->kind <= FIELD_KIND_KIBIBYTES ? "number" : "text";
+    return field->kind >= FIELD_KIND_COUNTER_SUM && field->kind <= FIELD_KIND_KIBIBYTES ? "number"
+                                                                                        : "text";
 }
 
 /*
@@ -31,28 +32,29 @@ static const char *type_of(const struct field *field)
  */
 static void print_labels(const struct field *field)
 {
-    int column = printf("More labels: %s", field->metric.labels);
+    int column = printf("More labels: %s", field->metric.label_names);
 
-    for (int value = field->first_counter; value < field->end; value++) {
-        const char *separator = value == field->first_counter ? " ("
-                                : column > WRAP_COLUMN        ? ",\n"
-                                                              : ", ";
+    for (int value = field->enum_first; value < field->enum_end; value++) {
+        const char *separator = value == field->enum_first ? " ("
+                                : column > WRAP_COLUMN     ? ",\n"
+                                                           : ", ";
 
         column = separator[1] == '\n' ? 0 : column;
-        column += printf("%s%s", separator, field->name(value));
+        column += printf("%s%s", separator, field->enum_name(value));
     }
-    puts(field->end > 0 ? ")." : ".");
+    puts(field->enum_end > 0 ? ")." : ".");
 }
 
 static void print_field(const struct field *field)
 {
     fputs(".It", stdout);
-    if (field->key)
-        printf(" Ic %s Po %s Pc%s", field->key, type_of(field), field->metric.name ? " ," : "");
+    if (field->json_key)
+        printf(" Ic %s Po %s Pc%s", field->json_key, get_json_type_name(field),
+               field->metric.name ? " ," : "");
     if (field->metric.name)
         printf(" Sy %s Po %s Pc", field->metric.name, metric_type_name(field->metric.type));
     printf("\n%s\n", field->help);
-    if (field->metric.labels)
+    if (field->metric.label_names)
         print_labels(field);
 }
 
@@ -61,10 +63,10 @@ static void print_table(const struct field_table *table)
     printf(".Ss %s\n", table->title);
     if (table->command)
         printf("Keys of\n.Ic %s .\n", table->command);
-    if (table->is_compat)
+    if (table->is_keepalived_compat)
         puts("Only with\n.Ic metrics.compat\n.Dq keepalived .");
-    if (table->labels)
-        printf("Labels of each metric: %s.\n", table->labels);
+    if (table->label_names)
+        printf("Labels of each metric: %s.\n", table->label_names);
     puts(".Bl -tag -width Ds");
     for (const struct field *field = table->fields; field->help; field++)
         print_field(field);
@@ -82,9 +84,11 @@ int main(int argc, char **argv)
         return 2;
     }
     while (fgets(line, sizeof(line), page)) {
-        if (strcmp(line, MARKER) != 0)
+        if (strcmp(line, FIELD_LIST_PLACEHOLDER) != 0)
             fputs(line, stdout);
-        for (size_t i = 0; strcmp(line, MARKER) == 0 && (table = fields_at(i)) != NULL; i++)
+        for (size_t i = 0;
+             strcmp(line, FIELD_LIST_PLACEHOLDER) == 0 && (table = fields_get_table(i)) != NULL;
+             i++)
             print_table(table);
     }
     return fclose(page) == 0 && fflush(stdout) == 0 ? 0 : 1;

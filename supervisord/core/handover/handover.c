@@ -165,7 +165,7 @@ static void log_phase_change(struct core *core, struct world_router *router,
         handover_phase_name(handover->phase)};
     const int node = handover_destination(handover);
     const char *destination_name = node >= 0 ? core->world.nodes[node]->settings.name : "nobody";
-    char duration[DISPLAY_DURATION_BYTES], retry_delay[DISPLAY_DURATION_BYTES] = "";
+    char duration[DISPLAY_DURATION_TEXT_BYTES], retry_delay[DISPLAY_DURATION_TEXT_BYTES] = "";
     const char *reason = handover->failure_reason;
 
     if (previous_phase == HANDOVER_VERIFYING && handover->phase == HANDOVER_DRAINING)
@@ -174,9 +174,10 @@ static void log_phase_change(struct core *core, struct world_router *router,
     if (previous_phase == HANDOVER_QUIESCING && handover->was_interrupted)
         reason = "what is under way did not end in time and is cut";
     if (has_failed && router->drain_handover_started)
-        (void)display_duration(monotime_since(now, handover_retry_time(handover)), retry_delay);
+        (void)display_format_duration(monotime_since(now, handover_retry_time(handover)),
+                                      retry_delay);
     journal_add(&core->world, now, &entry, "hand-over to %s, after %s%s%s%s%s", destination_name,
-                display_duration(monotime_since(previous_phase_start, now), duration),
+                display_format_duration(monotime_since(previous_phase_start, now), duration),
                 reason[0] ? ": " : "", reason, retry_delay[0] ? "; tried again in " : "",
                 retry_delay);
 }

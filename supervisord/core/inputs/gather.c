@@ -497,13 +497,13 @@ static void append_probe(struct text_buffer *buffer, const char *name,
                          const struct role_shared_probe *probe, struct monotime now)
 {
     const struct monotime since = role_store_state_since(probe);
-    char duration[DISPLAY_DURATION_BYTES];
+    char duration[DISPLAY_DURATION_TEXT_BYTES];
 
     if (probe->health == PROBE_UP || probe->health == PROBE_NOT_APPLICABLE)
         return;
     append_text(buffer, " %s=%s", name, probe_health_name(probe->health));
     if (since.ns != 0)
-        append_text(buffer, "(%s)", display_duration(monotime_since(since, now), duration));
+        append_text(buffer, "(%s)", display_format_duration(monotime_since(since, now), duration));
     if (probe->is_up_elsewhere && probe->health == PROBE_DOWN)
         append_text(buffer, "(elsewhere up)");
 }

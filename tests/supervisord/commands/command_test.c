@@ -34,7 +34,7 @@ static int tear_down(void **state)
 {
     (void)state;
     command_cleanup(&call);
-    fields_errors_free(desk.error_baseline);
+    fields_errors_free_snapshot(desk.error_baseline);
     desk.error_baseline = NULL;
     return 0;
 }

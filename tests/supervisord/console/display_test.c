@@ -13,12 +13,12 @@
 
 static void test_formats_repeat_counts(void **state)
 {
-    char text[DISPLAY_DURATION_BYTES];
+    char text[DISPLAY_DURATION_TEXT_BYTES];
 
     (void)state;
-    assert_string_equal(display_occurrences(0, text), "0 times");
-    assert_string_equal(display_occurrences(1, text), "once");
-    assert_string_equal(display_occurrences(2, text), "2 times");
+    assert_string_equal(display_format_occurrences(0, text), "0 times");
+    assert_string_equal(display_format_occurrences(1, text), "once");
+    assert_string_equal(display_format_occurrences(2, text), "2 times");
 }
 
 static void test_formats_durations(void **state)
@@ -42,22 +42,22 @@ static void test_formats_durations(void **state)
         {86400 * NS_PER_S * 12 + 4 * 3600 * NS_PER_S, "12 d 4 h"},
         {INT64_MAX, "106751 d 23 h"},
     };
-    char text[DISPLAY_DURATION_BYTES];
+    char text[DISPLAY_DURATION_TEXT_BYTES];
 
     (void)state;
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++)
-        assert_string_equal(display_duration(rows[i].duration_ns, text), rows[i].want);
+        assert_string_equal(display_format_duration(rows[i].duration_ns, text), rows[i].want);
 }
 
 static void test_formats_local_and_utc_timestamps(void **state)
 {
     const int64_t wall_ns = INT64_C(1795360800) * NS_PER_S + 7 * NS_PER_MS;
-    char text[DISPLAY_TIME_BYTES];
+    char text[DISPLAY_TIME_TEXT_BYTES];
 
     (void)state;
     setenv("TZ", "CET-1", 1);
-    assert_string_equal(display_time(wall_ns, text), "2026-11-22 16:20:00.007");
-    assert_string_equal(display_time_utc(wall_ns, text), "2026-11-22T15:20:00.007Z");
+    assert_string_equal(display_format_local_time(wall_ns, text), "2026-11-22 16:20:00.007");
+    assert_string_equal(display_format_utc_time(wall_ns, text), "2026-11-22T15:20:00.007Z");
 }
 
 static void test_replaces_control_chars_and_invalid_utf8(void **state)

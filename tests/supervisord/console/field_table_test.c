@@ -34,39 +34,40 @@ static const char *color_name(int value)
     return names[value];
 }
 
-FIELD_DEFINE_NUMBER(half, thing, object->number < 0 ? FIELD_NONE : object->number / 2)
-FIELD_DEFINE_TEXT(write_words, thing, object->flag ? "a b" : "")
-FIELD_DEFINE_NUMBER(is_flagged, thing, object->flag)
-FIELD_DEFINE_CONTAINER(part_of, thing, object->part)
+FIELD_DEFINE_NUMBER_GETTER(half, thing, object->number < 0 ? FIELD_NO_VALUE : object->number / 2)
+FIELD_DEFINE_TEXT_WRITER(write_words, thing, object->flag ? "a b" : "")
+FIELD_DEFINE_NUMBER_GETTER(is_flagged, thing, object->flag)
+FIELD_DEFINE_STRUCT_GETTER(part_of, thing, object->part)
 
-#define IS(kind, member) FIELD_VALUE(kind, thing, member)
+#define IS(kind, member) FIELD_MEMBER(kind, thing, member)
 #define HELP             .help = "It is."
 
 static const struct field fields[] = {
-    {"name", "NAME", "called", IS(NAME, name), HELP},
-    {"text", "TEXT", IS(TEXT, name), HELP},
+    {"name", "NAME", "called", IS(STRING, name), HELP},
+    {"text", "TEXT", IS(OPTIONAL_STRING, name), HELP},
     {"digest", "DIGEST", IS(DIGEST, digest), HELP},
-    {"elsewhere", "ELSEWHERE", IS(TEXT, elsewhere), HELP},
+    {"elsewhere", "ELSEWHERE", IS(OPTIONAL_STRING, elsewhere), HELP},
     {"address", "ADDRESS", IS(ADDRESS, address), HELP},
-    {"word", "WORD", FIELD_ENUM(thing, state, color_name), .known = FIELD_IF_SET(thing, known),
+    {"word", "WORD", FIELD_ENUM_MEMBER(thing, state, color_name),
+     .valid_if = FIELD_IF_SET(thing, known), HELP},
+    {"words", "WORDS", FIELD_FROM_WRITER(LIST, write_words), HELP},
+    {"counts", "COUNTS", FIELD_COUNTERS_BY_ENUM(COUNTER_ARRAY, thing, counts, color_name, 0, 3),
      HELP},
-    {"words", "WORDS", FIELD_WRITE(LIST, write_words), HELP},
-    {"counts", "COUNTS", FIELD_COUNTS(COUNTS, thing, counts, color_name, 0, 3), HELP},
-    {"sum", "SUM", FIELD_COUNTS(SUM, thing, counts, color_name, 1, 3), HELP},
-    {"number", "NUMBER", IS(NUMBER, number), .known = FIELD_IF(is_flagged), HELP},
-    {"half", NULL, FIELD_GET(NUMBER, half), HELP},
-    {"id", "ID", IS(ID, id), HELP},
+    {"sum", "SUM", FIELD_COUNTERS_BY_ENUM(COUNTER_SUM, thing, counts, color_name, 1, 3), HELP},
+    {"number", "NUMBER", IS(NUMBER, number), .valid_if = FIELD_IF_TRUE(is_flagged), HELP},
+    {"half", NULL, FIELD_FROM_GETTER(NUMBER, half), HELP},
+    {"id", "ID", IS(NONZERO_NUMBER, id), HELP},
     {"kibibytes", "KIB", IS(KIBIBYTES, bytes), HELP},
     {"flag", "FLAG", IS(FLAG, flag), HELP},
-    {"state", "STATE", FIELD_STATE(thing, state, color_name, 3), .known = FIELD_IF_SET(thing, name),
-     HELP},
+    {"state", "STATE", FIELD_STATE_MEMBER(thing, state, color_name, 3),
+     .valid_if = FIELD_IF_SET(thing, name), HELP},
     {"span_seconds", "SPAN", IS(DURATION, span_ns), HELP},
-    {"since_seconds", "SINCE", IS(SINCE, since_ns), HELP},
-    {"ago_seconds", "AGO", IS(AGO, ago_ns), HELP},
-    {"half_seconds", "HALF", FIELD_QUANTILE(thing, spans, 50), HELP},
-    {"time", "TIME", IS(TIME, wall_ns), .forever_text = "never", HELP},
-    {"size", "SIZE", FIELD_VALUE(NUMBER, part, size), .container = part_of, HELP},
-    {"detail", NULL, "only alone", IS(NAME, name), HELP},
+    {"since_seconds", "SINCE", IS(ELAPSED, since_ns), HELP},
+    {"ago_seconds", "AGO", IS(OPTIONAL_ELAPSED, ago_ns), HELP},
+    {"half_seconds", "HALF", FIELD_PERCENTILE_MEMBER(thing, spans, 50), HELP},
+    {"time", "TIME", IS(WALL_TIME, wall_ns), .infinite_time_text = "never", HELP},
+    {"size", "SIZE", FIELD_MEMBER(NUMBER, part, size), .get_container = part_of, HELP},
+    {"detail", NULL, "only alone", IS(STRING, name), HELP},
     {IS(NUMBER, number), HELP},
     {.help = NULL},
 };
@@ -75,14 +76,16 @@ static struct part part = {7};
 static struct thing things[2];
 static size_t count;
 
-static void visit_things(struct field_walk *walk)
+static void visit_things(struct field_iterator *walk)
 {
     for (size_t i = 0; i < count; i++)
         field_visit(walk, &things[i], i);
 }
 
-static const struct field_table table = {
-    .title = "Things", .empty_message = "no things", .fields = fields, .each = visit_things};
+static const struct field_table table = {.title = "Things",
+                                         .empty_message = "no things",
+                                         .fields = fields,
+                                         .for_each_object = visit_things};
 
 /* The first object has all members set, the second almost none. */
 static int set_up(void **state)
@@ -128,7 +131,7 @@ static void test_writes_every_field_kind_as_json(void **state)
 {
     (void)state;
     expect_output(
-        FIELD_TABLE_JSON,
+        FIELD_TABLE_FORMAT_JSON_ARRAY,
         "[{\"name\":\"2?[31m?\\\"\",\"text\":\"2?[31m?\\\"\",\"digest\":\"0123456789abcdef\","
         "\"elsewhere\":\"there\",\"address\":\"10.0.0.1\",\"word\":\"blue\",\"words\":[\"a\",\"b\"],"
         "\"counts\":[\"red=1\",\"blue=3\"],\"sum\":3,\"number\":-5,\"half\":null,\"id\":4711,"
@@ -146,7 +149,7 @@ static void test_writes_every_field_kind_as_table(void **state)
 {
     (void)state;
     expect_output(
-        FIELD_TABLE_ROWS,
+        FIELD_TABLE_FORMAT_TEXT_ROWS,
         "NAME      TEXT      DIGEST        ELSEWHERE  ADDRESS   WORD  WORDS  COUNTS        SUM  "
         "NUMBER    ID  KIB  FLAG  STATE    SPAN   SINCE     AGO       HALF    TIME"
         "                     SIZE\n"
@@ -163,36 +166,36 @@ static void test_writes_single_object_as_key_value_list(void **state)
     (void)state;
     count = 1;
     things[0].name[0] = '\0';
-    expect_output(FIELD_TABLE_DETAIL, "called      \n"
-                                      "TEXT        -\n"
-                                      "DIGEST      0123456789ab\n"
-                                      "ELSEWHERE   there\n"
-                                      "ADDRESS     10.0.0.1\n"
-                                      "WORD        blue\n"
-                                      "WORDS       a b\n"
-                                      "COUNTS      red=1 blue=3\n"
-                                      "SUM         3\n"
-                                      "NUMBER      -5\n"
-                                      "ID          4711\n"
-                                      "KIB         2\n"
-                                      "FLAG        yes\n"
-                                      "STATE       unknown\n"
-                                      "SPAN        1.5 s\n"
-                                      "SINCE       3 m 12 s\n"
-                                      "AGO         3 m 12 s\n"
-                                      "HALF        100 us\n"
-                                      "TIME        2026-11-22 15:20:00.000\n"
-                                      "SIZE        7\n"
-                                      "only alone  \n");
+    expect_output(FIELD_TABLE_FORMAT_TEXT_DETAIL, "called      \n"
+                                                  "TEXT        -\n"
+                                                  "DIGEST      0123456789ab\n"
+                                                  "ELSEWHERE   there\n"
+                                                  "ADDRESS     10.0.0.1\n"
+                                                  "WORD        blue\n"
+                                                  "WORDS       a b\n"
+                                                  "COUNTS      red=1 blue=3\n"
+                                                  "SUM         3\n"
+                                                  "NUMBER      -5\n"
+                                                  "ID          4711\n"
+                                                  "KIB         2\n"
+                                                  "FLAG        yes\n"
+                                                  "STATE       unknown\n"
+                                                  "SPAN        1.5 s\n"
+                                                  "SINCE       3 m 12 s\n"
+                                                  "AGO         3 m 12 s\n"
+                                                  "HALF        100 us\n"
+                                                  "TIME        2026-11-22 15:20:00.000\n"
+                                                  "SIZE        7\n"
+                                                  "only alone  \n");
 }
 
 static void test_writes_placeholder_for_empty_table(void **state)
 {
     (void)state;
     count = 0;
-    expect_output(FIELD_TABLE_ROWS, "no things\n");
-    expect_output(FIELD_TABLE_HTML, "<p class=\"calm\">no things</p>\n");
-    expect_output(FIELD_TABLE_JSON, "[]");
+    expect_output(FIELD_TABLE_FORMAT_TEXT_ROWS, "no things\n");
+    expect_output(FIELD_TABLE_FORMAT_HTML, "<p class=\"calm\">no things</p>\n");
+    expect_output(FIELD_TABLE_FORMAT_JSON_ARRAY, "[]");
 }
 
 int main(void)

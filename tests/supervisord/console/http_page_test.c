@@ -14,12 +14,12 @@
 
 static struct world_fixture fixture;
 
-static struct http_page_answer request_page(const char *method, const char *path,
-                                            const char *vrouter)
+static struct http_page_response request_page(const char *method, const char *path,
+                                              const char *vrouter)
 {
     const struct http_page_request request = {method, path, NULL, vrouter, false};
-    struct http_page_answer response =
-        http_page_answer(&fixture.world, &request, fixture.now, WALL_NS);
+    struct http_page_response response =
+        http_page_response(&fixture.world, &request, fixture.now, WALL_NS);
 
     assert_non_null(response.body);
     return response;
@@ -27,7 +27,7 @@ static struct http_page_answer request_page(const char *method, const char *path
 
 static void expect(const char *method, const char *path, unsigned status, const char *body)
 {
-    struct http_page_answer response = request_page(method, path, NULL);
+    struct http_page_response response = request_page(method, path, NULL);
 
     print_message("%s %s\n", method, path);
     assert_int_equal(response.status, status);
@@ -37,7 +37,7 @@ static void expect(const char *method, const char *path, unsigned status, const 
 
 static void expect_role(const char *path, const char *vrouter, unsigned status, const char *body)
 {
-    struct http_page_answer response = request_page("GET", path, vrouter);
+    struct http_page_response response = request_page("GET", path, vrouter);
 
     print_message("%s?vrouter=%s\n", path, vrouter ? vrouter : "");
     assert_int_equal(response.status, status);
@@ -70,11 +70,11 @@ static void test_routes_by_method_and_path(void **state)
 static void test_rejects_request_with_body(void **state)
 {
     const struct http_page_request request = {"POST", "/live", NULL, NULL, true};
-    struct http_page_answer response;
+    struct http_page_response response;
 
     (void)state;
     world_fixture_init(&fixture);
-    response = http_page_answer(&fixture.world, &request, fixture.now, WALL_NS);
+    response = http_page_response(&fixture.world, &request, fixture.now, WALL_NS);
     assert_int_equal(response.status, 413);
     free(response.body);
 }
@@ -97,11 +97,11 @@ static void test_content_type_follows_path_and_accept(void **state)
     world_fixture_init(&fixture);
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
         const struct http_page_request request = {"GET", rows[i].path, rows[i].accept, NULL, false};
-        struct http_page_answer response =
-            http_page_answer(&fixture.world, &request, fixture.now, WALL_NS);
+        struct http_page_response response =
+            http_page_response(&fixture.world, &request, fixture.now, WALL_NS);
 
         assert_int_equal(response.status, 200);
-        assert_string_equal(response.type, rows[i].type);
+        assert_string_equal(response.content_type, rows[i].type);
         free(response.body);
     }
 }
@@ -128,7 +128,7 @@ static void test_active_and_backup_reflect_vrrp_state(void **state)
 
 static void test_ready_and_health_status_codes(void **state)
 {
-    struct http_page_answer response;
+    struct http_page_response response;
 
     (void)state;
     world_fixture_init(&fixture);
@@ -152,7 +152,7 @@ static void test_ready_and_health_status_codes(void **state)
 
 static void test_status_page_matches_golden_file(void **state)
 {
-    struct http_page_answer response;
+    struct http_page_response response;
 
     (void)state;
     world_fixture_init(&fixture);
@@ -168,12 +168,12 @@ static void test_status_page_matches_golden_file(void **state)
 static void test_escapes_html(void **state)
 {
     static const char evil[] = "<script>alert('1')</script>&\"";
-    struct http_page_answer response;
+    struct http_page_response response;
     char text[256];
     FILE *out = fmemopen(text, sizeof(text), "w");
 
     (void)state;
-    html_write(evil, out);
+    html_write_escaped(evil, out);
     fclose(out);
     assert_string_equal(text, "&lt;script&gt;alert(&#39;1&#39;)&lt;/script&gt;&amp;&quot;");
     world_fixture_init(&fixture);

@@ -345,16 +345,16 @@ static void test_reload_updates_listeners(void **state)
     assert_int_equal(loop_new(NS_PER_S, &loop, &err), 0);
     assert_int_equal(http_server_open(loop, &fixture.world, &fixture.settings, &http, &err), 0);
     other = fixture.settings;
-    assert_int_equal(http_server_apply(http, &other, &err), 0);
+    assert_int_equal(http_server_apply_settings(http, &other, &err), 0);
     other.metrics.port = port; /* In use by the server in the child process. */
-    assert_int_equal(http_server_apply(http, &other, &err), -EADDRINUSE);
+    assert_int_equal(http_server_apply_settings(http, &other, &err), -EADDRINUSE);
     assert_non_null(strstr(err.text, "cannot bind metrics to 127.0.0.1 port"));
     other.self = SETTINGS_NO_NODE;
     other.metrics.port = fixture.settings.metrics.port;
-    assert_int_equal(http_server_apply(http, &other, &err), 0);
+    assert_int_equal(http_server_apply_settings(http, &other, &err), 0);
     other.metrics.port = 0;
-    assert_int_equal(http_server_apply(http, &other, &err), 0);
-    assert_int_equal(http_server_apply(http, &fixture.settings, &err), 0);
+    assert_int_equal(http_server_apply_settings(http, &other, &err), 0);
+    assert_int_equal(http_server_apply_settings(http, &fixture.settings, &err), 0);
     http_server_close(http);
     loop_free(loop);
     expect_alive();

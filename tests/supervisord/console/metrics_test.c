@@ -199,8 +199,8 @@ DEFINE_CHANGE(stalled_callback,
               fixture.world.processes[WORLD_PROCESS_NET].state.stalled_callbacks[0].count++)
 DEFINE_CHANGE(own_cpu, fixture.world.processes[WORLD_PROCESS_REGHAD].state.cpu_ns += NS_PER_S)
 DEFINE_CHANGE(own_resident, fixture.world.processes[WORLD_PROCESS_REGHAD].state.resident_bytes++)
-DEFINE_CHANGE(open_files, input.open_files++)
-DEFINE_CHANGE(max_files, input.max_files++)
+DEFINE_CHANGE(open_files, input.open_fd_count++)
+DEFINE_CHANGE(max_files, input.max_open_fds++)
 DEFINE_CHANGE(requests_sent,
               fixture.requests.outgoing_counts[REQUEST_TYPE_COMMAND][REQUEST_OUTCOME_SUCCEEDED]++)
 DEFINE_CHANGE(request_rejected, fixture.requests.rejected_counts[REQUEST_FRAME_AUTH_FAILED]++)
@@ -565,7 +565,7 @@ static size_t each_metric(void (*check)(const struct field *field))
     const struct field_table *table;
     size_t count = 0;
 
-    for (size_t i = 0; (table = fields_at(i)) != NULL; i++)
+    for (size_t i = 0; (table = fields_get_table(i)) != NULL; i++)
         for (const struct field *field = table->fields; field->help; field++)
             if (field->metric.name) {
                 check(field);
@@ -619,7 +619,7 @@ static void test_escapes_labels_and_drops_unusable_ones(void **state)
     longest[sizeof(longest) - 1] = '\0';
     metric_add_label(&labels, "too_long", longest);
     metric_add_label(&labels, "b", "2");
-    metric_write_count(&metric, &labels, 7);
+    metric_write_integer(&metric, &labels, 7);
     metric_write_seconds(&metric, NULL, -1500 * NS_PER_MS);
     fclose(metric.out);
     assert_string_equal(text, "m{a=\"x\\\"y\\\\z\\nend\",b=\"2\"} 7\nm -1.5\n");
@@ -635,8 +635,8 @@ static void test_counts_open_files(void **state)
     fd = dup(0);
     metrics_read_fd_usage(&second);
     close(fd);
-    assert_int_equal(second.open_files, first.open_files + 1);
-    assert_true(first.max_files > 0);
+    assert_int_equal(second.open_fd_count, first.open_fd_count + 1);
+    assert_true(first.max_open_fds > 0);
 }
 
 int main(void)

@@ -15,7 +15,7 @@
 
 static struct world_fixture fixture;
 
-static char *render_show(const struct show *show, enum show_topic what, bool json, int want)
+static char *render_show(const struct show_request *show, enum show_topic what, bool json, int want)
 {
     char *text = NULL;
     size_t bytes = 0;
@@ -32,7 +32,7 @@ static char *render_show(const struct show *show, enum show_topic what, bool jso
     return text;
 }
 
-static void check_golden(const struct show *show, enum show_topic what, const char *name)
+static void check_golden(const struct show_request *show, enum show_topic what, const char *name)
 {
     char *text = render_show(show, what, false, 0), *json = render_show(show, what, true, 0),
          file[64];
@@ -54,16 +54,16 @@ static void test_output_matches_golden_files(void **state)
         enum show_topic what;
         const char *name;
     } rows[] = {
-        {SHOW_INFO, "info"},           {SHOW_HEALTH, "health"},
-        {SHOW_NODES, "nodes"},         {SHOW_ROUTERS, "routers"},
-        {SHOW_GUARD, "guard"},         {SHOW_VIPS, "vips"},
-        {SHOW_PROBES, "probes"},       {SHOW_BREAKERS, "breakers"},
-        {SHOW_SHARES, "shares"},       {SHOW_REGISTRIES, "registries"},
-        {SHOW_PROCESSES, "processes"}, {SHOW_HISTORY, "history"},
-        {SHOW_EVENTS, "events"},       {SHOW_CONFIG, "config"},
-        {SHOW_ERRORS, "errors"},
+        {SHOW_TOPIC_NODE_INFO, "info"},      {SHOW_TOPIC_HEALTH, "health"},
+        {SHOW_TOPIC_NODES, "nodes"},         {SHOW_TOPIC_ROUTERS, "routers"},
+        {SHOW_TOPIC_FENCING_GUARD, "guard"}, {SHOW_TOPIC_VIPS, "vips"},
+        {SHOW_TOPIC_PROBES, "probes"},       {SHOW_TOPIC_BREAKERS, "breakers"},
+        {SHOW_TOPIC_LB_PORTS, "shares"},     {SHOW_TOPIC_REGISTRIES, "registries"},
+        {SHOW_TOPIC_PROCESSES, "processes"}, {SHOW_TOPIC_HISTORY, "history"},
+        {SHOW_TOPIC_EVENTS, "events"},       {SHOW_TOPIC_CONFIG, "config"},
+        {SHOW_TOPIC_ERRORS, "errors"},
     };
-    struct show show = {.world = &fixture.world};
+    struct show_request show = {.world = &fixture.world};
 
     (void)state;
     world_fixture_init(&fixture);
@@ -71,22 +71,22 @@ static void test_output_matches_golden_files(void **state)
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++)
         check_golden(&show, rows[i].what, rows[i].name);
     show.argument = "minio-write";
-    check_golden(&show, SHOW_PROBES, "probe");
+    check_golden(&show, SHOW_TOPIC_PROBES, "probe");
     show.argument = NULL;
     fixture.settings.breaker = (struct settings_breaker){.connect_timeout_ns = 150 * NS_PER_MS,
                                                          .answer_timeout_ns = 1500 * NS_PER_MS,
                                                          .silence_ns = 500 * NS_PER_MS,
                                                          .max_open = 1,
                                                          .watched_peer_count = 3};
-    check_golden(&show, SHOW_TIMERS, "timers");
+    check_golden(&show, SHOW_TOPIC_TIMERS, "timers");
     world_fixture_set_vip_probe(&fixture, 0, PROBE_DOWN);
-    check_golden(&show, SHOW_REGISTRIES, "registries_refused");
+    check_golden(&show, SHOW_TOPIC_REGISTRIES, "registries_refused");
 }
 
 /* The show commands work before any process has reported, and with nothing configured. */
 static void test_shows_unknown_and_empty_state(void **state)
 {
-    struct show show = {.world = &fixture.world};
+    struct show_request show = {.world = &fixture.world};
     char *text;
 
     (void)state;
@@ -100,17 +100,17 @@ static void test_shows_unknown_and_empty_state(void **state)
         (struct monotime){0};
     fixture.peers[0].last_seen.ns = 0;
     fixture.peers[0].reachable = false;
-    check_golden(&show, SHOW_ROUTERS, "routers_unknown");
-    check_golden(&show, SHOW_VIPS, "vips_unknown");
-    check_golden(&show, SHOW_GUARD, "guard_unknown");
-    check_golden(&show, SHOW_PROBES, "probes_unknown");
-    check_golden(&show, SHOW_REGISTRIES, "registries_unknown");
-    check_golden(&show, SHOW_NODES, "nodes_unknown");
+    check_golden(&show, SHOW_TOPIC_ROUTERS, "routers_unknown");
+    check_golden(&show, SHOW_TOPIC_VIPS, "vips_unknown");
+    check_golden(&show, SHOW_TOPIC_FENCING_GUARD, "guard_unknown");
+    check_golden(&show, SHOW_TOPIC_PROBES, "probes_unknown");
+    check_golden(&show, SHOW_TOPIC_REGISTRIES, "registries_unknown");
+    check_golden(&show, SHOW_TOPIC_NODES, "nodes_unknown");
     fixture.world.router_count = fixture.world.registry_count = fixture.world.node_count = 0;
     fixture.world.event_count = 0;
     fixture.world.probes = NULL;
     fixture.settings.self = SETTINGS_NO_NODE;
-    for (int what = 0; what < SHOW_TOPICS; what++) {
+    for (int what = 0; what < SHOW_TOPIC_COUNT; what++) {
         text = render_show(&show, (enum show_topic)what, false, 0);
         assert_true(strlen(text) > 0);
         free(text);
@@ -125,22 +125,22 @@ static void test_rejects_invalid_arguments(void **state)
         int want;
         const char *message;
     } rows[] = {
-        {SHOW_PROBES, "minio-wirte", -ENOENT,
+        {SHOW_TOPIC_PROBES, "minio-wirte", -ENOENT,
          "there is no probe \"minio-wirte\", the nearest name is minio-write"},
-        {SHOW_PROBES, "xxxxxxxxxxxxxx", -ENOENT,
+        {SHOW_TOPIC_PROBES, "xxxxxxxxxxxxxx", -ENOENT,
          "there is no probe \"xxxxxxxxxxxxxx\"; see show probes"},
-        {SHOW_HISTORY, "0", -EINVAL, "\"0\" is no number of lines, must be 1 to 512"},
-        {SHOW_HISTORY, "-1", -EINVAL, "\"-1\" is no number of lines, must be 1 to 512"},
-        {SHOW_HISTORY, "513", -EINVAL, "\"513\" is no number of lines, must be 1 to 512"},
-        {SHOW_EVENTS, "1x", -EINVAL, "\"1x\" is no number of lines, must be 1 to 512"},
-        {SHOW_EVENTS, "99999999999999999999", -EINVAL,
+        {SHOW_TOPIC_HISTORY, "0", -EINVAL, "\"0\" is no number of lines, must be 1 to 512"},
+        {SHOW_TOPIC_HISTORY, "-1", -EINVAL, "\"-1\" is no number of lines, must be 1 to 512"},
+        {SHOW_TOPIC_HISTORY, "513", -EINVAL, "\"513\" is no number of lines, must be 1 to 512"},
+        {SHOW_TOPIC_EVENTS, "1x", -EINVAL, "\"1x\" is no number of lines, must be 1 to 512"},
+        {SHOW_TOPIC_EVENTS, "99999999999999999999", -EINVAL,
          "\"99999999999999999999\" is no number of lines, must be 1 to 512"},
     };
 
     (void)state;
     world_fixture_init(&fixture);
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
-        const struct show show = {&fixture.world, fixture.now, rows[i].argument, NULL};
+        const struct show_request show = {&fixture.world, fixture.now, rows[i].argument, NULL};
         char *message = render_show(&show, rows[i].what, false, rows[i].want);
 
         assert_string_equal(message, rows[i].message);
@@ -150,16 +150,16 @@ static void test_rejects_invalid_arguments(void **state)
 
 static void test_limits_output_to_last_events(void **state)
 {
-    const struct show show = {&fixture.world, fixture.now, "1", NULL};
+    const struct show_request show = {&fixture.world, fixture.now, "1", NULL};
     char *text;
 
     (void)state;
     world_fixture_init(&fixture);
-    text = render_show(&show, SHOW_HISTORY, false, 0);
+    text = render_show(&show, SHOW_TOPIC_HISTORY, false, 0);
     assert_null(strstr(text, "backup"));
     assert_non_null(strstr(text, "running"));
     free(text);
-    text = render_show(&show, SHOW_EVENTS, false, 0);
+    text = render_show(&show, SHOW_TOPIC_EVENTS, false, 0);
     assert_null(strstr(text, "running"));
     assert_non_null(strstr(text, "decision"));
     free(text);
@@ -171,31 +171,31 @@ static void test_limits_output_to_last_events(void **state)
  */
 static void test_errors_count_from_baseline(void **state)
 {
-    struct show show = {.world = &fixture.world};
-    struct show_baseline *baseline;
+    struct show_request show = {.world = &fixture.world};
+    struct error_count_snapshot *baseline;
     char *text;
 
     (void)state;
     world_fixture_init(&fixture);
-    baseline = fields_errors_baseline(&fixture.world);
+    baseline = fields_errors_take_snapshot(&fixture.world);
     assert_non_null(baseline);
-    show.baseline = baseline;
-    text = render_show(&show, SHOW_ERRORS, false, 0);
+    show.error_baseline = baseline;
+    text = render_show(&show, SHOW_TOPIC_ERRORS, false, 0);
     assert_string_equal(text, "no errors\n");
     free(text);
     fixture.routers[0].counters.discarded[VRRP_DROP_FOREIGN_SOURCE] += 4;
     fixture.probes.states[1].failures[PROBE_REASON_BAD_STATUS] = 2;
-    text = render_show(&show, SHOW_ERRORS, false, 0);
+    text = render_show(&show, SHOW_TOPIC_ERRORS, false, 0);
     assert_string_equal(text, "COUNT  KIND    NAME           WHAT\n"
                               "    4  router  registry/ipv4  discarded foreign-source\n"
                               "    2  probe   minio-write    failed status\n");
     free(text);
-    fields_errors_free(baseline);
+    fields_errors_free_snapshot(baseline);
 }
 
 static void test_environment_hides_secrets(void **state)
 {
-    const struct show show = {&fixture.world, fixture.now, NULL, NULL};
+    const struct show_request show = {&fixture.world, fixture.now, NULL, NULL};
     char *text;
 
     (void)state;
@@ -203,7 +203,7 @@ static void test_environment_hides_secrets(void **state)
     setenv("REGHA_TEST_WORD", "plain", 1);
     setenv("REGISTRY_HTTP_Secret", "hidden-value", 1);
     setenv("AWS_ACCESS_KEY_ID", "hidden-value", 1);
-    text = render_show(&show, SHOW_ENV, false, 0);
+    text = render_show(&show, SHOW_TOPIC_ENV, false, 0);
     assert_non_null(strstr(text, "plain"));
     assert_non_null(strstr(text, "REGISTRY_HTTP_Secret"));
     assert_null(strstr(text, "hidden-value"));
@@ -219,7 +219,7 @@ static void test_status_json_matches_golden_file(void **state)
 
     (void)state;
     world_fixture_init(&fixture);
-    assert_int_equal(show_write_status(&fixture.world, fixture.now, out), 0);
+    assert_int_equal(show_write_status_json(&fixture.world, fixture.now, out), 0);
     fclose(out);
     golden_check("status.json", text);
     parsed = json_tokener_parse(text);

@@ -1,0 +1,108 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/console/fields/router.h"
+
+/*
+ * Visits one row per load-balanced port and node, except witnesses. The row's object is the port,
+ * and its index selects the node.
+ */
+static void visit_lb_port_nodes(struct field_iterator *iterator)
+{
+    const struct world *world = iterator->ctx.world;
+
+    for (size_t port_index = 0; port_index < world->share_count; port_index++)
+        for (size_t i = 0; i < world->shares[port_index].node_count; i++)
+            if (!world->shares[port_index].nodes[i].node->settings.witness)
+                field_visit(iterator, &world->shares[port_index], i);
+}
+
+static void add_port_and_node_labels(const struct field_context *ctx, struct metric_labels *labels)
+{
+    const struct world_share *lb_port = ctx->object;
+    char port[8];
+
+    snprintf(port, sizeof(port), "%u", lb_port->settings.port);
+    metric_add_label(labels, "vrouter", lb_port->settings.router);
+    metric_add_label(labels, "family", fields_router_family_name(lb_port->settings.family));
+    metric_add_label(labels, "port", port);
+    metric_add_label(labels, "node", lb_port->nodes[ctx->index].node->settings.name);
+}
+
+FIELD_DEFINE_ENUM_NAME_FN(state_name, share_state_name, share_state)
+FIELD_DEFINE_STRUCT_GETTER(get_lb_node_state, world_share, &object->nodes[ctx->index])
+FIELD_DEFINE_STRUCT_GETTER(get_node, world_share, object->nodes[ctx->index].node)
+FIELD_DEFINE_NUMBER_GETTER(is_local_node, world_share, object->nodes[ctx->index].node->is_local)
+FIELD_DEFINE_NUMBER_GETTER(has_node_reported_counters, world_share,
+                           object->nodes[ctx->index].report_at.ns)
+FIELD_DEFINE_NUMBER_GETTER(has_node_ever_dropped_out, world_share,
+                           object->nodes[ctx->index].lost_at.ns)
+
+static int64_t get_percent_of_sent_bytes(const struct field_context *ctx)
+{
+    const struct world_share *lb_port = ctx->object;
+    double total_sent_bytes = 0;
+
+    for (size_t i = 0; i < lb_port->node_count; i++)
+        total_sent_bytes += (double)lb_port->nodes[i].report.sent_bytes;
+    return total_sent_bytes > 0
+               ? (int64_t)(100 * (double)lb_port->nodes[ctx->index].report.sent_bytes /
+                               total_sent_bytes +
+                           0.5)
+               : FIELD_NO_VALUE;
+}
+
+/*
+ * A per-node counter of a load-balanced port. `show shares` displays it for all nodes. As a metric,
+ * each node exports only its own, so that a sum over all nodes counts nothing twice.
+ */
+#define PER_NODE_COUNTER(kind, member, name)                                                       \
+    FIELD_MEMBER(kind, world_share_node, report.member),                                           \
+        .get_container = get_lb_node_state, .valid_if = FIELD_IF_TRUE(has_node_reported_counters), \
+        FIELD_COUNTER(name, .export_if = FIELD_IF_TRUE(is_local_node))
+
+static const struct field lb_port_fields[] = {
+    {"vrouter", "VROUTER", FIELD_MEMBER(STRING, world_share, settings.router),
+     .help = "Virtual router at whose addresses the port is shared out."},
+    {"family", "FAMILY", FIELD_ENUM_MEMBER(world_share, settings.family, fields_router_family_name),
+     .help = "Family of those addresses."},
+    {"port", "PORT", FIELD_MEMBER(NUMBER, world_share, settings.port), .help = "TCP port."},
+    {"node", "NODE", FIELD_MEMBER(STRING, world_node, settings.name), .get_container = get_node,
+     .help = "Node that may serve the port."},
+    {"state", "STATE", FIELD_STATE_MEMBER(world_share_node, state, state_name, SHARE_STATE_COUNT),
+     .get_container = get_lb_node_state, FIELD_GAUGE("regha_share_state", "state"),
+     .help = "Part of the node in a shared port, as this node sees it."},
+    {"state_seconds", "FOR", FIELD_MEMBER(OPTIONAL_ELAPSED, world_share_node, since),
+     .get_container = get_lb_node_state, .help = "Time since that state began."},
+    {"weight", "WEIGHT", FIELD_MEMBER(NUMBER, world_node, settings.weight),
+     .get_container = get_node, .help = "Weight by which the node gets new connections."},
+    {"connections", "CONNECTIONS",
+     PER_NODE_COUNTER(NUMBER, connections, "regha_share_connections_total"),
+     .help = "Connections that the node has accepted at a shared port."},
+    {"sent_kib", "SENT KIB",
+     PER_NODE_COUNTER(KIBIBYTES, sent_bytes, "regha_share_sent_bytes_total"),
+     .help = "Data that the node has sent to clients of a shared port."},
+    {"sent_percent", "% OF ALL", FIELD_FROM_GETTER(NUMBER, get_percent_of_sent_bytes),
+     .help = "Its part of the data that all nodes have sent."},
+    {"received_kib", "RECEIVED KIB",
+     PER_NODE_COUNTER(KIBIBYTES, received_bytes, "regha_share_received_bytes_total"),
+     .help = "Data that the node has received from other hosts at a shared port."},
+    {"ended", NULL,
+     PER_NODE_COUNTER(NUMBER, orphan_reset_count, "regha_share_ended_connections_total"),
+     .help = "Connections that no node had, and that this one has ended."},
+    {"lost_seconds", "LOST, AGO", FIELD_MEMBER(OPTIONAL_ELAPSED, world_share_node, lost_at),
+     .get_container = get_lb_node_state, .help = "Time since the node last ceased to take part."},
+    {"lost_connections", "ENDED THEN", FIELD_MEMBER(NUMBER, world_share_node, lost_connections),
+     .get_container = get_lb_node_state, .valid_if = FIELD_IF_TRUE(has_node_ever_dropped_out),
+     FIELD_GAUGE("regha_share_lost_connections"),
+     .help = "Connections that were ended when the node last ceased to take part."},
+    {.help = NULL},
+};
+
+const struct field_table lb_port_field_table = {
+    .title = "Shared ports",
+    .command = "show shares",
+    .empty_message = "no port is shared out: the Active node answers all clients",
+    .fields = lb_port_fields,
+    .for_each_object = visit_lb_port_nodes,
+    .add_labels = add_port_and_node_labels,
+    .label_names = "vrouter, family, port, node",
+};
