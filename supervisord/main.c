@@ -176,15 +176,15 @@ static void handle_signal(void *owner, int signal_number, struct monotime now)
     struct err err;
 
     if (signal_number == SIGHUP) {
-        systemd_notify_reloading(&daemon->core.service, now);
+        systemd_notify_reloading(&daemon->core.service_manager, now);
         if (core_reload(&daemon->core, now, &err) < 0)
             log_err("reload refused", "mistakes=\"%s\"",
                     log_quote(err.text, quoted_errors, sizeof(quoted_errors)));
-        systemd_notify_ready(&daemon->core.service);
+        systemd_notify_ready(&daemon->core.service_manager);
         return;
     }
     daemon->core.world.stopping = true;
-    systemd_notify_stopping(&daemon->core.service);
+    systemd_notify_stopping(&daemon->core.service_manager);
     loop_stop(daemon->loop, 0);
 }
 
@@ -274,7 +274,7 @@ static int run_daemon(const struct options *options)
         log_err("cannot start", "reason=\"%s\"", err.text);
     } else {
         log_info("started", "version=%s configuration=%s", REGHA_VERSION, options->path);
-        systemd_notify_ready(&daemon->core.service);
+        systemd_notify_ready(&daemon->core.service_manager);
         status = loop_run(daemon->loop);
         log_info("stopped", "status=%d", status);
     }

@@ -46,19 +46,19 @@ static bool parse_options(const struct command_call *call, struct gc_options *op
                           options->untagged_min_age_ns));
 }
 
-static void write_storage_problems(const struct gc_coordinator_offenders *problems, uint64_t count,
-                                   FILE *out)
+static void write_storage_problems(const struct gc_coordinator_storage_problems *problems,
+                                   uint64_t count, FILE *out)
 {
-    for (size_t i = 0; i < MIN(count, GC_COORDINATOR_OFFENDERS_MAX); i++) {
+    for (size_t i = 0; i < MIN(count, GC_COORDINATOR_PROBLEMS_MAX); i++) {
         const struct gc_offender *problem = &problems->entries[i];
 
         fprintf(out, "  %s%s%s: %s\n    remedy: %s\n",
                 problem->repository[0] ? problem->repository : "storage",
                 problem->tag[0] ? ":" : "", problem->tag, problem->problem, problem->remedy);
     }
-    if (count > GC_COORDINATOR_OFFENDERS_MAX)
+    if (count > GC_COORDINATOR_PROBLEMS_MAX)
         fprintf(out, "  and %llu more; the log of reghad has all %llu\n",
-                (unsigned long long)(count - GC_COORDINATOR_OFFENDERS_MAX),
+                (unsigned long long)(count - GC_COORDINATOR_PROBLEMS_MAX),
                 (unsigned long long)count);
 }
 
@@ -68,11 +68,11 @@ static void write_json_member(const char *prefix, const char *name, const char *
     field_table_write_json_string(value, out);
 }
 
-static void write_storage_problems_json(const struct gc_coordinator_offenders *problems,
+static void write_storage_problems_json(const struct gc_coordinator_storage_problems *problems,
                                         uint64_t count, FILE *out)
 {
     fprintf(out, ",\"offender_count\":%llu,\"offenders\":[", (unsigned long long)count);
-    for (size_t i = 0; i < MIN(count, GC_COORDINATOR_OFFENDERS_MAX); i++) {
+    for (size_t i = 0; i < MIN(count, GC_COORDINATOR_PROBLEMS_MAX); i++) {
         write_json_member(i == 0 ? "{" : ",{", "repository", problems->entries[i].repository, out);
         write_json_member(",", "tag", problems->entries[i].tag, out);
         write_json_member(",", "problem", problems->entries[i].problem, out);
@@ -87,7 +87,7 @@ static void write_storage_problems_json(const struct gc_coordinator_offenders *p
  * problems found in the storage and may be NULL.
  */
 static int write_gc_result(struct command_call *call, int result, const char *text,
-                           const struct gc_coordinator_offenders *problems)
+                           const struct gc_coordinator_storage_problems *problems)
 {
     const uint64_t count = problems ? problems->count : 0;
 
@@ -120,7 +120,8 @@ static int poll_gc_result(struct command_call *call)
         call,
         options.should_stop || registry->gc.report.phase == GC_PHASE_DONE ? WORLD_RESULT_DONE
                                                                           : WORLD_RESULT_FAILED,
-        summary, gc_coordinator_offenders(call->context->core, registry->settings.params.name));
+        summary,
+        gc_coordinator_storage_problems(call->context->core, registry->settings.params.name));
 }
 
 int command_gc_run(struct command_call *call)
@@ -146,8 +147,8 @@ int command_gc_run(struct command_call *call)
         return write_gc_result(call, WORLD_RESULT_PRECONDITION_UNMET,
                                "no collection runs on this node", NULL);
     if (options.should_stop) {
-        gc_coordinator_stop(core);
-    } else if (gc_coordinator_start(core, registry, job, call->now, &err) < 0) {
+        gc_coordinator_abort_collection(core);
+    } else if (gc_coordinator_start_collection(core, registry, job, call->now, &err) < 0) {
         char text[WORLD_GC_SUMMARY_BYTES];
 
         snprintf(text, sizeof(text), "nothing was deleted: %s", display_sanitize(err.text));

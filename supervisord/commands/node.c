@@ -5,8 +5,8 @@
 #include "base/macro.h"
 #include "supervisord/commands/table.h"
 #include "supervisord/core/handover/handover.h"
+#include "supervisord/core/lb/ports.h"
 #include "supervisord/core/operator.h"
-#include "supervisord/core/share/shares.h"
 
 #define STATE_SAVE_TIMEOUT_NS   (3 * NS_PER_S)
 #define MINIO_QUERY_TIMEOUT_NS  (15 * NS_PER_S)
@@ -72,7 +72,8 @@ static int set_probe_enabled(struct command_call *call, bool should_enable, cons
     const char *name = call->arguments[0];
     struct err err;
 
-    if (core_operator_enable_probe(call->context->core, name, should_enable, call->uid, &err) < 0)
+    if (core_operator_set_probe_enabled(call->context->core, name, should_enable, call->uid, &err) <
+        0)
         return command_call_finish(call, WORLD_RESULT_USAGE_ERROR, "%s", err.text);
     fprintf(call->out, "probe %s %s\n", name, message);
     return wait_until_operator_state_saved(call);
@@ -96,9 +97,9 @@ static bool parse_drain_flags(struct command_call *call, unsigned *ret_flags)
     *ret_flags = 0;
     for (size_t i = 0; i < call->argument_count; i++) {
         if (strcmp(call->arguments[i], "--force") == 0)
-            *ret_flags |= CORE_OPERATOR_FORCED;
+            *ret_flags |= CORE_OPERATOR_MODE_FORCED;
         else if (strcmp(call->arguments[i], "--once") == 0)
-            *ret_flags |= CORE_OPERATOR_UNTIL_RESTART;
+            *ret_flags |= CORE_OPERATOR_MODE_UNTIL_RESTART;
         else if (call->arguments[i][0] != '-') {
             fprintf(call->out, "there is no node \"%.40s\"; see show nodes\n", call->arguments[i]);
             return false;
@@ -188,7 +189,7 @@ static int poll_drain_progress(struct command_call *call)
     const struct world_router *failed_router = find_failed_handover(world, call->started_at);
     const struct world_router *active_router = find_active_router(world);
     const struct world_registry *running_registry = find_running_registry(world);
-    const struct world_share *draining_port = shares_find_draining_port(world, NULL);
+    const struct world_share *draining_port = lb_ports_find_draining_port(world, NULL);
 
     if (world->operator.mode == OPERATOR_READY)
         return command_call_finish(call, WORLD_RESULT_FAILED,
@@ -224,8 +225,8 @@ static int wait_until_drained(struct command_call *call)
 
     call->previous_node_mode = world->operator.mode;
     call->previous_mode_flags =
-        (world->operator.mode_is_transient ? CORE_OPERATOR_UNTIL_RESTART : 0) |
-        (world->operator_forced ? CORE_OPERATOR_FORCED : 0);
+        (world->operator.mode_is_transient ? CORE_OPERATOR_MODE_UNTIL_RESTART : 0) |
+        (world->operator_forced ? CORE_OPERATOR_MODE_FORCED : 0);
     for (size_t i = 0; i < world->registry_count; i++) {
         const struct settings_registry *registry = &world->registries[i]->settings;
         const int64_t registry_drain_ns =
@@ -240,7 +241,7 @@ static int wait_until_drained(struct command_call *call)
 
 static int start_drain(struct command_call *call, enum operator_mode mode, unsigned flags)
 {
-    if (!(flags & CORE_OPERATOR_FORCED) && !can_drain(call))
+    if (!(flags & CORE_OPERATOR_MODE_FORCED) && !can_drain(call))
         return WORLD_RESULT_PRECONDITION_UNMET;
     const int result = wait_until_drained(call);
     core_operator_set_mode(call->context->core, mode, call->uid, flags, call->now);
@@ -255,7 +256,7 @@ int command_node_drain(struct command_call *call)
 
     if (!parse_drain_flags(call, &flags))
         return WORLD_RESULT_USAGE_ERROR;
-    if (!(flags & CORE_OPERATOR_UNTIL_RESTART) || mode == OPERATOR_READY)
+    if (!(flags & CORE_OPERATOR_MODE_UNTIL_RESTART) || mode == OPERATOR_READY)
         return start_drain(call, OPERATOR_DRAINED, flags);
     /*
      * "drain --once" (used before shutdown) keeps an existing drain or maintenance mode, which must
@@ -304,11 +305,11 @@ int command_node_enter_maintenance(struct command_call *call)
 
     if (!parse_drain_flags(call, &flags))
         return WORLD_RESULT_USAGE_ERROR;
-    if (flags & CORE_OPERATOR_FORCED)
+    if (flags & CORE_OPERATOR_MODE_FORCED)
         return start_drain(call, OPERATOR_MAINTENANCE, flags);
     if (!can_drain(call))
         return WORLD_RESULT_PRECONDITION_UNMET;
-    maint_query_start(&core->maint_query, core->world.settings, call->now);
+    maintenance_query_start(&core->maintenance_query, core->world.settings, call->now);
     return command_call_set_pending(call, poll_minio_maintenance_query, MINIO_QUERY_TIMEOUT_NS,
                                     "MinIO is asked");
 }

@@ -140,7 +140,7 @@ static int run_clear_counters(struct command_call *call)
 
 static int run_configcheck(struct command_call *call)
 {
-    if (core_check(call->context->core, call->out) < 0)
+    if (core_check_config(call->context->core, call->out) < 0)
         return WORLD_RESULT_FAILED;
     return command_call_finish(call, WORLD_RESULT_DONE, "the configuration file is right");
 }

@@ -98,26 +98,26 @@ static void *alloc_pointer_array(size_t count)
  * Fills `next_world` with the routers, registries and nodes named in `settings`. Existing objects
  * are reused unchanged, and missing ones are allocated.
  */
-static bool collect_objects(const struct world *world, const struct settings *settings,
-                            struct world *next_world)
+static bool reuse_or_allocate_objects(const struct world *world, const struct settings *settings,
+                                      struct world *next_world)
 {
     struct settings_router object_settings;
-    bool is_allocated;
+    bool is_allocation_ok;
 
     next_world->routers = alloc_pointer_array(ROUTER_FAMILY_COUNT * settings->router_count);
     next_world->registries = alloc_pointer_array(settings->registry_count);
     next_world->nodes = alloc_pointer_array(settings->node_count);
-    is_allocated = next_world->routers && next_world->registries && next_world->nodes;
-    for (size_t i = 0; is_allocated && i < settings->router_count; i++)
-        for (size_t family = 0; is_allocated && family < ROUTER_FAMILY_COUNT; family++)
+    is_allocation_ok = next_world->routers && next_world->registries && next_world->nodes;
+    for (size_t i = 0; is_allocation_ok && i < settings->router_count; i++)
+        for (size_t family = 0; is_allocation_ok && family < ROUTER_FAMILY_COUNT; family++)
             if (router_family_extract(settings, &settings->routers[i], router_families[family],
                                       &object_settings))
-                is_allocated = add_router(world, &object_settings, next_world);
-    for (size_t i = 0; is_allocated && i < settings->registry_count; i++)
-        is_allocated = add_registry(world, &settings->registries[i], next_world);
-    for (size_t i = 0; is_allocated && i < settings->node_count; i++)
-        is_allocated = add_node(world, &settings->nodes[i], next_world);
-    return is_allocated;
+                is_allocation_ok = add_router(world, &object_settings, next_world);
+    for (size_t i = 0; is_allocation_ok && i < settings->registry_count; i++)
+        is_allocation_ok = add_registry(world, &settings->registries[i], next_world);
+    for (size_t i = 0; is_allocation_ok && i < settings->node_count; i++)
+        is_allocation_ok = add_node(world, &settings->nodes[i], next_world);
+    return is_allocation_ok;
 }
 
 /*
@@ -155,7 +155,7 @@ static void abort_handover(struct world_router *router, const char *reason)
  * Messages between nodes identify a router by VRID, so the duplicate gets the highest unused number
  * instead. All nodes with the same settings compute the same aliases.
  */
-static void assign_aliases(const struct world *world)
+static void assign_vrid_aliases(const struct world *world)
 {
     bool is_number_taken[UINT8_MAX + 1] = {false}, is_vrid_seen[UINT8_MAX + 1] = {false};
     uint8_t next_free_alias = UINT8_MAX;
@@ -165,12 +165,12 @@ static void assign_aliases(const struct world *world)
     for (size_t i = 0; i < world->router_count; i++) {
         struct world_router *router = world->routers[i];
         const struct vrrp_params *params = &router->settings.params;
-        const struct world_router *first_family_router =
+        const struct world_router *first_router_of_name =
             world_find_router(world, params->name, AF_UNSPEC);
 
         router->vrid_alias = 0;
-        if (first_family_router != router) {
-            router->vrid_alias = first_family_router->vrid_alias;
+        if (first_router_of_name != router) {
+            router->vrid_alias = first_router_of_name->vrid_alias;
         } else if (is_vrid_seen[params->vrid]) {
             while (is_number_taken[next_free_alias])
                 next_free_alias--;
@@ -185,7 +185,7 @@ static void assign_aliases(const struct world *world)
  * Copies the policy state of each router group's leader to the group's other routers. The state
  * then survives if the new settings make another router the leader.
  */
-static void copy_leader_state(const struct world *next_world)
+static void copy_sync_group_state(const struct world *next_world)
 {
     for (size_t i = 0; i < next_world->router_count; i++) {
         struct world_router *router = next_world->routers[i];
@@ -199,7 +199,7 @@ static void copy_leader_state(const struct world *next_world)
 }
 
 static void apply_router_settings(const struct settings *settings, struct world *next_world,
-                                  bool nodes_changed)
+                                  bool has_node_list_changed)
 {
     struct settings_router object_settings;
     size_t count = 0;
@@ -210,24 +210,24 @@ static void apply_router_settings(const struct settings *settings, struct world 
                                       &object_settings))
                 next_world->routers[count++]->settings = object_settings;
     world_leader_assign(next_world);
-    assign_aliases(next_world);
+    assign_vrid_aliases(next_world);
     for (size_t i = 0; i < next_world->router_count; i++) {
         struct world_router *router = next_world->routers[i];
 
-        if (nodes_changed)
+        if (has_node_list_changed)
             abort_handover(router, "the configuration names other nodes now");
         if (router->leader != router)
             abort_handover(router, "the configuration has it in another group now");
     }
 }
 
-static void apply_registry_settings(const struct facts *facts, const struct settings *settings,
-                                    struct world *next_world)
+static void apply_registry_settings(const struct facts *registry_cache,
+                                    const struct settings *settings, struct world *next_world)
 {
     for (size_t i = 0; i < settings->registry_count; i++) {
         struct world_registry *registry = next_world->registries[i];
         const struct facts_entry *entry =
-            facts_find(facts, settings->registries[i].params.config_path);
+            facts_find(registry_cache, settings->registries[i].params.config_path);
 
         registry->settings = settings->registries[i];
         registry->is_config_read = entry && entry->is_captured;
@@ -253,15 +253,15 @@ static void apply_node_settings(const struct settings *settings, struct world *n
  * previous name or address. A node that merely waits for its address to appear on the host is not
  * removed.
  */
-static bool is_self_removed(const struct settings *previous_settings,
-                            const struct settings *settings)
+static bool is_local_node_removed(const struct settings *previous_settings,
+                                  const struct settings *settings)
 {
     if (!previous_settings || previous_settings->self == SETTINGS_NO_NODE)
         return false;
-    const struct settings_node *self = &previous_settings->nodes[previous_settings->self];
+    const struct settings_node *local_node = &previous_settings->nodes[previous_settings->self];
     for (size_t i = 0; i < settings->node_count; i++)
-        if (strcmp(settings->nodes[i].name, self->name) == 0 ||
-            address_is_same(&settings->nodes[i].address, &self->address))
+        if (strcmp(settings->nodes[i].name, local_node->name) == 0 ||
+            address_is_same(&settings->nodes[i].address, &local_node->address))
             return false;
     return true;
 }
@@ -278,11 +278,11 @@ static void reset_router_states(const struct world *world)
     }
 }
 
-int assemble_apply(struct core *core, struct settings *settings, struct err *err)
+int assemble_state_from_settings(struct core *core, struct settings *settings, struct err *err)
 {
     struct world *world = &core->world;
     struct world next_world = {0};
-    int r = collect_objects(world, settings, &next_world)
+    int r = reuse_or_allocate_objects(world, settings, &next_world)
                 ? 0
                 : err_set(err, ENOMEM, "no memory for %zu virtual routers", settings->router_count);
 
@@ -292,17 +292,18 @@ int assemble_apply(struct core *core, struct settings *settings, struct err *err
         free_unused_objects(&next_world, world);
         return r;
     }
-    copy_leader_state(&next_world);
-    apply_registry_settings(&core->facts, settings, &next_world);
+    copy_sync_group_state(&next_world);
+    apply_registry_settings(&core->registry_cache, settings, &next_world);
     apply_router_settings(settings, &next_world, !has_same_nodes(world, &next_world));
     apply_node_settings(settings, &next_world);
-    core->is_removed = settings->self == SETTINGS_NO_NODE &&
-                       (core->is_removed || is_self_removed(world->settings, settings));
-    if (core->is_removed)
+    core->is_removed_from_cluster =
+        settings->self == SETTINGS_NO_NODE &&
+        (core->is_removed_from_cluster || is_local_node_removed(world->settings, settings));
+    if (core->is_removed_from_cluster)
         reset_router_states(&next_world);
     free_unused_objects(world, &next_world);
     settings_free(world->settings);
-    facts_prune(&core->facts, settings);
+    facts_prune(&core->registry_cache, settings);
     world->settings = settings;
     world->routers = next_world.routers;
     world->router_count = next_world.router_count;
@@ -315,7 +316,7 @@ int assemble_apply(struct core *core, struct settings *settings, struct err *err
     return 0;
 }
 
-void assemble_free(struct core *core)
+void assemble_free_state(struct core *core)
 {
     struct world *world = &core->world;
     const struct world empty_world = {0};

@@ -14,9 +14,9 @@
  * Takes ownership of `settings`, installs them and frees the previous ones. On failure (-ENOMEM, or
  * an error from the probes), nothing has changed and the caller keeps `settings`.
  */
-int assemble_apply(struct core *core, struct settings *settings, struct err *err);
+int assemble_state_from_settings(struct core *core, struct settings *settings, struct err *err);
 
 /* Frees everything that assemble_apply() has created. */
-void assemble_free(struct core *core);
+void assemble_free_state(struct core *core);
 
 #endif

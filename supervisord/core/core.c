@@ -15,18 +15,18 @@
 #include "supervisord/core/exec_probes.h"
 #include "supervisord/core/gc/coordinator.h"
 #include "supervisord/core/host_watch.h"
-#include "supervisord/core/inputs/store_watch.h"
+#include "supervisord/core/inputs/storage_watch.h"
+#include "supervisord/core/lb/ports.h"
 #include "supervisord/core/operator.h"
 #include "supervisord/core/other_daemon.h"
 #include "supervisord/core/peers.h"
 #include "supervisord/core/reconcile.h"
 #include "supervisord/core/reports.h"
-#include "supervisord/core/share/shares.h"
 #include "supervisord/settings/allowlist.h"
 #include "supervisord/world/journal.h"
 
-#define TICK_INTERVAL_NS       (1 * NS_PER_S)
-#define READY_POLL_INTERVAL_NS (20 * NS_PER_MS)
+#define TICK_INTERVAL_NS           (1 * NS_PER_S)
+#define READINESS_POLL_INTERVAL_NS (20 * NS_PER_MS)
 
 /* Loading, reloading and rederiving the settings. */
 
@@ -58,17 +58,17 @@ static void log_warnings(char *text)
  * Reads and parses regha.conf. Returns -ESTALE if `text_hash` is nonzero and differs from the hash
  * of the file's current text.
  */
-static int read_settings(struct core *core, uint32_t text_hash, FILE *errors,
+static int read_settings(struct core *core, uint32_t expected_hash, FILE *errors,
                          struct settings **ret_settings)
 {
     struct memory_stream warnings = {0};
 
     if (!open_memory_stream(&warnings))
         return -ENOMEM;
-    int r = facts_read_settings(&core->facts, core->world.settings_path, errors, warnings.out,
-                                ret_settings);
+    int r = facts_read_settings(&core->registry_cache, core->world.settings_path, errors,
+                                warnings.out, ret_settings);
     fclose(warnings.out);
-    if (r == 0 && text_hash != 0 && (*ret_settings)->text_hash != text_hash) {
+    if (r == 0 && expected_hash != 0 && (*ret_settings)->text_hash != expected_hash) {
         settings_free(*ret_settings);
         r = -ESTALE;
     }
@@ -78,43 +78,43 @@ static int read_settings(struct core *core, uint32_t text_hash, FILE *errors,
     return r;
 }
 
-static void evaluate_bundles(struct core *core, struct monotime now)
+static void advance_bundle_replication(struct core *core, struct monotime now)
 {
     const struct bundles_changes changes = bundles_evaluate(core->bundles, now);
 
     core->is_dirty |= changes.must_send_goals;
-    core->settings_stale |= changes.must_recompute_defaults;
+    core->are_settings_stale |= changes.must_recompute_defaults;
 }
 
 static int apply_settings(struct core *core, struct settings *settings, struct err *err)
 {
-    const int r = assemble_apply(core, settings, err);
+    const int r = assemble_state_from_settings(core, settings, err);
 
     if (r < 0) {
         settings_free(settings);
         return r;
     }
-    core->postponed_reason[0] = '\0';
-    peers_read_key(core);
-    shares_apply(core, monotime_now());
-    breakers_apply(core, monotime_now());
+    core->settings_postponed_reason[0] = '\0';
+    peers_read_cluster_key(core);
+    lb_ports_apply_settings(core, monotime_now());
+    breakers_apply_settings(core, monotime_now());
     bundles_apply_settings(core->bundles, core->heartbeat_key_count > 0, monotime_now());
-    evaluate_bundles(core, monotime_now());
+    advance_bundle_replication(core, monotime_now());
     reconcile_run(core, monotime_now());
-    reconcile_goals_send_all(core);
+    reconcile_send_all_goals(core);
     if (core->on_settings_changed)
         core->on_settings_changed(core->owner);
     return 0;
 }
 
-static void save_errors(struct world_reload *reload, struct memory_stream *errors)
+static void save_reload_errors(struct world_reload *reload, struct memory_stream *errors)
 {
     free(reload->errors);
     reload->errors = errors->text;
     errors->text = NULL;
 }
 
-static void record_reload(struct core *core, bool succeeded, struct monotime now)
+static void record_reload_result(struct core *core, bool succeeded, struct monotime now)
 {
     struct world_reload *reload = &core->world.reload;
     const struct journal_entry entry = {
@@ -146,16 +146,17 @@ int core_reload(struct core *core, struct monotime now, struct err *err)
         err_set(err, EINVAL, "refused, the old configuration goes on:\n%s", errors.text);
     else
         r = apply_settings(core, settings, err);
-    record_reload(core, r == 0, now);
-    save_errors(&core->world.reload, &errors);
+    record_reload_result(core, r == 0, now);
+    save_reload_errors(&core->world.reload, &errors);
     free(errors.text);
     return r;
 }
 
-int core_check(struct core *core, FILE *out)
+int core_check_config(struct core *core, FILE *out)
 {
     struct settings *settings;
-    const int r = facts_read_settings(&core->facts, core->world.settings_path, out, out, &settings);
+    const int r =
+        facts_read_settings(&core->registry_cache, core->world.settings_path, out, out, &settings);
 
     if (r < 0)
         return r;
@@ -172,44 +173,47 @@ int core_check(struct core *core, FILE *out)
  * Logs why recomputing the derived settings is postponed. A repeated reason is not logged again,
  * because the attempt recurs every second while the node waits for its address.
  */
-static void log_postponed(struct core *core, const char *reason, struct monotime now)
+static void log_postponed_settings_update(struct core *core, const char *reason,
+                                          struct monotime now)
 {
     const struct journal_entry entry = {WORLD_EVENT_RELOAD, LOG_LEVEL_WARNING,
                                         core->world.settings_path, "", "postponed"};
 
-    if (strncmp(core->postponed_reason, reason, sizeof(core->postponed_reason) - 1) == 0)
+    if (strncmp(core->settings_postponed_reason, reason,
+                sizeof(core->settings_postponed_reason) - 1) == 0)
         return;
-    snprintf(core->postponed_reason, sizeof(core->postponed_reason), "%s", reason);
+    snprintf(core->settings_postponed_reason, sizeof(core->settings_postponed_reason), "%s",
+             reason);
     journal_add(&core->world, now, &entry, "%s", reason);
 }
 
-void core_rederive_settings(struct core *core, struct monotime now)
+void core_recompute_default_settings(struct core *core, struct monotime now)
 {
     struct memory_stream errors = {0};
     struct settings *settings;
     struct err err;
 
-    core->settings_stale = false;
+    core->are_settings_stale = false;
     if (!open_memory_stream(&errors))
         return;
     const int r = read_settings(core, core->world.settings->text_hash, errors.out, &settings);
     fclose(errors.out);
     if (r == -ESTALE) {
-        log_postponed(core,
-                      "what it depends on has changed, and so has the file itself: reload to apply",
-                      now);
+        log_postponed_settings_update(
+            core, "what it depends on has changed, and so has the file itself: reload to apply",
+            now);
     } else if (r < 0) {
-        log_postponed(core, errors.text, now);
-        save_errors(&core->world.reload, &errors);
+        log_postponed_settings_update(core, errors.text, now);
+        save_reload_errors(&core->world.reload, &errors);
     } else if (apply_settings(core, settings, &err) < 0) {
-        log_postponed(core, err.text, now);
+        log_postponed_settings_update(core, err.text, now);
     }
     free(errors.text);
 }
 
 /* Timer and event loop callbacks. */
 
-static void handle_recheck(struct loop_timer *timer, struct monotime now)
+static void handle_reevaluation_timer(struct loop_timer *timer, struct monotime now)
 {
     struct core *core = timer->owner;
 
@@ -217,10 +221,10 @@ static void handle_recheck(struct loop_timer *timer, struct monotime now)
     core->is_dirty = true;
 }
 
-static void handle_ready_poll(struct loop_timer *timer, struct monotime now)
+static void poll_starting_registries(struct loop_timer *timer, struct monotime now)
 {
     struct core *core = timer->owner;
-    bool is_waiting = false;
+    bool is_any_registry_starting = false;
 
     for (size_t i = 0; i < core->world.registry_count; i++) {
         const struct world_registry *registry = core->world.registries[i];
@@ -232,10 +236,10 @@ static void handle_ready_poll(struct loop_timer *timer, struct monotime now)
             monotime_reached(start_deadline, now))
             continue;
         probe_set_run_now(core->world.probes, registry->settings.ready, now);
-        is_waiting = true;
+        is_any_registry_starting = true;
     }
-    if (is_waiting)
-        (void)loop_timer_set(core->loop, timer, monotime_add(now, READY_POLL_INTERVAL_NS));
+    if (is_any_registry_starting)
+        (void)loop_timer_set(core->loop, timer, monotime_add(now, READINESS_POLL_INTERVAL_NS));
 }
 
 static void notify_systemd_status(struct core *core)
@@ -246,10 +250,10 @@ static void notify_systemd_status(struct core *core)
     for (size_t i = 0; i < world->registry_count; i++)
         running_count += world->registries[i]->status.state == REGISTRY_RUNNING;
     if (world->waiting_for_address)
-        systemd_notify_status(&core->service,
+        systemd_notify_status(&core->service_manager,
                               "waits: none of the nodes' addresses is on this host");
     else
-        systemd_notify_status(&core->service, "%s, %zu of %zu registries running",
+        systemd_notify_status(&core->service_manager, "%s, %zu of %zu registries running",
                               world_role_name(world), running_count, world->registry_count);
 }
 
@@ -263,7 +267,7 @@ static void handle_tick(struct loop_timer *timer, struct monotime now)
     process_read_stats(core->loop, &state);
     core->world.processes[WORLD_PROCESS_REGHAD].state = state;
     host_watch_tick(core);
-    store_watch_tick(core, now);
+    storage_watch_tick(core, now);
     gc_coordinator_tick(core, now);
     other_daemon_poll(core, now);
     saved_rules_poll(&core->world.saved_rules, now);
@@ -278,54 +282,54 @@ static void handle_loop_iteration_end(void *owner, struct monotime now)
 {
     struct core *core = owner;
 
-    evaluate_bundles(core, now);
-    if (core->settings_stale)
-        core_rederive_settings(core, now);
+    advance_bundle_replication(core, now);
+    if (core->are_settings_stale)
+        core_recompute_default_settings(core, now);
     if (core->is_dirty)
         reconcile_run(core, now);
 }
 
 /* IPC channels to regha-vrrp, regha-net and regha-launcher. */
 
-static void handle_channel_ready(struct core *core, enum world_process_kind kind,
-                                 struct monotime now)
+static void handle_channel_connected(struct core *core, enum world_process_kind kind,
+                                     struct monotime now)
 {
-    reports_handle_channel(core, kind, true, now);
-    core->needs_all_goals[kind] = true;
-    core->are_share_goals_current = false;
+    reports_handle_connection_change(core, kind, true, now);
+    core->needs_full_goal_resend[kind] = true;
+    core->are_lb_goals_current = false;
 }
 
-static void handle_vrrp_ready(void *owner, struct monotime now)
+static void handle_vrrp_channel_connected(void *owner, struct monotime now)
 {
-    handle_channel_ready(owner, WORLD_PROCESS_VRRP, now);
+    handle_channel_connected(owner, WORLD_PROCESS_VRRP, now);
 }
 
-static void handle_net_ready(void *owner, struct monotime now)
+static void handle_net_channel_connected(void *owner, struct monotime now)
 {
-    handle_channel_ready(owner, WORLD_PROCESS_NET, now);
+    handle_channel_connected(owner, WORLD_PROCESS_NET, now);
 }
 
-static void handle_launcher_ready(void *owner, struct monotime now)
+static void handle_launcher_channel_connected(void *owner, struct monotime now)
 {
-    handle_channel_ready(owner, WORLD_PROCESS_LAUNCHER, now);
+    handle_channel_connected(owner, WORLD_PROCESS_LAUNCHER, now);
 }
 
-static void handle_vrrp_lost(void *owner, struct monotime now)
+static void handle_vrrp_channel_lost(void *owner, struct monotime now)
 {
-    reports_handle_channel(owner, WORLD_PROCESS_VRRP, false, now);
+    reports_handle_connection_change(owner, WORLD_PROCESS_VRRP, false, now);
 }
 
-static void handle_net_lost(void *owner, struct monotime now)
+static void handle_net_channel_lost(void *owner, struct monotime now)
 {
-    reports_handle_channel(owner, WORLD_PROCESS_NET, false, now);
+    reports_handle_connection_change(owner, WORLD_PROCESS_NET, false, now);
 }
 
-static void handle_launcher_lost(void *owner, struct monotime now)
+static void handle_launcher_channel_lost(void *owner, struct monotime now)
 {
-    reports_handle_channel(owner, WORLD_PROCESS_LAUNCHER, false, now);
+    reports_handle_connection_change(owner, WORLD_PROCESS_LAUNCHER, false, now);
 }
 
-static int open_channels(struct core *core, struct err *err)
+static int open_ipc_channels(struct core *core, struct err *err)
 {
     const struct {
         enum world_process_kind kind;
@@ -336,23 +340,23 @@ static int open_channels(struct core *core, struct err *err)
          PROCESS_VRRP_USER,
          {.path = PROCESS_VRRP_SOCKET,
           .state_layouts = reports_vrrp_message_layouts,
-          .on_state_received = reports_handle_vrrp,
-          .on_ready = handle_vrrp_ready,
-          .on_disconnected = handle_vrrp_lost}},
+          .on_state_received = reports_handle_vrrp_message,
+          .on_ready = handle_vrrp_channel_connected,
+          .on_disconnected = handle_vrrp_channel_lost}},
         {WORLD_PROCESS_NET,
          PROCESS_NET_USER,
          {.path = PROCESS_NET_SOCKET,
           .state_layouts = reports_net_message_layouts,
-          .on_state_received = reports_handle_net,
-          .on_ready = handle_net_ready,
-          .on_disconnected = handle_net_lost}},
+          .on_state_received = reports_handle_net_message,
+          .on_ready = handle_net_channel_connected,
+          .on_disconnected = handle_net_channel_lost}},
         {WORLD_PROCESS_LAUNCHER,
          PROCESS_LAUNCHER_USER,
          {.path = PROCESS_LAUNCHER_SOCKET,
           .state_layouts = reports_launcher_message_layouts,
-          .on_state_received = reports_handle_launcher,
-          .on_ready = handle_launcher_ready,
-          .on_disconnected = handle_launcher_lost}},
+          .on_state_received = reports_handle_launcher_message,
+          .on_ready = handle_launcher_channel_connected,
+          .on_disconnected = handle_launcher_channel_lost}},
     };
 
     for (size_t i = 0; i < ARRAY_SIZE(channel_specs); i++) {
@@ -362,7 +366,7 @@ static int open_channels(struct core *core, struct err *err)
 
         params.owner = core;
         if (r == 0)
-            r = channel_client_open(core->loop, &params, &core->clients[channel_specs[i].kind],
+            r = channel_client_open(core->loop, &params, &core->ipc_clients[channel_specs[i].kind],
                                     err);
         if (r < 0)
             return r;
@@ -372,18 +376,19 @@ static int open_channels(struct core *core, struct err *err)
 
 /* Startup and shutdown. */
 
-static void init_world(struct core *core, const char *path)
+static void init_runtime_state(struct core *core, const char *path)
 {
-    core->probing_since = monotime_now();
+    core->probes_started_at = monotime_now();
     core->world.settings_path = path;
-    core->world.started_at = core->probing_since;
+    core->world.started_at = core->probes_started_at;
     core->world.started_wall_ns = core->world.wall_ns = wall_clock_ns();
     core->world.reload.last_succeeded = true;
     core->world.processes[WORLD_PROCESS_REGHAD].connected = true;
-    core->world.processes[WORLD_PROCESS_REGHAD].changed_at = core->probing_since;
+    core->world.processes[WORLD_PROCESS_REGHAD].changed_at = core->probes_started_at;
 }
 
-static void handle_request(void *owner, const struct incoming_request *call, struct monotime now)
+static void dispatch_peer_request(void *owner, const struct incoming_request *call,
+                                  struct monotime now)
 {
     struct core *core = owner;
     const struct core_request_handler *handler = &core->request_handlers[call->type];
@@ -394,18 +399,19 @@ static void handle_request(void *owner, const struct incoming_request *call, str
         request_transport_send_reply(core->requests, call->call_id, -EOPNOTSUPP, NULL, 0);
 }
 
-static int open_requests(struct core *core, struct err *err)
+static int open_request_transport(struct core *core, struct err *err)
 {
-    const int r = request_transport_new(core->loop, handle_request, core, &core->requests, err);
+    const int r =
+        request_transport_new(core->loop, dispatch_peer_request, core, &core->requests, err);
 
     if (r == 0)
         core->world.request_counters = request_transport_get_counters(core->requests);
     return r;
 }
 
-static int open_bundles(struct core *core, struct err *err)
+static int open_bundle_replication(struct core *core, struct err *err)
 {
-    core->bundles = bundles_new(core->loop, &core->world, core->requests, &core->facts);
+    core->bundles = bundles_new(core->loop, &core->world, core->requests, &core->registry_cache);
     if (!core->bundles)
         return err_set(err, ENOMEM, "no memory for bundles");
     for (int type = REQUEST_TYPE_BUNDLE_STATE; type <= REQUEST_TYPE_BUNDLE_COMMIT; type++)
@@ -419,19 +425,19 @@ static int open_subsystems(struct core *core, struct err *err)
     core->world.events = calloc(WORLD_EVENTS_MAX, sizeof(*core->world.events));
     if (!core->world.events)
         return err_set(err, ENOMEM, "no memory for the events");
-    int r = probe_set_new(core->loop, reports_handle_probe, core, &core->world.probes, err);
+    int r = probe_set_new(core->loop, reports_handle_probe_result, core, &core->world.probes, err);
     if (r == 0) {
-        exec_probes_open(core);
-        store_watch_open(core);
-        r = open_requests(core, err);
+        exec_probes_register_runner(core);
+        storage_watch_init(core);
+        r = open_request_transport(core, err);
     }
     if (r == 0)
         r = breakers_new(core, err);
     if (r == 0)
-        r = open_bundles(core, err);
+        r = open_bundle_replication(core, err);
     if (r == 0)
         r = gc_coordinator_new(core, err);
-    return r < 0 ? r : open_channels(core, err);
+    return r < 0 ? r : open_ipc_channels(core, err);
 }
 
 int core_open(struct core *core, struct loop *loop, const char *path, FILE *errors)
@@ -440,59 +446,59 @@ int core_open(struct core *core, struct loop *loop, const char *path, FILE *erro
     struct err err;
 
     *core = (struct core){.loop = loop, .allowlist_path = REGISTRY_ALLOWLIST_PATH};
-    init_world(core, path);
-    loop_timer_init(&core->recheck_timer, "judge again", handle_recheck, core);
+    init_runtime_state(core, path);
+    loop_timer_init(&core->evaluation_timer, "judge again", handle_reevaluation_timer, core);
     loop_timer_init(&core->tick_timer, "tick", handle_tick, core);
-    loop_timer_init(&core->ready_poll_timer, "ready probe", handle_ready_poll, core);
+    loop_timer_init(&core->readiness_poll_timer, "ready probe", poll_starting_registries, core);
     host_watch_open(core);
     int r = read_settings(core, 0, errors, &settings);
     if (r < 0)
         return r;
     r = open_subsystems(core, &err);
     if (r == 0)
-        r = assemble_apply(core, settings, &err);
+        r = assemble_state_from_settings(core, settings, &err);
     if (r < 0) {
         fprintf(errors, "%s\n", err.text);
         settings_free(settings);
         return r;
     }
-    maint_query_init(&core->maint_query, loop, &core->world.maint_result);
+    maintenance_query_init(&core->maintenance_query, loop, &core->world.maint_result);
     saved_rules_init(&core->world.saved_rules, loop);
-    core_operator_open(core, PROCESS_STATE_DIR "/operator");
-    peers_read_key(core);
-    shares_apply(core, core->probing_since);
-    breakers_apply(core, core->probing_since);
-    bundles_apply_settings(core->bundles, core->heartbeat_key_count > 0, core->probing_since);
+    core_operator_load_overrides(core, PROCESS_STATE_DIR "/operator");
+    peers_read_cluster_key(core);
+    lb_ports_apply_settings(core, core->probes_started_at);
+    breakers_apply_settings(core, core->probes_started_at);
+    bundles_apply_settings(core->bundles, core->heartbeat_key_count > 0, core->probes_started_at);
     core->is_dirty = true;
     loop_set_iteration_end_callback(loop, handle_loop_iteration_end, core);
-    systemd_notify_init(&core->service, loop);
-    (void)loop_timer_set(loop, &core->tick_timer, core->probing_since);
+    systemd_notify_init(&core->service_manager, loop);
+    (void)loop_timer_set(loop, &core->tick_timer, core->probes_started_at);
     return 0;
 }
 
 void core_close(struct core *core)
 {
     for (int i = 0; i < WORLD_PROCESS_COUNT; i++)
-        channel_client_close(core->clients[i]);
+        channel_client_close(core->ipc_clients[i]);
     gc_coordinator_free(core);
     core->world.request_counters = NULL;
     request_transport_free(core->requests);
-    loop_timer_cancel(core->loop, &core->recheck_timer);
+    loop_timer_cancel(core->loop, &core->evaluation_timer);
     loop_timer_cancel(core->loop, &core->tick_timer);
-    loop_timer_cancel(core->loop, &core->ready_poll_timer);
+    loop_timer_cancel(core->loop, &core->readiness_poll_timer);
     host_watch_close(core);
     loop_set_iteration_end_callback(core->loop, NULL, NULL);
     bundles_free(core->bundles);
     breakers_free(core);
     if (core->world.probes)
         probe_set_free(core->world.probes);
-    core_operator_close(core);
-    maint_query_fini(&core->maint_query);
+    core_operator_fini(core);
+    maintenance_query_fini(&core->maintenance_query);
     saved_rules_fini(&core->world.saved_rules);
-    assemble_free(core);
+    assemble_free_state(core);
     explicit_bzero(core->heartbeat_keys, sizeof(core->heartbeat_keys));
-    explicit_bzero(&core->facts, sizeof(core->facts));
-    explicit_bzero(&core->sent_cluster_goal, sizeof(core->sent_cluster_goal));
+    explicit_bzero(&core->registry_cache, sizeof(core->registry_cache));
+    explicit_bzero(&core->sent_heartbeat_goal, sizeof(core->sent_heartbeat_goal));
     free(core->world.reload.errors);
     free(core->world.events);
 }

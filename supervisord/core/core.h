@@ -35,12 +35,12 @@ int core_reload(struct core *core, struct monotime now, struct err *err);
  * regha.conf or an included file was edited since it was loaded, nothing changes until the next
  * reload.
  */
-void core_rederive_settings(struct core *core, struct monotime now);
+void core_recompute_default_settings(struct core *core, struct monotime now);
 
 /*
  * Validates the configuration file without applying it. Writes to `out` the errors, the warnings,
  * and the settings that root must allow first. Returns 0 or -EINVAL.
  */
-int core_check(struct core *core, FILE *out);
+int core_check_config(struct core *core, FILE *out);
 
 #endif

@@ -14,53 +14,53 @@
  * (the probe's URL without the scheme) and the probe's arguments. Returns false if argv does not
  * fit.
  */
-static bool build_exec_goal(const struct probe_params *params, uint32_t serial,
-                            struct registry_exec_probe_goal *ret_goal)
+static bool build_exec_request(const struct probe_params *params, uint32_t run_serial,
+                               struct registry_exec_probe_goal *ret_exec_request)
 {
     const char *program = probe_target_url_program(params);
     const size_t program_bytes = strlen(program) + 1;
 
-    memset(ret_goal, 0, sizeof(*ret_goal));
-    if (program_bytes + params->arguments_bytes > sizeof(ret_goal->argv))
+    memset(ret_exec_request, 0, sizeof(*ret_exec_request));
+    if (program_bytes + params->arguments_bytes > sizeof(ret_exec_request->argv))
         return false;
-    snprintf(ret_goal->name, sizeof(ret_goal->name), "%s", params->name);
-    memcpy(ret_goal->argv, program, program_bytes);
-    memcpy(ret_goal->argv + program_bytes, params->arguments, params->arguments_bytes);
-    ret_goal->argv_bytes = (uint16_t)(program_bytes + params->arguments_bytes);
-    ret_goal->serial = serial;
-    ret_goal->timeout_ns = params->timeout_ns;
+    snprintf(ret_exec_request->name, sizeof(ret_exec_request->name), "%s", params->name);
+    memcpy(ret_exec_request->argv, program, program_bytes);
+    memcpy(ret_exec_request->argv + program_bytes, params->arguments, params->arguments_bytes);
+    ret_exec_request->argv_bytes = (uint16_t)(program_bytes + params->arguments_bytes);
+    ret_exec_request->serial = run_serial;
+    ret_exec_request->timeout_ns = params->timeout_ns;
     return true;
 }
 
-static int request_run(void *owner, const struct probe_params *params, uint32_t serial)
+static int request_probe_run(void *owner, const struct probe_params *params, uint32_t run_serial)
 {
-    struct registry_exec_probe_goal goal;
+    struct registry_exec_probe_goal exec_request;
 
-    if (!build_exec_goal(params, serial, &goal))
+    if (!build_exec_request(params, run_serial, &exec_request))
         return -EMSGSIZE;
-    return launcher_send(owner, &registry_message_exec_probe_goal_layout, &goal);
+    return launcher_send_request(owner, &registry_message_exec_probe_goal_layout, &exec_request);
 }
 
-void exec_probes_open(struct core *core)
+void exec_probes_register_runner(struct core *core)
 {
     probe_set_use_exec_runner(core->world.probes,
-                              (struct probe_exec_runner){.owner = core, .run = request_run});
+                              (struct probe_exec_runner){.owner = core, .run = request_probe_run});
 }
 
-int exec_probes_send(struct core *core)
+int exec_probes_resend_pending(struct core *core)
 {
     const struct probe_set *probes = core->world.probes;
-    struct registry_exec_probe_goal goal;
+    struct registry_exec_probe_goal exec_request;
     int sent_count = 0;
 
     for (size_t i = 0; i < probe_set_count(probes); i++) {
         const struct probe_params *params = &probe_set_get_state(probes, i)->params;
-        const uint32_t serial = probe_set_get_exec_serial(probes, i);
+        const uint32_t run_serial = probe_set_get_exec_serial(probes, i);
 
-        if (serial == 0 || !build_exec_goal(params, serial, &goal))
+        if (run_serial == 0 || !build_exec_request(params, run_serial, &exec_request))
             continue;
-        if (channel_client_send_goal(core->clients[WORLD_PROCESS_LAUNCHER],
-                                     &registry_message_exec_probe_goal_layout, &goal) < 0)
+        if (channel_client_send_goal(core->ipc_clients[WORLD_PROCESS_LAUNCHER],
+                                     &registry_message_exec_probe_goal_layout, &exec_request) < 0)
             return -1;
         sent_count++;
     }

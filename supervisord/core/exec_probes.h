@@ -12,13 +12,13 @@
 struct core;
 
 /* Makes the probe set run exec probes through regha-launcher. Call before any probe is added. */
-void exec_probes_open(struct core *core);
+void exec_probes_register_runner(struct core *core);
 
 /*
  * Sends the commands of all pending exec probes to regha-launcher, as part of a full update of its
  * desired state. Returns the number sent, or -1 if the channel is lost.
  */
-int exec_probes_send(struct core *core);
+int exec_probes_resend_pending(struct core *core);
 
 void exec_probes_handle_status(struct core *core, const struct registry_exec_probe_status *status,
                                struct monotime now);

@@ -10,7 +10,8 @@
 _Static_assert(2 * SETTINGS_ROUTERS_MAX + SETTINGS_REGISTRIES_MAX <= REGISTRY_HOOKS_MAX,
                "each virtual router may be of two families");
 
-static void append_programs(struct registry_hook_goal *goal, const char *paths, size_t paths_bytes)
+static void append_hook_programs(struct registry_hook_goal *goal, const char *paths,
+                                 size_t paths_bytes)
 {
     if (paths_bytes > sizeof(goal->programs) - goal->programs_bytes)
         return; /* Cannot happen: settings validation ensures that the paths fit. */
@@ -22,7 +23,8 @@ static void append_programs(struct registry_hook_goal *goal, const char *paths, 
  * Whether `router` is the second address family of a dual-stack virtual router. Hooks treat both
  * families as one router.
  */
-static bool is_second_family(const struct world_router *router, const struct world *world)
+static bool is_second_of_dual_stack_pair(const struct world_router *router,
+                                         const struct world *world)
 {
     return world_find_router(world, router->settings.params.name, AF_UNSPEC) != router;
 }
@@ -31,7 +33,8 @@ static bool is_second_family(const struct world_router *router, const struct wor
  * Appends the router's virtual addresses to `text`, separated by spaces. Stops at the first address
  * that does not fit.
  */
-static void add_addresses(const struct vrrp_params *params, char *text, size_t size_bytes)
+static void append_virtual_addresses(const struct vrrp_params *params, char *text,
+                                     size_t size_bytes)
 {
     char address[ADDRESS_TEXT_BYTES];
 
@@ -67,8 +70,8 @@ static void fill_router_fields(const struct world *world, const struct world_rou
              router->status.interface[0] != '\0' ? router->status.interface : params->interface);
     for (size_t i = 0; i < world->router_count; i++)
         if (strcmp(world->routers[i]->settings.params.name, params->name) == 0)
-            add_addresses(&world->routers[i]->settings.params, goal->addresses,
-                          sizeof(goal->addresses));
+            append_virtual_addresses(&world->routers[i]->settings.params, goal->addresses,
+                                     sizeof(goal->addresses));
     goal->vrid = params->vrid;
     goal->priority = params->priority;
     snprintf(goal->node, sizeof(goal->node), "%s", local_node_name(world->settings));
@@ -95,8 +98,10 @@ static bool build_router_hook_goal(const struct core *core, const struct world_r
     memset(ret_goal, 0, sizeof(*ret_goal));
     fill_router_fields(&core->world, router, ret_goal);
     set_hook_state(ret_goal, &router->hooks.state);
-    append_programs(ret_goal, router->settings.on_transition, router->settings.on_transition_bytes);
-    append_programs(ret_goal, settings->hooks.on_transition, settings->hooks.on_transition_bytes);
+    append_hook_programs(ret_goal, router->settings.on_transition,
+                         router->settings.on_transition_bytes);
+    append_hook_programs(ret_goal, settings->hooks.on_transition,
+                         settings->hooks.on_transition_bytes);
     snprintf(ret_goal->name, sizeof(ret_goal->name), "%s", router->settings.params.name);
     snprintf(ret_goal->reason, sizeof(ret_goal->reason), "%s",
              vrrp_message_reason_name(router->last_reason));
@@ -115,7 +120,7 @@ static bool build_registry_hook_goal(const struct world *world,
         fill_router_fields(world, router, ret_goal);
     ret_goal->is_registry = true;
     set_hook_state(ret_goal, &registry->hooks.state);
-    append_programs(ret_goal, settings->on_transition, settings->on_transition_bytes);
+    append_hook_programs(ret_goal, settings->on_transition, settings->on_transition_bytes);
     snprintf(ret_goal->name, sizeof(ret_goal->name), "%s", settings->params.name);
     snprintf(ret_goal->reason, sizeof(ret_goal->reason), "%s",
              registry_message_cause_name(registry->status.cause));
@@ -126,12 +131,12 @@ static bool build_registry_hook_goal(const struct world *world,
  * Sends a hook message if it has changed or `send_all` is set. Returns the number of messages sent
  * (0 or 1), or -1 if the channel is lost.
  */
-static int send_goal(struct core *core, const struct registry_hook_goal *goal,
-                     struct world_hooks *hooks, bool send_all)
+static int send_hook_goal(struct core *core, const struct registry_hook_goal *goal,
+                          struct world_hooks *hooks, bool send_all)
 {
     if (!send_all && hooks->is_goal_sent && memcmp(goal, &hooks->last_goal, sizeof(*goal)) == 0)
         return 0;
-    if (channel_client_send_goal(core->clients[WORLD_PROCESS_LAUNCHER],
+    if (channel_client_send_goal(core->ipc_clients[WORLD_PROCESS_LAUNCHER],
                                  &registry_message_hook_goal_layout, goal) < 0)
         return -1;
     hooks->last_goal = *goal;
@@ -139,7 +144,7 @@ static int send_goal(struct core *core, const struct registry_hook_goal *goal,
     return 1;
 }
 
-static int send_registry_hooks(struct core *core, bool send_all)
+static int send_registry_hook_goals(struct core *core, bool send_all)
 {
     int sent_count = 0;
 
@@ -152,7 +157,7 @@ static int send_registry_hooks(struct core *core, bool send_all)
             hook_state_update_registry(&hooks->state, (enum registry_state)registry->status.state,
                                        registry->status.started_ns);
         const int added_count = build_registry_hook_goal(&core->world, registry, &goal)
-                                    ? send_goal(core, &goal, hooks, send_all)
+                                    ? send_hook_goal(core, &goal, hooks, send_all)
                                     : 0;
         if (added_count < 0)
             return -1;
@@ -161,21 +166,21 @@ static int send_registry_hooks(struct core *core, bool send_all)
     return sent_count;
 }
 
-int hooks_send(struct core *core, bool send_all)
+int hooks_send_goals(struct core *core, bool send_all)
 {
-    int sent_count = send_registry_hooks(core, send_all);
+    int sent_count = send_registry_hook_goals(core, send_all);
 
     for (size_t i = 0; sent_count >= 0 && i < core->world.router_count; i++) {
         struct world_router *router = core->world.routers[i];
         struct world_hooks *hooks = &router->hooks;
         struct registry_hook_goal goal;
 
-        if (is_second_family(router, &core->world))
+        if (is_second_of_dual_stack_pair(router, &core->world))
             continue; /* The hooks of a dual-stack router run only for its first address family. */
         hook_state_update_router(&hooks->state, router->status.state, router->status.since_ns,
                                  router->is_decided);
         const int added_count = build_router_hook_goal(core, router, &goal)
-                                    ? send_goal(core, &goal, hooks, send_all)
+                                    ? send_hook_goal(core, &goal, hooks, send_all)
                                     : 0;
         sent_count = added_count < 0 ? -1 : sent_count + added_count;
     }
@@ -197,8 +202,8 @@ static struct registry_hook_status *find_hook_status(struct world *world,
     return router ? &router->hook_status : NULL;
 }
 
-void hooks_handle_status(struct core *core, const struct registry_hook_status *status,
-                         struct monotime now)
+void hooks_handle_launcher_status(struct core *core, const struct registry_hook_status *status,
+                                  struct monotime now)
 {
     const struct journal_entry entry = {
         status->is_registry ? WORLD_EVENT_REGISTRY : WORLD_EVENT_ROUTER, LOG_LEVEL_WARNING,

@@ -20,7 +20,7 @@ static bool have_networks_changed(const struct settings *settings)
 
 static void scan_networks(struct core *core)
 {
-    core->settings_stale |= have_networks_changed(core->world.settings);
+    core->are_settings_stale |= have_networks_changed(core->world.settings);
 }
 
 static void handle_scan_timer(struct loop_timer *timer, struct monotime now)

@@ -18,19 +18,19 @@ static void handle_save_result(void *owner, int result, struct monotime now)
         journal_add(&core->world, now, &entry,
                     "operator commands cannot be written to %s and would be lost at a "
                     "restart: %s; tried again until it works",
-                    core->operator_save.path, strerror(-result));
+                    core->override_file.path, strerror(-result));
 }
 
 static void save_overrides(struct core *core, struct monotime now)
 {
     core->is_dirty = true;
-    if (!core->operator_save.loop)
+    if (!core->override_file.loop)
         return;
     core->world.operator_unsaved = true;
-    operator_save_submit(&core->operator_save, &core->world.operator, now);
+    override_file_schedule_write(&core->override_file, &core->world.operator, now);
 }
 
-void core_operator_open(struct core *core, const char *path)
+void core_operator_load_overrides(struct core *core, const char *path)
 {
     struct world *world = &core->world;
     const struct journal_entry entry = {WORLD_EVENT_OPERATOR, LOG_LEVEL_ERR, "", "", ""};
@@ -38,10 +38,10 @@ void core_operator_open(struct core *core, const char *path)
 
     if (!path)
         return;
-    operator_save_init(&core->operator_save, core->loop, path);
-    core->operator_save.on_done = handle_save_result;
-    core->operator_save.owner = core;
-    world->operator_state_lost = operator_save_read(path, &world->operator, & err) < 0;
+    override_file_init(&core->override_file, core->loop, path);
+    core->override_file.on_done = handle_save_result;
+    core->override_file.owner = core;
+    world->operator_state_lost = override_file_read(path, &world->operator, & err) < 0;
     if (world->operator_state_lost)
         journal_add(world, monotime_now(), &entry, "this node is taken as ready: %s", err.text);
     /* A transient operator mode ends when reghad restarts. */
@@ -66,9 +66,9 @@ void core_operator_tick(struct core *core, int64_t wall_ns, struct monotime now)
     save_overrides(core, now);
 }
 
-void core_operator_close(struct core *core)
+void core_operator_fini(struct core *core)
 {
-    operator_save_fini(&core->operator_save);
+    override_file_fini(&core->override_file);
 }
 
 void core_operator_set_mode(struct core *core, enum operator_mode mode, uid_t uid, unsigned flags,
@@ -78,8 +78,8 @@ void core_operator_set_mode(struct core *core, enum operator_mode mode, uid_t ui
     const struct journal_entry entry = {WORLD_EVENT_OPERATOR, LOG_LEVEL_INFO, "",
                                         operator_mode_name(state->mode), operator_mode_name(mode)};
 
-    core->world.operator_forced = flags & CORE_OPERATOR_FORCED;
-    state->mode_is_transient = (flags & CORE_OPERATOR_UNTIL_RESTART) && mode != OPERATOR_READY;
+    core->world.operator_forced = flags & CORE_OPERATOR_MODE_FORCED;
+    state->mode_is_transient = (flags & CORE_OPERATOR_MODE_UNTIL_RESTART) && mode != OPERATOR_READY;
     state->mode = mode;
     state->mode_wall_ns = wall_clock_ns();
     state->mode_uid = uid;
@@ -87,7 +87,7 @@ void core_operator_set_mode(struct core *core, enum operator_mode mode, uid_t ui
     for (size_t i = 0; i < core->world.router_count; i++)
         core->world.routers[i]->pinned_until = (struct monotime){0};
     journal_add(&core->world, now, &entry, "said by uid %u%s", (unsigned)uid,
-                flags & CORE_OPERATOR_FORCED ? ", forced" : "");
+                flags & CORE_OPERATOR_MODE_FORCED ? ", forced" : "");
     save_overrides(core, now);
 }
 
@@ -104,15 +104,15 @@ void core_operator_pause(struct core *core, int64_t until_wall_ns, uid_t uid, st
     save_overrides(core, now);
 }
 
-static struct operator_registry *get_registry_override(struct core *core, const char *name,
-                                                       uid_t uid, struct err *err)
+static struct operator_registry *get_or_add_registry_override(struct core *core, const char *name,
+                                                              uid_t uid, struct err *err)
 {
     struct operator_registry *registry = NULL;
-    bool exists = false;
+    bool registry_exists = false;
 
     for (size_t i = 0; i < core->world.registry_count; i++)
-        exists |= strcmp(core->world.registries[i]->settings.params.name, name) == 0;
-    if (!exists) {
+        registry_exists |= strcmp(core->world.registries[i]->settings.params.name, name) == 0;
+    if (!registry_exists) {
         err_set(err, ENOENT, "there is no registry \"%s\"", name);
         return NULL;
     }
@@ -127,7 +127,8 @@ static struct operator_registry *get_registry_override(struct core *core, const 
     return registry;
 }
 
-static void log_and_save(struct core *core, const char *name, const char *action, uid_t uid)
+static void log_action_and_save_overrides(struct core *core, const char *name, const char *action,
+                                          uid_t uid)
 {
     const struct journal_entry entry = {WORLD_EVENT_OPERATOR, LOG_LEVEL_INFO, name, "", action};
     const struct monotime now = monotime_now();
@@ -137,33 +138,34 @@ static void log_and_save(struct core *core, const char *name, const char *action
     save_overrides(core, now);
 }
 
-int core_operator_set_run_override(struct core *core, const char *name, enum operator_run run,
-                                   uid_t uid, struct err *err)
+int core_operator_set_run_override(struct core *core, const char *name,
+                                   enum operator_run run_override, uid_t uid, struct err *err)
 {
-    struct operator_registry *registry = get_registry_override(core, name, uid, err);
+    struct operator_registry *registry = get_or_add_registry_override(core, name, uid, err);
 
     if (!registry)
         return -ENOENT;
-    registry->run_override = run;
-    log_and_save(core, name, run == OPERATOR_RUN_STOP ? "stop" : "start", uid);
+    registry->run_override = run_override;
+    log_action_and_save_overrides(core, name, run_override == OPERATOR_RUN_STOP ? "stop" : "start",
+                                  uid);
     return 0;
 }
 
-int core_operator_set_write_override(struct core *core, const char *name, enum operator_write write,
-                                     uid_t uid, struct err *err)
+int core_operator_set_write_override(struct core *core, const char *name,
+                                     enum operator_write write_override, uid_t uid, struct err *err)
 {
     static const char *const action_names[] = {"as the store is", "readonly", "readwrite"};
-    struct operator_registry *registry = get_registry_override(core, name, uid, err);
+    struct operator_registry *registry = get_or_add_registry_override(core, name, uid, err);
 
     if (!registry)
         return -ENOENT;
-    registry->write_override = write;
-    log_and_save(core, name, action_names[write], uid);
+    registry->write_override = write_override;
+    log_action_and_save_overrides(core, name, action_names[write_override], uid);
     return 0;
 }
 
-int core_operator_enable_probe(struct core *core, const char *name, bool enabled, uid_t uid,
-                               struct err *err)
+int core_operator_set_probe_enabled(struct core *core, const char *name, bool enabled, uid_t uid,
+                                    struct err *err)
 {
     struct operator_state *state = &core->world.operator;
     struct operator_probe probe = {.wall_ns = wall_clock_ns(), .uid = uid};
@@ -176,7 +178,7 @@ int core_operator_enable_probe(struct core *core, const char *name, bool enabled
         operator_enable_probe(state, name);
     else if (!operator_disable_probe(state, &probe))
         return err_set(err, ENOSPC, "%d probes are disabled already", OPERATOR_PROBES_MAX);
-    log_and_save(core, name, enabled ? "probe enabled" : "probe disabled", uid);
+    log_action_and_save_overrides(core, name, enabled ? "probe enabled" : "probe disabled", uid);
     return 0;
 }
 

@@ -10,18 +10,18 @@
 
 #include "supervisord/core/state/state.h"
 
-enum core_operator_flags {
-    CORE_OPERATOR_UNTIL_RESTART = 1 << 0, /* The mode lasts only until reghad restarts. */
+enum core_operator_mode_flags {
+    CORE_OPERATOR_MODE_UNTIL_RESTART = 1 << 0, /* The mode lasts only until reghad restarts. */
     /* Apply the mode even if no other node can take over the virtual addresses. */
-    CORE_OPERATOR_FORCED = 1 << 1,
+    CORE_OPERATOR_MODE_FORCED = 1 << 1,
 };
 
 /*
  * Loads the saved operator overrides from `path`, and logs an error if they are invalid. If `path`
  * is NULL, overrides are not persisted.
  */
-void core_operator_open(struct core *core, const char *path);
-void core_operator_close(struct core *core);
+void core_operator_load_overrides(struct core *core, const char *path);
+void core_operator_fini(struct core *core);
 
 /*
  * Call every second. If the wall clock has jumped, moves the end of an operator's pause by the same
@@ -46,17 +46,18 @@ void core_operator_pause(struct core *core, int64_t until_wall_ns, uid_t uid, st
  * Set the start/stop override and the read-only/read-write override of registry `name`. Both
  * functions return -ENOENT if the registry does not exist or too many registries have overrides.
  */
-int core_operator_set_run_override(struct core *core, const char *name, enum operator_run run,
-                                   uid_t uid, struct err *err);
-int core_operator_set_write_override(struct core *core, const char *name, enum operator_write write,
-                                     uid_t uid, struct err *err);
+int core_operator_set_run_override(struct core *core, const char *name,
+                                   enum operator_run run_override, uid_t uid, struct err *err);
+int core_operator_set_write_override(struct core *core, const char *name,
+                                     enum operator_write write_override, uid_t uid,
+                                     struct err *err);
 
 /*
  * Enables or disables probe `name`. Returns -ENOENT if it does not exist, or -ENOSPC if too many
  * are disabled.
  */
-int core_operator_enable_probe(struct core *core, const char *name, bool enabled, uid_t uid,
-                               struct err *err);
+int core_operator_set_probe_enabled(struct core *core, const char *name, bool enabled, uid_t uid,
+                                    struct err *err);
 
 /* Restarts registry `name` and clears its failures. Returns -ENOENT if it does not exist. */
 int core_operator_restart_registry(struct core *core, const char *name, struct err *err);

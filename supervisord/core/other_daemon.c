@@ -8,7 +8,7 @@
 #define VRID_LIST_BYTES 160
 
 /* Formats the configured VRIDs that the other VRRP daemon also uses, for example "51 52". */
-static const char *list_used_vrids(const struct world *world, char text[VRID_LIST_BYTES])
+static const char *format_conflicting_vrids(const struct world *world, char text[VRID_LIST_BYTES])
 {
     size_t used_bytes = 0;
     uint8_t previous_vrid = 0;
@@ -34,7 +34,7 @@ void other_daemon_poll(struct core *core, struct monotime now)
 
     if (!import_other_daemon_poll(&core->world.other_daemon))
         return;
-    const char *const used_vrids = list_used_vrids(&core->world, vrids);
+    const char *const conflicting_vrids = format_conflicting_vrids(&core->world, vrids);
     const struct journal_entry entry = {
         WORLD_EVENT_PROCESS, other_daemon->is_running ? LOG_LEVEL_WARNING : LOG_LEVEL_INFO,
         "keepalived", other_daemon->is_running ? "" : "runs here",
@@ -46,9 +46,9 @@ void other_daemon_poll(struct core *core, struct monotime now)
         journal_add(&core->world, now, &entry,
                     "another VRRP daemon, and " IMPORT_KEEPALIVED_CONF
                     " cannot be read: if it holds a VRID of ours, two nodes are Active");
-    else if (used_vrids[0] != '\0')
+    else if (conflicting_vrids[0] != '\0')
         journal_add(&core->world, now, &entry, "it holds VRID %s, which regha leaves alone here",
-                    used_vrids);
+                    conflicting_vrids);
     else
         journal_add(&core->world, now, &entry, "it holds no VRID of ours");
 }

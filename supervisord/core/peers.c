@@ -6,9 +6,9 @@
 
 #include <sodium.h>
 
+#include "supervisord/core/advert_sources.h"
 #include "supervisord/core/breaker/breakers.h"
-#include "supervisord/core/inputs/store_watch.h"
-#include "supervisord/core/sources.h"
+#include "supervisord/core/inputs/storage_watch.h"
 #include "supervisord/policy/role_store.h"
 #include "supervisord/settings/host.h"
 #include "supervisord/world/journal.h"
@@ -19,7 +19,7 @@
 #define HEARTBEAT_KDF_CONTEXT     "frames.."
 #define SHORT_DIGEST_LENGTH       12
 #define STATUS_RESEND_INTERVAL_NS NS_PER_S
-#define DRIFT_GRACE_NS                                                                             \
+#define CONFIG_DRIFT_GRACE_NS                                                                      \
     (3 *                                                                                           \
      NS_PER_S) /* Configuration drift is reported only after this time, because a starting node needs a moment to obtain the configuration digests. */
 
@@ -33,8 +33,8 @@ struct cluster_keys {
     uint8_t keys[REQUEST_CLUSTER_KEYS_MAX][HOST_KEY_BYTES];
 };
 
-static void add_key(struct core *core, const char *path, bool already_logged,
-                    struct cluster_keys *keys)
+static void load_cluster_key_file(struct core *core, const char *path, bool already_logged,
+                                  struct cluster_keys *keys)
 {
     const struct journal_entry entry = {WORLD_EVENT_RELOAD, LOG_LEVEL_WARNING, path, "", ""};
 
@@ -46,10 +46,10 @@ static void add_key(struct core *core, const char *path, bool already_logged,
         journal_add(&core->world, monotime_now(), &entry,
                     "no cluster key is readable there: nodes do not hear of each other; restart "
                     "reghad when it is there");
-    core->missing_key_logged = true;
+    core->is_missing_key_logged = true;
 }
 
-static void derive_keys(struct core *core, const struct cluster_keys *keys)
+static void derive_heartbeat_keys(struct core *core, const struct cluster_keys *keys)
 {
     /* Wipe all heartbeat keys first, so that no retired key stays in memory. */
     explicit_bzero(core->heartbeat_keys, sizeof(core->heartbeat_keys));
@@ -60,33 +60,33 @@ static void derive_keys(struct core *core, const struct cluster_keys *keys)
                                          HEARTBEAT_KDF_CONTEXT, keys->keys[i]);
 }
 
-void peers_read_key(struct core *core)
+void peers_read_cluster_key(struct core *core)
 {
     const struct settings_cluster *cluster = &core->world.settings->cluster;
-    const bool already_logged = core->missing_key_logged;
+    const bool already_logged = core->is_missing_key_logged;
     struct cluster_keys keys = {0};
 
-    core->missing_key_logged = false;
+    core->is_missing_key_logged = false;
     if (core->world.settings->node_count >= 2) {
-        add_key(core, cluster->key_file, already_logged, &keys);
+        load_cluster_key_file(core, cluster->key_file, already_logged, &keys);
         if (cluster->old_key_file[0] != '\0')
-            add_key(core, cluster->old_key_file, already_logged, &keys);
+            load_cluster_key_file(core, cluster->old_key_file, already_logged, &keys);
     }
     core->world.lacks_cluster_key = core->world.settings->node_count >= 2 && keys.count == 0;
-    derive_keys(core, &keys);
+    derive_heartbeat_keys(core, &keys);
     if (core->requests)
         request_transport_apply_settings(core->requests, core->world.settings,
                                          (const uint8_t(*)[HOST_KEY_BYTES])keys.keys, keys.count);
     sodium_memzero(&keys, sizeof(keys));
 }
 
-static int64_t age_ns(struct monotime since, struct monotime now)
+static int64_t compute_age_ns(struct monotime since, struct monotime now)
 {
     return since.ns == 0 ? PEER_STATUS_AGE_NEVER : monotime_since(since, now);
 }
 
-static void collect_registries(const struct core *core, struct peer_status *status,
-                               struct monotime now)
+static void add_registries_to_status(const struct core *core, struct peer_status *status,
+                                     struct monotime now)
 {
     const struct world *world = &core->world;
 
@@ -97,7 +97,7 @@ static void collect_registries(const struct core *core, struct peer_status *stat
         registry->name_hash = peer_status_hash_name(world->registries[i]->settings.params.name);
         memcpy(registry->digest, local_status->local_config_digest, sizeof(registry->digest) - 1);
         registry->state = local_status->state;
-        registry->last_failure_age_ns = age_ns(core->world.registries[i]->failed_at, now);
+        registry->last_failure_age_ns = compute_age_ns(core->world.registries[i]->failed_at, now);
         if (world->registries[i]->settings.ready[0] != '\0'
                 ? local_status->pid != 0 &&
                       core->world.registries[i]->ready_pid == local_status->pid
@@ -111,8 +111,8 @@ static void collect_registries(const struct core *core, struct peer_status *stat
     }
 }
 
-static void collect_probes(const struct probe_set *probes, struct peer_status *status,
-                           struct monotime now)
+static void add_probe_results_to_status(const struct probe_set *probes, struct peer_status *status,
+                                        struct monotime now)
 {
     for (size_t i = 0; probes && i < probe_set_count(probes); i++) {
         const struct probe_state *state = probe_set_get_state(probes, i);
@@ -123,8 +123,8 @@ static void collect_probes(const struct probe_set *probes, struct peer_status *s
         status->probes[status->probe_count++] = (struct peer_status_probe){
             .name_hash = peer_status_hash_name(state->params.name),
             .health = (uint8_t)state->health,
-            .success_age_ns = age_ns(state->success_started_at, now),
-            .failure_age_ns = age_ns(state->failure_started_at, now),
+            .success_age_ns = compute_age_ns(state->success_started_at, now),
+            .failure_age_ns = compute_age_ns(state->failure_started_at, now),
             .pull_blocker = (uint8_t)state->pull_error,
         };
     }
@@ -141,7 +141,7 @@ static uint32_t hash_node_name(const struct world *world, int node)
  * Whether the virtual router could add its addresses on this node. That needs a link and a running
  * regha-net, regardless of the node's health.
  */
-static bool can_add_addresses(const struct world_router *router)
+static bool can_add_virtual_addresses(const struct world_router *router)
 {
     return router->is_reported && router->status.kernel_ready &&
            router->status.state != VRRP_INITIALIZE;
@@ -151,14 +151,14 @@ static bool can_add_addresses(const struct world_router *router)
  * Adds each virtual router's eligibility and handover successor to the status. The IPv4 and IPv6
  * routers of a dual-stack pair use one entry, and the first of them has the handover state.
  */
-static void collect_routers(const struct world *world, struct peer_status *status)
+static void add_routers_to_status(const struct world *world, struct peer_status *status)
 {
     for (size_t i = 0; i < world->router_count; i++) {
         const struct world_router *router = world->routers[i];
         const struct handover *handover = &router->handover;
         struct peer_status_router *entry = &status->routers[world_leader_router_id(router)];
 
-        if (router->eligible && can_add_addresses(router))
+        if (router->eligible && can_add_virtual_addresses(router))
             entry->flags |= PEER_STATUS_MAY_BECOME_ACTIVE;
         if (handover->phase >= HANDOVER_PREPARING && handover->phase <= HANDOVER_RELEASING)
             entry->handover_target_hash = hash_node_name(world, handover->successor);
@@ -169,11 +169,11 @@ static void collect_routers(const struct world *world, struct peer_status *statu
     }
 }
 
-static void collect_shares(const struct core *core, struct peer_status *status)
+static void add_lb_ports_to_status(const struct core *core, struct peer_status *status)
 {
     const struct world *world = &core->world;
 
-    status->lb_ports_not_ready = !core->has_sent_share_goals;
+    status->lb_ports_not_ready = !core->has_sent_lb_goals;
     for (size_t i = 0; i < world->share_count; i++) {
         const struct peer_status_lb_port *report =
             &world->shares[i].nodes[world->settings->self].report;
@@ -186,7 +186,8 @@ static void collect_shares(const struct core *core, struct peer_status *status)
 }
 
 /* Builds this node's status for the heartbeats. The caller sets the serial number. */
-static void collect_status(const struct core *core, struct peer_status *status, struct monotime now)
+static void build_local_status(const struct core *core, struct peer_status *status,
+                               struct monotime now)
 {
     /* Zero the padding too, because the struct is compared with memcmp(). */
     memset(status, 0, sizeof(*status));
@@ -195,20 +196,20 @@ static void collect_status(const struct core *core, struct peer_status *status, 
     status->settings_hash = core->world.settings->text_hash;
     status->wall_clock_s = (uint32_t)(core->world.wall_ns / NS_PER_S);
     status->is_paused = operator_is_paused(&core->world.operator, core->world.wall_ns);
-    collect_registries(core, status, now);
-    collect_probes(core->world.probes, status, now);
-    sources_collect(&core->world, status);
-    collect_routers(&core->world, status);
-    collect_shares(core, status);
+    add_registries_to_status(core, status, now);
+    add_probe_results_to_status(core->world.probes, status, now);
+    advert_sources_add_to_status(&core->world, status);
+    add_routers_to_status(&core->world, status);
+    add_lb_ports_to_status(core, status);
 }
 
 /*
  * Returns when the local probe with `name_hash` began to fail. If that probe is disabled, uses the
  * latest failure of a probe that depends on it.
  */
-static struct monotime local_failure_start(const struct probe_set *probes, uint32_t name_hash)
+static struct monotime find_local_failure_start(const struct probe_set *probes, uint32_t name_hash)
 {
-    struct monotime dependent_failure = {0};
+    struct monotime dependent_probe_failed_at = {0};
 
     for (size_t i = 0; probes && i < probe_set_count(probes); i++) {
         const struct probe_state *state = probe_set_get_state(probes, i);
@@ -216,15 +217,15 @@ static struct monotime local_failure_start(const struct probe_set *probes, uint3
         if (peer_status_hash_name(state->params.name) == name_hash &&
             state->health != PROBE_NOT_APPLICABLE)
             return state->failure_started_at;
-        if (state->failure_started_at.ns > dependent_failure.ns &&
+        if (state->failure_started_at.ns > dependent_probe_failed_at.ns &&
             peer_status_hash_name(state->params.storage_probe_name) == name_hash)
-            dependent_failure = state->failure_started_at;
+            dependent_probe_failed_at = state->failure_started_at;
     }
-    return dependent_failure;
+    return dependent_probe_failed_at;
 }
 
-static struct monotime previous_contradiction_start(const struct world_node *node,
-                                                    uint32_t name_hash)
+static struct monotime find_previous_peer_success_since(const struct world_node *node,
+                                                        uint32_t name_hash)
 {
     for (size_t i = 0; i < node->status.probe_count; i++)
         if (node->status.probes[i].name_hash == name_hash)
@@ -236,11 +237,11 @@ static struct monotime previous_contradiction_start(const struct world_node *nod
  * Updates `contradicts_since` for each probe of a peer node. It is the time since which the probe
  * has continuously succeeded on the peer while failing on this node.
  */
-static void update_contradictions(const struct probe_set *local_probes, struct world_node *node,
-                                  const struct peer_status *status, bool had_status_gap,
-                                  struct monotime now)
+static void update_peer_success_times(const struct probe_set *local_probes, struct world_node *node,
+                                      const struct peer_status *status, bool had_status_gap,
+                                      struct monotime now)
 {
-    struct monotime contradicts_since[PEER_STATUS_PROBES_MAX] = {{0}};
+    struct monotime success_since[PEER_STATUS_PROBES_MAX] = {{0}};
 
     for (size_t i = 0; i < status->probe_count; i++) {
         const struct peer_status_probe *peer_probe = &status->probes[i];
@@ -248,18 +249,19 @@ static void update_contradictions(const struct probe_set *local_probes, struct w
             monotime_add(node->status_at, -peer_probe->success_age_ns);
 
         if (!peer_status_is_probe_healthy(peer_probe) ||
-            !role_store_is_success_newer(peer_success_started,
-                                         local_failure_start(local_probes, peer_probe->name_hash)))
+            !role_store_is_success_newer(
+                peer_success_started,
+                find_local_failure_start(local_probes, peer_probe->name_hash)))
             continue;
         if (!had_status_gap)
-            contradicts_since[i] = previous_contradiction_start(node, peer_probe->name_hash);
-        if (contradicts_since[i].ns == 0)
-            contradicts_since[i] = now;
+            success_since[i] = find_previous_peer_success_since(node, peer_probe->name_hash);
+        if (success_since[i].ns == 0)
+            success_since[i] = now;
     }
-    memcpy(node->peer_success_since, contradicts_since, sizeof(contradicts_since));
+    memcpy(node->peer_success_since, success_since, sizeof(success_since));
 }
 
-static void store_status(struct world_node *node, const struct peer_status *status)
+static void save_node_status(struct world_node *node, const struct peer_status *status)
 {
     node->status = *status;
     /* A newer regha version may send an unknown operator mode; treat the node as in maintenance. */
@@ -277,40 +279,44 @@ static void store_status(struct world_node *node, const struct peer_status *stat
  * or end of a probe failure. The age fields grow constantly, so they alone cause a resend only once
  * per second. Receivers interpret ages relative to the arrival of a new serial number.
  */
-static bool needs_resend(const struct peer_status *status, const struct peer_status *sent_status,
-                         struct monotime sent_at, struct monotime now)
+static bool is_status_resend_needed(const struct peer_status *status,
+                                    const struct peer_status *sent_status, struct monotime sent_at,
+                                    struct monotime now)
 {
-    struct peer_status masked_status = *status, masked_sent = *sent_status;
+    struct peer_status status_without_ages = *status, sent_without_ages = *sent_status;
 
     if (sent_at.ns == 0 || monotime_since(sent_at, now) >= STATUS_RESEND_INTERVAL_NS)
         return true;
     for (size_t i = 0; i < PEER_STATUS_REGISTRIES_MAX; i++)
-        masked_status.registries[i].last_failure_age_ns =
-            masked_sent.registries[i].last_failure_age_ns = 0;
+        status_without_ages.registries[i].last_failure_age_ns =
+            sent_without_ages.registries[i].last_failure_age_ns = 0;
     for (size_t i = 0; i < PEER_STATUS_PROBES_MAX; i++) {
-        masked_status.probes[i].success_age_ns = masked_sent.probes[i].success_age_ns = 0;
-        masked_status.probes[i].failure_age_ns =
-            masked_status.probes[i].failure_age_ns < 0 ? -1 : 0;
-        masked_sent.probes[i].failure_age_ns = masked_sent.probes[i].failure_age_ns < 0 ? -1 : 0;
+        status_without_ages.probes[i].success_age_ns = sent_without_ages.probes[i].success_age_ns =
+            0;
+        status_without_ages.probes[i].failure_age_ns =
+            status_without_ages.probes[i].failure_age_ns < 0 ? -1 : 0;
+        sent_without_ages.probes[i].failure_age_ns =
+            sent_without_ages.probes[i].failure_age_ns < 0 ? -1 : 0;
     }
-    masked_status.sequence_number = masked_sent.sequence_number;
-    masked_status.wall_clock_s = masked_sent.wall_clock_s;
-    return memcmp(&masked_status, &masked_sent, sizeof(masked_status)) != 0;
+    status_without_ages.sequence_number = sent_without_ages.sequence_number;
+    status_without_ages.wall_clock_s = sent_without_ages.wall_clock_s;
+    return memcmp(&status_without_ages, &sent_without_ages, sizeof(status_without_ages)) != 0;
 }
 
-static void refresh_status(struct core *core, struct monotime now)
+static void refresh_heartbeat_status(struct core *core, struct monotime now)
 {
     struct peer_status status;
 
-    collect_status(core, &status, now);
-    if (!needs_resend(&status, &core->sent_status, core->status_sent_at, now))
+    build_local_status(core, &status, now);
+    if (!is_status_resend_needed(&status, &core->sent_status, core->status_sent_at, now))
         return;
     status.sequence_number = core->sent_status.sequence_number + 1;
     core->sent_status = status;
     core->status_sent_at = now;
 }
 
-bool peers_build_goal(struct core *core, struct vrrp_cluster_goal *ret_goal, struct monotime now)
+bool peers_build_heartbeat_goal(struct core *core, struct vrrp_cluster_goal *ret_goal,
+                                struct monotime now)
 {
     const struct settings *settings = core->world.settings;
 
@@ -329,14 +335,14 @@ bool peers_build_goal(struct core *core, struct vrrp_cluster_goal *ret_goal, str
         node->address = settings->nodes[i].address;
         node->link_local = settings->nodes[i].link_local;
     }
-    refresh_status(core, now);
+    refresh_heartbeat_status(core, now);
     ret_goal->blob_bytes =
         (uint16_t)peer_status_encode(&core->sent_status, ret_goal->blob, sizeof(ret_goal->blob));
     return true;
 }
 
 /* Returns a peer node's role, which is its VRRP state for the first configured virtual router. */
-static uint8_t get_peer_role(const struct core *core, const struct vrrp_peer_state *state)
+static uint8_t get_peer_vrrp_state(const struct core *core, const struct vrrp_peer_state *state)
 {
     const struct vrrp_params *first_router =
         core->world.router_count > 0 ? &core->world.routers[0]->settings.params : NULL;
@@ -348,21 +354,21 @@ static uint8_t get_peer_role(const struct core *core, const struct vrrp_peer_sta
     return VRRP_INITIALIZE;
 }
 
-static void log_reachability(struct core *core, const struct world_node *node, bool leaving,
-                             struct monotime now)
+static void log_reachability(struct core *core, const struct world_node *node,
+                             bool is_shutting_down, struct monotime now)
 {
     const struct journal_entry entry = {
-        WORLD_EVENT_NODE, node->reachable || leaving ? LOG_LEVEL_INFO : LOG_LEVEL_WARNING,
+        WORLD_EVENT_NODE, node->reachable || is_shutting_down ? LOG_LEVEL_INFO : LOG_LEVEL_WARNING,
         node->settings.name, "", node->reachable ? "reachable" : "silent"};
 
     journal_add(&core->world, now, &entry, "%s",
-                node->reachable ? "its frames are heard"
-                : leaving       ? "it said that it leaves"
-                                : "three of its frames are missing");
+                node->reachable    ? "its frames are heard"
+                : is_shutting_down ? "it said that it leaves"
+                                   : "three of its frames are missing");
 }
 
 /* Whether two statuses of a peer differ in a field that can affect this node's policy decisions. */
-static bool affects_verdict(const struct peer_status *a, const struct peer_status *b)
+static bool differs_in_policy_inputs(const struct peer_status *a, const struct peer_status *b)
 {
     return memcmp(a->registries, b->registries, sizeof(a->registries)) != 0 ||
            memcmp(a->routers, b->routers, sizeof(a->routers)) != 0 || a->mode != b->mode ||
@@ -371,7 +377,8 @@ static bool affects_verdict(const struct peer_status *a, const struct peer_statu
            memcmp(a->probes, b->probes, sizeof(a->probes)) != 0;
 }
 
-void peers_handle_state(struct core *core, const struct vrrp_peer_state *state, struct monotime now)
+void peers_handle_peer_state(struct core *core, const struct vrrp_peer_state *state,
+                             struct monotime now)
 {
     struct world_node *node = world_find_node(&core->world, state->name);
     struct peer_status status;
@@ -383,12 +390,12 @@ void peers_handle_state(struct core *core, const struct vrrp_peer_state *state, 
         return;
     breakers_handle_peer_state(core, state, now);
     const bool reachability_changed = node->reachable != state->reachable;
-    const bool was_fresh = world_node_is_fresh(node, now);
+    const bool had_recent_status = world_node_is_fresh(node, now);
     node->reachable = state->reachable;
     node->is_shutting_down = state->leaving;
     node->last_seen = (struct monotime){state->seen_ns};
     node->reachable_changed_at = (struct monotime){state->since_ns};
-    node->role = get_peer_role(core, state);
+    node->role = get_peer_vrrp_state(core, state);
     if (reachability_changed && (node->reachable || state->seen_ns != 0))
         log_reachability(core, node, state->leaving, now);
     core->is_dirty |= reachability_changed || node->is_overdue != (state->missed_ns != 0);
@@ -403,11 +410,11 @@ void peers_handle_state(struct core *core, const struct vrrp_peer_state *state, 
         node->clock_ahead_ns =
             status.wall_clock_s != 0 ? status.wall_clock_s * NS_PER_S - core->world.wall_ns : 0;
     }
-    core->is_dirty |= affects_verdict(&status, &node->status);
+    core->is_dirty |= differs_in_policy_inputs(&status, &node->status);
     if (core->world.probes)
-        store_watch_handle_peer_status(core, &node->status, &status, now);
-    update_contradictions(core->world.probes, node, &status, !was_fresh, now);
-    store_status(node, &status);
+        storage_watch_handle_peer_status(core, &node->status, &status, now);
+    update_peer_success_times(core->world.probes, node, &status, !had_recent_status, now);
+    save_node_status(node, &status);
 }
 
 static void update_local_node(struct core *core, struct world_node *node, struct monotime now)
@@ -415,8 +422,8 @@ static void update_local_node(struct core *core, struct world_node *node, struct
     const struct world *world = &core->world;
     struct peer_status status;
 
-    collect_status(core, &status, now);
-    store_status(node, &status);
+    build_local_status(core, &status, now);
+    save_node_status(node, &status);
     node->status_at = now;
     node->reachable = true;
     node->last_seen = now;
@@ -428,8 +435,8 @@ static void update_local_node(struct core *core, struct world_node *node, struct
  * committed configuration, the running process or another node. The text is empty if there is no
  * drift.
  */
-static void describe_drift(const struct world *world, size_t i, char *description,
-                           size_t size_bytes)
+static void describe_config_drift(const struct world *world, size_t i, char *description,
+                                  size_t size_bytes)
 {
     const struct registry_status *status = &world->registries[i]->status;
 
@@ -448,8 +455,8 @@ static void describe_drift(const struct world *world, size_t i, char *descriptio
         snprintf(description, size_bytes, "its files changed since it was started");
         return;
     }
-    for (size_t peer = 0; peer < world->node_count; peer++) {
-        const struct world_node *node = world->nodes[peer];
+    for (size_t node_index = 0; node_index < world->node_count; node_index++) {
+        const struct world_node *node = world->nodes[node_index];
         const struct peer_status_registry *peer_registry =
             peer_status_registry(&node->status, world->registries[i]->settings.params.name);
 
@@ -466,30 +473,31 @@ static void describe_drift(const struct world *world, size_t i, char *descriptio
  * Updates whether the configuration of registry `i` has drifted, and logs new drift. Returns when
  * to check again.
  */
-static struct monotime update_drift(struct world *world, size_t i, struct monotime now)
+static struct monotime update_config_drift(struct world *world, size_t i, struct monotime now)
 {
     struct world_registry *registry = world->registries[i];
-    const bool was_drifted = registry->has_config_drift;
+    const bool had_config_drift = registry->has_config_drift;
     const struct journal_entry entry = {WORLD_EVENT_REGISTRY, LOG_LEVEL_WARNING,
                                         registry->settings.params.name, "", "drifted"};
     char description[sizeof(registry->drift_description)];
 
-    describe_drift(world, i, description, sizeof(description));
+    describe_config_drift(world, i, description, sizeof(description));
     if (description[0] == '\0')
         registry->config_differs_since.ns = 0;
     else if (registry->config_differs_since.ns == 0)
         registry->config_differs_since = now;
-    const struct monotime grace_end = monotime_add(registry->config_differs_since, DRIFT_GRACE_NS);
+    const struct monotime grace_end =
+        monotime_add(registry->config_differs_since, CONFIG_DRIFT_GRACE_NS);
     registry->has_config_drift = description[0] != '\0' && monotime_reached(grace_end, now);
     memset(registry->drift_description, 0, sizeof(registry->drift_description));
     if (registry->has_config_drift)
         memcpy(registry->drift_description, description, sizeof(description));
-    if (registry->has_config_drift && !was_drifted)
+    if (registry->has_config_drift && !had_config_drift)
         journal_add(world, now, &entry, "%s", registry->drift_description);
     return description[0] != '\0' && !registry->has_config_drift ? grace_end : MONOTIME_NEVER;
 }
 
-struct monotime peers_check_drift(struct core *core, struct monotime now)
+struct monotime peers_check_config_drift(struct core *core, struct monotime now)
 {
     struct world *world = &core->world;
     struct monotime next_check = MONOTIME_NEVER;
@@ -498,6 +506,6 @@ struct monotime peers_check_drift(struct core *core, struct monotime now)
         if (world->nodes[i]->is_local)
             update_local_node(core, world->nodes[i], now);
     for (size_t i = 0; i < world->registry_count; i++)
-        next_check = monotime_min(next_check, update_drift(world, i, now));
+        next_check = monotime_min(next_check, update_config_drift(world, i, now));
     return next_check;
 }

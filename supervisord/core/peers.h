@@ -21,22 +21,23 @@
  * Reads the cluster key and derives the subkey for heartbeats. If no key is readable, this is
  * logged once and no heartbeats are sent.
  */
-void peers_read_key(struct core *core);
+void peers_read_cluster_key(struct core *core);
 
 /*
  * Builds the heartbeat configuration and payload for regha-vrrp. Returns false if there is no
  * cluster key or this host is not a configured node.
  */
-bool peers_build_goal(struct core *core, struct vrrp_cluster_goal *ret_goal, struct monotime now);
+bool peers_build_heartbeat_goal(struct core *core, struct vrrp_cluster_goal *ret_goal,
+                                struct monotime now);
 
 /* Handles regha-vrrp's report on another node. */
-void peers_handle_state(struct core *core, const struct vrrp_peer_state *state,
-                        struct monotime now);
+void peers_handle_peer_state(struct core *core, const struct vrrp_peer_state *state,
+                             struct monotime now);
 
 /*
  * Refreshes this node's own entry in the node list, and flags registry configuration drift that has
  * lasted a few seconds. Returns when to check again.
  */
-struct monotime peers_check_drift(struct core *core, struct monotime now);
+struct monotime peers_check_config_drift(struct core *core, struct monotime now);
 
 #endif

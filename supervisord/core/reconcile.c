@@ -7,16 +7,16 @@
 #include "base/macro.h"
 #include "supervisord/bundle/bundles.h"
 #include "supervisord/console/format/display.h"
+#include "supervisord/core/advert_sources.h"
 #include "supervisord/core/exec_probes.h"
 #include "supervisord/core/handover/handover.h"
-#include "supervisord/core/handover/holds.h"
 #include "supervisord/core/handover/preempt.h"
+#include "supervisord/core/handover/syn_hold.h"
 #include "supervisord/core/hooks.h"
-#include "supervisord/core/inputs/gather.h"
+#include "supervisord/core/inputs/policy_inputs.h"
+#include "supervisord/core/lb/ports.h"
 #include "supervisord/core/operator.h"
 #include "supervisord/core/peers.h"
-#include "supervisord/core/share/shares.h"
-#include "supervisord/core/sources.h"
 #include "supervisord/policy/run_policy.h"
 #include "supervisord/world/journal.h"
 #include "supervisord/world/leader.h"
@@ -42,7 +42,7 @@ static struct vrrp_goal build_router_goal(const struct core *core,
     };
 
     goal.params.preempt = goal.params.preempt && core_preempt_uses_vrrp_election(core, router);
-    sources_update_peers(&core->world, &goal.params);
+    advert_sources_update_allowed_peers(&core->world, &goal.params);
     return goal;
 }
 
@@ -50,18 +50,18 @@ static struct vrrp_goal build_router_goal(const struct core *core,
  * Sends regha-vrrp the heartbeat configuration and payload if they have changed or `send_all` is
  * set. Returns whether a message was sent.
  */
-static bool send_cluster_goal(struct core *core, bool send_all, struct monotime now)
+static bool send_heartbeat_goal(struct core *core, bool send_all, struct monotime now)
 {
     struct vrrp_cluster_goal goal;
 
-    if (!peers_build_goal(core, &goal, now) ||
-        (!send_all && core->is_cluster_goal_sent &&
-         memcmp(&goal, &core->sent_cluster_goal, sizeof(goal)) == 0) ||
-        channel_client_send_goal(core->clients[WORLD_PROCESS_VRRP], &vrrp_message_cluster, &goal) <
-            0)
+    if (!peers_build_heartbeat_goal(core, &goal, now) ||
+        (!send_all && core->is_heartbeat_goal_sent &&
+         memcmp(&goal, &core->sent_heartbeat_goal, sizeof(goal)) == 0) ||
+        channel_client_send_goal(core->ipc_clients[WORLD_PROCESS_VRRP], &vrrp_message_cluster,
+                                 &goal) < 0)
         return false;
-    core->sent_cluster_goal = goal;
-    core->is_cluster_goal_sent = true;
+    core->sent_heartbeat_goal = goal;
+    core->is_heartbeat_goal_sent = true;
     return true;
 }
 
@@ -71,12 +71,12 @@ static bool send_cluster_goal(struct core *core, bool send_all, struct monotime 
  */
 static void send_router_goals(struct core *core, bool send_all, struct monotime now)
 {
-    struct channel_client *client = core->clients[WORLD_PROCESS_VRRP];
+    struct channel_client *client = core->ipc_clients[WORLD_PROCESS_VRRP];
     size_t sent_count = 0;
 
     if (!channel_client_is_ready(client))
         return;
-    sent_count += send_cluster_goal(core, send_all, now);
+    sent_count += send_heartbeat_goal(core, send_all, now);
     for (size_t i = 0; i < core->world.router_count; i++) {
         struct world_router *router = core->world.routers[i];
         const struct vrrp_goal goal = build_router_goal(core, router);
@@ -104,7 +104,7 @@ static void send_router_goals(struct core *core, bool send_all, struct monotime 
  */
 static void send_registry_goals(struct core *core, bool send_all, struct monotime now)
 {
-    struct channel_client *client = core->clients[WORLD_PROCESS_LAUNCHER];
+    struct channel_client *client = core->ipc_clients[WORLD_PROCESS_LAUNCHER];
     bool is_restart_postponed = false;
     size_t sent_count = 0;
 
@@ -141,13 +141,13 @@ static void send_registry_goals(struct core *core, bool send_all, struct monotim
         registry->is_goal_sent = true;
         sent_count++;
     }
-    const int hook_goal_count = hooks_send(core, send_all);
-    if (hook_goal_count < 0 || (send_all && exec_probes_send(core) < 0))
+    const int hook_goal_count = hooks_send_goals(core, send_all);
+    if (hook_goal_count < 0 || (send_all && exec_probes_resend_pending(core) < 0))
         return;
     if (sent_count > 0 || hook_goal_count > 0 || send_all)
         (void)channel_client_commit(client, !send_all);
     if (is_restart_postponed)
-        (void)loop_timer_set(core->loop, &core->recheck_timer, now);
+        (void)loop_timer_set(core->loop, &core->evaluation_timer, now);
 }
 
 /*
@@ -160,10 +160,11 @@ static void withdraw_all_goals(struct core *core)
                                                             WORLD_PROCESS_LAUNCHER};
 
     for (size_t i = 0; i < ARRAY_SIZE(process_kinds); i++) {
-        struct channel_client *client = core->clients[process_kinds[i]];
+        struct channel_client *client = core->ipc_clients[process_kinds[i]];
 
-        if (core->needs_all_goals[process_kinds[i]] && channel_client_is_ready(client))
-            core->needs_all_goals[process_kinds[i]] = channel_client_commit(client, false) < 0;
+        if (core->needs_full_goal_resend[process_kinds[i]] && channel_client_is_ready(client))
+            core->needs_full_goal_resend[process_kinds[i]] =
+                channel_client_commit(client, false) < 0;
     }
 }
 
@@ -172,22 +173,22 @@ static void withdraw_all_goals(struct core *core)
  * connected gets its complete desired state. At startup nothing is sent until the processes have
  * reported their current state.
  */
-static void reconcile_goals_send(struct core *core, struct monotime now)
+static void send_pending_goals(struct core *core, struct monotime now)
 {
-    if (core->is_removed)
+    if (core->is_removed_from_cluster)
         withdraw_all_goals(core);
     if (!core->may_send_goals || core->world.waiting_for_address)
         return;
-    send_router_goals(core, core->needs_all_goals[WORLD_PROCESS_VRRP], now);
-    send_registry_goals(core, core->needs_all_goals[WORLD_PROCESS_LAUNCHER], now);
-    memset(core->needs_all_goals, 0, sizeof(core->needs_all_goals));
+    send_router_goals(core, core->needs_full_goal_resend[WORLD_PROCESS_VRRP], now);
+    send_registry_goals(core, core->needs_full_goal_resend[WORLD_PROCESS_LAUNCHER], now);
+    memset(core->needs_full_goal_resend, 0, sizeof(core->needs_full_goal_resend));
 }
 
-void reconcile_goals_send_all(struct core *core)
+void reconcile_send_all_goals(struct core *core)
 {
-    core->needs_all_goals[WORLD_PROCESS_VRRP] = core->needs_all_goals[WORLD_PROCESS_LAUNCHER] =
-        true;
-    reconcile_goals_send(core, monotime_now());
+    core->needs_full_goal_resend[WORLD_PROCESS_VRRP] =
+        core->needs_full_goal_resend[WORLD_PROCESS_LAUNCHER] = true;
+    send_pending_goals(core, monotime_now());
 }
 
 /* Evaluation of virtual routers and registries. */
@@ -196,15 +197,15 @@ void reconcile_goals_send_all(struct core *core)
  * A registry keeps running this long after the node stops being Active, so that a brief VRRP flap
  * does not restart it.
  */
-#define REGISTRY_LINGER_NS (250 * NS_PER_MS)
+#define REGISTRY_STOP_DELAY_NS (250 * NS_PER_MS)
 
 /* Logs a changed role decision for a virtual router, with the inputs that led to it. */
-static void log_decision(struct core *core, struct world_router *router,
-                         const struct gathered_inputs *gathered_inputs,
-                         const struct role_verdict *verdict, struct monotime now)
+static void log_failover_decision(struct core *core, struct world_router *router,
+                                  const struct gathered_inputs *gathered_inputs,
+                                  const struct role_verdict *verdict, struct monotime now)
 {
     const struct role_verdict *previous_verdict = &router->verdict;
-    const char *cause_name = gather_cause_name(gathered_inputs, verdict);
+    const char *cause_name = policy_inputs_get_cause_name(gathered_inputs, verdict);
     const struct monotime previous_change_at = router->verdict_changed_at;
     const struct journal_entry entry = {
         WORLD_EVENT_DECISION, verdict->cause > ROLE_STARTING ? LOG_LEVEL_WARNING : LOG_LEVEL_INFO,
@@ -212,7 +213,7 @@ static void log_decision(struct core *core, struct world_router *router,
         role_cause_text(verdict->cause)};
     char inputs_text[160], duration[DISPLAY_DURATION_TEXT_BYTES];
 
-    gather_describe(gathered_inputs, now, inputs_text, sizeof(inputs_text));
+    policy_inputs_describe(gathered_inputs, now, inputs_text, sizeof(inputs_text));
     journal_add(&core->world, now, &entry, "%s%scandidate=%s priority=%u after=\"%s\": %s",
                 cause_name, cause_name[0] ? " " : "", verdict->is_candidate ? "yes" : "no",
                 verdict->priority,
@@ -227,27 +228,27 @@ static void log_decision(struct core *core, struct world_router *router,
  * Whether this node may be chosen as the router's successor. A node that only stands back during a
  * handover between two other nodes remains eligible.
  */
-static bool is_eligible(const struct role_verdict *verdict)
+static bool is_eligible_as_successor(const struct role_verdict *verdict)
 {
     return verdict->is_candidate &&
            (verdict->cause == ROLE_HEALTHY || verdict->cause == ROLE_STEPPING_ASIDE);
 }
 
-static void record_verdict(struct core *core, struct world_router *router,
-                           const struct gathered_inputs *gathered_inputs,
-                           const struct role_verdict *verdict, struct monotime now)
+static void record_failover_verdict(struct core *core, struct world_router *router,
+                                    const struct gathered_inputs *gathered_inputs,
+                                    const struct role_verdict *verdict, struct monotime now)
 {
     const struct role_verdict *previous_verdict = &router->verdict;
-    const char *cause_name = gather_cause_name(gathered_inputs, verdict);
+    const char *cause_name = policy_inputs_get_cause_name(gathered_inputs, verdict);
 
-    router->eligible = is_eligible(verdict);
+    router->eligible = is_eligible_as_successor(verdict);
     router->cause = verdict->cause;
     snprintf(router->ineligible_reason, sizeof(router->ineligible_reason), "%s%s%s",
              router->eligible ? "" : role_cause_text(verdict->cause), cause_name[0] ? ": " : "",
              cause_name);
     if (verdict->cause != previous_verdict->cause ||
         verdict->is_candidate != previous_verdict->is_candidate)
-        log_decision(core, router, gathered_inputs, verdict, now);
+        log_failover_decision(core, router, gathered_inputs, verdict, now);
     router->verdict = *verdict;
 }
 
@@ -271,13 +272,14 @@ static bool should_be_readonly(struct core *core, const char *name,
 }
 
 /* Switches a registry between read-only and read-write by restarting it. */
-static void apply_readonly(struct core *core, struct world_registry *registry,
-                           const struct gathered_inputs *gathered_inputs,
-                           const struct role_verdict *verdict, struct monotime now)
+static void apply_readonly_mode(struct core *core, struct world_registry *registry,
+                                const struct gathered_inputs *gathered_inputs,
+                                const struct role_verdict *verdict, struct monotime now)
 {
     const char *name = registry->settings.params.name;
-    const bool is_for_gc = world_gc_has_effect(&core->world.gc_pause, name, WORLD_GC_READONLY);
-    const bool readonly = is_for_gc || should_be_readonly(core, name, verdict, now);
+    const bool is_readonly_for_gc =
+        world_gc_has_effect(&core->world.gc_pause, name, WORLD_GC_READONLY);
+    const bool readonly = is_readonly_for_gc || should_be_readonly(core, name, verdict, now);
     const struct journal_entry entry = {WORLD_EVENT_REGISTRY, LOG_LEVEL_WARNING, name,
                                         readonly ? "read-write" : "read-only",
                                         readonly ? "read-only" : "read-write"};
@@ -291,8 +293,9 @@ static void apply_readonly(struct core *core, struct world_registry *registry,
     }
     if (registry->mode_switch_pid == registry->status.pid)
         return; /* The restart has already been requested. */
-    gather_describe(gathered_inputs, now, inputs_text, sizeof(inputs_text));
-    journal_add(&core->world, now, &entry, "restarted: %s", is_for_gc ? "for gc" : inputs_text);
+    policy_inputs_describe(gathered_inputs, now, inputs_text, sizeof(inputs_text));
+    journal_add(&core->world, now, &entry, "restarted: %s",
+                is_readonly_for_gc ? "for gc" : inputs_text);
     registry->mode_switch_pid = registry->status.pid;
     registry->restart_serial++;
 }
@@ -301,8 +304,8 @@ static void apply_readonly(struct core *core, struct world_registry *registry,
  * Adopts the mode of registries that were running before reghad started. A read-only registry stays
  * read-only until the storage has been probed.
  */
-static void adopt_readonly(struct world_router *router,
-                           const struct gathered_inputs *gathered_inputs)
+static void adopt_existing_readonly_mode(struct world_router *router,
+                                         const struct gathered_inputs *gathered_inputs)
 {
     for (size_t index_in_group = 0; index_in_group < gathered_inputs->inputs.registry_count;
          index_in_group++) {
@@ -339,13 +342,13 @@ static void apply_verdict_to_registries(struct core *core,
             registry->failed_at = (struct monotime){0};
         if (verdict->failed_mask & registry_bit)
             registry->failed_at = now;
-        apply_readonly(core, registry, gathered_inputs, verdict, now);
+        apply_readonly_mode(core, registry, gathered_inputs, verdict, now);
     }
 }
 
-static struct run_policy_inputs collect_run_inputs(const struct core *core,
-                                                   const struct world_registry *registry,
-                                                   struct monotime now)
+static struct run_policy_inputs collect_run_policy_inputs(const struct core *core,
+                                                          const struct world_registry *registry,
+                                                          struct monotime now)
 {
     const struct world_router *router = registry->tracked_router->leader;
 
@@ -360,7 +363,7 @@ static struct run_policy_inputs collect_run_inputs(const struct core *core,
         .is_lingering =
             router->handover.phase == HANDOVER_VERIFYING ||
             (router->left_active_at.ns != 0 &&
-             !monotime_reached(monotime_add(router->left_active_at, REGISTRY_LINGER_NS), now)),
+             !monotime_reached(monotime_add(router->left_active_at, REGISTRY_STOP_DELAY_NS), now)),
         .is_config_pending = !registry->is_config_read && !world_has_bad_config(registry),
         .bundle_pending = core->bundles && !registry->bundle.is_ready,
         .is_gc_paused = world_gc_has_effect(&core->world.gc_pause, registry->settings.params.name,
@@ -368,7 +371,7 @@ static struct run_policy_inputs collect_run_inputs(const struct core *core,
         .is_stopped_by_operator =
             operator_has_stopped_registry(&core->world.operator, registry->settings.params.name),
         .stops_for_handover = router->handover.must_stop_registries,
-        .is_finishing = shares_find_draining_port(&core->world, registry),
+        .is_finishing = lb_ports_find_draining_port(&core->world, registry),
         .was_run_desired = registry->should_run,
         .found_running = registry->is_reported && registry->status.should_run,
     };
@@ -378,14 +381,14 @@ static struct run_policy_inputs collect_run_inputs(const struct core *core,
  * Schedules an evaluation for the time when a registry must stop after this node left the Active
  * state. During a handover, the handover's own deadlines keep the registry running longer.
  */
-static void schedule_linger_end(struct core *core, const struct world_router *router,
-                                struct monotime now)
+static void schedule_delayed_registry_stop(struct core *core, const struct world_router *router,
+                                           struct monotime now)
 {
-    const struct monotime linger_end = monotime_add(router->left_active_at, REGISTRY_LINGER_NS);
+    const struct monotime stop_at = monotime_add(router->left_active_at, REGISTRY_STOP_DELAY_NS);
 
-    if (!monotime_reached(linger_end, now))
-        (void)loop_timer_set(core->loop, &core->recheck_timer,
-                             monotime_min(core->recheck_timer.deadline, linger_end));
+    if (!monotime_reached(stop_at, now))
+        (void)loop_timer_set(core->loop, &core->evaluation_timer,
+                             monotime_min(core->evaluation_timer.deadline, stop_at));
 }
 
 /*
@@ -439,16 +442,16 @@ static void describe_run_reason(const struct core *core, struct world_registry *
     }
 }
 
-static void update_should_run(struct core *core, struct world_registry *registry,
-                              struct monotime now)
+static void update_registry_should_run(struct core *core, struct world_registry *registry,
+                                       struct monotime now)
 {
-    const struct run_policy_inputs inputs = collect_run_inputs(core, registry, now);
+    const struct run_policy_inputs inputs = collect_run_policy_inputs(core, registry, now);
     const struct run_decision decision = run_policy_evaluate(&inputs);
 
     registry->should_run = decision.should_run;
     describe_run_reason(core, registry, decision.reason);
     if (decision.reason == RUN_LINGERING)
-        schedule_linger_end(core, registry->tracked_router->leader, now);
+        schedule_delayed_registry_stop(core, registry->tracked_router->leader, now);
 }
 
 /*
@@ -471,7 +474,7 @@ static void update_upload_purging(struct core *core, struct world_registry *regi
                       registry->status.state == REGISTRY_RUNNING,
         .is_purging_disabled = registry->status.no_upload_purging,
         .restarts_gracefully = registry->settings.params.supports_handover,
-        .is_busy = shares_are_busy(&core->world, registry, now),
+        .is_busy = lb_ports_have_recent_traffic(&core->world, registry, now),
         .is_paused = operator_is_paused(&core->world.operator, core->world.wall_ns),
         .router_state_since = monotime_max(last_restart, router_state_since),
     };
@@ -484,16 +487,16 @@ static void update_upload_purging(struct core *core, struct world_registry *regi
         journal_add(&core->world, now, &entry, "from now on %s purges uploads",
                     is_active ? "this registry" : "that of another node");
     }
-    (void)loop_timer_set(core->loop, &core->recheck_timer,
-                         monotime_min(core->recheck_timer.deadline, next_check));
+    (void)loop_timer_set(core->loop, &core->evaluation_timer,
+                         monotime_min(core->evaluation_timer.deadline, next_check));
 }
 
 /*
  * Restarts the registry if it runs with the wrong blob descriptor cache setting. This can happen
  * after an upgrade, a reload or a new configuration bundle.
  */
-static void apply_cache_setting(struct core *core, struct world_registry *registry,
-                                struct monotime now)
+static void restart_if_cache_setting_differs(struct core *core, struct world_registry *registry,
+                                             struct monotime now)
 {
     const struct registry_status *status = &registry->status;
     const struct journal_entry entry = {WORLD_EVENT_REGISTRY, LOG_LEVEL_INFO,
@@ -505,11 +508,11 @@ static void apply_cache_setting(struct core *core, struct world_registry *regist
         status->pid == registry->cache_restart_pid ||
         operator_is_paused(&core->world.operator, core->world.wall_ns))
         return;
-    if (shares_are_busy(&core->world, registry, now)) {
+    if (lb_ports_have_recent_traffic(&core->world, registry, now)) {
         const struct monotime retry_at = monotime_add(now, NS_PER_S);
 
-        (void)loop_timer_set(core->loop, &core->recheck_timer,
-                             monotime_min(core->recheck_timer.deadline, retry_at));
+        (void)loop_timer_set(core->loop, &core->evaluation_timer,
+                             monotime_min(core->evaluation_timer.deadline, retry_at));
         return;
     }
     registry->cache_restart_pid = status->pid;
@@ -522,14 +525,15 @@ static void apply_cache_setting(struct core *core, struct world_registry *regist
  * Copies the role decision from the leader of the router's group, because the group's routers fail
  * over together.
  */
-static void copy_leader_verdict(struct world_router *router)
+static void copy_verdict_from_group_leader(struct world_router *router)
 {
-    const struct world_router *leader = router->leader;
+    const struct world_router *group_leader = router->leader;
 
-    router->eligible = leader->eligible;
-    router->cause = leader->cause;
-    memcpy(router->ineligible_reason, leader->ineligible_reason, sizeof(router->ineligible_reason));
-    router->verdict = leader->verdict;
+    router->eligible = group_leader->eligible;
+    router->cause = group_leader->cause;
+    memcpy(router->ineligible_reason, group_leader->ineligible_reason,
+           sizeof(router->ineligible_reason));
+    router->verdict = group_leader->verdict;
 }
 
 static void evaluate_router(struct core *core, struct world_router *router, struct monotime now)
@@ -537,26 +541,26 @@ static void evaluate_router(struct core *core, struct world_router *router, stru
     struct gathered_inputs gathered_inputs;
 
     if (router->leader != router) {
-        copy_leader_verdict(router);
+        copy_verdict_from_group_leader(router);
         return;
     }
-    gather_inputs(core, router, now, &gathered_inputs);
-    adopt_readonly(router, &gathered_inputs);
+    policy_inputs_gather(core, router, now, &gathered_inputs);
+    adopt_existing_readonly_mode(router, &gathered_inputs);
     core_preempt_evaluate(core, router, now);
     core_handover_advance(core, router, &gathered_inputs, now);
     const struct role_verdict verdict =
         role_evaluate(&gathered_inputs.inputs, &router->role_memory, now);
-    record_verdict(core, router, &gathered_inputs, &verdict, now);
+    record_failover_verdict(core, router, &gathered_inputs, &verdict, now);
     apply_verdict_to_registries(core, &gathered_inputs, &verdict, now);
-    (void)loop_timer_set(core->loop, &core->recheck_timer,
-                         monotime_min(core->recheck_timer.deadline, verdict.next_check));
+    (void)loop_timer_set(core->loop, &core->evaluation_timer,
+                         monotime_min(core->evaluation_timer.deadline, verdict.next_check));
     for (size_t index_in_group = 0; index_in_group < gathered_inputs.inputs.registry_count;
          index_in_group++) {
-        update_should_run(core, gathered_inputs.registries[index_in_group], now);
+        update_registry_should_run(core, gathered_inputs.registries[index_in_group], now);
         if (!router->is_decided)
             continue;
         update_upload_purging(core, gathered_inputs.registries[index_in_group], now);
-        apply_cache_setting(core, gathered_inputs.registries[index_in_group], now);
+        restart_if_cache_setting_differs(core, gathered_inputs.registries[index_in_group], now);
     }
 }
 
@@ -593,7 +597,7 @@ static void update_probe_schedules(struct core *core, struct monotime now)
             core->world.registries[i]->ready_pid = registry->status.pid;
         if (world_ready_is_alive(registry) &&
             core->world.registries[i]->ready_pid != registry->status.pid)
-            (void)loop_timer_set(core->loop, &core->ready_poll_timer, now);
+            (void)loop_timer_set(core->loop, &core->readiness_poll_timer, now);
     }
 }
 
@@ -604,10 +608,10 @@ static void update_probe_schedules(struct core *core, struct monotime now)
 static bool may_send_goals(const struct core *core, struct monotime now)
 {
     const struct monotime deadline =
-        monotime_add(core->probing_since, core->world.settings->policy.startup_hold_ns);
+        monotime_add(core->probes_started_at, core->world.settings->policy.startup_hold_ns);
 
-    return (channel_client_is_ready(core->clients[WORLD_PROCESS_VRRP]) &&
-            channel_client_is_ready(core->clients[WORLD_PROCESS_LAUNCHER])) ||
+    return (channel_client_is_ready(core->ipc_clients[WORLD_PROCESS_VRRP]) &&
+            channel_client_is_ready(core->ipc_clients[WORLD_PROCESS_LAUNCHER])) ||
            monotime_reached(deadline, now);
 }
 
@@ -615,13 +619,14 @@ void reconcile_run(struct core *core, struct monotime now)
 {
     core->is_dirty = false;
     core->may_send_goals = core->may_send_goals || may_send_goals(core, now);
-    shares_evaluate_drain(core, now);
+    lb_ports_evaluate_drain(core, now);
     for (size_t i = 0; i < core->world.router_count; i++)
         evaluate_router(core, core->world.routers[i], now);
     update_probe_schedules(core, now);
-    shares_reconcile(core, now);
-    holds_send(core, now);
-    (void)loop_timer_set(core->loop, &core->recheck_timer,
-                         monotime_min(core->recheck_timer.deadline, peers_check_drift(core, now)));
-    reconcile_goals_send(core, now);
+    lb_ports_reconcile(core, now);
+    syn_hold_send_goal(core, now);
+    (void)loop_timer_set(
+        core->loop, &core->evaluation_timer,
+        monotime_min(core->evaluation_timer.deadline, peers_check_config_drift(core, now)));
+    send_pending_goals(core, now);
 }

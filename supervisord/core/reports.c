@@ -9,12 +9,12 @@
 #include "supervisord/console/format/display.h"
 #include "supervisord/core/breaker/breakers.h"
 #include "supervisord/core/exec_probes.h"
-#include "supervisord/core/handover/holds.h"
+#include "supervisord/core/handover/syn_hold.h"
 #include "supervisord/core/hooks.h"
 #include "supervisord/core/host_watch.h"
-#include "supervisord/core/inputs/store_watch.h"
+#include "supervisord/core/inputs/storage_watch.h"
+#include "supervisord/core/lb/ports.h"
 #include "supervisord/core/peers.h"
-#include "supervisord/core/share/shares.h"
 #include "supervisord/world/journal.h"
 
 /* Minimum interval between log messages about the same conflicting host. */
@@ -66,8 +66,8 @@ static void handle_process_state(struct core *core, enum world_process_kind kind
  * Runs the probes through the router's virtual address now, because results for the previous Active
  * node do not apply to the new Active node.
  */
-static void run_vip_probes(struct core *core, const struct world_router *router,
-                           struct monotime now)
+static void run_vip_probes_now(struct core *core, const struct world_router *router,
+                               struct monotime now)
 {
     for (size_t i = 0; i < core->world.registry_count; i++)
         if (core->world.registries[i]->tracked_router == router)
@@ -92,13 +92,13 @@ static void handle_router_status(struct core *core, const struct vrrp_status *st
      */
     router->is_decided |= status->state != VRRP_INITIALIZE;
     if (!address_is_same(&router->status.active, &status->active))
-        run_vip_probes(core, router, now);
+        run_vip_probes_now(core, router, now);
     router->status = *status;
     router->is_reported = true;
     core->is_dirty = true;
 }
 
-static void handle_transition(struct core *core, const struct vrrp_transition *transition)
+static void handle_vrrp_transition(struct core *core, const struct vrrp_transition *transition)
 {
     struct world_router *router =
         world_find_router(&core->world, transition->name, transition->family);
@@ -120,23 +120,23 @@ static void handle_transition(struct core *core, const struct vrrp_transition *t
                 vrrp_message_reason_name(transition->reason));
 }
 
-static void record_stray_adverts(struct world *world, const struct vrrp_strays *strays)
+static void record_unknown_vrid_adverts(struct world *world, const struct vrrp_strays *adverts)
 {
     const size_t capacity = ARRAY_SIZE(world->strays);
     size_t i = 0;
 
-    while (i < world->stray_count && strcmp(world->strays[i].interface, strays->interface) != 0)
+    while (i < world->stray_count && strcmp(world->strays[i].interface, adverts->interface) != 0)
         i++;
     if (i == capacity)
         return;
-    world->strays[i] = *strays;
+    world->strays[i] = *adverts;
     if (i == world->stray_count)
         world->stray_count++;
 }
 
 /* Returns the conflict entry for this address, evicting the least recently seen one if needed. */
-static struct world_conflict *find_conflict(struct world_router *router,
-                                            const struct vrrp_address_conflict *report)
+static struct world_conflict *get_address_conflict_entry(struct world_router *router,
+                                                         const struct vrrp_address_conflict *report)
 {
     struct world_conflict *oldest = &router->conflicts[0];
 
@@ -152,8 +152,8 @@ static struct world_conflict *find_conflict(struct world_router *router,
     return oldest;
 }
 
-static void log_conflict(struct world *world, const struct vrrp_address_conflict *report,
-                         struct monotime now)
+static void log_address_conflict(struct world *world, const struct vrrp_address_conflict *report,
+                                 struct monotime now)
 {
     const struct journal_entry entry = {WORLD_EVENT_ADDRESS, LOG_LEVEL_WARNING, report->name, "",
                                         ""};
@@ -175,15 +175,15 @@ static void log_conflict(struct world *world, const struct vrrp_address_conflict
  * Records that another host uses a virtual address. A new host is logged at once, and the same host
  * at most every CONFLICT_LOG_INTERVAL_NS.
  */
-static void handle_conflict(struct world *world, const struct vrrp_address_conflict *report,
-                            struct monotime now)
+static void handle_address_conflict(struct world *world, const struct vrrp_address_conflict *report,
+                                    struct monotime now)
 {
     struct world_router *router = world_find_router(world, report->name, report->family);
     struct world_conflict *conflict;
 
     if (!router || report->address.family == 0)
         return;
-    conflict = find_conflict(router, report);
+    conflict = get_address_conflict_entry(router, report);
     const bool is_same_host = memcmp(conflict->host.mac, report->mac, sizeof(report->mac)) == 0;
     /* regha-vrrp sends its last conflict report again after reconnecting. */
     const bool is_duplicate = conflict->host.at_ns == report->at_ns;
@@ -194,10 +194,10 @@ static void handle_conflict(struct world *world, const struct vrrp_address_confl
                          monotime_since(conflict->logged_at, now) < CONFLICT_LOG_INTERVAL_NS))
         return;
     conflict->logged_at = now;
-    log_conflict(world, report, now);
+    log_address_conflict(world, report, now);
 }
 
-void reports_handle_vrrp(void *owner, struct channel_message *message, struct monotime now)
+void reports_handle_vrrp_message(void *owner, struct channel_message *message, struct monotime now)
 {
     struct core *core = owner;
 
@@ -206,15 +206,15 @@ void reports_handle_vrrp(void *owner, struct channel_message *message, struct mo
     } else if (message->layout == &vrrp_message_status) {
         handle_router_status(core, message->value, now);
     } else if (message->layout == &vrrp_message_transition) {
-        handle_transition(core, message->value);
+        handle_vrrp_transition(core, message->value);
     } else if (message->layout == &vrrp_message_peer) {
-        peers_handle_state(core, message->value, now);
+        peers_handle_peer_state(core, message->value, now);
     } else if (message->layout == &vrrp_message_address_conflict) {
-        handle_conflict(&core->world, message->value, now);
+        handle_address_conflict(&core->world, message->value, now);
     } else if (message->layout == &vrrp_message_ring_state) {
-        shares_handle_ring_state(core, message->value);
+        lb_ports_handle_path_test_results(core, message->value);
     } else if (message->layout == &vrrp_message_strays) {
-        record_stray_adverts(&core->world, message->value);
+        record_unknown_vrid_adverts(&core->world, message->value);
     } else if (message->layout == &vrrp_message_counters) {
         const struct vrrp_counters *counters = message->value;
         struct world_router *router =
@@ -226,8 +226,9 @@ void reports_handle_vrrp(void *owner, struct channel_message *message, struct mo
 
 /* Reports from regha-net. */
 
-static void log_kernel_change(struct world *world, const struct kernel_status *previous_status,
-                              const struct kernel_status *status, struct monotime now)
+static void log_address_status_change(struct world *world,
+                                      const struct kernel_status *previous_status,
+                                      const struct kernel_status *status, struct monotime now)
 {
     const struct journal_entry entry = {WORLD_EVENT_ADDRESS, LOG_LEVEL_WARNING, status->name, "",
                                         ""};
@@ -247,57 +248,57 @@ static void log_kernel_change(struct world *world, const struct kernel_status *p
                     strerror(status->error));
 }
 
-static void handle_kernel_status(struct world *world, const struct kernel_status *status,
-                                 struct monotime now)
+static void handle_address_status(struct world *world, const struct kernel_status *status,
+                                  struct monotime now)
 {
     struct world_router *router = world_find_router(world, status->name, status->family);
 
     if (!router)
         return;
     if (router->is_kernel_status_known)
-        log_kernel_change(world, &router->kernel_status, status, now);
+        log_address_status_change(world, &router->kernel_status, status, now);
     router->kernel_status = *status;
     router->is_kernel_status_known = true;
 }
 
-static void handle_link(struct world *world, const struct kernel_link *link)
+static void handle_link_status(struct world *world, const struct kernel_link *link)
 {
     for (size_t i = 0; i < world->router_count; i++)
         if (strcmp(world->routers[i]->settings.params.interface, link->interface) == 0)
             world->routers[i]->link = *link;
 }
 
-void reports_handle_net(void *owner, struct channel_message *message, struct monotime now)
+void reports_handle_net_message(void *owner, struct channel_message *message, struct monotime now)
 {
     struct core *core = owner;
 
     if (message->layout == &process_stats_layout)
         handle_process_state(core, WORLD_PROCESS_NET, message->value, now);
     else if (message->layout == &kernel_message_status)
-        handle_kernel_status(&core->world, message->value, now);
+        handle_address_status(&core->world, message->value, now);
     else if (message->layout == &kernel_message_breaker_status)
-        breakers_handle_status(core, message->value);
+        breakers_handle_kernel_status(core, message->value);
     else if (message->layout == &kernel_message_hold_status)
-        holds_handle_status(core, message->value);
+        syn_hold_handle_status(core, message->value);
     else if (message->layout == &kernel_message_share_status)
-        shares_handle_status(core, message->value, now);
+        lb_ports_handle_kernel_status(core, message->value, now);
     else if (message->layout == &kernel_message_link)
-        handle_link(&core->world, message->value);
+        handle_link_status(&core->world, message->value);
     else if (message->layout == &kernel_message_macs)
         host_watch_schedule_scan(core, now);
 }
 
 /* Reports from regha-launcher. */
 
-static enum log_level log_level_for_state(enum registry_state state)
+static enum log_level log_level_for_registry_state(enum registry_state state)
 {
     return state == REGISTRY_FAILED || state == REGISTRY_BACKOFF ? LOG_LEVEL_WARNING
                                                                  : LOG_LEVEL_INFO;
 }
 
 /* Whether the registry process has exited unexpectedly between the two statuses. */
-static bool has_died(const struct registry_status *previous_status,
-                     const struct registry_status *status)
+static bool has_registry_exited_unexpectedly(const struct registry_status *previous_status,
+                                             const struct registry_status *status)
 {
     return status->cause != REGISTRY_EXIT_STOP_REQUESTED &&
            status->exit_counts[status->cause] != previous_status->exit_counts[status->cause];
@@ -307,11 +308,12 @@ static bool has_died(const struct registry_status *previous_status,
  * Describes why the registry changed its state. The last exit status is not mentioned for a
  * requested start or stop.
  */
-static void describe_change(const struct world_registry *registry,
-                            const struct registry_status *status, char *text, size_t size_bytes)
+static void describe_registry_state_change(const struct world_registry *registry,
+                                           const struct registry_status *status, char *text,
+                                           size_t size_bytes)
 {
-    const bool is_start =
-        status->state == REGISTRY_STARTING && !has_died(&registry->status, status);
+    const bool is_start = status->state == REGISTRY_STARTING &&
+                          !has_registry_exited_unexpectedly(&registry->status, status);
 
     if (status->state == REGISTRY_RUNNING)
         snprintf(text, size_bytes, "pid %lld", (long long)status->pid);
@@ -329,15 +331,15 @@ static void log_registry_change(struct world *world, const struct world_registry
 {
     const struct registry_status *previous_status = &registry->status;
     char text[sizeof(status->detail)];
-    const struct journal_entry entry = {WORLD_EVENT_REGISTRY, log_level_for_state(status->state),
-                                        status->name,
+    const struct journal_entry entry = {WORLD_EVENT_REGISTRY,
+                                        log_level_for_registry_state(status->state), status->name,
                                         registry_message_state_name(previous_status->state),
                                         registry_message_state_name(status->state)};
 
     if (previous_status->state == status->state && previous_status->pid == status->pid &&
         strcmp(previous_status->detail, status->detail) == 0)
         return;
-    describe_change(registry, status, text, sizeof(text));
+    describe_registry_state_change(registry, status, text, sizeof(text));
     journal_add(world, now, &entry, "%s", text);
 }
 
@@ -359,36 +361,38 @@ static void handle_registry_status(struct core *core, const struct registry_stat
     core->is_dirty = true;
 }
 
-static void handle_registry_files(struct core *core, const struct registry_bundle *captured_files,
-                                  int fd, struct monotime now)
+static void handle_registry_config_files(struct core *core,
+                                         const struct registry_bundle *config_files, int fd,
+                                         struct monotime now)
 {
-    struct world_registry *registry = world_find_registry(&core->world, captured_files->name);
+    struct world_registry *registry = world_find_registry(&core->world, config_files->name);
     struct world *world = &core->world;
     struct err err;
 
-    if (!registry || strcmp(captured_files->path, registry->settings.params.config_path) != 0)
+    if (!registry || strcmp(config_files->path, registry->settings.params.config_path) != 0)
         return;
-    const int update_result =
-        facts_update(&core->facts, captured_files->path, fd, captured_files->bundle_bytes, &err);
+    const int update_result = facts_update(&core->registry_cache, config_files->path, fd,
+                                           config_files->bundle_bytes, &err);
     /*
      * Reevaluate in any case, because an invalid registry configuration also affects the role
      * decision.
      */
     core->is_dirty = true;
     if (update_result < 0) {
-        const struct journal_entry entry = {WORLD_EVENT_REGISTRY, LOG_LEVEL_ERR,
-                                            captured_files->name, "", ""};
+        const struct journal_entry entry = {WORLD_EVENT_REGISTRY, LOG_LEVEL_ERR, config_files->name,
+                                            "", ""};
         snprintf(registry->config_error, sizeof(registry->config_error), "%.191s", err.text);
-        journal_add(world, now, &entry, "%s: %s", captured_files->path, err.text);
+        journal_add(world, now, &entry, "%s: %s", config_files->path, err.text);
     } else {
         registry->is_config_read = true;
         registry->config_error[0] = '\0';
-        core->settings_stale |= update_result > 0;
+        core->are_settings_stale |= update_result > 0;
     }
-    bundles_handle_local_snapshot(registry, captured_files, fd);
+    bundles_handle_local_snapshot(registry, config_files, fd);
 }
 
-void reports_handle_launcher(void *owner, struct channel_message *message, struct monotime now)
+void reports_handle_launcher_message(void *owner, struct channel_message *message,
+                                     struct monotime now)
 {
     struct core *core = owner;
 
@@ -397,11 +401,11 @@ void reports_handle_launcher(void *owner, struct channel_message *message, struc
     else if (message->layout == &registry_message_status_layout)
         handle_registry_status(core, message->value, now);
     else if (message->layout == &registry_message_hook_status_layout)
-        hooks_handle_status(core, message->value, now);
+        hooks_handle_launcher_status(core, message->value, now);
     else if (message->layout == &registry_message_exec_probe_status_layout)
         exec_probes_handle_status(core, message->value, now);
     else if (message->layout == &registry_message_bundle_layout)
-        handle_registry_files(core, message->value, message->fd, now);
+        handle_registry_config_files(core, message->value, message->fd, now);
 }
 
 /* Handling of probe results. */
@@ -442,7 +446,7 @@ static void record_first_readiness(struct core *core, struct world_registry *reg
     const bool is_measurable = registry->ready_pid != registry->status.pid &&
                                registry->status.started_ns >= core->world.started_at.ns;
     if (registry->ready_pid != registry->status.pid)
-        store_watch_handle_ready(core, registry, state->ended_at);
+        storage_watch_handle_registry_ready(core, registry, state->ended_at);
     registry->ready_pid = registry->status.pid;
     if (is_measurable)
         histogram_add(&registry->time_to_ready, state->ended_at.ns - registry->status.started_ns);
@@ -468,15 +472,15 @@ static void find_previous_health(const struct world *world, const char *probe, c
         }
 }
 
-void reports_handle_probe(void *owner, const struct probe_state *state, bool health_changed,
-                          struct monotime now)
+void reports_handle_probe_result(void *owner, const struct probe_state *state, bool health_changed,
+                                 struct monotime now)
 {
     struct core *core = owner;
     char previous_health[48];
 
     for (size_t i = 0; i < core->world.registry_count; i++)
         record_first_readiness(core, core->world.registries[i], state);
-    store_watch_handle_result(core, state, now);
+    storage_watch_handle_probe_result(core, state, now);
     /*
      * A probe that is repeatedly inconclusive needs its own log message, because its health never
      * changes. Unexpected response content is not logged, because the storage may be a product
@@ -500,8 +504,8 @@ void reports_handle_probe(void *owner, const struct probe_state *state, bool hea
                 state->text);
 }
 
-void reports_handle_channel(struct core *core, enum world_process_kind kind, bool connected,
-                            struct monotime now)
+void reports_handle_connection_change(struct core *core, enum world_process_kind kind,
+                                      bool connected, struct monotime now)
 {
     struct world_process *process = &core->world.processes[kind];
     const struct journal_entry entry = {
@@ -510,7 +514,7 @@ void reports_handle_channel(struct core *core, enum world_process_kind kind, boo
 
     process->connected = connected;
     process->changed_at = now;
-    breakers_handle_channel(core, kind, connected, now);
+    breakers_handle_connection_change(core, kind, connected, now);
     core->is_dirty = true;
     journal_add(&core->world, now, &entry, "%s",
                 connected ? "" : "its work goes on as it was until it is back");

@@ -19,17 +19,18 @@ extern const struct wire_layout *const reports_launcher_message_layouts[];
 /*
  * Callbacks for messages from regha-vrrp, regha-net and regha-launcher; `owner` is the struct core.
  */
-void reports_handle_vrrp(void *owner, struct channel_message *message, struct monotime now);
-void reports_handle_net(void *owner, struct channel_message *message, struct monotime now);
-void reports_handle_launcher(void *owner, struct channel_message *message, struct monotime now);
+void reports_handle_vrrp_message(void *owner, struct channel_message *message, struct monotime now);
+void reports_handle_net_message(void *owner, struct channel_message *message, struct monotime now);
+void reports_handle_launcher_message(void *owner, struct channel_message *message,
+                                     struct monotime now);
 
 /* Callback for the result of one probe attempt; `owner` is the struct core. */
-void reports_handle_probe(void *owner, const struct probe_state *state, bool health_changed,
-                          struct monotime now);
+void reports_handle_probe_result(void *owner, const struct probe_state *state, bool health_changed,
+                                 struct monotime now);
 
 /* Records that the IPC channel to another regha process has connected or disconnected. */
-void reports_handle_channel(struct core *core, enum world_process_kind kind, bool connected,
-                            struct monotime now);
+void reports_handle_connection_change(struct core *core, enum world_process_kind kind,
+                                      bool connected, struct monotime now);
 
 /*
  * Call periodically. Resets the virtual routers' states once regha-vrrp has been down for so long

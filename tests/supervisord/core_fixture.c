@@ -10,9 +10,9 @@
 #include "tests/supervisord/replace.h"
 
 REPLACE(core_reload);
-REPLACE(core_check);
+REPLACE(core_check_config);
 REPLACE(core_handover_begin);
-REPLACE(maint_query_start);
+REPLACE(maintenance_query_start);
 REPLACE(launcher_request_file_reread);
 REPLACE(bundle_publish_begin);
 REPLACE(bundle_publish_forget_lost_votes);
@@ -49,7 +49,7 @@ int __wrap_core_reload(struct core *core, struct monotime now, struct err *err)
                                    : 0;
 }
 
-int __wrap_core_check(struct core *core, FILE *out)
+int __wrap_core_check_config(struct core *core, FILE *out)
 {
     (void)core;
     core_fixture.checks++;
@@ -72,8 +72,8 @@ int __wrap_core_handover_begin(struct core *core, struct world_router *router,
     return 0;
 }
 
-void __wrap_maint_query_start(struct maint_query *query, const struct settings *settings,
-                              struct monotime now)
+void __wrap_maintenance_query_start(struct maintenance_query *query,
+                                    const struct settings *settings, struct monotime now)
 {
     (void)query;
     (void)settings;

@@ -8,7 +8,7 @@
 
 #include "supervisord/console/format/display.h"
 #include "supervisord/core/breaker/probe.h"
-#include "supervisord/core/inputs/store_watch.h"
+#include "supervisord/core/inputs/storage_watch.h"
 #include "supervisord/policy/breaker.h"
 #include "supervisord/settings/model/router_family.h"
 #include "supervisord/world/journal.h"
@@ -37,8 +37,8 @@ static size_t count_answering_peers(const struct world *world, size_t excluded_i
     return count;
 }
 
-static void log_opened(struct world *world, const struct breaker_inputs *inputs, size_t i,
-                       struct monotime now)
+static void log_breaker_opened(struct world *world, const struct breaker_inputs *inputs, size_t i,
+                               struct monotime now)
 {
     const struct breaker_view_peer *peer = &world->breakers.peers[i];
     const struct breaker_peer *peer_inputs = &inputs->peers[i];
@@ -57,8 +57,8 @@ static void log_opened(struct world *world, const struct breaker_inputs *inputs,
                 host_text, count_answering_peers(world, i), world->breakers.peer_count - 1);
 }
 
-static void log_state_change(struct world *world, const struct breaker_log_context *context,
-                             struct monotime now)
+static void log_breaker_recovery(struct world *world, const struct breaker_log_context *context,
+                                 struct monotime now)
 {
     const struct breaker_view_peer *peer = &world->breakers.peers[context->peer_index];
     const struct journal_entry entry = {WORLD_EVENT_BREAKER, LOG_LEVEL_INFO, peer->label,
@@ -76,8 +76,9 @@ static void log_state_change(struct world *world, const struct breaker_log_conte
 }
 
 /* Logs that the breaker stays closed although the peer has been silent for a long time. */
-static void log_not_opened(struct world *world, const struct breaker_inputs *inputs,
-                           const struct breaker_log_context *context, struct monotime now)
+static void log_why_breaker_stays_closed(struct world *world, const struct breaker_inputs *inputs,
+                                         const struct breaker_log_context *context,
+                                         struct monotime now)
 {
     static const char *const messages[BREAKER_REASON_COUNT] = {
         [BREAKER_REASON_NO_PEER_ANSWERS] = "silent, as all are: nothing is cut off",
@@ -104,18 +105,18 @@ static void log_not_opened(struct world *world, const struct breaker_inputs *inp
  * Logs any change of one storage peer's breaker. Call after `inputs` has been evaluated and
  * world->breakers has been updated with the result.
  */
-static void log_peer_change(struct world *world, const struct breaker_inputs *inputs,
-                            const struct breaker_log_context *context, struct monotime now)
+static void log_breaker_change(struct world *world, const struct breaker_inputs *inputs,
+                               const struct breaker_log_context *context, struct monotime now)
 {
     const struct breaker_peer_verdict *verdict =
         &world->breakers.peers[context->peer_index].verdict;
 
     if (!verdict->has_changed)
-        log_not_opened(world, inputs, context, now);
+        log_why_breaker_stays_closed(world, inputs, context, now);
     else if (verdict->state == BREAKER_OPEN)
-        log_opened(world, inputs, context->peer_index, now);
+        log_breaker_opened(world, inputs, context->peer_index, now);
     else
-        log_state_change(world, context, now);
+        log_breaker_recovery(world, context, now);
 }
 
 /* Probe intervals and state of the monitored storage peers. */
@@ -132,19 +133,19 @@ static void log_peer_change(struct world *world, const struct breaker_inputs *in
  * Delay before a starting reghad first sends the breaker states to regha-net. Until then, a peer
  * that the previous reghad cut off stays cut off. A newly opened breaker ends the delay.
  */
-#define FIRST_GOAL_DELAY_NS KERNEL_BREAKER_LIFETIME_NS
+#define STARTUP_SEND_DELAY_NS KERNEL_BREAKER_LIFETIME_NS
 /*
  * How long the storage counts as possibly stalled after a peer became suspect. Storage reads may
  * wait 38 s for a silent peer; the rest is a margin.
  */
 #define STORAGE_STALL_WINDOW_NS (60 * NS_PER_S)
 
-struct breakers_peer {
+struct monitored_storage_peer {
     struct breaker_probe probe;
-    enum breaker_host host_state;
+    enum breaker_host host_reachability;
     struct monotime heartbeat_missed_at;
     /* Time of the last reply whose response time was recorded. */
-    struct monotime last_recorded_reply;
+    struct monotime last_recorded_reply_at;
     struct breaker_timeout response_times;
     /*
      * When the peer became suspected of having failed, or last changed state since then; 0 if it is
@@ -156,13 +157,13 @@ struct breakers_peer {
 
 struct breakers {
     struct core *core;
-    struct breaker breaker;
+    struct breaker policy_state;
     size_t peer_count;
-    struct breakers_peer *peers[BREAKER_PEERS_MAX];
+    struct monitored_storage_peer *peers[BREAKER_PEERS_MAX];
     struct loop_timer timer;
     /* When the breaker states were last sent to regha-net; 0 if never. */
     struct monotime goal_sent_at;
-    bool goal_pending;
+    bool has_unsent_goal;
     unsigned read_quorum; /* The read quorum that MinIO last reported. */
 };
 
@@ -177,7 +178,7 @@ static void schedule_evaluation(struct breakers *breakers, struct monotime now)
     (void)loop_timer_set(breakers->core->loop, &breakers->timer, now);
 }
 
-static void handle_response(void *owner, struct monotime now)
+static void handle_probe_response(void *owner, struct monotime now)
 {
     schedule_evaluation(owner, now);
 }
@@ -185,7 +186,7 @@ static void handle_response(void *owner, struct monotime now)
 /* Collecting the inputs for policy/breaker. */
 
 /* Returns the highest read quorum that MinIO has reported to a cluster health probe. */
-static unsigned read_quorum(struct breakers *breakers)
+static unsigned update_read_quorum(struct breakers *breakers)
 {
     const struct probe_set *probes = breakers->core->world.probes;
     unsigned highest_quorum = 0;
@@ -204,32 +205,33 @@ static unsigned read_quorum(struct breakers *breakers)
  * Records the response time of the peer's latest reply. Replies are ignored while the breaker is
  * open, because their delay does not indicate a busy storage.
  */
-static void record_response_time(struct breakers_peer *peer,
+static void record_response_time(struct monitored_storage_peer *peer,
                                  const struct breaker_peer_state *peer_state, struct monotime now)
 {
     const struct breaker_probe_results *results = &peer->probe.results;
-    const bool should_record = results->answered_at.ns != peer->last_recorded_reply.ns &&
+    const bool should_record = results->answered_at.ns != peer->last_recorded_reply_at.ns &&
                                peer_state->state != BREAKER_OPEN;
 
-    peer->last_recorded_reply = results->answered_at;
-    breaker_timeout_record(&peer->response_times, should_record ? results->response_ns : 0, now);
+    peer->last_recorded_reply_at = results->answered_at;
+    breaker_timeout_record(&peer->response_times, should_record ? results->response_time_ns : 0,
+                           now);
 }
 
-static struct breaker_peer collect_peer_inputs(const struct breakers_peer *peer)
+static struct breaker_peer collect_peer_inputs(const struct monitored_storage_peer *peer)
 {
     const struct breaker_probe_results *results = &peer->probe.results;
 
     return (struct breaker_peer){
-        .host_reachability = peer->host_state,
+        .host_reachability = peer->host_reachability,
         .heartbeat_missed_at = peer->heartbeat_missed_at,
         .unanswered_since = results->unanswered_since,
         .attempt_count = results->attempt_count,
         .second_attempt_at = results->second_attempt_at,
         .last_attempt_at = peer->probe.last_attempt_at,
         .connected_at = results->connected_at,
-        .answered_probe_start = results->answered_probe_start,
+        .answered_probe_start = results->answered_attempt_started_at,
         .answered_at = results->answered_at,
-        .refused_probe_start = results->refused_probe_start,
+        .refused_probe_start = results->refused_attempt_started_at,
         .refused_at = results->refused_at,
         .slowest_response_ns = breaker_timeout_slowest_ns(&peer->response_times),
     };
@@ -250,37 +252,38 @@ static void collect_breaker_inputs(struct breakers *breakers, struct breaker_inp
         .max_open = (unsigned)settings->max_open,
         .drives_per_node = (unsigned)settings->drives_per_node,
         .drives_per_set = (unsigned)settings->drives_per_set,
-        .read_quorum = read_quorum(breakers),
+        .read_quorum = update_read_quorum(breakers),
     };
     inputs->is_disabled = breakers->core->world.breakers.is_disabled;
     inputs->peer_count = breakers->peer_count;
     for (size_t i = 0; i < breakers->peer_count; i++) {
-        record_response_time(breakers->peers[i], &breakers->breaker.peers[i], now);
+        record_response_time(breakers->peers[i], &breakers->policy_state.peers[i], now);
         inputs->peers[i] = collect_peer_inputs(breakers->peers[i]);
     }
 }
 
 /* Scheduling the probes of the storage peers. */
 
-static int64_t choose_probe_interval_ns(const struct breakers_peer *peer,
+static int64_t choose_probe_interval_ns(const struct monitored_storage_peer *peer,
                                         const struct breaker_verdict *verdict, size_t i,
                                         struct monotime now)
 {
     const struct breaker_peer_verdict *peer_verdict = &verdict->peers[i];
     const struct breaker_probe_results *results = &peer->probe.results;
-    const bool is_recent =
+    const bool is_within_fast_probing =
         results->unanswered_since.ns == 0 ||
         monotime_since(results->unanswered_since, now) < FAST_PROBING_DURATION_NS;
 
-    if (peer_verdict->state == BREAKER_OPEN || (peer_verdict->is_suspect && !is_recent))
+    if (peer_verdict->state == BREAKER_OPEN ||
+        (peer_verdict->is_suspect && !is_within_fast_probing))
         return SLOW_PROBE_INTERVAL_NS;
     if (peer_verdict->is_suspect)
         return results->attempt_count == 1 ? SECOND_ATTEMPT_DELAY_NS : SUSPECT_PROBE_INTERVAL_NS;
     return verdict->is_urgent ? SUSPECT_PROBE_INTERVAL_NS : NORMAL_PROBE_INTERVAL_NS;
 }
 
-static bool is_probe_due(const struct breakers_peer *peer, const struct breaker_verdict *verdict,
-                         size_t i, struct monotime now)
+static bool is_probe_due(const struct monitored_storage_peer *peer,
+                         const struct breaker_verdict *verdict, size_t i, struct monotime now)
 {
     const struct monotime last_attempt = peer->probe.last_attempt_at;
 
@@ -294,7 +297,7 @@ static bool is_probe_due(const struct breakers_peer *peer, const struct breaker_
  * Whether to discard the peer's unanswered attempts and probe again. Failures from before a change
  * of the breaker's state no longer count.
  */
-static bool should_restart_probe(const struct breakers_peer *peer,
+static bool should_restart_probe(const struct monitored_storage_peer *peer,
                                  const struct breaker_verdict *verdict, size_t i)
 {
     return verdict->peers[i].has_changed && peer->probe.results.unanswered_since.ns != 0;
@@ -304,7 +307,7 @@ static void probe_peers(struct breakers *breakers, const struct breaker_verdict 
                         struct monotime now)
 {
     for (size_t i = 0; i < breakers->peer_count; i++) {
-        struct breakers_peer *peer = breakers->peers[i];
+        struct monitored_storage_peer *peer = breakers->peers[i];
 
         if (should_restart_probe(peer, verdict, i))
             breaker_probe_restart(&peer->probe, now);
@@ -319,25 +322,28 @@ static void probe_peers(struct breakers *breakers, const struct breaker_verdict 
  * Updates the displayed status of storage peer `i`. Returns whether its state changed: silent,
  * refusing, healthy, cut off or reconnected.
  */
-static bool update_view(struct breakers *breakers, const struct breaker_verdict *verdict, size_t i,
-                        struct monotime now)
+static bool update_displayed_peer_status(struct breakers *breakers,
+                                         const struct breaker_verdict *verdict, size_t i,
+                                         struct monotime now)
 {
-    struct breakers_peer *peer = breakers->peers[i];
-    struct breaker_view_peer *view = &breakers->core->world.breakers.peers[i];
-    const struct breaker_peer_state *peer_state = &breakers->breaker.peers[i];
+    struct monitored_storage_peer *peer = breakers->peers[i];
+    struct breaker_view_peer *display_status = &breakers->core->world.breakers.peers[i];
+    const struct breaker_peer_state *peer_state = &breakers->policy_state.peers[i];
     const bool is_refusing = peer->probe.results.refused_at.ns > peer->probe.results.answered_at.ns;
-    const bool was_suspect = view->verdict.is_suspect;
-    const bool has_changed = verdict->peers[i].has_changed || view->is_refusing != is_refusing ||
+    const bool was_suspect = display_status->verdict.is_suspect;
+    const bool has_changed = verdict->peers[i].has_changed ||
+                             display_status->is_refusing != is_refusing ||
                              was_suspect != verdict->peers[i].is_suspect;
 
-    view->verdict = verdict->peers[i];
-    view->host_reachability = peer->host_state;
-    view->is_refusing = is_refusing;
-    view->state_entered_at = peer_state->state_entered_at;
-    view->unanswered_since = peer->probe.results.unanswered_since;
-    view->answered_at = peer->probe.results.answered_at;
-    memcpy(view->open_counts, peer_state->open_counts, sizeof(view->open_counts));
-    if (!view->verdict.is_suspect)
+    display_status->verdict = verdict->peers[i];
+    display_status->host_reachability = peer->host_reachability;
+    display_status->is_refusing = is_refusing;
+    display_status->state_entered_at = peer_state->state_entered_at;
+    display_status->unanswered_since = peer->probe.results.unanswered_since;
+    display_status->answered_at = peer->probe.results.answered_at;
+    memcpy(display_status->open_counts, peer_state->open_counts,
+           sizeof(display_status->open_counts));
+    if (!display_status->verdict.is_suspect)
         peer->suspect_since.ns = 0;
     else if (has_changed || peer->suspect_since.ns == 0)
         peer->suspect_since = now;
@@ -353,52 +359,54 @@ static bool may_storage_be_stalled(const struct breakers *breakers, struct monot
     return false;
 }
 
-static void update_views(struct breakers *breakers, const struct breaker_inputs *inputs,
-                         const struct breaker_verdict *verdict, struct monotime now)
+static void update_displayed_status(struct breakers *breakers, const struct breaker_inputs *inputs,
+                                    const struct breaker_verdict *verdict, struct monotime now)
 {
-    struct breaker_view *view = &breakers->core->world.breakers;
+    struct breaker_view *display_status = &breakers->core->world.breakers;
     bool has_changed = false;
 
-    view->unavailable_limit = verdict->unavailable_limit;
-    view->open_count = verdict->open_count;
+    display_status->unavailable_limit = verdict->unavailable_limit;
+    display_status->open_count = verdict->open_count;
     for (size_t i = 0; i < breakers->peer_count; i++) {
-        const enum breaker_state previous_state = view->peers[i].verdict.state;
+        const enum breaker_state previous_state = display_status->peers[i].verdict.state;
 
-        has_changed |= update_view(breakers, verdict, i, now);
-        log_peer_change(
+        has_changed |= update_displayed_peer_status(breakers, verdict, i, now);
+        log_breaker_change(
             &breakers->core->world, inputs,
             &(struct breaker_log_context){i, previous_state, &breakers->peers[i]->logged_reason},
             now);
     }
     /* Run the storage health probes now, because the set of working storage peers has changed. */
     if (has_changed)
-        store_watch_probe_now(breakers->core, now);
-    if (has_changed || view->is_storage_unsettled != may_storage_be_stalled(breakers, now)) {
-        view->is_storage_unsettled = may_storage_be_stalled(breakers, now);
+        storage_watch_run_probes_now(breakers->core, now);
+    if (has_changed ||
+        display_status->is_storage_unsettled != may_storage_be_stalled(breakers, now)) {
+        display_status->is_storage_unsettled = may_storage_be_stalled(breakers, now);
         breakers->core->is_dirty = true;
     }
 }
 
 /* Sending the desired breaker states to regha-net. */
 
-static bool is_goal_due(const struct breakers *breakers, size_t open_count, struct monotime now)
+static bool should_send_breaker_goal(const struct breakers *breakers, size_t open_count,
+                                     struct monotime now)
 {
     const struct core *core = breakers->core;
 
     if (open_count > 0 &&
-        (breakers->goal_pending ||
+        (breakers->has_unsent_goal ||
          monotime_reached(monotime_add(breakers->goal_sent_at, RULE_RENEWAL_INTERVAL_NS), now)))
         return true;
-    return breakers->goal_pending &&
-           monotime_reached(monotime_add(core->probing_since, FIRST_GOAL_DELAY_NS), now);
+    return breakers->has_unsent_goal &&
+           monotime_reached(monotime_add(core->probes_started_at, STARTUP_SEND_DELAY_NS), now);
 }
 
-static void send_goal(struct breakers *breakers, size_t open_count, struct monotime now)
+static void send_breaker_goal(struct breakers *breakers, size_t open_count, struct monotime now)
 {
-    struct channel_client *client = breakers->core->clients[WORLD_PROCESS_NET];
+    struct channel_client *client = breakers->core->ipc_clients[WORLD_PROCESS_NET];
     struct kernel_breaker_goal goal;
 
-    if (!channel_client_is_ready(client) || !is_goal_due(breakers, open_count, now))
+    if (!channel_client_is_ready(client) || !should_send_breaker_goal(breakers, open_count, now))
         return;
     memset(&goal, 0, sizeof(goal));
     goal.peer_count = (uint8_t)breakers->peer_count;
@@ -406,13 +414,13 @@ static void send_goal(struct breakers *breakers, size_t open_count, struct monot
         goal.peers[i] = (struct kernel_breaker_peer){
             .address = breakers->peers[i]->probe.address,
             .port = breakers->peers[i]->probe.port,
-            .open = breakers->breaker.peers[i].state == BREAKER_OPEN,
+            .open = breakers->policy_state.peers[i].state == BREAKER_OPEN,
         };
     if (channel_client_send_goal(client, &kernel_message_breaker_goal, &goal) < 0 ||
         channel_client_commit(client, false) < 0)
         return;
     breakers->goal_sent_at = now;
-    breakers->goal_pending = false;
+    breakers->has_unsent_goal = false;
 }
 
 static void evaluate_breakers(struct breakers *breakers, struct monotime now)
@@ -420,43 +428,43 @@ static void evaluate_breakers(struct breakers *breakers, struct monotime now)
     struct breaker_inputs inputs;
 
     collect_breaker_inputs(breakers, &inputs, now);
-    const struct breaker_verdict verdict = breaker_evaluate(&breakers->breaker, &inputs, now);
+    const struct breaker_verdict verdict = breaker_evaluate(&breakers->policy_state, &inputs, now);
     for (size_t i = 0; i < breakers->peer_count; i++)
-        breakers->goal_pending |= verdict.peers[i].has_changed;
+        breakers->has_unsent_goal |= verdict.peers[i].has_changed;
     /*
      * Notify regha-net before anything else, because stalled storage reads continue only once the
      * peer is cut off.
      */
-    send_goal(breakers, verdict.open_count, now);
-    update_views(breakers, &inputs, &verdict, now);
+    send_breaker_goal(breakers, verdict.open_count, now);
+    update_displayed_status(breakers, &inputs, &verdict, now);
     probe_peers(breakers, &verdict, now);
     (void)loop_timer_set(breakers->core->loop, &breakers->timer, verdict.next_check);
 }
 
-static void handle_timer(struct loop_timer *timer, struct monotime now)
+static void handle_evaluation_timer(struct loop_timer *timer, struct monotime now)
 {
     evaluate_breakers(timer->owner, now);
 }
 
 /* Adding and removing peers when the settings change. */
 
-static struct breakers_peer *peer_new(struct breakers *breakers,
-                                      const struct settings_breaker_peer *peer_settings)
+static struct monitored_storage_peer *peer_new(struct breakers *breakers,
+                                               const struct settings_breaker_peer *peer_settings)
 {
-    struct breakers_peer *peer = calloc(1, sizeof(*peer));
+    struct monitored_storage_peer *peer = calloc(1, sizeof(*peer));
 
     if (!peer)
         return NULL;
     peer->probe.loop = breakers->core->loop;
     peer->probe.address = peer_settings->address;
     peer->probe.port = peer_settings->port;
-    peer->probe.on_response = handle_response;
+    peer->probe.on_response = handle_probe_response;
     peer->probe.owner = breakers;
     breaker_probe_init(&peer->probe);
     return peer;
 }
 
-static void peer_free(struct breakers_peer *peer)
+static void peer_free(struct monitored_storage_peer *peer)
 {
     if (!peer)
         return;
@@ -464,7 +472,7 @@ static void peer_free(struct breakers_peer *peer)
     free(peer);
 }
 
-static size_t find_peer(struct breakers_peer *const *peers, size_t count,
+static size_t find_peer(struct monitored_storage_peer *const *peers, size_t count,
                         const struct settings_breaker_peer *peer_settings)
 {
     for (size_t i = 0; i < count; i++)
@@ -478,77 +486,78 @@ static size_t find_peer(struct breakers_peer *const *peers, size_t count,
  * Builds the list of storage peers from the settings. A peer that is still configured is moved out
  * of `old_peers` and keeps its state.
  */
-static void rebuild_peers(struct breakers *breakers, struct breakers_peer **old_peers,
+static void rebuild_peers(struct breakers *breakers, struct monitored_storage_peer **old_peers,
                           size_t old_count)
 {
     const struct settings_breaker *settings = &breakers->core->world.settings->breaker;
-    size_t old_index[BREAKER_PEERS_MAX];
+    size_t old_peer_indexes[BREAKER_PEERS_MAX];
 
     breakers->peer_count = 0;
     for (size_t i = 0; i < settings->watched_peer_count; i++) {
         const size_t old_position = find_peer(old_peers, old_count, &settings->watched_peers[i]);
-        struct breakers_peer *peer = old_position < BREAKER_PEERS_MAX
-                                         ? old_peers[old_position]
-                                         : peer_new(breakers, &settings->watched_peers[i]);
+        struct monitored_storage_peer *peer = old_position < BREAKER_PEERS_MAX
+                                                  ? old_peers[old_position]
+                                                  : peer_new(breakers, &settings->watched_peers[i]);
 
         if (!peer)
             continue; /* Out of memory: the peer is not monitored. */
         if (old_position < BREAKER_PEERS_MAX)
             old_peers[old_position] = NULL;
-        old_index[breakers->peer_count] = old_position;
+        old_peer_indexes[breakers->peer_count] = old_position;
         breakers->peers[breakers->peer_count++] = peer;
     }
-    breaker_remap(&breakers->breaker, old_index, breakers->peer_count);
+    breaker_remap(&breakers->policy_state, old_peer_indexes, breakers->peer_count);
 }
 
-static void set_node_name(const struct settings *settings, struct breaker_view_peer *view)
+static void set_node_name(const struct settings *settings, struct breaker_view_peer *display_status)
 {
     for (size_t i = 0; i < settings->node_count; i++)
-        if (router_family_node_has_address(&settings->nodes[i], &view->address))
-            snprintf(view->node, sizeof(view->node), "%s", settings->nodes[i].name);
+        if (router_family_node_has_address(&settings->nodes[i], &display_status->address))
+            snprintf(display_status->node, sizeof(display_status->node), "%s",
+                     settings->nodes[i].name);
 }
 
-static void reset_host_state(struct breakers_peer *peer)
+static void reset_host_reachability(struct monitored_storage_peer *peer)
 {
-    peer->host_state = BREAKER_HOST_UNKNOWN;
+    peer->host_reachability = BREAKER_HOST_UNKNOWN;
     peer->heartbeat_missed_at.ns = 0;
 }
 
-static void rebuild_view(struct breakers *breakers)
+static void rebuild_displayed_status(struct breakers *breakers)
 {
-    struct breaker_view *view = &breakers->core->world.breakers;
+    struct breaker_view *display_status = &breakers->core->world.breakers;
     const struct core *core = breakers->core;
 
-    memset(view->peers, 0, sizeof(view->peers));
-    view->peer_count = breakers->peer_count;
+    memset(display_status->peers, 0, sizeof(display_status->peers));
+    display_status->peer_count = breakers->peer_count;
     for (size_t i = 0; i < breakers->peer_count; i++) {
-        struct breaker_view_peer *peer = &view->peers[i];
+        struct breaker_view_peer *peer = &display_status->peers[i];
         char text[ADDRESS_TEXT_BYTES];
         const bool is_ipv6 = breakers->peers[i]->probe.address.family == AF_INET6;
 
         peer->address = breakers->peers[i]->probe.address;
         peer->port = breakers->peers[i]->probe.port;
-        peer->verdict.state = breakers->breaker.peers[i].state;
+        peer->verdict.state = breakers->policy_state.peers[i].state;
         snprintf(peer->label, sizeof(peer->label), "%s%s%s:%u", is_ipv6 ? "[" : "",
                  address_format_host(&peer->address, text), is_ipv6 ? "]" : "", peer->port);
         set_node_name(core->world.settings, peer);
         /* The peer is not on a cluster node, so no heartbeats will update its host state. */
         if (peer->node[0] == '\0')
-            reset_host_state(breakers->peers[i]);
+            reset_host_reachability(breakers->peers[i]);
     }
-    view->is_disabled =
+    display_status->is_disabled =
         core->heartbeat_key_count == 0 || core->world.settings->breaker.max_open == 0;
-    snprintf(view->disabled_reason, sizeof(view->disabled_reason), "%s",
+    snprintf(display_status->disabled_reason, sizeof(display_status->disabled_reason), "%s",
              core->heartbeat_key_count == 0
                  ? "without a cluster key nodes do not hear of each other"
-             : view->is_disabled ? "breaker.max_open is 0"
-                                 : "");
+             : display_status->is_disabled ? "breaker.max_open is 0"
+                                           : "");
 }
 
-void breakers_apply(struct core *core, struct monotime now)
+void breakers_apply_settings(struct core *core, struct monotime now)
 {
     struct breakers *breakers = core->breakers;
-    struct breakers_peer *old_peers[BREAKER_PEERS_MAX];
+    struct monitored_storage_peer *old_peers[BREAKER_PEERS_MAX];
     const size_t old_count = breakers->peer_count;
 
     memcpy(old_peers, breakers->peers, sizeof(old_peers));
@@ -556,8 +565,8 @@ void breakers_apply(struct core *core, struct monotime now)
     rebuild_peers(breakers, old_peers, old_count);
     for (size_t i = 0; i < old_count; i++)
         peer_free(old_peers[i]);
-    rebuild_view(breakers);
-    breakers->goal_pending = true;
+    rebuild_displayed_status(breakers);
+    breakers->has_unsent_goal = true;
     schedule_evaluation(breakers, now);
 }
 
@@ -568,33 +577,34 @@ void breakers_handle_peer_state(struct core *core, const struct vrrp_peer_state 
     const struct settings *settings = core->world.settings;
 
     for (size_t i = 0; breakers && i < breakers->peer_count; i++) {
-        struct breakers_peer *peer = breakers->peers[i];
-        const struct breaker_view_peer *view = &core->world.breakers.peers[i];
+        struct monitored_storage_peer *peer = breakers->peers[i];
+        const struct breaker_view_peer *display_status = &core->world.breakers.peers[i];
         const struct monotime previous_missed_at = peer->heartbeat_missed_at;
-        const enum breaker_host previous_host_state = peer->host_state;
+        const enum breaker_host previous_reachability = peer->host_reachability;
 
-        if (strcmp(view->node, state->name) != 0 || settings->self == SETTINGS_NO_NODE)
+        if (strcmp(display_status->node, state->name) != 0 || settings->self == SETTINGS_NO_NODE)
             continue;
-        peer->host_state = state->silent && !state->leaving               ? BREAKER_HOST_SILENT
-                           : state->seen_ns != 0 || state->missed_ns != 0 ? BREAKER_HOST_REACHABLE
-                                                                          : BREAKER_HOST_UNKNOWN;
+        peer->host_reachability = state->silent && !state->leaving ? BREAKER_HOST_SILENT
+                                  : state->seen_ns != 0 || state->missed_ns != 0
+                                      ? BREAKER_HOST_REACHABLE
+                                      : BREAKER_HOST_UNKNOWN;
         peer->heartbeat_missed_at.ns = state->leaving ? 0 : state->missed_ns;
         if (peer->heartbeat_missed_at.ns != previous_missed_at.ns ||
-            peer->host_state != previous_host_state)
+            peer->host_reachability != previous_reachability)
             schedule_evaluation(breakers, now);
     }
 }
 
-void breakers_handle_status(struct core *core, const struct kernel_breaker_status *status)
+void breakers_handle_kernel_status(struct core *core, const struct kernel_breaker_status *status)
 {
-    struct breaker_view *view = &core->world.breakers;
+    struct breaker_view *display_status = &core->world.breakers;
 
-    view->is_known = true;
-    view->is_supported = status->supported;
-    view->error = status->error;
+    display_status->is_known = true;
+    display_status->is_supported = status->supported;
+    display_status->error = status->error;
     for (size_t i = 0; i < status->peer_count; i++)
-        for (size_t j = 0; j < view->peer_count; j++) {
-            struct breaker_view_peer *peer = &view->peers[j];
+        for (size_t j = 0; j < display_status->peer_count; j++) {
+            struct breaker_view_peer *peer = &display_status->peers[j];
             if (peer->port != status->peers[i].port ||
                 !address_is_same(&peer->address, &status->peers[i].address))
                 continue;
@@ -605,8 +615,8 @@ void breakers_handle_status(struct core *core, const struct kernel_breaker_statu
         }
 }
 
-void breakers_handle_channel(struct core *core, enum world_process_kind kind, bool connected,
-                             struct monotime now)
+void breakers_handle_connection_change(struct core *core, enum world_process_kind kind,
+                                       bool connected, struct monotime now)
 {
     struct breakers *breakers = core->breakers;
 
@@ -614,11 +624,11 @@ void breakers_handle_channel(struct core *core, enum world_process_kind kind, bo
         return;
     if (kind == WORLD_PROCESS_NET) {
         core->world.breakers.is_known &= connected;
-        breakers->goal_pending = true;
+        breakers->has_unsent_goal = true;
         schedule_evaluation(breakers, now);
     }
     for (size_t i = 0; i < breakers->peer_count && kind == WORLD_PROCESS_VRRP && !connected; i++)
-        reset_host_state(
+        reset_host_reachability(
             breakers->peers[i]); /* Without regha-vrrp, heartbeats are not monitored. */
 }
 
@@ -628,7 +638,8 @@ int breakers_new(struct core *core, struct err *err)
     if (!core->breakers)
         return err_set(err, ENOMEM, "no memory for the circuit breaker");
     core->breakers->core = core;
-    loop_timer_init(&core->breakers->timer, "circuit breaker", handle_timer, core->breakers);
+    loop_timer_init(&core->breakers->timer, "circuit breaker", handle_evaluation_timer,
+                    core->breakers);
     return 0;
 }
 

@@ -37,17 +37,17 @@ void breakers_free(struct core *core);
  * Applies new settings or a new cluster key. Storage peers that are still configured keep their
  * state.
  */
-void breakers_apply(struct core *core, struct monotime now);
+void breakers_apply_settings(struct core *core, struct monotime now);
 
 /* Handles regha-vrrp's report on another node. */
 void breakers_handle_peer_state(struct core *core, const struct vrrp_peer_state *state,
                                 struct monotime now);
 
 /* Handles regha-net's breaker status. */
-void breakers_handle_status(struct core *core, const struct kernel_breaker_status *status);
+void breakers_handle_kernel_status(struct core *core, const struct kernel_breaker_status *status);
 
 /* Handles a connect or disconnect of the IPC channel to another regha process. */
-void breakers_handle_channel(struct core *core, enum world_process_kind kind, bool connected,
-                             struct monotime now);
+void breakers_handle_connection_change(struct core *core, enum world_process_kind kind,
+                                       bool connected, struct monotime now);
 
 #endif

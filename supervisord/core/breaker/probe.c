@@ -9,7 +9,7 @@
 /*
  * MinIO answers this request without touching a drive, and any other server also sends some reply.
  */
-static const char health_request[] = "GET /minio/health/live HTTP/1.0\r\n\r\n";
+static const char minio_liveness_request[] = "GET /minio/health/live HTTP/1.0\r\n\r\n";
 
 static void close_attempt(struct breaker_probe_attempt *attempt)
 {
@@ -40,9 +40,9 @@ static void record_reply(struct breaker_probe_attempt *attempt, struct monotime 
 {
     struct breaker_probe *probe = attempt->probe;
 
-    probe->results.answered_probe_start = attempt->started_at;
+    probe->results.answered_attempt_started_at = attempt->started_at;
     probe->results.answered_at = now;
-    probe->results.response_ns =
+    probe->results.response_time_ns =
         monotime_since(probe->results.unanswered_since.ns != 0 ? probe->results.unanswered_since
                                                                : attempt->started_at,
                        now);
@@ -50,11 +50,11 @@ static void record_reply(struct breaker_probe_attempt *attempt, struct monotime 
     probe->on_response(probe->owner, now);
 }
 
-static void record_refusal(struct breaker_probe_attempt *attempt, struct monotime now)
+static void record_connection_refused(struct breaker_probe_attempt *attempt, struct monotime now)
 {
     struct breaker_probe *probe = attempt->probe;
 
-    probe->results.refused_probe_start = attempt->started_at;
+    probe->results.refused_attempt_started_at = attempt->started_at;
     probe->results.refused_at = now;
     reset_pending_attempts(probe);
     probe->on_response(probe->owner, now);
@@ -82,12 +82,12 @@ static bool is_local_error(int error)
 static void handle_error(struct breaker_probe_attempt *attempt, int error, struct monotime now)
 {
     if (is_reset_by_peer(error))
-        record_refusal(attempt, now);
+        record_connection_refused(attempt, now);
     else
         close_attempt(attempt);
 }
 
-static void send_request(struct breaker_probe_attempt *attempt, struct monotime now)
+static void send_liveness_request(struct breaker_probe_attempt *attempt, struct monotime now)
 {
     struct breaker_probe *probe = attempt->probe;
 
@@ -95,8 +95,8 @@ static void send_request(struct breaker_probe_attempt *attempt, struct monotime 
     if (probe->results.connected_at.ns == 0)
         probe->results.connected_at = now;
     /* The request is short enough to fit into an empty socket buffer. */
-    if (send(attempt->io.fd, health_request, strlen(health_request), MSG_NOSIGNAL | MSG_DONTWAIT) <
-        0) {
+    if (send(attempt->io.fd, minio_liveness_request, strlen(minio_liveness_request),
+             MSG_NOSIGNAL | MSG_DONTWAIT) < 0) {
         handle_error(attempt, errno, now);
         return;
     }
@@ -116,7 +116,7 @@ static void handle_io(struct loop_io *io, unsigned events, struct monotime now)
         if (error != 0)
             handle_error(attempt, error, now);
         else
-            send_request(attempt, now);
+            send_liveness_request(attempt, now);
         return;
     }
     const ssize_t length = recv(io->fd, bytes, sizeof(bytes), MSG_DONTWAIT);
@@ -127,19 +127,19 @@ static void handle_io(struct loop_io *io, unsigned events, struct monotime now)
 }
 
 static socklen_t build_socket_address(const struct breaker_probe *probe,
-                                      struct sockaddr_storage *ret)
+                                      struct sockaddr_storage *ret_address)
 {
     struct sockaddr_in ipv4 = {.sin_family = AF_INET, .sin_port = htons(probe->port)};
     struct sockaddr_in6 ipv6 = {.sin6_family = AF_INET6, .sin6_port = htons(probe->port)};
 
-    memset(ret, 0, sizeof(*ret));
+    memset(ret_address, 0, sizeof(*ret_address));
     if (probe->address.family == AF_INET6) {
         memcpy(&ipv6.sin6_addr, probe->address.bytes, sizeof(ipv6.sin6_addr));
-        memcpy(ret, &ipv6, sizeof(ipv6));
+        memcpy(ret_address, &ipv6, sizeof(ipv6));
         return sizeof(ipv6);
     }
     ipv4.sin_addr = address_to_in_addr(&probe->address);
-    memcpy(ret, &ipv4, sizeof(ipv4));
+    memcpy(ret_address, &ipv4, sizeof(ipv4));
     return sizeof(ipv4);
 }
 
@@ -170,7 +170,7 @@ static struct breaker_probe_attempt *acquire_attempt_slot(struct breaker_probe *
  * Counts a new attempt as unanswered until a response arrives. An attempt without a route to the
  * host counts too.
  */
-static void count_attempt(struct breaker_probe *probe, struct monotime now)
+static void count_unanswered_attempt(struct breaker_probe *probe, struct monotime now)
 {
     probe->last_attempt_at = now;
     probe->results.attempt_count++;
@@ -197,13 +197,13 @@ void breaker_probe_start(struct breaker_probe *probe, struct monotime now)
                           ? errno
                           : 0;
     if (!is_local_error(error))
-        count_attempt(probe, now);
+        count_unanswered_attempt(probe, now);
     if (error == 0 && loop_io_start(probe->loop, &attempt->io, LOOP_WRITE) == 0)
         return;
     close(fd);
     attempt->io.fd = -1;
     if (is_reset_by_peer(error))
-        record_refusal(attempt, now);
+        record_connection_refused(attempt, now);
 }
 
 void breaker_probe_restart(struct breaker_probe *probe, struct monotime now)

@@ -35,9 +35,9 @@ struct breaker_probe_attempt {
 struct breaker_probe_results {
     struct monotime unanswered_since, second_attempt_at, connected_at;
     unsigned attempt_count;
-    struct monotime answered_probe_start, answered_at;
-    int64_t response_ns; /* Time from the first unanswered attempt to the reply. */
-    struct monotime refused_probe_start, refused_at;
+    struct monotime answered_attempt_started_at, answered_at;
+    int64_t response_time_ns; /* Time from the first unanswered attempt to the reply. */
+    struct monotime refused_attempt_started_at, refused_at;
 };
 
 struct breaker_probe {

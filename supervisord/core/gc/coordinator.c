@@ -8,8 +8,8 @@
 
 #include "base/cleanup.h"
 #include "supervisord/console/format/display.h"
+#include "supervisord/core/gc/broadcast.h"
 #include "supervisord/core/gc/precondition.h"
-#include "supervisord/core/gc/round.h"
 #include "supervisord/core/state/launcher.h"
 #include "supervisord/world/journal.h"
 
@@ -21,17 +21,17 @@
 
 struct gc_coordinator {
     struct core *core;
-    struct gc_gate *gate;
+    struct gc_pause_fsm *pause_fsm;
     struct loop_io io; /* Socket to the collector; its fd is -1 if none is running. */
     /*
      * Template for the pause and resume requests to the nodes, filled in when the collection
      * starts.
      */
-    struct gc_request order_template;
-    struct gc_round_client round_client;
+    struct gc_request request_template;
+    struct gc_broadcast_client broadcast_client;
     struct monotime last_message_at;
     bool is_stop_requested;
-    struct gc_coordinator_offenders offenders;
+    struct gc_coordinator_storage_problems storage_problems;
 };
 
 static void log_progress(struct world *world, const struct world_registry *registry,
@@ -48,7 +48,7 @@ static void log_progress(struct world *world, const struct world_registry *regis
 
 static void disconnect_collector(struct gc_coordinator *coordinator)
 {
-    gc_round_abandon(&coordinator->round_client);
+    gc_broadcast_abandon(&coordinator->broadcast_client);
     loop_io_stop(coordinator->core->loop, &coordinator->io);
     cleanup_close(&coordinator->io.fd);
     coordinator->io.fd = -1;
@@ -63,7 +63,7 @@ static void finish_collection(struct gc_coordinator *coordinator, const char *re
 {
     struct world *world = &coordinator->core->world;
     struct world_registry *registry =
-        world_find_registry(world, coordinator->order_template.registry);
+        world_find_registry(world, coordinator->request_template.registry);
 
     disconnect_collector(coordinator);
     if (!registry)
@@ -81,12 +81,12 @@ static void finish_collection(struct gc_coordinator *coordinator, const char *re
     log_progress(world, registry, now);
 }
 
-static void handle_report(struct gc_coordinator *coordinator, const struct gc_report *report,
-                          struct monotime now)
+static void handle_collector_report(struct gc_coordinator *coordinator,
+                                    const struct gc_report *report, struct monotime now)
 {
     struct world *world = &coordinator->core->world;
     struct world_registry *registry =
-        world_find_registry(world, coordinator->order_template.registry);
+        world_find_registry(world, coordinator->request_template.registry);
 
     /*
      * The registry was removed from the configuration, so the collector's next request will be
@@ -102,56 +102,56 @@ static void handle_report(struct gc_coordinator *coordinator, const struct gc_re
         log_progress(world, registry, now);
 }
 
-static void record_offender(struct gc_coordinator *coordinator, struct gc_offender *offender)
+static void record_storage_problem(struct gc_coordinator *coordinator, struct gc_offender *finding)
 {
-    char repository[sizeof(offender->repository)], tag[sizeof(offender->tag)];
-    char problem[sizeof(offender->problem)], remedy[sizeof(offender->remedy)];
+    char repository[sizeof(finding->repository)], tag[sizeof(finding->tag)];
+    char problem[sizeof(finding->problem)], remedy[sizeof(finding->remedy)];
 
     log_warning("gc found a problem in the storage",
                 "registry=%s repository=\"%s\" tag=\"%s\" problem=\"%s\" remedy=\"%s\"",
-                coordinator->order_template.registry,
-                log_quote(display_sanitize(offender->repository), repository, sizeof(repository)),
-                log_quote(display_sanitize(offender->tag), tag, sizeof(tag)),
-                log_quote(display_sanitize(offender->problem), problem, sizeof(problem)),
-                log_quote(display_sanitize(offender->remedy), remedy, sizeof(remedy)));
-    if (coordinator->offenders.count < GC_COORDINATOR_OFFENDERS_MAX)
-        coordinator->offenders.entries[coordinator->offenders.count] = *offender;
-    coordinator->offenders.count++;
+                coordinator->request_template.registry,
+                log_quote(display_sanitize(finding->repository), repository, sizeof(repository)),
+                log_quote(display_sanitize(finding->tag), tag, sizeof(tag)),
+                log_quote(display_sanitize(finding->problem), problem, sizeof(problem)),
+                log_quote(display_sanitize(finding->remedy), remedy, sizeof(remedy)));
+    if (coordinator->storage_problems.count < GC_COORDINATOR_PROBLEMS_MAX)
+        coordinator->storage_problems.entries[coordinator->storage_problems.count] = *finding;
+    coordinator->storage_problems.count++;
 }
 
-static void reply_to_collector(void *owner, const char *refusal)
+static void reply_to_collector(void *owner, const char *error_text)
 {
     struct gc_coordinator *coordinator = owner;
     struct gc_reply reply = {""};
 
-    snprintf(reply.refusal, sizeof(reply.refusal), "%s", refusal);
+    snprintf(reply.refusal, sizeof(reply.refusal), "%s", error_text);
     coordinator->last_message_at = monotime_now();
     /* A send error is ignored, because the collector aborts if it gets no reply. */
     (void)gc_message_send(coordinator->io.fd, &gc_message_reply, &reply);
 }
 
-static void handle_order(struct gc_coordinator *coordinator,
-                         const struct gc_request *received_order, struct monotime now)
+static void handle_collector_request(struct gc_coordinator *coordinator,
+                                     const struct gc_request *received_request, struct monotime now)
 {
-    struct gc_request order = coordinator->order_template;
+    struct gc_request request = coordinator->request_template;
 
-    order.kind = received_order->kind;
-    order.pause_id = received_order->pause_id;
-    order.duration_ns = received_order->duration_ns;
-    if (coordinator->is_stop_requested && order.kind != GC_REQUEST_RESUME)
+    request.kind = received_request->kind;
+    request.pause_id = received_request->pause_id;
+    request.duration_ns = received_request->duration_ns;
+    if (coordinator->is_stop_requested && request.kind != GC_REQUEST_RESUME)
         reply_to_collector(coordinator, "it was stopped by gc --stop");
     else
-        gc_round_start(&coordinator->round_client, coordinator->core, coordinator->gate, &order,
-                       now);
+        gc_broadcast_start(&coordinator->broadcast_client, coordinator->core,
+                           coordinator->pause_fsm, &request, now);
 }
 
-static void handle_message(struct loop_io *io, unsigned events, struct monotime now)
+static void handle_collector_message(struct loop_io *io, unsigned events, struct monotime now)
 {
     struct gc_coordinator *coordinator = io->owner;
     uint8_t bytes[WIRE_MESSAGE_BYTES_MAX];
     struct gc_report report;
-    struct gc_offender offender;
-    struct gc_request order;
+    struct gc_offender finding;
+    struct gc_request request;
     const ssize_t length = recv(io->fd, bytes, sizeof(bytes), MSG_DONTWAIT);
 
     (void)events;
@@ -163,13 +163,14 @@ static void handle_message(struct loop_io *io, unsigned events, struct monotime 
                           "the collector ended without a result; see the log of regha-launcher",
                           now);
     else if (wire_decode(&gc_message_report, bytes, (size_t)length, &report, sizeof(report)) == 0)
-        handle_report(coordinator, &report, now);
-    else if (wire_decode(&gc_message_offender, bytes, (size_t)length, &offender,
-                         sizeof(offender)) == 0)
-        record_offender(coordinator, &offender);
-    else if (!coordinator->round_client.round &&
-             wire_decode(&gc_message_request, bytes, (size_t)length, &order, sizeof(order)) == 0)
-        handle_order(coordinator, &order, now);
+        handle_collector_report(coordinator, &report, now);
+    else if (wire_decode(&gc_message_offender, bytes, (size_t)length, &finding, sizeof(finding)) ==
+             0)
+        record_storage_problem(coordinator, &finding);
+    else if (!coordinator->broadcast_client.broadcast &&
+             wire_decode(&gc_message_request, bytes, (size_t)length, &request, sizeof(request)) ==
+                 0)
+        handle_collector_request(coordinator, &request, now);
     else
         finish_collection(coordinator, "the collector is of another version than reghad", now);
 }
@@ -185,44 +186,44 @@ static int launch_collector(struct gc_coordinator *coordinator, const struct gc_
     CLEANUP(cleanup_close)
     int collector_fd = sockets[1];
     coordinator->io.fd = sockets[0];
-    memcpy(goal.name, coordinator->order_template.registry, sizeof(goal.name));
+    memcpy(goal.name, coordinator->request_template.registry, sizeof(goal.name));
     int r = gc_message_send(coordinator->io.fd, &gc_message_job, job);
     if (r == 0)
         r = loop_io_start(coordinator->core->loop, &coordinator->io, LOOP_READ);
     if (r == 0)
-        r = launcher_send_with_fd(coordinator->core, &registry_message_run_gc_layout, &goal,
-                                  collector_fd);
+        r = launcher_send_request_with_fd(coordinator->core, &registry_message_run_gc_layout, &goal,
+                                          collector_fd);
     if (r == 0)
         return 0;
     disconnect_collector(coordinator);
     return err_set(err, -r, "regha-launcher cannot be asked: %s", strerror(-r));
 }
 
-int gc_coordinator_start(struct core *core, struct world_registry *registry, struct gc_job job,
-                         struct monotime now, struct err *err)
+int gc_coordinator_start_collection(struct core *core, struct world_registry *registry,
+                                    struct gc_job job, struct monotime now, struct err *err)
 {
     struct gc_coordinator *coordinator = core->gc_coordinator;
     const struct settings *settings = core->world.settings;
     /* Neither a read-only collection nor a dry run needs to stop the registry. */
-    struct gc_request order = {.readonly = job.readonly || job.dry_run};
+    struct gc_request request = {.readonly = job.readonly || job.dry_run};
 
-    gc_precondition_fill_order(&core->world, registry, &order);
-    int r = gc_precondition_check(core, &order, err);
+    gc_precondition_fill_request(&core->world, registry, &request);
+    int r = gc_precondition_check(core, &request, err);
     if (r < 0)
         return r;
     if (coordinator->io.fd >= 0)
         return err_set(err, EBUSY, "a collection for %s runs on this node; see show gc",
-                       coordinator->order_template.registry);
-    coordinator->order_template = order;
+                       coordinator->request_template.registry);
+    coordinator->request_template = request;
     coordinator->is_stop_requested = false;
-    coordinator->offenders.count = 0;
+    coordinator->storage_problems.count = 0;
     coordinator->last_message_at = now;
     job.has_peers = settings->node_count > 1;
     job.restart_timeout_ns =
         registry->settings.params.drain_timeout_ns + registry->settings.start_timeout_ns;
     snprintf(job.node_name, sizeof(job.node_name), "%s",
              settings->self == SETTINGS_NO_NODE ? "a node" : settings->nodes[settings->self].name);
-    memcpy(job.cluster_digest, order.cluster_digest, sizeof(job.cluster_digest));
+    memcpy(job.cluster_digest, request.cluster_digest, sizeof(job.cluster_digest));
     r = launch_collector(coordinator, &job, err);
     if (r < 0)
         return r;
@@ -232,16 +233,17 @@ int gc_coordinator_start(struct core *core, struct world_registry *registry, str
     return 0;
 }
 
-const struct gc_coordinator_offenders *gc_coordinator_offenders(const struct core *core,
-                                                                const char *registry)
+const struct gc_coordinator_storage_problems *
+gc_coordinator_storage_problems(const struct core *core, const char *registry)
 {
     const struct gc_coordinator *coordinator = core->gc_coordinator;
 
-    return strcmp(coordinator->order_template.registry, registry) == 0 ? &coordinator->offenders
-                                                                       : NULL;
+    return strcmp(coordinator->request_template.registry, registry) == 0
+               ? &coordinator->storage_problems
+               : NULL;
 }
 
-void gc_coordinator_stop(struct core *core)
+void gc_coordinator_abort_collection(struct core *core)
 {
     core->gc_coordinator->is_stop_requested = true;
 }
@@ -276,7 +278,7 @@ static void start_collection_if_due(struct core *core, struct world_registry *re
     struct err err = {"this node is paused"};
 
     if (!is_due || (!operator_is_paused(&world->operator, world->wall_ns) &&
-                    gc_coordinator_start(core, registry, job, now, &err) == 0)) {
+                    gc_coordinator_start_collection(core, registry, job, now, &err) == 0)) {
         gc->next_run_wall_ns = next_collection_time_ns(&job.settings, world->wall_ns);
         gc->postponed_reason[0] = '\0';
         return;
@@ -290,7 +292,7 @@ void gc_coordinator_tick(struct core *core, struct monotime now)
 {
     struct gc_coordinator *coordinator = core->gc_coordinator;
 
-    if (coordinator->io.fd >= 0 && !coordinator->round_client.round &&
+    if (coordinator->io.fd >= 0 && !coordinator->broadcast_client.broadcast &&
         monotime_since(coordinator->last_message_at, now) > COLLECTOR_TIMEOUT_NS)
         finish_collection(coordinator, "the collector hangs, perhaps in a mount", now);
     for (size_t i = 0; i < core->world.registry_count; i++)
@@ -304,12 +306,15 @@ int gc_coordinator_new(struct core *core, struct err *err)
     if (coordinator)
         *coordinator = (struct gc_coordinator){
             .core = core,
-            .gate = gc_gate_new(core, PROCESS_STATE_DIR, monotime_now()),
-            .io = {.name = "collector", .fd = -1, .handler = handle_message, .owner = coordinator},
-            .round_client = {.on_done = reply_to_collector, .owner = coordinator},
+            .pause_fsm = gc_pause_fsm_new(core, PROCESS_STATE_DIR, monotime_now()),
+            .io = {.name = "collector",
+                   .fd = -1,
+                   .handler = handle_collector_message,
+                   .owner = coordinator},
+            .broadcast_client = {.on_done = reply_to_collector, .owner = coordinator},
         };
     core->gc_coordinator = coordinator;
-    return coordinator && coordinator->gate ? 0 : err_set(err, ENOMEM, "no memory for gc");
+    return coordinator && coordinator->pause_fsm ? 0 : err_set(err, ENOMEM, "no memory for gc");
 }
 
 void gc_coordinator_free(struct core *core)
@@ -317,7 +322,7 @@ void gc_coordinator_free(struct core *core)
     if (!core->gc_coordinator)
         return;
     disconnect_collector(core->gc_coordinator);
-    gc_gate_free(core->gc_coordinator->gate);
+    gc_pause_fsm_free(core->gc_coordinator->pause_fsm);
     free(core->gc_coordinator);
     core->gc_coordinator = NULL;
 }

@@ -14,15 +14,15 @@
 
 #include "supervisord/core/state/state.h"
 
-#define GC_COORDINATOR_OFFENDERS_MAX 50
+#define GC_COORDINATOR_PROBLEMS_MAX 50
 
 /*
  * The first storage problems that the latest garbage collection on this node reported. The log has
  * all of them.
  */
-struct gc_coordinator_offenders {
+struct gc_coordinator_storage_problems {
     uint64_t count;
-    struct gc_offender entries[GC_COORDINATOR_OFFENDERS_MAX];
+    struct gc_offender entries[GC_COORDINATOR_PROBLEMS_MAX];
 };
 
 /*
@@ -36,21 +36,21 @@ void gc_coordinator_free(struct core *core); /* Call before core->requests is fr
  * Starts a garbage collection for `registry`. The caller fills in the `settings` and the options of
  * `job`. Returns 0, or a negative errno with the reason in `err`.
  */
-int gc_coordinator_start(struct core *core, struct world_registry *registry, struct gc_job job,
-                         struct monotime now, struct err *err);
+int gc_coordinator_start_collection(struct core *core, struct world_registry *registry,
+                                    struct gc_job job, struct monotime now, struct err *err);
 
 /*
  * Returns the storage problems that the latest garbage collection found; NULL if that collection
  * was for another registry.
  */
-const struct gc_coordinator_offenders *gc_coordinator_offenders(const struct core *core,
-                                                                const char *registry);
+const struct gc_coordinator_storage_problems *
+gc_coordinator_storage_problems(const struct core *core, const char *registry);
 
 /*
  * Aborts the running garbage collection. The collector's further requests are refused, except the
  * request to resume the registries.
  */
-void gc_coordinator_stop(struct core *core);
+void gc_coordinator_abort_collection(struct core *core);
 
 /* Starts scheduled garbage collections and detects a hung collector. Call every second. */
 void gc_coordinator_tick(struct core *core, struct monotime now);

@@ -14,9 +14,9 @@
 
 struct gc_marker {
     const char *dir;
-    struct child_job work;
+    struct child_job writer_process;
     /* File contents: desired, being written, and on disk. A token of 0 means no file. */
-    struct gc_request desired_order, pending_order, written_order;
+    struct gc_request desired_request, request_being_written, request_on_disk;
     int error; /* errno of the last attempt to write or remove the file; 0 on success. */
 };
 
@@ -30,7 +30,8 @@ void gc_marker_fini(struct gc_marker *marker);
  * Starts writing the pause request `order` to the marker file, or removing the file if `order` is
  * NULL.
  */
-void gc_marker_set(struct gc_marker *marker, const struct gc_request *order, struct monotime now);
+void gc_marker_update(struct gc_marker *marker, const struct gc_request *request,
+                      struct monotime now);
 
 /* Whether the marker file on disk records the desired pause, with at least the desired duration. */
 bool gc_marker_is_written(const struct gc_marker *marker);

@@ -5,13 +5,13 @@
 #include <stdlib.h>
 #include <string.h>
 
-static int compare_texts(const void *a, const void *b)
+static int compare_strings(const void *a, const void *b)
 {
     return strcmp(a, b);
 }
 
 /* Computes an order-independent digest of the addresses of all nodes that may run a registry. */
-static void digest_nodes(const struct world *world, char ret_digest[DIGEST_TEXT_BYTES])
+static void compute_node_list_digest(const struct world *world, char ret_digest[DIGEST_TEXT_BYTES])
 {
     char addresses[SETTINGS_NODES_MAX][ADDRESS_TEXT_BYTES], text[sizeof(addresses) + 1];
     size_t count = 0, used_bytes = 0;
@@ -19,7 +19,7 @@ static void digest_nodes(const struct world *world, char ret_digest[DIGEST_TEXT_
     for (size_t i = 0; i < world->node_count; i++)
         if (!world->nodes[i]->settings.witness)
             address_format_host(&world->nodes[i]->settings.address, addresses[count++]);
-    qsort(addresses, count, sizeof(addresses[0]), compare_texts);
+    qsort(addresses, count, sizeof(addresses[0]), compare_strings);
     text[0] = '\0';
     for (size_t i = 0; i < count; i++)
         used_bytes +=
@@ -27,18 +27,18 @@ static void digest_nodes(const struct world *world, char ret_digest[DIGEST_TEXT_
     digest_compute(text, used_bytes, ret_digest);
 }
 
-void gc_precondition_fill_order(const struct world *world, const struct world_registry *registry,
-                                struct gc_request *order)
+void gc_precondition_fill_request(const struct world *world, const struct world_registry *registry,
+                                  struct gc_request *request)
 {
-    memcpy(order->registry, registry->settings.params.name, sizeof(order->registry));
-    memcpy(order->bundle_digest,
+    memcpy(request->registry, registry->settings.params.name, sizeof(request->registry));
+    memcpy(request->bundle_digest,
            registry->bundle.digest[0] ? registry->bundle.digest
                                       : registry->status.local_config_digest,
-           sizeof(order->bundle_digest));
-    digest_nodes(world, order->cluster_digest);
+           sizeof(request->bundle_digest));
+    compute_node_list_digest(world, request->cluster_digest);
 }
 
-static int check_nodes(const struct world *world, struct err *err)
+static int check_cluster_is_stable(const struct world *world, struct err *err)
 {
     if (world->lacks_cluster_key)
         return err_set(err, ENOKEY, "there is no cluster key, so other nodes cannot be closed");
@@ -60,7 +60,7 @@ static int check_nodes(const struct world *world, struct err *err)
     return 0;
 }
 
-static int check_storage(const struct world *world, struct err *err)
+static int check_storage_is_healthy(const struct world *world, struct err *err)
 {
     for (size_t i = 0; i < probe_set_count(world->probes); i++) {
         const struct probe_state *probe = probe_set_get_state(world->probes, i);
@@ -68,7 +68,7 @@ static int check_storage(const struct world *world, struct err *err)
          * A storage that only refuses writes may be full. That must not block garbage collection,
          * which frees space.
          */
-        const bool may_be_full =
+        const bool may_storage_be_full =
             probe->params.type == PROBE_TYPE_FILE ||
             (probe->params.type == PROBE_TYPE_S3 && probe->readable == PROBE_ACCESS_WORKS);
 
@@ -76,7 +76,7 @@ static int check_storage(const struct world *world, struct err *err)
             return err_set(err, EAGAIN, "the storage is healing, says probe %s",
                            probe->params.name);
         if (probe_params_is_storage_probe(&probe->params) && probe->health == PROBE_DOWN &&
-            !may_be_full)
+            !may_storage_be_full)
             return err_set(err, EAGAIN, "the storage's probe %s is down: %s", probe->params.name,
                            probe->text);
     }
@@ -93,11 +93,11 @@ static int check_storage(const struct world *world, struct err *err)
  * Returns the values read from the registry's configuration, such as its bucket and root directory;
  * NULL if they are unknown.
  */
-static const struct registry_facts *find_registry_facts(const struct core *core,
-                                                        const struct world_registry *registry)
+static const struct registry_facts *find_registry_info(const struct core *core,
+                                                       const struct world_registry *registry)
 {
     const struct facts_entry *entry =
-        facts_find(&core->facts, registry->settings.params.config_path);
+        facts_find(&core->registry_cache, registry->settings.params.config_path);
 
     if (entry && entry->has_running_facts)
         return &entry->running_facts;
@@ -115,22 +115,22 @@ static bool is_same_path(const char *a, const char *b)
     }
 }
 
-static int check_other_registries(const struct core *core, const struct world_registry *registry,
-                                  struct err *err)
+static int check_storage_is_not_shared(const struct core *core,
+                                       const struct world_registry *registry, struct err *err)
 {
-    const struct registry_facts *own_facts = find_registry_facts(core, registry);
+    const struct registry_facts *own_info = find_registry_info(core, registry);
 
     for (size_t i = 0; i < core->world.registry_count; i++) {
         const struct world_registry *other_registry = core->world.registries[i];
-        const struct registry_facts *other_facts = find_registry_facts(core, other_registry);
+        const struct registry_facts *other_info = find_registry_info(core, other_registry);
 
         /*
          * S3 endpoints are not compared, because one storage may be reachable through several
          * endpoints.
          */
-        if (other_registry != registry && (!own_facts || !other_facts ||
-                                           (strcmp(own_facts->bucket, other_facts->bucket) == 0 &&
-                                            is_same_path(own_facts->root, other_facts->root))))
+        if (other_registry != registry && (!own_info || !other_info ||
+                                           (strcmp(own_info->bucket, other_info->bucket) == 0 &&
+                                            is_same_path(own_info->root, other_info->root))))
             return err_set(err, ENOTSUP,
                            "registry %s may have the same storage, and would not be closed",
                            other_registry->settings.params.name);
@@ -138,29 +138,30 @@ static int check_other_registries(const struct core *core, const struct world_re
     return 0;
 }
 
-int gc_precondition_check(const struct core *core, const struct gc_request *order, struct err *err)
+int gc_precondition_check(const struct core *core, const struct gc_request *request,
+                          struct err *err)
 {
     const struct world *world = &core->world;
-    const struct world_registry *registry = world_find_registry(world, order->registry);
-    struct gc_request local_order;
-    int r = check_nodes(world, err);
+    const struct world_registry *registry = world_find_registry(world, request->registry);
+    struct gc_request local_request;
+    int r = check_cluster_is_stable(world, err);
 
     if (r < 0)
         return r;
     if (!registry || !registry->is_reported || !core->may_send_goals || world->waiting_for_address)
         return err_set(err, EAGAIN, "the state of the registry is not known");
-    gc_precondition_fill_order(world, registry, &local_order);
-    if (strcmp(local_order.cluster_digest, order->cluster_digest) != 0)
+    gc_precondition_fill_request(world, registry, &local_request);
+    if (strcmp(local_request.cluster_digest, request->cluster_digest) != 0)
         return err_set(err, EAGAIN, "its list of nodes is not the collector's");
-    if (!local_order.bundle_digest[0] ||
-        strcmp(local_order.bundle_digest, order->bundle_digest) != 0)
+    if (!local_request.bundle_digest[0] ||
+        strcmp(local_request.bundle_digest, request->bundle_digest) != 0)
         return err_set(err, EAGAIN, "its bundle is not the collector's; see show bundle");
     if (registry->status.pid == 0 && registry->status.cause == REGISTRY_EXIT_PORT_TAKEN)
         return err_set(err, EAGAIN, "another program might write: %s", registry->status.detail);
-    if (!order->readonly && !registry->settings.has_drain_timeout)
+    if (!request->readonly && !registry->settings.has_drain_timeout)
         return err_set(
             err, ENOTSUP,
             "the registry has no http.draintimeout, so a close would cut its requests; set one, or use --readonly");
-    r = check_other_registries(core, registry, err);
-    return r < 0 ? r : check_storage(world, err);
+    r = check_storage_is_not_shared(core, registry, err);
+    return r < 0 ? r : check_storage_is_healthy(world, err);
 }

@@ -12,10 +12,11 @@
  * Fills in a gc request with this node's values: the registry name, the digest of its configuration
  * bundle, and the digest of the node list.
  */
-void gc_precondition_fill_order(const struct world *world, const struct world_registry *registry,
-                                struct gc_request *order);
+void gc_precondition_fill_request(const struct world *world, const struct world_registry *registry,
+                                  struct gc_request *request);
 
 /* Returns 0 if all preconditions are met, or a negative errno with the reason in `err`. */
-int gc_precondition_check(const struct core *core, const struct gc_request *order, struct err *err);
+int gc_precondition_check(const struct core *core, const struct gc_request *request,
+                          struct err *err);
 
 #endif

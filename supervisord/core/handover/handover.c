@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "supervisord/console/format/display.h"
-#include "supervisord/core/handover/holds.h"
+#include "supervisord/core/handover/syn_hold.h"
 #include "supervisord/core/handover/vip_probe.h"
 #include "supervisord/settings/model/router_family.h"
 #include "supervisord/world/candidate.h"
@@ -15,8 +15,8 @@
 
 _Static_assert(HANDOVER_PEERS_MAX >= SETTINGS_NODES_MAX, "each node has its bit");
 
-#define PREPARE_MARGIN_NS (5 * NS_PER_S)
-#define DRAIN_MARGIN_NS   (5 * NS_PER_S)
+#define PREPARE_TIMEOUT_MARGIN_NS (5 * NS_PER_S)
+#define DRAIN_TIMEOUT_MARGIN_NS   (5 * NS_PER_S)
 
 /* Whether all registries that should run only on the Active node have stopped here. */
 static bool are_local_registries_stopped(const struct world *world,
@@ -82,10 +82,10 @@ static struct handover_inputs collect_handover_inputs(const struct core *core,
         .is_other_active = router->status.state == VRRP_BACKUP && router->status.active.family != 0,
         .is_drained = are_local_registries_stopped(world, router),
         .is_ready_here = are_local_registries_ready(world, router),
-        .syn_hold = holds_get_state(core, router),
+        .syn_hold = syn_hold_get_state(core, router),
     };
 
-    inputs.test_read = vip_probe_result(router, &inputs.test_read_text);
+    inputs.test_read = vip_probe_get_result(router, &inputs.test_read_text);
     for (size_t i = 0; i < world->node_count && inputs.peer_count < HANDOVER_PEERS_MAX; i++)
         if (!world->nodes[i]->is_local && !world->nodes[i]->settings.witness)
             inputs.peers[inputs.peer_count++] = collect_peer_inputs(world, router, i, now);
@@ -103,25 +103,26 @@ int core_handover_choose_successor(const struct core *core, const struct world_r
 static void start_handover(struct core *core, struct world_router *router, int node,
                            struct monotime now)
 {
-    int64_t prepare_timeout_ns = PREPARE_MARGIN_NS, drain_timeout_ns = DRAIN_MARGIN_NS;
+    int64_t prepare_timeout_ns = PREPARE_TIMEOUT_MARGIN_NS,
+            drain_timeout_ns = DRAIN_TIMEOUT_MARGIN_NS;
 
     for (size_t i = 0; i < core->world.registry_count; i++) {
         const struct world_registry *registry = core->world.registries[i];
 
         if (!world_leader_has_registry(router, registry))
             continue;
-        if (registry->settings.start_timeout_ns + PREPARE_MARGIN_NS > prepare_timeout_ns)
-            prepare_timeout_ns = registry->settings.start_timeout_ns + PREPARE_MARGIN_NS;
-        if (registry->settings.params.drain_timeout_ns + DRAIN_MARGIN_NS > drain_timeout_ns)
-            drain_timeout_ns = registry->settings.params.drain_timeout_ns + DRAIN_MARGIN_NS;
+        if (registry->settings.start_timeout_ns + PREPARE_TIMEOUT_MARGIN_NS > prepare_timeout_ns)
+            prepare_timeout_ns = registry->settings.start_timeout_ns + PREPARE_TIMEOUT_MARGIN_NS;
+        if (registry->settings.params.drain_timeout_ns + DRAIN_TIMEOUT_MARGIN_NS > drain_timeout_ns)
+            drain_timeout_ns = registry->settings.params.drain_timeout_ns + DRAIN_TIMEOUT_MARGIN_NS;
     }
     handover_begin(&router->handover, node, prepare_timeout_ns, drain_timeout_ns, now);
     vip_probe_start(core, router);
     core->is_dirty = true;
 }
 
-static int explain_refusal(const struct world *world, const struct world_router *router, int node,
-                           struct monotime now, struct err *err)
+static int set_no_successor_error(const struct world *world, const struct world_router *router,
+                                  int node, struct monotime now, struct err *err)
 {
     const char *name = router->settings.params.name, *reason;
 
@@ -146,7 +147,7 @@ int core_handover_begin(struct core *core, struct world_router *router,
         return err_set(err, EALREADY, "a hand-over of virtual router %s is under way", name);
     if (!request->is_forced &&
         core_handover_choose_successor(core, leader, request->target_node, now) < 0)
-        return explain_refusal(&core->world, leader, request->target_node, now, err);
+        return set_no_successor_error(&core->world, leader, request->target_node, now, err);
     start_handover(core, leader, request->target_node, now);
     leader->handover.is_forced = request->is_forced;
     return 0;
@@ -223,29 +224,30 @@ static void advance_handover(struct core *core, struct world_router *router, str
      * handover never delays them.
      */
     if (handover->phase == HANDOVER_PREPARING)
-        handover->syn_hold_ns = !handover->is_forced && holds_is_needed(core, router)
+        handover->syn_hold_ns = !handover->is_forced && syn_hold_is_needed(core, router)
                                     ? core->world.settings->policy.handover_hold_ns
                                     : 0;
     if (handover_step(handover, &inputs, now)) {
         log_phase_change(core, router, previous_handover.phase, previous_handover.phase_started_at,
                          now);
         update_vip_probes(core, router);
-        (void)loop_timer_set(core->loop, &core->recheck_timer,
+        (void)loop_timer_set(core->loop, &core->evaluation_timer,
                              now); /* The next step may already be due. */
     } else if (previous_handover.successor >= 0 &&
                handover->successor != previous_handover.successor) {
         log_new_successor(core, router, previous_handover.successor, now);
     }
     (void)loop_timer_set(
-        core->loop, &core->recheck_timer,
-        monotime_min(core->recheck_timer.deadline, handover_next_check(handover, now)));
+        core->loop, &core->evaluation_timer,
+        monotime_min(core->evaluation_timer.deadline, handover_next_check(handover, now)));
 }
 
 /*
  * Hands the router over if this node is drained or in maintenance. A failed handover is retried
  * until an operator sets the node to ready.
  */
-static void apply_operator_mode(struct core *core, struct world_router *router, struct monotime now)
+static void hand_over_if_out_of_service(struct core *core, struct world_router *router,
+                                        struct monotime now)
 {
     struct handover *handover = &router->handover;
     const bool is_out_of_service =
@@ -267,7 +269,7 @@ static void apply_operator_mode(struct core *core, struct world_router *router, 
 /* Returns this node's part in a handover that another node has announced in its status. */
 static enum role_handover find_role_in_remote_handover(const struct world *world,
                                                        const struct world_router *router,
-                                                       struct monotime now, bool *ret_forced)
+                                                       struct monotime now, bool *ret_is_forced)
 {
     const int self_index = world->settings->self;
 
@@ -279,7 +281,7 @@ static enum role_handover find_role_in_remote_handover(const struct world *world
         if (node->is_local || peer_router->handover_target_hash == 0 ||
             !world_node_is_fresh(node, now))
             continue;
-        *ret_forced = peer_router->flags & PEER_STATUS_HANDOVER_FORCED;
+        *ret_is_forced = peer_router->flags & PEER_STATUS_HANDOVER_FORCED;
         /*
          * The peer has handed the router to this node, but its probes through the virtual address
          * fail. It therefore requests the router back.
@@ -300,19 +302,21 @@ static enum role_handover find_role_in_remote_handover(const struct world *world
  * Pins a virtual router to this node after a forced handover. The router stays here regardless of
  * health until the policy's `forget` time expires or the next operator command.
  */
-static void update_pinning(struct core *core, struct world_router *router, bool is_forced,
-                           struct gathered_inputs *gathered_inputs, struct monotime now)
+static void update_forced_handover_pin(struct core *core, struct world_router *router,
+                                       bool is_forced, struct gathered_inputs *gathered_inputs,
+                                       struct monotime now)
 {
-    struct world_router *leader = router;
+    struct world_router *group_leader = router;
 
     if (gathered_inputs->inputs.handover == ROLE_HANDOVER_INCOMING && is_forced)
-        leader->pinned_until = monotime_add(now, core->world.settings->policy.forget_ns);
+        group_leader->pinned_until = monotime_add(now, core->world.settings->policy.forget_ns);
     else if (gathered_inputs->inputs.handover == ROLE_HANDOVER_OUTGOING)
-        leader->pinned_until = (struct monotime){0};
-    gathered_inputs->inputs.is_pinned = !monotime_reached(leader->pinned_until, now);
+        group_leader->pinned_until = (struct monotime){0};
+    gathered_inputs->inputs.is_pinned = !monotime_reached(group_leader->pinned_until, now);
     if (gathered_inputs->inputs.is_pinned)
-        (void)loop_timer_set(core->loop, &core->recheck_timer,
-                             monotime_min(core->recheck_timer.deadline, leader->pinned_until));
+        (void)loop_timer_set(
+            core->loop, &core->evaluation_timer,
+            monotime_min(core->evaluation_timer.deadline, group_leader->pinned_until));
 }
 
 void core_handover_advance(struct core *core, struct world_router *router,
@@ -320,7 +324,7 @@ void core_handover_advance(struct core *core, struct world_router *router,
 {
     bool is_forced = false;
 
-    apply_operator_mode(core, router, now);
+    hand_over_if_out_of_service(core, router, now);
     if (handover_is_in_progress(&router->handover))
         advance_handover(core, router, now);
     if (router->handover.phase == HANDOVER_RELEASING)
@@ -330,5 +334,5 @@ void core_handover_advance(struct core *core, struct world_router *router,
     else
         gathered_inputs->inputs.handover =
             find_role_in_remote_handover(&core->world, router, now, &is_forced);
-    update_pinning(core, router, is_forced, gathered_inputs, now);
+    update_forced_handover_pin(core, router, is_forced, gathered_inputs, now);
 }

@@ -22,7 +22,7 @@
 #ifndef SUPERVISORD_CORE_HANDOVER_HANDOVER_H
 #define SUPERVISORD_CORE_HANDOVER_HANDOVER_H
 
-#include "supervisord/core/inputs/gather.h"
+#include "supervisord/core/inputs/policy_inputs.h"
 
 struct core_handover_request {
     int target_node; /* Index of the target node, or HANDOVER_ANY_NODE. */

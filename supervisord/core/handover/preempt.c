@@ -6,7 +6,7 @@
 #include "supervisord/world/journal.h"
 #include "supervisord/world/leader.h"
 
-static bool has_registry(const struct world *world, const struct world_router *router)
+static bool router_group_has_registry(const struct world *world, const struct world_router *router)
 {
     for (size_t i = 0; i < world->registry_count; i++)
         if (world_leader_has_registry(router, world->registries[i]))
@@ -26,7 +26,8 @@ static bool is_cluster_node_address(const struct world *world, const struct addr
  * Whether any virtual router of the group has an Active router outside this cluster. A foreign
  * router never hands over.
  */
-static bool is_foreign_router_active(const struct world *world, const struct world_router *router)
+static bool is_non_cluster_router_active(const struct world *world,
+                                         const struct world_router *router)
 {
     for (size_t i = 0; i < world->router_count; i++) {
         const struct address *source = &world->routers[i]->status.active;
@@ -47,8 +48,8 @@ bool core_preempt_uses_vrrp_election(const struct core *core, const struct world
      * An ineligible node must preempt by VRRP election, because it never receives a handover, even
      * with the higher priority.
      */
-    return core->heartbeat_key_count == 0 || !has_registry(world, leader) || !router->eligible ||
-           is_foreign_router_active(world, leader);
+    return core->heartbeat_key_count == 0 || !router_group_has_registry(world, leader) ||
+           !router->eligible || is_non_cluster_router_active(world, leader);
 }
 
 /*
@@ -56,8 +57,8 @@ bool core_preempt_uses_vrrp_election(const struct core *core, const struct world
  * - the router is pinned to this node, or an operator has paused this node;
  * - a handover has failed recently, because the other node's registry may be unable to start.
  */
-static bool may_start_handover(const struct core *core, const struct world_router *router,
-                               struct monotime now)
+static bool may_start_preemption_handover(const struct core *core,
+                                          const struct world_router *router, struct monotime now)
 {
     const struct world *world = &core->world;
     const struct handover *handover = &router->handover;
@@ -78,8 +79,8 @@ static bool may_start_handover(const struct core *core, const struct world_route
  * The successor must have the same regha.conf, because nodes that disagree on the priorities could
  * hand the router back and forth.
  */
-static int find_preferred_node(const struct core *core, const struct world_router *router,
-                               struct monotime now)
+static int find_higher_priority_node(const struct core *core, const struct world_router *router,
+                                     struct monotime now)
 {
     const struct settings_router *settings = &router->settings;
     const int node = core_handover_choose_successor(core, router, HANDOVER_ANY_NODE, now);
@@ -110,9 +111,9 @@ void core_preempt_evaluate(struct core *core, struct world_router *router, struc
 {
     struct monotime *preferred_since = &router->preferred_node_since;
     int64_t delay_ns;
-    const bool is_allowed = world_leader_preempts(&core->world, router, &delay_ns) &&
-                            may_start_handover(core, router, now);
-    const int node = is_allowed ? find_preferred_node(core, router, now) : -1;
+    const bool may_preempt = world_leader_preempts(&core->world, router, &delay_ns) &&
+                             may_start_preemption_handover(core, router, now);
+    const int node = may_preempt ? find_higher_priority_node(core, router, now) : -1;
 
     if (node < 0) {
         *preferred_since = (struct monotime){0};
@@ -124,6 +125,6 @@ void core_preempt_evaluate(struct core *core, struct world_router *router, struc
     if (monotime_reached(handover_due_at, now))
         start_handover(core, router, node, now);
     else
-        (void)loop_timer_set(core->loop, &core->recheck_timer,
-                             monotime_min(core->recheck_timer.deadline, handover_due_at));
+        (void)loop_timer_set(core->loop, &core->evaluation_timer,
+                             monotime_min(core->evaluation_timer.deadline, handover_due_at));
 }

@@ -10,8 +10,8 @@
 #include "supervisord/world/leader.h"
 #include "supervisord/world/ready.h"
 
-static void handle_result(void *owner, const struct probe_state *state, bool health_changed,
-                          struct monotime now)
+static void handle_probe_result(void *owner, const struct probe_state *state, bool health_changed,
+                                struct monotime now)
 {
     struct core *core = owner;
 
@@ -40,8 +40,8 @@ static const struct vrrp_params *find_tracked_router(const struct world *world,
  * Copies the readiness probes of the router group's registries into `params`, and directs them at
  * the virtual address. Returns the number of probes.
  */
-static size_t collect_probes(const struct world *world, const struct world_router *router,
-                             struct probe_params *params)
+static size_t build_vip_probe_params(const struct world *world, const struct world_router *router,
+                                     struct probe_params *params)
 {
     size_t count = 0;
 
@@ -59,15 +59,16 @@ static size_t collect_probes(const struct world *world, const struct world_route
     return count;
 }
 
-static int open_probes(struct core *core, struct world_router *router, struct err *err)
+static int create_vip_probes(struct core *core, struct world_router *router, struct err *err)
 {
     struct probe_params *params = calloc(ROLE_REGISTRIES_MAX, sizeof(*params));
 
     if (!params)
         return err_set(err, ENOMEM, "no memory");
-    const size_t count = collect_probes(&core->world, router, params);
-    int r =
-        count == 0 ? 0 : probe_set_new(core->loop, handle_result, core, &router->test_reads, err);
+    const size_t count = build_vip_probe_params(&core->world, router, params);
+    int r = count == 0
+                ? 0
+                : probe_set_new(core->loop, handle_probe_result, core, &router->test_reads, err);
     if (r == 0 && count > 0)
         r = probe_set_apply_params(router->test_reads, params, count, err);
     free(params);
@@ -79,7 +80,7 @@ void vip_probe_start(struct core *core, struct world_router *router)
     struct err err;
 
     vip_probe_stop(router);
-    if (open_probes(core, router, &err) == 0)
+    if (create_vip_probes(core, router, &err) == 0)
         return;
     log_warning("a hand-over cannot be verified", "vrouter=%s reason=\"%s\"",
                 router->settings.params.name, err.text);
@@ -93,7 +94,8 @@ void vip_probe_stop(struct world_router *router)
     router->test_reads = NULL;
 }
 
-enum handover_read_result vip_probe_result(const struct world_router *router, const char **ret_text)
+enum handover_read_result vip_probe_get_result(const struct world_router *router,
+                                               const char **ret_text)
 {
     bool is_pending = false;
 

@@ -4,17 +4,17 @@
 #include <errno.h>
 #include <string.h>
 
-int launcher_send(struct core *core, const struct wire_layout *layout, const void *goal)
+int launcher_send_request(struct core *core, const struct wire_layout *layout, const void *goal)
 {
-    return launcher_send_with_fd(core, layout, goal, -1);
+    return launcher_send_request_with_fd(core, layout, goal, -1);
 }
 
-int launcher_send_with_fd(struct core *core, const struct wire_layout *layout, const void *goal,
-                          int fd)
+int launcher_send_request_with_fd(struct core *core, const struct wire_layout *layout,
+                                  const void *goal, int fd)
 {
-    struct channel_client *client = core->clients[WORLD_PROCESS_LAUNCHER];
+    struct channel_client *client = core->ipc_clients[WORLD_PROCESS_LAUNCHER];
 
-    if (!core->may_send_goals || core->needs_all_goals[WORLD_PROCESS_LAUNCHER] || !client ||
+    if (!core->may_send_goals || core->needs_full_goal_resend[WORLD_PROCESS_LAUNCHER] || !client ||
         !channel_client_is_ready(client) ||
         channel_client_send_goal_fd(client, layout, goal, fd) < 0)
         return -ENOTCONN;
@@ -31,7 +31,7 @@ int launcher_request_file_reread(struct core *core, struct world_registry *regis
         registry->read_serial = registry->status.config_read_serial;
     memcpy(goal.name, registry->settings.params.name, sizeof(goal.name));
     *ret_serial = goal.serial = ++registry->read_serial;
-    return launcher_send(core, &registry_message_read_config_layout, &goal) < 0
+    return launcher_send_request(core, &registry_message_read_config_layout, &goal) < 0
                ? err_set(err, ENOTCONN, "regha-launcher, which reads the files, is away")
                : 0;
 }

@@ -13,11 +13,11 @@
  * complete desired state, because the launcher would stop every registry that its first update
  * omits.
  */
-int launcher_send(struct core *core, const struct wire_layout *layout, const void *goal);
+int launcher_send_request(struct core *core, const struct wire_layout *layout, const void *goal);
 
 /* Like launcher_send(), but also passes `fd`. The caller keeps ownership of `fd`. */
-int launcher_send_with_fd(struct core *core, const struct wire_layout *layout, const void *goal,
-                          int fd);
+int launcher_send_request_with_fd(struct core *core, const struct wire_layout *layout,
+                                  const void *goal, int fd);
 
 /*
  * Makes regha-launcher reread a registry's configuration files now. The request and its effects are

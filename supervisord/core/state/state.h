@@ -15,8 +15,8 @@
 #include "base/monotime.h"
 #include "base/os/systemd_notify.h"
 #include "supervisord/cluster/request_transport.h"
-#include "supervisord/core/state/maint_query.h"
-#include "supervisord/core/state/operator_save.h"
+#include "supervisord/core/state/maintenance_query.h"
+#include "supervisord/core/state/override_file.h"
 #include "supervisord/policy/role.h"
 #include "supervisord/settings/facts.h"
 #include "supervisord/world/world.h"
@@ -32,7 +32,7 @@ struct syn_hold_state {
     struct kernel_hold_status status;
     struct monotime sent_at; /* When the last request was sent; 0 means never. */
     /* Send time of the request that `status` answers; 0 if no request has been answered. */
-    struct monotime confirmed_goal_at;
+    struct monotime confirmed_goal_sent_at;
 };
 
 /*
@@ -50,45 +50,45 @@ struct gc_coordinator;
 
 struct core {
     struct loop *loop;
-    struct systemd_notifier service;
+    struct systemd_notifier service_manager;
     struct world world;
-    struct facts facts;
+    struct facts registry_cache;
     /* The allowlist file, in which root lists what regha-launcher may run. */
     const char *allowlist_path;
     /* Heartbeat encryption keys, derived from the cluster keys. */
     struct vrrp_cluster_key heartbeat_keys[2];
     size_t heartbeat_key_count;
-    bool missing_key_logged; /* The warning about a missing cluster key has been logged. */
+    bool is_missing_key_logged; /* The warning about a missing cluster key has been logged. */
     /*
      * A reload has removed this node from the cluster, so it has no virtual addresses and runs no
      * registries.
      */
-    bool is_removed;
-    bool is_cluster_goal_sent;
+    bool is_removed_from_cluster;
+    bool is_heartbeat_goal_sent;
     struct request_transport *requests;
     /* Handlers for requests from other nodes, registered during startup. */
     struct core_request_handler request_handlers[REQUEST_TYPE_COUNT];
     /* The heartbeat configuration and payload last sent to regha-vrrp. */
-    struct vrrp_cluster_goal sent_cluster_goal;
+    struct vrrp_cluster_goal sent_heartbeat_goal;
     struct breakers *breakers;
     struct bundles *bundles;
     struct gc_coordinator *gc_coordinator;
     /* IPC channels to the other processes; the entry for reghad itself is NULL. */
-    struct channel_client *clients[WORLD_PROCESS_COUNT];
-    struct operator_save operator_save;
-    struct monotime store_failed_at; /* When a storage probe last failed; 0 means never. */
-    struct maint_query maint_query;
+    struct channel_client *ipc_clients[WORLD_PROCESS_COUNT];
+    struct override_file override_file;
+    struct monotime storage_probe_failed_at; /* When a storage probe last failed; 0 means never. */
+    struct maintenance_query maintenance_query;
     /* State of the SYN hold, which delays new connections during a handover or gc pause. */
     struct syn_hold_state syn_hold;
     /* The current desired state of the load-balanced ports has been sent. */
-    bool are_share_goals_current;
+    bool are_lb_goals_current;
     /* The desired state of the load-balanced ports has been sent at least once since startup. */
-    bool has_sent_share_goals;
+    bool has_sent_lb_goals;
     struct peer_status sent_status; /* The status last sent to the other nodes. */
     struct monotime status_sent_at;
     /* Wall clock minus monotonic clock at the last periodic tick; used to detect clock jumps. */
     int64_t wall_clock_offset_ns;
-    struct monotime probing_since; /* When reghad started its health probes. */
+    struct monotime probes_started_at; /* When reghad started its health probes. */
     /* The startup wait is over, so desired state may be sent to the other processes. */
     bool may_send_goals;
     bool is_dirty; /* Something has changed; evaluate at the end of the event loop iteration. */
@@ -96,18 +96,18 @@ struct core {
      * Per process: the next evaluation must send its complete desired state, for example because it
      * has just connected.
      */
-    bool needs_all_goals[WORLD_PROCESS_COUNT];
+    bool needs_full_goal_resend[WORLD_PROCESS_COUNT];
     /*
      * A registry's configuration or the host's networks have changed, so the derived settings must
      * be recomputed.
      */
-    bool settings_stale;
+    bool are_settings_stale;
     /* Why recomputing the derived settings is postponed; empty if it is not. */
-    char postponed_reason[160];
-    struct loop_timer recheck_timer; /* Triggers an evaluation even if no event occurs. */
-    struct loop_timer tick_timer;    /* Fires every second. */
+    char settings_postponed_reason[160];
+    struct loop_timer evaluation_timer; /* Triggers an evaluation even if no event occurs. */
+    struct loop_timer tick_timer;       /* Fires every second. */
     struct loop_timer
-        ready_poll_timer; /* Runs the readiness probe frequently while a registry starts. */
+        readiness_poll_timer; /* Runs the readiness probe frequently while a registry starts. */
     struct loop_timer network_scan_timer; /* Rescans this host's networks after a change. */
     /* Called after a settings change, to reopen listening sockets whose address has changed. */
     void (*on_settings_changed)(void *owner);

@@ -55,7 +55,7 @@ static struct core core;
 static struct command_context desk = {.core = &core};
 
 REPLACE(core_reload);
-REPLACE(core_check);
+REPLACE(core_check_config);
 REPLACE(core_operator_restart_registry);
 
 /* Moves the socket while the reload command is still being handled. */
@@ -66,7 +66,7 @@ int __wrap_core_reload(struct core *unused_core, struct monotime now, struct err
     return control_apply_socket_path(control, other_path, err);
 }
 
-int __wrap_core_check(struct core *unused_core, FILE *out)
+int __wrap_core_check_config(struct core *unused_core, FILE *out)
 {
     (void)unused_core;
     ++*configcheck_count;

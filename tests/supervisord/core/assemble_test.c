@@ -48,7 +48,7 @@ static int teardown(void **state)
 {
     struct fixture *fixture = *state;
 
-    assemble_free(&fixture->core);
+    assemble_free_state(&fixture->core);
     probe_set_free(fixture->core.world.probes);
     loop_free(fixture->loop);
     free(fixture);
@@ -75,7 +75,7 @@ static void apply_settings(struct fixture *fixture, int settings_index, const ch
         snprintf(settings->nodes[settings->node_count++].name, sizeof(settings->nodes->name), "%c",
                  *name);
     settings->self = fixture->self;
-    assert_int_equal(assemble_apply(&fixture->core, settings, &err), 0);
+    assert_int_equal(assemble_state_from_settings(&fixture->core, settings, &err), 0);
 }
 
 static void registry_state_follows_name_across_reload(void **state)
@@ -121,7 +121,7 @@ static void registry_state_follows_name_across_reload(void **state)
 static void facts_of_unused_file_are_dropped(void **state)
 {
     struct fixture *fixture = *state;
-    struct facts *facts = &fixture->core.facts;
+    struct facts *facts = &fixture->core.registry_cache;
 
     for (int i = 0; i < 2; i++)
         snprintf(facts->entries[i].path, REGISTRY_PATH_BYTES, "/%d.yml", i);
@@ -254,24 +254,24 @@ static void node_detects_its_removal_from_list(void **state)
     fixture->node_names = "abc";
     fixture->self = 2;
     apply_settings(fixture, 0, "");
-    assert_false(fixture->core.is_removed);
+    assert_false(fixture->core.is_removed_from_cluster);
     fixture->self = SETTINGS_NO_NODE;
     apply_settings(fixture, 1, "");
-    assert_false(fixture->core.is_removed);
+    assert_false(fixture->core.is_removed_from_cluster);
     fixture->self = 2;
     apply_settings(fixture, 0, "");
     fixture->node_names = "ab";
     fixture->self = SETTINGS_NO_NODE;
     fixture->core.world.routers[0]->status.state = VRRP_ACTIVE;
     apply_settings(fixture, 1, "");
-    assert_true(fixture->core.is_removed);
+    assert_true(fixture->core.is_removed_from_cluster);
     assert_int_equal(fixture->core.world.routers[0]->status.state, VRRP_INITIALIZE);
     apply_settings(fixture, 0, ""); /* A second reload. */
-    assert_true(fixture->core.is_removed);
+    assert_true(fixture->core.is_removed_from_cluster);
     fixture->node_names = "abc";
     fixture->self = 2;
     apply_settings(fixture, 1, "");
-    assert_false(fixture->core.is_removed);
+    assert_false(fixture->core.is_removed_from_cluster);
 }
 
 int main(void)

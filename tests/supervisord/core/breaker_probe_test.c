@@ -138,8 +138,8 @@ static void check_answered(const char *answer)
     if (fixture.changes == 0)
         assert_int_equal(loop_run(fixture.loop), 0);
     assert_true(fixture.prober.results.answered_at.ns >=
-                fixture.prober.results.answered_probe_start.ns);
-    assert_true(fixture.prober.results.answered_probe_start.ns > 0);
+                fixture.prober.results.answered_attempt_started_at.ns);
+    assert_true(fixture.prober.results.answered_attempt_started_at.ns > 0);
     assert_int_equal(fixture.prober.results.unanswered_since.ns, 0);
     assert_int_equal(fixture.prober.results.attempt_count, 0);
     assert_int_equal(fixture.prober.results.refused_at.ns, 0);

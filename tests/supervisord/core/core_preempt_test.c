@@ -68,7 +68,7 @@ static int setup(void **state)
     context->core.world = fixture->world;
     context->core.heartbeat_key_count = 1;
     assert_int_equal(loop_new(NS_PER_S, &context->core.loop, &err), 0);
-    loop_timer_init(&context->core.recheck_timer, "again", NULL, &context->core);
+    loop_timer_init(&context->core.evaluation_timer, "again", NULL, &context->core);
     *state = context;
     return 0;
 }
@@ -77,7 +77,7 @@ static int teardown(void **state)
 {
     struct context *context = *state;
 
-    loop_timer_cancel(context->core.loop, &context->core.recheck_timer);
+    loop_timer_cancel(context->core.loop, &context->core.evaluation_timer);
     loop_free(context->core.loop);
     free(context);
     return 0;
@@ -98,7 +98,8 @@ static void hands_over_after_preempt_delay(void **state)
     struct context *context = *state;
 
     assert_false(hands_over_at(context, 0));
-    assert_int_equal(context->core.recheck_timer.deadline.ns, context->fixture.now.ns + DELAY_NS);
+    assert_int_equal(context->core.evaluation_timer.deadline.ns,
+                     context->fixture.now.ns + DELAY_NS);
     assert_false(hands_over_at(context, DELAY_NS - 1));
     assert_true(hands_over_at(context, DELAY_NS));
 }

@@ -49,7 +49,7 @@ static void expect_check_message(struct core *core, size_t row_index)
     FILE *const out = open_memstream(&message, &message_bytes);
 
     assert_non_null(out);
-    const int failed = core_check(core, out);
+    const int failed = core_check_config(core, out);
     fclose(out);
     if ((failed < 0) != rows[row_index].has_error || !strstr(message, rows[row_index].message))
         fail_msg("%s: the check says %d, %s", rows[row_index].rule, failed, message);
@@ -66,11 +66,11 @@ static void expect_reload_rejected(struct core *core, size_t row_index)
     assert_true(core_reload(core, monotime_now(), &err) < 0);
     if (!strstr(core->world.reload.errors, rows[row_index].message))
         fail_msg("%s: said %s", rows[row_index].rule, core->world.reload.errors);
-    core_rederive_settings(core, monotime_now());
+    core_recompute_default_settings(core, monotime_now());
     if (core->world.settings->text_hash != RUNNING_HASH ||
-        !strstr(core->postponed_reason, rows[row_index].postponed))
+        !strstr(core->settings_postponed_reason, rows[row_index].postponed))
         fail_msg("%s: a registry's change applies it: %s", rows[row_index].rule,
-                 core->postponed_reason);
+                 core->settings_postponed_reason);
     expect_check_message(core, row_index);
 }
 

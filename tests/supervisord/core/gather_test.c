@@ -11,7 +11,7 @@
 #include <cmocka.h>
 
 #include "base/macro.h"
-#include "supervisord/core/inputs/gather.h"
+#include "supervisord/core/inputs/policy_inputs.h"
 #include "tests/supervisord/world_fixture.h"
 
 #define READ_AND_WRITE (ROLE_STORE_READ | ROLE_STORE_WRITE)
@@ -75,7 +75,7 @@ static void gather(const struct row *row, struct world_fixture *fixture,
     bucket->params.bucket.write_key[0] = row->writes ? 'w' : '\0';
     bucket->health = row->health;
     bucket->readable = row->readable;
-    gather_inputs(&core, &fixture->routers[0], fixture->now, got);
+    policy_inputs_gather(&core, &fixture->routers[0], fixture->now, got);
 }
 
 /* The read state has its own change time, however long writes have been failing. */
@@ -122,15 +122,15 @@ static void test_registry_recovers_after_stable_period(void **unused)
     world_fixture_init_healthy(&fixture);
     struct core core = {.world = fixture.world};
     struct probe_state *ready = &fixture.probes.states[3];
-    gather_inputs(&core, &fixture.routers[0], fixture.now, &got);
+    policy_inputs_gather(&core, &fixture.routers[0], fixture.now, &got);
     assert_int_equal(got.inputs.registry_count, 1);
     assert_true(got.inputs.registries[0].is_healthy);
     ready->health_changed_at = monotime_add(fixture.now, -4 * NS_PER_S);
-    gather_inputs(&core, &fixture.routers[0], fixture.now, &got);
+    policy_inputs_gather(&core, &fixture.routers[0], fixture.now, &got);
     assert_false(got.inputs.registries[0].is_healthy);
     ready->health_changed_at = monotime_add(fixture.now, -5 * NS_PER_S);
     ready->failure_started_at = fixture.now;
-    gather_inputs(&core, &fixture.routers[0], fixture.now, &got);
+    policy_inputs_gather(&core, &fixture.routers[0], fixture.now, &got);
     assert_false(got.inputs.registries[0].is_healthy);
 }
 
@@ -147,10 +147,10 @@ static void test_bundle_trial_extends_start_timeout(void **unused)
     world_fixture_init_healthy(&fixture);
     struct core core = {.world = fixture.world};
     const int64_t usual_ns = fixture.registries[0].settings.start_timeout_ns;
-    gather_inputs(&core, &fixture.routers[0], fixture.now, &got);
+    policy_inputs_gather(&core, &fixture.routers[0], fixture.now, &got);
     assert_int_equal(got.inputs.registries[0].start_timeout_ns, usual_ns);
     fixture.registries[0].bundle.trial.state = BUNDLE_ORDER_TRIAL_NEW;
-    gather_inputs(&core, &fixture.routers[0], fixture.now, &got);
+    policy_inputs_gather(&core, &fixture.routers[0], fixture.now, &got);
     assert_true(got.inputs.registries[0].start_timeout_ns > usual_ns);
 }
 
@@ -200,13 +200,13 @@ static void test_group_merges_inputs_of_members(void **unused)
     snprintf(fixture.registries[0].settings.follows, VRRP_PARAMS_NAME_BYTES, "%s",
              other->params.name);
     fixture.registries[0].tracked_router = &fixture.routers[1];
-    gather_inputs(&core, &fixture.routers[0], fixture.now, &got);
+    policy_inputs_gather(&core, &fixture.routers[0], fixture.now, &got);
     assert_int_equal(got.inputs.requirement_count, 1);
     assert_int_equal(got.inputs.registry_count, 0);
     fixture.routers[1].leader = &fixture.routers[0];
-    gather_inputs(&core, &fixture.routers[0], fixture.now, &got);
+    policy_inputs_gather(&core, &fixture.routers[0], fixture.now, &got);
     assert_int_equal(got.inputs.requirement_count, 2);
-    assert_string_equal(got.requirement_names[1], other->requires[1]);
+    assert_string_equal(got.required_probe_names[1], other->requires[1]);
     assert_int_equal(got.inputs.registry_count, 1);
     assert_ptr_equal(got.registries[0], &fixture.registries[0]);
 }
@@ -224,10 +224,10 @@ static void test_stop_override_is_inputs(void **unused)
         operator_add_registry(&core.world.operator, fixture.registries[0].settings.params.name);
 
     override->write_override = OPERATOR_WRITE_READONLY;
-    gather_inputs(&core, &fixture.routers[0], fixture.now, &got);
+    policy_inputs_gather(&core, &fixture.routers[0], fixture.now, &got);
     assert_false(got.inputs.registries[0].is_stopped_by_operator);
     override->run_override = OPERATOR_RUN_STOP;
-    gather_inputs(&core, &fixture.routers[0], fixture.now, &got);
+    policy_inputs_gather(&core, &fixture.routers[0], fixture.now, &got);
     assert_true(got.inputs.registries[0].is_stopped_by_operator);
     fixture.peers[0].reachable = true;
     fixture.peers[0].status_at = fixture.now;
@@ -235,10 +235,10 @@ static void test_stop_override_is_inputs(void **unused)
     fixture.peers[0].status.registries[0] =
         (struct peer_status_registry){.name_hash = peer_status_hash_name(override->name),
                                       .last_failure_age_ns = PEER_STATUS_AGE_NEVER};
-    gather_inputs(&core, &fixture.routers[0], fixture.now, &got);
+    policy_inputs_gather(&core, &fixture.routers[0], fixture.now, &got);
     assert_int_equal(got.inputs.peers[0].stopped_mask, 0);
     fixture.peers[0].status.registries[0].flags = PEER_STATUS_REGISTRY_STOPPED;
-    gather_inputs(&core, &fixture.routers[0], fixture.now, &got);
+    policy_inputs_gather(&core, &fixture.routers[0], fixture.now, &got);
     assert_int_equal(got.inputs.peers[0].stopped_mask, 1);
 }
 
@@ -257,11 +257,11 @@ static void test_adverts_identify_unreachable_active_peer(void **unused)
     other->reachable = false;
     other->status.mode = OPERATOR_MAINTENANCE;
     status->state = VRRP_BACKUP;
-    gather_inputs(&core, &fixture.routers[0], fixture.now, &got);
+    policy_inputs_gather(&core, &fixture.routers[0], fixture.now, &got);
     assert_false(got.inputs.peers[0].is_active);
     assert_true(got.inputs.peers[0].is_out_of_service);
     status->active = other->settings.address;
-    gather_inputs(&core, &fixture.routers[0], fixture.now, &got);
+    policy_inputs_gather(&core, &fixture.routers[0], fixture.now, &got);
     assert_true(got.inputs.peers[0].is_active);
     assert_false(got.inputs.peers[0].is_out_of_service);
     assert_false(got.inputs.peers[0].is_reachable);
@@ -289,21 +289,21 @@ static void test_peers_substitute_for_disabled_storage_probe(void **unused)
              "%s", storage_probe->params.name);
     read_probe->failure_started_at = monotime_add(fixture.now, -100 * NS_PER_S);
     storage_probe->health = PROBE_UNKNOWN;
-    gather_inputs(&core, &fixture.routers[0], fixture.now, &got);
+    policy_inputs_gather(&core, &fixture.routers[0], fixture.now, &got);
     assert_true(got.inputs.requirements[0].is_storage_suspected);
     storage_probe->health = PROBE_NOT_APPLICABLE;
-    gather_inputs(&core, &fixture.routers[0], fixture.now, &got);
+    policy_inputs_gather(&core, &fixture.routers[0], fixture.now, &got);
     assert_true(got.inputs.requirements[0].is_storage_suspected); /* No node has a result. */
     other->status_at = fixture.now;
     other->status.probe_count = 1;
     other->status.probes[0] = (struct peer_status_probe){
         peer_status_hash_name(storage_probe->params.name), PROBE_UP, 0, PEER_STATUS_AGE_NEVER, 0};
     other->peer_success_since[0] = fixture.now;
-    gather_inputs(&core, &fixture.routers[0], fixture.now, &got);
+    policy_inputs_gather(&core, &fixture.routers[0], fixture.now, &got);
     /* Too recent: what failed together with the storage may still be recovering. */
     assert_true(got.inputs.requirements[0].is_storage_suspected);
     other->peer_success_since[0] = monotime_add(fixture.now, -90 * NS_PER_S);
-    gather_inputs(&core, &fixture.routers[0], fixture.now, &got);
+    policy_inputs_gather(&core, &fixture.routers[0], fixture.now, &got);
     assert_false(got.inputs.requirements[0].is_storage_suspected);
 }
 

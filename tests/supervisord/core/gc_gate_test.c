@@ -17,15 +17,15 @@
 #include "base/bundle.h"
 #include "base/macro.h"
 #include "supervisord/commands/command.h"
+#include "supervisord/core/gc/broadcast.h"
 #include "supervisord/core/gc/coordinator.h"
 #include "supervisord/core/gc/precondition.h"
-#include "supervisord/core/gc/round.h"
-#include "supervisord/core/handover/holds.h"
+#include "supervisord/core/handover/syn_hold.h"
 #include "supervisord/core/state/launcher.h"
 #include "tests/supervisord/core_fixture.h"
 #include "tests/supervisord/replace.h"
 
-REPLACE(launcher_send_with_fd);
+REPLACE(launcher_send_request_with_fd);
 
 #define FULLY_PAUSED (WORLD_GC_SYNS_HELD | WORLD_GC_STOPPED)
 #define PENDING      "(waits)"
@@ -33,14 +33,14 @@ REPLACE(launcher_send_with_fd);
 static struct core *const core = &core_fixture.core;
 static struct world *const world = &core_fixture.core.world;
 static struct world_registry *const registry = &core_fixture.world.registries[0];
-static struct gc_gate *gate;
+static struct gc_pause_fsm *gate;
 static struct gc_request order;
 static struct monotime now;
 static char last_reply[ERR_TEXT_BYTES], dir[32], marker_path[48];
 static int collectors; /* Number of collectors requested from the launcher. */
 
-int __wrap_launcher_send_with_fd(struct core *caller, const struct wire_layout *layout,
-                                 const void *goal, int fd)
+int __wrap_launcher_send_request_with_fd(struct core *caller, const struct wire_layout *layout,
+                                         const void *goal, int fd)
 {
     (void)caller;
     (void)layout;
@@ -67,14 +67,15 @@ static const char *send_order(enum gc_request_kind kind)
 {
     order.kind = (uint8_t)kind;
     record_result(NULL, PENDING);
-    gc_gate_handle_order(gate, &order, (struct gc_gate_client){record_reply, NULL, 0}, now);
+    gc_pause_fsm_handle_request(gate, &order, (struct gc_pause_fsm_client){record_reply, NULL, 0},
+                                now);
     return last_reply;
 }
 
 static const char *advance_time(int64_t duration_ns)
 {
     now = monotime_add(now, duration_ns);
-    gc_gate_step(gate, now);
+    gc_pause_fsm_step(gate, now);
     return last_reply;
 }
 
@@ -96,9 +97,9 @@ static int set_up(void **state)
     snprintf(marker_path, sizeof(marker_path), "%s/gc-closed", dir);
     assert_int_equal(loop_new(NS_PER_S, &core->loop, &err), 0);
     now = monotime_now();
-    gate = gc_gate_new(core, dir, now);
+    gate = gc_pause_fsm_new(core, dir, now);
     order = (struct gc_request){.pause_id = 7, .duration_ns = NS_PER_HOUR};
-    gc_precondition_fill_order(world, registry, &order);
+    gc_precondition_fill_request(world, registry, &order);
     return 0;
 }
 
@@ -106,7 +107,7 @@ static int tear_down(void **state)
 {
     (void)state;
     gc_coordinator_free(core);
-    gc_gate_free(gate);
+    gc_pause_fsm_free(gate);
     loop_free(core->loop);
     unlink(marker_path);
     rmdir(dir);
@@ -121,7 +122,8 @@ static void pause_and_stop_registry(void)
     assert_string_equal(send_order(GC_REQUEST_PAUSE), PENDING);
     advance_time(NS_PER_MS);
     assert_int_equal(world->gc_pause.effects, WORLD_GC_SYNS_HELD);
-    core->syn_hold = (struct syn_hold_state){.status.is_installed = true, .confirmed_goal_at = now};
+    core->syn_hold =
+        (struct syn_hold_state){.status.is_installed = true, .confirmed_goal_sent_at = now};
     advance_time(0);
     advance_time(100 * NS_PER_MS);
     assert_int_equal(world->gc_pause.effects, FULLY_PAUSED);
@@ -199,9 +201,9 @@ static void run_on_bucket(const char *config, const char *bucket, const char *ov
 
     assert_true(encoded > 0);
     digest_compute(bytes, (size_t)encoded, digest);
-    assert_true(facts_set_running(&core->facts, config, digest, bytes, (size_t)encoded));
+    assert_true(facts_set_running(&core->registry_cache, config, digest, bytes, (size_t)encoded));
     /* A known digest is not parsed again: these bytes would fail and change the facts. */
-    assert_false(facts_set_running(&core->facts, config, digest, bytes, 1));
+    assert_false(facts_set_running(&core->registry_cache, config, digest, bytes, 1));
 }
 
 static void second_writer_is_found_through_the_environment(void **state)
@@ -230,7 +232,7 @@ static void pause_lasts_from_registry_exit_until_deadline(void **state)
     EXPECT_WITH_VALUE(registry->status.state, REGISTRY_STOPPING, advance_time(0), PENDING);
     EXPECT_WITH_VALUE(registry->status.draining_pid, 1, advance_time(0), PENDING);
     assert_string_equal(advance_time(0), "");
-    holds_collect_endpoints(world, &goal);
+    syn_hold_collect_endpoints(world, &goal);
     assert_int_equal(goal.endpoint_count, 1 + world->routers[0]->settings.params.address_count);
     EXPECT_PAUSE_REFUSED(order.pause_id, 8, "earlier close");
     EXPECT_WITH_VALUE(order.pause_id, 8, send_order(GC_REQUEST_EXTEND), "not stayed closed");
@@ -278,9 +280,9 @@ static void pause_survives_reghad_restart(void **state)
     advance_time(0);
     EXPECT_WITH_VALUE(dir[strlen("/tmp/regha")], '/', send_keep_order(), "cannot be noted");
     assert_string_equal(send_keep_order(), "");
-    gc_gate_free(gate);
+    gc_pause_fsm_free(gate);
     world->gc_pause = (struct world_gc_pause){.effects = 0};
-    gate = gc_gate_new(core, dir, now);
+    gate = gc_pause_fsm_new(core, dir, now);
     advance_time(order.duration_ns - 1);
     assert_int_equal(world->gc_pause.effects, FULLY_PAUSED);
     assert_string_equal(send_order(GC_REQUEST_EXTEND), "it has not stayed closed");
@@ -297,14 +299,14 @@ static void round_succeeds_only_if_all_nodes_confirm(void **state)
                 {WORLD_RESULT_FAILED, "n4: it refuses"},
                 {-ETIMEDOUT, "n4: its reghad does not answer: Connection timed out"},
                 {-EOPNOTSUPP, "n4: its version of regha cannot close a registry; upgrade it"}};
-    struct gc_round_client client = {.on_done = record_result};
+    struct gc_broadcast_client client = {.on_done = record_result};
 
     (void)state;
     world->nodes[3]->settings.witness = false;
-    gc_precondition_fill_order(world, registry, &order);
+    gc_precondition_fill_request(world, registry, &order);
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
         record_result(NULL, PENDING);
-        gc_round_start(&client, core, gate, &order, now);
+        gc_broadcast_start(&client, core, gate, &order, now);
         core_fixture_reply(WORLD_RESULT_DONE, "");
         core_fixture_reply(WORLD_RESULT_DONE, "");
         assert_string_equal(last_reply, PENDING);

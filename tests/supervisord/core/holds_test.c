@@ -15,7 +15,7 @@
 #include <cmocka.h>
 
 #include "base/macro.h"
-#include "supervisord/core/handover/holds.h"
+#include "supervisord/core/handover/syn_hold.h"
 #include "supervisord/world/leader.h"
 #include "tests/supervisord/pointers.h"
 
@@ -89,11 +89,11 @@ static void holds_both_families_during_handover(void **state)
     fixture_init(&fixture);
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
         set_handover_phase(&fixture, 0, rows[i].phase);
-        holds_collect_endpoints(&fixture.world, &goal);
+        syn_hold_collect_endpoints(&fixture.world, &goal);
         assert_int_equal(goal.endpoint_count, rows[i].count);
     }
     set_handover_phase(&fixture, 0, HANDOVER_QUIESCING);
-    holds_collect_endpoints(&fixture.world, &goal);
+    syn_hold_collect_endpoints(&fixture.world, &goal);
     assert_int_equal(goal.endpoints[0].address.family, AF_INET);
     assert_int_equal(goal.endpoints[1].address.family, AF_INET6);
     assert_int_equal(goal.endpoints[1].port, 5000);
@@ -111,13 +111,13 @@ static void goals_of_different_routers_differ(void **state)
     fixture_init(&fixture);
     fixture.world.routers[1]->settings.params.address_count = 0;
     set_handover_phase(&fixture, 0, HANDOVER_RELEASING);
-    holds_collect_endpoints(&fixture.world, &one);
-    assert_true(holds_have_same_endpoints(&one, &one));
+    syn_hold_collect_endpoints(&fixture.world, &one);
+    assert_true(syn_hold_goals_have_same_endpoints(&one, &one));
     set_handover_phase(&fixture, 0, HANDOVER_VERIFYING);
     set_handover_phase(&fixture, 2, HANDOVER_QUIESCING);
-    holds_collect_endpoints(&fixture.world, &other);
+    syn_hold_collect_endpoints(&fixture.world, &other);
     assert_int_equal(one.endpoint_count, other.endpoint_count);
-    assert_false(holds_have_same_endpoints(&one, &other));
+    assert_false(syn_hold_goals_have_same_endpoints(&one, &other));
 }
 
 int main(void)

@@ -13,7 +13,7 @@
 #include <cmocka.h>
 
 #include "base/macro.h"
-#include "supervisord/core/state/maint_query.h"
+#include "supervisord/core/state/maintenance_query.h"
 #include "tests/probes/server.h"
 
 #define TIMEOUT     (60 * NS_PER_S)
@@ -85,7 +85,7 @@ static void check_row(const struct row *row)
                                       .self = row->self ? 0 : SETTINGS_NO_NODE};
     struct fixture fixture = {.answer = {.kind = MAINT_RESULT_NONE}};
     struct server server;
-    struct maint_query query;
+    struct maintenance_query query;
     struct err err;
 
     assert_int_equal(loop_new(NS_PER_S, &fixture.loop, &err), 0);
@@ -97,15 +97,15 @@ static void check_row(const struct row *row)
     if (row->self)
         assert_int_equal(address_parse(row->self, &node.address), 0);
     snprintf(probe.url, sizeof(probe.url), "%s://%s:%d", row->scheme, row->host, server.port);
-    maint_query_init(&query, fixture.loop, &fixture.answer);
-    maint_query_start(&query, &settings, monotime_now());
+    maintenance_query_init(&query, fixture.loop, &fixture.answer);
+    maintenance_query_start(&query, &settings, monotime_now());
     fixture.deadline = monotime_add(monotime_now(), TIMEOUT);
     loop_timer_init(&fixture.poll_timer, "look", handle_poll_timer, &fixture);
     assert_int_equal(loop_timer_set(fixture.loop, &fixture.poll_timer, monotime_now()), 0);
     assert_int_equal(loop_run(fixture.loop), 0);
     if (fixture.answer.kind != row->kind || !strstr(fixture.answer.text, row->text))
         fail_msg("%s: %d, \"%s\"", row->rule, (int)fixture.answer.kind, fixture.answer.text);
-    maint_query_fini(&query);
+    maintenance_query_fini(&query);
     if (!row->is_closed)
         server_close(&server);
     loop_free(fixture.loop);
@@ -122,16 +122,16 @@ static void skips_query_without_minio_probe(void **unused)
 {
     const struct settings settings = {.probe_count = 0};
     struct maint_result answer = {.kind = MAINT_RESULT_NONE};
-    struct maint_query query;
+    struct maintenance_query query;
     struct loop *loop;
     struct err err;
 
     (void)unused;
     assert_int_equal(loop_new(NS_PER_S, &loop, &err), 0);
-    maint_query_init(&query, loop, &answer);
-    maint_query_start(&query, &settings, monotime_now());
+    maintenance_query_init(&query, loop, &answer);
+    maintenance_query_start(&query, &settings, monotime_now());
     assert_int_equal(answer.kind, MAINT_RESULT_NO_SERVER);
-    maint_query_fini(&query);
+    maintenance_query_fini(&query);
     loop_free(loop);
 }
 

@@ -14,7 +14,7 @@
 #include <cmocka.h>
 
 #include "base/macro.h"
-#include "supervisord/core/state/operator_save.h"
+#include "supervisord/core/state/override_file.h"
 #include "supervisord/policy/operator.h"
 
 struct paths {
@@ -83,8 +83,8 @@ static void all_overrides_round_trip(void **test_state)
     struct stat status;
     struct err err;
 
-    assert_int_equal(operator_save_write(paths->path, &state, &err), 0);
-    assert_int_equal(operator_save_read(paths->path, &loaded, &err), 0);
+    assert_int_equal(override_file_write(paths->path, &state, &err), 0);
+    assert_int_equal(override_file_read(paths->path, &loaded, &err), 0);
     assert_memory_equal(&loaded, &state, sizeof(state));
     assert_int_equal(stat(paths->path, &status), 0);
     assert_int_equal(status.st_mode & 07777, 0600);
@@ -97,7 +97,7 @@ static void missing_file_means_ready(void **test_state)
     struct operator_state loaded = make_full_state();
     struct err err;
 
-    assert_int_equal(operator_save_read(paths->path, &loaded, &err), 0);
+    assert_int_equal(override_file_read(paths->path, &loaded, &err), 0);
     assert_int_equal(loaded.mode, OPERATOR_READY);
     assert_false(operator_is_paused(&loaded, 0));
 }
@@ -132,7 +132,7 @@ static void invalid_file_is_reported_and_means_ready(void **test_state)
         assert_non_null(file);
         fputs(texts[i], file);
         fclose(file);
-        if (operator_save_read(paths->path, &loaded, &err) != -EINVAL ||
+        if (override_file_read(paths->path, &loaded, &err) != -EINVAL ||
             loaded.mode != OPERATOR_READY)
             fail_msg("accepted: %s", texts[i]);
         assert_non_null(strstr(err.text, paths->path));
@@ -151,10 +151,10 @@ static void rejects_binary_file_or_directory(void **test_state)
     fwrite(HEADER_LINE "\0" MODE_LINE "end\n", 1, sizeof(HEADER_LINE "\0" MODE_LINE "end\n") - 1,
            file);
     fclose(file);
-    assert_int_equal(operator_save_read(paths->path, &loaded, &err), -EINVAL);
+    assert_int_equal(override_file_read(paths->path, &loaded, &err), -EINVAL);
     unlink(paths->path);
     assert_int_equal(mkdir(paths->path, 0700), 0);
-    assert_true(operator_save_read(paths->path, &loaded, &err) < 0);
+    assert_true(override_file_read(paths->path, &loaded, &err) < 0);
     rmdir(paths->path);
 }
 
@@ -168,7 +168,7 @@ static void ignores_unknown_lines_of_newer_version(void **test_state)
     assert_non_null(file);
     fputs(HEADER_LINE MODE_LINE PAUSED_LINE "weight n2 7\nend\n", file);
     fclose(file);
-    assert_int_equal(operator_save_read(paths->path, &loaded, &err), 0);
+    assert_int_equal(override_file_read(paths->path, &loaded, &err), 0);
     assert_int_equal(loaded.mode, OPERATOR_DRAINED);
 }
 
@@ -178,11 +178,11 @@ static void failed_write_keeps_previous_file(void **test_state)
     struct operator_state state = make_full_state(), loaded;
     struct err err;
 
-    assert_int_equal(operator_save_write(paths->path, &state, &err), 0);
+    assert_int_equal(override_file_write(paths->path, &state, &err), 0);
     assert_int_equal(mkdir(paths->temp_path, 0700), 0); /* Makes the write fail, even for root. */
     state.mode = OPERATOR_READY;
-    assert_true(operator_save_write(paths->path, &state, &err) < 0);
-    assert_int_equal(operator_save_read(paths->path, &loaded, &err), 0);
+    assert_true(override_file_write(paths->path, &state, &err) < 0);
+    assert_int_equal(override_file_read(paths->path, &loaded, &err), 0);
     assert_int_equal(loaded.mode, OPERATOR_MAINTENANCE);
     rmdir(paths->temp_path);
 }
@@ -219,7 +219,7 @@ static void tidy_frees_entries_without_override(void **unused)
 struct save_context {
     struct loop *loop;
     int calls, result;
-    struct operator_save *save;
+    struct override_file *save;
     char dir[96];
 };
 
@@ -236,19 +236,19 @@ static void handle_done(void *owner, int result, struct monotime now)
 static struct save_context save_twice(const char *path, struct operator_state *state)
 {
     struct save_context save_context = {0};
-    struct operator_save save;
+    struct override_file save;
     struct err err;
 
     assert_int_equal(loop_new(NS_PER_S, &save_context.loop, &err), 0);
-    operator_save_init(&save, save_context.loop, path);
+    override_file_init(&save, save_context.loop, path);
     save.on_done = handle_done;
     save.owner = &save_context;
     state->mode = OPERATOR_READY;
-    operator_save_submit(&save, state, monotime_now());
+    override_file_schedule_write(&save, state, monotime_now());
     state->mode = OPERATOR_DRAINED;
-    operator_save_submit(&save, state, monotime_now());
+    override_file_schedule_write(&save, state, monotime_now());
     assert_int_equal(loop_run(save_context.loop), 0);
-    operator_save_fini(&save);
+    override_file_fini(&save);
     loop_free(save_context.loop);
     return save_context;
 }
@@ -262,7 +262,7 @@ static void saves_latest_state_and_calls_back_once(void **test_state)
 
     assert_int_equal(save_context.calls, 1);
     assert_int_equal(save_context.result, 0);
-    assert_int_equal(operator_save_read(paths->path, &loaded, &err), 0);
+    assert_int_equal(override_file_read(paths->path, &loaded, &err), 0);
     assert_int_equal(loaded.mode, OPERATOR_DRAINED);
 }
 
@@ -295,23 +295,23 @@ static void retries_failed_save(void **test_state)
     const struct paths *paths = *test_state;
     struct operator_state state = make_full_state(), loaded;
     struct save_context save_context = {0};
-    struct operator_save save;
+    struct override_file save;
     char path[sizeof(save_context.dir) + 8];
     struct err err;
 
     snprintf(save_context.dir, sizeof(save_context.dir), "%s.d", paths->path);
     snprintf(path, sizeof(path), "%s/state", save_context.dir);
     assert_int_equal(loop_new(NS_PER_S, &save_context.loop, &err), 0);
-    operator_save_init(&save, save_context.loop, path);
+    override_file_init(&save, save_context.loop, path);
     save.on_done = handle_done_and_create_dir;
     save.owner = &save_context;
     save_context.save = &save;
-    operator_save_submit(&save, &state, monotime_now());
+    override_file_schedule_write(&save, &state, monotime_now());
     assert_int_equal(loop_run(save_context.loop), 0);
-    operator_save_fini(&save);
+    override_file_fini(&save);
     loop_free(save_context.loop);
     assert_int_equal(save_context.calls, 2);
-    assert_int_equal(operator_save_read(path, &loaded, &err), 0);
+    assert_int_equal(override_file_read(path, &loaded, &err), 0);
     assert_int_equal(unlink(path), 0);
     assert_int_equal(rmdir(save_context.dir), 0);
 }

@@ -12,9 +12,9 @@
 
 #include "base/log.h"
 #include "base/macro.h"
+#include "supervisord/core/advert_sources.h"
 #include "supervisord/core/handover/handover.h"
 #include "supervisord/core/peers.h"
-#include "supervisord/core/sources.h"
 #include "supervisord/world/candidate.h"
 #include "supervisord/world/event.h"
 #include "supervisord/world/leader.h"
@@ -81,14 +81,14 @@ static void deliver_heartbeat(struct fixture *from, struct fixture *to, bool rea
     struct vrrp_cluster_goal goal;
     struct vrrp_peer_state state = {.reachable = reachable, .seen_ns = now.ns};
 
-    assert_true(peers_build_goal(&from->core, &goal, now));
+    assert_true(peers_build_heartbeat_goal(&from->core, &goal, now));
     snprintf(state.name, sizeof(state.name), "%s", goal.nodes[goal.self].name);
     state.router_count = 1;
     state.routers[0] = (struct vrrp_peer_router){51, AF_INET, VRRP_ACTIVE, 150};
     state.blob_bytes = goal.blob_bytes;
     memcpy(state.blob, goal.blob, sizeof(state.blob));
-    peers_handle_state(&to->core, &state, now);
-    peers_check_drift(&to->core, now);
+    peers_handle_peer_state(&to->core, &state, now);
+    peers_check_config_drift(&to->core, now);
 }
 
 static void peer_status_is_received(void **unused)
@@ -141,20 +141,20 @@ static void tracks_since_when_peer_is_active(void **unused)
                                     .routers = {{51, AF_INET, VRRP_ACTIVE, 9}}};
 
     (void)unused;
-    peers_handle_state(&n2->core, &state, now);
-    peers_handle_state(&n2->core, &state, later);
+    peers_handle_peer_state(&n2->core, &state, now);
+    peers_handle_peer_state(&n2->core, &state, later);
     assert_int_equal(world_node_active_since(&n2->nodes[0], params).ns, now.ns);
     state.reachable = false;
-    peers_handle_state(&n2->core, &state, later);
+    peers_handle_peer_state(&n2->core, &state, later);
     assert_int_equal(world_node_active_since(&n2->nodes[0], params).ns, 0);
     state.reachable = true;
     state.routers[0].state = VRRP_BACKUP;
-    peers_handle_state(&n2->core, &state, later);
+    peers_handle_peer_state(&n2->core, &state, later);
     assert_int_equal(world_node_active_since(&n2->nodes[0], params).ns, 0);
     /* With a duplicate VRID, the peer may be Active in the other network. */
     state.router_count = 2;
     state.routers[1] = (struct vrrp_peer_router){51, AF_INET, VRRP_ACTIVE, 9};
-    peers_handle_state(&n2->core, &state, later);
+    peers_handle_peer_state(&n2->core, &state, later);
     assert_int_equal(world_node_active_since(&n2->nodes[0], params).ns, 0);
     free(n2);
 }
@@ -168,11 +168,11 @@ static void records_time_of_key_mismatch(void **unused)
     struct vrrp_peer_state state = {.name = "n1", .rejected = {[VRRP_FRAME_AUTHENTICATION] = 7}};
 
     (void)unused;
-    peers_handle_state(&n2->core, &state, now);
-    peers_handle_state(&n2->core, &state, later);
+    peers_handle_peer_state(&n2->core, &state, now);
+    peers_handle_peer_state(&n2->core, &state, later);
     assert_int_equal(n2->nodes[0].wrong_key_at.ns, now.ns);
     state.rejected[VRRP_FRAME_AUTHENTICATION]++;
-    peers_handle_state(&n2->core, &state, later);
+    peers_handle_peer_state(&n2->core, &state, later);
     assert_int_equal(n2->nodes[0].wrong_key_at.ns, later.ns);
     free(n2);
 }
@@ -184,8 +184,8 @@ static void differing_digest_is_drift_until_resolved(void **unused)
     (void)unused;
     deliver_heartbeat(n1, n2, true);
     assert_false(n2->registry.has_config_drift); /* One of the nodes may have just started. */
-    assert_int_equal(peers_check_drift(&n2->core, now).ns, later.ns);
-    assert_int_equal(peers_check_drift(&n2->core, later).ns, MONOTIME_NEVER.ns);
+    assert_int_equal(peers_check_config_drift(&n2->core, now).ns, later.ns);
+    assert_int_equal(peers_check_config_drift(&n2->core, later).ns, MONOTIME_NEVER.ns);
     assert_true(n2->registry.has_config_drift);
     assert_string_equal(n2->registry.drift_description,
                         "n1 has aaaaaaaaaaaa, here is bbbbbbbbbbbb");
@@ -204,17 +204,17 @@ static void files_changed_since_start_are_drift(void **unused)
 
     (void)unused;
     n1->registry.status.pid = 7;
-    peers_check_drift(&n1->core, now);
-    peers_check_drift(&n1->core, later);
+    peers_check_config_drift(&n1->core, now);
+    peers_check_config_drift(&n1->core, later);
     assert_false(n1->registry.has_config_drift); /* Just spawned, so its digest is not known yet. */
     set_digest(n1->registry.status.digest, 'a');
     n1->registry.status.pid = 0;
-    peers_check_drift(&n1->core, now);
-    peers_check_drift(&n1->core, later);
+    peers_check_config_drift(&n1->core, now);
+    peers_check_config_drift(&n1->core, later);
     assert_false(n1->registry.has_config_drift); /* The registry is not running. */
     n1->registry.status.pid = 7;
-    peers_check_drift(&n1->core, now);
-    peers_check_drift(&n1->core, later);
+    peers_check_config_drift(&n1->core, now);
+    peers_check_config_drift(&n1->core, later);
     assert_string_equal(n1->registry.drift_description, "its files changed since it was started");
     free(n1);
 }
@@ -231,7 +231,7 @@ static void undecodable_status_keeps_peer_reachable(void **unused)
 
     (void)unused;
     for (size_t i = 0; i < ARRAY_SIZE(states); i++)
-        peers_handle_state(&n2->core, &states[i], now);
+        peers_handle_peer_state(&n2->core, &states[i], now);
     assert_true(n2->nodes[0].reachable);
     assert_string_equal(n2->nodes[0].version, "");
     assert_int_equal(n2->nodes[0].last_seen.ns, 2);
@@ -368,34 +368,34 @@ static void advert_sources_are_learned_from_peers(void **unused)
     (void)unused;
     set_advert_source(n1, 11);
     deliver_heartbeat(n1, n2, true);
-    sources_update_peers(&n2->core.world, &params);
+    advert_sources_update_allowed_peers(&n2->core.world, &params);
     assert_int_equal(params.peer_count, 0); /* The configuration already has all addresses. */
     n1->router.status.source = (struct address){AF_INET6, 128, {0xfe, 0x80, [15] = 1}};
     deliver_heartbeat(n1, n2, true);
     /* The configured addresses are those of the transport; n1 may advertise from another one. */
     params.family = AF_INET6;
-    sources_update_peers(&n2->core.world, &params);
+    advert_sources_update_allowed_peers(&n2->core.world, &params);
     assert_int_equal(params.peer_count, 1);
     set_advert_source(n1, 11);
     deliver_heartbeat(n1, n2, true);
     params = unknown;
-    sources_update_peers(&n2->core.world, &params);
+    advert_sources_update_allowed_peers(&n2->core.world, &params);
     assert_false(params.accept_any_source);
     assert_int_equal(params.peer_count, 1);
     assert_true(address_is_same(&params.peers[0], &n1->router.status.source));
     params = unknown;
     /* The list is full, so filtering would drop the peer's adverts. */
     params.peer_count = VRRP_PARAMS_PEERS;
-    sources_update_peers(&n2->core.world, &params);
+    advert_sources_update_allowed_peers(&n2->core.world, &params);
     assert_true(params.accept_any_source);
     deliver_heartbeat(n1, n2, false);
     params = unknown;
-    sources_update_peers(&n2->core.world, &params);
+    advert_sources_update_allowed_peers(&n2->core.world, &params);
     assert_true(params.accept_any_source);
     n1->router.is_reported = false; /* regha-vrrp has not reported yet. */
     deliver_heartbeat(n1, n2, true);
     params = unknown;
-    sources_update_peers(&n2->core.world, &params);
+    advert_sources_update_allowed_peers(&n2->core.world, &params);
     assert_true(params.accept_any_source);
     free(n1);
     free(n2);
@@ -438,7 +438,7 @@ static void peer_storage_success_shows_failure_is_local(void **unused)
     status.probes[0] = (struct peer_status_probe){peer_status_hash_name("store"), PROBE_UP, 0,
                                                   PEER_STATUS_AGE_NEVER, 0};
     state.blob_bytes = (uint16_t)peer_status_encode(&status, state.blob, sizeof(state.blob));
-    peers_handle_state(core, &state, monotime_add(monotime_now(), 5 * NS_PER_S));
+    peers_handle_peer_state(core, &state, monotime_add(monotime_now(), 5 * NS_PER_S));
     assert_int_not_equal(n2->nodes[0].peer_success_since[0].ns, 0);
     probe_set_free(core->world.probes);
     loop_free(core->loop);
@@ -453,14 +453,14 @@ static void age_only_updates_are_rate_limited(void **unused)
 
     (void)unused;
     n1->registry.failed_at.ns = now.ns - NS_PER_S;
-    assert_true(peers_build_goal(&n1->core, &first, now));
-    assert_true(peers_build_goal(&n1->core, &goal, monotime_add(now, NS_PER_S / 2)));
+    assert_true(peers_build_heartbeat_goal(&n1->core, &first, now));
+    assert_true(peers_build_heartbeat_goal(&n1->core, &goal, monotime_add(now, NS_PER_S / 2)));
     assert_memory_equal(&goal, &first, sizeof(goal));
-    assert_true(peers_build_goal(&n1->core, &goal, monotime_add(now, NS_PER_S)));
+    assert_true(peers_build_heartbeat_goal(&n1->core, &goal, monotime_add(now, NS_PER_S)));
     assert_memory_not_equal(goal.blob, first.blob, sizeof(goal.blob));
     first = goal;
     n1->core.world.operator.mode = OPERATOR_MAINTENANCE;
-    assert_true(peers_build_goal(&n1->core, &goal, monotime_add(now, NS_PER_S + 1)));
+    assert_true(peers_build_heartbeat_goal(&n1->core, &goal, monotime_add(now, NS_PER_S + 1)));
     assert_memory_not_equal(goal.blob, first.blob, sizeof(goal.blob));
     free(n1);
 }
@@ -472,7 +472,7 @@ static void no_heartbeat_without_cluster_key(void **unused)
 
     (void)unused;
     n1->core.heartbeat_key_count = 0;
-    assert_false(peers_build_goal(&n1->core, &goal, now));
+    assert_false(peers_build_heartbeat_goal(&n1->core, &goal, now));
     free(n1);
 }
 

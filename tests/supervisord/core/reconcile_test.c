@@ -75,15 +75,15 @@ static void handle_ready(void *owner, struct monotime now)
 {
     struct fixture *fixture = owner;
 
-    reports_handle_channel(&fixture->core, WORLD_PROCESS_LAUNCHER, true, now);
-    fixture->core.needs_all_goals[WORLD_PROCESS_LAUNCHER] = true;
+    reports_handle_connection_change(&fixture->core, WORLD_PROCESS_LAUNCHER, true, now);
+    fixture->core.needs_full_goal_resend[WORLD_PROCESS_LAUNCHER] = true;
 }
 
 static void handle_received(void *owner, struct channel_message *state, struct monotime now)
 {
     struct fixture *fixture = owner;
 
-    reports_handle_launcher(&fixture->core, state, now);
+    reports_handle_launcher_message(&fixture->core, state, now);
 }
 
 static void handle_pass_end(void *owner, struct monotime now)
@@ -137,7 +137,7 @@ static void open_client(struct fixture *fixture, enum world_process_kind kind, c
     struct err err;
 
     assert_int_equal(
-        channel_client_open(fixture->loop, &params, &fixture->core.clients[kind], &err), 0);
+        channel_client_open(fixture->loop, &params, &fixture->core.ipc_clients[kind], &err), 0);
 }
 
 static void set_names(struct fixture *fixture)
@@ -171,10 +171,11 @@ static int setup(void **ret_fixture)
     world_leader_assign(&core->world);
     core->loop = fixture->loop;
     core->may_send_goals = true;
-    loop_timer_init(&core->recheck_timer, "again", handle_timer, core);
-    loop_timer_init(&core->ready_poll_timer, "hurry", handle_timer, core);
+    loop_timer_init(&core->evaluation_timer, "again", handle_timer, core);
+    loop_timer_init(&core->readiness_poll_timer, "hurry", handle_timer, core);
     assert_int_equal(
-        probe_set_new(fixture->loop, reports_handle_probe, core, &core->world.probes, &err), 0);
+        probe_set_new(fixture->loop, reports_handle_probe_result, core, &core->world.probes, &err),
+        0);
     loop_timer_init(&fixture->timeout_timer, "give up", handle_timeout, fixture);
     loop_timer_set(fixture->loop, &fixture->timeout_timer,
                    monotime_add(monotime_now(), TIMEOUT_NS));
@@ -194,10 +195,10 @@ static int teardown(void **state)
     struct fixture *fixture = *state;
 
     loop_timer_cancel(fixture->loop, &fixture->timeout_timer);
-    loop_timer_cancel(fixture->loop, &fixture->core.recheck_timer);
-    loop_timer_cancel(fixture->loop, &fixture->core.ready_poll_timer);
-    channel_client_close(fixture->core.clients[WORLD_PROCESS_LAUNCHER]);
-    channel_client_close(fixture->core.clients[WORLD_PROCESS_VRRP]);
+    loop_timer_cancel(fixture->loop, &fixture->core.evaluation_timer);
+    loop_timer_cancel(fixture->loop, &fixture->core.readiness_poll_timer);
+    channel_client_close(fixture->core.ipc_clients[WORLD_PROCESS_LAUNCHER]);
+    channel_client_close(fixture->core.ipc_clients[WORLD_PROCESS_VRRP]);
     channel_server_close(fixture->server);
     probe_set_free(fixture->core.world.probes);
     loop_free(fixture->loop);
@@ -255,13 +256,13 @@ static void registry_keeps_running_until_vrrp_decides(void **state)
     fixture->registry.is_config_read = fixture->registry.is_reported =
         fixture->registry.should_run = true;
     fixture->registry.status.should_run = true;
-    reports_handle_channel(&fixture->core, WORLD_PROCESS_VRRP, false, now);
-    reports_handle_vrrp(&fixture->core, &message, now);
+    reports_handle_connection_change(&fixture->core, WORLD_PROCESS_VRRP, false, now);
+    reports_handle_vrrp_message(&fixture->core, &message, now);
     now = monotime_add(now, NS_PER_S);
     reconcile_run(&fixture->core, now);
     assert_true(fixture->registry.should_run);
     status.state = VRRP_BACKUP;
-    reports_handle_vrrp(&fixture->core, &message, now);
+    reports_handle_vrrp_message(&fixture->core, &message, now);
     reconcile_run(&fixture->core, now);
     assert_false(fixture->registry.should_run);
 }
@@ -492,13 +493,13 @@ static void disabled_probe_is_ignored(void **state)
     reconcile_run(core, monotime_now());
     assert_int_equal(probe_set_get_state(core->world.probes, 0)->health, PROBE_UNKNOWN);
     assert_int_equal(fixture->registry.ready_pid, 0);
-    assert_int_equal(core_operator_enable_probe(core, "reddy", false, 0, &err), -ENOENT);
-    assert_int_equal(core_operator_enable_probe(core, "ready", false, 0, &err), 0);
+    assert_int_equal(core_operator_set_probe_enabled(core, "reddy", false, 0, &err), -ENOENT);
+    assert_int_equal(core_operator_set_probe_enabled(core, "ready", false, 0, &err), 0);
     assert_true(core->is_dirty);
     reconcile_run(core, monotime_now());
     assert_int_equal(probe_set_get_state(core->world.probes, 0)->health, PROBE_NOT_APPLICABLE);
     assert_int_equal(fixture->registry.ready_pid, 7);
-    assert_int_equal(core_operator_enable_probe(core, "ready", true, 0, &err), 0);
+    assert_int_equal(core_operator_set_probe_enabled(core, "ready", true, 0, &err), 0);
     reconcile_run(core, monotime_now());
     assert_int_equal(probe_set_get_state(core->world.probes, 0)->health, PROBE_UNKNOWN);
 }

@@ -61,7 +61,7 @@ static void report_from_vrrp(struct fixture *fixture, const struct wire_layout *
 {
     struct channel_message message = {layout, value, -1};
 
-    reports_handle_vrrp(&fixture->core, &message, now);
+    reports_handle_vrrp_message(&fixture->core, &message, now);
 }
 
 static void report_from_launcher(struct fixture *fixture, const struct wire_layout *layout,
@@ -69,7 +69,7 @@ static void report_from_launcher(struct fixture *fixture, const struct wire_layo
 {
     struct channel_message message = {layout, value, -1};
 
-    reports_handle_launcher(&fixture->core, &message, now);
+    reports_handle_launcher_message(&fixture->core, &message, now);
 }
 
 static const struct world_event *last_event(const struct fixture *fixture)
@@ -144,7 +144,7 @@ static void status_of_disconnected_vrrp_expires(void **test_state)
     const struct vrrp_status active = {.name = "registry", .family = AF_INET, .state = VRRP_ACTIVE};
 
     report_from_vrrp(fixture, &vrrp_message_status, &active);
-    reports_handle_channel(&fixture->core, WORLD_PROCESS_VRRP, false, now);
+    reports_handle_connection_change(&fixture->core, WORLD_PROCESS_VRRP, false, now);
     reports_expire_router_states(&fixture->core, monotime_add(now, 14 * NS_PER_S));
     assert_int_equal(fixture->router.status.state, VRRP_ACTIVE); /* regha-vrrp may still resume. */
     assert_false(fixture->router.is_decided);
@@ -152,7 +152,7 @@ static void status_of_disconnected_vrrp_expires(void **test_state)
     assert_int_equal(fixture->router.status.state, VRRP_INITIALIZE);
     assert_true(fixture->router.is_decided);
     assert_int_equal(fixture->router.left_active_at.ns, now.ns + 15 * NS_PER_S);
-    reports_handle_channel(&fixture->core, WORLD_PROCESS_VRRP, true, now);
+    reports_handle_connection_change(&fixture->core, WORLD_PROCESS_VRRP, true, now);
     /* Undecided until regha-vrrp reports whether it resumes. */
     assert_false(fixture->router.is_decided);
 }
@@ -164,11 +164,11 @@ static void net_disconnect_invalidates_address_status(void **test_state)
     const struct kernel_status status = {.name = "registry", .family = AF_INET, .should_own = true};
     struct channel_message message = {&kernel_message_status, &status, -1};
 
-    reports_handle_net(&fixture->core, &message, now);
+    reports_handle_net_message(&fixture->core, &message, now);
     assert_true(fixture->router.is_kernel_status_known);
-    reports_handle_channel(&fixture->core, WORLD_PROCESS_VRRP, false, now);
+    reports_handle_connection_change(&fixture->core, WORLD_PROCESS_VRRP, false, now);
     assert_true(fixture->router.is_kernel_status_known);
-    reports_handle_channel(&fixture->core, WORLD_PROCESS_NET, false, now);
+    reports_handle_connection_change(&fixture->core, WORLD_PROCESS_NET, false, now);
     assert_false(fixture->router.is_kernel_status_known);
 }
 
@@ -211,13 +211,13 @@ static void failover_is_timed_until_first_probe_success(void **test_state)
 
     report_from_vrrp(fixture, &vrrp_message_transition, &transition);
     report_from_launcher(fixture, &registry_message_status_layout, &status);
-    reports_handle_probe(&fixture->core, &state, false,
-                         now); /* Ignored, because the probe began before the start. */
+    reports_handle_probe_result(&fixture->core, &state, false,
+                                now); /* Ignored, because the probe began before the start. */
     assert_int_equal(fixture->registry.time_to_ready.count, 0);
     state = success_at(101 * S, 102 * S);
-    reports_handle_probe(&fixture->core, &state, true, now);
+    reports_handle_probe_result(&fixture->core, &state, true, now);
     state = success_at(103 * S, 104 * S);
-    reports_handle_probe(&fixture->core, &state, false, now);
+    reports_handle_probe_result(&fixture->core, &state, false, now);
     assert_int_equal(fixture->registry.time_to_ready.count, 1);
     assert_int_equal(fixture->registry.time_to_ready.sum_ns, 1 * S);
     assert_int_equal(fixture->router.failover_times.count, 1);
@@ -239,7 +239,7 @@ static void start_before_reghad_is_not_timed(void **test_state)
     fixture->core.world.started_at.ns = 900 * S;
     report_from_vrrp(fixture, &vrrp_message_transition, &transition);
     report_from_launcher(fixture, &registry_message_status_layout, &status);
-    reports_handle_probe(&fixture->core, &state, true, now);
+    reports_handle_probe_result(&fixture->core, &state, true, now);
     assert_int_equal(fixture->registry.time_to_ready.count, 0);
     assert_int_equal(fixture->router.failover_times.count, 0);
     assert_int_equal(fixture->registry.ready_pid, 7);
@@ -247,7 +247,7 @@ static void start_before_reghad_is_not_timed(void **test_state)
     status.started_ns = 910 * S;
     report_from_launcher(fixture, &registry_message_status_layout, &status);
     state = success_at(911 * S, 912 * S);
-    reports_handle_probe(&fixture->core, &state, true, now);
+    reports_handle_probe_result(&fixture->core, &state, true, now);
     assert_int_equal(fixture->registry.time_to_ready.sum_ns, 2 * S);
     assert_int_equal(fixture->router.failover_times.count, 0);
 }
@@ -264,7 +264,7 @@ static void denied_probe_is_logged_once(void **test_state)
 
     for (state.consecutive_config_errors = 1; state.consecutive_config_errors < 10;
          state.consecutive_config_errors++)
-        reports_handle_probe(&fixture->core, &state, false, now);
+        reports_handle_probe_result(&fixture->core, &state, false, now);
     assert_int_equal(fixture->core.world.event_count, before + 1);
     assert_string_equal(last_event(fixture)->text, "needs attention: 403 in 3 ms, AccessDenied");
 }
@@ -312,10 +312,10 @@ static void probe_event_includes_previous_health(void **test_state)
     struct probe_state state = success_at(101 * S, 102 * S);
 
     state.health = PROBE_UP;
-    reports_handle_probe(&fixture->core, &state, true, now);
+    reports_handle_probe_result(&fixture->core, &state, true, now);
     assert_string_equal(last_event(fixture)->from_state, "");
     state.health = PROBE_DOWN;
-    reports_handle_probe(&fixture->core, &state, true, now);
+    reports_handle_probe_result(&fixture->core, &state, true, now);
     assert_string_equal(last_event(fixture)->from_state, "up");
     assert_string_equal(last_event(fixture)->to_state, "down");
 }
@@ -338,7 +338,7 @@ static void exit_during_launcher_outage_is_logged(void **test_state)
     struct registry_status status = {.name = "registry", .state = REGISTRY_RUNNING, .pid = 7};
 
     report_from_launcher(fixture, &registry_message_status_layout, &status);
-    reports_handle_channel(&fixture->core, WORLD_PROCESS_LAUNCHER, false, now);
+    reports_handle_connection_change(&fixture->core, WORLD_PROCESS_LAUNCHER, false, now);
     assert_false(fixture->registry.is_reported);
     status.state = REGISTRY_BACKOFF;
     status.pid = 0;
@@ -355,7 +355,7 @@ static void report_from_net(struct fixture *fixture, const struct kernel_status 
 {
     struct channel_message message = {&kernel_message_status, status, -1};
 
-    reports_handle_net(&fixture->core, &message, now);
+    reports_handle_net_message(&fixture->core, &message, now);
 }
 
 static void restored_address_is_logged(void **test_state)
@@ -376,7 +376,7 @@ static void report_conflict(struct fixture *fixture, const struct vrrp_address_c
 {
     struct channel_message message = {&vrrp_message_address_conflict, conflict, -1};
 
-    reports_handle_vrrp(&fixture->core, &message, now);
+    reports_handle_vrrp_message(&fixture->core, &message, now);
 }
 
 static void address_conflict_events_are_rate_limited(void **test_state)

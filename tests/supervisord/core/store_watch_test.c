@@ -13,7 +13,7 @@
 #include <cmocka.h>
 
 #include "base/macro.h"
-#include "supervisord/core/inputs/store_watch.h"
+#include "supervisord/core/inputs/storage_watch.h"
 
 #define S (NS_PER_S)
 
@@ -55,7 +55,7 @@ static void test_failing_peer_needs_newer_success(void **unused)
             (struct peer_status_probe){.name_hash = peer_status_hash_name("store"),
                                        .health = PROBE_UP,
                                        .failure_age_ns = row->failure_age_ns};
-        if (store_watch_peer_needs_newer_success(&world, &state, now) != row->needs_proof)
+        if (storage_watch_peer_needs_fresh_result(&world, &state, now) != row->needs_proof)
             fail_msg("%s", row->rule);
     }
 }

@@ -11,8 +11,8 @@
  * - every second while the storage works here but fails on another node. That node needs a recent
  *   success from this node to conclude that its failure is local.
  */
-#ifndef SUPERVISORD_CORE_INPUTS_STORE_WATCH_H
-#define SUPERVISORD_CORE_INPUTS_STORE_WATCH_H
+#ifndef SUPERVISORD_CORE_INPUTS_STORAGE_WATCH_H
+#define SUPERVISORD_CORE_INPUTS_STORAGE_WATCH_H
 
 #include "supervisord/core/state/state.h"
 
@@ -20,37 +20,37 @@
  * Lets the probes look up the registries' storage credentials. Call before the first settings are
  * applied.
  */
-void store_watch_open(struct core *core);
+void storage_watch_init(struct core *core);
 
 /* Immediately runs all probes with the scope "shared", whose results the nodes compare. */
-void store_watch_probe_now(struct core *core, struct monotime now);
+void storage_watch_run_probes_now(struct core *core, struct monotime now);
 
 /*
  * Runs the S3 bucket probe when a new registry process first becomes ready, because the test of a
  * new registry configuration may be waiting for the result.
  */
-void store_watch_handle_ready(struct core *core, const struct world_registry *registry,
-                              struct monotime now);
+void storage_watch_handle_registry_ready(struct core *core, const struct world_registry *registry,
+                                         struct monotime now);
 
 /*
  * Runs the storage probes immediately if the probe results in another node's status have changed.
  */
-void store_watch_handle_peer_status(struct core *core, const struct peer_status *previous_status,
-                                    const struct peer_status *status, struct monotime now);
+void storage_watch_handle_peer_status(struct core *core, const struct peer_status *previous_status,
+                                      const struct peer_status *status, struct monotime now);
 
 /* Handles a finished attempt of a local probe. */
-void store_watch_handle_result(struct core *core, const struct probe_state *state,
-                               struct monotime now);
+void storage_watch_handle_probe_result(struct core *core, const struct probe_state *state,
+                                       struct monotime now);
 
 /*
  * Whether a probe that is UP here must run again for a peer on which it fails. The peer can
  * conclude that its failure is local only from a success that is newer than the failure; see
  * role_store_fails_only_locally().
  */
-bool store_watch_peer_needs_newer_success(const struct world *world,
-                                          const struct probe_state *state, struct monotime now);
+bool storage_watch_peer_needs_fresh_result(const struct world *world,
+                                           const struct probe_state *state, struct monotime now);
 
 /* Call every second. */
-void store_watch_tick(struct core *core, struct monotime now);
+void storage_watch_tick(struct core *core, struct monotime now);
 
 #endif

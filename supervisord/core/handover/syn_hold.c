@@ -1,18 +1,18 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "supervisord/core/handover/holds.h"
+#include "supervisord/core/handover/syn_hold.h"
 
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/net/url.h"
-#include "supervisord/core/share/shares.h"
+#include "supervisord/core/lb/ports.h"
 #include "supervisord/world/leader.h"
 
 /*
  * The SYN hold request is repeated this often, so that regha-net's replies show promptly when
  * clients have received all data.
  */
-#define REPEAT_INTERVAL_NS (25 * NS_PER_MS)
+#define SYN_HOLD_RESEND_INTERVAL_NS (25 * NS_PER_MS)
 
 static uint16_t parse_listen_port(const struct settings_registry *registry)
 {
@@ -31,21 +31,21 @@ static bool registry_tracks_router(const struct world_registry *registry,
  * Returns the registry port on which new connections are delayed during the router's handover; 0 if
  * no delay is needed.
  */
-static uint16_t find_port_to_hold(const struct world *world, const struct world_registry *registry,
-                                  const struct world_router *router)
+static uint16_t find_syn_hold_port(const struct world *world, const struct world_registry *registry,
+                                   const struct world_router *router)
 {
-    return shares_connections_survive_move(world, registry, router->leader->handover.successor)
+    return lb_ports_survive_address_move(world, registry, router->leader->handover.successor)
                ? 0
                : parse_listen_port(&registry->settings);
 }
 
-bool holds_is_needed(const struct core *core, const struct world_router *router)
+bool syn_hold_is_needed(const struct core *core, const struct world_router *router)
 {
     const struct world *world = &core->world;
 
     for (size_t i = 0; i < world->registry_count; i++)
         if (world_leader_has_registry(router, world->registries[i]) &&
-            find_port_to_hold(world, world->registries[i], router) != 0)
+            find_syn_hold_port(world, world->registries[i], router) != 0)
             return true;
     return false;
 }
@@ -76,7 +76,7 @@ static void add_endpoints(struct kernel_hold_goal *goal, const struct vrrp_param
  * Adds the endpoints of a registry that is paused for garbage collection. Clients may use both the
  * virtual addresses and the node's own address.
  */
-static void add_gc_endpoints(const struct world *world, struct kernel_hold_goal *goal)
+static void add_gc_paused_endpoints(const struct world *world, struct kernel_hold_goal *goal)
 {
     const struct world_registry *registry =
         world_find_registry(world, world->gc_pause.registry_name);
@@ -91,21 +91,22 @@ static void add_gc_endpoints(const struct world *world, struct kernel_hold_goal 
             add_endpoints(goal, &world->routers[i]->settings.params, port);
 }
 
-void holds_collect_endpoints(const struct world *world, struct kernel_hold_goal *ret_goal)
+void syn_hold_collect_endpoints(const struct world *world, struct kernel_hold_goal *ret_goal)
 {
     memset(ret_goal, 0, sizeof(*ret_goal));
     if (world->gc_pause.effects & WORLD_GC_SYNS_HELD)
-        add_gc_endpoints(world, ret_goal);
+        add_gc_paused_endpoints(world, ret_goal);
     for (size_t router = 0; router < world->router_count; router++)
         for (size_t i = 0; i < world->registry_count && is_syn_hold_desired(world->routers[router]);
              i++)
             if (registry_tracks_router(world->registries[i], world->routers[router]))
                 add_endpoints(
                     ret_goal, &world->routers[router]->settings.params,
-                    find_port_to_hold(world, world->registries[i], world->routers[router]));
+                    find_syn_hold_port(world, world->registries[i], world->routers[router]));
 }
 
-bool holds_have_same_endpoints(const struct kernel_hold_goal *a, const struct kernel_hold_goal *b)
+bool syn_hold_goals_have_same_endpoints(const struct kernel_hold_goal *a,
+                                        const struct kernel_hold_goal *b)
 {
     bool is_same = a->endpoint_count == b->endpoint_count;
 
@@ -121,57 +122,59 @@ bool holds_have_same_endpoints(const struct kernel_hold_goal *a, const struct ke
  * - REPEAT_INTERVAL_NS after a request that regha-net has answered;
  * - after a quarter of the hold's lifetime while a reply is outstanding.
  */
-static struct monotime next_goal_time(const struct core *core)
+static struct monotime compute_next_send_time(const struct core *core)
 {
-    const struct syn_hold_state *holds = &core->syn_hold;
-    const bool is_answered = holds->status.serial == holds->sent_goal.serial;
+    const struct syn_hold_state *syn_hold = &core->syn_hold;
+    const bool is_request_answered = syn_hold->status.serial == syn_hold->sent_goal.serial;
 
-    for (size_t i = 0; i < core->world.router_count && is_answered; i++)
+    for (size_t i = 0; i < core->world.router_count && is_request_answered; i++)
         if (core->world.routers[i]->handover.phase == HANDOVER_QUIESCING &&
-            core->world.routers[i]->handover.quiesced_since.ns >= holds->sent_at.ns)
-            return holds->sent_at;
+            core->world.routers[i]->handover.quiesced_since.ns >= syn_hold->sent_at.ns)
+            return syn_hold->sent_at;
     /* Fast replies are not needed for a registry that is stopped for garbage collection. */
-    const bool needs_fast_reply = is_answered && !(core->world.gc_pause.effects & WORLD_GC_STOPPED);
-    return monotime_add(holds->sent_at,
-                        needs_fast_reply ? REPEAT_INTERVAL_NS : KERNEL_HOLD_LIFETIME_NS / 4);
+    const bool needs_frequent_status =
+        is_request_answered && !(core->world.gc_pause.effects & WORLD_GC_STOPPED);
+    return monotime_add(syn_hold->sent_at, needs_frequent_status ? SYN_HOLD_RESEND_INTERVAL_NS
+                                                                 : KERNEL_HOLD_LIFETIME_NS / 4);
 }
 
-void holds_send(struct core *core, struct monotime now)
+void syn_hold_send_goal(struct core *core, struct monotime now)
 {
-    struct channel_client *client = core->clients[WORLD_PROCESS_NET];
-    struct syn_hold_state *holds = &core->syn_hold;
+    struct channel_client *client = core->ipc_clients[WORLD_PROCESS_NET];
+    struct syn_hold_state *syn_hold = &core->syn_hold;
     struct kernel_hold_goal goal;
 
-    holds_collect_endpoints(&core->world, &goal);
-    if (goal.endpoint_count == 0 && holds->sent_goal.endpoint_count == 0)
+    syn_hold_collect_endpoints(&core->world, &goal);
+    if (goal.endpoint_count == 0 && syn_hold->sent_goal.endpoint_count == 0)
         return;
-    const bool has_changed = !holds_have_same_endpoints(&goal, &holds->sent_goal);
+    const bool has_changed = !syn_hold_goals_have_same_endpoints(&goal, &syn_hold->sent_goal);
     if (!channel_client_is_ready(client)) {
-        *holds = (struct syn_hold_state){.sent_at = {0}};
+        *syn_hold = (struct syn_hold_state){.sent_at = {0}};
         return;
     }
-    if (has_changed || monotime_reached(next_goal_time(core), now)) {
-        goal.serial = holds->sent_goal.serial + 1;
+    if (has_changed || monotime_reached(compute_next_send_time(core), now)) {
+        goal.serial = syn_hold->sent_goal.serial + 1;
         if (channel_client_send_goal(client, &kernel_message_hold_goal, &goal) < 0 ||
             channel_client_commit(client, true) < 0)
             return;
-        holds->sent_goal = goal;
-        holds->sent_at = now;
+        syn_hold->sent_goal = goal;
+        syn_hold->sent_at = now;
         if (has_changed)
-            holds->confirmed_goal_at = (struct monotime){0};
+            syn_hold->confirmed_goal_sent_at = (struct monotime){0};
     }
     if (goal.endpoint_count > 0)
-        (void)loop_timer_set(core->loop, &core->recheck_timer,
-                             monotime_min(core->recheck_timer.deadline, next_goal_time(core)));
+        (void)loop_timer_set(
+            core->loop, &core->evaluation_timer,
+            monotime_min(core->evaluation_timer.deadline, compute_next_send_time(core)));
 }
 
-void holds_handle_status(struct core *core, const struct kernel_hold_status *status)
+void syn_hold_handle_status(struct core *core, const struct kernel_hold_status *status)
 {
-    struct syn_hold_state *holds = &core->syn_hold;
+    struct syn_hold_state *syn_hold = &core->syn_hold;
 
-    holds->status = *status;
-    if (status->serial == holds->sent_goal.serial && holds->sent_goal.endpoint_count > 0)
-        holds->confirmed_goal_at = holds->sent_at;
+    syn_hold->status = *status;
+    if (status->serial == syn_hold->sent_goal.serial && syn_hold->sent_goal.endpoint_count > 0)
+        syn_hold->confirmed_goal_sent_at = syn_hold->sent_at;
     core->is_dirty = true;
 }
 
@@ -179,7 +182,8 @@ void holds_handle_status(struct core *core, const struct kernel_hold_status *sta
  * Whether all registries of the router group run only on the Active node and finish their requests
  * when stopped.
  */
-static bool all_stop_gracefully(const struct core *core, const struct world_router *router)
+static bool do_all_registries_stop_gracefully(const struct core *core,
+                                              const struct world_router *router)
 {
     const struct world *world = &core->world;
 
@@ -193,15 +197,17 @@ static bool all_stop_gracefully(const struct core *core, const struct world_rout
     return true;
 }
 
-struct handover_syn_hold holds_get_state(const struct core *core, const struct world_router *router)
+struct handover_syn_hold syn_hold_get_state(const struct core *core,
+                                            const struct world_router *router)
 {
-    const struct syn_hold_state *holds = &core->syn_hold;
-    const bool is_held = holds->confirmed_goal_at.ns != 0 && holds->status.is_installed;
+    const struct syn_hold_state *syn_hold = &core->syn_hold;
+    const bool is_syn_hold_confirmed =
+        syn_hold->confirmed_goal_sent_at.ns != 0 && syn_hold->status.is_installed;
 
     return (struct handover_syn_hold){
-        .is_held = is_held && is_syn_hold_desired(router),
-        .has_unsent_data = holds->status.unacked_connections > 0,
-        .queried_at = holds->confirmed_goal_at,
-        .stops_gracefully = all_stop_gracefully(core, router),
+        .is_held = is_syn_hold_confirmed && is_syn_hold_desired(router),
+        .has_unsent_data = syn_hold->status.unacked_connections > 0,
+        .queried_at = syn_hold->confirmed_goal_sent_at,
+        .stops_gracefully = do_all_registries_stop_gracefully(core, router),
     };
 }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "supervisord/core/inputs/gather.h"
+#include "supervisord/core/inputs/policy_inputs.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -18,7 +18,7 @@
 #define MIN_HEALTHY_DURATION_NS (5 * NS_PER_S)
 
 /* Time that the nodes need to agree on rolling back a registry configuration. */
-#define ROLLBACK_AGREEMENT_NS (3 * NS_PER_S)
+#define CONFIG_ROLLBACK_DELAY_NS (3 * NS_PER_S)
 
 #define GATEWAY_PROBE_NAME "gateway"
 
@@ -33,8 +33,9 @@ _Static_assert((int)ROLE_MODE_DRAINED == OPERATOR_DRAINED &&
  * Checks whether `probe` succeeds on other nodes. Records the earliest time since which a success
  * on another node has contradicted the local failure.
  */
-static void add_peer_successes(struct role_shared_probe *shared_probe, const struct world *world,
-                               const char *probe, struct monotime now)
+static void add_peer_probe_results(struct role_shared_probe *shared_probe,
+                                   const struct world *world, const char *probe,
+                                   struct monotime now)
 {
     for (size_t i = 0; i < world->node_count; i++) {
         const struct world_node *node = world->nodes[i];
@@ -46,15 +47,15 @@ static void add_peer_successes(struct role_shared_probe *shared_probe, const str
             continue;
         const struct monotime peer_success_started =
             monotime_add(node->status_at, -peer_probe->success_age_ns);
-        const struct monotime contradicts_since =
+        const struct monotime peer_success_since =
             node->peer_success_since[peer_probe - node->status.probes];
 
         shared_probe->is_up_elsewhere = true;
-        if (contradicts_since.ns != 0 &&
+        if (peer_success_since.ns != 0 &&
             role_store_is_success_newer(peer_success_started, shared_probe->failure_started) &&
             (shared_probe->contradicted_since.ns == 0 ||
-             contradicts_since.ns < shared_probe->contradicted_since.ns))
-            shared_probe->contradicted_since = contradicts_since;
+             peer_success_since.ns < shared_probe->contradicted_since.ns))
+            shared_probe->contradicted_since = peer_success_since;
     }
 }
 
@@ -76,7 +77,7 @@ static struct role_shared_probe collect_shared_probe_inputs(const struct core *c
             state->outcome == PROBE_OUTCOME_FAILURE && state->reason == PROBE_REASON_TIMEOUT,
     };
 
-    add_peer_successes(&shared_probe, &core->world, state->params.name, now);
+    add_peer_probe_results(&shared_probe, &core->world, state->params.name, now);
     return shared_probe;
 }
 
@@ -104,11 +105,12 @@ static bool is_registry_healthy(const struct world *world, const struct world_re
  */
 static int64_t effective_start_timeout_ns(const struct world_registry *registry)
 {
-    const uint8_t trial_state = registry->bundle.trial.state;
-    const bool is_trial_running =
-        trial_state == BUNDLE_ORDER_TRIAL_NEW || trial_state == BUNDLE_ORDER_TRIAL_ROLLBACK;
+    const uint8_t config_test_state = registry->bundle.trial.state;
+    const bool is_testing_new_config = config_test_state == BUNDLE_ORDER_TRIAL_NEW ||
+                                       config_test_state == BUNDLE_ORDER_TRIAL_ROLLBACK;
 
-    return registry->settings.start_timeout_ns + (is_trial_running ? ROLLBACK_AGREEMENT_NS : 0);
+    return registry->settings.start_timeout_ns +
+           (is_testing_new_config ? CONFIG_ROLLBACK_DELAY_NS : 0);
 }
 
 static void gather_registries(const struct core *core, const struct world_router *router,
@@ -155,47 +157,50 @@ static int find_registry_by_probe(const struct gathered_inputs *gathered_inputs,
  * Derives the storage's health from the other nodes' results, because the storage probe that
  * `state` depends on is disabled on this node.
  */
-static void use_peer_results(const struct core *core, const struct probe_state *state,
-                             struct monotime now, struct role_store_backend *backend)
+static void infer_storage_health_from_peers(const struct core *core,
+                                            const struct probe_state *state, struct monotime now,
+                                            struct role_store_backend *storage)
 {
     struct role_shared_probe shared_probe = {.failure_started = state->failure_started_at};
 
-    add_peer_successes(&shared_probe, &core->world, state->params.storage_probe_name, now);
-    backend->health = shared_probe.contradicted_since.ns != 0 ? PROBE_UP : PROBE_UNKNOWN;
-    backend->changed_at = backend->success_started = shared_probe.contradicted_since;
+    add_peer_probe_results(&shared_probe, &core->world, state->params.storage_probe_name, now);
+    storage->health = shared_probe.contradicted_since.ns != 0 ? PROBE_UP : PROBE_UNKNOWN;
+    storage->changed_at = storage->success_started = shared_probe.contradicted_since;
 }
 
 /* Whether a probe's failure may be caused by the storage that the probed service depends on. */
-static bool is_storage_in_doubt(const struct core *core, const struct probe_state *state,
-                                struct monotime now)
+static bool may_storage_have_caused_failure(const struct core *core,
+                                            const struct probe_state *state, struct monotime now)
 {
     const struct probe_params *params = &state->params;
-    const struct probe_state *backend =
+    const struct probe_state *storage_probe =
         params->storage_probe_name[0] != '\0'
             ? probe_set_find(core->world.probes, params->storage_probe_name)
             : NULL;
 
-    if (!backend)
+    if (!storage_probe)
         return false;
-    struct role_store_backend store = {backend->health, backend->health_changed_at,
-                                       backend->success_started_at, core->store_failed_at};
-    if (backend->health == PROBE_NOT_APPLICABLE)
-        use_peer_results(core, state, now, &store);
+    struct role_store_backend storage = {storage_probe->health, storage_probe->health_changed_at,
+                                         storage_probe->success_started_at,
+                                         core->storage_probe_failed_at};
+    if (storage_probe->health == PROBE_NOT_APPLICABLE)
+        infer_storage_health_from_peers(core, state, now, &storage);
     const int64_t recovery_time_ns =
         params->interval_ns * (params->rise + params->fall) + params->timeout_ns;
-    return role_store_may_be_cause(&store, state->failure_started_at, recovery_time_ns, now);
+    return role_store_may_be_cause(&storage, state->failure_started_at, recovery_time_ns, now);
 }
 
-static bool is_required(const struct gathered_inputs *gathered_inputs, const char *name)
+static bool is_required_probe_listed(const struct gathered_inputs *gathered_inputs,
+                                     const char *name)
 {
     for (size_t i = 0; i < gathered_inputs->inputs.requirement_count; i++)
-        if (strcmp(gathered_inputs->requirement_names[i], name) == 0)
+        if (strcmp(gathered_inputs->required_probe_names[i], name) == 0)
             return true;
     return false;
 }
 
-static void gather_requirements(const struct core *core, const struct world_router *router,
-                                struct gathered_inputs *gathered_inputs, struct monotime now)
+static void gather_required_probes(const struct core *core, const struct world_router *router,
+                                   struct gathered_inputs *gathered_inputs, struct monotime now)
 {
     struct role_inputs *inputs = &gathered_inputs->inputs;
 
@@ -204,15 +209,15 @@ static void gather_requirements(const struct core *core, const struct world_rout
         const struct probe_state *state = probe_set_find(core->world.probes, name);
 
         if (!state || inputs->requirement_count == ROLE_REQUIREMENTS_MAX ||
-            is_required(gathered_inputs, name))
+            is_required_probe_listed(gathered_inputs, name))
             continue;
-        gathered_inputs->requirement_names[inputs->requirement_count] = name;
+        gathered_inputs->required_probe_names[inputs->requirement_count] = name;
         inputs->requirements[inputs->requirement_count++] = (struct role_requirement){
             .health = state->health,
             .scope = state->params.scope,
             .is_storage = probe_params_is_storage_probe(&state->params),
             .reads_storage = state->params.storage_probe_name[0] != '\0',
-            .is_storage_suspected = is_storage_in_doubt(core, state, now),
+            .is_storage_suspected = may_storage_have_caused_failure(core, state, now),
             .registry_index = find_registry_by_probe(gathered_inputs, name),
             .shared_probe = collect_shared_probe_inputs(core, state, now),
             .fault = state->failure_origin,
@@ -220,7 +225,7 @@ static void gather_requirements(const struct core *core, const struct world_rout
     }
 }
 
-static unsigned tested_storage_operations(const struct probe_params *params)
+static unsigned get_tested_storage_operations(const struct probe_params *params)
 {
     if (params->type == PROBE_TYPE_FILE)
         return ROLE_STORE_READ | ROLE_STORE_WRITE;
@@ -256,7 +261,7 @@ static void add_storage_probe(struct gathered_inputs *gathered_inputs, const cha
 static void gather_storage_probe(const struct core *core, struct gathered_inputs *gathered_inputs,
                                  const struct probe_state *state, struct monotime now)
 {
-    const unsigned tested_operations = tested_storage_operations(&state->params);
+    const unsigned tested_operations = get_tested_storage_operations(&state->params);
     struct role_shared_probe shared_probe = collect_shared_probe_inputs(core, state, now);
 
     if (tested_operations != (ROLE_STORE_READ | ROLE_STORE_WRITE) || state->health != PROBE_DOWN ||
@@ -320,18 +325,18 @@ static void gather_peer_status(const struct core *core,
  * Whether a storage node is unresponsive or cut off by the circuit breaker. A cluster node that has
  * just become unreachable counts too, because nearly every cluster node also runs a storage node.
  */
-static bool is_storage_node_silent(const struct world *world, struct monotime now)
+static bool is_any_storage_node_unresponsive(const struct world *world, struct monotime now)
 {
-    bool is_any_silent = world->breakers.is_storage_unsettled;
+    bool is_any_unresponsive = world->breakers.is_storage_unsettled;
 
     for (size_t i = 0; i < world->node_count; i++) {
         const struct world_node *node = world->nodes[i];
 
-        is_any_silent |= !node->is_local && !node->settings.witness && !node->reachable &&
-                         !node->is_shutting_down && node->last_seen.ns != 0 &&
-                         monotime_since(node->last_seen, now) < STORAGE_STALL_WINDOW_NS;
+        is_any_unresponsive |= !node->is_local && !node->settings.witness && !node->reachable &&
+                               !node->is_shutting_down && node->last_seen.ns != 0 &&
+                               monotime_since(node->last_seen, now) < STORAGE_STALL_WINDOW_NS;
     }
-    return is_any_silent;
+    return is_any_unresponsive;
 }
 
 /* Whether `node` is Active for the router, according to its heartbeats or its adverts. */
@@ -349,7 +354,7 @@ static void gather_peers(const struct core *core, const struct world_router *rou
 {
     const struct world *world = &core->world;
     struct role_inputs *inputs = &gathered_inputs->inputs;
-    size_t silent_count = 0;
+    size_t unresponsive_count = 0;
 
     inputs->is_storage_unsettled = world->breakers.is_storage_unsettled;
     for (size_t i = 0; i < world->node_count; i++) {
@@ -357,11 +362,11 @@ static void gather_peers(const struct core *core, const struct world_router *rou
 
         if (node->is_local)
             continue;
-        gathered_inputs->node_count++;
-        gathered_inputs->reachable_count += node->reachable;
-        const bool is_silent =
+        gathered_inputs->other_node_count++;
+        gathered_inputs->reachable_node_count += node->reachable;
+        const bool is_unresponsive =
             !node->reachable && !node->is_shutting_down && node->last_seen.ns != 0;
-        silent_count += is_silent;
+        unresponsive_count += is_unresponsive;
         if (node->settings.witness || inputs->peer_count == ROLE_PEERS_MAX)
             continue;
         struct role_peer *peer = &inputs->peers[inputs->peer_count++];
@@ -373,13 +378,13 @@ static void gather_peers(const struct core *core, const struct world_router *rou
         };
         gather_peer_status(core, gathered_inputs, node, now, peer);
     }
-    inputs->is_storage_unsettled |= is_storage_node_silent(world, now);
-    inputs->is_alone = silent_count > 0 && gathered_inputs->reachable_count == 0;
+    inputs->is_storage_unsettled |= is_any_storage_node_unresponsive(world, now);
+    inputs->is_alone = unresponsive_count > 0 && gathered_inputs->reachable_node_count == 0;
 }
 
 /* Counts the non-witness nodes with a higher priority than this one. */
-static size_t count_higher_priority(const struct settings *settings,
-                                    const struct settings_router *router)
+static size_t count_higher_priority_nodes(const struct settings *settings,
+                                          const struct settings_router *router)
 {
     size_t count = 0;
 
@@ -407,48 +412,49 @@ static struct role_policy convert_policy_settings(const struct settings_policy *
  * Collects the inputs of all virtual routers in a group, which fail over together. A probe that one
  * router requires counts for the whole group. So does a VRID conflict with a local keepalived.
  */
-static void gather_group_members(const struct core *core, const struct world_router *router,
-                                 struct gathered_inputs *gathered_inputs, struct monotime now)
+static void gather_router_group_inputs(const struct core *core, const struct world_router *router,
+                                       struct gathered_inputs *gathered_inputs, struct monotime now)
 {
     const struct world *world = &core->world;
 
     for (size_t i = 0; i < world->router_count; i++) {
         if (world->routers[i]->leader != router)
             continue;
-        gather_requirements(core, world->routers[i], gathered_inputs, now);
+        gather_required_probes(core, world->routers[i], gathered_inputs, now);
         gathered_inputs->inputs.vrid_in_use |= import_other_daemon_uses_vrid(
             &world->other_daemon, &world->routers[i]->settings.params);
     }
 }
 
-void gather_inputs(const struct core *core, const struct world_router *router, struct monotime now,
-                   struct gathered_inputs *ret_gathered)
+void policy_inputs_gather(const struct core *core, const struct world_router *router,
+                          struct monotime now, struct gathered_inputs *ret_gathered)
 {
     const struct settings *settings = core->world.settings;
     const struct operator_state *overrides = &core->world.operator;
-    const struct probe_state *gateway = probe_set_find(core->world.probes, GATEWAY_PROBE_NAME);
+    const struct probe_state *gateway_probe =
+        probe_set_find(core->world.probes, GATEWAY_PROBE_NAME);
 
     *ret_gathered = (struct gathered_inputs){
         .inputs =
             {
                 .state = router->status.state,
                 .priority = router->settings.params.priority,
-                .higher_priority_nodes = count_higher_priority(settings, &router->settings),
+                .higher_priority_nodes = count_higher_priority_nodes(settings, &router->settings),
                 .is_witness =
                     settings->self != SETTINGS_NO_NODE && settings->nodes[settings->self].witness,
                 .interface_guessed = router->settings.interface_guessed,
                 .interface_missing = router->settings.interface_missing,
                 .receives_adverts = router->status.active.family != 0,
-                .gateway_health = gateway ? gateway->health : PROBE_UNKNOWN,
+                .gateway_health = gateway_probe ? gateway_probe->health : PROBE_UNKNOWN,
                 .mode = (enum role_mode)overrides->mode,
                 .is_forced = core->world.operator_forced,
                 .is_paused = operator_is_paused(overrides, core->world.wall_ns),
-                .probing_since = core->probing_since,
+                .probing_since = core->probes_started_at,
                 .policy = convert_policy_settings(&settings->policy),
             },
     };
     gather_registries(core, router, now, ret_gathered);
-    gather_group_members(core, router, ret_gathered, now);
+    gather_router_group_inputs(core, router, ret_gathered, now);
     gather_storage_probes(core, ret_gathered, now);
     gather_peers(core, router, now, ret_gathered);
     /* This node is not isolated if it receives adverts from another Active node. */
@@ -456,8 +462,8 @@ void gather_inputs(const struct core *core, const struct world_router *router, s
         router->status.state == VRRP_ACTIVE || router->status.active.family == 0;
 }
 
-const char *gather_cause_name(const struct gathered_inputs *gathered_inputs,
-                              const struct role_verdict *verdict)
+const char *policy_inputs_get_cause_name(const struct gathered_inputs *gathered_inputs,
+                                         const struct role_verdict *verdict)
 {
     const size_t cause_index = (size_t)verdict->cause_index,
                  storage_probe_count = gathered_inputs->inputs.storage_probe_count;
@@ -467,9 +473,9 @@ const char *gather_cause_name(const struct gathered_inputs *gathered_inputs,
     if (verdict->cause == ROLE_STORAGE_LOST)
         return cause_index < storage_probe_count
                    ? gathered_inputs->storage_probe_names[cause_index]
-                   : gathered_inputs->requirement_names[cause_index - storage_probe_count];
+                   : gathered_inputs->required_probe_names[cause_index - storage_probe_count];
     if (verdict->cause == ROLE_REQUIREMENT_DOWN || verdict->cause == ROLE_STORAGE_DOWN)
-        return gathered_inputs->requirement_names[cause_index];
+        return gathered_inputs->required_probe_names[cause_index];
     return gathered_inputs->registries[cause_index]->settings.params.name;
 }
 
@@ -493,8 +499,8 @@ __attribute__((format(printf, 2, 3))) static void append_text(struct text_buffer
         buffer->used_bytes += (size_t)length < free_bytes ? (size_t)length : free_bytes - 1;
 }
 
-static void append_probe(struct text_buffer *buffer, const char *name,
-                         const struct role_shared_probe *probe, struct monotime now)
+static void append_probe_health(struct text_buffer *buffer, const char *name,
+                                const struct role_shared_probe *probe, struct monotime now)
 {
     const struct monotime since = role_store_state_since(probe);
     char duration[DISPLAY_DURATION_TEXT_BYTES];
@@ -508,8 +514,8 @@ static void append_probe(struct text_buffer *buffer, const char *name,
         append_text(buffer, "(elsewhere up)");
 }
 
-static void append_registries(struct text_buffer *buffer,
-                              const struct gathered_inputs *gathered_inputs)
+static void append_registry_states(struct text_buffer *buffer,
+                                   const struct gathered_inputs *gathered_inputs)
 {
     for (size_t i = 0; i < gathered_inputs->inputs.registry_count; i++) {
         const struct role_registry *registry = &gathered_inputs->inputs.registries[i];
@@ -519,8 +525,8 @@ static void append_registries(struct text_buffer *buffer,
     }
 }
 
-void gather_describe(const struct gathered_inputs *gathered_inputs, struct monotime now, char *text,
-                     size_t size_bytes)
+void policy_inputs_describe(const struct gathered_inputs *gathered_inputs, struct monotime now,
+                            char *text, size_t size_bytes)
 {
     const struct role_inputs *inputs = &gathered_inputs->inputs;
     struct text_buffer buffer = {text, 0, size_bytes};
@@ -528,14 +534,14 @@ void gather_describe(const struct gathered_inputs *gathered_inputs, struct monot
     text[0] = '\0';
     append_text(&buffer, "%s", vrrp_message_state_name(inputs->state));
     for (size_t i = 0; i < inputs->requirement_count; i++)
-        append_probe(&buffer, gathered_inputs->requirement_names[i],
-                     &inputs->requirements[i].shared_probe, now);
+        append_probe_health(&buffer, gathered_inputs->required_probe_names[i],
+                            &inputs->requirements[i].shared_probe, now);
     for (size_t i = 0; i < inputs->storage_probe_count; i++)
-        append_probe(&buffer, gathered_inputs->storage_probe_names[i],
-                     &inputs->storage_probes[i].shared_probe, now);
-    append_registries(&buffer, gathered_inputs);
-    append_text(&buffer, " nodes=%zu/%zu", gathered_inputs->reachable_count,
-                gathered_inputs->node_count);
+        append_probe_health(&buffer, gathered_inputs->storage_probe_names[i],
+                            &inputs->storage_probes[i].shared_probe, now);
+    append_registry_states(&buffer, gathered_inputs);
+    append_text(&buffer, " nodes=%zu/%zu", gathered_inputs->reachable_node_count,
+                gathered_inputs->other_node_count);
     if (inputs->is_storage_unsettled)
         append_text(&buffer, " store=unsettled");
     if (inputs->is_alone)

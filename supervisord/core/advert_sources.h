@@ -5,8 +5,8 @@
  * This is needed for virtual routers in networks where the configuration does not list the nodes'
  * addresses.
  */
-#ifndef SUPERVISORD_SOURCES_H
-#define SUPERVISORD_SOURCES_H
+#ifndef SUPERVISORD_CORE_ADVERT_SOURCES_H
+#define SUPERVISORD_CORE_ADVERT_SOURCES_H
 
 #include "supervisord/world/world.h"
 
@@ -14,7 +14,7 @@
  * Adds the source addresses of this node's adverts to its status. The list is either complete or
  * empty, because other nodes may reject adverts from addresses that are not listed.
  */
-void sources_collect(const struct world *world, struct peer_status *status);
+void advert_sources_add_to_status(const struct world *world, struct peer_status *status);
 
 /*
  * Adds the advert source addresses that the other nodes report to the router's accepted peers.
@@ -22,6 +22,6 @@ void sources_collect(const struct world *world, struct peer_status *status);
  *   reachable and have reported theirs.
  * - An IPv6 router accepts these addresses in addition to the configured peers.
  */
-void sources_update_peers(const struct world *world, struct vrrp_params *params);
+void advert_sources_update_allowed_peers(const struct world *world, struct vrrp_params *params);
 
 #endif

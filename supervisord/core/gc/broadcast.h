@@ -6,31 +6,32 @@
  * One such exchange is a round. It fails at the first refusal, and succeeds once all nodes have
  * accepted. A missing reply counts as a refusal.
  */
-#ifndef SUPERVISORD_CORE_GC_ROUND_H
-#define SUPERVISORD_CORE_GC_ROUND_H
+#ifndef SUPERVISORD_CORE_GC_BROADCAST_H
+#define SUPERVISORD_CORE_GC_BROADCAST_H
 
-#include "supervisord/core/gc/gate.h"
+#include "supervisord/core/gc/pause_fsm.h"
 
-struct gc_round;
+struct gc_broadcast;
 
 /*
  * Callback with the combined result of all nodes. `refusal` is an error message with the refusing
  * node's name, or empty if all nodes have executed the request.
  */
-typedef void gc_round_result_handler(void *owner, const char *refusal);
+typedef void gc_broadcast_result_handler(void *owner, const char *error_text);
 
 /* Handle for a gc request that was sent to all nodes; owned by the caller. */
-struct gc_round_client {
-    struct gc_round *round; /* NULL if no request is in progress. */
+struct gc_broadcast_client {
+    struct gc_broadcast *broadcast; /* NULL if no request is in progress. */
     /* Result callback. It may be called before gc_round_start() returns. */
-    gc_round_result_handler *on_done;
+    gc_broadcast_result_handler *on_done;
     void *owner;
 };
 
-void gc_round_start(struct gc_round_client *client, struct core *core, struct gc_gate *gate,
-                    const struct gc_request *order, struct monotime now);
+void gc_broadcast_start(struct gc_broadcast_client *client, struct core *core,
+                        struct gc_pause_fsm *pause_fsm, const struct gc_request *request,
+                        struct monotime now);
 
 /* Stops waiting for the nodes' replies; on_done() will not be called. */
-void gc_round_abandon(struct gc_round_client *client);
+void gc_broadcast_abandon(struct gc_broadcast_client *client);
 
 #endif

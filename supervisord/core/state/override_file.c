@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "supervisord/core/state/operator_save.h"
+#include "supervisord/core/state/override_file.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -15,16 +15,16 @@
  * File format: one record per line, a keyword followed by its values. The first line names the
  * format; the last line shows that the file is complete.
  */
-#define FILE_HEADER    "regha-operator 1"
-#define FILE_TRAILER   "end"
-#define FILE_BYTES_MAX 4096
-#define TOKENS_MAX     8
+#define FILE_HEADER     "regha-operator 1"
+#define FILE_TRAILER    "end"
+#define FILE_BYTES_MAX  4096
+#define LINE_TOKENS_MAX 8
 
 /* One line of the overrides file, split at spaces. */
 
 struct line {
     size_t token_count;
-    char *tokens[TOKENS_MAX];
+    char *tokens[LINE_TOKENS_MAX];
 };
 
 static struct line split_line(char *text)
@@ -32,7 +32,7 @@ static struct line split_line(char *text)
     struct line line = {0};
     char *token;
 
-    while (line.token_count < TOKENS_MAX && (token = strsep(&text, " ")))
+    while (line.token_count < LINE_TOKENS_MAX && (token = strsep(&text, " ")))
         if (token[0] != '\0')
             line.tokens[line.token_count++] = token;
     return line;
@@ -61,7 +61,7 @@ static bool parse_uid(const char *token, uid_t *ret_uid)
 }
 
 /* Parses the line "mode NAME TIMESTAMP UID [once]". */
-static bool parse_mode(const struct line *line, struct operator_state *state)
+static bool parse_mode_line(const struct line *line, struct operator_state *state)
 {
     if (line->token_count < 4 || line->token_count > 5)
         return false;
@@ -77,7 +77,7 @@ static bool parse_mode(const struct line *line, struct operator_state *state)
 }
 
 /* Parses the line "paused UNTIL TIMESTAMP UID". */
-static bool parse_paused(const struct line *line, struct operator_state *state)
+static bool parse_paused_line(const struct line *line, struct operator_state *state)
 {
     return line->token_count == 4 &&
            parse_number(line->tokens[1], INT64_MAX, &state->paused_until_wall_ns) &&
@@ -86,7 +86,7 @@ static bool parse_paused(const struct line *line, struct operator_state *state)
 }
 
 /* Parses the line "registry NAME RUN_OVERRIDE WRITE_OVERRIDE TIMESTAMP UID". */
-static bool parse_registry(const struct line *line, struct operator_state *state)
+static bool parse_registry_line(const struct line *line, struct operator_state *state)
 {
     int64_t run_override, write_override;
 
@@ -104,7 +104,7 @@ static bool parse_registry(const struct line *line, struct operator_state *state
 }
 
 /* Parses the line "probe NAME TIMESTAMP UID", which records a disabled probe. */
-static bool parse_probe(const struct line *line, struct operator_state *state)
+static bool parse_disabled_probe_line(const struct line *line, struct operator_state *state)
 {
     struct operator_probe probe = {.name = ""};
 
@@ -123,13 +123,13 @@ static bool parse_line(char *text, struct operator_state *state)
     if (line.token_count == 0)
         return true;
     if (strcmp(line.tokens[0], "mode") == 0)
-        return parse_mode(&line, state);
+        return parse_mode_line(&line, state);
     if (strcmp(line.tokens[0], "paused") == 0)
-        return parse_paused(&line, state);
+        return parse_paused_line(&line, state);
     if (strcmp(line.tokens[0], "registry") == 0)
-        return parse_registry(&line, state);
+        return parse_registry_line(&line, state);
     if (strcmp(line.tokens[0], "probe") == 0)
-        return parse_probe(&line, state);
+        return parse_disabled_probe_line(&line, state);
     return true; /* Ignore unknown keywords, which a newer regha version may have written. */
 }
 
@@ -149,7 +149,7 @@ static bool parse_file(char *text, struct operator_state *ret_state)
     return true;
 }
 
-int operator_save_read(const char *path, struct operator_state *ret_state, struct err *err)
+int override_file_read(const char *path, struct operator_state *ret_state, struct err *err)
 {
     struct file file;
     struct err read_error;
@@ -170,7 +170,7 @@ int operator_save_read(const char *path, struct operator_state *ret_state, struc
 
 /* Formats the operator overrides as the file's text. Returns its length. */
 
-static size_t format_state(const struct operator_state *state, char *text, size_t size_bytes)
+static size_t format_overrides(const struct operator_state *state, char *text, size_t size_bytes)
 {
     size_t used_bytes = (size_t)snprintf(
         text, size_bytes, FILE_HEADER "\nmode %s %lld %lu%s\npaused %lld %lld %lu\n",
@@ -195,12 +195,13 @@ static size_t format_state(const struct operator_state *state, char *text, size_
            (size_t)snprintf(text + used_bytes, size_bytes - used_bytes, FILE_TRAILER "\n");
 }
 
-int operator_save_write(const char *path, const struct operator_state *state, struct err *err)
+int override_file_write(const char *path, const struct operator_state *state, struct err *err)
 {
     const struct file_replace_params target = {
         .path = path, .mode = 0600, .flags = FILE_SYNC | FILE_SYNC_DIRECTORY};
     char text[FILE_BYTES_MAX];
-    const int r = file_replace(AT_FDCWD, &target, text, format_state(state, text, sizeof(text)));
+    const int r =
+        file_replace(AT_FDCWD, &target, text, format_overrides(state, text, sizeof(text)));
 
     return r < 0 ? err_set(err, -r, "cannot write %s: %s", path, strerror(-r)) : 0;
 }
@@ -208,81 +209,82 @@ int operator_save_write(const char *path, const struct operator_state *state, st
 /* Writing the overrides file in a child process. */
 
 /* Runs in the child process; the return value becomes its exit status. */
-static int write_state(void *argument)
+static int write_overrides_in_child(void *argument)
 {
-    const struct operator_save *save = argument;
+    const struct override_file *writer = argument;
     struct err err;
 
-    return -operator_save_write(save->path, &save->state, &err) & 0xff;
+    return -override_file_write(writer->path, &writer->state, &err) & 0xff;
 }
 
-static int start_write(struct operator_save *save, struct monotime now)
+static int start_write(struct override_file *writer, struct monotime now)
 {
-    save->is_dirty = false;
-    return child_job_start(&save->work, now);
+    writer->is_dirty = false;
+    return child_job_start(&writer->child_process, now);
 }
 
-static void report_result(struct operator_save *save, int result, struct monotime now)
+static void report_result(struct override_file *writer, int result, struct monotime now)
 {
-    const bool should_report = result == 0 || !save->has_failed;
+    const bool should_report = result == 0 || !writer->has_failed;
 
-    save->has_failed = result < 0;
-    loop_timer_cancel(save->loop, &save->retry_timer);
+    writer->has_failed = result < 0;
+    loop_timer_cancel(writer->loop, &writer->retry_timer);
     if (result < 0)
-        (void)loop_timer_set(save->loop, &save->retry_timer, monotime_add(now, RETRY_INTERVAL_NS));
-    if (should_report && save->on_done)
-        save->on_done(save->owner, result, now);
+        (void)loop_timer_set(writer->loop, &writer->retry_timer,
+                             monotime_add(now, RETRY_INTERVAL_NS));
+    if (should_report && writer->on_done)
+        writer->on_done(writer->owner, result, now);
 }
 
-static void handle_retry(struct loop_timer *timer, struct monotime now)
+static void handle_retry_timer(struct loop_timer *timer, struct monotime now)
 {
-    struct operator_save *save = timer->owner;
-    const int r = child_job_is_busy(&save->work) ? 0 : start_write(save, now);
+    struct override_file *writer = timer->owner;
+    const int r = child_job_is_busy(&writer->child_process) ? 0 : start_write(writer, now);
 
     if (r < 0)
-        report_result(save, r, now);
+        report_result(writer, r, now);
 }
 
 static void handle_write_result(void *argument, int status, struct monotime now)
 {
-    struct operator_save *save = argument;
+    struct override_file *writer = argument;
     int result = status > 0 ? -status : status;
 
-    if (save->is_dirty)
-        result = start_write(save, now);
-    if (!child_job_is_busy(&save->work))
-        report_result(save, result, now);
+    if (writer->is_dirty)
+        result = start_write(writer, now);
+    if (!child_job_is_busy(&writer->child_process))
+        report_result(writer, result, now);
 }
 
-void operator_save_init(struct operator_save *save, struct loop *loop, const char *path)
+void override_file_init(struct override_file *writer, struct loop *loop, const char *path)
 {
-    *save = (struct operator_save){.loop = loop};
-    snprintf(save->path, sizeof(save->path), "%s", path);
-    child_job_init(&save->work, loop, "operator's file");
-    save->work.run = write_state;
-    save->work.on_done = handle_write_result;
-    save->work.argument = save;
-    loop_timer_init(&save->retry_timer, "operator's file again", handle_retry, save);
+    *writer = (struct override_file){.loop = loop};
+    snprintf(writer->path, sizeof(writer->path), "%s", path);
+    child_job_init(&writer->child_process, loop, "operator's file");
+    writer->child_process.run = write_overrides_in_child;
+    writer->child_process.on_done = handle_write_result;
+    writer->child_process.argument = writer;
+    loop_timer_init(&writer->retry_timer, "operator's file again", handle_retry_timer, writer);
 }
 
-void operator_save_fini(struct operator_save *save)
+void override_file_fini(struct override_file *writer)
 {
-    if (!save->loop)
+    if (!writer->loop)
         return;
-    loop_timer_cancel(save->loop, &save->retry_timer);
-    child_job_fini(&save->work);
+    loop_timer_cancel(writer->loop, &writer->retry_timer);
+    child_job_fini(&writer->child_process);
 }
 
-void operator_save_submit(struct operator_save *save, const struct operator_state *state,
-                          struct monotime now)
+void override_file_schedule_write(struct override_file *writer, const struct operator_state *state,
+                                  struct monotime now)
 {
     int r = 0;
 
-    save->state = *state;
-    save->is_dirty = true;
-    save->has_failed = false;
-    if (!child_job_is_busy(&save->work))
-        r = start_write(save, now);
+    writer->state = *state;
+    writer->is_dirty = true;
+    writer->has_failed = false;
+    if (!child_job_is_busy(&writer->child_process))
+        r = start_write(writer, now);
     if (r < 0)
-        report_result(save, r, now);
+        report_result(writer, r, now);
 }

@@ -6,8 +6,8 @@
  * It does not modify struct core. The nodes' clocks are unrelated, so another node reports the age
  * of a probe success. The age is counted from the time when that status first arrived here.
  */
-#ifndef SUPERVISORD_CORE_INPUTS_GATHER_H
-#define SUPERVISORD_CORE_INPUTS_GATHER_H
+#ifndef SUPERVISORD_CORE_INPUTS_POLICY_INPUTS_H
+#define SUPERVISORD_CORE_INPUTS_POLICY_INPUTS_H
 
 #include "supervisord/core/state/state.h"
 
@@ -17,30 +17,30 @@
 struct gathered_inputs {
     struct role_inputs inputs;
     struct world_registry *registries[ROLE_REGISTRIES_MAX]; /* Same order as inputs.registries. */
-    const char *requirement_names[ROLE_REQUIREMENTS_MAX];
+    const char *required_probe_names[ROLE_REQUIREMENTS_MAX];
     const char *storage_probe_names[ROLE_STORAGE_PROBES_MAX];
     /* Number of other nodes, and how many of them are reachable. */
-    size_t node_count, reachable_count;
+    size_t other_node_count, reachable_node_count;
 };
 
 /*
  * Collects the policy inputs for a group of virtual routers that fail over together. `router` must
  * be the group's leader.
  */
-void gather_inputs(const struct core *core, const struct world_router *router, struct monotime now,
-                   struct gathered_inputs *ret_gathered);
+void policy_inputs_gather(const struct core *core, const struct world_router *router,
+                          struct monotime now, struct gathered_inputs *ret_gathered);
 
 /*
  * Returns the name of the probe or registry that caused the role decision; empty if there is none.
  */
-const char *gather_cause_name(const struct gathered_inputs *gathered_inputs,
-                              const struct role_verdict *verdict);
+const char *policy_inputs_get_cause_name(const struct gathered_inputs *gathered_inputs,
+                                         const struct role_verdict *verdict);
 
 /*
  * Describes the policy inputs for the log: probes that are not UP and for how long, registry states
  * and reachable nodes.
  */
-void gather_describe(const struct gathered_inputs *gathered_inputs, struct monotime now, char *text,
-                     size_t size_bytes);
+void policy_inputs_describe(const struct gathered_inputs *gathered_inputs, struct monotime now,
+                            char *text, size_t size_bytes);
 
 #endif

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "supervisord/core/inputs/store_watch.h"
+#include "supervisord/core/inputs/storage_watch.h"
 
 #include "supervisord/policy/role_store.h"
 #include "supervisord/world/ready.h"
@@ -17,35 +17,35 @@ static int find_s3_credentials(void *owner, const char *config, struct s3_config
     return facts_get_s3(owner, config, ret_s3);
 }
 
-void store_watch_open(struct core *core)
+void storage_watch_init(struct core *core)
 {
-    probe_set_use_s3_config_source(
-        core->world.probes,
-        (struct probe_s3_config_source){.owner = &core->facts, .find = find_s3_credentials});
+    probe_set_use_s3_config_source(core->world.probes,
+                                   (struct probe_s3_config_source){.owner = &core->registry_cache,
+                                                                   .find = find_s3_credentials});
 }
 
 /*
  * Whether the nodes compare this probe's results. Besides the storage probes, this includes the
  * probes through the virtual address, so that other nodes confirm a failure promptly.
  */
-static bool has_shared_scope(const struct probe_state *state)
+static bool is_compared_between_nodes(const struct probe_state *state)
 {
     return state->params.scope == PROBE_SCOPE_SHARED;
 }
 
-void store_watch_probe_now(struct core *core, struct monotime now)
+void storage_watch_run_probes_now(struct core *core, struct monotime now)
 {
     struct probe_set *probes = core->world.probes;
 
     for (size_t i = 0; i < probe_set_count(probes); i++) {
         const struct probe_state *state = probe_set_get_state(probes, i);
-        if (has_shared_scope(state))
+        if (is_compared_between_nodes(state))
             probe_set_run_now(probes, state->params.name, now);
     }
 }
 
-void store_watch_handle_ready(struct core *core, const struct world_registry *registry,
-                              struct monotime now)
+void storage_watch_handle_registry_ready(struct core *core, const struct world_registry *registry,
+                                         struct monotime now)
 {
     const struct probe_state *bucket_probe = world_ready_bucket_probe(&core->world, registry);
 
@@ -53,8 +53,8 @@ void store_watch_handle_ready(struct core *core, const struct world_registry *re
         probe_set_run_now(core->world.probes, bucket_probe->params.name, now);
 }
 
-void store_watch_handle_peer_status(struct core *core, const struct peer_status *previous_status,
-                                    const struct peer_status *status, struct monotime now)
+void storage_watch_handle_peer_status(struct core *core, const struct peer_status *previous_status,
+                                      const struct peer_status *status, struct monotime now)
 {
     for (size_t i = 0; i < status->probe_count; i++) {
         const struct peer_status_probe *old_probe = &previous_status->probes[i],
@@ -64,7 +64,7 @@ void store_watch_handle_peer_status(struct core *core, const struct peer_status 
             (old_probe->health == new_probe->health &&
              (old_probe->failure_age_ns < 0) == (new_probe->failure_age_ns < 0)))
             continue;
-        store_watch_probe_now(core, now);
+        storage_watch_run_probes_now(core, now);
         return;
     }
 }
@@ -73,17 +73,17 @@ void store_watch_handle_peer_status(struct core *core, const struct peer_status 
  * Runs the storage probes immediately when a related probe first fails or succeeds. A related probe
  * tests a part of the storage or depends on the storage.
  */
-void store_watch_handle_result(struct core *core, const struct probe_state *state,
-                               struct monotime now)
+void storage_watch_handle_probe_result(struct core *core, const struct probe_state *state,
+                                       struct monotime now)
 {
     if (state->outcome == PROBE_OUTCOME_FAILURE && is_shared_storage_probe(state))
-        core->store_failed_at = now;
+        core->storage_probe_failed_at = now;
     if (state->outcome == PROBE_OUTCOME_UNKNOWN || state->consecutive_count != 1 ||
         is_shared_storage_probe(state))
         return;
     if (probe_params_is_storage_probe(&state->params) ||
         state->params.storage_probe_name[0] != '\0')
-        store_watch_probe_now(core, now);
+        storage_watch_run_probes_now(core, now);
 }
 
 /*
@@ -96,10 +96,10 @@ static bool is_bucket_retry_due(const struct probe_state *state, struct monotime
            monotime_since(state->started_at, now) >= FAILED_BUCKET_PROBE_INTERVAL_NS;
 }
 
-bool store_watch_peer_needs_newer_success(const struct world *world,
-                                          const struct probe_state *state, struct monotime now)
+bool storage_watch_peer_needs_fresh_result(const struct world *world,
+                                           const struct probe_state *state, struct monotime now)
 {
-    bool needs_probe = false;
+    bool should_run_probe = false;
 
     for (size_t i = 0; i < world->node_count && state->health == PROBE_UP; i++) {
         const struct world_node *node = world->nodes[i];
@@ -112,26 +112,27 @@ bool store_watch_peer_needs_newer_success(const struct world *world,
             continue;
         const struct monotime success_needed_after =
             monotime_add(node->status_at, ROLE_STATUS_DELAY_NS - peer_probe->failure_age_ns);
-        needs_probe |= monotime_since(success_needed_after, now) > 0 &&
-                       state->success_started_at.ns <= success_needed_after.ns;
+        should_run_probe |= monotime_since(success_needed_after, now) > 0 &&
+                            state->success_started_at.ns <= success_needed_after.ns;
     }
-    return needs_probe;
+    return should_run_probe;
 }
 
-void store_watch_tick(struct core *core, struct monotime now)
+void storage_watch_tick(struct core *core, struct monotime now)
 {
     struct probe_set *probes = core->world.probes;
 
     for (size_t i = 0; i < probe_set_count(probes); i++) {
         const struct probe_state *state = probe_set_get_state(probes, i);
-        const bool result_contradicts_health =
+        const bool is_health_about_to_change =
             (state->health == PROBE_UP && state->consecutive_outcome == PROBE_OUTCOME_FAILURE) ||
             (state->health == PROBE_DOWN && state->consecutive_outcome == PROBE_OUTCOME_SUCCESS);
 
-        const bool needs_probe = result_contradicts_health ||
-                                 store_watch_peer_needs_newer_success(&core->world, state, now);
+        const bool should_run_probe =
+            is_health_about_to_change ||
+            storage_watch_peer_needs_fresh_result(&core->world, state, now);
 
-        if ((has_shared_scope(state) && needs_probe) ||
+        if ((is_compared_between_nodes(state) && should_run_probe) ||
             (is_shared_storage_probe(state) && is_bucket_retry_due(state, now)))
             probe_set_run_now(probes, state->params.name, now);
     }

@@ -6,18 +6,18 @@
  * made meanwhile are written by the next child. A failed write, for example on a full disk, is
  * repeated until it succeeds.
  */
-#ifndef SUPERVISORD_CORE_STATE_OPERATOR_SAVE_H
-#define SUPERVISORD_CORE_STATE_OPERATOR_SAVE_H
+#ifndef SUPERVISORD_CORE_STATE_OVERRIDE_FILE_H
+#define SUPERVISORD_CORE_STATE_OVERRIDE_FILE_H
 
 #include "base/os/child_job.h"
 #include "supervisord/policy/operator.h"
 
-#define OPERATOR_SAVE_PATH_BYTES 256
+#define OVERRIDE_FILE_PATH_BYTES 256
 
-struct operator_save {
+struct override_file {
     struct loop *loop;
-    char path[OPERATOR_SAVE_PATH_BYTES];
-    struct child_job work;
+    char path[OVERRIDE_FILE_PATH_BYTES];
+    struct child_job child_process;
     bool is_dirty;   /* `state` has changed since the writing child process started. */
     bool has_failed; /* The last write failed, and on_done() has been called with the error. */
     struct loop_timer retry_timer;
@@ -34,19 +34,19 @@ struct operator_save {
  * Reads the operator overrides from `path`. A missing file yields no overrides, so the node is in
  * ready mode. An invalid file has the same result but is also reported in `err`.
  */
-int operator_save_read(const char *path, struct operator_state *ret_state, struct err *err);
+int override_file_read(const char *path, struct operator_state *ret_state, struct err *err);
 
 /* Replaces the file atomically and syncs it, so that the overrides survive a power failure. */
-int operator_save_write(const char *path, const struct operator_state *state, struct err *err);
+int override_file_write(const char *path, const struct operator_state *state, struct err *err);
 
-void operator_save_init(struct operator_save *save, struct loop *loop, const char *path);
-void operator_save_fini(struct operator_save *save); /* Waits for a running write to finish. */
+void override_file_init(struct override_file *writer, struct loop *loop, const char *path);
+void override_file_fini(struct override_file *writer); /* Waits for a running write to finish. */
 
 /*
  * Schedules a write of `state`. on_done() is called later, and one call covers all states submitted
  * until then.
  */
-void operator_save_submit(struct operator_save *save, const struct operator_state *state,
-                          struct monotime now);
+void override_file_schedule_write(struct override_file *writer, const struct operator_state *state,
+                                  struct monotime now);
 
 #endif

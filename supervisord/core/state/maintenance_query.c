@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "supervisord/core/state/maint_query.h"
+#include "supervisord/core/state/maintenance_query.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -12,11 +12,11 @@
  * MinIO itself waits up to 10 s for an unresponsive storage node, so a much later reply is
  * meaningless.
  */
-#define QUERY_TIMEOUT_NS  (12 * NS_PER_S)
-#define PROBE_INTERVAL_NS (3600 * NS_PER_S)
+#define QUERY_TIMEOUT_NS           (12 * NS_PER_S)
+#define ONE_SHOT_PROBE_INTERVAL_NS (3600 * NS_PER_S)
 
-static void set_result(struct maint_query *query, enum maint_result_kind kind, const char *server,
-                       const char *text)
+static void set_result(struct maintenance_query *query, enum maint_result_kind kind,
+                       const char *server, const char *text)
 {
     query->result->kind = kind;
     snprintf(query->result->text, sizeof(query->result->text), "%.60s: %.90s", server, text);
@@ -25,7 +25,7 @@ static void set_result(struct maint_query *query, enum maint_result_kind kind, c
 static void handle_result(void *owner, const struct probe_state *state, bool health_changed,
                           struct monotime now)
 {
-    struct maint_query *query = owner;
+    struct maintenance_query *query = owner;
 
     (void)health_changed;
     if (query->result->kind != MAINT_RESULT_PENDING)
@@ -43,22 +43,23 @@ static void handle_result(void *owner, const struct probe_state *state, bool hea
     (void)loop_timer_set(query->loop, &query->cleanup_timer, now);
 }
 
-static void handle_cleanup(struct loop_timer *timer, struct monotime now)
+static void handle_cleanup_timer(struct loop_timer *timer, struct monotime now)
 {
-    struct maint_query *query = timer->owner;
+    struct maintenance_query *query = timer->owner;
 
     (void)now;
     probe_set_free(query->probes);
     query->probes = NULL;
 }
 
-void maint_query_init(struct maint_query *query, struct loop *loop, struct maint_result *result_out)
+void maintenance_query_init(struct maintenance_query *query, struct loop *loop,
+                            struct maint_result *result_out)
 {
-    *query = (struct maint_query){.loop = loop, .result = result_out};
-    loop_timer_init(&query->cleanup_timer, "maintenance asked", handle_cleanup, query);
+    *query = (struct maintenance_query){.loop = loop, .result = result_out};
+    loop_timer_init(&query->cleanup_timer, "maintenance asked", handle_cleanup_timer, query);
 }
 
-void maint_query_fini(struct maint_query *query)
+void maintenance_query_fini(struct maintenance_query *query)
 {
     if (!query->loop)
         return;
@@ -106,8 +107,10 @@ static const struct probe_params *find_minio_probe(const struct settings *settin
  * own drives, so the query must go to this node's MinIO. If `minio_probe` targets a remote server,
  * this node's address is used with the same port.
  */
-static bool choose_target(struct maint_query *query, const struct settings *settings,
-                          const struct probe_params *minio_probe, struct probe_params *ret_params)
+static bool build_local_minio_probe_params(struct maintenance_query *query,
+                                           const struct settings *settings,
+                                           const struct probe_params *minio_probe,
+                                           struct probe_params *ret_params)
 {
     query->uses_node_address = !targets_local_host(minio_probe);
     if (!query->uses_node_address) {
@@ -125,8 +128,8 @@ static bool choose_target(struct maint_query *query, const struct settings *sett
     return true;
 }
 
-void maint_query_start(struct maint_query *query, const struct settings *settings,
-                       struct monotime now)
+void maintenance_query_start(struct maintenance_query *query, const struct settings *settings,
+                             struct monotime now)
 {
     const struct probe_params *minio_probe = find_minio_probe(settings);
     struct probe_params params;
@@ -135,19 +138,19 @@ void maint_query_start(struct maint_query *query, const struct settings *setting
     if (query->result->kind == MAINT_RESULT_PENDING)
         return;
     loop_timer_cancel(query->loop, &query->cleanup_timer);
-    handle_cleanup(&query->cleanup_timer, now);
+    handle_cleanup_timer(&query->cleanup_timer, now);
     if (!minio_probe) {
         *query->result = (struct maint_result){.kind = MAINT_RESULT_NO_SERVER};
         return;
     }
-    if (!choose_target(query, settings, minio_probe, &params)) {
+    if (!build_local_minio_probe_params(query, settings, minio_probe, &params)) {
         set_result(query, MAINT_RESULT_UNKNOWN, minio_probe->url,
                    "this node's own address is not known");
         return;
     }
     snprintf(params.name, sizeof(params.name), "maintenance");
     params.minio_check = PROBE_MINIO_CHECK_MAINTENANCE;
-    params.interval_ns = PROBE_INTERVAL_NS;
+    params.interval_ns = ONE_SHOT_PROBE_INTERVAL_NS;
     params.timeout_ns = QUERY_TIMEOUT_NS;
     query->result->kind = MAINT_RESULT_PENDING;
     int r = probe_set_new(query->loop, handle_result, query, &query->probes, &err);

@@ -5,14 +5,14 @@
  * The query uses a temporary probe set. MinIO's health check with maintenance=true evaluates the
  * cluster without the server that answers, so only the local server can be queried.
  */
-#ifndef SUPERVISORD_CORE_STATE_MAINT_QUERY_H
-#define SUPERVISORD_CORE_STATE_MAINT_QUERY_H
+#ifndef SUPERVISORD_CORE_STATE_MAINTENANCE_QUERY_H
+#define SUPERVISORD_CORE_STATE_MAINTENANCE_QUERY_H
 
 #include "base/loop.h"
 #include "supervisord/settings/settings.h"
 #include "supervisord/world/world.h"
 
-struct maint_query {
+struct maintenance_query {
     struct loop *loop;
     struct probe_set *probes; /* NULL unless a query is in progress. */
     /* No probe targets a local MinIO, so the query goes to this node's own address. */
@@ -22,14 +22,15 @@ struct maint_query {
     struct maint_result *result;
 };
 
-void maint_query_init(struct maint_query *query, struct loop *loop, struct maint_result *result);
-void maint_query_fini(struct maint_query *query);
+void maintenance_query_init(struct maintenance_query *query, struct loop *loop,
+                            struct maint_result *result);
+void maintenance_query_fini(struct maintenance_query *query);
 
 /*
  * Starts the MinIO maintenance query unless one is in progress. `query->result` stays pending until
  * the reply arrives.
  */
-void maint_query_start(struct maint_query *query, const struct settings *settings,
-                       struct monotime now);
+void maintenance_query_start(struct maintenance_query *query, const struct settings *settings,
+                             struct monotime now);
 
 #endif

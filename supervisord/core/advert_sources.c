@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "supervisord/core/sources.h"
+#include "supervisord/core/advert_sources.h"
 
-static bool has_source(const struct peer_status *status, const struct address *source)
+static bool status_has_source_address(const struct peer_status *status,
+                                      const struct address *source)
 {
     for (size_t i = 0; i < status->advert_source_count; i++)
         if (address_is_same(&status->advert_sources[i], source))
@@ -9,7 +10,7 @@ static bool has_source(const struct peer_status *status, const struct address *s
     return false;
 }
 
-void sources_collect(const struct world *world, struct peer_status *status)
+void advert_sources_add_to_status(const struct world *world, struct peer_status *status)
 {
     bool is_complete = true;
 
@@ -17,7 +18,7 @@ void sources_collect(const struct world *world, struct peer_status *status)
         const struct address *source = &world->routers[i]->status.source;
 
         is_complete &= world->routers[i]->is_reported;
-        if (source->family == 0 || has_source(status, source))
+        if (source->family == 0 || status_has_source_address(status, source))
             continue;
         is_complete &= status->advert_source_count < PEER_STATUS_ADVERT_SOURCES_MAX;
         if (is_complete)
@@ -27,7 +28,7 @@ void sources_collect(const struct world *world, struct peer_status *status)
         status->advert_source_count = 0;
 }
 
-static bool has_peer(const struct vrrp_params *params, const struct address *address)
+static bool is_allowed_peer(const struct vrrp_params *params, const struct address *address)
 {
     for (size_t i = 0; i < params->peer_count; i++)
         if (address_is_same(&params->peers[i], address))
@@ -39,35 +40,38 @@ static bool has_peer(const struct vrrp_params *params, const struct address *add
  * Adds a node's advert source addresses of the router's family to the accepted peers. Returns true
  * if the node reported at least one address and all of them fit.
  */
-static bool add_sources(struct vrrp_params *params, const struct peer_status *status)
+static bool allow_node_source_addresses(struct vrrp_params *params,
+                                        const struct peer_status *status)
 {
-    bool is_reported = false, all_fit = true;
+    bool has_reported_source = false, have_all_sources_fit = true;
 
     for (size_t i = 0; i < status->advert_source_count; i++) {
         if (status->advert_sources[i].family != params->family)
             continue;
-        if (params->peer_count < VRRP_PARAMS_PEERS && !has_peer(params, &status->advert_sources[i]))
+        if (params->peer_count < VRRP_PARAMS_PEERS &&
+            !is_allowed_peer(params, &status->advert_sources[i]))
             params->peers[params->peer_count++] = status->advert_sources[i];
-        is_reported = true;
-        all_fit &= has_peer(params, &status->advert_sources[i]);
+        has_reported_source = true;
+        have_all_sources_fit &= is_allowed_peer(params, &status->advert_sources[i]);
     }
-    return is_reported && all_fit;
+    return has_reported_source && have_all_sources_fit;
 }
 
-void sources_update_peers(const struct world *world, struct vrrp_params *params)
+void advert_sources_update_allowed_peers(const struct world *world, struct vrrp_params *params)
 {
     /*
      * With IPv6 the advert source address depends on the transport. The reported addresses are
      * always added, so that a node that still uses the previous transport is accepted.
      */
     const bool should_add_sources = params->accept_any_source || params->family == AF_INET6;
-    bool are_all_known = true;
+    bool are_all_sources_known = true;
 
     for (size_t i = 0; should_add_sources && i < world->node_count; i++) {
         const struct world_node *node = world->nodes[i];
 
         if (!node->is_local && !node->settings.witness)
-            are_all_known &= add_sources(params, &node->status) && node->reachable;
+            are_all_sources_known &=
+                allow_node_source_addresses(params, &node->status) && node->reachable;
     }
-    params->accept_any_source &= !are_all_known;
+    params->accept_any_source &= !are_all_sources_known;
 }

@@ -16,8 +16,8 @@
  * state. The launcher never starts a stopped registry by itself, so the node stays paused while
  * reghad is down. The next reghad restores the pause from a marker file (gc/marker).
  */
-#ifndef SUPERVISORD_CORE_GC_GATE_H
-#define SUPERVISORD_CORE_GC_GATE_H
+#ifndef SUPERVISORD_CORE_GC_PAUSE_FSM_H
+#define SUPERVISORD_CORE_GC_PAUSE_FSM_H
 
 #include "supervisord/core/state/state.h"
 
@@ -25,10 +25,10 @@
  * Callback with the result of a pause or resume request. `refusal` is the error message, or empty
  * on success.
  */
-typedef void gc_gate_reply_handler(void *owner, uint64_t call, const char *refusal);
+typedef void gc_pause_fsm_reply_handler(void *owner, uint64_t call_id, const char *error_text);
 
-struct gc_gate_client {
-    gc_gate_reply_handler *on_reply; /* Called exactly once, possibly immediately. */
+struct gc_pause_fsm_client {
+    gc_pause_fsm_reply_handler *on_reply; /* Called exactly once, possibly immediately. */
     void *owner;
     uint64_t call_id;
 };
@@ -38,13 +38,13 @@ struct gc_gate_client {
  * `dir` is the directory of the pause marker file and remains owned by the caller. Returns NULL if
  * out of memory.
  */
-struct gc_gate *gc_gate_new(struct core *core, const char *dir, struct monotime now);
-void gc_gate_free(struct gc_gate *gate); /* Accepts NULL. */
+struct gc_pause_fsm *gc_pause_fsm_new(struct core *core, const char *dir, struct monotime now);
+void gc_pause_fsm_free(struct gc_pause_fsm *fsm); /* Accepts NULL. */
 
-void gc_gate_handle_order(struct gc_gate *gate, const struct gc_request *order,
-                          struct gc_gate_client client, struct monotime now);
+void gc_pause_fsm_handle_request(struct gc_pause_fsm *fsm, const struct gc_request *request,
+                                 struct gc_pause_fsm_client client, struct monotime now);
 
 /* Advances the gc pause state machine. Called by the module's own timer. */
-void gc_gate_step(struct gc_gate *gate, struct monotime now);
+void gc_pause_fsm_step(struct gc_pause_fsm *fsm, struct monotime now);
 
 #endif

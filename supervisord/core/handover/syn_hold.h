@@ -9,8 +9,8 @@
  * The request to regha-net is repeated, because the kernel ends the hold one second after the last
  * request. Each reply reports whether any client connection still has unsent data.
  */
-#ifndef SUPERVISORD_CORE_HANDOVER_HOLDS_H
-#define SUPERVISORD_CORE_HANDOVER_HOLDS_H
+#ifndef SUPERVISORD_CORE_HANDOVER_SYN_HOLD_H
+#define SUPERVISORD_CORE_HANDOVER_SYN_HOLD_H
 
 #include "supervisord/core/state/state.h"
 
@@ -18,27 +18,28 @@
  * Sends regha-net the endpoints whose new connections must be delayed (SYN hold), if the list has
  * changed or must be renewed.
  */
-void holds_send(struct core *core, struct monotime now);
+void syn_hold_send_goal(struct core *core, struct monotime now);
 
-void holds_handle_status(struct core *core, const struct kernel_hold_status *status);
+void syn_hold_handle_status(struct core *core, const struct kernel_hold_status *status);
 
 /* Returns the state of the router's SYN hold, according to regha-net's last reply. */
-struct handover_syn_hold holds_get_state(const struct core *core,
-                                         const struct world_router *router);
+struct handover_syn_hold syn_hold_get_state(const struct core *core,
+                                            const struct world_router *router);
 
 /*
  * Collects the IPv4 and IPv6 addresses and ports whose new connections must be delayed now (SYN
  * hold).
  */
-void holds_collect_endpoints(const struct world *world, struct kernel_hold_goal *ret_goal);
+void syn_hold_collect_endpoints(const struct world *world, struct kernel_hold_goal *ret_goal);
 
 /* Whether both SYN hold requests list the same addresses and ports. */
-bool holds_have_same_endpoints(const struct kernel_hold_goal *a, const struct kernel_hold_goal *b);
+bool syn_hold_goals_have_same_endpoints(const struct kernel_hold_goal *a,
+                                        const struct kernel_hold_goal *b);
 
 /*
  * Whether a handover of the router needs a SYN hold: at least one of its registries has a port
  * whose connections would not survive the move.
  */
-bool holds_is_needed(const struct core *core, const struct world_router *router);
+bool syn_hold_is_needed(const struct core *core, const struct world_router *router);
 
 #endif

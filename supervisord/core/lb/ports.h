@@ -14,50 +14,50 @@
  * configurations and received the other nodes' status. An empty forwarding ring would reset the
  * other nodes' connections.
  */
-#ifndef SUPERVISORD_CORE_SHARE_SHARES_H
-#define SUPERVISORD_CORE_SHARE_SHARES_H
+#ifndef SUPERVISORD_CORE_LB_PORTS_H
+#define SUPERVISORD_CORE_LB_PORTS_H
 
 #include "supervisord/core/state/state.h"
 
 /*
  * Applies new settings. Load-balanced ports and nodes that are still configured keep their state.
  */
-void shares_apply(struct core *core, struct monotime now);
+void lb_ports_apply_settings(struct core *core, struct monotime now);
 
-void shares_handle_status(struct core *core, const struct kernel_share_status *status,
-                          struct monotime now);
-void shares_handle_ring_state(struct core *core, const struct vrrp_ring_state *state);
+void lb_ports_handle_kernel_status(struct core *core, const struct kernel_share_status *status,
+                                   struct monotime now);
+void lb_ports_handle_path_test_results(struct core *core, const struct vrrp_ring_state *state);
 
 /*
  * Determines for each load-balanced port whether this node is being drained and still has
  * connections to finish. Call before the registries are evaluated.
  */
-void shares_evaluate_drain(struct core *core, struct monotime now);
+void lb_ports_evaluate_drain(struct core *core, struct monotime now);
 
 /*
  * Decides which nodes serve each load-balanced port, and sends the result to regha-net and
  * regha-vrrp. Call after the registries are evaluated.
  */
-void shares_reconcile(struct core *core, struct monotime now);
+void lb_ports_reconcile(struct core *core, struct monotime now);
 
 /*
  * Returns a load-balanced port on which this draining node is still finishing connections, or NULL.
  * If `registry` is not NULL, only its ports are searched.
  */
-const struct world_share *shares_find_draining_port(const struct world *world,
-                                                    const struct world_registry *registry);
+const struct world_share *lb_ports_find_draining_port(const struct world *world,
+                                                      const struct world_registry *registry);
 
 /*
  * Whether load balancing keeps the registry's connections alive when its virtual address moves to
  * the node with index `node`.
  */
-bool shares_connections_survive_move(const struct world *world,
-                                     const struct world_registry *registry, int node);
+bool lb_ports_survive_address_move(const struct world *world, const struct world_registry *registry,
+                                   int node);
 
 /*
  * Whether the registry's load-balanced port has had traffic on this node in the last few seconds.
  */
-bool shares_are_busy(const struct world *world, const struct world_registry *registry,
-                     struct monotime now);
+bool lb_ports_have_recent_traffic(const struct world *world, const struct world_registry *registry,
+                                  struct monotime now);
 
 #endif

@@ -1,0 +1,115 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/core/gc/broadcast.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+/*
+ * Extra wait after the deadline of a pause request, so that a node that misses the deadline can
+ * still report the reason.
+ */
+#define LATE_REPLY_GRACE_NS (200 * NS_PER_MS)
+
+/*
+ * One gc request sent to all nodes. The struct is freed only after the last reply, so that a late
+ * reply is never attributed to the next request.
+ */
+struct gc_broadcast {
+    /* NULL once the result has been delivered or the caller has stopped waiting. */
+    struct gc_broadcast_client *client;
+    size_t pending_replies;
+    char node_names[SETTINGS_NODES_MAX][SETTINGS_NAME_BYTES];
+};
+
+void gc_broadcast_abandon(struct gc_broadcast_client *client)
+{
+    if (client->broadcast)
+        client->broadcast->client = NULL;
+    client->broadcast = NULL;
+}
+
+static void record_node_reply(void *owner, uint64_t node, const char *error_text)
+{
+    struct gc_broadcast *broadcast = owner;
+    struct gc_broadcast_client *client = broadcast->client;
+    struct err err = {""};
+
+    broadcast->pending_replies--;
+    if (error_text[0])
+        (void)err_set(&err, EAGAIN, "%s: %s", broadcast->node_names[node], error_text);
+    if (client && (error_text[0] || broadcast->pending_replies == 0)) {
+        gc_broadcast_abandon(client);
+        client->on_done(client->owner, err.text);
+    }
+    if (broadcast->pending_replies == 0)
+        free(broadcast);
+}
+
+static void handle_reply(void *owner, const struct request_reply *reply, struct monotime now)
+{
+    struct err err = {""};
+
+    (void)now;
+    if (reply->result == -EOPNOTSUPP || reply->result == -EPROTONOSUPPORT)
+        (void)err_set(&err, EAGAIN, "its version of regha cannot close a registry; upgrade it");
+    else if (reply->result < 0 && reply->result > INT16_MIN)
+        (void)err_set(&err, EAGAIN, "its reghad does not answer: %s", strerror(-reply->result));
+    else if (reply->result != WORLD_RESULT_DONE && reply->body_bytes > 0 && reply->body[0] != '\0')
+        (void)err_set(&err, EAGAIN, "%.*s", (int)reply->body_bytes, (const char *)reply->body);
+    else if (reply->result != WORLD_RESULT_DONE)
+        (void)err_set(&err, EAGAIN, "it refuses");
+    record_node_reply(owner, reply->node, err.text);
+}
+
+static void send_to_node(struct gc_broadcast *broadcast, struct request_transport *requests,
+                         size_t node, const struct gc_request *request, struct monotime now)
+{
+    uint8_t bytes[WIRE_MESSAGE_BYTES_MAX];
+    const int length = wire_encode(&gc_message_request, request, bytes, sizeof(bytes));
+    const struct outgoing_request outgoing = {
+        .node = node,
+        .type = REQUEST_TYPE_GC,
+        .body = bytes,
+        .body_bytes = (size_t)length,
+        .deadline = monotime_add(now, request->kind == GC_REQUEST_PAUSE
+                                          ? request->duration_ns + LATE_REPLY_GRACE_NS
+                                          : GC_MESSAGE_REPLY_TIMEOUT_NS),
+        .on_reply = handle_reply,
+        .owner = broadcast,
+    };
+    const int r = length < 0 ? length : request_transport_send(requests, &outgoing);
+
+    if (r < 0)
+        handle_reply(broadcast, &(struct request_reply){.node = node, .result = r}, now);
+}
+
+void gc_broadcast_start(struct gc_broadcast_client *client, struct core *core,
+                        struct gc_pause_fsm *pause_fsm, const struct gc_request *request,
+                        struct monotime now)
+{
+    const struct world *world = &core->world;
+    struct gc_broadcast *broadcast = calloc(1, sizeof(*broadcast));
+    size_t self_index = 0;
+
+    if (!broadcast) {
+        client->on_done(client->owner, "out of memory");
+        return;
+    }
+    client->broadcast = broadcast;
+    broadcast->client = client;
+    broadcast->pending_replies = 1; /* Counts this node, which executes the request last. */
+    for (size_t i = 0; i < world->node_count; i++) {
+        const struct world_node *node = world->nodes[i];
+
+        memcpy(broadcast->node_names[i], node->settings.name, sizeof(broadcast->node_names[i]));
+        self_index = node->is_local ? i : self_index;
+        if (node->is_local || node->settings.witness)
+            continue;
+        broadcast->pending_replies++;
+        send_to_node(broadcast, core->requests, i, request, now);
+    }
+    gc_pause_fsm_handle_request(
+        pause_fsm, request, (struct gc_pause_fsm_client){record_node_reply, broadcast, self_index},
+        now);
+}

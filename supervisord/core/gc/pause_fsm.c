@@ -1,0 +1,344 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/core/gc/pause_fsm.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "supervisord/core/gc/marker.h"
+#include "supervisord/core/gc/precondition.h"
+#include "supervisord/core/state/launcher.h"
+#include "supervisord/world/journal.h"
+#include "supervisord/world/ready.h"
+
+#define POLL_INTERVAL_NS (10 * NS_PER_MS)
+/*
+ * Delay between blocking new connections and stopping the registry. An exiting registry drops
+ * connections whose first request it has not read yet.
+ */
+#define STOP_DELAY_AFTER_SYN_HOLD_NS (100 * NS_PER_MS)
+/*
+ * Maximum wait for the registry to become ready after a pause. The limit is needed because the SYN
+ * hold may also block the readiness probe.
+ */
+#define RESUME_TIMEOUT_NS (2 * NS_PER_S)
+
+enum state {
+    GC_PAUSE_FSM_REGISTRY_RUNNING,
+    GC_PAUSE_FSM_HOLDING_SYNS,
+    GC_PAUSE_FSM_REGISTRY_STOPPING,
+    GC_PAUSE_FSM_REGISTRY_PAUSED,
+    GC_PAUSE_FSM_REGISTRY_RESUMING
+};
+
+struct gc_pause_fsm {
+    struct core *core;
+    enum state state;
+    struct monotime state_since;
+    struct gc_request pause_request; /* The collector's request that started the pause. */
+    /* The pause was restored from the marker file; this reghad has not seen the registry stop. */
+    bool is_restored_from_marker;
+    /* Token of the last resume request, which may arrive before the matching pause request. */
+    uint64_t last_resumed_pause_id;
+    /* When regha-net confirmed that it drops new SYNs; 0 until then. */
+    struct monotime syn_hold_confirmed_at;
+    /* Serial number of the status query to regha-launcher; 0 if no query was sent yet. */
+    uint32_t launcher_query_serial;
+    uint32_t exit_count_before_pause; /* The registry's exit count before the pause. */
+    /* The requester that waits for a reply; its `on_reply` is NULL if nobody waits. */
+    struct gc_pause_fsm_client client;
+    struct gc_marker marker_file;
+    struct loop_timer timer;
+};
+
+static bool is_pause_in_effect(const struct gc_pause_fsm *fsm)
+{
+    return fsm->state != GC_PAUSE_FSM_REGISTRY_RUNNING &&
+           fsm->state != GC_PAUSE_FSM_REGISTRY_RESUMING;
+}
+
+static void enter_state(struct gc_pause_fsm *fsm, enum state state, struct monotime now)
+{
+    struct world_gc_pause *gc_pause = &fsm->core->world.gc_pause;
+
+    fsm->state = state;
+    fsm->state_since = now;
+    memcpy(gc_pause->registry_name, fsm->pause_request.registry, sizeof(gc_pause->registry_name));
+    if (state == GC_PAUSE_FSM_REGISTRY_STOPPING || state == GC_PAUSE_FSM_REGISTRY_PAUSED)
+        gc_pause->effects =
+            fsm->pause_request.readonly ? WORLD_GC_READONLY : WORLD_GC_SYNS_HELD | WORLD_GC_STOPPED;
+    else
+        gc_pause->effects = state == GC_PAUSE_FSM_REGISTRY_RUNNING ? 0 : WORLD_GC_SYNS_HELD;
+    fsm->core->is_dirty = true;
+}
+
+static void reply_to_client(struct gc_pause_fsm *fsm, const char *error_text)
+{
+    const struct gc_pause_fsm_client client = fsm->client;
+
+    fsm->client.on_reply = NULL;
+    if (client.on_reply)
+        client.on_reply(client.owner, client.call_id, error_text);
+}
+
+static void resume_registry(struct gc_pause_fsm *fsm, const char *error_text, struct monotime now)
+{
+    enter_state(fsm,
+                fsm->pause_request.readonly ? GC_PAUSE_FSM_REGISTRY_RUNNING
+                                            : GC_PAUSE_FSM_REGISTRY_RESUMING,
+                now);
+    gc_marker_update(&fsm->marker_file, NULL, now);
+    reply_to_client(fsm, error_text);
+}
+
+static void handle_pause_deadline(struct gc_pause_fsm *fsm, struct monotime now)
+{
+    const struct journal_entry entry = {WORLD_EVENT_GC, LOG_LEVEL_WARNING,
+                                        fsm->pause_request.registry, "closed", "open"};
+    const char *reason = fsm->state == GC_PAUSE_FSM_HOLDING_SYNS
+                             ? "new connections could not be held in time"
+                         : fsm->state == GC_PAUSE_FSM_REGISTRY_STOPPING
+                             ? "the registry did not finish its requests in time"
+                             : "the close has reached its deadline";
+
+    journal_add(&fsm->core->world, now, &entry, "%s", reason);
+    resume_registry(fsm, reason, now);
+}
+
+static uint32_t count_registry_exits(const struct registry_status *status)
+{
+    uint32_t count = 0;
+
+    for (size_t cause = 0; cause < REGISTRY_EXIT_CAUSE_COUNT; cause++)
+        count += status->exit_counts[cause];
+    return count;
+}
+
+static bool is_registry_unable_to_write(const struct gc_pause_fsm *fsm,
+                                        const struct world_registry *registry)
+{
+    const struct registry_status *status = &registry->status;
+
+    return registry->is_reported && status->draining_pid == 0 &&
+           ((status->state == REGISTRY_STOPPED && status->pid == 0) ||
+            (fsm->pause_request.readonly && status->readonly));
+}
+
+static void step_syn_hold_state(struct gc_pause_fsm *fsm, struct monotime now)
+{
+    const struct syn_hold_state *syn_hold = &fsm->core->syn_hold;
+
+    if (fsm->syn_hold_confirmed_at.ns == 0 && syn_hold->status.is_installed &&
+        syn_hold->confirmed_goal_sent_at.ns >= fsm->state_since.ns)
+        fsm->syn_hold_confirmed_at = now;
+    if (fsm->syn_hold_confirmed_at.ns != 0 &&
+        monotime_since(fsm->syn_hold_confirmed_at, now) >= STOP_DELAY_AFTER_SYN_HOLD_NS)
+        enter_state(fsm, GC_PAUSE_FSM_REGISTRY_STOPPING, now);
+}
+
+/*
+ * Enters the paused state once the registry can no longer write. An old launcher status could miss
+ * a registry start that is in progress. A query is therefore sent after the stop request: the
+ * launcher handles messages in order, so its answer is current.
+ */
+static void step_stopping_state(struct gc_pause_fsm *fsm, struct world_registry *registry,
+                                struct monotime now)
+{
+    const struct registry_status *status = &registry->status;
+    const bool is_goal_sent =
+        registry->is_goal_sent && (fsm->pause_request.readonly ? registry->last_goal.readonly
+                                                               : !registry->last_goal.should_run);
+    struct err err;
+
+    if (is_goal_sent && fsm->launcher_query_serial == 0 &&
+        launcher_request_file_reread(fsm->core, registry, &fsm->launcher_query_serial, &err) < 0) {
+        resume_registry(fsm, err.text, now);
+        return;
+    }
+    if (fsm->launcher_query_serial == 0 ||
+        status->config_read_serial < fsm->launcher_query_serial ||
+        !is_registry_unable_to_write(fsm, registry))
+        return;
+    if (!fsm->pause_request.readonly &&
+        count_registry_exits(status) != fsm->exit_count_before_pause &&
+        (status->cause != REGISTRY_EXIT_STOP_REQUESTED || status->code != 0)) {
+        resume_registry(fsm, "the registry did not end in good order, so a write may be under way",
+                        now);
+        return;
+    }
+    enter_state(fsm, GC_PAUSE_FSM_REGISTRY_PAUSED, now);
+    reply_to_client(fsm, "");
+}
+
+/*
+ * Replies to a request to extend the pause (GC_REQUEST_EXTEND) once the marker file is on disk or
+ * writing it has failed.
+ */
+static void step_paused_state(struct gc_pause_fsm *fsm)
+{
+    struct err err = {""};
+
+    if (fsm->marker_file.error != 0)
+        (void)err_set(&err, fsm->marker_file.error, "the close cannot be noted in %s: %s",
+                      fsm->marker_file.dir, strerror(fsm->marker_file.error));
+    if (fsm->marker_file.error != 0 || gc_marker_is_written(&fsm->marker_file))
+        reply_to_client(fsm, err.text);
+}
+
+static bool has_registry_resumed(const struct gc_pause_fsm *fsm,
+                                 const struct world_registry *registry, struct monotime now)
+{
+    if (!registry || monotime_since(fsm->state_since, now) >= RESUME_TIMEOUT_NS)
+        return true;
+    if (fsm->core->is_dirty)
+        return false; /* An evaluation is pending, so `should_run` is out of date. */
+    return !registry->should_run ||
+           (world_ready_is_alive(registry) && world_ready_serves(&fsm->core->world, registry));
+}
+
+void gc_pause_fsm_step(struct gc_pause_fsm *fsm, struct monotime now)
+{
+    struct world *world = &fsm->core->world;
+    struct world_registry *registry = world_find_registry(world, fsm->pause_request.registry);
+
+    if (is_pause_in_effect(fsm) && monotime_reached(world->gc_pause.until, now))
+        handle_pause_deadline(fsm, now);
+    else if (fsm->state == GC_PAUSE_FSM_HOLDING_SYNS)
+        step_syn_hold_state(fsm, now);
+    else if (fsm->state == GC_PAUSE_FSM_REGISTRY_STOPPING && registry)
+        step_stopping_state(fsm, registry, now);
+    else if (fsm->state == GC_PAUSE_FSM_REGISTRY_PAUSED)
+        step_paused_state(fsm);
+    else if (fsm->state == GC_PAUSE_FSM_REGISTRY_RESUMING &&
+             has_registry_resumed(fsm, registry, now))
+        enter_state(fsm, GC_PAUSE_FSM_REGISTRY_RUNNING, now);
+    if (fsm->state != GC_PAUSE_FSM_REGISTRY_RUNNING)
+        (void)loop_timer_set(fsm->core->loop, &fsm->timer,
+                             fsm->state == GC_PAUSE_FSM_REGISTRY_PAUSED && !fsm->client.on_reply
+                                 ? world->gc_pause.until
+                                 : monotime_add(now, POLL_INTERVAL_NS));
+}
+
+static void handle_timer(struct loop_timer *timer, struct monotime now)
+{
+    gc_pause_fsm_step(timer->owner, now);
+}
+
+/* Handling the garbage collector's pause, extend and resume requests. */
+
+static int handle_pause_request(struct gc_pause_fsm *fsm, const struct gc_request *request,
+                                struct monotime now, struct err *err)
+{
+    struct world *world = &fsm->core->world;
+    const struct world_registry *registry = world_find_registry(world, request->registry);
+
+    if (is_pause_in_effect(fsm))
+        return err_set(err, EBUSY, "an earlier close for gc has not ended; see show gc there");
+    if (request->pause_id == 0 || request->pause_id == fsm->last_resumed_pause_id ||
+        request->pause_id == fsm->pause_request.pause_id)
+        return err_set(err, EALREADY, "that close is over");
+    if (registry->status.draining_pid != 0)
+        return err_set(err, EBUSY, "a former process of the registry still serves a request");
+    fsm->pause_request = *request;
+    fsm->is_restored_from_marker = false;
+    fsm->syn_hold_confirmed_at = (struct monotime){0};
+    fsm->launcher_query_serial = 0;
+    fsm->exit_count_before_pause = count_registry_exits(&registry->status);
+    world->gc_pause.until = monotime_add(now, request->duration_ns);
+    enter_state(fsm, request->readonly ? GC_PAUSE_FSM_REGISTRY_STOPPING : GC_PAUSE_FSM_HOLDING_SYNS,
+                now);
+    return 0;
+}
+
+static int handle_extend_request(struct gc_pause_fsm *fsm, const struct gc_request *request,
+                                 struct monotime now, struct err *err)
+{
+    struct world *world = &fsm->core->world;
+
+    if (fsm->state != GC_PAUSE_FSM_REGISTRY_PAUSED || fsm->is_restored_from_marker ||
+        fsm->client.on_reply || request->pause_id != fsm->pause_request.pause_id ||
+        !is_registry_unable_to_write(fsm, world_find_registry(world, request->registry)))
+        return err_set(err, ESTALE, "it has not stayed closed");
+    world->gc_pause.until = monotime_add(now, request->duration_ns);
+    gc_marker_update(&fsm->marker_file, request, now);
+    return 0;
+}
+
+void gc_pause_fsm_handle_request(struct gc_pause_fsm *fsm, const struct gc_request *request,
+                                 struct gc_pause_fsm_client client, struct monotime now)
+{
+    struct err err = {""};
+    int r =
+        request->kind == GC_REQUEST_RESUME ? 0 : gc_precondition_check(fsm->core, request, &err);
+
+    if (r == 0 && request->kind == GC_REQUEST_PAUSE)
+        r = handle_pause_request(fsm, request, now, &err);
+    if (r == 0 && request->kind == GC_REQUEST_EXTEND)
+        r = handle_extend_request(fsm, request, now, &err);
+    if (request->kind == GC_REQUEST_RESUME) {
+        fsm->last_resumed_pause_id = request->pause_id;
+        if (is_pause_in_effect(fsm) && request->pause_id == fsm->pause_request.pause_id)
+            resume_registry(fsm, "the collector gave the close up", now);
+    }
+    if (r < 0 || request->kind == GC_REQUEST_CHECK || request->kind == GC_REQUEST_RESUME)
+        client.on_reply(client.owner, client.call_id, err.text);
+    else
+        fsm->client = client;
+    gc_pause_fsm_step(fsm, now);
+}
+
+static void reply_to_node(void *owner, uint64_t call_id, const char *error_text)
+{
+    const struct core *core = owner;
+
+    request_transport_send_reply(core->requests, call_id,
+                                 error_text[0] ? WORLD_RESULT_FAILED : WORLD_RESULT_DONE,
+                                 (const uint8_t *)error_text, strlen(error_text));
+}
+
+static void handle_remote_request(void *owner, const struct incoming_request *call,
+                                  struct monotime now)
+{
+    struct gc_pause_fsm *fsm = owner;
+    struct gc_request request;
+
+    if (wire_decode(&gc_message_request, call->body, call->body_bytes, &request, sizeof(request)) <
+        0)
+        reply_to_node(fsm->core, call->call_id, "the order is not understood");
+    else
+        gc_pause_fsm_handle_request(
+            fsm, &request, (struct gc_pause_fsm_client){reply_to_node, fsm->core, call->call_id},
+            now);
+}
+
+struct gc_pause_fsm *gc_pause_fsm_new(struct core *core, const char *dir, struct monotime now)
+{
+    struct gc_pause_fsm *fsm = calloc(1, sizeof(*fsm));
+
+    if (!fsm)
+        return NULL;
+    fsm->core = core;
+    core->request_handlers[REQUEST_TYPE_GC] =
+        (struct core_request_handler){handle_remote_request, fsm};
+    loop_timer_init(&fsm->timer, "close for gc", handle_timer, fsm);
+    gc_marker_init(&fsm->marker_file, core->loop, dir);
+    if (fsm->marker_file.request_on_disk.pause_id != 0) {
+        fsm->pause_request = fsm->marker_file.request_on_disk;
+        fsm->is_restored_from_marker = true;
+        core->world.gc_pause.until = monotime_add(now, fsm->pause_request.duration_ns);
+        enter_state(fsm, GC_PAUSE_FSM_REGISTRY_PAUSED, now);
+        gc_pause_fsm_step(fsm, now);
+    }
+    return fsm;
+}
+
+void gc_pause_fsm_free(struct gc_pause_fsm *fsm)
+{
+    if (!fsm)
+        return;
+    reply_to_client(fsm, "reghad ends");
+    fsm->core->request_handlers[REQUEST_TYPE_GC].handle = NULL;
+    loop_timer_cancel(fsm->core->loop, &fsm->timer);
+    gc_marker_fini(&fsm->marker_file);
+    free(fsm);
+}

@@ -1,0 +1,614 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/core/lb/ports.h"
+
+#include <string.h>
+
+#include "base/log.h"
+#include "supervisord/world/journal.h"
+#include "supervisord/world/leader.h"
+#include "supervisord/world/ready.h"
+#include "supervisord/world/world.h"
+
+/* Evaluating the nodes of a load-balanced port with policy/share. */
+
+/*
+ * How long to wait at startup for another node to report a load-balanced port. A node that does not
+ * report the port runs an older version or another configuration.
+ */
+#define PEER_REPORT_WAIT_NS (3 * NS_PER_S)
+/* Replaces STARTUP_WAIT_NS for a node that reports that it is still starting. */
+#define STARTING_PEER_REPORT_WAIT_NS (30 * NS_PER_S)
+/* Time that a previously isolated node needs to test its packet paths to all other nodes. */
+#define REJOIN_PATH_TEST_DURATION_NS (1500 * NS_PER_MS)
+/*
+ * How long a node's last report on a load-balanced port stays valid. The status of a restarting
+ * reghad omits its ports for a while.
+ */
+#define PEER_REPORT_EXPIRY_NS (30 * NS_PER_S)
+/* Upper bound for the duration of a regha-net restart. */
+#define NET_PROCESS_RESTART_MAX_NS (3 * NS_PER_S)
+/*
+ * Connection resets within this time after a node failure are attributed to that failure. Every
+ * client sends a keepalive within this time.
+ */
+#define RESETS_AFTER_FAILURE_WINDOW_NS (60 * NS_PER_S)
+
+/* Building this node's report on a load-balanced port. */
+
+/*
+ * Whether this node can serve the load-balanced port. A probe that an operator has disabled is
+ * ignored.
+ */
+static bool can_accept_connections(const struct world *world, const struct world_share *lb_port)
+{
+    const struct world_registry *registry = lb_port->registry;
+    const struct probe_state *probe = registry
+                                          ? world_ready_probe(world, registry)
+                                          : probe_set_find(world->probes, lb_port->settings.probe);
+
+    if (!registry)
+        return probe && (probe->health == PROBE_UP || probe->health == PROBE_NOT_APPLICABLE);
+    return registry->should_run && world_ready_is_alive(registry) &&
+           world_ready_serves(world, registry) && !(probe && probe->health == PROBE_DOWN);
+}
+
+/*
+ * Whether the local registry's read-only mode matches that of the Active node. As without load
+ * balancing, the virtual address must accept pushes if and only if the Active node does.
+ */
+static bool has_same_readonly_mode_as_active(const struct world_share *lb_port, struct monotime now)
+{
+    for (size_t i = 0; i < lb_port->node_count && lb_port->router->status.state != VRRP_ACTIVE;
+         i++) {
+        const struct world_node *node = lb_port->nodes[i].node;
+        const struct peer_status_registry *report =
+            peer_status_registry(&node->status, lb_port->settings.registry);
+
+        if (report && !node->is_local && world_node_is_fresh(node, now) &&
+            world_node_sends_from(node, &lb_port->router->status.active))
+            return lb_port->registry->status.readonly ==
+                   ((report->flags & PEER_STATUS_REGISTRY_READONLY) != 0);
+    }
+    return true;
+}
+
+/*
+ * Whether this node should get new connections only if no other node can serve. This applies if:
+ * - it has a problem that would cause a failover;
+ * - its read-only mode differs from the Active node's;
+ * - its registry does not run the current configuration yet, because clients must see only one
+ *   configuration.
+ */
+static bool should_be_fallback_only(const struct world_share *lb_port, struct monotime now)
+{
+    const struct world_registry *registry = lb_port->registry;
+
+    return registry && ((lb_port->router->verdict.is_candidate && !lb_port->router->eligible) ||
+                        !has_same_readonly_mode_as_active(lb_port, now) ||
+                        (registry->bundle.digest[0] != '\0' &&
+                         strcmp(registry->bundle.digest, registry->status.digest) != 0));
+}
+
+static uint32_t hash_virtual_addresses(const struct vrrp_params *params)
+{
+    char text[ADDRESS_TEXT_BYTES];
+    uint32_t hash = 0;
+
+    for (size_t i = 0; i < params->address_count; i++)
+        hash += peer_status_hash_name(address_format_host(&params->addresses[i], text));
+    return hash;
+}
+
+static struct peer_status_lb_port build_local_port_report(const struct world *world,
+                                                          const struct world_share *lb_port,
+                                                          struct monotime now)
+{
+    const struct world_process *net_process = &world->processes[WORLD_PROCESS_NET];
+
+    return (struct peer_status_lb_port){
+        .id = lb_port->id,
+        .is_serving =
+            lb_port->status.state == KERNEL_SHARE_INSTALLED && lb_port->router->link.up &&
+            (net_process->connected ||
+             monotime_since(net_process->changed_at, now) < NET_PROCESS_RESTART_MAX_NS) &&
+            world->operator.mode == OPERATOR_READY && can_accept_connections(world, lb_port) &&
+            monotime_reached(lb_port->syn_backoff.until, now),
+        .address = lb_port->status.state <= KERNEL_SHARE_INSTALLED ? lb_port->status.address
+                                                                   : (struct address){0},
+        .is_fallback_only = should_be_fallback_only(lb_port, now),
+        .vips_hash = hash_virtual_addresses(&lb_port->router->settings.params),
+        .orphan_reset_count = lb_port->orphans_reset,
+        .connections = lb_port->status.counters.connections,
+        .sent_bytes = lb_port->status.counters.sent_bytes,
+        .received_bytes = lb_port->status.counters.received_bytes,
+    };
+}
+
+/* Updating the state of each node of a load-balanced port. */
+
+/*
+ * Adds `count` reset connections to the statistics of the node that most recently left the
+ * forwarding ring.
+ */
+static void count_reset_connections(struct world_share *lb_port, uint32_t count,
+                                    struct monotime now)
+{
+    struct world_share_node *last_failed_node = &lb_port->nodes[0];
+
+    for (size_t i = 1; i < lb_port->node_count; i++)
+        if (lb_port->nodes[i].lost_at.ns > last_failed_node->lost_at.ns)
+            last_failed_node = &lb_port->nodes[i];
+    if (last_failed_node->lost_at.ns != 0 &&
+        monotime_since(last_failed_node->lost_at, now) < RESETS_AFTER_FAILURE_WINDOW_NS)
+        last_failed_node->lost_connections += count;
+}
+
+static void apply_node_port_report(struct world_share *lb_port, struct world_share_node *node,
+                                   const struct peer_status_lb_port *report, struct monotime now)
+{
+    if (report && report->address.family == lb_port->settings.family) {
+        if (report->orphan_reset_count > node->report.orphan_reset_count && node->report_at.ns != 0)
+            count_reset_connections(
+                lb_port, report->orphan_reset_count - node->report.orphan_reset_count, now);
+        node->report = *report;
+        node->report_at = now;
+        return;
+    }
+    node->report.is_serving = false;
+    if (!node->node->is_local && monotime_since(node->report_at, now) < PEER_REPORT_EXPIRY_NS)
+        return;
+    node->report.address = (struct address){0};
+    node->ring_path = VRRP_RING_UNTESTED;
+}
+
+/*
+ * Whether the node's reghad has been down for a long time. Such a node forwards packets along an
+ * outdated forwarding ring.
+ */
+static bool has_reghad_been_down_long(const struct world *world, const struct world_node *node,
+                                      struct monotime now)
+{
+    return !node->is_local && !world_node_is_fresh(node, now) && node->status_at.ns != 0 &&
+           monotime_since(node->status_at, now) >
+               PEER_REPORT_EXPIRY_NS + world->settings->policy.share_drain_ns;
+}
+
+static bool has_regular_serving_node(const struct world_share *lb_port)
+{
+    for (size_t i = 0; i < lb_port->node_count; i++)
+        if (lb_port->nodes[i].state == SHARE_SERVING && !lb_port->nodes[i].report.is_fallback_only)
+            return true;
+    return false;
+}
+
+static enum share_state evaluate_node_lb_state(const struct world *world,
+                                               const struct world_share *lb_port,
+                                               const struct world_share_node *node,
+                                               struct monotime now)
+{
+    const bool is_self = node->node->is_local;
+    const struct share_inputs inputs = {
+        .has_address = node->report.address.family != 0,
+        .reports_serving = node->report.is_serving && node->node->settings.weight > 0,
+        .is_skipped =
+            (node->report.is_fallback_only && has_regular_serving_node(lb_port)) ||
+            node->report.vips_hash != hash_virtual_addresses(&lb_port->router->settings.params),
+        .has_returned = !is_self && node->lost_at.ns != 0 &&
+                        (!share_is_in_ring(node->state) ||
+                         monotime_since(node->rejoined_at, now) < REJOIN_PATH_TEST_DURATION_NS),
+        .is_reachable = node->node->reachable,
+        .is_late = !is_self && (node->node->is_overdue || !world_node_is_fresh(node->node, now)),
+        .is_unmanaged = has_reghad_been_down_long(world, node->node, now),
+        .is_starting_up = lb_port->started_at.ns == 0 ||
+                          monotime_since(lb_port->started_at, now) < PEER_REPORT_WAIT_NS,
+        .ring_path = is_self ? VRRP_RING_REACHABLE : node->ring_path,
+    };
+
+    return share_evaluate(&inputs);
+}
+
+/*
+ * Sets a node's load-balancing state. Only joining and leaving the forwarding ring are logged,
+ * because other changes occur with every late heartbeat.
+ */
+static void set_node_lb_state(struct world *world, const struct world_share *lb_port,
+                              struct world_share_node *node, enum share_state state,
+                              struct monotime now)
+{
+    const bool is_participating = share_is_in_ring(state),
+               was_participating = share_is_in_ring(node->state);
+    const struct journal_entry entry = {
+        WORLD_EVENT_SHARE,
+        is_participating || node->node->is_shutting_down ? LOG_LEVEL_INFO : LOG_LEVEL_WARNING,
+        node->node->settings.name, share_state_name(node->state), share_state_name(state)};
+
+    if (state == node->state)
+        return;
+    node->state = state;
+    node->since = now;
+    if (is_participating != was_participating)
+        journal_add(world, now, &entry, "port %u of %s, IPv%d: %s", lb_port->settings.port,
+                    lb_port->settings.router, lb_port->settings.family == AF_INET6 ? 6 : 4,
+                    is_participating ? "it takes part"
+                                     : "it takes no part, its connections are ended");
+    if (is_participating && !was_participating)
+        node->rejoined_at = now;
+    if (is_participating || !was_participating)
+        return;
+    node->lost_at = now;
+    node->lost_connections = 0;
+}
+
+/*
+ * Whether the startup wait for the other nodes' reports is over. A running node is detected within
+ * three heartbeat intervals.
+ */
+static bool is_startup_wait_over(const struct world *world, const struct world_share *lb_port,
+                                 struct monotime now)
+{
+    const int64_t age_ns = monotime_since(lb_port->created_at, now);
+    const bool heartbeat_wait_elapsed = world->processes[WORLD_PROCESS_VRRP].connected &&
+                                        age_ns >= 3 * world->settings->cluster.heartbeat_ns;
+
+    for (size_t i = 0; i < lb_port->node_count && age_ns < STARTING_PEER_REPORT_WAIT_NS; i++) {
+        const struct world_node *node = lb_port->nodes[i].node;
+
+        if (lb_port->nodes[i].report_at.ns == 0 && !node->settings.witness &&
+            (age_ns < PEER_REPORT_WAIT_NS ? node->reachable || !heartbeat_wait_elapsed
+                                          : node->reachable && node->status.lb_ports_not_ready))
+            return false;
+    }
+    return true;
+}
+
+static void count_failovers(struct world_share *lb_port)
+{
+    const struct vrrp_status *status = &lb_port->router->status;
+    const struct address *active_address =
+        status->state == VRRP_ACTIVE ? &status->source : &status->active;
+    bool is_any_heartbeat_overdue = false;
+
+    if (active_address->family == 0 || address_is_same(active_address, &lb_port->active_address))
+        return;
+    for (size_t i = 0; i < lb_port->node_count; i++)
+        is_any_heartbeat_overdue |= lb_port->nodes[i].node->is_overdue;
+    if (is_any_heartbeat_overdue && lb_port->active_address.family != 0)
+        lb_port->failover_count++;
+    lb_port->active_address = *active_address;
+}
+
+/*
+ * Updates a load-balanced port: this node's own report, the state of each node, and `started_at`.
+ */
+static void evaluate_lb_port_nodes(struct world *world, struct world_share *lb_port,
+                                   struct monotime now)
+{
+    const struct peer_status_lb_port local_report = build_local_port_report(world, lb_port, now);
+
+    for (size_t i = 0; i < lb_port->node_count; i++) {
+        struct world_share_node *node = &lb_port->nodes[i];
+
+        apply_node_port_report(lb_port, node,
+                               node->node->is_local
+                                   ? &local_report
+                                   : peer_status_lb_port(&node->node->status, lb_port->id),
+                               now);
+        if (!node->report.is_fallback_only)
+            set_node_lb_state(world, lb_port, node,
+                              evaluate_node_lb_state(world, lb_port, node, now), now);
+    }
+    /* Evaluate the reserve nodes last, because they serve only if no regular node does. */
+    for (size_t i = 0; i < lb_port->node_count; i++)
+        if (lb_port->nodes[i].report.is_fallback_only)
+            set_node_lb_state(world, lb_port, &lb_port->nodes[i],
+                              evaluate_node_lb_state(world, lb_port, &lb_port->nodes[i], now), now);
+    count_failovers(lb_port);
+    if (lb_port->started_at.ns == 0 && is_startup_wait_over(world, lb_port, now))
+        lb_port->started_at = now;
+}
+
+/* Managing the list of load-balanced ports. */
+
+/*
+ * Time from activating a registry's configuration bundle until the settings include the registry's
+ * port.
+ */
+#define BUNDLE_APPLY_DELAY_NS (2 * NS_PER_S)
+
+_Static_assert(SETTINGS_SHARES_MAX == KERNEL_SHARES_MAX &&
+                   PEER_STATUS_LB_PORTS_MAX == KERNEL_SHARES_MAX,
+               "each is sent, and told of");
+_Static_assert(SETTINGS_NODES_MAX == KERNEL_SHARE_NODES_MAX, "so is each node");
+_Static_assert(VRRP_PARAMS_ADDRESSES == KERNEL_SHARE_ADDRESSES_MAX, "and each address");
+
+/* Creating and finding load-balanced ports. */
+
+/*
+ * Computes the cluster-wide ID of a load-balanced port. The ID does not depend on the router's
+ * name, because a rename reaches the nodes at different times.
+ */
+static uint32_t compute_lb_port_id(const struct world_router *router,
+                                   const struct settings_share *settings)
+{
+    return (uint32_t)(settings->family == AF_INET6 ? 6 : 4) << 24 |
+           (uint32_t)world_leader_router_id(router) << 16 | settings->port;
+}
+
+static struct world_share *find_lb_port(struct world *world, uint32_t id)
+{
+    for (size_t i = 0; i < world->share_count; i++)
+        if (world->shares[i].id == id)
+            return &world->shares[i];
+    return NULL;
+}
+
+static struct world_share_node *find_node(struct world_share *lb_port, uint32_t id)
+{
+    for (size_t i = 0; lb_port && i < lb_port->node_count; i++)
+        if (lb_port->nodes[i].id == id)
+            return &lb_port->nodes[i];
+    return NULL;
+}
+
+/*
+ * Builds the state of a load-balanced port, keeping any previous state. A port added by a reload
+ * skips the startup wait, because it has no kernel rules to preserve.
+ */
+static void build_lb_port(struct core *core, const struct settings_share *settings,
+                          struct world_share *lb_port, struct monotime now)
+{
+    struct world *world = &core->world;
+    struct world_router *router = world_find_router(world, settings->router, settings->family);
+    struct world_share *previous_port =
+        router ? find_lb_port(world, compute_lb_port_id(router, settings)) : NULL;
+
+    *lb_port = previous_port
+                   ? *previous_port
+                   : (struct world_share){.created_at = now,
+                                          .started_at.ns = core->has_sent_lb_goals ? now.ns : 0};
+    lb_port->id = router ? compute_lb_port_id(router, settings) : 0;
+    lb_port->settings = *settings;
+    lb_port->router = router;
+    lb_port->syn_backoff =
+        (struct share_syn_backoff){.counted_syns = lb_port->status.unanswered_syns};
+    lb_port->registry = world_find_registry(world, settings->registry);
+    lb_port->node_count = world->node_count;
+    for (size_t i = 0; i < world->node_count; i++) {
+        const uint32_t id = peer_status_hash_name(world->nodes[i]->settings.name);
+        const struct world_share_node *previous_node = find_node(previous_port, id);
+
+        lb_port->nodes[i] =
+            previous_node ? *previous_node : (struct world_share_node){.id = id, .since = now};
+        lb_port->nodes[i].node = world->nodes[i];
+    }
+}
+
+/*
+ * A witness does not take part in load balancing. Neither does a node without a cluster key,
+ * because it has no heartbeats.
+ */
+void lb_ports_apply_settings(struct core *core, struct monotime now)
+{
+    struct world *world = &core->world;
+    const struct settings *settings = world->settings;
+    const bool is_participant = settings->self != SETTINGS_NO_NODE &&
+                                core->heartbeat_key_count > 0 &&
+                                !settings->nodes[settings->self].witness;
+    struct world_share lb_ports[SETTINGS_SHARES_MAX];
+    size_t count = 0;
+
+    for (size_t i = 0; i < settings->share_count && is_participant; i++) {
+        build_lb_port(core, &settings->shares[i], &lb_ports[count], now);
+        count += lb_ports[count].router != NULL;
+    }
+    core->are_lb_goals_current &= count == world->share_count;
+    for (size_t i = 0; i < count; i++)
+        world->shares[i] = lb_ports[i];
+    world->share_count = count;
+}
+
+/* Reports from regha-net and regha-vrrp. */
+
+void lb_ports_handle_kernel_status(struct core *core, const struct kernel_share_status *status,
+                                   struct monotime now)
+{
+    struct world_share *lb_port = find_lb_port(&core->world, status->id);
+
+    if (!lb_port)
+        return;
+    const struct kernel_share_counters *previous_counters = &lb_port->status.counters;
+    const uint64_t total_bytes = status->counters.sent_bytes + status->counters.received_bytes;
+    if (status->unacked_connections > 0 ||
+        total_bytes - previous_counters->sent_bytes - previous_counters->received_bytes >=
+            SHARE_BUSY_BYTES_PER_S)
+        lb_port->leave.last_busy_at = now;
+    core->is_dirty |= status->state != lb_port->status.state ||
+                      !address_is_same(&status->address, &lb_port->status.address);
+    lb_port->status = *status;
+    if (!share_syn_backoff_update(&lb_port->syn_backoff, status->unanswered_syns, now))
+        return;
+    core->is_dirty = true;
+    log_warning("connections to a shared port are not answered, a firewall may drop them",
+                "vrouter=%s port=%u rest_seconds=%lld", lb_port->settings.router,
+                lb_port->settings.port, (long long)(lb_port->syn_backoff.backoff_ns / NS_PER_S));
+}
+
+/*
+ * Records the results of regha-vrrp's test packets to each node. An untested path keeps its
+ * previous result, because a restarted regha-vrrp needs time to repeat the tests.
+ */
+void lb_ports_handle_path_test_results(struct core *core, const struct vrrp_ring_state *state)
+{
+    struct world_share *lb_port = find_lb_port(&core->world, state->id);
+
+    if (!lb_port)
+        return;
+    lb_port->orphans_reset = state->terminated_count;
+    for (size_t i = 0; i < state->node_count; i++) {
+        struct world_share_node *node = find_node(lb_port, state->nodes[i].id);
+
+        if (!node || state->nodes[i].path == VRRP_RING_UNTESTED)
+            continue;
+        core->is_dirty |= node->ring_path != state->nodes[i].path;
+        node->ring_path = state->nodes[i].path;
+    }
+}
+
+/* Draining this node's connections. */
+
+static void schedule_recheck(struct core *core, struct monotime recheck_at)
+{
+    (void)loop_timer_set(core->loop, &core->evaluation_timer,
+                         monotime_min(core->evaluation_timer.deadline, recheck_at));
+}
+
+void lb_ports_evaluate_drain(struct core *core, struct monotime now)
+{
+    struct world *world = &core->world;
+
+    for (size_t i = 0; i < world->share_count; i++) {
+        struct world_share *lb_port = &world->shares[i];
+
+        if (world->operator.mode == OPERATOR_READY) {
+            lb_port->leave.since = (struct monotime){0};
+        } else if (lb_port->leave.since.ns == 0) {
+            lb_port->leave.since = now;
+            lb_port->is_finishing = true;
+        }
+        lb_port->leave.timeout_ns = world->settings->policy.share_drain_ns;
+        lb_port->is_finishing &= lb_port->status.state <= KERNEL_SHARE_INSTALLED &&
+                                 !world->operator_forced &&
+                                 !monotime_reached(share_leave_deadline(&lb_port->leave), now);
+        if (lb_port->is_finishing)
+            schedule_recheck(core, share_leave_deadline(&lb_port->leave));
+    }
+}
+
+/* Sending the desired state of the load-balanced ports. */
+
+static void build_lb_port_goal(const struct world_share *lb_port, struct kernel_share_goal *goal)
+{
+    const struct vrrp_params *params = &lb_port->router->settings.params;
+
+    /* Zero the padding too, because the struct is compared with memcmp(). */
+    memset(goal, 0, sizeof(*goal));
+    goal->id = lb_port->id;
+    memcpy(goal->interface, params->interface, sizeof(goal->interface));
+    goal->port = lb_port->settings.port;
+    for (size_t i = 0; i < params->address_count; i++)
+        if (!address_is_link_local(&params->addresses[i]))
+            goal->addresses[goal->address_count++] = params->addresses[i];
+    goal->is_provisional = lb_port->started_at.ns == 0;
+    goal->failover_count = lb_port->failover_count;
+    goal->is_draining = lb_port->is_finishing;
+    goal->node_count = (uint8_t)lb_port->node_count;
+    for (size_t i = 0; i < lb_port->node_count; i++) {
+        const struct world_share_node *node = &lb_port->nodes[i];
+
+        if (node->node->is_local)
+            goal->self_index = (uint8_t)i;
+        else
+            goal->nodes[i].address = node->report.address;
+        goal->nodes[i].id = node->id;
+        goal->nodes[i].weight = (uint8_t)node->node->settings.weight;
+        goal->nodes[i].in_ring = share_is_in_ring(node->state);
+        goal->nodes[i].is_serving = node->state == SHARE_SERVING;
+    }
+}
+
+/*
+ * Sends the desired state of all load-balanced ports to one process. A disconnected process is
+ * skipped and gets the state when it reconnects.
+ */
+static void send_lb_port_goals(struct core *core, enum world_process_kind kind)
+{
+    static const struct kernel_share_goal empty_goal;
+    struct channel_client *client = core->ipc_clients[kind];
+    const struct world *world = &core->world;
+
+    if (!world->processes[kind].connected)
+        return;
+    for (size_t i = 0; i < world->share_count || i == 0; i++)
+        if (channel_client_send_goal(client, &kernel_message_share_goal,
+                                     world->share_count > 0 ? &world->shares[i].last_goal
+                                                            : &empty_goal) < 0)
+            return;
+    (void)channel_client_commit(client, true);
+}
+
+/*
+ * Whether the listen ports of all load-balanced registries are known. A port comes from the
+ * registry's local configuration, which regha-launcher reads, or from its replicated configuration
+ * bundle.
+ */
+static bool are_all_listen_ports_known(const struct core *core, struct monotime now)
+{
+    for (size_t i = 0; i < core->world.registry_count && !core->has_sent_lb_goals; i++) {
+        const struct world_registry *registry = core->world.registries[i];
+
+        if (registry->settings.mode == RUN_MODE_ACTIVE_ACTIVE && !registry->settings.facts_known &&
+            (!world_has_bad_config(registry) ||
+             monotime_since(core->world.started_at, now) <
+                 registry->settings.bundle_wait_ns + BUNDLE_APPLY_DELAY_NS))
+            return false;
+    }
+    return true;
+}
+
+void lb_ports_reconcile(struct core *core, struct monotime now)
+{
+    struct kernel_share_goal goal;
+
+    for (size_t i = 0; i < core->world.share_count; i++) {
+        struct world_share *lb_port = &core->world.shares[i];
+
+        evaluate_lb_port_nodes(&core->world, lb_port, now);
+        if (lb_port->started_at.ns == 0)
+            schedule_recheck(core, monotime_add(now, core->world.settings->cluster.heartbeat_ns));
+        build_lb_port_goal(lb_port, &goal);
+        core->are_lb_goals_current &= memcmp(&goal, &lb_port->last_goal, sizeof(goal)) == 0;
+        memcpy(&lb_port->last_goal, &goal, sizeof(goal));
+    }
+    if (core->are_lb_goals_current || !are_all_listen_ports_known(core, now))
+        return;
+    send_lb_port_goals(core, WORLD_PROCESS_NET);
+    send_lb_port_goals(core, WORLD_PROCESS_VRRP);
+    core->are_lb_goals_current = core->has_sent_lb_goals = true;
+}
+
+const struct world_share *lb_ports_find_draining_port(const struct world *world,
+                                                      const struct world_registry *registry)
+{
+    for (size_t i = 0; i < world->share_count; i++)
+        if (world->shares[i].is_finishing && (!registry || world->shares[i].registry == registry))
+            return &world->shares[i];
+    return NULL;
+}
+
+bool lb_ports_have_recent_traffic(const struct world *world, const struct world_registry *registry,
+                                  struct monotime now)
+{
+    for (size_t i = 0; i < world->share_count; i++)
+        if (world->shares[i].registry == registry &&
+            monotime_since(world->shares[i].leave.last_busy_at, now) < SHARE_DRAIN_IDLE_NS)
+            return true;
+    return false;
+}
+
+bool lb_ports_survive_address_move(const struct world *world, const struct world_registry *registry,
+                                   int node)
+{
+    bool has_lb_port = false;
+
+    for (size_t i = 0; i < world->share_count && node >= 0; i++) {
+        const struct world_share *lb_port = &world->shares[i];
+
+        if (lb_port->registry != registry)
+            continue;
+        if (lb_port->status.state != KERNEL_SHARE_INSTALLED ||
+            !share_is_in_ring(lb_port->nodes[node].state))
+            return false;
+        has_lb_port = true;
+    }
+    return has_lb_port;
+}
