@@ -16,8 +16,8 @@
 /*
  * Delay before retrying connect() after EAGAIN. The backlog is full if reghad is busy or stalled.
  */
-#define CONNECT_RETRY_NS (50 * NS_PER_MS)
-#define CHUNK_BYTES      65536
+#define CONNECT_RETRY_DELAY_NS (50 * NS_PER_MS)
+#define RECEIVE_CHUNK_BYTES    65536
 
 struct response {
     char *text;
@@ -57,9 +57,9 @@ static int connect_control_socket(const struct ctl_client_params *params, struct
     const struct monotime deadline = monotime_add(monotime_now(), params->idle_timeout_ns);
     struct sockaddr_un address = {.sun_family = AF_UNIX};
 
-    if (strlen(params->path) >= sizeof(address.sun_path))
-        return err_set(err, ENAMETOOLONG, "the socket's path %s is too long", params->path);
-    memcpy(address.sun_path, params->path, strlen(params->path) + 1);
+    if (strlen(params->socket_path) >= sizeof(address.sun_path))
+        return err_set(err, ENAMETOOLONG, "the socket's path %s is too long", params->socket_path);
+    memcpy(address.sun_path, params->socket_path, strlen(params->socket_path) + 1);
 
     CLEANUP(cleanup_close)
     int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
@@ -67,10 +67,10 @@ static int connect_control_socket(const struct ctl_client_params *params, struct
         return err_set_from_errno(err, "cannot open a socket");
     while (connect(fd, (const struct sockaddr *)&address, sizeof(address)) < 0) {
         if (errno != EAGAIN && errno != EINTR)
-            return set_socket_error(err, errno, params->path);
+            return set_socket_error(err, errno, params->socket_path);
         if (monotime_reached(deadline, monotime_now()))
-            return set_socket_error(err, ETIMEDOUT, params->path);
-        sleep_ns(CONNECT_RETRY_NS);
+            return set_socket_error(err, ETIMEDOUT, params->socket_path);
+        sleep_ns(CONNECT_RETRY_DELAY_NS);
     }
     return cleanup_take_fd(&fd);
 }
@@ -115,13 +115,14 @@ static int send_line(int fd, const struct ctl_client_params *params, const char 
     return 0;
 }
 
-static bool is_progress(const char *line)
+static bool is_progress_line(const char *line)
 {
     return strncmp(line, "# ", 2) == 0 && strncmp(line, "# rc=", 5) != 0;
 }
 
 /* Passes complete progress lines to the callback and removes them from the response. */
-static void extract_progress(const struct ctl_client_params *params, struct response *response)
+static void extract_progress_lines(const struct ctl_client_params *params,
+                                   struct response *response)
 {
     char *newline;
 
@@ -129,13 +130,13 @@ static void extract_progress(const struct ctl_client_params *params, struct resp
         char *line = response->text + response->scanned_bytes;
         const size_t length = (size_t)(newline - line) + 1;
 
-        if (!is_progress(line)) {
+        if (!is_progress_line(line)) {
             response->scanned_bytes += length;
             continue;
         }
         *newline = '\0';
-        if (params->progress)
-            params->progress(params->owner, line + 2);
+        if (params->on_progress)
+            params->on_progress(params->owner, line + 2);
         memmove(line, line + length, response->used_bytes - response->scanned_bytes - length + 1);
         response->used_bytes -= length;
     }
@@ -143,7 +144,7 @@ static void extract_progress(const struct ctl_client_params *params, struct resp
 
 static int grow_buffer(struct response *response)
 {
-    char *new_text = realloc(response->text, response->used_bytes + CHUNK_BYTES + 1);
+    char *new_text = realloc(response->text, response->used_bytes + RECEIVE_CHUNK_BYTES + 1);
 
     if (!new_text)
         return -ENOMEM;
@@ -163,7 +164,7 @@ static int receive_response(int fd, const struct ctl_client_params *params,
             result = wait_for_events(fd, POLLIN, params->idle_timeout_ns);
         if (result < 0)
             return result;
-        received_bytes = recv(fd, response->text + response->used_bytes, CHUNK_BYTES, 0);
+        received_bytes = recv(fd, response->text + response->used_bytes, RECEIVE_CHUNK_BYTES, 0);
         if (received_bytes < 0 && (errno == EAGAIN || errno == EINTR))
             continue;
         /*
@@ -176,7 +177,7 @@ static int receive_response(int fd, const struct ctl_client_params *params,
             return -errno;
         response->used_bytes += (size_t)received_bytes;
         response->text[response->used_bytes] = '\0';
-        extract_progress(params, response);
+        extract_progress_lines(params, response);
         if (received_bytes == 0)
             return 0;
         if (response->used_bytes > CTL_CLIENT_RESPONSE_BYTES_MAX)
@@ -184,8 +185,8 @@ static int receive_response(int fd, const struct ctl_client_params *params,
     }
 }
 
-int ctl_client_request(const struct ctl_client_params *params, const char *line,
-                       char **ret_response, struct err *err)
+int ctl_client_send_request(const struct ctl_client_params *params, const char *line,
+                            char **ret_response, struct err *err)
 {
     struct response response = {0};
     int result;
@@ -199,7 +200,7 @@ int ctl_client_request(const struct ctl_client_params *params, const char *line,
         result = receive_response(fd, params, &response);
     if (result < 0) {
         free(response.text);
-        return set_socket_error(err, -result, params->path);
+        return set_socket_error(err, -result, params->socket_path);
     }
     *ret_response = response.text;
     return 0;

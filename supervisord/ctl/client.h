@@ -16,10 +16,10 @@
 #define CTL_CLIENT_RESPONSE_BYTES_MAX (16 * 1024 * 1024)
 
 struct ctl_client_params {
-    const char *path;
+    const char *socket_path;
     int64_t idle_timeout_ns; /* Time out after this long without data. */
     /* Optional. Called for each "# ..." progress line, without its newline. */
-    void (*progress)(void *owner, const char *line);
+    void (*on_progress)(void *owner, const char *line);
     void *owner;
 };
 
@@ -29,7 +29,7 @@ struct ctl_client_params {
  * is not running, -EACCES if access is denied, -ETIMEDOUT, or -ECONNRESET if the response was cut
  * off.
  */
-int ctl_client_request(const struct ctl_client_params *params, const char *line,
-                       char **ret_response, struct err *err);
+int ctl_client_send_request(const struct ctl_client_params *params, const char *line,
+                            char **ret_response, struct err *err);
 
 #endif

@@ -7,34 +7,36 @@
 
 #include "base/macro.h"
 
-#define RED    "\033[31m"
-#define GREEN  "\033[32m"
-#define YELLOW "\033[33m"
-#define RESET  "\033[0m"
+#define ANSI_RED    "\033[31m"
+#define ANSI_GREEN  "\033[32m"
+#define ANSI_YELLOW "\033[33m"
+#define ANSI_RESET  "\033[0m"
 
 bool ctl_colour_is_enabled(FILE *out)
 {
-    const char *terminal = getenv("TERM");
+    const char *terminal_type = getenv("TERM");
     const char *no_color = getenv("NO_COLOR");
 
-    return isatty(fileno(out)) && terminal && strcmp(terminal, "dumb") != 0 &&
+    return isatty(fileno(out)) && terminal_type && strcmp(terminal_type, "dumb") != 0 &&
            (!no_color || no_color[0] == '\0');
 }
 
-static const char *colour_of(const char *word, size_t length)
+static const char *find_state_colour(const char *word, size_t length)
 {
     static const struct {
         const char *word, *colour;
-    } states[] = {
-        {"active", GREEN},    {"up", GREEN},        {"running", GREEN},     {"well", GREEN},
-        {"well:", GREEN},     {"down", RED},        {"down:", RED},         {"failed", RED},
-        {"unknown", YELLOW},  {"back-off", YELLOW}, {"degraded", YELLOW},   {"degraded:", YELLOW},
-        {"starting", YELLOW}, {"stopping", YELLOW}, {"initialize", YELLOW},
+    } state_colours[] = {
+        {"active", ANSI_GREEN},    {"up", ANSI_GREEN},        {"running", ANSI_GREEN},
+        {"well", ANSI_GREEN},      {"well:", ANSI_GREEN},     {"down", ANSI_RED},
+        {"down:", ANSI_RED},       {"failed", ANSI_RED},      {"unknown", ANSI_YELLOW},
+        {"back-off", ANSI_YELLOW}, {"degraded", ANSI_YELLOW}, {"degraded:", ANSI_YELLOW},
+        {"starting", ANSI_YELLOW}, {"stopping", ANSI_YELLOW}, {"initialize", ANSI_YELLOW},
     };
 
-    for (size_t i = 0; i < ARRAY_SIZE(states); i++) {
-        if (strlen(states[i].word) == length && memcmp(states[i].word, word, length) == 0)
-            return states[i].colour;
+    for (size_t i = 0; i < ARRAY_SIZE(state_colours); i++) {
+        if (strlen(state_colours[i].word) == length &&
+            memcmp(state_colours[i].word, word, length) == 0)
+            return state_colours[i].colour;
     }
     return NULL;
 }
@@ -48,7 +50,8 @@ static bool is_blank(char character)
  * Returns true if the word is a table cell (followed by two spaces or the end of the line) or
  * starts a line.
  */
-static bool is_cell(const char *text, size_t bytes, size_t offset, size_t length)
+static bool is_table_cell_or_line_start(const char *text, size_t bytes, size_t offset,
+                                        size_t length)
 {
     const size_t end = offset + length;
     const bool starts_line = offset == 0 || text[offset - 1] == '\n';
@@ -65,9 +68,11 @@ void ctl_colour_write(const char *text, size_t bytes, FILE *out)
 
         while (i + length < bytes && !is_blank(text[i + length]))
             length++;
-        colour = length > 0 && is_cell(text, bytes, i, length) ? colour_of(text + i, length) : NULL;
+        colour = length > 0 && is_table_cell_or_line_start(text, bytes, i, length)
+                     ? find_state_colour(text + i, length)
+                     : NULL;
         if (colour)
-            fprintf(out, "%s%.*s" RESET, colour, (int)length, text + i);
+            fprintf(out, "%s%.*s" ANSI_RESET, colour, (int)length, text + i);
         else
             fwrite(text + i, 1, length, out);
         i += length;

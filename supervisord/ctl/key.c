@@ -20,17 +20,17 @@
  * Size of the key as hexadecimal text, plus one byte for the newline in the file or the NUL in
  * memory.
  */
-#define KEY_TEXT_BYTES    (2 * KEY_BYTES + 1)
-#define FINGERPRINT_BYTES 16 /* The shortest output of crypto_generichash(). */
-#define FILE_BYTES        4096
+#define KEY_TEXT_BYTES     (2 * KEY_BYTES + 1)
+#define FINGERPRINT_BYTES  16 /* The shortest output of crypto_generichash(). */
+#define KEY_FILE_BYTES_MAX 4096
 
 static void print_fingerprint(const uint8_t key[KEY_BYTES], FILE *out)
 {
-    static const char purpose[] = "regha cluster key fingerprint";
+    static const char hash_context[] = "regha cluster key fingerprint";
     uint8_t hash[FINGERPRINT_BYTES];
     char text[2 * FINGERPRINT_BYTES + 1];
 
-    crypto_generichash(hash, sizeof(hash), (const uint8_t *)purpose, sizeof(purpose), key,
+    crypto_generichash(hash, sizeof(hash), (const uint8_t *)hash_context, sizeof(hash_context), key,
                        KEY_BYTES);
     fprintf(out, "fingerprint %s\n", sodium_bin2hex(text, sizeof(text), hash, sizeof(hash)));
 }
@@ -45,7 +45,7 @@ static int generate_key(uint8_t key[KEY_BYTES], struct err *err)
     return 0;
 }
 
-static int chown_to_daemon(int fd, struct err *err)
+static int chown_to_daemon_user(int fd, struct err *err)
 {
     struct err ignored_err;
     uid_t uid;
@@ -77,7 +77,7 @@ static int write_key_file(int fd, const uint8_t key[KEY_BYTES], struct err *err)
     if (result == 0 && fchmod(fd, 0600) < 0)
         result = err_set_from_errno(err, "cannot set the mode of the key");
     if (result == 0)
-        result = chown_to_daemon(fd, err);
+        result = chown_to_daemon_user(fd, err);
     if (result == 0 && fsync(fd) < 0)
         result = err_set_from_errno(err, "cannot bring the key to disk");
     return result;
@@ -124,7 +124,7 @@ static int check_file_mode(int fd, const char *path, struct err *err)
     return 0;
 }
 
-static bool has_only_equal_bytes(const uint8_t key[KEY_BYTES])
+static bool are_all_bytes_equal(const uint8_t key[KEY_BYTES])
 {
     uint8_t differing_bits = 0;
 
@@ -143,14 +143,14 @@ static int decode_key(const char *path, const char *text, size_t bytes, uint8_t 
         decoded_bytes != KEY_BYTES || end[strspn(end, " \r\n")] != '\0')
         return err_set(err, EINVAL, "%s is no key: it must hold 64 hexadecimal digits, and no more",
                        path);
-    if (has_only_equal_bytes(key))
+    if (are_all_bytes_equal(key))
         return err_set(err, EINVAL, "%s is no key: all its bytes are equal", path);
     return 0;
 }
 
 int ctl_key_check(const char *path, FILE *out, struct err *err)
 {
-    char text[FILE_BYTES + 1];
+    char text[KEY_FILE_BYTES_MAX + 1];
     uint8_t key[KEY_BYTES];
     int result;
 
@@ -164,7 +164,7 @@ int ctl_key_check(const char *path, FILE *out, struct err *err)
     result = check_file_mode(fd, path, err);
     if (result < 0)
         return result;
-    const ssize_t bytes = read(fd, text, FILE_BYTES);
+    const ssize_t bytes = read(fd, text, KEY_FILE_BYTES_MAX);
     if (bytes < 0)
         return err_set_from_errno(err, "cannot read %s", path);
     text[bytes] = '\0';

@@ -15,7 +15,7 @@
 #include "supervisord/ctl/response.h"
 #include "supervisord/ctl/session.h"
 
-#define DEFAULT_SOCKET          PROCESS_RUNTIME_DIR "/control.sock"
+#define DEFAULT_SOCKET_PATH     PROCESS_RUNTIME_DIR "/control.sock"
 #define DEFAULT_IDLE_TIMEOUT_NS (10 * NS_PER_S)
 #define DURATION_MAX_NS         (86400 * NS_PER_S)
 
@@ -23,7 +23,7 @@ static const char usage[] =
     "usage: reghactl [-j] [-s SOCKET] [-t TIME] [-w TIME] [WORD...]\n"
     "\n"
     "  -j, --json         JSON instead of tables, with show and gc\n"
-    "  -s, --socket PATH  reghad's control socket, " DEFAULT_SOCKET "\n"
+    "  -s, --socket PATH  reghad's control socket, " DEFAULT_SOCKET_PATH "\n"
     "  -t, --timeout TIME give up after so long a silence, 10s\n"
     "  -w, --watch TIME   ask again and again, \"2s\"; a bare number is seconds\n"
     "  -h, --help         this\n"
@@ -42,14 +42,14 @@ struct options {
     int64_t watch_interval_ns; /* Interval of --watch; 0 runs the command once. */
 };
 
-static int usage_error(const char *problem, const char *value)
+static int print_usage_error(const char *problem, const char *value)
 {
     fprintf(stderr, "reghactl: %s \"%s\"; see reghactl --help\n", problem, value);
-    return CTL_RESPONSE_USAGE;
+    return CTL_RESPONSE_USAGE_ERROR;
 }
 
 /* Parses "2s", "500ms" or a bare number of seconds. Returns 0 or -EINVAL. */
-static int parse_time(const char *text, int64_t *ret_ns)
+static int parse_duration_argument(const char *text, int64_t *ret_ns)
 {
     char *end = NULL;
     int64_t duration_ns = 0;
@@ -73,18 +73,19 @@ static int handle_option(int option, struct options *options)
 {
     switch (option) {
     case 'j':
-        options->session.json = true;
+        options->session.use_json = true;
         return -1;
     case 's':
-        options->session.path = optarg;
+        options->session.socket_path = optarg;
         return -1;
     case 't':
-        return parse_time(optarg, &options->session.idle_timeout_ns) < 0
-                   ? usage_error("no time", optarg)
+        return parse_duration_argument(optarg, &options->session.idle_timeout_ns) < 0
+                   ? print_usage_error("no time", optarg)
                    : -1;
     case 'w':
-        return parse_time(optarg, &options->watch_interval_ns) < 0 ? usage_error("no time", optarg)
-                                                                   : -1;
+        return parse_duration_argument(optarg, &options->watch_interval_ns) < 0
+                   ? print_usage_error("no time", optarg)
+                   : -1;
     case 'h':
         fputs(usage, stdout);
         return CTL_RESPONSE_DONE;
@@ -93,7 +94,7 @@ static int handle_option(int option, struct options *options)
         return CTL_RESPONSE_DONE;
     default:
         fprintf(stderr, "see reghactl --help\n");
-        return CTL_RESPONSE_USAGE;
+        return CTL_RESPONSE_USAGE_ERROR;
     }
 }
 
@@ -130,7 +131,7 @@ static int run_key_command(int count, char **args)
         result = ctl_key_check(args[2], stdout, &err);
     else {
         fprintf(stderr, "usage: reghactl key create FILE | key check FILE\n");
-        return CTL_RESPONSE_USAGE;
+        return CTL_RESPONSE_USAGE_ERROR;
     }
     if (result == 0)
         return CTL_RESPONSE_DONE;
@@ -183,8 +184,8 @@ static int exec_setup(char **args)
 
 int main(int argc, char **argv)
 {
-    struct options options = {
-        .session = {.path = DEFAULT_SOCKET, .idle_timeout_ns = DEFAULT_IDLE_TIMEOUT_NS}};
+    struct options options = {.session = {.socket_path = DEFAULT_SOCKET_PATH,
+                                          .idle_timeout_ns = DEFAULT_IDLE_TIMEOUT_NS}};
     const int early_exit_status = parse_options(argc, argv, &options);
     const int count = argc - optind;
     char **args = argv + optind;
@@ -201,5 +202,5 @@ int main(int argc, char **argv)
         return exec_systemctl(args[0]);
     if (options.watch_interval_ns > 0)
         return ctl_session_watch(&options.session, args, count, options.watch_interval_ns);
-    return ctl_session_run(&options.session, args, count);
+    return ctl_session_run_command(&options.session, args, count);
 }

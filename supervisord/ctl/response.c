@@ -3,10 +3,10 @@
 
 #include <string.h>
 
-#define STATUS_PREFIX       "# rc="
-#define STATUS_PREFIX_BYTES (sizeof(STATUS_PREFIX) - 1)
+#define STATUS_LINE_PREFIX       "# rc="
+#define STATUS_LINE_PREFIX_BYTES (sizeof(STATUS_LINE_PREFIX) - 1)
 
-static size_t line_bytes(const char *line)
+static size_t count_line_bytes(const char *line)
 {
     size_t bytes = 0;
 
@@ -19,18 +19,19 @@ static size_t line_bytes(const char *line)
 static int parse_status_line(const char *line)
 {
     int code = 0;
-    size_t i = STATUS_PREFIX_BYTES;
+    size_t i = STATUS_LINE_PREFIX_BYTES;
 
-    if (strncmp(line, STATUS_PREFIX, STATUS_PREFIX_BYTES) != 0)
+    if (strncmp(line, STATUS_LINE_PREFIX, STATUS_LINE_PREFIX_BYTES) != 0)
         return -1;
     for (; line[i] >= '0' && line[i] <= '9' && code < 1000; i++)
         code = 10 * code + (line[i] - '0');
-    if (i == STATUS_PREFIX_BYTES || line[i] != '\n' || line[i + 1] != '\n')
+    if (i == STATUS_LINE_PREFIX_BYTES || line[i] != '\n' || line[i + 1] != '\n')
         return -1;
     return code;
 }
 
-int ctl_response_next(const char *response, size_t *ret_offset, struct ctl_response_part *ret_part)
+int ctl_response_next_part(const char *response, size_t *ret_offset,
+                           struct ctl_response_part *ret_part)
 {
     const char *text = response + *ret_offset;
     size_t bytes = 0;
@@ -42,10 +43,10 @@ int ctl_response_next(const char *response, size_t *ret_offset, struct ctl_respo
 
         if (code >= 0) {
             *ret_part = (struct ctl_response_part){text, bytes, code};
-            *ret_offset += bytes + line_bytes(text + bytes) + 1;
+            *ret_offset += bytes + count_line_bytes(text + bytes) + 1;
             return 1;
         }
-        bytes += line_bytes(text + bytes);
+        bytes += count_line_bytes(text + bytes);
     }
     *ret_part = (struct ctl_response_part){text, bytes, CTL_RESPONSE_TRUNCATED};
     *ret_offset += bytes;

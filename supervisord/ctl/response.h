@@ -12,7 +12,7 @@
 enum ctl_response_code {
     CTL_RESPONSE_DONE = 0,
     CTL_RESPONSE_FAILED = 1,
-    CTL_RESPONSE_USAGE = 2,
+    CTL_RESPONSE_USAGE_ERROR = 2,
     CTL_RESPONSE_NO_DAEMON = 3,
     CTL_RESPONSE_DENIED = 4,
     CTL_RESPONSE_TIMEOUT = 5,
@@ -32,6 +32,7 @@ struct ctl_response_part {
  * Gets the part at `*ret_offset` and advances the offset past it. Returns 1, or 0 if no part is
  * left.
  */
-int ctl_response_next(const char *response, size_t *ret_offset, struct ctl_response_part *ret_part);
+int ctl_response_next_part(const char *response, size_t *ret_offset,
+                           struct ctl_response_part *ret_part);
 
 #endif

@@ -15,10 +15,10 @@
 #include "supervisord/ctl/response.h"
 #include "supervisord/ctl/table_fit.h"
 
-#define LINE_BYTES     4096 /* The longest line that reghad accepts. */
-#define REQUEST_PREFIX "set exit-status on; "
+#define REQUEST_BYTES_MAX 4096 /* The longest line that reghad accepts. */
+#define REQUEST_PREFIX    "set exit-status on; "
 
-static int exit_status_of(int result)
+static int errno_to_exit_status(int result)
 {
     switch (-result) {
     case ENOENT:
@@ -52,7 +52,7 @@ static void clear_progress(bool progress_shown)
 }
 
 /* Errors go to stderr, so that they stay out of pipes. Nagios output always goes to stdout. */
-static FILE *stream_of(int code, bool is_nagios)
+static FILE *choose_output_stream(int code, bool is_nagios)
 {
     return code == CTL_RESPONSE_DONE || is_nagios ? stdout : stderr;
 }
@@ -61,18 +61,18 @@ static FILE *stream_of(int code, bool is_nagios)
  * Prints one part of reghad's response. On a terminal, tables are fitted to the terminal's width
  * and coloured; otherwise the text is printed unchanged.
  */
-static void print_part(const struct ctl_response_part *part, FILE *out)
+static void print_response_part(const struct ctl_response_part *part, FILE *out)
 {
-    const size_t width = ctl_table_fit_width(out);
+    const size_t width = ctl_table_fit_get_terminal_width(out);
     char *text = NULL;
     size_t bytes = 0;
-    FILE *fitted_stream = width > 0 ? open_memstream(&text, &bytes) : NULL;
+    FILE *fitted_text_stream = width > 0 ? open_memstream(&text, &bytes) : NULL;
 
-    if (fitted_stream)
-        ctl_table_fit_write(part->text, part->text_bytes, width, fitted_stream);
-    const bool is_fitted = fitted_stream && fclose(fitted_stream) == 0;
-    const char *output = is_fitted ? text : part->text;
-    const size_t output_bytes = is_fitted ? bytes : part->text_bytes;
+    if (fitted_text_stream)
+        ctl_table_fit_write(part->text, part->text_bytes, width, fitted_text_stream);
+    const bool is_fitted_to_terminal = fitted_text_stream && fclose(fitted_text_stream) == 0;
+    const char *output = is_fitted_to_terminal ? text : part->text;
+    const size_t output_bytes = is_fitted_to_terminal ? bytes : part->text_bytes;
     if (ctl_colour_is_enabled(out))
         ctl_colour_write(output, output_bytes, out);
     else
@@ -86,8 +86,8 @@ static int print_response(const char *response, bool is_nagios)
     size_t offset = 0;
     int worst_code = CTL_RESPONSE_TRUNCATED;
 
-    while (ctl_response_next(response, &offset, &part)) {
-        print_part(&part, stream_of(part.code, is_nagios));
+    while (ctl_response_next_part(response, &offset, &part)) {
+        print_response_part(&part, choose_output_stream(part.code, is_nagios));
         if (part.code == CTL_RESPONSE_TRUNCATED) {
             worst_code = CTL_RESPONSE_TRUNCATED;
             break;
@@ -114,23 +114,24 @@ static int report_failure(const struct err *err, int code, bool is_nagios)
     return is_nagios ? 3 : code;
 }
 
-static int send_and_print(const struct ctl_session *session, const char *line, bool is_nagios)
+static int send_request_and_print_response(const struct ctl_session *session, const char *line,
+                                           bool is_nagios)
 {
     bool progress_shown = false;
     const struct ctl_client_params params = {
-        .path = session->path,
+        .socket_path = session->socket_path,
         .idle_timeout_ns = session->idle_timeout_ns,
-        .progress = show_progress,
+        .on_progress = show_progress,
         .owner = &progress_shown,
     };
     char *response = NULL;
     struct err err;
     int code;
 
-    const int result = ctl_client_request(&params, line, &response, &err);
+    const int result = ctl_client_send_request(&params, line, &response, &err);
     clear_progress(progress_shown);
     if (result < 0)
-        return report_failure(&err, exit_status_of(result), is_nagios);
+        return report_failure(&err, errno_to_exit_status(result), is_nagios);
     code = print_response(response, is_nagios);
     free(response);
     if (fflush(stdout) != 0)
@@ -140,20 +141,20 @@ static int send_and_print(const struct ctl_session *session, const char *line, b
 
 /* Builds the request line. Returns false if the arguments do not fit or contain a line break. */
 static bool build_request_line(const struct ctl_session *session, char *const *args, int count,
-                               char line[LINE_BYTES])
+                               char line[REQUEST_BYTES_MAX])
 {
-    int used_bytes = snprintf(line, LINE_BYTES, REQUEST_PREFIX);
+    int used_bytes = snprintf(line, REQUEST_BYTES_MAX, REQUEST_PREFIX);
 
-    for (int i = 0; i < count && used_bytes < LINE_BYTES; i++) {
+    for (int i = 0; i < count && used_bytes < REQUEST_BYTES_MAX; i++) {
         if (strpbrk(args[i], "\r\n"))
             return false;
-        used_bytes += snprintf(line + used_bytes, (size_t)(LINE_BYTES - used_bytes), "%s%s",
+        used_bytes += snprintf(line + used_bytes, (size_t)(REQUEST_BYTES_MAX - used_bytes), "%s%s",
                                i ? " " : "", args[i]);
     }
-    if (used_bytes < LINE_BYTES)
-        used_bytes += snprintf(line + used_bytes, (size_t)(LINE_BYTES - used_bytes), "%s\n",
-                               session->json ? " -j" : "");
-    return used_bytes < LINE_BYTES;
+    if (used_bytes < REQUEST_BYTES_MAX)
+        used_bytes += snprintf(line + used_bytes, (size_t)(REQUEST_BYTES_MAX - used_bytes), "%s\n",
+                               session->use_json ? " -j" : "");
+    return used_bytes < REQUEST_BYTES_MAX;
 }
 
 /* Returns true for commands that only affect the control connection itself. */
@@ -163,42 +164,42 @@ static bool is_connection_command(const char *command)
            strcmp(command, "set") == 0 || strncmp(command, "set exit-status", 15) == 0;
 }
 
-int ctl_session_run(const struct ctl_session *session, char *const *args, int count)
+int ctl_session_run_command(const struct ctl_session *session, char *const *args, int count)
 {
     const bool is_nagios = count == 1 && strcmp(args[0], "nagios") == 0;
-    char line[LINE_BYTES];
+    char line[REQUEST_BYTES_MAX];
 
     if (is_connection_command(args[0])) {
         fprintf(stderr,
                 "reghactl: %s is for the socket itself; reghactl without words reads "
                 "lines\n",
                 args[0]);
-        return CTL_RESPONSE_USAGE;
+        return CTL_RESPONSE_USAGE_ERROR;
     }
     if (!build_request_line(session, args, count, line)) {
         fprintf(stderr, "reghactl: the words are too long, or hold a line break\n");
-        return CTL_RESPONSE_USAGE;
+        return CTL_RESPONSE_USAGE_ERROR;
     }
-    return send_and_print(session, line, is_nagios);
+    return send_request_and_print_response(session, line, is_nagios);
 }
 
 int ctl_session_watch(const struct ctl_session *session, char *const *args, int count,
                       int64_t interval_ns)
 {
-    const struct timespec pause = {interval_ns / NS_PER_S, interval_ns % NS_PER_S};
+    const struct timespec sleep_duration = {interval_ns / NS_PER_S, interval_ns % NS_PER_S};
     const bool is_terminal = isatty(STDOUT_FILENO);
     int code;
 
     do {
         if (is_terminal)
             fputs("\033[H\033[2J", stdout);
-        code = ctl_session_run(session, args, count);
+        code = ctl_session_run_command(session, args, count);
         if (!is_terminal)
             putchar('\n');
         fflush(stdout);
-        if (code == CTL_RESPONSE_USAGE || code == CTL_RESPONSE_DENIED)
+        if (code == CTL_RESPONSE_USAGE_ERROR || code == CTL_RESPONSE_DENIED)
             return code;
-        (void)nanosleep(&pause, NULL); /* A non-fatal signal only shortens the sleep. */
+        (void)nanosleep(&sleep_duration, NULL); /* A non-fatal signal only shortens the sleep. */
     } while (!ferror(stdout));
     return CTL_RESPONSE_FAILED;
 }
@@ -225,7 +226,7 @@ int ctl_session_run_stdin(const struct ctl_session *session)
         if (is_quit_command(line))
             break;
         if (line[strspn(line, " \t")] != '\0') {
-            const int code = ctl_session_run(session, &line, 1);
+            const int code = ctl_session_run_command(session, &line, 1);
 
             worst_code = MAX(code, worst_code);
         }

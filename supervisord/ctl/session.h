@@ -10,13 +10,13 @@
 #include <stdint.h>
 
 struct ctl_session {
-    const char *path;
+    const char *socket_path;
     int64_t idle_timeout_ns;
-    bool json;
+    bool use_json;
 };
 
 /* Sends `args`, joined by spaces, and prints the response. Returns the exit status. */
-int ctl_session_run(const struct ctl_session *session, char *const *args, int count);
+int ctl_session_run_command(const struct ctl_session *session, char *const *args, int count);
 
 /* Repeats the command every `interval_ns`, until a signal ends the program or the output fails. */
 int ctl_session_watch(const struct ctl_session *session, char *const *args, int count,

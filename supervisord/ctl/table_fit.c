@@ -19,7 +19,7 @@ struct column {
 
 struct table {
     const char *text, *end;
-    size_t count;
+    size_t column_count;
     struct column columns[COLUMNS_MAX];
 };
 
@@ -28,7 +28,7 @@ struct line {
     size_t length;
 };
 
-size_t ctl_table_fit_width(FILE *out)
+size_t ctl_table_fit_get_terminal_width(FILE *out)
 {
     struct winsize size = {0};
 
@@ -38,7 +38,7 @@ size_t ctl_table_fit_width(FILE *out)
 /* Splitting into lines and cells. */
 
 /* Gets the line at `*cursor` and advances the cursor. Returns false at the end. */
-static bool next_line(const struct table *table, const char **cursor, struct line *ret_line)
+static bool read_next_line(const struct table *table, const char **cursor, struct line *ret_line)
 {
     const char *end = memchr(*cursor, '\n', (size_t)(table->end - *cursor));
 
@@ -50,18 +50,19 @@ static bool next_line(const struct table *table, const char **cursor, struct lin
 }
 
 /* Returns the line's text in this column, without surrounding spaces. */
-static struct line cell_of(const struct table *table, size_t column_index, const struct line *line)
+static struct line get_cell_text(const struct table *table, size_t column_index,
+                                 const struct line *line)
 {
     const struct column *column = &table->columns[column_index];
-    size_t from = column->start, to = line->length;
+    size_t start = column->start, end = line->length;
 
-    if (column_index + 1 < table->count && to > from + column->width)
-        to = from + column->width;
-    while (from < to && line->text[from] == ' ')
-        from++;
-    while (to > from && line->text[to - 1] == ' ')
-        to--;
-    return (struct line){line->text + from, to > from ? to - from : 0};
+    if (column_index + 1 < table->column_count && end > start + column->width)
+        end = start + column->width;
+    while (start < end && line->text[start] == ' ')
+        start++;
+    while (end > start && line->text[end - 1] == ' ')
+        end--;
+    return (struct line){line->text + start, end > start ? end - start : 0};
 }
 
 /* A header line has no lower-case letters and at least two columns. */
@@ -80,7 +81,7 @@ static bool is_header_line(const struct line *line)
  * Returns the offset of the last column. It is taken from the header line, because that column's
  * cells are not padded and may contain spaces.
  */
-static size_t last_column_start(const struct line *header)
+static size_t find_last_column_start(const struct line *header)
 {
     size_t pos = header->length;
 
@@ -96,36 +97,36 @@ static void find_columns(struct table *table, size_t last_column_offset)
     const char *cursor = table->text;
     struct line line;
 
-    while (next_line(table, &cursor, &line))
+    while (read_next_line(table, &cursor, &line))
         for (size_t pos = 0; pos < line.length && pos < last_column_offset; pos++)
             is_position_used[pos] |= line.text[pos] != ' ';
-    for (size_t pos = 0; pos < last_column_offset && table->count + 1 < COLUMNS_MAX;) {
+    for (size_t pos = 0; pos < last_column_offset && table->column_count + 1 < COLUMNS_MAX;) {
         size_t end = pos;
 
         while (end < last_column_offset && (is_position_used[end] || is_position_used[end + 1]))
             end++;
-        table->columns[table->count++] = (struct column){.start = pos, .width = end - pos};
+        table->columns[table->column_count++] = (struct column){.start = pos, .width = end - pos};
         while (end < last_column_offset && !is_position_used[end])
             end++;
         pos = end;
     }
-    table->columns[table->count++] = (struct column){.start = last_column_offset};
+    table->columns[table->column_count++] = (struct column){.start = last_column_offset};
 }
 
 static void measure_columns(struct table *table)
 {
-    struct column *last_column = &table->columns[table->count - 1];
+    struct column *last_column = &table->columns[table->column_count - 1];
 
-    for (size_t column_index = 0; column_index < table->count; column_index++) {
+    for (size_t column_index = 0; column_index < table->column_count; column_index++) {
         const char *cursor = table->text;
         struct line line;
-        bool is_empty = column_index > 0, is_first = true;
+        bool is_empty = column_index > 0, is_header_row = true;
 
-        while (next_line(table, &cursor, &line)) {
-            const struct line cell = cell_of(table, column_index, &line);
+        while (read_next_line(table, &cursor, &line)) {
+            const struct line cell = get_cell_text(table, column_index, &line);
 
-            is_empty &= is_first || (cell.length == 1 && cell.text[0] == '-');
-            is_first = false;
+            is_empty &= is_header_row || (cell.length == 1 && cell.text[0] == '-');
+            is_header_row = false;
             if (&table->columns[column_index] == last_column && cell.length > last_column->width)
                 last_column->width = cell.length;
         }
@@ -166,32 +167,33 @@ static void write_wrapped(struct line cell, size_t indent, size_t max_width, FIL
 }
 
 /* A range of columns that is printed as one block, preceded by the first column. */
-struct band {
-    size_t from, to; /* `to` is exclusive. */
-    size_t width;    /* Width of the terminal. */
+struct column_block {
+    size_t first_column, end_column; /* `to` is exclusive. */
+    size_t terminal_width;           /* Width of the terminal. */
 };
 
-static size_t remaining_width(const struct band *band, size_t used_width)
+static size_t remaining_width(const struct column_block *block, size_t used_width)
 {
-    return band->width > used_width + WRAP_WIDTH_MIN ? band->width - used_width : WRAP_WIDTH_MIN;
+    return block->terminal_width > used_width + WRAP_WIDTH_MIN ? block->terminal_width - used_width
+                                                               : WRAP_WIDTH_MIN;
 }
 
-static void write_line(const struct table *table, const struct band *band, const struct line *line,
-                       FILE *out)
+static void write_line(const struct table *table, const struct column_block *block,
+                       const struct line *line, FILE *out)
 {
     size_t used_width = 0, written_width = 0;
 
-    for (size_t column_index = 0; column_index < band->to; column_index++) {
+    for (size_t column_index = 0; column_index < block->end_column; column_index++) {
         const struct column *column = &table->columns[column_index];
-        const struct line cell = cell_of(table, column_index, line);
+        const struct line cell = get_cell_text(table, column_index, line);
         const size_t padding =
             cell.length > 0 ? (size_t)(cell.text - line->text) - column->start : 0;
 
-        if ((column_index > 0 && column_index < band->from) || column->is_empty)
+        if ((column_index > 0 && column_index < block->first_column) || column->is_empty)
             continue;
         fprintf(out, "%*s", cell.length > 0 ? (int)(used_width + padding - written_width) : 0, "");
-        if (column_index + 1 == table->count) {
-            write_wrapped(cell, used_width, remaining_width(band, used_width), out);
+        if (column_index + 1 == table->column_count) {
+            write_wrapped(cell, used_width, remaining_width(block, used_width), out);
             return;
         }
         fprintf(out, "%.*s", (int)cell.length, cell.text);
@@ -205,13 +207,13 @@ static void write_line(const struct table *table, const struct band *band, const
  * Returns the exclusive end of the block of columns that starts at column `from`. The block has as
  * many columns as fit beside the repeated first column, and at least one.
  */
-static size_t end_of_band(const struct table *table, size_t from, size_t width)
+static size_t find_column_block_end(const struct table *table, size_t from, size_t width)
 {
     size_t used_width = from > 0 ? table->columns[0].width + COLUMN_GAP : 0, to = from;
 
-    for (; to < table->count; to++) {
+    for (; to < table->column_count; to++) {
         const struct column *column = &table->columns[to];
-        const bool is_last = to + 1 == table->count;
+        const bool is_last = to + 1 == table->column_count;
         const size_t min_width =
             is_last && column->width > WRAP_WIDTH_MIN ? WRAP_WIDTH_MIN : column->width;
 
@@ -224,18 +226,18 @@ static size_t end_of_band(const struct table *table, size_t from, size_t width)
     return to;
 }
 
-static void write_bands(const struct table *table, size_t width, FILE *out)
+static void write_column_blocks(const struct table *table, size_t width, FILE *out)
 {
-    for (size_t from = 0; from < table->count;) {
-        const struct band band = {from, end_of_band(table, from, width), width};
+    for (size_t from = 0; from < table->column_count;) {
+        const struct column_block block = {from, find_column_block_end(table, from, width), width};
         const char *cursor = table->text;
         struct line line;
 
         fputs(from > 0 ? "\n" : "", out);
-        while (next_line(table, &cursor, &line))
-            write_line(table, &band, &line, out);
-        from = band.to;
-        while (from < table->count && table->columns[from].is_empty)
+        while (read_next_line(table, &cursor, &line))
+            write_line(table, &block, &line, out);
+        from = block.end_column;
+        while (from < table->column_count && table->columns[from].is_empty)
             from++;
     }
 }
@@ -246,7 +248,7 @@ static size_t max_line_length(const struct table *table)
     struct line line;
     size_t longest_length = 0;
 
-    while (next_line(table, &cursor, &line))
+    while (read_next_line(table, &cursor, &line))
         longest_length = MAX(line.length, longest_length);
     return longest_length;
 }
@@ -258,11 +260,11 @@ void ctl_table_fit_write(const char *text, size_t bytes, size_t width, FILE *out
     struct line header;
 
     if (width < 2 * WRAP_WIDTH_MIN || max_line_length(&table) <= width ||
-        !next_line(&table, &cursor, &header) || !is_header_line(&header)) {
+        !read_next_line(&table, &cursor, &header) || !is_header_line(&header)) {
         fwrite(text, 1, bytes, out);
         return;
     }
-    find_columns(&table, last_column_start(&header));
+    find_columns(&table, find_last_column_start(&header));
     measure_columns(&table);
-    write_bands(&table, width, out);
+    write_column_blocks(&table, width, out);
 }

@@ -16,7 +16,7 @@
 /*
  * Returns the terminal's width in columns, or 0 if `out` is not a terminal or the width is unknown.
  */
-size_t ctl_table_fit_width(FILE *out);
+size_t ctl_table_fit_get_terminal_width(FILE *out);
 
 /*
  * Writes the table `text` fitted to `width` terminal columns. Text that is not a table, or that

@@ -35,7 +35,7 @@ static void test_splits_responses_at_result_codes(void **state)
         size_t offset = 0, used = 0;
 
         print_message("%s\n", rows[i].description);
-        while (ctl_response_next(rows[i].response, &offset, &part))
+        while (ctl_response_next_part(rows[i].response, &offset, &part))
             used += (size_t)snprintf(actual + used, sizeof(actual) - used, "%.*s|%d;",
                                      (int)part.text_bytes, part.text, part.code);
         assert_string_equal(actual, rows[i].expected);
