@@ -357,10 +357,11 @@ static bool lacks_referenced_file(const struct agreement *agreement)
 
     if (!entry || !files || bundle_decode(files->bytes, files->length_bytes, &bundle) < 0)
         return false;
-    for (size_t i = 0; i < entry->facts.files_bytes; i += strlen(entry->facts.files + i) + 1)
-        if (!bundle_has_file(&bundle, entry->facts.files + i) &&
+    for (size_t i = 0; i < entry->facts.referenced_files_bytes;
+         i += strlen(entry->facts.referenced_files + i) + 1)
+        if (!bundle_has_file(&bundle, entry->facts.referenced_files + i) &&
             !string_list_contains(settings->local_files, settings->local_files_bytes,
-                                  entry->facts.files + i))
+                                  entry->facts.referenced_files + i))
             return true;
     return false;
 }

@@ -7,7 +7,7 @@
 #include "base/macro.h"
 #include "base/net/url.h"
 
-static bool is_host(const char *host, size_t length)
+static bool is_valid_host(const char *host, size_t length)
 {
     if (length == 0 || length >= REGISTRY_ENDPOINT_HOST_BYTES)
         return false;
@@ -23,7 +23,7 @@ bool registry_endpoint_parse(const char *text, struct registry_endpoint *ret_end
     const bool is_bare_ipv6 = url_has_unbracketed_ipv6(&url);
     const size_t length = is_bare_ipv6 ? (size_t)(url.rest - url.name.start) : url.name.length;
 
-    if (!is_host(url.name.start, length))
+    if (!is_valid_host(url.name.start, length))
         return false;
     ret_endpoint->port = is_bare_ipv6 ? 0 : url_parse_port(url.port.start, url.port.length);
     memset(ret_endpoint->host, 0, sizeof(ret_endpoint->host));
@@ -31,21 +31,21 @@ bool registry_endpoint_parse(const char *text, struct registry_endpoint *ret_end
     return true;
 }
 
-static bool is_ipv4_with_prefix(const char *host, const char *prefix)
+static bool is_ipv4_address_starting_with(const char *host, const char *prefix)
 {
     return strncmp(host, prefix, strlen(prefix)) == 0 && host[strspn(host, "0123456789.")] == '\0';
 }
 
 bool registry_endpoint_is_loopback(const char *host)
 {
-    static const char *const names[] = {
+    static const char *const local_host_names[] = {
         "localhost", "localhost.localdomain", "ip6-localhost", "ip6-loopback", "::1", "::",
         "0.0.0.0"};
     const size_t length = strlen(host);
 
-    for (size_t i = 0; i < ARRAY_SIZE(names); i++)
-        if (strcmp(host, names[i]) == 0)
+    for (size_t i = 0; i < ARRAY_SIZE(local_host_names); i++)
+        if (strcmp(host, local_host_names[i]) == 0)
             return true;
-    return is_ipv4_with_prefix(host, "127.") ||
+    return is_ipv4_address_starting_with(host, "127.") ||
            (length > 10 && strcmp(host + length - 10, ".localhost") == 0);
 }

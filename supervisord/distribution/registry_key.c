@@ -3,339 +3,354 @@
 
 #include <stddef.h>
 
-#define KEY(versions, name, kind, meaning)                                                         \
+#define SCHEMA_KEY(versions, name, kind, meaning)                                                  \
     {                                                                                              \
-        name, REGISTRY_##kind, REGISTRY_##versions, REGISTRY_MEANS_##meaning, NULL, NULL           \
+        name, REGISTRY_##kind, REGISTRY_##versions, REGISTRY_SETTING_##meaning, NULL, NULL         \
     }
-#define GROUP(versions, name, members)                                                             \
+#define STRUCT_KEY(versions, name, members)                                                        \
     {                                                                                              \
-        name, REGISTRY_GROUP, REGISTRY_##versions, 0, members, NULL                                \
+        name, REGISTRY_TYPE_STRUCT, REGISTRY_##versions, 0, members, NULL                          \
     }
-#define GROUPS(versions, name, members)                                                            \
+#define STRUCT_LIST_KEY(versions, name, members)                                                   \
     {                                                                                              \
-        name, REGISTRY_GROUPS, REGISTRY_##versions, 0, members, NULL                               \
+        name, REGISTRY_TYPE_STRUCT_LIST, REGISTRY_##versions, 0, members, NULL                     \
     }
-#define CHOICE(versions, name, kind, choices)                                                      \
+#define ENUM_KEY(versions, name, kind, choices)                                                    \
     {                                                                                              \
         name, REGISTRY_##kind, REGISTRY_##versions, 0, NULL, choices                               \
     }
-#define END                                                                                        \
+#define END_OF_KEYS                                                                                \
     {                                                                                              \
         NULL, 0, 0, 0, NULL, NULL                                                                  \
     }
 
-#define LEVELS "error warn info debug"
+#define LOG_LEVEL_NAMES "error warn info debug"
 
-static const struct registry_key disabled_flag_keys[] = {KEY(ANY, "disabled", FLAG, NOTHING), END};
-static const struct registry_key enabled_flag_keys[] = {KEY(3, "enabled", FLAG, NOTHING), END};
+static const struct registry_key disabled_flag_keys[] = {
+    SCHEMA_KEY(ANY, "disabled", TYPE_BOOL, NONE), END_OF_KEYS};
+static const struct registry_key enabled_flag_keys[] = {SCHEMA_KEY(3, "enabled", TYPE_BOOL, NONE),
+                                                        END_OF_KEYS};
 
-static const struct registry_key smtp[] = {
-    KEY(ANY, "addr", TEXT, NOTHING),
-    KEY(ANY, "username", TEXT, NOTHING),
-    KEY(ANY, "password", TEXT, NOTHING),
-    KEY(ANY, "insecure", FLAG, NOTHING),
-    END,
+static const struct registry_key smtp_keys[] = {
+    SCHEMA_KEY(ANY, "addr", TYPE_STRING, NONE),
+    SCHEMA_KEY(ANY, "username", TYPE_STRING, NONE),
+    SCHEMA_KEY(ANY, "password", TYPE_STRING, NONE),
+    SCHEMA_KEY(ANY, "insecure", TYPE_BOOL, NONE),
+    END_OF_KEYS,
 };
 
-static const struct registry_key mail[] = {
-    GROUP(ANY, "smtp", smtp),
-    KEY(ANY, "from", TEXT, NOTHING),
-    KEY(ANY, "to", TEXTS, NOTHING),
-    END,
+static const struct registry_key mail_hook_keys[] = {
+    STRUCT_KEY(ANY, "smtp", smtp_keys),
+    SCHEMA_KEY(ANY, "from", TYPE_STRING, NONE),
+    SCHEMA_KEY(ANY, "to", TYPE_STRING_LIST, NONE),
+    END_OF_KEYS,
 };
 
-static const struct registry_key hooks[] = {
-    KEY(ANY, "disabled", FLAG, NOTHING),
-    KEY(ANY, "type", TEXT, NOTHING),
-    KEY(ANY, "levels", TEXTS, NOTHING),
-    GROUP(ANY, "options", mail),
-    END,
+static const struct registry_key log_hook_keys[] = {
+    SCHEMA_KEY(ANY, "disabled", TYPE_BOOL, NONE),
+    SCHEMA_KEY(ANY, "type", TYPE_STRING, NONE),
+    SCHEMA_KEY(ANY, "levels", TYPE_STRING_LIST, NONE),
+    STRUCT_KEY(ANY, "options", mail_hook_keys),
+    END_OF_KEYS,
 };
 
-static const struct registry_key logging[] = {
-    GROUP(ANY, "accesslog", disabled_flag_keys),
-    CHOICE(ANY, "level", CHOICE, LEVELS),
-    KEY(ANY, "formatter", TEXT, FORMATTER),
-    KEY(ANY, "fields", OPTIONS, NOTHING),
-    GROUPS(ANY, "hooks", hooks),
-    KEY(3, "reportcaller", FLAG, NOTHING),
-    END,
+static const struct registry_key log_keys[] = {
+    STRUCT_KEY(ANY, "accesslog", disabled_flag_keys),
+    ENUM_KEY(ANY, "level", TYPE_ENUM, LOG_LEVEL_NAMES),
+    SCHEMA_KEY(ANY, "formatter", TYPE_STRING, LOG_FORMATTER),
+    SCHEMA_KEY(ANY, "fields", TYPE_FREE_FORM_MAP, NONE),
+    STRUCT_LIST_KEY(ANY, "hooks", log_hook_keys),
+    SCHEMA_KEY(3, "reportcaller", TYPE_BOOL, NONE),
+    END_OF_KEYS,
 };
 
-static const struct registry_key middleware[] = {
-    KEY(ANY, "name", TEXT, NOTHING),
-    KEY(ANY, "disabled", FLAG, NOTHING),
-    KEY(ANY, "options", OPTIONS, NOTHING),
-    END,
+static const struct registry_key middleware_keys[] = {
+    SCHEMA_KEY(ANY, "name", TYPE_STRING, NONE),
+    SCHEMA_KEY(ANY, "disabled", TYPE_BOOL, NONE),
+    SCHEMA_KEY(ANY, "options", TYPE_FREE_FORM_MAP, NONE),
+    END_OF_KEYS,
 };
 
-static const struct registry_key letsencrypt[] = {
-    KEY(ANY, "cachefile", TEXT, CACHE_FILE),
-    KEY(ANY, "email", TEXT, NOTHING),
-    KEY(ANY, "hosts", TEXTS, LETSENCRYPT_HOST),
-    KEY(3, "directoryurl", TEXT, NOTHING),
-    END,
+static const struct registry_key letsencrypt_keys[] = {
+    SCHEMA_KEY(ANY, "cachefile", TYPE_STRING, LETSENCRYPT_CACHE),
+    SCHEMA_KEY(ANY, "email", TYPE_STRING, NONE),
+    SCHEMA_KEY(ANY, "hosts", TYPE_STRING_LIST, LETSENCRYPT_HOST),
+    SCHEMA_KEY(3, "directoryurl", TYPE_STRING, NONE),
+    END_OF_KEYS,
 };
 
-static const struct registry_key tls[] = {
-    KEY(ANY, "certificate", TEXT, CERTIFICATE),
-    KEY(ANY, "key", TEXT, KEY),
-    KEY(ANY, "clientcas", TEXTS, CLIENT_CA),
-    CHOICE(3, "clientauth", EXACT_CHOICE,
-           "request-client-cert require-any-client-cert verify-client-cert-if-given "
-           "require-and-verify-client-cert"),
-    KEY(ANY, "minimumtls", TEXT, MINIMUM_TLS),
-    KEY(ANY, "ciphersuites", TEXTS, CIPHER),
-    GROUP(ANY, "letsencrypt", letsencrypt),
-    END,
+static const struct registry_key tls_keys[] = {
+    SCHEMA_KEY(ANY, "certificate", TYPE_STRING, TLS_CERTIFICATE),
+    SCHEMA_KEY(ANY, "key", TYPE_STRING, TLS_KEY),
+    SCHEMA_KEY(ANY, "clientcas", TYPE_STRING_LIST, CLIENT_CA),
+    ENUM_KEY(3, "clientauth", TYPE_CASE_SENSITIVE_ENUM,
+             "request-client-cert require-any-client-cert verify-client-cert-if-given "
+             "require-and-verify-client-cert"),
+    SCHEMA_KEY(ANY, "minimumtls", TYPE_STRING, MINIMUM_TLS),
+    SCHEMA_KEY(ANY, "ciphersuites", TYPE_STRING_LIST, CIPHER_SUITE),
+    STRUCT_KEY(ANY, "letsencrypt", letsencrypt_keys),
+    END_OF_KEYS,
 };
 
-static const struct registry_key prometheus[] = {
-    KEY(ANY, "enabled", FLAG, NOTHING),
-    KEY(ANY, "path", TEXT, NOTHING),
-    END,
+static const struct registry_key prometheus_keys[] = {
+    SCHEMA_KEY(ANY, "enabled", TYPE_BOOL, NONE),
+    SCHEMA_KEY(ANY, "path", TYPE_STRING, NONE),
+    END_OF_KEYS,
 };
 
-static const struct registry_key debug[] = {
-    KEY(ANY, "addr", TEXT, DEBUG),
-    GROUP(ANY, "prometheus", prometheus),
-    END,
+static const struct registry_key http_debug_keys[] = {
+    SCHEMA_KEY(ANY, "addr", TYPE_STRING, DEBUG_ADDR),
+    STRUCT_KEY(ANY, "prometheus", prometheus_keys),
+    END_OF_KEYS,
 };
 
-static const struct registry_key http[] = {
-    KEY(ANY, "addr", TEXT, ADDR),
-    KEY(ANY, "net", TEXT, NET),
-    KEY(ANY, "host", TEXT, HOST),
-    KEY(ANY, "prefix", TEXT, PREFIX),
-    KEY(ANY, "secret", TEXT, SECRET),
-    KEY(ANY, "relativeurls", FLAG, NOTHING),
-    KEY(ANY, "draintimeout", DURATION, DRAIN),
-    GROUP(ANY, "tls", tls),
-    KEY(ANY, "headers", HEADERS, NOTHING),
-    GROUP(ANY, "debug", debug),
-    GROUP(ANY, "http2", disabled_flag_keys),
-    GROUP(3, "h2c", enabled_flag_keys),
-    END,
+static const struct registry_key http_keys[] = {
+    SCHEMA_KEY(ANY, "addr", TYPE_STRING, HTTP_ADDR),
+    SCHEMA_KEY(ANY, "net", TYPE_STRING, HTTP_NET),
+    SCHEMA_KEY(ANY, "host", TYPE_STRING, HTTP_HOST),
+    SCHEMA_KEY(ANY, "prefix", TYPE_STRING, HTTP_PREFIX),
+    SCHEMA_KEY(ANY, "secret", TYPE_STRING, HTTP_SECRET),
+    SCHEMA_KEY(ANY, "relativeurls", TYPE_BOOL, NONE),
+    SCHEMA_KEY(ANY, "draintimeout", TYPE_DURATION, DRAIN_TIMEOUT),
+    STRUCT_KEY(ANY, "tls", tls_keys),
+    SCHEMA_KEY(ANY, "headers", TYPE_HTTP_HEADERS, NONE),
+    STRUCT_KEY(ANY, "debug", http_debug_keys),
+    STRUCT_KEY(ANY, "http2", disabled_flag_keys),
+    STRUCT_KEY(3, "h2c", enabled_flag_keys),
+    END_OF_KEYS,
 };
 
-static const struct registry_key ignore_keys[] = {
-    KEY(ANY, "mediatypes", TEXTS, NOTHING),
-    KEY(ANY, "actions", TEXTS, NOTHING),
-    END,
+static const struct registry_key notification_filter_keys[] = {
+    SCHEMA_KEY(ANY, "mediatypes", TYPE_STRING_LIST, NONE),
+    SCHEMA_KEY(ANY, "actions", TYPE_STRING_LIST, NONE),
+    END_OF_KEYS,
 };
 
-static const struct registry_key endpoints[] = {
-    KEY(ANY, "name", TEXT, NOTHING),         KEY(ANY, "disabled", FLAG, NOTHING),
-    KEY(ANY, "url", TEXT, NOTIFICATION_URL), KEY(ANY, "headers", HEADERS, NOTHING),
-    KEY(ANY, "timeout", DURATION, NOTHING),  KEY(ANY, "threshold", NUMBER, NOTHING),
-    KEY(ANY, "backoff", DURATION, NOTHING),  KEY(ANY, "ignoredmediatypes", TEXTS, NOTHING),
-    GROUP(ANY, "ignore", ignore_keys),       END,
+static const struct registry_key notification_endpoint_keys[] = {
+    SCHEMA_KEY(ANY, "name", TYPE_STRING, NONE),
+    SCHEMA_KEY(ANY, "disabled", TYPE_BOOL, NONE),
+    SCHEMA_KEY(ANY, "url", TYPE_STRING, NOTIFICATION_URL),
+    SCHEMA_KEY(ANY, "headers", TYPE_HTTP_HEADERS, NONE),
+    SCHEMA_KEY(ANY, "timeout", TYPE_DURATION, NONE),
+    SCHEMA_KEY(ANY, "threshold", TYPE_NUMBER, NONE),
+    SCHEMA_KEY(ANY, "backoff", TYPE_DURATION, NONE),
+    SCHEMA_KEY(ANY, "ignoredmediatypes", TYPE_STRING_LIST, NONE),
+    STRUCT_KEY(ANY, "ignore", notification_filter_keys),
+    END_OF_KEYS,
 };
 
-static const struct registry_key events[] = {KEY(ANY, "includereferences", FLAG, NOTHING), END};
+static const struct registry_key notification_event_keys[] = {
+    SCHEMA_KEY(ANY, "includereferences", TYPE_BOOL, NONE), END_OF_KEYS};
 
-static const struct registry_key notifications[] = {
-    GROUP(ANY, "events", events),
-    GROUPS(ANY, "endpoints", endpoints),
-    END,
+static const struct registry_key notification_keys[] = {
+    STRUCT_KEY(ANY, "events", notification_event_keys),
+    STRUCT_LIST_KEY(ANY, "endpoints", notification_endpoint_keys),
+    END_OF_KEYS,
 };
 
-static const struct registry_key pool[] = {
-    KEY(2, "maxidle", NUMBER, NOTHING),
-    KEY(2, "maxactive", NUMBER, NOTHING),
-    KEY(2, "idletimeout", DURATION, NOTHING),
-    END,
+static const struct registry_key redis_pool_keys[] = {
+    SCHEMA_KEY(2, "maxidle", TYPE_NUMBER, NONE),
+    SCHEMA_KEY(2, "maxactive", TYPE_NUMBER, NONE),
+    SCHEMA_KEY(2, "idletimeout", TYPE_DURATION, NONE),
+    END_OF_KEYS,
 };
 
-static const struct registry_key redis_tls[] = {
-    KEY(3, "certificate", TEXT, REDIS_CERTIFICATE),
-    KEY(3, "key", TEXT, REDIS_KEY),
-    KEY(3, "rootcas", TEXTS, REDIS_CA),
-    KEY(3, "clientcas", TEXTS, REDIS_OLD_CA), /* The name of rootcas before version 3.1. */
-    END,
+static const struct registry_key redis_tls_keys[] = {
+    SCHEMA_KEY(3, "certificate", TYPE_STRING, REDIS_CERTIFICATE),
+    SCHEMA_KEY(3, "key", TYPE_STRING, REDIS_TLS_KEY),
+    SCHEMA_KEY(3, "rootcas", TYPE_STRING_LIST, REDIS_ROOT_CAS),
+    SCHEMA_KEY(3, "clientcas", TYPE_STRING_LIST,
+               REDIS_CLIENT_CAS), /* The name of rootcas before version 3.1. */
+    END_OF_KEYS,
 };
 
-static const struct registry_key redis[] = {
-    KEY(2, "addr", TEXT, REDIS),
-    KEY(3, "addrs", TEXTS, REDIS_ADDRS),
-    KEY(ANY, "password", TEXT, REDIS_PASSWORD),
-    KEY(ANY, "db", NUMBER, REDIS_DATABASE),
-    KEY(ANY, "dialtimeout", DURATION, NOTHING),
-    KEY(ANY, "readtimeout", DURATION, NOTHING),
-    KEY(ANY, "writetimeout", DURATION, NOTHING),
-    GROUP(2, "pool", pool),
-    GROUP(3, "tls", redis_tls),
-    KEY(3, "clientname", TEXT, NOTHING),
-    KEY(3, "protocol", NUMBER, NOTHING),
-    KEY(3, "username", TEXT, REDIS_USER),
-    KEY(3, "sentinelusername", TEXT, NOTHING),
-    KEY(3, "sentinelpassword", TEXT, NOTHING),
-    KEY(3, "maxretries", NUMBER, NOTHING),
-    KEY(3, "minretrybackoff", DURATION, NOTHING),
-    KEY(3, "maxretrybackoff", DURATION, NOTHING),
-    KEY(3, "contexttimeoutenabled", FLAG, NOTHING),
-    KEY(3, "poolfifo", FLAG, NOTHING),
-    KEY(3, "poolsize", NUMBER, NOTHING),
-    KEY(3, "pooltimeout", DURATION, NOTHING),
-    KEY(3, "minidleconns", NUMBER, NOTHING),
-    KEY(3, "maxidleconns", NUMBER, NOTHING),
-    KEY(3, "maxactiveconns", NUMBER, NOTHING),
-    KEY(3, "connmaxidletime", DURATION, NOTHING),
-    KEY(3, "connmaxlifetime", DURATION, NOTHING),
-    KEY(3, "maxredirects", NUMBER, NOTHING),
-    KEY(3, "readonly", FLAG, NOTHING),
-    KEY(3, "routebylatency", FLAG, NOTHING),
-    KEY(3, "routerandomly", FLAG, NOTHING),
-    KEY(3, "mastername", TEXT, REDIS_MASTER),
-    KEY(3, "disableidentity", FLAG, NOTHING),
-    KEY(3, "identitysuffix", TEXT, NOTHING),
-    KEY(3, "unstableresp3", FLAG, NOTHING),
-    END,
+static const struct registry_key redis_keys[] = {
+    SCHEMA_KEY(2, "addr", TYPE_STRING, REDIS_ADDR),
+    SCHEMA_KEY(3, "addrs", TYPE_STRING_LIST, REDIS_ADDRS),
+    SCHEMA_KEY(ANY, "password", TYPE_STRING, REDIS_PASSWORD),
+    SCHEMA_KEY(ANY, "db", TYPE_NUMBER, REDIS_DATABASE),
+    SCHEMA_KEY(ANY, "dialtimeout", TYPE_DURATION, NONE),
+    SCHEMA_KEY(ANY, "readtimeout", TYPE_DURATION, NONE),
+    SCHEMA_KEY(ANY, "writetimeout", TYPE_DURATION, NONE),
+    STRUCT_KEY(2, "pool", redis_pool_keys),
+    STRUCT_KEY(3, "tls", redis_tls_keys),
+    SCHEMA_KEY(3, "clientname", TYPE_STRING, NONE),
+    SCHEMA_KEY(3, "protocol", TYPE_NUMBER, NONE),
+    SCHEMA_KEY(3, "username", TYPE_STRING, REDIS_USER),
+    SCHEMA_KEY(3, "sentinelusername", TYPE_STRING, NONE),
+    SCHEMA_KEY(3, "sentinelpassword", TYPE_STRING, NONE),
+    SCHEMA_KEY(3, "maxretries", TYPE_NUMBER, NONE),
+    SCHEMA_KEY(3, "minretrybackoff", TYPE_DURATION, NONE),
+    SCHEMA_KEY(3, "maxretrybackoff", TYPE_DURATION, NONE),
+    SCHEMA_KEY(3, "contexttimeoutenabled", TYPE_BOOL, NONE),
+    SCHEMA_KEY(3, "poolfifo", TYPE_BOOL, NONE),
+    SCHEMA_KEY(3, "poolsize", TYPE_NUMBER, NONE),
+    SCHEMA_KEY(3, "pooltimeout", TYPE_DURATION, NONE),
+    SCHEMA_KEY(3, "minidleconns", TYPE_NUMBER, NONE),
+    SCHEMA_KEY(3, "maxidleconns", TYPE_NUMBER, NONE),
+    SCHEMA_KEY(3, "maxactiveconns", TYPE_NUMBER, NONE),
+    SCHEMA_KEY(3, "connmaxidletime", TYPE_DURATION, NONE),
+    SCHEMA_KEY(3, "connmaxlifetime", TYPE_DURATION, NONE),
+    SCHEMA_KEY(3, "maxredirects", TYPE_NUMBER, NONE),
+    SCHEMA_KEY(3, "readonly", TYPE_BOOL, NONE),
+    SCHEMA_KEY(3, "routebylatency", TYPE_BOOL, NONE),
+    SCHEMA_KEY(3, "routerandomly", TYPE_BOOL, NONE),
+    SCHEMA_KEY(3, "mastername", TYPE_STRING, REDIS_MASTER_NAME),
+    SCHEMA_KEY(3, "disableidentity", TYPE_BOOL, NONE),
+    SCHEMA_KEY(3, "identitysuffix", TYPE_STRING, NONE),
+    SCHEMA_KEY(3, "unstableresp3", TYPE_BOOL, NONE),
+    END_OF_KEYS,
 };
 
-static const struct registry_key storage_check[] = {
-    KEY(ANY, "enabled", FLAG, NOTHING),
-    KEY(ANY, "interval", DURATION, NOTHING),
-    KEY(ANY, "threshold", NUMBER, NOTHING),
-    END,
+static const struct registry_key storage_health_check_keys[] = {
+    SCHEMA_KEY(ANY, "enabled", TYPE_BOOL, NONE),
+    SCHEMA_KEY(ANY, "interval", TYPE_DURATION, NONE),
+    SCHEMA_KEY(ANY, "threshold", TYPE_NUMBER, NONE),
+    END_OF_KEYS,
 };
 
-static const struct registry_key file_checks[] = {
-    KEY(ANY, "interval", DURATION, NOTHING),
-    KEY(ANY, "file", TEXT, NOTHING),
-    KEY(ANY, "threshold", NUMBER, NOTHING),
-    END,
+static const struct registry_key file_health_check_keys[] = {
+    SCHEMA_KEY(ANY, "interval", TYPE_DURATION, NONE),
+    SCHEMA_KEY(ANY, "file", TYPE_STRING, NONE),
+    SCHEMA_KEY(ANY, "threshold", TYPE_NUMBER, NONE),
+    END_OF_KEYS,
 };
 
-static const struct registry_key http_checks[] = {
-    KEY(ANY, "timeout", DURATION, NOTHING),
-    KEY(ANY, "statuscode", NUMBER, NOTHING),
-    KEY(ANY, "interval", DURATION, NOTHING),
-    KEY(ANY, "uri", TEXT, HEALTH_URI),
-    KEY(ANY, "headers", HEADERS, NOTHING),
-    KEY(ANY, "threshold", NUMBER, NOTHING),
-    END,
+static const struct registry_key http_health_check_keys[] = {
+    SCHEMA_KEY(ANY, "timeout", TYPE_DURATION, NONE),
+    SCHEMA_KEY(ANY, "statuscode", TYPE_NUMBER, NONE),
+    SCHEMA_KEY(ANY, "interval", TYPE_DURATION, NONE),
+    SCHEMA_KEY(ANY, "uri", TYPE_STRING, HEALTH_URI),
+    SCHEMA_KEY(ANY, "headers", TYPE_HTTP_HEADERS, NONE),
+    SCHEMA_KEY(ANY, "threshold", TYPE_NUMBER, NONE),
+    END_OF_KEYS,
 };
 
-static const struct registry_key tcp_checks[] = {
-    KEY(ANY, "timeout", DURATION, NOTHING),
-    KEY(ANY, "interval", DURATION, NOTHING),
-    KEY(ANY, "addr", TEXT, HEALTH_ADDR),
-    KEY(ANY, "threshold", NUMBER, NOTHING),
-    END,
+static const struct registry_key tcp_health_check_keys[] = {
+    SCHEMA_KEY(ANY, "timeout", TYPE_DURATION, NONE),
+    SCHEMA_KEY(ANY, "interval", TYPE_DURATION, NONE),
+    SCHEMA_KEY(ANY, "addr", TYPE_STRING, HEALTH_ADDR),
+    SCHEMA_KEY(ANY, "threshold", TYPE_NUMBER, NONE),
+    END_OF_KEYS,
 };
 
-static const struct registry_key health[] = {
-    GROUP(ANY, "storagedriver", storage_check),
-    GROUPS(ANY, "file", file_checks),
-    GROUPS(ANY, "http", http_checks),
-    GROUPS(ANY, "tcp", tcp_checks),
-    END,
+static const struct registry_key health_keys[] = {
+    STRUCT_KEY(ANY, "storagedriver", storage_health_check_keys),
+    STRUCT_LIST_KEY(ANY, "file", file_health_check_keys),
+    STRUCT_LIST_KEY(ANY, "http", http_health_check_keys),
+    STRUCT_LIST_KEY(ANY, "tcp", tcp_health_check_keys),
+    END_OF_KEYS,
 };
 
-static const struct registry_key catalog[] = {KEY(ANY, "maxentries", NUMBER, NOTHING), END};
-static const struct registry_key tags[] = {KEY(3, "maxtags", NUMBER, NOTHING), END};
+static const struct registry_key catalog_keys[] = {SCHEMA_KEY(ANY, "maxentries", TYPE_NUMBER, NONE),
+                                                   END_OF_KEYS};
+static const struct registry_key tags_section_keys[] = {SCHEMA_KEY(3, "maxtags", TYPE_NUMBER, NONE),
+                                                        END_OF_KEYS};
 
-static const struct registry_key proxy_exec[] = {
-    KEY(3, "command", TEXT, NOTHING),
-    KEY(3, "lifetime", DURATION, NOTHING),
-    END,
+static const struct registry_key proxy_exec_keys[] = {
+    SCHEMA_KEY(3, "command", TYPE_STRING, NONE),
+    SCHEMA_KEY(3, "lifetime", TYPE_DURATION, NONE),
+    END_OF_KEYS,
 };
 
-static const struct registry_key proxy[] = {
-    KEY(ANY, "remoteurl", TEXT, REMOTE),
-    KEY(ANY, "username", TEXT, NOTHING),
-    KEY(ANY, "password", TEXT, NOTHING),
-    GROUP(3, "exec", proxy_exec),
-    KEY(3, "ttl", DURATION, NOTHING),
-    KEY(3, "cachewritetimeout", DURATION, NOTHING),
-    END,
+static const struct registry_key proxy_keys[] = {
+    SCHEMA_KEY(ANY, "remoteurl", TYPE_STRING, PROXY_REMOTE_URL),
+    SCHEMA_KEY(ANY, "username", TYPE_STRING, NONE),
+    SCHEMA_KEY(ANY, "password", TYPE_STRING, NONE),
+    STRUCT_KEY(3, "exec", proxy_exec_keys),
+    SCHEMA_KEY(3, "ttl", TYPE_DURATION, NONE),
+    SCHEMA_KEY(3, "cachewritetimeout", TYPE_DURATION, NONE),
+    END_OF_KEYS,
 };
 
-static const struct registry_key bugsnag[] = {
-    KEY(2, "apikey", TEXT, NOTHING),
-    KEY(2, "releasestage", TEXT, NOTHING),
-    KEY(2, "endpoint", TEXT, NOTHING),
-    END,
+static const struct registry_key bugsnag_keys[] = {
+    SCHEMA_KEY(2, "apikey", TYPE_STRING, NONE),
+    SCHEMA_KEY(2, "releasestage", TYPE_STRING, NONE),
+    SCHEMA_KEY(2, "endpoint", TYPE_STRING, NONE),
+    END_OF_KEYS,
 };
 
-static const struct registry_key newrelic[] = {
-    KEY(2, "licensekey", TEXT, NOTHING),
-    KEY(2, "name", TEXT, NOTHING),
-    KEY(2, "verbose", FLAG, NOTHING),
-    END,
+static const struct registry_key newrelic_keys[] = {
+    SCHEMA_KEY(2, "licensekey", TYPE_STRING, NONE),
+    SCHEMA_KEY(2, "name", TYPE_STRING, NONE),
+    SCHEMA_KEY(2, "verbose", TYPE_BOOL, NONE),
+    END_OF_KEYS,
 };
 
-static const struct registry_key reporting[] = {
-    GROUP(2, "bugsnag", bugsnag),
-    GROUP(2, "newrelic", newrelic),
-    END,
+static const struct registry_key reporting_keys[] = {
+    STRUCT_KEY(2, "bugsnag", bugsnag_keys),
+    STRUCT_KEY(2, "newrelic", newrelic_keys),
+    END_OF_KEYS,
 };
 
-static const struct registry_key schema1[] = {
-    KEY(2, "signingkeyfile", TEXT, SIGNING_KEY),
-    KEY(2, "enabled", FLAG, NOTHING),
-    END,
+static const struct registry_key schema1_keys[] = {
+    SCHEMA_KEY(2, "signingkeyfile", TYPE_STRING, SIGNING_KEY),
+    SCHEMA_KEY(2, "enabled", TYPE_BOOL, NONE),
+    END_OF_KEYS,
 };
 
-static const struct registry_key compatibility[] = {GROUP(2, "schema1", schema1), END};
+static const struct registry_key compatibility_keys[] = {STRUCT_KEY(2, "schema1", schema1_keys),
+                                                         END_OF_KEYS};
 
-static const struct registry_key urls[] = {
-    KEY(ANY, "allow", TEXTS, NOTHING),
-    KEY(ANY, "deny", TEXTS, NOTHING),
-    END,
+static const struct registry_key manifest_url_keys[] = {
+    SCHEMA_KEY(ANY, "allow", TYPE_STRING_LIST, NONE),
+    SCHEMA_KEY(ANY, "deny", TYPE_STRING_LIST, NONE),
+    END_OF_KEYS,
 };
 
-static const struct registry_key platforms[] = {
-    KEY(3, "architecture", TEXT, NOTHING),
-    KEY(3, "os", TEXT, NOTHING),
-    END,
+static const struct registry_key platform_keys[] = {
+    SCHEMA_KEY(3, "architecture", TYPE_STRING, NONE),
+    SCHEMA_KEY(3, "os", TYPE_STRING, NONE),
+    END_OF_KEYS,
 };
 
-static const struct registry_key indexes[] = {
-    CHOICE(3, "platforms", CHOICE, "all none list"),
-    GROUPS(3, "platformlist", platforms),
-    END,
+static const struct registry_key image_index_keys[] = {
+    ENUM_KEY(3, "platforms", TYPE_ENUM, "all none list"),
+    STRUCT_LIST_KEY(3, "platformlist", platform_keys),
+    END_OF_KEYS,
 };
 
-static const struct registry_key manifests[] = {
-    GROUP(ANY, "urls", urls),
-    GROUP(3, "indexes", indexes),
-    END,
+static const struct registry_key manifest_validation_keys[] = {
+    STRUCT_KEY(ANY, "urls", manifest_url_keys),
+    STRUCT_KEY(3, "indexes", image_index_keys),
+    END_OF_KEYS,
 };
 
-static const struct registry_key validation[] = {
-    KEY(ANY, "enabled", FLAG, NOTHING),
-    KEY(ANY, "disabled", FLAG, NOTHING),
-    GROUP(ANY, "manifests", manifests),
-    END,
+static const struct registry_key validation_keys[] = {
+    SCHEMA_KEY(ANY, "enabled", TYPE_BOOL, NONE),
+    SCHEMA_KEY(ANY, "disabled", TYPE_BOOL, NONE),
+    STRUCT_KEY(ANY, "manifests", manifest_validation_keys),
+    END_OF_KEYS,
 };
 
-static const struct registry_key repository[] = {KEY(ANY, "classes", TEXTS, NOTHING), END};
-static const struct registry_key policy[] = {GROUP(ANY, "repository", repository), END};
+static const struct registry_key repository_policy_keys[] = {
+    SCHEMA_KEY(ANY, "classes", TYPE_STRING_LIST, NONE), END_OF_KEYS};
+static const struct registry_key policy_keys[] = {
+    STRUCT_KEY(ANY, "repository", repository_policy_keys), END_OF_KEYS};
 
-static const struct registry_key root[] = {
-    CHOICE(ANY, "version", EXACT_CHOICE, "0.1"),
-    GROUP(ANY, "log", logging),
-    CHOICE(ANY, "loglevel", CHOICE, LEVELS),
-    KEY(ANY, "storage", SECTION, STORAGE),
-    KEY(ANY, "auth", SECTION, AUTH),
-    {"middleware", REGISTRY_LISTS, REGISTRY_ANY, REGISTRY_MEANS_MIDDLEWARE, middleware, NULL},
-    GROUP(2, "reporting", reporting),
-    GROUP(ANY, "http", http),
-    GROUP(ANY, "notifications", notifications),
-    GROUP(ANY, "redis", redis),
-    GROUP(ANY, "health", health),
-    GROUP(ANY, "catalog", catalog),
-    GROUP(3, "tags", tags),
-    GROUP(ANY, "proxy", proxy),
-    GROUP(2, "compatibility", compatibility),
-    GROUP(ANY, "validation", validation),
-    GROUP(ANY, "policy", policy),
-    END,
+static const struct registry_key top_level_keys[] = {
+    ENUM_KEY(ANY, "version", TYPE_CASE_SENSITIVE_ENUM, "0.1"),
+    STRUCT_KEY(ANY, "log", log_keys),
+    ENUM_KEY(ANY, "loglevel", TYPE_ENUM, LOG_LEVEL_NAMES),
+    SCHEMA_KEY(ANY, "storage", TYPE_PLUGIN_SECTION, STORAGE),
+    SCHEMA_KEY(ANY, "auth", TYPE_PLUGIN_SECTION, AUTH),
+    {"middleware", REGISTRY_TYPE_MAP_OF_STRUCT_LISTS, REGISTRY_ANY, REGISTRY_SETTING_MIDDLEWARE,
+     middleware_keys, NULL},
+    STRUCT_KEY(2, "reporting", reporting_keys),
+    STRUCT_KEY(ANY, "http", http_keys),
+    STRUCT_KEY(ANY, "notifications", notification_keys),
+    STRUCT_KEY(ANY, "redis", redis_keys),
+    STRUCT_KEY(ANY, "health", health_keys),
+    STRUCT_KEY(ANY, "catalog", catalog_keys),
+    STRUCT_KEY(3, "tags", tags_section_keys),
+    STRUCT_KEY(ANY, "proxy", proxy_keys),
+    STRUCT_KEY(2, "compatibility", compatibility_keys),
+    STRUCT_KEY(ANY, "validation", validation_keys),
+    STRUCT_KEY(ANY, "policy", policy_keys),
+    END_OF_KEYS,
 };
 
-const struct registry_key *registry_key_root(void)
+const struct registry_key *registry_key_get_top_level_keys(void)
 {
-    return root;
+    return top_level_keys;
 }

@@ -19,70 +19,70 @@ enum {
     REGISTRY_ANY = REGISTRY_2 | REGISTRY_3,
 };
 
-enum registry_kind {
-    REGISTRY_TEXT,
-    REGISTRY_FLAG,
-    REGISTRY_NUMBER,
-    REGISTRY_DURATION,     /* A duration such as "30s". A bare number means nanoseconds. */
-    REGISTRY_CHOICE,       /* One of `choices`, case-insensitive. */
-    REGISTRY_EXACT_CHOICE, /* One of `choices`, case-sensitive. */
-    REGISTRY_TEXTS,        /* A list of strings. */
-    REGISTRY_HEADERS,      /* A mapping from names to lists of strings. */
-    REGISTRY_OPTIONS,      /* A free-form mapping that is validated elsewhere. */
-    REGISTRY_GROUP,        /* A mapping with the keys in `members`. */
-    REGISTRY_GROUPS,       /* A list of groups. */
-    REGISTRY_LISTS,        /* A mapping from names to lists of groups. */
-    REGISTRY_SECTION,      /* Validated by distribution/registry_section. */
+enum registry_value_type {
+    REGISTRY_TYPE_STRING,
+    REGISTRY_TYPE_BOOL,
+    REGISTRY_TYPE_NUMBER,
+    REGISTRY_TYPE_DURATION, /* A duration such as "30s". A bare number means nanoseconds. */
+    REGISTRY_TYPE_ENUM,     /* One of `choices`, case-insensitive. */
+    REGISTRY_TYPE_CASE_SENSITIVE_ENUM, /* One of `choices`, case-sensitive. */
+    REGISTRY_TYPE_STRING_LIST,         /* A list of strings. */
+    REGISTRY_TYPE_HTTP_HEADERS,        /* A mapping from names to lists of strings. */
+    REGISTRY_TYPE_FREE_FORM_MAP,       /* A free-form mapping that is validated elsewhere. */
+    REGISTRY_TYPE_STRUCT,              /* A mapping with the keys in `members`. */
+    REGISTRY_TYPE_STRUCT_LIST,         /* A list of groups. */
+    REGISTRY_TYPE_MAP_OF_STRUCT_LISTS, /* A mapping from names to lists of groups. */
+    REGISTRY_TYPE_PLUGIN_SECTION,      /* Validated by distribution/registry_section. */
 };
 
 /* Tags the config.yml settings whose values regha extracts during validation. */
-enum registry_meaning {
-    REGISTRY_MEANS_NOTHING,
-    REGISTRY_MEANS_STORAGE,
-    REGISTRY_MEANS_AUTH,
-    REGISTRY_MEANS_FORMATTER,
-    REGISTRY_MEANS_ADDR,
-    REGISTRY_MEANS_NET,
-    REGISTRY_MEANS_HOST,
-    REGISTRY_MEANS_PREFIX,
-    REGISTRY_MEANS_SECRET,
-    REGISTRY_MEANS_DRAIN,
-    REGISTRY_MEANS_CERTIFICATE,
-    REGISTRY_MEANS_KEY,
-    REGISTRY_MEANS_CLIENT_CA,
-    REGISTRY_MEANS_MINIMUM_TLS,
-    REGISTRY_MEANS_CIPHER,
-    REGISTRY_MEANS_CACHE_FILE,
-    REGISTRY_MEANS_LETSENCRYPT_HOST, /* A host name for which Let's Encrypt issues a certificate. */
-    REGISTRY_MEANS_DEBUG,
-    REGISTRY_MEANS_NOTIFICATION_URL,
-    REGISTRY_MEANS_REDIS,       /* redis.addr in version 2. */
-    REGISTRY_MEANS_REDIS_ADDRS, /* redis.addrs in version 3. */
-    REGISTRY_MEANS_REDIS_USER,
-    REGISTRY_MEANS_REDIS_PASSWORD,
-    REGISTRY_MEANS_REDIS_DATABASE,
-    REGISTRY_MEANS_REDIS_MASTER,
-    REGISTRY_MEANS_REDIS_CERTIFICATE,
-    REGISTRY_MEANS_REDIS_KEY,
-    REGISTRY_MEANS_REDIS_CA,
-    REGISTRY_MEANS_REDIS_OLD_CA,
-    REGISTRY_MEANS_HEALTH_URI,
-    REGISTRY_MEANS_HEALTH_ADDR,
-    REGISTRY_MEANS_REMOTE,
-    REGISTRY_MEANS_SIGNING_KEY,
-    REGISTRY_MEANS_MIDDLEWARE,
-    REGISTRY_MEANING_COUNT,
+enum registry_setting_id {
+    REGISTRY_SETTING_NONE,
+    REGISTRY_SETTING_STORAGE,
+    REGISTRY_SETTING_AUTH,
+    REGISTRY_SETTING_LOG_FORMATTER,
+    REGISTRY_SETTING_HTTP_ADDR,
+    REGISTRY_SETTING_HTTP_NET,
+    REGISTRY_SETTING_HTTP_HOST,
+    REGISTRY_SETTING_HTTP_PREFIX,
+    REGISTRY_SETTING_HTTP_SECRET,
+    REGISTRY_SETTING_DRAIN_TIMEOUT,
+    REGISTRY_SETTING_TLS_CERTIFICATE,
+    REGISTRY_SETTING_TLS_KEY,
+    REGISTRY_SETTING_CLIENT_CA,
+    REGISTRY_SETTING_MINIMUM_TLS,
+    REGISTRY_SETTING_CIPHER_SUITE,
+    REGISTRY_SETTING_LETSENCRYPT_CACHE,
+    REGISTRY_SETTING_LETSENCRYPT_HOST, /* A host name for which Let's Encrypt issues a certificate. */
+    REGISTRY_SETTING_DEBUG_ADDR,
+    REGISTRY_SETTING_NOTIFICATION_URL,
+    REGISTRY_SETTING_REDIS_ADDR,  /* redis.addr in version 2. */
+    REGISTRY_SETTING_REDIS_ADDRS, /* redis.addrs in version 3. */
+    REGISTRY_SETTING_REDIS_USER,
+    REGISTRY_SETTING_REDIS_PASSWORD,
+    REGISTRY_SETTING_REDIS_DATABASE,
+    REGISTRY_SETTING_REDIS_MASTER_NAME,
+    REGISTRY_SETTING_REDIS_CERTIFICATE,
+    REGISTRY_SETTING_REDIS_TLS_KEY,
+    REGISTRY_SETTING_REDIS_ROOT_CAS,
+    REGISTRY_SETTING_REDIS_CLIENT_CAS,
+    REGISTRY_SETTING_HEALTH_URI,
+    REGISTRY_SETTING_HEALTH_ADDR,
+    REGISTRY_SETTING_PROXY_REMOTE_URL,
+    REGISTRY_SETTING_SIGNING_KEY,
+    REGISTRY_SETTING_MIDDLEWARE,
+    REGISTRY_SETTING_COUNT,
 };
 
 struct registry_key {
     const char *name; /* NULL terminates the table. */
-    enum registry_kind kind;
-    uint8_t versions;
-    enum registry_meaning meaning;
-    const struct registry_key *members;
+    enum registry_value_type type;
+    uint8_t version_mask;
+    enum registry_setting_id setting_id;
+    const struct registry_key *child_keys;
     const char *choices; /* Allowed values, separated by spaces. */
 };
 
-const struct registry_key *registry_key_root(void);
+const struct registry_key *registry_key_get_top_level_keys(void);
 
 #endif

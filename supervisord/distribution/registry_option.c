@@ -10,20 +10,20 @@
 #define MIB INT64_C(1048576)
 
 enum kind {
-    OPTION_ANY,    /* Any value is accepted. */
-    OPTION_STRING, /* A string. Numbers and booleans are accepted only in quotes. */
-    OPTION_BOOL,
-    OPTION_LOOSE_BOOL, /* A boolean, which may be quoted. */
-    OPTION_INTEGER,    /* An integer, which may be quoted. */
-    OPTION_CHOICE,
-    OPTION_LIST,
+    OPTION_TYPE_ANY,    /* Any value is accepted. */
+    OPTION_TYPE_STRING, /* A string. Numbers and booleans are accepted only in quotes. */
+    OPTION_TYPE_BOOL,
+    OPTION_TYPE_QUOTABLE_BOOL, /* A boolean, which may be quoted. */
+    OPTION_TYPE_INTEGER,       /* An integer, which may be quoted. */
+    OPTION_TYPE_ENUM,
+    OPTION_TYPE_LIST,
 };
 
 struct option {
     const char *name; /* NULL terminates the table. */
     enum kind kind;
-    uint8_t versions;          /* Registry versions that validate this option. */
-    uint8_t required_versions; /* Registry versions that do not start without it. */
+    uint8_t versions;             /* Registry versions that validate this option. */
+    uint8_t required_by_versions; /* Registry versions that do not start without it. */
     int64_t min, max;
     const char *choices;
 };
@@ -35,136 +35,143 @@ struct plugin {
     const struct option *options;
 };
 
-#define END                                                                                        \
+#define END_OF_OPTIONS                                                                             \
     {                                                                                              \
         NULL, 0, 0, 0, 0, 0, NULL                                                                  \
     }
-#define REQUIRED(versions, name, kind)                                                             \
+#define REQUIRED_OPTION(versions, name, kind)                                                      \
     {                                                                                              \
         name, kind, REGISTRY_##versions, REGISTRY_##versions, 0, 0, NULL                           \
     }
-#define OPTION(versions, name, kind)                                                               \
+#define OPTIONAL_OPTION(versions, name, kind)                                                      \
     {                                                                                              \
         name, kind, REGISTRY_##versions, 0, 0, 0, NULL                                             \
     }
-#define INTEGER_RANGE(versions, name, min, max)                                                    \
+#define INTEGER_OPTION(versions, name, min, max)                                                   \
     {                                                                                              \
-        name, OPTION_INTEGER, REGISTRY_##versions, 0, min, max, NULL                               \
+        name, OPTION_TYPE_INTEGER, REGISTRY_##versions, 0, min, max, NULL                          \
     }
-#define ONE_OF(versions, name, choices)                                                            \
+#define ENUM_OPTION(versions, name, choices)                                                       \
     {                                                                                              \
-        name, OPTION_CHOICE, REGISTRY_##versions, 0, 0, 0, choices                                 \
+        name, OPTION_TYPE_ENUM, REGISTRY_##versions, 0, 0, 0, choices                              \
     }
 
 #define V2_STORAGE_CLASSES "NONE STANDARD REDUCED_REDUNDANCY"
 
-static const struct option s3[] = {
-    REQUIRED(2, "region", OPTION_ANY),
-    REQUIRED(ANY, "bucket", OPTION_ANY),
-    OPTION(ANY, "encrypt", OPTION_LOOSE_BOOL),
-    OPTION(ANY, "secure", OPTION_LOOSE_BOOL),
-    OPTION(ANY, "skipverify", OPTION_LOOSE_BOOL),
-    OPTION(ANY, "v4auth", OPTION_LOOSE_BOOL),
-    OPTION(3, "forcepathstyle", OPTION_LOOSE_BOOL),
-    OPTION(3, "usedualstack", OPTION_LOOSE_BOOL),
-    OPTION(3, "accelerate", OPTION_LOOSE_BOOL),
-    OPTION(3, "usefipsendpoint", OPTION_LOOSE_BOOL),
-    INTEGER_RANGE(ANY, "chunksize", 5 * MIB, 5 * 1024 * MIB),
-    INTEGER_RANGE(ANY, "multipartcopychunksize", 5 * MIB, 5 * 1024 * MIB),
-    INTEGER_RANGE(ANY, "multipartcopymaxconcurrency", 1, INT64_MAX),
-    INTEGER_RANGE(ANY, "multipartcopythresholdsize", 0, 5 * 1024 * MIB),
-    ONE_OF(2, "storageclass", V2_STORAGE_CLASSES),
-    ONE_OF(3, "storageclass",
-           V2_STORAGE_CLASSES " STANDARD_IA ONEZONE_IA INTELLIGENT_TIERING OUTPOSTS GLACIER_IR "
-                              "EXPRESS_ONEZONE"),
-    ONE_OF(ANY, "objectacl",
-           "private public-read public-read-write authenticated-read aws-exec-read "
-           "bucket-owner-read bucket-owner-full-control"),
-    END,
+static const struct option s3_options[] = {
+    REQUIRED_OPTION(2, "region", OPTION_TYPE_ANY),
+    REQUIRED_OPTION(ANY, "bucket", OPTION_TYPE_ANY),
+    OPTIONAL_OPTION(ANY, "encrypt", OPTION_TYPE_QUOTABLE_BOOL),
+    OPTIONAL_OPTION(ANY, "secure", OPTION_TYPE_QUOTABLE_BOOL),
+    OPTIONAL_OPTION(ANY, "skipverify", OPTION_TYPE_QUOTABLE_BOOL),
+    OPTIONAL_OPTION(ANY, "v4auth", OPTION_TYPE_QUOTABLE_BOOL),
+    OPTIONAL_OPTION(3, "forcepathstyle", OPTION_TYPE_QUOTABLE_BOOL),
+    OPTIONAL_OPTION(3, "usedualstack", OPTION_TYPE_QUOTABLE_BOOL),
+    OPTIONAL_OPTION(3, "accelerate", OPTION_TYPE_QUOTABLE_BOOL),
+    OPTIONAL_OPTION(3, "usefipsendpoint", OPTION_TYPE_QUOTABLE_BOOL),
+    INTEGER_OPTION(ANY, "chunksize", 5 * MIB, 5 * 1024 * MIB),
+    INTEGER_OPTION(ANY, "multipartcopychunksize", 5 * MIB, 5 * 1024 * MIB),
+    INTEGER_OPTION(ANY, "multipartcopymaxconcurrency", 1, INT64_MAX),
+    INTEGER_OPTION(ANY, "multipartcopythresholdsize", 0, 5 * 1024 * MIB),
+    ENUM_OPTION(2, "storageclass", V2_STORAGE_CLASSES),
+    ENUM_OPTION(3, "storageclass",
+                V2_STORAGE_CLASSES
+                " STANDARD_IA ONEZONE_IA INTELLIGENT_TIERING OUTPOSTS GLACIER_IR "
+                "EXPRESS_ONEZONE"),
+    ENUM_OPTION(ANY, "objectacl",
+                "private public-read public-read-write authenticated-read aws-exec-read "
+                "bucket-owner-read bucket-owner-full-control"),
+    END_OF_OPTIONS,
 };
 
-static const struct option filesystem[] = {
-    INTEGER_RANGE(ANY, "maxthreads", INT64_MIN, INT64_MAX),
-    END,
+static const struct option filesystem_options[] = {
+    INTEGER_OPTION(ANY, "maxthreads", INT64_MIN, INT64_MAX),
+    END_OF_OPTIONS,
 };
 
-static const struct option inmemory[] = {END};
+static const struct option inmemory_options[] = {END_OF_OPTIONS};
 
-static const struct option gcs[] = {REQUIRED(ANY, "bucket", OPTION_ANY), END};
+static const struct option gcs_options[] = {REQUIRED_OPTION(ANY, "bucket", OPTION_TYPE_ANY),
+                                            END_OF_OPTIONS};
 
-static const struct option azure[] = {
-    REQUIRED(ANY, "accountname", OPTION_ANY),
-    REQUIRED(2, "accountkey", OPTION_ANY),
-    REQUIRED(ANY, "container", OPTION_ANY),
-    END,
+static const struct option azure_options[] = {
+    REQUIRED_OPTION(ANY, "accountname", OPTION_TYPE_ANY),
+    REQUIRED_OPTION(2, "accountkey", OPTION_TYPE_ANY),
+    REQUIRED_OPTION(ANY, "container", OPTION_TYPE_ANY),
+    END_OF_OPTIONS,
 };
 
-static const struct option swift[] = {
-    REQUIRED(2, "username", OPTION_ANY),
-    REQUIRED(2, "password", OPTION_ANY),
-    REQUIRED(2, "authurl", OPTION_ANY),
-    REQUIRED(2, "container", OPTION_ANY),
-    END,
+static const struct option swift_options[] = {
+    REQUIRED_OPTION(2, "username", OPTION_TYPE_ANY),
+    REQUIRED_OPTION(2, "password", OPTION_TYPE_ANY),
+    REQUIRED_OPTION(2, "authurl", OPTION_TYPE_ANY),
+    REQUIRED_OPTION(2, "container", OPTION_TYPE_ANY),
+    END_OF_OPTIONS,
 };
 
-static const struct option oss[] = {
-    REQUIRED(2, "accesskeyid", OPTION_ANY),
-    REQUIRED(2, "accesskeysecret", OPTION_ANY),
-    REQUIRED(2, "region", OPTION_ANY),
-    REQUIRED(2, "bucket", OPTION_ANY),
-    END,
+static const struct option alibaba_oss_options[] = {
+    REQUIRED_OPTION(2, "accesskeyid", OPTION_TYPE_ANY),
+    REQUIRED_OPTION(2, "accesskeysecret", OPTION_TYPE_ANY),
+    REQUIRED_OPTION(2, "region", OPTION_TYPE_ANY),
+    REQUIRED_OPTION(2, "bucket", OPTION_TYPE_ANY),
+    END_OF_OPTIONS,
 };
 
-static const struct option htpasswd[] = {
-    REQUIRED(ANY, "realm", OPTION_STRING),
-    REQUIRED(ANY, "path", OPTION_STRING),
-    END,
+static const struct option htpasswd_options[] = {
+    REQUIRED_OPTION(ANY, "realm", OPTION_TYPE_STRING),
+    REQUIRED_OPTION(ANY, "path", OPTION_TYPE_STRING),
+    END_OF_OPTIONS,
 };
 
 static const struct option silly_auth_options[] = {
-    REQUIRED(ANY, "realm", OPTION_STRING),
-    REQUIRED(ANY, "service", OPTION_STRING),
-    END,
+    REQUIRED_OPTION(ANY, "realm", OPTION_TYPE_STRING),
+    REQUIRED_OPTION(ANY, "service", OPTION_TYPE_STRING),
+    END_OF_OPTIONS,
 };
 
-static const struct option token[] = {
-    REQUIRED(ANY, "realm", OPTION_STRING),       REQUIRED(ANY, "issuer", OPTION_STRING),
-    REQUIRED(ANY, "service", OPTION_STRING),     REQUIRED(2, "rootcertbundle", OPTION_STRING),
-    OPTION(ANY, "autoredirect", OPTION_BOOL),    OPTION(3, "autoredirectpath", OPTION_STRING),
-    OPTION(3, "signingalgorithms", OPTION_LIST), END,
+static const struct option token_auth_options[] = {
+    REQUIRED_OPTION(ANY, "realm", OPTION_TYPE_STRING),
+    REQUIRED_OPTION(ANY, "issuer", OPTION_TYPE_STRING),
+    REQUIRED_OPTION(ANY, "service", OPTION_TYPE_STRING),
+    REQUIRED_OPTION(2, "rootcertbundle", OPTION_TYPE_STRING),
+    OPTIONAL_OPTION(ANY, "autoredirect", OPTION_TYPE_BOOL),
+    OPTIONAL_OPTION(3, "autoredirectpath", OPTION_TYPE_STRING),
+    OPTIONAL_OPTION(3, "signingalgorithms", OPTION_TYPE_LIST),
+    END_OF_OPTIONS,
 };
 
-static const struct option cloudfront[] = {
-    REQUIRED(ANY, "baseurl", OPTION_STRING),
-    REQUIRED(ANY, "privatekey", OPTION_STRING),
-    REQUIRED(ANY, "keypairid", OPTION_STRING),
-    END,
+static const struct option cloudfront_options[] = {
+    REQUIRED_OPTION(ANY, "baseurl", OPTION_TYPE_STRING),
+    REQUIRED_OPTION(ANY, "privatekey", OPTION_TYPE_STRING),
+    REQUIRED_OPTION(ANY, "keypairid", OPTION_TYPE_STRING),
+    END_OF_OPTIONS,
 };
 
-static const struct option redirect[] = {REQUIRED(ANY, "baseurl", OPTION_STRING), END};
+static const struct option redirect_middleware_options[] = {
+    REQUIRED_OPTION(ANY, "baseurl", OPTION_TYPE_STRING), END_OF_OPTIONS};
 
-static const struct option rewrite[] = {
-    OPTION(3, "scheme", OPTION_STRING),
-    OPTION(3, "host", OPTION_STRING),
-    OPTION(3, "trimpathprefix", OPTION_STRING),
-    END,
+static const struct option rewrite_middleware_options[] = {
+    OPTIONAL_OPTION(3, "scheme", OPTION_TYPE_STRING),
+    OPTIONAL_OPTION(3, "host", OPTION_TYPE_STRING),
+    OPTIONAL_OPTION(3, "trimpathprefix", OPTION_TYPE_STRING),
+    END_OF_OPTIONS,
 };
 
 static const struct plugin known_plugins[] = {
-    {REGISTRY_OPTION_STORAGE, "s3", REGISTRY_ANY, s3},
-    {REGISTRY_OPTION_STORAGE, "s3aws", REGISTRY_ANY, s3},
-    {REGISTRY_OPTION_STORAGE, "filesystem", REGISTRY_ANY, filesystem},
-    {REGISTRY_OPTION_STORAGE, "inmemory", REGISTRY_ANY, inmemory},
-    {REGISTRY_OPTION_STORAGE, "gcs", REGISTRY_ANY, gcs},
-    {REGISTRY_OPTION_STORAGE, "azure", REGISTRY_ANY, azure},
-    {REGISTRY_OPTION_STORAGE, "swift", REGISTRY_2, swift},
-    {REGISTRY_OPTION_STORAGE, "oss", REGISTRY_2, oss},
-    {REGISTRY_OPTION_AUTH, "htpasswd", REGISTRY_ANY, htpasswd},
-    {REGISTRY_OPTION_AUTH, "silly", REGISTRY_ANY, silly_auth_options},
-    {REGISTRY_OPTION_AUTH, "token", REGISTRY_ANY, token},
-    {REGISTRY_OPTION_MIDDLEWARE, "cloudfront", REGISTRY_ANY, cloudfront},
-    {REGISTRY_OPTION_MIDDLEWARE, "redirect", REGISTRY_ANY, redirect},
-    {REGISTRY_OPTION_MIDDLEWARE, "rewrite", REGISTRY_3, rewrite},
+    {REGISTRY_PLUGIN_STORAGE, "s3", REGISTRY_ANY, s3_options},
+    {REGISTRY_PLUGIN_STORAGE, "s3aws", REGISTRY_ANY, s3_options},
+    {REGISTRY_PLUGIN_STORAGE, "filesystem", REGISTRY_ANY, filesystem_options},
+    {REGISTRY_PLUGIN_STORAGE, "inmemory", REGISTRY_ANY, inmemory_options},
+    {REGISTRY_PLUGIN_STORAGE, "gcs", REGISTRY_ANY, gcs_options},
+    {REGISTRY_PLUGIN_STORAGE, "azure", REGISTRY_ANY, azure_options},
+    {REGISTRY_PLUGIN_STORAGE, "swift", REGISTRY_2, swift_options},
+    {REGISTRY_PLUGIN_STORAGE, "oss", REGISTRY_2, alibaba_oss_options},
+    {REGISTRY_PLUGIN_AUTH, "htpasswd", REGISTRY_ANY, htpasswd_options},
+    {REGISTRY_PLUGIN_AUTH, "silly", REGISTRY_ANY, silly_auth_options},
+    {REGISTRY_PLUGIN_AUTH, "token", REGISTRY_ANY, token_auth_options},
+    {REGISTRY_PLUGIN_MIDDLEWARE, "cloudfront", REGISTRY_ANY, cloudfront_options},
+    {REGISTRY_PLUGIN_MIDDLEWARE, "redirect", REGISTRY_ANY, redirect_middleware_options},
+    {REGISTRY_PLUGIN_MIDDLEWARE, "rewrite", REGISTRY_3, rewrite_middleware_options},
 };
 
 #define KNOWN_PLUGIN_COUNT ARRAY_SIZE(known_plugins)
@@ -173,26 +180,27 @@ static struct yaml_value parse_node_value(const struct yaml_tree_node *node)
 {
     if (!node)
         return (struct yaml_value){.kind = YAML_VALUE_NULL};
-    return yaml_value_read(node->text, node->is_plain && node->kind == YAML_TREE_SCALAR);
+    return yaml_value_parse_scalar(node->text, node->is_unquoted && node->kind == YAML_TREE_SCALAR);
 }
 
-static bool is_loose_bool(const struct yaml_tree_node *node, const struct yaml_value *value)
+static bool is_bool_or_quoted_bool(const struct yaml_tree_node *node,
+                                   const struct yaml_value *value)
 {
-    bool flag;
+    bool bool_value;
 
     return value->kind == YAML_VALUE_BOOL ||
-           (value->kind == YAML_VALUE_STRING && yaml_value_parse_bool(node->text, &flag));
+           (value->kind == YAML_VALUE_STRING && yaml_value_parse_bool(node->text, &bool_value));
 }
 
 static bool is_in_range(const struct option *option, const struct yaml_tree_node *node)
 {
-    const struct yaml_value value = yaml_value_read(node->text, true);
+    const struct yaml_value value = yaml_value_parse_scalar(node->text, true);
 
     return value.kind == YAML_VALUE_INTEGER && value.integer >= option->min &&
            value.integer <= option->max;
 }
 
-static bool is_choice(const char *choices, const char *text)
+static bool is_allowed_value(const char *choices, const char *text)
 {
     const size_t length = strlen(text);
     const char *found = strcasestr(choices, text);
@@ -210,19 +218,19 @@ static const char *check_value(const struct option *option, const struct yaml_tr
     const bool is_scalar = node->kind == YAML_TREE_SCALAR;
 
     switch (option->kind) {
-    case OPTION_ANY:
+    case OPTION_TYPE_ANY:
         return NULL;
-    case OPTION_STRING:
+    case OPTION_TYPE_STRING:
         return is_scalar && value.kind == YAML_VALUE_STRING ? NULL : "a text, in quotes if need be";
-    case OPTION_BOOL:
+    case OPTION_TYPE_BOOL:
         return value.kind == YAML_VALUE_BOOL ? NULL : "true or false";
-    case OPTION_LOOSE_BOOL:
-        return is_scalar && is_loose_bool(node, &value) ? NULL : "true or false";
-    case OPTION_INTEGER:
+    case OPTION_TYPE_QUOTABLE_BOOL:
+        return is_scalar && is_bool_or_quoted_bool(node, &value) ? NULL : "true or false";
+    case OPTION_TYPE_INTEGER:
         return is_scalar && is_in_range(option, node) ? NULL : "a number";
-    case OPTION_CHOICE:
-        return is_scalar && is_choice(option->choices, node->text) ? NULL : option->choices;
-    case OPTION_LIST:
+    case OPTION_TYPE_ENUM:
+        return is_scalar && is_allowed_value(option->choices, node->text) ? NULL : option->choices;
+    case OPTION_TYPE_LIST:
         break;
     }
     return node->kind == YAML_TREE_LIST ? NULL : "a list";
@@ -234,26 +242,29 @@ static void validate_option(struct registry_validator *validator,
 {
     const struct yaml_tree_node *node = yaml_tree_find(plugin->options, option->name);
     const bool is_empty = node && node->kind == YAML_TREE_SCALAR && node->text[0] == '\0';
-    const bool is_null =
-        parse_node_value(node).kind == YAML_VALUE_NULL || (is_empty && option->kind == OPTION_ANY);
-    const bool is_strict =
-        option->kind == OPTION_BOOL || option->kind == OPTION_STRING || option->kind == OPTION_LIST;
+    const bool is_null = parse_node_value(node).kind == YAML_VALUE_NULL ||
+                         (is_empty && option->kind == OPTION_TYPE_ANY);
+    const bool is_null_invalid = option->kind == OPTION_TYPE_BOOL ||
+                                 option->kind == OPTION_TYPE_STRING ||
+                                 option->kind == OPTION_TYPE_LIST;
     char path[REGISTRY_VALIDATOR_PATH_BYTES];
 
     snprintf(path, sizeof(path), "%s.%s", plugin->path, option->name);
-    if (is_null && option->required_versions) {
-        registry_validator_reject(validator, option->required_versions, node ? node : plugin->node,
-                                  "%s: is missing", path);
+    if (is_null && option->required_by_versions) {
+        registry_validator_reject(validator, option->required_by_versions,
+                                  node ? node : plugin->node, "%s: is missing", path);
         return;
     }
-    const char *expected = !node || (is_null && !is_strict) ? NULL : check_value(option, node);
-    if (expected && option->min < option->max && option->max < INT64_MAX)
+    const char *expected_description =
+        !node || (is_null && !is_null_invalid) ? NULL : check_value(option, node);
+    if (expected_description && option->min < option->max && option->max < INT64_MAX)
         registry_validator_reject(validator, option->versions, node,
                                   "%s: must be a number from %lld to %lld", path,
                                   (long long)option->min, (long long)option->max);
-    else if (expected)
+    else if (expected_description)
         registry_validator_reject(validator, option->versions, node, "%s: must be %s%s", path,
-                                  expected == option->choices ? "one of " : "", expected);
+                                  expected_description == option->choices ? "one of " : "",
+                                  expected_description);
 }
 
 static void report_unknown_plugin(struct registry_validator *validator,
@@ -267,7 +278,7 @@ static void report_unknown_plugin(struct registry_validator *validator,
             length += (size_t)snprintf(names + length, sizeof(names) - length, "%s%s",
                                        length > 0 ? ", " : "", known_plugins[i].name);
     if (versions == REGISTRY_ANY)
-        registry_validator_unknown_plugin(
+        registry_validator_add_unknown_plugin(
             validator, plugin->node, "%s: is not known, must be one of %s", plugin->path, names);
     else
         registry_validator_reject(validator, versions, plugin->node,
@@ -282,31 +293,31 @@ void registry_option_validate(struct registry_validator *validator,
     while (i < KNOWN_PLUGIN_COUNT && (known_plugins[i].kind != plugin->kind ||
                                       strcmp(known_plugins[i].name, plugin->name) != 0))
         i++;
-    const unsigned known_versions = i < KNOWN_PLUGIN_COUNT ? known_plugins[i].versions : 0;
-    if (known_versions != REGISTRY_ANY)
-        report_unknown_plugin(validator, plugin, REGISTRY_ANY & ~known_versions);
-    for (const struct option *option = known_versions ? known_plugins[i].options : NULL;
+    const unsigned supporting_versions = i < KNOWN_PLUGIN_COUNT ? known_plugins[i].versions : 0;
+    if (supporting_versions != REGISTRY_ANY)
+        report_unknown_plugin(validator, plugin, REGISTRY_ANY & ~supporting_versions);
+    for (const struct option *option = supporting_versions ? known_plugins[i].options : NULL;
          option && option->name; option++)
         validate_option(validator, plugin, option);
 }
 
-const char *registry_option_text(const struct yaml_tree_node *options, const char *name)
+const char *registry_option_get_string(const struct yaml_tree_node *options, const char *name)
 {
     const struct yaml_tree_node *node = yaml_tree_find(options, name);
 
     return node && parse_node_value(node).kind != YAML_VALUE_NULL ? node->text : "";
 }
 
-bool registry_option_bool(const struct yaml_tree_node *options, const char *name,
-                          bool default_value)
+bool registry_option_get_bool(const struct yaml_tree_node *options, const char *name,
+                              bool default_value)
 {
     const struct yaml_tree_node *node = yaml_tree_find(options, name);
     const struct yaml_value value = parse_node_value(node);
-    bool flag = default_value;
+    bool bool_value = default_value;
 
     if (value.kind == YAML_VALUE_BOOL)
         return value.boolean;
-    return value.kind == YAML_VALUE_STRING && yaml_value_parse_bool(node->text, &flag)
-               ? flag
+    return value.kind == YAML_VALUE_STRING && yaml_value_parse_bool(node->text, &bool_value)
+               ? bool_value
                : default_value;
 }

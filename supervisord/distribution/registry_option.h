@@ -13,9 +13,9 @@
 #include "supervisord/distribution/registry_validator.h"
 
 enum registry_plugin_kind {
-    REGISTRY_OPTION_STORAGE,
-    REGISTRY_OPTION_AUTH,
-    REGISTRY_OPTION_MIDDLEWARE,
+    REGISTRY_PLUGIN_STORAGE,
+    REGISTRY_PLUGIN_AUTH,
+    REGISTRY_PLUGIN_MIDDLEWARE,
 };
 
 /*
@@ -34,10 +34,10 @@ void registry_option_validate(struct registry_validator *validator,
                               const struct registry_plugin *plugin);
 
 /* Returns the value of an option, or "" if it is missing or not a scalar. */
-const char *registry_option_text(const struct yaml_tree_node *options, const char *name);
+const char *registry_option_get_string(const struct yaml_tree_node *options, const char *name);
 
 /* Returns a boolean option, quoted or not, or `default_value` if there is none. */
-bool registry_option_bool(const struct yaml_tree_node *options, const char *name,
-                          bool default_value);
+bool registry_option_get_bool(const struct yaml_tree_node *options, const char *name,
+                              bool default_value);
 
 #endif

@@ -11,50 +11,53 @@
 #include "supervisord/distribution/registry_key.h"
 #include "supervisord/distribution/yaml_value.h"
 
-#define PREFIX       "REGISTRY_"
-#define SEGMENTS_MAX 16
+#define ENV_VARIABLE_PREFIX "REGISTRY_"
+#define NAME_SEGMENTS_MAX   16
 
 /* State for applying one REGISTRY_* environment variable to the YAML tree. */
-struct variable {
+struct env_override {
     struct arena *arena;
     unsigned versions;
     const char *assignment; /* NAME=value */
     const char *name;
-    char *segments[SEGMENTS_MAX]; /* The variable's name after PREFIX, split at '_'. */
+    char *name_segments[NAME_SEGMENTS_MAX]; /* The variable's name after PREFIX, split at '_'. */
     size_t segment_count;
     int error; /* Negative errno after a failure. Later steps remain safe to call. */
 };
 
-static void *allocate(struct variable *variable, size_t size_bytes)
+static void *allocate_from_arena(struct env_override *env_override, size_t size_bytes)
 {
-    void *memory = arena_allocate(variable->arena, 1, size_bytes);
+    void *memory = arena_allocate(env_override->arena, 1, size_bytes);
 
     if (!memory)
-        variable->error = -ENOMEM;
+        env_override->error = -ENOMEM;
     return memory;
 }
 
 /* Line 0 marks a node that the overlay created, as opposed to one parsed from YAML. */
-static struct yaml_tree_node *new_node(struct variable *variable, enum yaml_tree_kind kind,
+static struct yaml_tree_node *new_node(struct env_override *env_override, enum yaml_tree_kind kind,
                                        const char *text)
 {
-    struct yaml_tree_node *node = allocate(variable, sizeof(*node));
+    struct yaml_tree_node *node = allocate_from_arena(env_override, sizeof(*node));
 
     if (node)
-        *node = (struct yaml_tree_node){
-            .kind = kind, .text = text, .is_plain = !*text, .variable = variable->name};
+        *node = (struct yaml_tree_node){.kind = kind,
+                                        .text = text,
+                                        .is_unquoted = !*text,
+                                        .env_variable_name = env_override->name};
     return node;
 }
 
-static const struct yaml_tree_node *new_null(struct variable *variable)
+static const struct yaml_tree_node *new_null_node(struct env_override *env_override)
 {
-    return new_node(variable, YAML_TREE_SCALAR, "");
+    return new_node(env_override, YAML_TREE_SCALAR, "");
 }
 
 static bool is_null(const struct yaml_tree_node *node)
 {
-    return !node || (node->kind == YAML_TREE_SCALAR &&
-                     yaml_value_read(node->text, node->is_plain).kind == YAML_VALUE_NULL);
+    return !node ||
+           (node->kind == YAML_TREE_SCALAR &&
+            yaml_value_parse_scalar(node->text, node->is_unquoted).kind == YAML_VALUE_NULL);
 }
 
 /*
@@ -62,30 +65,31 @@ static bool is_null(const struct yaml_tree_node *node)
  * because YAML aliases may refer to it. The overridden value is still validated, because the
  * registry also parses the file before it applies variables.
  */
-static const struct yaml_tree_node *overlay_key(struct variable *variable,
-                                                const struct yaml_tree_node *map, const char *key,
-                                                const struct yaml_tree_node *value)
+static const struct yaml_tree_node *copy_map_with_key_set(struct env_override *env_override,
+                                                          const struct yaml_tree_node *map,
+                                                          const char *key,
+                                                          const struct yaml_tree_node *value)
 {
-    struct yaml_tree_node *result = new_node(variable, YAML_TREE_MAP, "");
-    const struct yaml_tree_node *name = new_node(variable, YAML_TREE_SCALAR, key);
-    struct yaml_tree_item *items = allocate(variable, 2 * sizeof(*items));
+    struct yaml_tree_node *result = new_node(env_override, YAML_TREE_MAP, "");
+    const struct yaml_tree_node *name = new_node(env_override, YAML_TREE_SCALAR, key);
+    struct yaml_tree_item *items = allocate_from_arena(env_override, 2 * sizeof(*items));
 
-    if (variable->error < 0)
+    if (env_override->error < 0)
         return map;
-    items[1] = (struct yaml_tree_item){.name = name, .value = value};
-    result->first = result->last = &items[1];
+    items[1] = (struct yaml_tree_item){.key = name, .value = value};
+    result->first_item = result->last_item = &items[1];
     if (map) {
         items[0] = (struct yaml_tree_item){
-            .name = name, .value = map, .next = &items[1], .is_merge = true};
-        items[1].previous = result->first = &items[0];
+            .key = name, .value = map, .next = &items[1], .is_merge_key = true};
+        items[1].previous = result->first_item = &items[0];
     }
     return result;
 }
 
-static const struct yaml_tree_node *parse_value(struct variable *variable)
+static const struct yaml_tree_node *parse_value(struct env_override *env_override)
 {
     const struct yaml_tree_node *value = NULL;
-    char *text = arena_strdup(variable->arena, strchr(variable->assignment, '=') + 1);
+    char *text = arena_strdup(env_override->arena, strchr(env_override->assignment, '=') + 1);
 
     /*
      * The launcher will replace "{bundle}" with a directory path. Mask the braces so that they are
@@ -95,10 +99,11 @@ static const struct yaml_tree_node *parse_value(struct variable *variable)
          placeholder && (placeholder = strstr(placeholder, REGISTRY_BUNDLE_PLACEHOLDER));)
         placeholder[0] = placeholder[strlen(REGISTRY_BUNDLE_PLACEHOLDER) - 1] = '/';
     const int r =
-        text ? yaml_tree_read_variable(variable->name, text, variable->arena, &value) : -ENOMEM;
+        text ? yaml_tree_read_env_variable(env_override->name, text, env_override->arena, &value)
+             : -ENOMEM;
     if (r < 0)
-        variable->error = r;
-    return value ? value : new_null(variable);
+        env_override->error = r;
+    return value ? value : new_null_node(env_override);
 }
 
 /*
@@ -113,17 +118,17 @@ static bool segment_matches_key(const char *segment, const char *key)
     return !*key && !*segment;
 }
 
-struct search {
+struct key_search {
     const char *segment;
-    const struct yaml_tree_item *found;
+    const struct yaml_tree_item *found_item;
 };
 
-static void match_item(void *owner, const struct yaml_tree_item *item)
+static void match_item_to_segment(void *owner, const struct yaml_tree_item *item)
 {
-    struct search *search = owner;
+    struct key_search *key_search = owner;
 
-    if (segment_matches_key(search->segment, item->name->text))
-        search->found = item;
+    if (segment_matches_key(key_search->segment, item->key->text))
+        key_search->found_item = item;
 }
 
 static const char *to_lower(char *segment)
@@ -137,40 +142,43 @@ static const char *to_lower(char *segment)
  * Applies the variable to `map`, starting at name segment `i`. Segment 1 is a key of the storage
  * section, segment 2 is a driver option, and later segments are keys inside that option.
  */
-static const struct yaml_tree_node *apply_to_map(struct variable *variable,
+static const struct yaml_tree_node *apply_to_map(struct env_override *env_override,
                                                  const struct yaml_tree_node *map, size_t i)
 {
-    struct search search = {variable->segments[i], NULL};
+    struct key_search key_search = {env_override->name_segments[i], NULL};
 
-    if (i + 1 == variable->segment_count)
-        return overlay_key(variable, map, to_lower(variable->segments[i]), parse_value(variable));
+    if (i + 1 == env_override->segment_count)
+        return copy_map_with_key_set(env_override, map, to_lower(env_override->name_segments[i]),
+                                     parse_value(env_override));
     if (map)
-        yaml_tree_for_each(map, match_item, &search);
-    if (!search.found || is_null(search.found->value))
-        return overlay_key(variable, map, to_lower(variable->segments[i]),
-                           apply_to_map(variable, NULL, i + 1));
-    const struct yaml_tree_node *child = search.found->value;
+        yaml_tree_for_each(map, match_item_to_segment, &key_search);
+    if (!key_search.found_item || is_null(key_search.found_item->value))
+        return copy_map_with_key_set(env_override, map, to_lower(env_override->name_segments[i]),
+                                     apply_to_map(env_override, NULL, i + 1));
+    const struct yaml_tree_node *child = key_search.found_item->value;
     /* The registry cannot descend into an option whose value was parsed from YAML. */
     if (child->kind != YAML_TREE_MAP || (i > 1 && child->line != 0))
         return map;
-    return overlay_key(variable, map, search.found->name->text,
-                       apply_to_map(variable, child, i + 1));
+    return copy_map_with_key_set(env_override, map, key_search.found_item->key->text,
+                                 apply_to_map(env_override, child, i + 1));
 }
 
-static const struct yaml_tree_node *apply_to_storage(struct variable *variable,
-                                                     const struct yaml_tree_node *root)
+static const struct yaml_tree_node *apply_to_storage_section(struct env_override *env_override,
+                                                             const struct yaml_tree_node *root)
 {
     const struct yaml_tree_node *storage = yaml_tree_find(root, "storage");
 
-    if (variable->segment_count == 1)
-        return overlay_key(variable, root, "storage", parse_value(variable));
+    if (env_override->segment_count == 1)
+        return copy_map_with_key_set(env_override, root, "storage", parse_value(env_override));
     if (is_null(storage))
         storage = NULL;
     else if (storage->kind == YAML_TREE_SCALAR)
-        storage = overlay_key(variable, NULL, storage->text, new_null(variable));
+        storage =
+            copy_map_with_key_set(env_override, NULL, storage->text, new_null_node(env_override));
     else if (storage->kind == YAML_TREE_LIST)
         return root; /* Validation reports this error later. */
-    return overlay_key(variable, root, "storage", apply_to_map(variable, storage, 1));
+    return copy_map_with_key_set(env_override, root, "storage",
+                                 apply_to_map(env_override, storage, 1));
 }
 
 /*
@@ -178,64 +186,73 @@ static const struct yaml_tree_node *apply_to_storage(struct variable *variable,
  * because registry_validator merges repeated groups and resets a group at a null value. Unknown
  * keys and list indexes have no effect.
  */
-static const struct yaml_tree_node *apply_to_group(struct variable *variable,
-                                                   const struct yaml_tree_node *map,
-                                                   const struct registry_key *key, size_t i)
+static const struct yaml_tree_node *apply_to_fixed_key_section(struct env_override *env_override,
+                                                               const struct yaml_tree_node *map,
+                                                               const struct registry_key *key,
+                                                               size_t i)
 {
-    while (key->name && !segment_matches_key(variable->segments[i], key->name))
+    while (key->name && !segment_matches_key(env_override->name_segments[i], key->name))
         key++;
-    if (!key->name || !(key->versions & variable->versions))
+    if (!key->name || !(key->version_mask & env_override->versions))
         return map;
     /*
      * Distribution 3 also accepts REGISTRY_REDIS_OPTIONS_*, because it embeds a Go struct named
      * Options.
      */
-    if (i + 1 < variable->segment_count && (variable->versions & REGISTRY_3) &&
-        strcmp(key->name, "redis") == 0 && strcmp(variable->segments[i + 1], "OPTIONS") == 0)
+    if (i + 1 < env_override->segment_count && (env_override->versions & REGISTRY_3) &&
+        strcmp(key->name, "redis") == 0 &&
+        strcmp(env_override->name_segments[i + 1], "OPTIONS") == 0)
         i++;
-    if (i + 1 == variable->segment_count)
-        return overlay_key(variable, overlay_key(variable, map, key->name, new_null(variable)),
-                           key->name, parse_value(variable));
+    if (i + 1 == env_override->segment_count)
+        return copy_map_with_key_set(
+            env_override,
+            copy_map_with_key_set(env_override, map, key->name, new_null_node(env_override)),
+            key->name, parse_value(env_override));
     const struct yaml_tree_node *child =
-        key->kind == REGISTRY_GROUP ? apply_to_group(variable, NULL, key->members, i + 1) : NULL;
-    return child ? overlay_key(variable, map, key->name, child) : map;
+        key->type == REGISTRY_TYPE_STRUCT
+            ? apply_to_fixed_key_section(env_override, NULL, key->child_keys, i + 1)
+            : NULL;
+    return child ? copy_map_with_key_set(env_override, map, key->name, child) : map;
 }
 
-static int split_name(struct variable *variable)
+static int split_variable_name(struct env_override *env_override)
 {
-    const size_t length = strcspn(variable->assignment, "=");
-    char *name = allocate(variable, length + 1), *rest = allocate(variable, length + 1);
+    const size_t length = strcspn(env_override->assignment, "=");
+    char *name = allocate_from_arena(env_override, length + 1),
+         *rest = allocate_from_arena(env_override, length + 1);
 
     if (!name || !rest)
         return -ENOMEM;
-    variable->name = memcpy(name, variable->assignment, length);
-    memcpy(rest, name + strlen(PREFIX), length - strlen(PREFIX));
+    env_override->name = memcpy(name, env_override->assignment, length);
+    memcpy(rest, name + strlen(ENV_VARIABLE_PREFIX), length - strlen(ENV_VARIABLE_PREFIX));
     /*
      * Segments beyond SEGMENTS_MAX are dropped; no storage driver reads options nested so deeply.
      */
-    while (rest && variable->segment_count < SEGMENTS_MAX)
-        variable->segments[variable->segment_count++] = strsep(&rest, "_");
+    while (rest && env_override->segment_count < NAME_SEGMENTS_MAX)
+        env_override->name_segments[env_override->segment_count++] = strsep(&rest, "_");
     return 0;
 }
 
-static int apply_variable(struct variable *variable, const struct yaml_tree_node **root,
+static int apply_variable(struct env_override *env_override, const struct yaml_tree_node **root,
                           struct err *err)
 {
-    if (split_name(variable) == 0)
-        *root = strcmp(variable->segments[0], "STORAGE") == 0
-                    ? apply_to_storage(variable, *root)
-                    : apply_to_group(variable, *root, registry_key_root(), 0);
-    if (variable->error == -EINVAL)
+    if (split_variable_name(env_override) == 0)
+        *root = strcmp(env_override->name_segments[0], "STORAGE") == 0
+                    ? apply_to_storage_section(env_override, *root)
+                    : apply_to_fixed_key_section(env_override, *root,
+                                                 registry_key_get_top_level_keys(), 0);
+    if (env_override->error == -EINVAL)
         return err_set(err, EINVAL,
                        "%.100s: the registry parses the value as YAML, and that fails; put the "
                        "value in single quotes",
-                       variable->name);
-    return variable->error < 0 ? err_set(err, ENOMEM, "no memory") : 0;
+                       env_override->name);
+    return env_override->error < 0 ? err_set(err, ENOMEM, "no memory") : 0;
 }
 
 static bool is_storage_related_variable(const char *assignment)
 {
-    static const char *const sections[] = {PREFIX "STORAGE", PREFIX "REDIS", PREFIX "PROXY"};
+    static const char *const sections[] = {
+        ENV_VARIABLE_PREFIX "STORAGE", ENV_VARIABLE_PREFIX "REDIS", ENV_VARIABLE_PREFIX "PROXY"};
     static const char name_characters[] =
         "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_";
 
@@ -254,7 +271,7 @@ static bool is_storage_related_variable(const char *assignment)
  * Orders NAME=value strings by NAME, so that a section's variable is applied before the variables
  * of its keys.
  */
-static int compare_names(const void *left, const void *right)
+static int compare_variable_names(const void *left, const void *right)
 {
     const char *a = *(const char *const *)left, *b = *(const char *const *)right;
 
@@ -268,7 +285,7 @@ static int compare_names(const void *left, const void *right)
 int registry_overlay_apply(const struct yaml_tree_node **root, const char *const *environment,
                            unsigned versions, struct arena *arena, struct err *err)
 {
-    const char *sorted[REGISTRY_OVERLAY_VARIABLES_MAX];
+    const char *sorted_variables[REGISTRY_OVERLAY_VARIABLES_MAX];
     size_t count = 0;
     int r = 0;
 
@@ -280,13 +297,14 @@ int registry_overlay_apply(const struct yaml_tree_node **root, const char *const
         if (count == REGISTRY_OVERLAY_VARIABLES_MAX)
             return err_set(err, EINVAL, "the environment has more than %d storage variables",
                            REGISTRY_OVERLAY_VARIABLES_MAX);
-        sorted[count++] = environment[i];
+        sorted_variables[count++] = environment[i];
     }
-    qsort(sorted, count, sizeof(sorted[0]), compare_names);
+    qsort(sorted_variables, count, sizeof(sorted_variables[0]), compare_variable_names);
     for (size_t i = 0; i < count && r == 0; i++) {
-        struct variable variable = {.arena = arena, .versions = versions, .assignment = sorted[i]};
+        struct env_override env_override = {
+            .arena = arena, .versions = versions, .assignment = sorted_variables[i]};
 
-        r = apply_variable(&variable, root, err);
+        r = apply_variable(&env_override, root, err);
     }
     return r;
 }

@@ -12,76 +12,81 @@
 #include "base/cleanup.h"
 #include "base/macro.h"
 
-#define BUILDINFO_SECTION ".go.buildinfo"
-#define SECTIONS_MAX      256
-#define SECTION_BYTES     65536 /* Only this much of the section is read. */
+#define BUILDINFO_SECTION        ".go.buildinfo"
+#define ELF_SECTIONS_MAX         256
+#define BUILDINFO_READ_BYTES_MAX 65536 /* Only this much of the section is read. */
 
-static bool read_at(int fd, void *bytes, size_t length_bytes, uint64_t offset)
+static bool read_at_offset(int fd, void *bytes, size_t length_bytes, uint64_t offset)
 {
     return offset <= INT64_MAX &&
            pread(fd, bytes, length_bytes, (off_t)offset) == (ssize_t)length_bytes;
 }
 
-static bool is_buildinfo_section(int fd, const ElfW(Shdr) * name_table, const ElfW(Shdr) * section)
+static bool is_buildinfo_section(int fd, const ElfW(Shdr) * section_name_table,
+                                 const ElfW(Shdr) * section)
 {
     char name[sizeof(BUILDINFO_SECTION)];
 
-    return read_at(fd, name, sizeof(name), (uint64_t)name_table->sh_offset + section->sh_name) &&
+    return read_at_offset(fd, name, sizeof(name),
+                          (uint64_t)section_name_table->sh_offset + section->sh_name) &&
            memcmp(name, BUILDINFO_SECTION, sizeof(name)) == 0;
 }
 
-static bool find_section(int fd, ElfW(Shdr) * ret_section)
+static bool find_buildinfo_section(int fd, ElfW(Shdr) * ret_section)
 {
     ElfW(Ehdr) elf_header;
-    ElfW(Shdr) name_table;
+    ElfW(Shdr) section_name_table;
 
-    if (!read_at(fd, &elf_header, sizeof(elf_header), 0) ||
+    if (!read_at_offset(fd, &elf_header, sizeof(elf_header), 0) ||
         memcmp(elf_header.e_ident, ELFMAG, SELFMAG) != 0 ||
-        elf_header.e_shentsize != sizeof(name_table) || elf_header.e_shnum > SECTIONS_MAX ||
-        !read_at(fd, &name_table, sizeof(name_table),
-                 elf_header.e_shoff + (uint64_t)elf_header.e_shstrndx * sizeof(name_table)))
+        elf_header.e_shentsize != sizeof(section_name_table) ||
+        elf_header.e_shnum > ELF_SECTIONS_MAX ||
+        !read_at_offset(fd, &section_name_table, sizeof(section_name_table),
+                        elf_header.e_shoff +
+                            (uint64_t)elf_header.e_shstrndx * sizeof(section_name_table)))
         return false;
     for (uint64_t i = 0; i < elf_header.e_shnum; i++)
-        if (read_at(fd, ret_section, sizeof(*ret_section),
-                    elf_header.e_shoff + i * sizeof(name_table)) &&
-            is_buildinfo_section(fd, &name_table, ret_section))
+        if (read_at_offset(fd, ret_section, sizeof(*ret_section),
+                           elf_header.e_shoff + i * sizeof(section_name_table)) &&
+            is_buildinfo_section(fd, &section_name_table, ret_section))
             return true;
     return false;
 }
 
-int registry_release_detect(const char *path)
+int registry_release_detect_major_version(const char *path)
 {
     static const struct {
         const char *package;
-        int release;
+        int major_version;
     } packages[] = {{"path\tgithub.com/docker/distribution/", 2},
                     {"path\tgithub.com/distribution/distribution/v3/", 3}};
-    char bytes[SECTION_BYTES];
+    char bytes[BUILDINFO_READ_BYTES_MAX];
     ElfW(Shdr) section;
 
     CLEANUP(cleanup_close)
     int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY);
-    if (fd < 0 || !find_section(fd, &section))
+    if (fd < 0 || !find_buildinfo_section(fd, &section))
         return 0;
     const size_t size = MIN(section.sh_size, sizeof(bytes));
-    if (!read_at(fd, bytes, size, section.sh_offset))
+    if (!read_at_offset(fd, bytes, size, section.sh_offset))
         return 0;
     for (size_t i = 0; i < ARRAY_SIZE(packages); i++)
         if (memmem(bytes, size, packages[i].package, strlen(packages[i].package)))
-            return packages[i].release;
+            return packages[i].major_version;
     return 0;
 }
 
-bool registry_release_has_driver(const char *path, const char *driver)
+bool registry_release_has_storage_driver(const char *path, const char *driver)
 {
     char package[64];
-    struct stat stat;
+    struct stat file_status;
 
     CLEANUP(cleanup_close)
     int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY);
-    if (fd < 0 || fstat(fd, &stat) < 0 || !S_ISREG(stat.st_mode) || stat.st_size == 0)
+    if (fd < 0 || fstat(fd, &file_status) < 0 || !S_ISREG(file_status.st_mode) ||
+        file_status.st_size == 0)
         return true;
-    const size_t size_bytes = (size_t)stat.st_size;
+    const size_t size_bytes = (size_t)file_status.st_size;
     void *const bytes = mmap(NULL, size_bytes, PROT_READ, MAP_PRIVATE, fd, 0);
     if (bytes == MAP_FAILED)
         return true;

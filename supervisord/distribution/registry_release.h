@@ -14,12 +14,12 @@
  * Returns 2 for docker-registry 2.x, 3 for Distribution 3, or 0 for any other or unreadable
  * program.
  */
-int registry_release_detect(const char *path);
+int registry_release_detect_major_version(const char *path);
 
 /*
  * Checks whether a registry binary includes a storage driver, because packagers omit some. Returns
  * true if that cannot be determined.
  */
-bool registry_release_has_driver(const char *path, const char *driver);
+bool registry_release_has_storage_driver(const char *path, const char *driver);
 
 #endif

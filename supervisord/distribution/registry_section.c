@@ -8,10 +8,10 @@
 #include "supervisord/distribution/registry_option.h"
 #include "supervisord/distribution/yaml_value.h"
 
-#define TLS_VERSIONS    "tls1.2 tls1.3"
-#define V2_TLS_VERSIONS "tls1.0 tls1.1 " TLS_VERSIONS
+#define V3_TLS_VERSIONS "tls1.2 tls1.3"
+#define V2_TLS_VERSIONS "tls1.0 tls1.1 " V3_TLS_VERSIONS
 
-#define CIPHERS                                                                                    \
+#define V3_CIPHER_SUITES                                                                           \
     "TLS_RSA_WITH_3DES_EDE_CBC_SHA TLS_RSA_WITH_AES_128_CBC_SHA TLS_RSA_WITH_AES_256_CBC_SHA "     \
     "TLS_RSA_WITH_AES_128_GCM_SHA256 TLS_RSA_WITH_AES_256_GCM_SHA384 "                             \
     "TLS_ECDHE_ECDSA_WITH_AES_128_CBC_SHA TLS_ECDHE_ECDSA_WITH_AES_256_CBC_SHA "                   \
@@ -21,92 +21,102 @@
     "TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384 TLS_ECDHE_RSA_WITH_CHACHA20_POLY1305_SHA256 "         \
     "TLS_ECDHE_ECDSA_WITH_CHACHA20_POLY1305_SHA256 TLS_AES_128_GCM_SHA256 "                        \
     "TLS_AES_256_GCM_SHA384 TLS_CHACHA20_POLY1305_SHA256"
-#define V2_CIPHERS                                                                                 \
-    CIPHERS " TLS_RSA_WITH_RC4_128_SHA TLS_RSA_WITH_AES_128_CBC_SHA256 "                           \
-            "TLS_ECDHE_ECDSA_WITH_RC4_128_SHA TLS_ECDHE_RSA_WITH_RC4_128_SHA "                     \
-            "TLS_ECDHE_ECDSA_WITH_AES_128_CBC_SHA256 TLS_ECDHE_RSA_WITH_AES_128_CBC_SHA256"
+#define V2_CIPHER_SUITES                                                                           \
+    V3_CIPHER_SUITES                                                                               \
+        " TLS_RSA_WITH_RC4_128_SHA TLS_RSA_WITH_AES_128_CBC_SHA256 "                               \
+        "TLS_ECDHE_ECDSA_WITH_RC4_128_SHA TLS_ECDHE_RSA_WITH_RC4_128_SHA "                         \
+        "TLS_ECDHE_ECDSA_WITH_AES_128_CBC_SHA256 TLS_ECDHE_RSA_WITH_AES_128_CBC_SHA256"
 
 static bool is_null(const struct yaml_tree_node *node)
 {
-    return !node || (node->kind == YAML_TREE_SCALAR &&
-                     yaml_value_read(node->text, node->is_plain).kind == YAML_VALUE_NULL);
+    return !node ||
+           (node->kind == YAML_TREE_SCALAR &&
+            yaml_value_parse_scalar(node->text, node->is_unquoted).kind == YAML_VALUE_NULL);
 }
 
 static bool parse_bool(const struct yaml_tree_node *node, bool *ret_value)
 {
-    const struct yaml_value value = yaml_value_read(node ? node->text : "", node && node->is_plain);
+    const struct yaml_value value =
+        yaml_value_parse_scalar(node ? node->text : "", node && node->is_unquoted);
 
     *ret_value = value.boolean;
     return value.kind == YAML_VALUE_BOOL;
 }
 
 /* The first two plugin names found in a YAML mapping that must name exactly one plugin. */
-struct choice {
+struct plugin_selection {
     /* NULL-terminated list of the keys that are not plugin names. */
-    const char *const *ignored_keys;
-    const struct yaml_tree_item *first;
-    const struct yaml_tree_item *second;
+    const char *const *non_plugin_keys;
+    const struct yaml_tree_item *first_plugin;
+    const struct yaml_tree_item *second_plugin;
 };
 
-static void collect_choice(void *owner, const struct yaml_tree_item *item)
+static void record_plugin_name(void *owner, const struct yaml_tree_item *item)
 {
-    struct choice *choice = owner;
+    struct plugin_selection *selection = owner;
 
-    for (const char *const *ignored_key = choice->ignored_keys; *ignored_key; ignored_key++)
-        if (strcmp(*ignored_key, item->name->text) == 0)
+    for (const char *const *non_plugin_key = selection->non_plugin_keys; *non_plugin_key;
+         non_plugin_key++)
+        if (strcmp(*non_plugin_key, item->key->text) == 0)
             return;
-    if (!choice->first || strcmp(choice->first->name->text, item->name->text) == 0)
-        choice->first = item;
+    if (!selection->first_plugin ||
+        strcmp(selection->first_plugin->key->text, item->key->text) == 0)
+        selection->first_plugin = item;
     else
-        choice->second = item;
+        selection->second_plugin = item;
 }
 
-static struct choice collect_plugin_names(const struct yaml_tree_node *map,
-                                          const char *const *ignored_keys)
+static struct plugin_selection collect_plugin_names(const struct yaml_tree_node *map,
+                                                    const char *const *non_plugin_keys)
 {
-    struct choice choice = {.ignored_keys = ignored_keys};
+    struct plugin_selection selection = {.non_plugin_keys = non_plugin_keys};
 
     if (map && map->kind == YAML_TREE_MAP)
-        yaml_tree_for_each(map, collect_choice, &choice);
-    return choice;
+        yaml_tree_for_each(map, record_plugin_name, &selection);
+    return selection;
 }
 
-static const char *const storage_ignored_keys[] = {"cache",    "delete", "maintenance",
-                                                   "redirect", "tag",    NULL};
-static const char *const no_ignored_keys[] = {NULL};
+static const char *const storage_non_plugin_keys[] = {"cache",    "delete", "maintenance",
+                                                      "redirect", "tag",    NULL};
+static const char *const empty_key_list[] = {NULL};
 
-static const char *find_choice(const struct registry_validator *validator,
-                               enum registry_meaning meaning, const char *const *ignored_keys,
-                               const struct yaml_tree_node **ret_options)
+static const char *find_selected_plugin(const struct registry_validator *validator,
+                                        enum registry_setting_id setting_id,
+                                        const char *const *non_plugin_keys,
+                                        const struct yaml_tree_node **ret_options)
 {
-    const struct yaml_tree_node *node = registry_validator_next(validator, meaning, NULL);
-    const struct choice choice = collect_plugin_names(node, ignored_keys);
+    const struct yaml_tree_node *node = registry_validator_next_value(validator, setting_id, NULL);
+    const struct plugin_selection selection = collect_plugin_names(node, non_plugin_keys);
 
-    *ret_options =
-        choice.first && choice.first->value->kind == YAML_TREE_MAP ? choice.first->value : NULL;
-    if (choice.first)
-        return choice.first->name->text;
+    *ret_options = selection.first_plugin && selection.first_plugin->value->kind == YAML_TREE_MAP
+                       ? selection.first_plugin->value
+                       : NULL;
+    if (selection.first_plugin)
+        return selection.first_plugin->key->text;
     return node ? node->text : "";
 }
 
-const char *registry_section_driver(const struct registry_validator *validator,
-                                    const struct yaml_tree_node **ret_options)
+const char *registry_section_get_storage_driver(const struct registry_validator *validator,
+                                                const struct yaml_tree_node **ret_options)
 {
-    return find_choice(validator, REGISTRY_MEANS_STORAGE, storage_ignored_keys, ret_options);
+    return find_selected_plugin(validator, REGISTRY_SETTING_STORAGE, storage_non_plugin_keys,
+                                ret_options);
 }
 
-const char *registry_section_auth(const struct registry_validator *validator,
-                                  const struct yaml_tree_node **ret_options)
+const char *registry_section_get_auth_backend(const struct registry_validator *validator,
+                                              const struct yaml_tree_node **ret_options)
 {
-    const char *name = find_choice(validator, REGISTRY_MEANS_AUTH, no_ignored_keys, ret_options);
+    const char *name =
+        find_selected_plugin(validator, REGISTRY_SETTING_AUTH, empty_key_list, ret_options);
 
     return strcasecmp(name, "none") == 0 ? "" : name;
 }
 
-const struct yaml_tree_node *registry_section_middleware(const struct registry_validator *validator)
+const struct yaml_tree_node *
+registry_section_get_middleware(const struct registry_validator *validator)
 {
-    return yaml_tree_find(registry_validator_next(validator, REGISTRY_MEANS_MIDDLEWARE, NULL),
-                          "storage");
+    return yaml_tree_find(
+        registry_validator_next_value(validator, REGISTRY_SETTING_MIDDLEWARE, NULL), "storage");
 }
 
 /* Context for checking that each entry of a section is a mapping or null. */
@@ -120,15 +130,16 @@ static void validate_section_entry(void *owner, const struct yaml_tree_item *ite
     const struct section *section = owner;
     char path[REGISTRY_VALIDATOR_PATH_BYTES];
 
-    snprintf(path, sizeof(path), "%s.%s", section->name, item->name->text);
+    snprintf(path, sizeof(path), "%s.%s", section->name, item->key->text);
     if (item->value->kind != YAML_TREE_MAP && !is_null(item->value))
         registry_validator_reject(section->validator, REGISTRY_ANY, item->value,
                                   "%s: must be a mapping", path);
 }
 
 /* Validates a section that selects one plugin, either as a mapping or by its bare name. */
-static void validate_section(struct registry_validator *validator, const char *name,
-                             const struct yaml_tree_node *node, const struct choice *choice)
+static void validate_plugin_section(struct registry_validator *validator, const char *name,
+                                    const struct yaml_tree_node *node,
+                                    const struct plugin_selection *selection)
 {
     struct section section = {validator, name};
 
@@ -136,18 +147,20 @@ static void validate_section(struct registry_validator *validator, const char *n
         registry_validator_reject(validator, REGISTRY_ANY, node, "%s: must be a mapping", name);
     if (node->kind == YAML_TREE_MAP)
         yaml_tree_for_each(node, validate_section_entry, &section);
-    if (choice->second)
-        registry_validator_reject(validator, REGISTRY_ANY, choice->second->name,
+    if (selection->second_plugin)
+        registry_validator_reject(validator, REGISTRY_ANY, selection->second_plugin->key,
                                   "%s: has both %s and %s, must have one", name,
-                                  choice->first->name->text, choice->second->name->text);
+                                  selection->first_plugin->key->text,
+                                  selection->second_plugin->key->text);
 }
 
 static void validate_plugin(struct registry_validator *validator, enum registry_plugin_kind kind,
                             const char *section, const char *name,
-                            const struct yaml_tree_node *const nodes[2])
+                            const struct yaml_tree_node *const name_and_options[2])
 {
     char path[REGISTRY_VALIDATOR_PATH_BYTES];
-    const struct registry_plugin plugin = {kind, name, path, nodes[0], nodes[1]};
+    const struct registry_plugin plugin = {kind, name, path, name_and_options[0],
+                                           name_and_options[1]};
 
     snprintf(path, sizeof(path), "%s.%s", section, name);
     registry_option_validate(validator, &plugin);
@@ -157,32 +170,33 @@ static void validate_redirect(struct registry_validator *validator,
                               const struct yaml_tree_node *storage)
 {
     const struct yaml_tree_node *redirect = yaml_tree_find(storage, "redirect");
-    bool flag;
+    bool bool_value;
 
-    if (redirect && !parse_bool(yaml_tree_find(redirect, "disable"), &flag))
+    if (redirect && !parse_bool(yaml_tree_find(redirect, "disable"), &bool_value))
         registry_validator_reject(validator, REGISTRY_ANY, redirect,
                                   "storage.redirect.disable: must be true or false");
 }
 
 /* Unless upload purging is disabled, all of its keys are required. */
-static void validate_purging(struct registry_validator *validator,
-                             const struct yaml_tree_node *purging)
+static void validate_upload_purging(struct registry_validator *validator,
+                                    const struct yaml_tree_node *purging)
 {
     static const char *const duration_keys[] = {"age", "interval"};
     const char *error_text = NULL;
-    bool flag = true;
+    bool bool_value = true;
     int64_t duration_ns;
 
-    if (parse_bool(yaml_tree_find(purging, "enabled"), &flag) && !flag)
+    if (parse_bool(yaml_tree_find(purging, "enabled"), &bool_value) && !bool_value)
         return;
     for (size_t i = 0; i < 2; i++) {
         const struct yaml_tree_node *duration = yaml_tree_find(purging, duration_keys[i]);
         if (!duration ||
-            yaml_value_read(duration->text, duration->is_plain).kind != YAML_VALUE_STRING ||
+            yaml_value_parse_scalar(duration->text, duration->is_unquoted).kind !=
+                YAML_VALUE_STRING ||
             !yaml_value_parse_duration(duration->text, &duration_ns))
             error_text = "must have age and interval, each a duration as in \"24h\"";
     }
-    if (!parse_bool(yaml_tree_find(purging, "dryrun"), &flag))
+    if (!parse_bool(yaml_tree_find(purging, "dryrun"), &bool_value))
         error_text = "must have dryrun, true or false";
     if (error_text)
         registry_validator_reject(validator, REGISTRY_ANY, purging,
@@ -195,41 +209,43 @@ static void validate_maintenance(struct registry_validator *validator,
     const struct yaml_tree_node *purging = yaml_tree_find(maintenance, "uploadpurging");
     const struct yaml_tree_node *readonly = yaml_tree_find(maintenance, "readonly");
     const struct yaml_tree_node *enabled = yaml_tree_find(readonly, "enabled");
-    bool flag;
+    bool bool_value;
 
     if (purging && purging->kind != YAML_TREE_MAP)
         registry_validator_reject(validator, REGISTRY_ANY, purging,
                                   "storage.maintenance.uploadpurging: must be a mapping");
     else if (purging)
-        validate_purging(validator, purging);
-    if (readonly && (readonly->kind != YAML_TREE_MAP || (enabled && !parse_bool(enabled, &flag))))
+        validate_upload_purging(validator, purging);
+    if (readonly &&
+        (readonly->kind != YAML_TREE_MAP || (enabled && !parse_bool(enabled, &bool_value))))
         registry_validator_reject(
             validator, REGISTRY_ANY, readonly,
             "storage.maintenance.readonly: must be a mapping with enabled, true or false");
 }
 
-const struct yaml_tree_node *registry_section_cache(const struct registry_validator *validator)
+const struct yaml_tree_node *
+registry_section_get_cache_type(const struct registry_validator *validator)
 {
-    const struct yaml_tree_node *cache =
-        yaml_tree_find(registry_validator_next(validator, REGISTRY_MEANS_STORAGE, NULL), "cache");
-    const struct yaml_tree_node *type = yaml_tree_find(cache, "blobdescriptor");
+    const struct yaml_tree_node *cache = yaml_tree_find(
+        registry_validator_next_value(validator, REGISTRY_SETTING_STORAGE, NULL), "cache");
+    const struct yaml_tree_node *cache_type = yaml_tree_find(cache, "blobdescriptor");
 
-    return type ? type : yaml_tree_find(cache, "layerinfo");
+    return cache_type ? cache_type : yaml_tree_find(cache, "layerinfo");
 }
 
 static void validate_cache(struct registry_validator *validator)
 {
-    const struct yaml_tree_node *type = registry_section_cache(validator);
+    const struct yaml_tree_node *cache_type = registry_section_get_cache_type(validator);
 
-    if (!type || strcmp(type->text, "redis") != 0)
+    if (!cache_type || strcmp(cache_type->text, "redis") != 0)
         return;
-    if (!*registry_validator_text(validator, REGISTRY_MEANS_REDIS))
+    if (!*registry_validator_get_string(validator, REGISTRY_SETTING_REDIS_ADDR))
         registry_validator_reject(
-            validator, REGISTRY_2, type,
+            validator, REGISTRY_2, cache_type,
             "storage.cache.blobdescriptor: is redis, must come with redis.addr");
-    if (!registry_validator_next(validator, REGISTRY_MEANS_REDIS_ADDRS, NULL))
+    if (!registry_validator_next_value(validator, REGISTRY_SETTING_REDIS_ADDRS, NULL))
         registry_validator_reject(
-            validator, REGISTRY_3, type,
+            validator, REGISTRY_3, cache_type,
             "storage.cache.blobdescriptor: is redis, must come with redis.addrs");
 }
 
@@ -249,7 +265,7 @@ static bool is_aws_region(const char *text)
 static void validate_s3(struct registry_validator *validator, const struct yaml_tree_node *options,
                         const char *driver)
 {
-    const char *endpoint = registry_option_text(options, "regionendpoint");
+    const char *endpoint = registry_option_get_string(options, "regionendpoint");
     const struct yaml_tree_node *region = yaml_tree_find(options, "region");
     char path[REGISTRY_VALIDATOR_PATH_BYTES];
 
@@ -260,7 +276,7 @@ static void validate_s3(struct registry_validator *validator, const struct yaml_
                                   "regionendpoint",
                                   path);
     snprintf(path, sizeof(path), "storage.%s.v4auth", driver);
-    if (!registry_option_bool(options, "v4auth", true) &&
+    if (!registry_option_get_bool(options, "v4auth", true) &&
         (!*endpoint || strstr(endpoint, "s3.amazonaws.com")))
         registry_validator_reject(validator, REGISTRY_ANY, options,
                                   "%s: must be true for Amazon's own storage", path);
@@ -269,17 +285,17 @@ static void validate_s3(struct registry_validator *validator, const struct yaml_
 static void validate_storage(struct registry_validator *validator)
 {
     const struct yaml_tree_node *node =
-        registry_validator_next(validator, REGISTRY_MEANS_STORAGE, NULL);
-    const struct choice choice = collect_plugin_names(node, storage_ignored_keys);
+        registry_validator_next_value(validator, REGISTRY_SETTING_STORAGE, NULL);
+    const struct plugin_selection selection = collect_plugin_names(node, storage_non_plugin_keys);
     const struct yaml_tree_node *options, *tag = yaml_tree_find(node, "tag");
-    const char *driver = registry_section_driver(validator, &options);
+    const char *driver = registry_section_get_storage_driver(validator, &options);
 
     if (!*driver && (!node || node->kind != YAML_TREE_LIST)) {
         registry_validator_reject(validator, REGISTRY_ANY, node,
                                   "storage: is missing, must have a driver");
         return;
     }
-    validate_section(validator, "storage", node, &choice);
+    validate_plugin_section(validator, "storage", node, &selection);
     if (tag)
         registry_validator_reject(validator, REGISTRY_2, tag,
                                   "storage.tag: is a second driver to this version");
@@ -287,9 +303,9 @@ static void validate_storage(struct registry_validator *validator)
     validate_maintenance(validator, yaml_tree_find(node, "maintenance"));
     validate_cache(validator);
     if (*driver)
-        validate_plugin(validator, REGISTRY_OPTION_STORAGE, "storage", driver,
+        validate_plugin(validator, REGISTRY_PLUGIN_STORAGE, "storage", driver,
                         (const struct yaml_tree_node *const[2]){
-                            choice.first ? choice.first->name : node, options});
+                            selection.first_plugin ? selection.first_plugin->key : node, options});
     if (options && (strcmp(driver, "s3") == 0 || strcmp(driver, "s3aws") == 0))
         validate_s3(validator, options, driver);
 }
@@ -297,38 +313,39 @@ static void validate_storage(struct registry_validator *validator)
 static void validate_auth(struct registry_validator *validator)
 {
     const struct yaml_tree_node *node =
-        registry_validator_next(validator, REGISTRY_MEANS_AUTH, NULL);
-    const struct choice choice = collect_plugin_names(node, no_ignored_keys);
+        registry_validator_next_value(validator, REGISTRY_SETTING_AUTH, NULL);
+    const struct plugin_selection selection = collect_plugin_names(node, empty_key_list);
     const struct yaml_tree_node *options;
-    const char *name = registry_section_auth(validator, &options);
+    const char *name = registry_section_get_auth_backend(validator, &options);
 
     if (!node)
         return;
-    validate_section(validator, "auth", node, &choice);
+    validate_plugin_section(validator, "auth", node, &selection);
     if (*name)
-        validate_plugin(validator, REGISTRY_OPTION_AUTH, "auth", name,
+        validate_plugin(validator, REGISTRY_PLUGIN_AUTH, "auth", name,
                         (const struct yaml_tree_node *const[2]){
-                            choice.first ? choice.first->name : node, options});
-    if (strcmp(name, "token") == 0 && !*registry_option_text(options, "rootcertbundle") &&
-        !*registry_option_text(options, "jwks"))
+                            selection.first_plugin ? selection.first_plugin->key : node, options});
+    if (strcmp(name, "token") == 0 && !*registry_option_get_string(options, "rootcertbundle") &&
+        !*registry_option_get_string(options, "jwks"))
         registry_validator_reject(validator, REGISTRY_3, node,
                                   "auth.token: must have rootcertbundle or jwks");
 }
 
 static void validate_middleware(struct registry_validator *validator)
 {
-    const struct yaml_tree_node *list = registry_section_middleware(validator);
+    const struct yaml_tree_node *list = registry_section_get_middleware(validator);
 
-    for (const struct yaml_tree_item *item = list ? list->first : NULL; item; item = item->next) {
+    for (const struct yaml_tree_item *item = list ? list->first_item : NULL; item;
+         item = item->next) {
         const struct yaml_tree_node *name = yaml_tree_find(item->value, "name");
-        validate_plugin(validator, REGISTRY_OPTION_MIDDLEWARE, "middleware.storage",
+        validate_plugin(validator, REGISTRY_PLUGIN_MIDDLEWARE, "middleware.storage",
                         name ? name->text : "",
                         (const struct yaml_tree_node *const[2]){
                             item->value, yaml_tree_find(item->value, "options")});
     }
 }
 
-static bool is_listed(const char *choices, const char *text)
+static bool is_in_word_list(const char *choices, const char *text)
 {
     const size_t length = strlen(text);
 
@@ -340,30 +357,32 @@ static bool is_listed(const char *choices, const char *text)
 
 static void validate_tls_version(struct registry_validator *validator)
 {
-    const struct yaml_tree_node *minimum =
-        registry_validator_next(validator, REGISTRY_MEANS_MINIMUM_TLS, NULL);
+    const struct yaml_tree_node *minimum_version =
+        registry_validator_next_value(validator, REGISTRY_SETTING_MINIMUM_TLS, NULL);
 
-    if (!minimum || !*minimum->text)
+    if (!minimum_version || !*minimum_version->text)
         return;
-    if (!is_listed(V2_TLS_VERSIONS, minimum->text))
-        registry_validator_reject(validator, REGISTRY_2, minimum,
+    if (!is_in_word_list(V2_TLS_VERSIONS, minimum_version->text))
+        registry_validator_reject(validator, REGISTRY_2, minimum_version,
                                   "http.tls.minimumtls: must be one of " V2_TLS_VERSIONS);
-    if (!is_listed(TLS_VERSIONS, minimum->text))
-        registry_validator_reject(validator, REGISTRY_3, minimum,
-                                  "http.tls.minimumtls: must be one of " TLS_VERSIONS);
+    if (!is_in_word_list(V3_TLS_VERSIONS, minimum_version->text))
+        registry_validator_reject(validator, REGISTRY_3, minimum_version,
+                                  "http.tls.minimumtls: must be one of " V3_TLS_VERSIONS);
 }
 
 /* Distribution 3 ignores the cipher suites if only TLS 1.3 is allowed. */
 static void validate_ciphers(struct registry_validator *validator)
 {
     const bool is_tls13_only =
-        strcmp(registry_validator_text(validator, REGISTRY_MEANS_MINIMUM_TLS), "tls1.3") == 0;
+        strcmp(registry_validator_get_string(validator, REGISTRY_SETTING_MINIMUM_TLS), "tls1.3") ==
+        0;
     const struct yaml_tree_node *cipher = NULL;
 
-    while ((cipher = registry_validator_next(validator, REGISTRY_MEANS_CIPHER, cipher))) {
+    while ((cipher =
+                registry_validator_next_value(validator, REGISTRY_SETTING_CIPHER_SUITE, cipher))) {
         const unsigned versions =
-            (is_listed(V2_CIPHERS, cipher->text) ? 0 : REGISTRY_2) |
-            (is_tls13_only || is_listed(CIPHERS, cipher->text) ? 0 : REGISTRY_3);
+            (is_in_word_list(V2_CIPHER_SUITES, cipher->text) ? 0 : REGISTRY_2) |
+            (is_tls13_only || is_in_word_list(V3_CIPHER_SUITES, cipher->text) ? 0 : REGISTRY_3);
         if (versions != 0)
             registry_validator_reject(validator, versions, cipher,
                                       "http.tls.ciphersuites: \"%.64s\" is no cipher suite that it "
@@ -376,17 +395,19 @@ static void validate_ciphers(struct registry_validator *validator)
 static void validate_tls(struct registry_validator *validator)
 {
     const struct yaml_tree_node *certificate =
-        registry_validator_next(validator, REGISTRY_MEANS_CERTIFICATE, NULL);
-    const struct yaml_tree_node *key = registry_validator_next(validator, REGISTRY_MEANS_KEY, NULL);
+        registry_validator_next_value(validator, REGISTRY_SETTING_TLS_CERTIFICATE, NULL);
+    const struct yaml_tree_node *key =
+        registry_validator_next_value(validator, REGISTRY_SETTING_TLS_KEY, NULL);
     const bool has_certificate = certificate && *certificate->text;
-    const bool has_cache = *registry_validator_text(validator, REGISTRY_MEANS_CACHE_FILE);
+    const bool uses_letsencrypt =
+        *registry_validator_get_string(validator, REGISTRY_SETTING_LETSENCRYPT_CACHE);
 
-    if (has_certificate && has_cache)
+    if (has_certificate && uses_letsencrypt)
         registry_validator_reject(validator, REGISTRY_ANY, certificate,
                                   "http.tls: has both certificate and letsencrypt, must have one");
     else if (has_certificate && (!key || !*key->text))
         registry_validator_reject(validator, REGISTRY_ANY, certificate, "http.tls.key: is missing");
-    if (has_certificate || has_cache) {
+    if (has_certificate || uses_letsencrypt) {
         validate_tls_version(validator);
         validate_ciphers(validator);
     } else if (key && *key->text) {
@@ -396,20 +417,20 @@ static void validate_tls(struct registry_validator *validator)
     }
 }
 
-static void validate_enums(struct registry_validator *validator)
+static void validate_enum_settings(struct registry_validator *validator)
 {
     static const struct {
-        enum registry_meaning meaning;
+        enum registry_setting_id setting_id;
         const char *path, *choices;
-    } rows[] = {{REGISTRY_MEANS_FORMATTER, "log.formatter", "text json logstash"},
-                {REGISTRY_MEANS_NET, "http.net", "tcp unix"}};
+    } enum_settings[] = {{REGISTRY_SETTING_LOG_FORMATTER, "log.formatter", "text json logstash"},
+                         {REGISTRY_SETTING_HTTP_NET, "http.net", "tcp unix"}};
 
-    for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
+    for (size_t i = 0; i < ARRAY_SIZE(enum_settings); i++) {
         const struct yaml_tree_node *node =
-            registry_validator_next(validator, rows[i].meaning, NULL);
-        if (node && *node->text && !is_listed(rows[i].choices, node->text))
+            registry_validator_next_value(validator, enum_settings[i].setting_id, NULL);
+        if (node && *node->text && !is_in_word_list(enum_settings[i].choices, node->text))
             registry_validator_reject(validator, REGISTRY_ANY, node, "%s: must be one of %s",
-                                      rows[i].path, rows[i].choices);
+                                      enum_settings[i].path, enum_settings[i].choices);
     }
 }
 
@@ -419,5 +440,5 @@ void registry_section_validate(struct registry_validator *validator)
     validate_auth(validator);
     validate_middleware(validator);
     validate_tls(validator);
-    validate_enums(validator);
+    validate_enum_settings(validator);
 }

@@ -14,21 +14,22 @@
 void registry_section_validate(struct registry_validator *validator);
 
 /* Returns the name of the storage driver, or "". `ret_options` receives its options, or NULL. */
-const char *registry_section_driver(const struct registry_validator *validator,
-                                    const struct yaml_tree_node **ret_options);
+const char *registry_section_get_storage_driver(const struct registry_validator *validator,
+                                                const struct yaml_tree_node **ret_options);
 
 /*
  * Returns the YAML node with the type of the blob descriptor cache (storage.cache.blobdescriptor or
  * the older layerinfo), or NULL if neither is set.
  */
-const struct yaml_tree_node *registry_section_cache(const struct registry_validator *validator);
+const struct yaml_tree_node *
+registry_section_get_cache_type(const struct registry_validator *validator);
 
 /* Returns the name of the authentication backend, or "", and its options. */
-const char *registry_section_auth(const struct registry_validator *validator,
-                                  const struct yaml_tree_node **ret_options);
+const char *registry_section_get_auth_backend(const struct registry_validator *validator,
+                                              const struct yaml_tree_node **ret_options);
 
 /* Returns the list of storage middleware, or NULL. */
 const struct yaml_tree_node *
-registry_section_middleware(const struct registry_validator *validator);
+registry_section_get_middleware(const struct registry_validator *validator);
 
 #endif

@@ -16,10 +16,10 @@
 /*
  * The string that the registry's storage drivers use for a missing region or a null rootdirectory.
  */
-#define REGISTRY_STORAGE_NULL "<nil>"
+#define REGISTRY_STORAGE_GO_NIL_STRING "<nil>"
 
 enum registry_storage_driver {
-    REGISTRY_STORAGE_OTHER,
+    REGISTRY_STORAGE_OTHER_DRIVER,
     REGISTRY_STORAGE_FILESYSTEM,
     REGISTRY_STORAGE_S3, /* The driver "s3" or "s3aws". */
 };
@@ -36,7 +36,7 @@ struct registry_storage_redis {
     char user[S3_NAME_BYTES];
     char password[S3_URL_BYTES];
     char database[24];
-    bool is_single_plain_server; /* Redis is used without TLS, Sentinel or cluster mode. */
+    bool is_standalone_without_tls; /* Redis is used without TLS, Sentinel or cluster mode. */
 };
 
 struct registry_storage {
@@ -45,14 +45,14 @@ struct registry_storage {
     struct s3_config s3;
     enum registry_storage_cache cache;
     struct registry_storage_redis redis;
-    bool is_pull_through;
+    bool is_pull_through_cache;
     /* Why regha cannot access the storage, even if the registry can; empty if regha has access. */
     char inaccessible_reason[REGISTRY_STORAGE_REASON_BYTES];
     /*
      * Name of a setting that registry versions 2.8 and 3 interpret differently, or NULL. Set only
      * if the version is unknown; this struct then reflects 2.8.
      */
-    const char *ambiguous_setting;
+    const char *version_dependent_setting;
 };
 
 /*

@@ -10,19 +10,19 @@
 #define NS_PER_MS 1000000
 
 /* Context for validating the entries of one YAML mapping. */
-struct scope {
+struct mapping_context {
     struct registry_validator *validator;
-    const struct registry_key *members;
+    const struct registry_key *fixed_keys;
     /* Schema for every value of a mapping with free-form keys; NULL if the keys are fixed. */
-    const struct registry_key *key;
+    const struct registry_key *value_schema;
 };
 
 static void format_message(char *message, size_t size_bytes, const struct yaml_tree_node *node,
                            const char *detail)
 {
     const int length =
-        node && node->variable
-            ? snprintf(message, size_bytes, "%.60s: %s", node->variable, detail)
+        node && node->env_variable_name
+            ? snprintf(message, size_bytes, "%.60s: %s", node->env_variable_name, detail)
             : snprintf(message, size_bytes, "line %u: %s", node ? node->line : 1, detail);
 
     for (int i = 0; i < length && (size_t)i < size_bytes && message[i]; i++)
@@ -39,14 +39,15 @@ void registry_validator_reject(struct registry_validator *validator, unsigned ve
     vsnprintf(detail, sizeof(detail), format, args);
     va_end(args);
     for (unsigned version = REGISTRY_2; version <= REGISTRY_3; version <<= 1)
-        if (versions & version & ~validator->rejected_by)
+        if (versions & version & ~validator->rejecting_versions)
             format_message(validator->first_errors[version - 1], sizeof(validator->first_errors[0]),
                            node, detail);
-    validator->rejected_by |= versions;
+    validator->rejecting_versions |= versions;
 }
 
-void registry_validator_unknown_plugin(struct registry_validator *validator,
-                                       const struct yaml_tree_node *node, const char *format, ...)
+void registry_validator_add_unknown_plugin(struct registry_validator *validator,
+                                           const struct yaml_tree_node *node, const char *format,
+                                           ...)
 {
     char detail[REGISTRY_VALIDATOR_MESSAGE_BYTES];
     va_list args;
@@ -54,8 +55,9 @@ void registry_validator_unknown_plugin(struct registry_validator *validator,
     va_start(args, format);
     vsnprintf(detail, sizeof(detail), format, args);
     va_end(args);
-    if (validator->unknown_plugin[0] == '\0')
-        format_message(validator->unknown_plugin, sizeof(validator->unknown_plugin), node, detail);
+    if (validator->unknown_plugin_message[0] == '\0')
+        format_message(validator->unknown_plugin_message, sizeof(validator->unknown_plugin_message),
+                       node, detail);
 }
 
 void registry_validator_warn(struct registry_validator *validator,
@@ -74,35 +76,36 @@ void registry_validator_warn(struct registry_validator *validator,
     validator->warnings_bytes += strlen(message) + 1;
 }
 
-const struct yaml_tree_node *registry_validator_next(const struct registry_validator *validator,
-                                                     enum registry_meaning meaning,
-                                                     const struct yaml_tree_node *previous)
+const struct yaml_tree_node *
+registry_validator_next_value(const struct registry_validator *validator,
+                              enum registry_setting_id setting_id,
+                              const struct yaml_tree_node *previous)
 {
     bool is_past_previous = previous == NULL;
 
-    for (size_t i = 0; i < validator->found_count; i++) {
-        const struct registry_found_value *found = &validator->found[i];
-        if (found->meaning == meaning && is_past_previous)
-            return found->node;
+    for (size_t i = 0; i < validator->value_count; i++) {
+        const struct registry_extracted_value *value = &validator->values[i];
+        if (value->setting_id == setting_id && is_past_previous)
+            return value->node;
         is_past_previous =
-            is_past_previous || (found->meaning == meaning && found->node == previous);
+            is_past_previous || (value->setting_id == setting_id && value->node == previous);
     }
     return NULL;
 }
 
-const char *registry_validator_text(const struct registry_validator *validator,
-                                    enum registry_meaning meaning)
+const char *registry_validator_get_string(const struct registry_validator *validator,
+                                          enum registry_setting_id setting_id)
 {
-    const struct yaml_tree_node *node = registry_validator_next(validator, meaning, NULL);
+    const struct yaml_tree_node *node = registry_validator_next_value(validator, setting_id, NULL);
 
     return node ? node->text : "";
 }
 
 static void reject_value(struct registry_validator *validator, const struct registry_key *key,
-                         const struct yaml_tree_node *node, const char *expected)
+                         const struct yaml_tree_node *node, const char *expected_description)
 {
-    registry_validator_reject(validator, key->versions, node, "%s: must be %s", validator->path,
-                              expected);
+    registry_validator_reject(validator, key->version_mask, node, "%s: must be %s",
+                              validator->key_path, expected_description);
 }
 
 /*
@@ -112,14 +115,14 @@ static void reject_value(struct registry_validator *validator, const struct regi
 static void discard_extracted_values(struct registry_validator *validator,
                                      const struct registry_key *key)
 {
-    size_t kept_count = validator->found_scope_start;
+    size_t kept_count = validator->list_element_start;
 
-    for (size_t i = kept_count; i < validator->found_count && key->meaning; i++)
-        if (validator->found[i].meaning != key->meaning)
-            validator->found[kept_count++] = validator->found[i];
-    if (key->meaning)
-        validator->found_count = kept_count;
-    for (const struct registry_key *member = key->members; member && member->name; member++)
+    for (size_t i = kept_count; i < validator->value_count && key->setting_id; i++)
+        if (validator->values[i].setting_id != key->setting_id)
+            validator->values[kept_count++] = validator->values[i];
+    if (key->setting_id)
+        validator->value_count = kept_count;
+    for (const struct registry_key *member = key->child_keys; member && member->name; member++)
         discard_extracted_values(validator, member);
 }
 
@@ -127,25 +130,26 @@ static void record_extracted_value(struct registry_validator *validator,
                                    const struct registry_key *key,
                                    const struct yaml_tree_node *node)
 {
-    if (!key->meaning)
+    if (!key->setting_id)
         return;
-    if (validator->found_count == REGISTRY_VALIDATOR_FOUND_MAX)
+    if (validator->value_count == REGISTRY_VALIDATOR_VALUES_MAX)
         registry_validator_reject(validator, REGISTRY_ANY, node,
-                                  "%s: names more than %d files and places", validator->path,
-                                  REGISTRY_VALIDATOR_FOUND_MAX);
+                                  "%s: names more than %d files and places", validator->key_path,
+                                  REGISTRY_VALIDATOR_VALUES_MAX);
     else
-        validator->found[validator->found_count++] =
-            (struct registry_found_value){key->meaning, node};
+        validator->values[validator->value_count++] =
+            (struct registry_extracted_value){key->setting_id, node};
 }
 
-static bool is_choice(const char *choices, const char *text, bool is_exact)
+static bool is_allowed_value(const char *choices, const char *text, bool is_case_sensitive)
 {
     const size_t length = strlen(text);
 
     for (size_t choice_bytes; *choices; choices += choice_bytes + (choices[choice_bytes] == ' ')) {
         choice_bytes = strcspn(choices, " ");
-        if (choice_bytes == length && (is_exact ? memcmp(choices, text, choice_bytes) == 0
-                                                : strncasecmp(choices, text, choice_bytes) == 0))
+        if (choice_bytes == length &&
+            (is_case_sensitive ? memcmp(choices, text, choice_bytes) == 0
+                               : strncasecmp(choices, text, choice_bytes) == 0))
             return true;
     }
     return false;
@@ -165,7 +169,7 @@ static bool validate_duration(struct registry_validator *validator,
     if (value->kind != YAML_VALUE_BOOL && value->integer > 0 && value->integer < NS_PER_MS)
         registry_validator_warn(
             validator, node, "%s: is %.16s, which the registry takes for nanoseconds: write %.16ss",
-            validator->path, node->text, node->text);
+            validator->key_path, node->text, node->text);
     return value->kind != YAML_VALUE_BOOL;
 }
 
@@ -174,66 +178,68 @@ static const char *check_scalar(struct registry_validator *validator,
                                 const struct registry_key *key, const struct yaml_tree_node *node,
                                 const struct yaml_value *value)
 {
-    const bool is_text = value->kind == YAML_VALUE_STRING;
+    const bool is_string = value->kind == YAML_VALUE_STRING;
 
-    switch (key->kind) {
-    case REGISTRY_FLAG:
+    switch (key->type) {
+    case REGISTRY_TYPE_BOOL:
         return value->kind == YAML_VALUE_BOOL ? NULL : "true or false";
-    case REGISTRY_NUMBER:
-        return !is_text && value->kind != YAML_VALUE_BOOL ? NULL : "a number";
-    case REGISTRY_DURATION:
+    case REGISTRY_TYPE_NUMBER:
+        return !is_string && value->kind != YAML_VALUE_BOOL ? NULL : "a number";
+    case REGISTRY_TYPE_DURATION:
         return validate_duration(validator, node, value) ? NULL : "a duration as in \"30s\"";
-    case REGISTRY_CHOICE:
-    case REGISTRY_EXACT_CHOICE:
-        return is_choice(key->choices, node->text, key->kind == REGISTRY_EXACT_CHOICE)
+    case REGISTRY_TYPE_ENUM:
+    case REGISTRY_TYPE_CASE_SENSITIVE_ENUM:
+        return is_allowed_value(key->choices, node->text,
+                                key->type == REGISTRY_TYPE_CASE_SENSITIVE_ENUM)
                    ? NULL
                    : key->choices;
-    case REGISTRY_TEXT:
-    case REGISTRY_SECTION:
+    case REGISTRY_TYPE_STRING:
+    case REGISTRY_TYPE_PLUGIN_SECTION:
         return NULL;
-    case REGISTRY_TEXTS:
-    case REGISTRY_GROUPS:
+    case REGISTRY_TYPE_STRING_LIST:
+    case REGISTRY_TYPE_STRUCT_LIST:
         return "a list";
-    case REGISTRY_HEADERS:
-    case REGISTRY_OPTIONS:
-    case REGISTRY_GROUP:
-    case REGISTRY_LISTS:
+    case REGISTRY_TYPE_HTTP_HEADERS:
+    case REGISTRY_TYPE_FREE_FORM_MAP:
+    case REGISTRY_TYPE_STRUCT:
+    case REGISTRY_TYPE_MAP_OF_STRUCT_LISTS:
         break;
     }
     return "a mapping";
 }
 
-static void visit_scalar(struct registry_validator *validator, const struct registry_key *key,
-                         const struct yaml_tree_node *node)
+static void validate_scalar(struct registry_validator *validator, const struct registry_key *key,
+                            const struct yaml_tree_node *node)
 {
-    const struct yaml_value value = yaml_value_read(node->text, node->is_plain);
+    const struct yaml_value value = yaml_value_parse_scalar(node->text, node->is_unquoted);
 
     if (value.kind == YAML_VALUE_NULL)
         return;
-    const char *expected = check_scalar(validator, key, node, &value);
-    if (expected && expected == key->choices)
-        registry_validator_reject(validator, key->versions, node, "%s: must be one of %s",
-                                  validator->path, expected);
-    else if (expected)
-        reject_value(validator, key, node, expected);
+    const char *expected_description = check_scalar(validator, key, node, &value);
+    if (expected_description && expected_description == key->choices)
+        registry_validator_reject(validator, key->version_mask, node, "%s: must be one of %s",
+                                  validator->key_path, expected_description);
+    else if (expected_description)
+        reject_value(validator, key, node, expected_description);
     else
         record_extracted_value(validator, key, node);
 }
 
-static void visit_value(struct registry_validator *validator, const struct registry_key *key,
-                        const struct yaml_tree_node *node);
+static void validate_value(struct registry_validator *validator, const struct registry_key *key,
+                           const struct yaml_tree_node *node);
 
-static void visit_list(struct registry_validator *validator, const struct registry_key *key,
-                       const struct yaml_tree_node *node)
+static void validate_list(struct registry_validator *validator, const struct registry_key *key,
+                          const struct yaml_tree_node *node)
 {
-    struct registry_key element = *key;
+    struct registry_key element_schema = *key;
 
-    element.kind = key->kind == REGISTRY_TEXTS ? REGISTRY_TEXT : REGISTRY_GROUP;
-    for (const struct yaml_tree_item *item = node->first; item; item = item->next) {
-        const size_t outer_scope_start = validator->found_scope_start;
-        validator->found_scope_start = validator->found_count;
-        visit_value(validator, &element, item->value);
-        validator->found_scope_start = outer_scope_start;
+    element_schema.type =
+        key->type == REGISTRY_TYPE_STRING_LIST ? REGISTRY_TYPE_STRING : REGISTRY_TYPE_STRUCT;
+    for (const struct yaml_tree_item *item = node->first_item; item; item = item->next) {
+        const size_t outer_element_start = validator->list_element_start;
+        validator->list_element_start = validator->value_count;
+        validate_value(validator, &element_schema, item->value);
+        validator->list_element_start = outer_element_start;
     }
 }
 
@@ -245,56 +251,61 @@ static const struct registry_key *find_key(const struct registry_key *members, c
     return NULL;
 }
 
-static void visit_pair(void *owner, const struct yaml_tree_item *item)
+static void validate_map_entry(void *owner, const struct yaml_tree_item *item)
 {
-    const struct scope *scope = owner;
-    struct registry_validator *validator = scope->validator;
-    const struct registry_key *key =
-        scope->key ? scope->key : find_key(scope->members, item->name->text);
-    const size_t length = strlen(validator->path);
+    const struct mapping_context *context = owner;
+    struct registry_validator *validator = context->validator;
+    const struct registry_key *key = context->value_schema
+                                         ? context->value_schema
+                                         : find_key(context->fixed_keys, item->key->text);
+    const size_t length = strlen(validator->key_path);
 
     if (!key)
         return;
-    snprintf(validator->path + length, sizeof(validator->path) - length, "%s%s",
-             length > 0 ? "." : "", item->name->text);
+    snprintf(validator->key_path + length, sizeof(validator->key_path) - length, "%s%s",
+             length > 0 ? "." : "", item->key->text);
     /* A repeated key replaces the earlier value, but repeated groups are merged. */
-    if (!scope->key && (key->kind != REGISTRY_GROUP || item->value->kind == YAML_TREE_SCALAR))
+    if (!context->value_schema &&
+        (key->type != REGISTRY_TYPE_STRUCT || item->value->kind == YAML_TREE_SCALAR))
         discard_extracted_values(validator, key);
-    visit_value(validator, key, item->value);
-    validator->path[length] = '\0';
+    validate_value(validator, key, item->value);
+    validator->key_path[length] = '\0';
 }
 
 /* Validates a YAML mapping. If its keys are free-form, one schema applies to all of its values. */
-static void visit_map(struct registry_validator *validator, const struct registry_key *key,
-                      const struct yaml_tree_node *node)
+static void validate_map(struct registry_validator *validator, const struct registry_key *key,
+                         const struct yaml_tree_node *node)
 {
-    struct registry_key value = *key;
-    struct scope scope = {validator, key->members, NULL};
+    struct registry_key value_schema = *key;
+    struct mapping_context context = {validator, key->child_keys, NULL};
 
-    value.kind = key->kind == REGISTRY_HEADERS ? REGISTRY_TEXTS : REGISTRY_GROUPS;
-    value.meaning = REGISTRY_MEANS_NOTHING;
-    if (key->kind != REGISTRY_GROUP)
-        scope.key = &value;
+    value_schema.type = key->type == REGISTRY_TYPE_HTTP_HEADERS ? REGISTRY_TYPE_STRING_LIST
+                                                                : REGISTRY_TYPE_STRUCT_LIST;
+    value_schema.setting_id = REGISTRY_SETTING_NONE;
+    if (key->type != REGISTRY_TYPE_STRUCT)
+        context.value_schema = &value_schema;
     record_extracted_value(validator, key, node);
-    if (key->kind != REGISTRY_OPTIONS)
-        yaml_tree_for_each(node, visit_pair, &scope);
+    if (key->type != REGISTRY_TYPE_FREE_FORM_MAP)
+        yaml_tree_for_each(node, validate_map_entry, &context);
 }
 
-static void visit_value(struct registry_validator *validator, const struct registry_key *key,
-                        const struct yaml_tree_node *node)
+static void validate_value(struct registry_validator *validator, const struct registry_key *key,
+                           const struct yaml_tree_node *node)
 {
-    const bool is_list = key->kind == REGISTRY_TEXTS || key->kind == REGISTRY_GROUPS;
-    const bool is_map = key->kind == REGISTRY_GROUP || key->kind == REGISTRY_HEADERS ||
-                        key->kind == REGISTRY_OPTIONS || key->kind == REGISTRY_LISTS;
+    const bool is_list =
+        key->type == REGISTRY_TYPE_STRING_LIST || key->type == REGISTRY_TYPE_STRUCT_LIST;
+    const bool is_map =
+        key->type == REGISTRY_TYPE_STRUCT || key->type == REGISTRY_TYPE_HTTP_HEADERS ||
+        key->type == REGISTRY_TYPE_FREE_FORM_MAP || key->type == REGISTRY_TYPE_MAP_OF_STRUCT_LISTS;
 
     if (node->kind == YAML_TREE_SCALAR)
-        visit_scalar(validator, key, node);
-    else if (key->kind == REGISTRY_SECTION)
+        validate_scalar(validator, key, node);
+    else if (key->type == REGISTRY_TYPE_PLUGIN_SECTION)
         record_extracted_value(validator, key, node);
     else if (node->kind == YAML_TREE_LIST && is_list)
-        visit_list(validator, key, node);
+        validate_list(validator, key, node);
     else if (node->kind == YAML_TREE_MAP && is_map)
-        visit_map(validator, key, node);
+        validate_map(validator, key, node);
     else
         reject_value(validator, key, node, is_list ? "a list" : is_map ? "a mapping" : "one value");
 }
@@ -302,14 +313,14 @@ static void visit_value(struct registry_validator *validator, const struct regis
 static bool is_null(const struct yaml_tree_node *node)
 {
     return node->kind == YAML_TREE_SCALAR &&
-           yaml_value_read(node->text, node->is_plain).kind == YAML_VALUE_NULL;
+           yaml_value_parse_scalar(node->text, node->is_unquoted).kind == YAML_VALUE_NULL;
 }
 
 void registry_validator_run(struct registry_validator *validator, const struct yaml_tree_node *root)
 {
-    const struct registry_key *keys = registry_key_root();
+    const struct registry_key *keys = registry_key_get_top_level_keys();
     const struct yaml_tree_node *version = yaml_tree_find(root, keys->name);
-    struct scope scope = {validator, keys, NULL};
+    struct mapping_context context = {validator, keys, NULL};
 
     if (!root || (root->kind == YAML_TREE_MAP && (!version || is_null(version)))) {
         registry_validator_reject(validator, REGISTRY_ANY, NULL,
@@ -322,5 +333,5 @@ void registry_validator_run(struct registry_validator *validator, const struct y
                                   root->kind == YAML_TREE_LIST ? "a list" : "one value");
         return;
     }
-    yaml_tree_for_each(root, visit_pair, &scope);
+    yaml_tree_for_each(root, validate_map_entry, &context);
 }

@@ -16,27 +16,27 @@
 #include "supervisord/distribution/registry_key.h"
 #include "supervisord/distribution/yaml_tree.h"
 
-#define REGISTRY_VALIDATOR_FOUND_MAX      256
+#define REGISTRY_VALIDATOR_VALUES_MAX     256
 #define REGISTRY_VALIDATOR_MESSAGE_BYTES  192
 #define REGISTRY_VALIDATOR_PATH_BYTES     128
 #define REGISTRY_VALIDATOR_WARNINGS_BYTES 1024
 
-struct registry_found_value {
-    enum registry_meaning meaning;
+struct registry_extracted_value {
+    enum registry_setting_id setting_id;
     const struct yaml_tree_node *node;
 };
 
 struct registry_validator {
-    unsigned rejected_by; /* Bit mask of registry versions. */
+    unsigned rejecting_versions; /* Bit mask of registry versions. */
     /* First error for version 2 and for version 3, as "line N: PATH: ...". */
     char first_errors[2][REGISTRY_VALIDATOR_MESSAGE_BYTES];
     /* Message about a driver or other plugin that no release has, or "". */
-    char unknown_plugin[REGISTRY_VALIDATOR_MESSAGE_BYTES];
-    char path[REGISTRY_VALIDATOR_PATH_BYTES]; /* Key path of the value being validated. */
-    size_t found_count;
+    char unknown_plugin_message[REGISTRY_VALIDATOR_MESSAGE_BYTES];
+    char key_path[REGISTRY_VALIDATOR_PATH_BYTES]; /* Key path of the value being validated. */
+    size_t value_count;
     /* Index in `found` at which the values of the current YAML list element begin. */
-    size_t found_scope_start;
-    struct registry_found_value found[REGISTRY_VALIDATOR_FOUND_MAX];
+    size_t list_element_start;
+    struct registry_extracted_value values[REGISTRY_VALIDATOR_VALUES_MAX];
     size_t warnings_bytes;
     /* Consecutive NUL-terminated warnings about settings that are valid but unwise. */
     char warnings[REGISTRY_VALIDATOR_WARNINGS_BYTES];
@@ -50,13 +50,14 @@ void registry_validator_run(struct registry_validator *validator,
  * Iterates over the extracted YAML values tagged with `meaning`. Returns the value after
  * `previous`, or the first value if `previous` is NULL.
  */
-const struct yaml_tree_node *registry_validator_next(const struct registry_validator *validator,
-                                                     enum registry_meaning meaning,
-                                                     const struct yaml_tree_node *previous);
+const struct yaml_tree_node *
+registry_validator_next_value(const struct registry_validator *validator,
+                              enum registry_setting_id setting_id,
+                              const struct yaml_tree_node *previous);
 
 /* Returns the first extracted value tagged with `meaning` as a string, or "". */
-const char *registry_validator_text(const struct registry_validator *validator,
-                                    enum registry_meaning meaning);
+const char *registry_validator_get_string(const struct registry_validator *validator,
+                                          enum registry_setting_id setting_id);
 
 /*
  * Records that the registry versions in `versions` reject the YAML value `node`. The message gives
@@ -68,8 +69,8 @@ registry_validator_reject(struct registry_validator *validator, unsigned version
 
 /* Records a plugin that no release has, but that a custom build may have. */
 __attribute__((format(printf, 3, 4))) void
-registry_validator_unknown_plugin(struct registry_validator *validator,
-                                  const struct yaml_tree_node *node, const char *format, ...);
+registry_validator_add_unknown_plugin(struct registry_validator *validator,
+                                      const struct yaml_tree_node *node, const char *format, ...);
 
 /* Records a warning: the registry accepts the value, but it is probably not what was intended. */
 __attribute__((format(printf, 3, 4))) void

@@ -25,56 +25,57 @@
 #define REGISTRY_YAML_BYTES_MAX     ((size_t)1024 * 1024)
 #define REGISTRY_YAML_ENDPOINTS_MAX 16
 
-struct registry_facts {
+struct registry_info {
     /* http.addr with a numeric port, such as ":5000" or "127.0.0.1:5000". */
-    char addr[REGISTRY_LISTEN_ADDRESS_BYTES];
+    char listen_address[REGISTRY_LISTEN_ADDRESS_BYTES];
     char host[REGISTRY_LISTEN_ADDRESS_BYTES]; /* Host part of `addr`; "" means all addresses. */
     uint16_t port;
-    char debug
+    char debug_address
         [REGISTRY_LISTEN_ADDRESS_BYTES]; /* http.debug.addr in the same form as `addr`, or "". */
     uint16_t debug_port;
     /* http.prefix without a trailing slash, such as "/registry". */
-    char prefix[REGISTRY_LISTEN_ADDRESS_BYTES];
-    bool tls;
+    char url_prefix[REGISTRY_LISTEN_ADDRESS_BYTES];
+    bool uses_tls;
     /* http.tls.letsencrypt is set, so clients must send a TLS server name (SNI). */
-    bool letsencrypt;
+    bool uses_letsencrypt;
     /* A TLS server name that the registry accepts; "" if none is configured. */
     char server_name[128];
     /* http.tls.clientcas is set, so a probe without a client certificate is rejected. */
-    bool client_certificates;
-    bool has_secret;  /* http.secret is set. */
-    bool readonly;    /* storage.maintenance.readonly.enabled is true. */
-    bool is_proxy;    /* proxy.remoteurl is set: the registry is a pull-through cache. */
-    int64_t drain_ns; /* http.draintimeout; 0 if not set. */
-    char auth[16];    /* Authentication backend: "", "htpasswd", "token" or "silly". */
-    char storage[16]; /* Storage driver, such as "s3" or "filesystem". */
+    bool requires_client_certificate;
+    bool has_http_secret;       /* http.secret is set. */
+    bool readonly;              /* storage.maintenance.readonly.enabled is true. */
+    bool is_pull_through_cache; /* proxy.remoteurl is set: the registry is a pull-through cache. */
+    int64_t drain_timeout_ns;   /* http.draintimeout; 0 if not set. */
+    char auth_backend[16];      /* Authentication backend: "", "htpasswd", "token" or "silly". */
+    char storage_driver[16];    /* Storage driver, such as "s3" or "filesystem". */
     char s3_url[REGISTRY_PATH_BYTES]; /* s3.regionendpoint as a URL; "" for AWS itself. */
     bool s3_tls_verify;               /* The inverse of s3.skipverify. */
     /* The registry reaches the S3 endpoint through HTTP_PROXY or HTTPS_PROXY. */
-    bool endpoint_has_proxy;
+    bool s3_uses_http_proxy;
     char bucket[64];
     struct registry_endpoint
-        redirect; /* The storage endpoint, if clients are redirected there to download images. */
+        redirect_target; /* The storage endpoint, if clients are redirected there to download images. */
     bool redirect_is_explicit; /* storage.redirect is set explicitly. */
     /*
      * storage.s3.redirectendpoint is set. Distribution 3 redirects clients to that endpoint; 2.8
      * ignores it.
      */
     bool has_redirect_endpoint;
-    bool redis_tls;
+    bool redis_uses_tls;
     uint8_t endpoint_count;
     struct registry_endpoint endpoints[REGISTRY_YAML_ENDPOINTS_MAX];
     char region[S3_NAME_BYTES];
     /* Object key prefix in the S3 bucket, or root directory of the filesystem driver. */
-    char root[S3_PATH_BYTES];
+    char root_directory[S3_PATH_BYTES];
     /* CA file that the registry trusts for S3; empty for the system's CAs. */
     char ca_file[S3_PATH_BYTES];
-    bool is_accessible; /* regha has the credentials and settings needed to access the storage. */
+    bool
+        is_storage_accessible; /* regha has the credentials and settings needed to access the storage. */
     bool has_inmemory_cache; /* The registry caches blob descriptors in memory. */
-    uint16_t files_bytes;
+    uint16_t referenced_files_bytes;
     /* Paths that the configuration refers to: htpasswd, certificates, token keys. */
-    char files[REGISTRY_STRING_LIST_BYTES];
-    char certificate[REGISTRY_PATH_BYTES]; /* Path in http.tls.certificate. */
+    char referenced_files[REGISTRY_STRING_LIST_BYTES];
+    char certificate_path[REGISTRY_PATH_BYTES]; /* Path in http.tls.certificate. */
     uint16_t warnings_bytes;
     char warnings
         [REGISTRY_STRING_LIST_BYTES]; /* Warnings about settings that are valid but unwise. */
@@ -83,16 +84,16 @@ struct registry_facts {
      * configuration. Both bits are set only for an unknown plugin, which a custom build may
      * include.
      */
-    uint8_t rejected_by;
+    uint8_t rejecting_versions;
     char reject_reason[192]; /* The reason for `rejected_by`. */
 };
 
 /* Everything that determines a registry's settings. */
-struct registry_source {
+struct registry_config_source {
     const char *yaml; /* Content of config.yml; need not be NUL-terminated. */
     size_t yaml_bytes;
     const char *const *environment; /* NULL-terminated list of NAME=value; may be NULL. */
-    int release; /* Major version of the registry binary, 2 or 3; 0 if unknown. */
+    int major_version; /* Major version of the registry binary, 2 or 3; 0 if unknown. */
 };
 
 /*
@@ -102,11 +103,12 @@ struct registry_source {
  * fails if only the version in `source->release` rejects the configuration.
  * Returns 0, -ENOMEM, or -EINVAL with a message that names the line or variable.
  */
-int registry_yaml_resolve(const struct registry_source *source, struct registry_facts *ret_facts,
-                          struct registry_storage *ret_storage, struct err *err);
+int registry_yaml_resolve(const struct registry_config_source *source,
+                          struct registry_info *ret_info, struct registry_storage *ret_storage,
+                          struct err *err);
 
 /* Like registry_yaml_resolve(), but for config.yml alone, without environment variables. */
-int registry_yaml_read(const char *bytes, size_t length_bytes, struct registry_facts *ret_facts,
+int registry_yaml_read(const char *bytes, size_t length_bytes, struct registry_info *ret_info,
                        struct err *err);
 
 #endif

@@ -10,13 +10,13 @@
 
 #include "base/macro.h"
 
-#define PROBLEM_TEXT_BYTES_MAX 64
+#define PARSER_ERROR_BYTES_MAX 64
 
 /* A list or map that is still being parsed. */
-struct level {
+struct open_collection {
     struct yaml_tree_node *node;
-    struct yaml_tree_item *last;
-    const struct yaml_tree_node *name; /* In a map: the key whose value comes next. */
+    struct yaml_tree_item *last_item;
+    const struct yaml_tree_node *pending_key; /* In a map: the key whose value comes next. */
 };
 
 struct anchor {
@@ -28,11 +28,11 @@ struct anchor {
 struct builder {
     struct arena *arena;
     struct err *err;
-    const char *variable;
+    const char *env_variable_name;
     unsigned line;
     size_t value_count;
     size_t depth;
-    struct level levels[YAML_TREE_DEPTH_MAX];
+    struct open_collection open_collections[YAML_TREE_DEPTH_MAX];
     /* Newest first, so that an anchor shadows older ones of the same name. */
     const struct anchor *anchors;
     const struct yaml_tree_node *root;
@@ -58,38 +58,38 @@ static int fail_out_of_memory(struct builder *builder)
 }
 
 /* A quoted "<<" is an ordinary key. */
-static bool is_merge(const struct yaml_tree_node *name)
+static bool is_merge_key(const struct yaml_tree_node *name)
 {
-    return name && name->is_plain && strcmp(name->text, "<<") == 0;
+    return name && name->is_unquoted && strcmp(name->text, "<<") == 0;
 }
 
 static bool is_mergeable(const struct yaml_tree_node *value)
 {
-    for (const struct yaml_tree_item *item = value->first; item && value->kind == YAML_TREE_LIST;
-         item = item->next)
+    for (const struct yaml_tree_item *item = value->first_item;
+         item && value->kind == YAML_TREE_LIST; item = item->next)
         if (item->value->kind != YAML_TREE_MAP)
             return false;
     return value->kind != YAML_TREE_SCALAR;
 }
 
-static int append_item(struct builder *builder, struct level *level,
+static int append_item(struct builder *builder, struct open_collection *parent,
                        const struct yaml_tree_node *node)
 {
     struct yaml_tree_item *item = arena_allocate(builder->arena, 1, sizeof(*item));
 
     if (!item)
         return fail_out_of_memory(builder);
-    *item = (struct yaml_tree_item){.name = level->name,
+    *item = (struct yaml_tree_item){.key = parent->pending_key,
                                     .value = node,
-                                    .previous = level->last,
-                                    .is_merge = is_merge(level->name)};
-    if (level->last)
-        level->last->next = item;
+                                    .previous = parent->last_item,
+                                    .is_merge_key = is_merge_key(parent->pending_key)};
+    if (parent->last_item)
+        parent->last_item->next = item;
     else
-        level->node->first = item;
-    level->last = item;
-    level->node->last = item;
-    level->name = NULL;
+        parent->node->first_item = item;
+    parent->last_item = item;
+    parent->node->last_item = item;
+    parent->pending_key = NULL;
     return 0;
 }
 
@@ -100,12 +100,12 @@ static int attach_node(struct builder *builder, const struct yaml_tree_node *nod
         builder->root = node;
         return 0;
     }
-    struct level *level = &builder->levels[builder->depth - 1];
-    if (level->node->kind == YAML_TREE_LIST || level->name)
-        return append_item(builder, level, node);
+    struct open_collection *parent = &builder->open_collections[builder->depth - 1];
+    if (parent->node->kind == YAML_TREE_LIST || parent->pending_key)
+        return append_item(builder, parent, node);
     if (node->kind != YAML_TREE_SCALAR)
         return fail_at_line(builder, "a list or a mapping as a name is not supported");
-    level->name = node;
+    parent->pending_key = node;
     return 0;
 }
 
@@ -118,8 +118,10 @@ static int new_node(struct builder *builder, enum yaml_tree_kind kind,
         return fail_out_of_memory(builder);
     if (++builder->value_count > YAML_TREE_VALUES_MAX)
         return fail_at_line(builder, "has more than %d values", YAML_TREE_VALUES_MAX);
-    *node = (struct yaml_tree_node){
-        .kind = kind, .line = builder->line, .variable = builder->variable, .text = ""};
+    *node = (struct yaml_tree_node){.kind = kind,
+                                    .line = builder->line,
+                                    .env_variable_name = builder->env_variable_name,
+                                    .text = ""};
     *ret_node = node;
     return 0;
 }
@@ -142,7 +144,7 @@ static int register_anchor(struct builder *builder, const yaml_char_t *name,
  * An explicit tag makes a scalar a string, as quotes do, except for "!!int", "!!bool", "!!float"
  * and "!!null".
  */
-static bool is_plain(const yaml_event_t *event)
+static bool is_unquoted_scalar(const yaml_event_t *event)
 {
     const char *tag = (const char *)event->data.scalar.tag;
 
@@ -163,8 +165,8 @@ static int handle_scalar(struct builder *builder, const yaml_event_t *event)
     if (result < 0)
         return result;
     node->text = arena_strdup(builder->arena, text);
-    node->is_plain = is_plain(event);
-    node->depth = node->value_count = 1;
+    node->is_unquoted = is_unquoted_scalar(event);
+    node->subtree_height = node->value_count = 1;
     if (!node->text)
         return fail_out_of_memory(builder);
     result = register_anchor(builder, event->data.scalar.anchor, node);
@@ -179,12 +181,13 @@ static int handle_alias(struct builder *builder, const char *name)
         anchor = anchor->next;
     if (!anchor)
         return fail_at_line(builder, "*%.32s: there is no anchor &%.32s before it", name, name);
-    if (anchor->node->depth == 0)
+    if (anchor->node->subtree_height == 0)
         return fail_at_line(builder, "*%.32s: the value of its anchor contains itself", name);
     return attach_node(builder, anchor->node);
 }
 
-static int open_level(struct builder *builder, enum yaml_tree_kind kind, const yaml_char_t *anchor)
+static int begin_collection(struct builder *builder, enum yaml_tree_kind kind,
+                            const yaml_char_t *anchor)
 {
     struct yaml_tree_node *node;
 
@@ -196,27 +199,27 @@ static int open_level(struct builder *builder, enum yaml_tree_kind kind, const y
     if (result == 0)
         result = attach_node(builder, node);
     if (result == 0)
-        builder->levels[builder->depth++] = (struct level){.node = node};
+        builder->open_collections[builder->depth++] = (struct open_collection){.node = node};
     return result;
 }
 
 /* Finishes a list or map. All of its children are complete at this point. */
-static int close_level(struct builder *builder)
+static int end_collection(struct builder *builder)
 {
-    struct yaml_tree_node *node = builder->levels[--builder->depth].node;
+    struct yaml_tree_node *node = builder->open_collections[--builder->depth].node;
     unsigned depth = 0, value_count = 1;
 
-    for (const struct yaml_tree_item *item = node->first; item; item = item->next) {
-        if (item->is_merge && !is_mergeable(item->value))
+    for (const struct yaml_tree_item *item = node->first_item; item; item = item->next) {
+        if (item->is_merge_key && !is_mergeable(item->value))
             return fail_at_line(builder, "<<: must be a mapping or a list of mappings");
-        depth = MAX(item->value->depth, depth);
-        value_count += item->value->value_count + (item->name != NULL);
+        depth = MAX(item->value->subtree_height, depth);
+        value_count += item->value->value_count + (item->key != NULL);
         if (value_count > YAML_TREE_VALUES_MAX)
             return fail_at_line(builder, "has more than %d values", YAML_TREE_VALUES_MAX);
     }
-    node->depth = depth + 1;
+    node->subtree_height = depth + 1;
     node->value_count = value_count;
-    if (node->depth > YAML_TREE_DEPTH_MAX)
+    if (node->subtree_height > YAML_TREE_DEPTH_MAX)
         return fail_at_line(builder, "is nested deeper than %d", YAML_TREE_DEPTH_MAX);
     return 0;
 }
@@ -230,12 +233,12 @@ static int handle_event(struct builder *builder, const yaml_event_t *event)
     case YAML_SCALAR_EVENT:
         return handle_scalar(builder, event);
     case YAML_SEQUENCE_START_EVENT:
-        return open_level(builder, YAML_TREE_LIST, event->data.sequence_start.anchor);
+        return begin_collection(builder, YAML_TREE_LIST, event->data.sequence_start.anchor);
     case YAML_MAPPING_START_EVENT:
-        return open_level(builder, YAML_TREE_MAP, event->data.mapping_start.anchor);
+        return begin_collection(builder, YAML_TREE_MAP, event->data.mapping_start.anchor);
     case YAML_SEQUENCE_END_EVENT:
     case YAML_MAPPING_END_EVENT:
-        return close_level(builder);
+        return end_collection(builder);
     case YAML_NO_EVENT:
     case YAML_STREAM_START_EVENT:
     case YAML_STREAM_END_EVENT:
@@ -262,9 +265,9 @@ static unsigned find_error_line(const yaml_parser_t *parser, const char *bytes, 
 }
 
 /* Reports only libyaml's own message, never the file's content, which may contain secrets. */
-static int fail_syntax(struct builder *builder, const yaml_parser_t *parser)
+static int fail_with_syntax_error(struct builder *builder, const yaml_parser_t *parser)
 {
-    return fail_at_line(builder, "is no YAML: %.*s%s", PROBLEM_TEXT_BYTES_MAX,
+    return fail_at_line(builder, "is no YAML: %.*s%s", PARSER_ERROR_BYTES_MAX,
                         parser->problem ? parser->problem : "cannot be parsed",
                         parser->error == YAML_READER_ERROR ? "; save the file as UTF-8" : "");
 }
@@ -279,7 +282,7 @@ static int read_events(struct builder *builder, yaml_parser_t *parser, const cha
         yaml_event_t event;
         if (!yaml_parser_parse(parser, &event)) {
             builder->line = find_error_line(parser, bytes, length_bytes);
-            return fail_syntax(builder, parser);
+            return fail_with_syntax_error(builder, parser);
         }
         result = handle_event(builder, &event);
         has_more = event.type != YAML_STREAM_END_EVENT && event.type != YAML_DOCUMENT_END_EVENT;
@@ -311,22 +314,25 @@ int yaml_tree_read(const char *bytes, size_t length_bytes, struct arena *arena,
     return build_tree(&builder, bytes, length_bytes, ret_root);
 }
 
-int yaml_tree_read_variable(const char *name, const char *value, struct arena *arena,
-                            const struct yaml_tree_node **ret_root)
+int yaml_tree_read_env_variable(const char *name, const char *value, struct arena *arena,
+                                const struct yaml_tree_node **ret_root)
 {
-    struct err unused; /* The error message is discarded, because it may quote a secret value. */
-    struct builder builder = {.arena = arena, .err = &unused, .variable = name, .line = 1};
+    struct err
+        ignored_error; /* The error message is discarded, because it may quote a secret value. */
+    struct builder builder = {
+        .arena = arena, .err = &ignored_error, .env_variable_name = name, .line = 1};
 
     return build_tree(&builder, value, strlen(value), ret_root);
 }
 
 /* In a list of merged maps the first one takes precedence, so it is visited last. */
-static void visit_merged(const struct yaml_tree_node *merge_value,
-                         void (*visit)(void *owner, const struct yaml_tree_item *item), void *owner)
+static void visit_merged_maps(const struct yaml_tree_node *merge_value,
+                              void (*visit)(void *owner, const struct yaml_tree_item *item),
+                              void *owner)
 {
     if (merge_value->kind == YAML_TREE_MAP)
         yaml_tree_for_each(merge_value, visit, owner);
-    for (const struct yaml_tree_item *item = merge_value->last;
+    for (const struct yaml_tree_item *item = merge_value->last_item;
          item && merge_value->kind == YAML_TREE_LIST; item = item->previous)
         yaml_tree_for_each(item->value, visit, owner);
 }
@@ -334,32 +340,32 @@ static void visit_merged(const struct yaml_tree_node *merge_value,
 void yaml_tree_for_each(const struct yaml_tree_node *map,
                         void (*visit)(void *owner, const struct yaml_tree_item *item), void *owner)
 {
-    for (const struct yaml_tree_item *item = map->first; item; item = item->next) {
-        if (item->is_merge)
-            visit_merged(item->value, visit, owner);
+    for (const struct yaml_tree_item *item = map->first_item; item; item = item->next) {
+        if (item->is_merge_key)
+            visit_merged_maps(item->value, visit, owner);
         else
             visit(owner, item);
     }
 }
 
-struct search {
+struct key_search {
     const char *name;
-    const struct yaml_tree_node *found;
+    const struct yaml_tree_node *found_value;
 };
 
 static void match_key(void *owner, const struct yaml_tree_item *item)
 {
-    struct search *search = owner;
+    struct key_search *key_search = owner;
 
-    if (strcmp(item->name->text, search->name) == 0)
-        search->found = item->value;
+    if (strcmp(item->key->text, key_search->name) == 0)
+        key_search->found_value = item->value;
 }
 
 const struct yaml_tree_node *yaml_tree_find(const struct yaml_tree_node *map, const char *name)
 {
-    struct search search = {name, NULL};
+    struct key_search key_search = {name, NULL};
 
     if (map && map->kind == YAML_TREE_MAP)
-        yaml_tree_for_each(map, match_key, &search);
-    return search.found;
+        yaml_tree_for_each(map, match_key, &key_search);
+    return key_search.found_value;
 }

@@ -29,20 +29,20 @@ struct yaml_tree_node {
     enum yaml_tree_kind kind;
     unsigned line;
     /* Environment variable that this YAML node comes from; NULL if it comes from the file. */
-    const char *variable;
+    const char *env_variable_name;
     const char *text; /* Value of a scalar; "" for other nodes. */
-    bool is_plain;    /* An unquoted scalar, which may denote a number or null. */
-    const struct yaml_tree_item *first, *last; /* Items of a list or map. */
-    unsigned depth; /* Height of this subtree; 0 while the node is still being parsed. */
+    bool is_unquoted; /* An unquoted scalar, which may denote a number or null. */
+    const struct yaml_tree_item *first_item, *last_item; /* Items of a list or map. */
+    unsigned subtree_height; /* Height of this subtree; 0 while the node is still being parsed. */
     unsigned value_count;
 };
 
 struct yaml_tree_item {
-    const struct yaml_tree_node *name; /* Key of a map item; always a scalar. */
+    const struct yaml_tree_node *key; /* Key of a map item; always a scalar. */
     const struct yaml_tree_node *value;
     const struct yaml_tree_item *next, *previous;
     /* The key is "<<": the value, a map or a list of maps, is merged into this map. */
-    bool is_merge;
+    bool is_merge_key;
 };
 
 /*
@@ -57,8 +57,8 @@ int yaml_tree_read(const char *bytes, size_t length_bytes, struct arena *arena,
  * Like yaml_tree_read(), but parses `value`, the content of the environment variable `name`. The
  * nodes keep a pointer to `name`.
  */
-int yaml_tree_read_variable(const char *name, const char *value, struct arena *arena,
-                            const struct yaml_tree_node **ret_root);
+int yaml_tree_read_env_variable(const char *name, const char *value, struct arena *arena,
+                                const struct yaml_tree_node **ret_root);
 
 /*
  * Calls `visit` for each pair of the map, expanding merge keys in place. Of duplicate keys, the

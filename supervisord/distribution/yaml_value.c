@@ -8,7 +8,7 @@
 
 #define DIGITS "0123456789"
 
-#define NUMBER_BYTES 48 /* A longer scalar is not a plausible number. */
+#define NUMBER_TEXT_BYTES_MAX 48 /* A longer scalar is not a plausible number. */
 
 static bool is_one_of(const char *text, const char *const *names)
 {
@@ -75,15 +75,15 @@ static size_t parse_decimal(const char *text, double *ret_number)
     double number = 0, scale = 1;
     size_t digits = 0, i = 0;
 
-    for (bool after_point = false; text[i]; i++) {
-        if (text[i] == '.' && !after_point) {
-            after_point = true;
+    for (bool is_after_point = false; text[i]; i++) {
+        if (text[i] == '.' && !is_after_point) {
+            is_after_point = true;
             continue;
         }
         if (text[i] < '0' || text[i] > '9')
             break;
-        scale /= after_point ? 10 : 1;
-        number = after_point ? number + (text[i] - '0') * scale : number * 10 + (text[i] - '0');
+        scale /= is_after_point ? 10 : 1;
+        number = is_after_point ? number + (text[i] - '0') * scale : number * 10 + (text[i] - '0');
         digits++;
     }
     *ret_number = number;
@@ -120,7 +120,7 @@ static bool parse_float(const char *text, int64_t *ret_integer)
 static struct yaml_value parse_number(const char *text)
 {
     struct yaml_value value = {.kind = YAML_VALUE_STRING};
-    char digits[NUMBER_BYTES] = "";
+    char digits[NUMBER_TEXT_BYTES_MAX] = "";
     size_t length = 0;
 
     for (; *text && length < sizeof(digits) - 1; text++)
@@ -136,7 +136,7 @@ static struct yaml_value parse_number(const char *text)
     return value;
 }
 
-struct yaml_value yaml_value_read(const char *text, bool is_plain)
+struct yaml_value yaml_value_parse_scalar(const char *text, bool is_unquoted)
 {
     static const char *const null_names[] = {"", "~", "null", "Null", "NULL", NULL};
     static const char *const true_names[] = {"y",    "Y",    "yes", "Yes", "YES", "true",
@@ -144,7 +144,7 @@ struct yaml_value yaml_value_read(const char *text, bool is_plain)
     static const char *const false_names[] = {"n",     "N",     "no",  "No",  "NO",  "false",
                                               "False", "FALSE", "off", "Off", "OFF", NULL};
 
-    if (!is_plain)
+    if (!is_unquoted)
         return (struct yaml_value){.kind = YAML_VALUE_STRING};
     if (is_one_of(text, null_names))
         return (struct yaml_value){.kind = YAML_VALUE_NULL};
@@ -163,7 +163,7 @@ bool yaml_value_parse_bool(const char *text, bool *ret_value)
 }
 
 /* Returns the unit at `text` in nanoseconds, or 0 if it is unknown, and stores its length. */
-static double parse_unit(const char *text, size_t *ret_length)
+static double parse_duration_unit(const char *text, size_t *ret_length)
 {
     static const struct {
         const char *name;
@@ -194,7 +194,7 @@ bool yaml_value_parse_duration(const char *text, int64_t *ret_ns)
         double number;
         size_t unit_bytes;
         const size_t digits = parse_decimal(text, &number);
-        const double unit_ns = parse_unit(text + digits, &unit_bytes);
+        const double unit_ns = parse_duration_unit(text + digits, &unit_bytes);
         if (unit_ns == 0 || digits == 0)
             return false;
         total_ns += number * unit_ns;

@@ -29,7 +29,7 @@ struct yaml_value {
 /*
  * Determines the type and value of a YAML scalar. `is_plain` is true if the scalar is not quoted.
  */
-struct yaml_value yaml_value_read(const char *text, bool is_plain);
+struct yaml_value yaml_value_parse_scalar(const char *text, bool is_unquoted);
 
 /*
  * Parses "30s", "1h2m", "1.5h", "-3us" or "0" like Go's time.ParseDuration(). Returns false if it

@@ -32,17 +32,17 @@
  */
 static int check_storage(const struct registry_storage *storage, struct err *err)
 {
-    if (storage->is_pull_through)
+    if (storage->is_pull_through_cache)
         return err_set(err, ENOTSUP,
                        "the registry is a pull-through cache, which removes its blobs itself");
     if (storage->inaccessible_reason[0] != '\0')
         return err_set(err, ENOTSUP, "%s", storage->inaccessible_reason);
-    if (storage->ambiguous_setting)
+    if (storage->version_dependent_setting)
         return err_set(err, ENOTSUP,
                        "%s has different effects in Distribution 2.8 and 3, and the version of the "
                        "registry's program is unknown; see regha-gc(8)",
-                       storage->ambiguous_setting);
-    if (storage->cache == REGISTRY_STORAGE_CACHE_REDIS && !storage->redis.is_single_plain_server)
+                       storage->version_dependent_setting);
+    if (storage->cache == REGISTRY_STORAGE_CACHE_REDIS && !storage->redis.is_standalone_without_tls)
         return err_set(err, ENOTSUP,
                        "the registry's cache can be cleared only in one Redis server without TLS");
     return 0;
@@ -66,9 +66,9 @@ static int read_config(int argc, char **argv, struct registry_storage *ret_stora
     int r = file_read(argv[2], REGISTRY_YAML_BYTES_MAX, &file, &cause);
     if (r < 0)
         return err_set(err, -r, "%.160s %.80s", argv[2], cause.text);
-    const struct registry_source source = {file.bytes, file.length_bytes,
-                                           (const char *const *)environ,
-                                           program ? registry_release_detect(program) : 0};
+    const struct registry_config_source source = {
+        file.bytes, file.length_bytes, (const char *const *)environ,
+        program ? registry_release_detect_major_version(program) : 0};
     r = registry_yaml_resolve(&source, NULL, ret_storage, &cause);
     file_free(&file);
     if (r < 0)
@@ -79,7 +79,7 @@ static int read_config(int argc, char **argv, struct registry_storage *ret_stora
 static int run_job(int argc, char **argv)
 {
     struct gc_report report = {.phase = GC_PHASE_STARTING};
-    struct registry_storage config = {.driver = REGISTRY_STORAGE_OTHER};
+    struct registry_storage config = {.driver = REGISTRY_STORAGE_OTHER_DRIVER};
     struct gc_store *store = NULL;
     struct gc_job job;
     struct err err;

@@ -36,7 +36,7 @@ static struct facts_entry *get_or_add_entry(struct facts *facts, const char *pat
  * make regha.conf invalid.
  */
 static int find_cached_facts(void *owner, const struct registry_params *params,
-                             const struct registry_facts **ret_facts)
+                             const struct registry_info **ret_facts)
 {
     const struct facts_entry *entry = facts_find(host_owner(owner), params->config_path);
 
@@ -71,7 +71,7 @@ int facts_read_settings(struct facts *facts, const char *path, FILE *errors, FIL
 
 /* The parsed config.yml of a registry. It is compared with memcmp(), so padding must be zeroed. */
 struct parsed_config {
-    struct registry_facts facts;
+    struct registry_info facts;
     struct registry_storage storage;
 };
 
@@ -80,7 +80,7 @@ struct parsed_config {
  * false if out of memory.
  */
 static bool fill_source_from_bundle(const struct bundle *bundle, struct arena *arena,
-                                    struct registry_source *source)
+                                    struct registry_config_source *source)
 {
     const char **environment = arena_allocate(arena, bundle->count + 1, sizeof(*environment));
     const char *program = NULL;
@@ -101,7 +101,7 @@ static bool fill_source_from_bundle(const struct bundle *bundle, struct arena *a
         environment[count++] = variable;
     }
     source->environment = environment;
-    source->release = program ? registry_release_detect(program) : 0;
+    source->major_version = program ? registry_release_detect_major_version(program) : 0;
     return environment;
 }
 
@@ -113,7 +113,7 @@ static int parse_bundle(const uint8_t *bytes, size_t length_bytes, struct parsed
     if (bundle_decode(bytes, length_bytes, &bundle) < 0)
         return err_set(err, EPROTO, "what the launcher captured is no bundle");
     const struct bundle_item *config = bundle_get_config_file(&bundle);
-    struct registry_source source = {.yaml = config->data, .yaml_bytes = config->data_bytes};
+    struct registry_config_source source = {.yaml = config->data, .yaml_bytes = config->data_bytes};
     struct arena *arena = arena_new();
     const int r =
         arena && fill_source_from_bundle(&bundle, arena, &source)
@@ -149,14 +149,15 @@ static void merge_facts(struct facts_entry *entry)
     entry->merged_facts = entry->running_facts;
     if (!entry->is_captured)
         return;
-    entry->merged_facts.has_secret = entry->facts.has_secret;
-    entry->merged_facts.files_bytes = entry->facts.files_bytes;
-    memcpy(entry->merged_facts.files, entry->facts.files, sizeof(entry->merged_facts.files));
+    entry->merged_facts.has_http_secret = entry->facts.has_http_secret;
+    entry->merged_facts.referenced_files_bytes = entry->facts.referenced_files_bytes;
+    memcpy(entry->merged_facts.referenced_files, entry->facts.referenced_files,
+           sizeof(entry->merged_facts.referenced_files));
     /*
      * The redirect settings come from this node's files, because they determine the registry's
      * environment.
      */
-    entry->merged_facts.redirect = entry->facts.redirect;
+    entry->merged_facts.redirect_target = entry->facts.redirect_target;
     entry->merged_facts.redirect_is_explicit = entry->facts.redirect_is_explicit;
     entry->merged_facts.has_redirect_endpoint = entry->facts.has_redirect_endpoint;
 }
@@ -221,9 +222,9 @@ int facts_get_s3(const struct facts *facts, const char *path, struct s3_config *
 
     if (!entry)
         return -ENOENT;
-    const struct registry_facts *active_facts =
+    const struct registry_info *active_facts =
         entry->has_running_facts ? &entry->running_facts : &entry->facts;
-    if (!active_facts->is_accessible || active_facts->bucket[0] == '\0')
+    if (!active_facts->is_storage_accessible || active_facts->bucket[0] == '\0')
         return -ENOENT;
     *ret_s3 = entry->has_running_facts ? entry->running_s3 : entry->s3;
     return 0;

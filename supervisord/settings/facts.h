@@ -19,19 +19,19 @@ struct facts_entry {
     /* Path of the registry's configuration; "" if the entry is unused. */
     char path[REGISTRY_PATH_BYTES];
     bool is_captured;
-    struct registry_facts facts;
+    struct registry_info facts;
     bool has_running_facts;
     char running_digest[DIGEST_TEXT_BYTES];
     /*
      * Values from the config.yml in the active configuration bundle, which may differ from this
      * node's file.
      */
-    struct registry_facts running_facts;
+    struct registry_info running_facts;
     /*
      * Values from the active bundle, combined with those from this node's files. Defaults of
      * regha.conf are derived from them.
      */
-    struct registry_facts merged_facts;
+    struct registry_info merged_facts;
     /* S3 settings from this node's files and from the active bundle. Both contain secrets. */
     struct s3_config s3, running_s3;
     char error[192]; /* Why the files last read by the launcher could not be parsed, or "". */

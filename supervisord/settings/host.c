@@ -33,7 +33,7 @@
 struct host_facts {
     char path[REGISTRY_PATH_BYTES];
     int result;
-    struct registry_facts facts;
+    struct registry_info facts;
     struct err err;
 };
 
@@ -123,14 +123,14 @@ static uint32_t exclude_vips(void *owner, const struct settings *settings)
  * the missing settings.
  */
 static int resolve_with_environment(const struct registry_params *params, const struct file *config,
-                                    struct registry_facts *facts, struct registry_storage *storage,
+                                    struct registry_info *facts, struct registry_storage *storage,
                                     struct err *err)
 {
     char lines[REGISTRY_ENVIRONMENT_FILE_BYTES + 1];
     struct registry_environment environment;
-    const struct registry_source source = {config->bytes, config->length_bytes,
-                                           environment.variables,
-                                           registry_release_detect(params->argv)};
+    const struct registry_config_source source = {
+        config->bytes, config->length_bytes, environment.variables,
+        registry_release_detect_major_version(params->argv)};
     struct err environment_err;
     const int environment_result = registry_environment_file_compose(
         REGISTRY_PARAMS_ENVIRONMENT(params), lines, &environment, &environment_err);
@@ -141,10 +141,10 @@ static int resolve_with_environment(const struct registry_params *params, const 
     explicit_bzero(lines, sizeof(lines));
     if (environment_result == 0 || is_invalid)
         return r;
-    const unsigned version = source.release == 2   ? REGISTRY_2
-                             : source.release == 3 ? REGISTRY_3
-                                                   : 0;
-    if (r < 0 || (facts && (facts->rejected_by & version) != 0))
+    const unsigned version = source.major_version == 2   ? REGISTRY_2
+                             : source.major_version == 3 ? REGISTRY_3
+                                                         : 0;
+    if (r < 0 || (facts && (facts->rejecting_versions & version) != 0))
         return err_set(err, EACCES, "depends on its environment_file (%.180s)",
                        environment_err.text);
     *err = environment_err;
@@ -152,7 +152,7 @@ static int resolve_with_environment(const struct registry_params *params, const 
 }
 
 int host_resolve_registry(const struct registry_params *params, const char *yaml,
-                          struct registry_facts *ret_facts, struct registry_storage *ret_storage,
+                          struct registry_info *ret_facts, struct registry_storage *ret_storage,
                           struct err *err)
 {
     CLEANUP(file_free)
@@ -167,7 +167,7 @@ int host_resolve_registry(const struct registry_params *params, const char *yaml
 
 static int read_facts(struct host_facts *entry, const struct registry_params *params)
 {
-    struct registry_facts *facts = &entry->facts;
+    struct registry_info *facts = &entry->facts;
     char warning[ERR_TEXT_BYTES + 48];
     const int r = host_resolve_registry(params, NULL, facts, NULL, &entry->err);
 
@@ -188,7 +188,7 @@ static struct host_facts *find_entry(struct host *host, const char *path)
 }
 
 static int find_facts(void *owner, const struct registry_params *params,
-                      const struct registry_facts **ret_facts)
+                      const struct registry_info **ret_facts)
 {
     struct host *host = owner;
     struct host_facts *entry = find_entry(host, params->config_path);
@@ -206,7 +206,7 @@ static int find_facts(void *owner, const struct registry_params *params,
 }
 
 int host_no_facts(void *owner, const struct registry_params *params,
-                  const struct registry_facts **ret_facts)
+                  const struct registry_info **ret_facts)
 {
     (void)owner;
     (void)params;
@@ -309,7 +309,7 @@ static int check_file_as_user(void *owner, const char *user, const char *path,
 static int find_release(void *owner, const char *path)
 {
     (void)owner;
-    return registry_release_detect(path);
+    return registry_release_detect_major_version(path);
 }
 
 static bool has_permission(const struct stat *status, const struct passwd *user, mode_t permission)
@@ -347,7 +347,7 @@ static bool may_run(void *owner, const char *name, const char *path)
 static bool has_driver(void *owner, const char *path, const char *driver)
 {
     (void)owner;
-    return registry_release_has_driver(path, driver);
+    return registry_release_has_storage_driver(path, driver);
 }
 
 static int find_sysctl(void *owner, const char *name)

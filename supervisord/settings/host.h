@@ -33,7 +33,7 @@ struct settings_host host_settings(struct host *host);
  * config.yml.
  */
 int host_no_facts(void *owner, const struct registry_params *params,
-                  const struct registry_facts **ret_facts);
+                  const struct registry_info **ret_facts);
 
 /*
  * host_resolve_registry() parses a registry's config.yml together with its environment. A non-NULL
@@ -43,7 +43,7 @@ int host_no_facts(void *owner, const struct registry_params *params,
  */
 #define HOST_WITHOUT_ENVIRONMENT_FILE 1
 int host_resolve_registry(const struct registry_params *params, const char *yaml,
-                          struct registry_facts *ret_facts, struct registry_storage *ret_storage,
+                          struct registry_info *ret_facts, struct registry_storage *ret_storage,
                           struct err *err);
 
 /* Stores user data for a caller-supplied find_facts callback. */

@@ -75,7 +75,7 @@ static void copy_if_fits(char *answer, size_t size_bytes, const char *value)
  */
 static void copy_s3_settings(const struct s3_config *s3, struct setup_answers *answers)
 {
-    if (strcmp(s3->region, REGISTRY_STORAGE_NULL) != 0)
+    if (strcmp(s3->region, REGISTRY_STORAGE_GO_NIL_STRING) != 0)
         copy_if_fits(answers->region, sizeof(answers->region), s3->region);
     if (s3->session_token[0] != '\0')
         return;
@@ -89,7 +89,7 @@ static void copy_s3_settings(const struct s3_config *s3, struct setup_answers *a
  */
 static bool is_s3_overridden(const char *yaml, const struct s3_config *s3)
 {
-    const struct registry_source source = {.yaml = yaml, .yaml_bytes = strlen(yaml)};
+    const struct registry_config_source source = {.yaml = yaml, .yaml_bytes = strlen(yaml)};
     struct registry_storage storage;
     const struct s3_config *file = &storage.s3;
     struct err unused;
@@ -110,18 +110,18 @@ static void read_registry_config(struct setup_machine *machine)
     const char *const given_text = machine->given_files->contents[SETUP_PART_REGISTRY];
     struct setup_answers *answers = &machine->configured_values;
     struct registry_storage storage;
-    struct registry_facts facts;
+    struct registry_info facts;
     struct err unused;
     CLEANUP(file_free)
     struct file file = {.bytes = NULL};
 
     if (file_read(SETUP_CONFIG_REGISTRY_PATH, REGISTRY_YAML_BYTES_MAX, &file, &unused) == 0 &&
         host_resolve_registry(params, file.bytes, &facts, NULL, &unused) >= 0)
-        machine->has_local_images = strcmp(facts.storage, "filesystem") == 0;
+        machine->has_local_images = strcmp(facts.storage_driver, "filesystem") == 0;
     const char *const yaml = given_text ? given_text : file.bytes;
     if (!yaml || host_resolve_registry(params, yaml, &facts, &storage, &unused) < 0)
         return;
-    machine->has_tls = facts.tls;
+    machine->has_tls = facts.uses_tls;
     if (storage.driver != REGISTRY_STORAGE_S3)
         return;
     snprintf(answers->endpoint, sizeof(answers->endpoint), "%s", facts.s3_url);

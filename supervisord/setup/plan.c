@@ -17,7 +17,7 @@
 
 static int validate_registry(const struct setup_machine *machine, const char *yaml, struct err *err)
 {
-    struct registry_facts facts;
+    struct registry_info facts;
 
     if (!machine->given_files->contents[SETUP_PART_REGISTRY])
         return registry_yaml_read(yaml, strlen(yaml), &facts, err);

@@ -15,23 +15,26 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size);
 #define VARIABLES_MAX        128
 #define IS_TERMINATED(field) (memchr((field), '\0', sizeof(field)) != NULL)
 
-static void check_accepted(const struct registry_facts *facts)
+static void check_accepted(const struct registry_info *facts)
 {
-    assert(IS_TERMINATED(facts->addr) && IS_TERMINATED(facts->host) && IS_TERMINATED(facts->auth));
-    assert(IS_TERMINATED(facts->storage) && IS_TERMINATED(facts->s3_url) &&
+    assert(IS_TERMINATED(facts->listen_address) && IS_TERMINATED(facts->host) &&
+           IS_TERMINATED(facts->auth_backend));
+    assert(IS_TERMINATED(facts->storage_driver) && IS_TERMINATED(facts->s3_url) &&
            IS_TERMINATED(facts->bucket));
-    assert(facts->port != 0 && facts->storage[0] != '\0' && facts->drain_ns >= 0);
-    assert(IS_TERMINATED(facts->prefix) && IS_TERMINATED(facts->debug) &&
+    assert(facts->port != 0 && facts->storage_driver[0] != '\0' && facts->drain_timeout_ns >= 0);
+    assert(IS_TERMINATED(facts->url_prefix) && IS_TERMINATED(facts->debug_address) &&
            IS_TERMINATED(facts->reject_reason));
     assert(facts->endpoint_count <= REGISTRY_YAML_ENDPOINTS_MAX);
     for (size_t i = 0; i < facts->endpoint_count; i++)
         assert(IS_TERMINATED(facts->endpoints[i].host) &&
                facts->endpoints[i].kind < REGISTRY_ENDPOINT_KIND_COUNT);
     assert(facts->warnings_bytes == 0 || facts->warnings[facts->warnings_bytes - 1] == '\0');
-    assert(facts->files_bytes <= sizeof(facts->files));
-    for (size_t i = 0; i < facts->files_bytes; i += strlen(facts->files + i) + 1)
-        assert(facts->files[i] == '/');
-    assert(facts->files_bytes == 0 || facts->files[facts->files_bytes - 1] == '\0');
+    assert(facts->referenced_files_bytes <= sizeof(facts->referenced_files));
+    for (size_t i = 0; i < facts->referenced_files_bytes;
+         i += strlen(facts->referenced_files + i) + 1)
+        assert(facts->referenced_files[i] == '/');
+    assert(facts->referenced_files_bytes == 0 ||
+           facts->referenced_files[facts->referenced_files_bytes - 1] == '\0');
 }
 
 static void check_storage(const struct registry_storage *storage)
@@ -53,9 +56,9 @@ static void check_storage(const struct registry_storage *storage)
 static void resolve(char *bytes, size_t size)
 {
     const char *environment[VARIABLES_MAX + 1] = {NULL};
-    struct registry_source source = {bytes, size, environment, (int)(size % 4)};
+    struct registry_config_source source = {bytes, size, environment, (int)(size % 4)};
     struct registry_storage storage;
-    struct registry_facts facts;
+    struct registry_info facts;
     struct err err = {""};
     char *end;
 
@@ -69,7 +72,7 @@ static void resolve(char *bytes, size_t size)
     }
     if (registry_yaml_resolve(&source, &facts, &storage, &err) == 0) {
         check_accepted(&facts);
-        if (facts.rejected_by == 0)
+        if (facts.rejecting_versions == 0)
             check_storage(&storage);
     } else {
         assert(err.text[0] != '\0' && strchr(err.text, '\n') == NULL);

@@ -21,19 +21,19 @@ const char *__lsan_default_suppressions(void)
     return "leak:strbuf_append\n";
 }
 
-static const struct registry_facts known_facts = {
-    .addr = ":5000",
+static const struct registry_info known_facts = {
+    .listen_address = ":5000",
     .port = 5000,
-    .storage = "s3",
+    .storage_driver = "s3",
     .s3_url = "http://127.0.0.1:9000",
     .s3_tls_verify = true,
-    .files_bytes = sizeof("/etc/htpasswd"),
-    .files = "/etc/htpasswd",
+    .referenced_files_bytes = sizeof("/etc/htpasswd"),
+    .referenced_files = "/etc/htpasswd",
 };
 
 /* A path that ends in x simulates a file that has not been read yet. */
 static int find_facts(void *owner, const struct registry_params *params,
-                      const struct registry_facts **ret_facts)
+                      const struct registry_info **ret_facts)
 {
     (void)owner;
     if (params->config_path[strlen(params->config_path) - 1] == 'x')

@@ -59,7 +59,7 @@ static int find_interface(void *owner, const char *name, char ret_name[IFNAMSIZ]
     return -ENODEV;
 }
 
-static int read_facts(struct host_fixture *fixture, const char *path, struct registry_facts *facts)
+static int read_facts(struct host_fixture *fixture, const char *path, struct registry_info *facts)
 {
     const char *name = strrchr(path, '/');
     char golden_path[256];
@@ -78,10 +78,10 @@ static int read_facts(struct host_fixture *fixture, const char *path, struct reg
 }
 
 static int find_facts(void *owner, const struct registry_params *params,
-                      const struct registry_facts **ret_facts)
+                      const struct registry_info **ret_facts)
 {
     struct host_fixture *fixture = owner;
-    struct registry_facts *facts = &fixture->facts[fixture->fact_count++ % 4];
+    struct registry_info *facts = &fixture->facts[fixture->fact_count++ % 4];
 
     if (fixture->facts_are_unknown)
         return -EAGAIN;

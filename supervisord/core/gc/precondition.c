@@ -128,9 +128,10 @@ static int check_storage_is_not_shared(const struct core *core,
          * S3 endpoints are not compared, because one storage may be reachable through several
          * endpoints.
          */
-        if (other_registry != registry && (!own_info || !other_info ||
-                                           (strcmp(own_info->bucket, other_info->bucket) == 0 &&
-                                            is_same_path(own_info->root, other_info->root))))
+        if (other_registry != registry &&
+            (!own_info || !other_info ||
+             (strcmp(own_info->bucket, other_info->bucket) == 0 &&
+              is_same_path(own_info->root_directory, other_info->root_directory))))
             return err_set(err, ENOTSUP,
                            "registry %s may have the same storage, and would not be closed",
                            other_registry->settings.params.name);

@@ -121,7 +121,7 @@ static void watch_storage(struct derive *derive)
     for (size_t i = 0; i < settings->registry_count; i++) {
         const struct registry_params *params = &settings->registries[i].params;
         const char *path = params->config_path;
-        const struct registry_facts *facts;
+        const struct registry_info *facts;
         struct url url;
 
         if (path[0] == '\0' || derive->host->find_facts(derive->host->owner, params, &facts) < 0 ||

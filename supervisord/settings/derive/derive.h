@@ -52,7 +52,7 @@ void derive_registry_complete(struct derive *derive, size_t registry_index);
 
 /* Reports an error or warning if a registry cannot listen on its configured address. */
 void derive_listen_check(struct derive *derive, const struct settings_registry *registry,
-                         const struct registry_facts *facts);
+                         const struct registry_info *facts);
 
 /*
  * Checks that the endpoints in a registry's config.yml remain reachable for clients and after a
@@ -60,11 +60,11 @@ void derive_listen_check(struct derive *derive, const struct settings_registry *
  * others.
  */
 void derive_endpoints_check(struct derive *derive, struct settings_registry *registry,
-                            const struct registry_facts *facts);
+                            const struct registry_info *facts);
 
 /* Warns about files that the registry's user cannot read, and about expiring certificates. */
 void derive_files_check(struct derive *derive, const struct settings_registry *registry,
-                        const struct registry_facts *facts);
+                        const struct registry_info *facts);
 
 /*
  * Adds probes for the registry's MinIO and Redis servers, unless regha.conf defines probes of those
@@ -72,14 +72,14 @@ void derive_files_check(struct derive *derive, const struct settings_registry *r
  * node's local server.
  */
 void derive_probes_add_backends(struct derive *derive, struct settings_registry *registry,
-                                const struct registry_facts *facts);
+                                const struct registry_info *facts);
 /*
  * Adds the registry's read probe and makes it a required probe of the registry's virtual router.
  * The probe reads a manifest, because /v2/ returns 200 even while the storage hangs.
  * Call this after derive_store_add(), and pass that function's result as `storage_probe`.
  */
 void derive_probes_add_read(struct derive *derive, struct settings_registry *registry,
-                            const struct registry_facts *facts, const char *storage_probe);
+                            const struct registry_info *facts, const char *storage_probe);
 
 /*
  * Adds a probe that checks each registry at its virtual address, as clients reach it. The probe is
@@ -105,7 +105,7 @@ struct probe_params *derive_probes_add_for_registry(struct derive *derive,
  * unavailable, or regha.conf already has an s3 probe.
  */
 const char *derive_store_add(struct derive *derive, const struct settings_registry *registry,
-                             const struct registry_facts *facts);
+                             const struct registry_info *facts);
 
 /*
  * Adds a ping probe for policy.gateway, if set. A node that has lost all peers uses this probe to
@@ -128,7 +128,7 @@ void derive_registry_drop_pending_probes(struct derive *derive);
  * Load-balances the port of a registry that runs on every node, or warns why that is not possible.
  */
 void derive_share_registry(struct derive *derive, struct settings_registry *registry,
-                           const struct registry_facts *facts);
+                           const struct registry_info *facts);
 
 /* Adds the load-balanced ports that are configured on virtual routers. */
 void derive_share_ports(struct derive *derive);

@@ -13,36 +13,38 @@ static const struct endpoint_rule rules[REGISTRY_ENDPOINT_KIND_COUNT] = {
                                     */
                                    [ENDPOINT_ELSEWHERE] = "on another node it cannot listen there"},
                                   ENDPOINT_ADVISE_WILDCARD},
-    [REGISTRY_ENDPOINT_PUSH] = {"http.host",
-                                {[ENDPOINT_AT_LOOPBACK] =
-                                     "clients are told to push to themselves, so "
-                                     "every push fails",
-                                 [ENDPOINT_AT_NODE] =
-                                     "every push fails while another node is Active"},
-                                ENDPOINT_ADVISE_VIP},
-    [REGISTRY_ENDPOINT_STORE] = {"the storage's endpoint",
-                                 {[ENDPOINT_AT_NODE] =
-                                      "while that is off no node can read an image"},
-                                 ENDPOINT_ADVISE_LOCAL_OR_VIP},
-    [REGISTRY_ENDPOINT_PULL] = {"where clients are sent for images",
-                                {[ENDPOINT_AT_LOOPBACK] =
-                                     "that is the client itself, so every pull fails",
-                                 [ENDPOINT_AT_NODE] = "while that is off every pull fails"},
-                                ENDPOINT_ADVISE_VIP},
+    [REGISTRY_ENDPOINT_UPLOAD_HOST] = {"http.host",
+                                       {[ENDPOINT_AT_LOOPBACK] =
+                                            "clients are told to push to themselves, so "
+                                            "every push fails",
+                                        [ENDPOINT_AT_NODE] =
+                                            "every push fails while another node is Active"},
+                                       ENDPOINT_ADVISE_VIP},
+    [REGISTRY_ENDPOINT_STORAGE] = {"the storage's endpoint",
+                                   {[ENDPOINT_AT_NODE] =
+                                        "while that is off no node can read an image"},
+                                   ENDPOINT_ADVISE_LOCAL_OR_VIP},
+    [REGISTRY_ENDPOINT_DOWNLOAD_REDIRECT] = {"where clients are sent for images",
+                                             {[ENDPOINT_AT_LOOPBACK] =
+                                                  "that is the client itself, so every pull fails",
+                                              [ENDPOINT_AT_NODE] =
+                                                  "while that is off every pull fails"},
+                                             ENDPOINT_ADVISE_VIP},
     [REGISTRY_ENDPOINT_REDIS] = {"redis",
                                  {[ENDPOINT_AT_NODE] =
                                       "while that is off each pull waits for it, and "
                                       "a push for a minute"},
                                  ENDPOINT_ADVISE_LOCAL_OR_VIP},
-    [REGISTRY_ENDPOINT_LOGIN] = {"auth.token.realm",
-                                 {[ENDPOINT_AT_LOOPBACK] =
-                                      "that is the client itself, so nobody can log in",
-                                  [ENDPOINT_AT_NODE] = "while that is off nobody can log in"},
-                                 ENDPOINT_ADVISE_VIP},
-    [REGISTRY_ENDPOINT_REMOTE] = {"proxy.remoteurl",
-                                  {[ENDPOINT_AT_NODE] =
-                                       "while that is off the registry cannot start"},
-                                  ENDPOINT_ADVISE_VIP},
+    [REGISTRY_ENDPOINT_TOKEN_SERVER] = {"auth.token.realm",
+                                        {[ENDPOINT_AT_LOOPBACK] =
+                                             "that is the client itself, so nobody can log in",
+                                         [ENDPOINT_AT_NODE] =
+                                             "while that is off nobody can log in"},
+                                        ENDPOINT_ADVISE_VIP},
+    [REGISTRY_ENDPOINT_UPSTREAM_REGISTRY] = {"proxy.remoteurl",
+                                             {[ENDPOINT_AT_NODE] =
+                                                  "while that is off the registry cannot start"},
+                                             ENDPOINT_ADVISE_VIP},
     [REGISTRY_ENDPOINT_NOTIFICATION] = {"notifications.endpoints.url",
                                         {[ENDPOINT_AT_NODE] =
                                              "while that is off nobody is told of pushes"},

@@ -13,7 +13,7 @@
 struct context {
     struct derive *derive;
     struct settings_registry *registry;
-    const struct registry_facts *facts;
+    const struct registry_info *facts;
 };
 
 static bool is_node_address(const struct settings_node *node, const struct address *address)
@@ -161,14 +161,14 @@ static bool check_redirect_endpoint(const struct context *context)
             context->derive, params->config_path,
             "%s has a redirectendpoint, and a registry before Distribution 3 sends clients to "
             "%s all the same: write redirect: {disable: true} under storage, or false if it is a later one",
-            params->config_path, context->facts->redirect.host);
+            params->config_path, context->facts->redirect_target.host);
     return release != 2;
 }
 
 /* By default a registry redirects its clients to the storage to download images. */
 static void check_redirects(const struct context *context)
 {
-    const struct registry_endpoint *storage_endpoint = &context->facts->redirect;
+    const struct registry_endpoint *storage_endpoint = &context->facts->redirect_target;
     struct registry_params *params = &context->registry->params;
     const char *config = params->config_path;
 
@@ -210,23 +210,23 @@ static void check_release(const struct context *context)
                                         [REGISTRY_ANY] =
                                             "no release of the registry starts with it"};
     const struct settings_host *host = context->derive->host;
-    const struct registry_facts *facts = context->facts;
+    const struct registry_info *facts = context->facts;
     const struct registry_params *params = &context->registry->params;
-    const int release = facts->rejected_by != 0 && host->find_release
+    const int release = facts->rejecting_versions != 0 && host->find_release
                             ? host->find_release(host->owner, params->argv)
                             : 0;
     const unsigned installed_versions = release == 2   ? REGISTRY_2
                                         : release == 3 ? REGISTRY_3
                                                        : REGISTRY_ANY;
 
-    if ((facts->rejected_by & installed_versions) == 0)
+    if ((facts->rejecting_versions & installed_versions) == 0)
         return;
     if (release != 0 && host->facts_error)
         derive_error(context->derive, params->config_path, "%s: %s: %s", params->config_path,
-                     names[facts->rejected_by], facts->reject_reason);
+                     names[facts->rejecting_versions], facts->reject_reason);
     else
         derive_warn(context->derive, params->config_path, "%s: %s: %s", params->config_path,
-                    names[facts->rejected_by], facts->reject_reason);
+                    names[facts->rejecting_versions], facts->reject_reason);
 }
 
 /*
@@ -237,9 +237,9 @@ static void check_driver(const struct context *context)
 {
     const struct settings_host *host = context->derive->host;
     const struct registry_params *params = &context->registry->params;
-    const char *driver = context->facts->storage;
+    const char *driver = context->facts->storage_driver;
 
-    if (context->facts->rejected_by != 0 || !host->has_driver || !host->find_release ||
+    if (context->facts->rejecting_versions != 0 || !host->has_driver || !host->find_release ||
         host->find_release(host->owner, params->argv) == 0 ||
         host->has_driver(host->owner, params->argv, driver))
         return;
@@ -249,7 +249,7 @@ static void check_driver(const struct context *context)
 }
 
 void derive_endpoints_check(struct derive *derive, struct settings_registry *registry,
-                            const struct registry_facts *facts)
+                            const struct registry_info *facts)
 {
     const struct context context = {derive, registry, facts};
     const char *config = registry->params.config_path;

@@ -55,13 +55,14 @@ static void check_file(struct derive *derive, const struct settings_registry *re
 }
 
 void derive_files_check(struct derive *derive, const struct settings_registry *registry,
-                        const struct registry_facts *facts)
+                        const struct registry_info *facts)
 {
     const struct settings *settings = derive->settings;
 
     if (!derive->host->check_file_as_user || settings->self == SETTINGS_NO_NODE ||
         settings->nodes[settings->self].witness)
         return;
-    for (size_t i = 0; i < facts->files_bytes; i += strlen(facts->files + i) + 1)
-        check_file(derive, registry, facts->files + i);
+    for (size_t i = 0; i < facts->referenced_files_bytes;
+         i += strlen(facts->referenced_files + i) + 1)
+        check_file(derive, registry, facts->referenced_files + i);
 }

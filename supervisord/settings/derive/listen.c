@@ -15,7 +15,7 @@ static const char *find_regha_port_key(const struct settings *settings, uint16_t
 }
 
 static void check_port(struct derive *derive, const struct settings_registry *registry,
-                       const struct registry_facts *facts)
+                       const struct registry_info *facts)
 {
     const char *port_owner = find_regha_port_key(derive->settings, facts->port);
 
@@ -82,7 +82,7 @@ static const char *find_debug_port_conflict(const struct settings *settings,
 /* A registry exits if its debug server cannot listen. */
 static void warn_debug_port_conflict(struct derive *derive,
                                      const struct settings_registry *registry,
-                                     const struct registry_facts *facts)
+                                     const struct registry_info *facts)
 {
     const char *config = registry->params.config_path;
     const char *port_owner =
@@ -93,12 +93,12 @@ static void warn_debug_port_conflict(struct derive *derive,
         derive_warn(derive, config,
                     "%s has its http.debug.addr at %s, where %s is: it cannot run, so write "
                     "another port",
-                    config, facts->debug, port_owner);
+                    config, facts->debug_address, port_owner);
 }
 
 /* A registry has no capabilities, so it cannot bind a privileged port. */
 static void warn_privileged_port(struct derive *derive, const struct settings_registry *registry,
-                                 const struct registry_facts *facts)
+                                 const struct registry_info *facts)
 {
     const char *config = registry->params.config_path;
 
@@ -115,7 +115,7 @@ static void warn_privileged_port(struct derive *derive, const struct settings_re
  * registry must be ready before its node has that address.
  */
 static void warn_listen_on_vip(struct derive *derive, const struct settings_registry *registry,
-                               const struct registry_facts *facts)
+                               const struct registry_info *facts)
 {
     const char *config = registry->params.config_path;
     struct address address;
@@ -135,7 +135,7 @@ static void warn_listen_on_vip(struct derive *derive, const struct settings_regi
 }
 
 void derive_listen_check(struct derive *derive, const struct settings_registry *registry,
-                         const struct registry_facts *facts)
+                         const struct registry_info *facts)
 {
     check_port(derive, registry, facts);
     warn_port_conflict(derive, registry);

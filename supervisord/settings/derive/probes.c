@@ -26,12 +26,12 @@
 struct context {
     struct derive *derive;
     const struct settings_registry *registry;
-    const struct registry_facts *facts;
+    const struct registry_info *facts;
     /* Name of the probe that reads the storage as the registry does, or "". */
     const char *storage_probe;
 };
 
-_Static_assert(sizeof(((struct registry_facts *)0)->server_name) == PROBE_HOST_BYTES,
+_Static_assert(sizeof(((struct registry_info *)0)->server_name) == PROBE_HOST_BYTES,
                "a registry's name is one to ask for");
 
 /* Where a backend server is, relative to this node. */
@@ -302,11 +302,11 @@ static void add_redis_probe(const struct context *context, const struct registry
                                  .scope = locality == LOCALITY_REMOTE ? PROBE_SCOPE_SHARED
                                                                       : PROBE_SCOPE_LOCAL,
                                  /* Without TLS, tls_verify must keep its default, true. */
-                                 .tls_verify = !context->facts->redis_tls};
+                                 .tls_verify = !context->facts->redis_uses_tls};
     const bool is_ipv6 = strchr(redis->host, ':');
 
     snprintf(endpoint.scheme, sizeof(endpoint.scheme), "redis%s",
-             context->facts->redis_tls ? "s" : "");
+             context->facts->redis_uses_tls ? "s" : "");
     snprintf(probe.url, sizeof(probe.url), "%s://%s%s%s:%u", endpoint.scheme, is_ipv6 ? "[" : "",
              redis->host, is_ipv6 ? "]" : "", redis->port);
     if ((locality == LOCALITY_VIRTUAL &&
@@ -321,7 +321,7 @@ static void add_redis_probe(const struct context *context, const struct registry
 
 static void add_redis_probes(const struct context *context)
 {
-    const struct registry_facts *facts = context->facts;
+    const struct registry_info *facts = context->facts;
     size_t count = 0;
 
     if (has_configured_redis_probe(context->derive))
@@ -384,7 +384,7 @@ static void add_minio_probes(const struct context *context)
      * Skip the MinIO health probes: they use no proxy, and there may be no direct route. The S3
      * bucket probes are still added.
      */
-    if (context->facts->endpoint_has_proxy &&
+    if (context->facts->s3_uses_http_proxy &&
         find_locality(context->derive, url.host, &router) == LOCALITY_REMOTE)
         return;
     add_minio_live_probe(context, &url);
@@ -425,11 +425,11 @@ static const char *storage_probe_name(const struct context *context)
 }
 
 /* Returns the reason why the registry's TLS settings would reject the read probe, or NULL. */
-static const char *find_tls_blocker(const struct registry_facts *facts)
+static const char *find_tls_blocker(const struct registry_info *facts)
 {
-    if (facts->client_certificates)
+    if (facts->requires_client_certificate)
         return "asks for client certificates, so its probe only connects";
-    if (facts->letsencrypt && facts->server_name[0] == '\0')
+    if (facts->uses_letsencrypt && facts->server_name[0] == '\0')
         return "has neither http.tls.letsencrypt.hosts nor http.host, and answers nobody who asks "
                "for no name, so its probe only connects";
     return NULL;
@@ -441,22 +441,22 @@ static const char *find_tls_blocker(const struct registry_facts *facts)
  */
 static void configure_read_probe(const struct context *context, struct probe_params *probe)
 {
-    const struct registry_facts *facts = context->facts;
-    const char *scheme = facts->tls ? "https" : "http";
+    const struct registry_info *facts = context->facts;
+    const char *scheme = facts->uses_tls ? "https" : "http";
     const bool is_wildcard = facts->host[0] == '\0' || strcmp(facts->host, "0.0.0.0") == 0 ||
                              strcmp(facts->host, "::") == 0;
     const bool is_ipv6 = !is_wildcard && strchr(facts->host, ':');
     const char *tls_blocker = find_tls_blocker(facts);
     const char *path = "";
 
-    if (facts->tls && !tls_blocker)
+    if (facts->uses_tls && !tls_blocker)
         memcpy(probe->server_name, facts->server_name, sizeof(probe->server_name));
     if (tls_blocker) {
         probe->type = PROBE_TYPE_TCP;
         probe->tls_verify = true; /* A probe without TLS must keep this default. */
         scheme = "tcp";
         warn_about_config(context, tls_blocker);
-    } else if (facts->is_proxy) {
+    } else if (facts->is_pull_through_cache) {
         probe->type = PROBE_TYPE_HTTP;
         probe->status_range_count = 1;
         probe->status_ranges[0] = (struct probe_status_range){API_STATUS_MIN, API_STATUS_MAX};
@@ -469,14 +469,14 @@ static void configure_read_probe(const struct context *context, struct probe_par
                  storage_probe_name(context));
         memcpy(probe->credential_name, context->registry->credentials,
                sizeof(probe->credential_name));
-        if (facts->auth[0] && probe->credential_name[0] == '\0')
+        if (facts->auth_backend[0] && probe->credential_name[0] == '\0')
             warn_about_config(context,
                               "asks for credentials, so its probe sees that it answers, but reads "
                               "nothing (shallow)");
     }
     snprintf(probe->url, sizeof(probe->url), "%s://%s%s%s:%u%s%s", scheme, is_ipv6 ? "[" : "",
              is_wildcard ? "127.0.0.1" : facts->host, is_ipv6 ? "]" : "", facts->port,
-             tls_blocker ? "" : facts->prefix, path);
+             tls_blocker ? "" : facts->url_prefix, path);
 }
 
 /* Warns if the registry requires credentials but the configured ready probe has none. */
@@ -484,7 +484,7 @@ static void warn_missing_credentials(const struct context *context)
 {
     const struct settings *settings = context->derive->settings;
 
-    if (context->facts->auth[0] == '\0')
+    if (context->facts->auth_backend[0] == '\0')
         return;
     for (size_t i = 0; i < settings->probe_count; i++) {
         const struct probe_params *probe = &settings->probes[i];
@@ -544,7 +544,7 @@ void derive_probes_add_gateway(struct derive *derive)
 }
 
 void derive_probes_add_backends(struct derive *derive, struct settings_registry *registry,
-                                const struct registry_facts *facts)
+                                const struct registry_info *facts)
 {
     struct context context = {derive, registry, facts, ""};
 
@@ -553,7 +553,7 @@ void derive_probes_add_backends(struct derive *derive, struct settings_registry 
 }
 
 void derive_probes_add_read(struct derive *derive, struct settings_registry *registry,
-                            const struct registry_facts *facts, const char *storage_probe)
+                            const struct registry_info *facts, const char *storage_probe)
 {
     const struct context context = {derive, registry, facts, storage_probe};
 

@@ -140,13 +140,14 @@ static void check_command(struct derive *derive, const struct settings_registry 
 }
 
 static void complete_files(struct derive *derive, struct settings_registry *registry,
-                           const struct registry_facts *facts)
+                           const struct registry_info *facts)
 {
     struct registry_params *params = &registry->params;
     const bool is_default = !derive_is_set(derive, params->files);
 
-    for (size_t i = 0; i < facts->files_bytes; i += strlen(facts->files + i) + 1) {
-        const char *path = facts->files + i;
+    for (size_t i = 0; i < facts->referenced_files_bytes;
+         i += strlen(facts->referenced_files + i) + 1) {
+        const char *path = facts->referenced_files + i;
         if (string_list_contains(registry->local_files, registry->local_files_bytes, path) ||
             string_list_add(params->files, &params->files_bytes, sizeof(params->files), path))
             continue;
@@ -163,13 +164,13 @@ static void complete_files(struct derive *derive, struct settings_registry *regi
  * off for a custom command, which may hold resources other than the port.
  */
 static void complete_handover(struct derive *derive, struct settings_registry *registry,
-                              const struct registry_facts *facts, bool is_default_command)
+                              const struct registry_info *facts, bool is_default_command)
 {
     struct registry_params *params = &registry->params;
 
     if (derive_is_set(derive, &params->supports_handover))
         return;
-    params->supports_handover = facts && facts->drain_ns > 0 && is_default_command;
+    params->supports_handover = facts && facts->drain_timeout_ns > 0 && is_default_command;
     derive_record_origin(derive, registry, "handover",
                          params->supports_handover ? "its http.draintimeout" : NULL);
 }
@@ -191,9 +192,9 @@ static void complete_environment(struct derive *derive, struct settings_registry
     derive_error(derive, path, "is one file too many, must be one of fewer");
 }
 
-static const char *drain_warning(int64_t drain_ns, const struct registry_facts *facts)
+static const char *drain_warning(int64_t drain_ns, const struct registry_info *facts)
 {
-    if (facts && facts->drain_ns > drain_ns)
+    if (facts && facts->drain_timeout_ns > drain_ns)
         return "is shorter than its own http.draintimeout, so it will be killed while it drains";
     if (drain_ns > UNIT_STOP_TIMEOUT_NS)
         return "is more than the \"5m\" of its unit and of regha-launcher.service: without a "
@@ -202,13 +203,14 @@ static const char *drain_warning(int64_t drain_ns, const struct registry_facts *
 }
 
 static void complete_drain_timeout(struct derive *derive, struct settings_registry *registry,
-                                   const struct registry_facts *facts)
+                                   const struct registry_info *facts)
 {
     int64_t *drain_ns = &registry->params.drain_timeout_ns;
 
     if (!derive_is_set(derive, drain_ns)) {
-        const bool has_drain_timeout = facts && facts->drain_ns > 0;
-        *drain_ns = has_drain_timeout ? facts->drain_ns + DRAIN_MARGIN_NS : DRAIN_DEFAULT_NS;
+        const bool has_drain_timeout = facts && facts->drain_timeout_ns > 0;
+        *drain_ns =
+            has_drain_timeout ? facts->drain_timeout_ns + DRAIN_MARGIN_NS : DRAIN_DEFAULT_NS;
         if (*drain_ns > DRAIN_MAX_NS)
             *drain_ns = DRAIN_MAX_NS;
         derive_record_origin(derive, registry, "drain_timeout",
@@ -255,21 +257,22 @@ static void complete_secret(struct derive *derive, struct settings_registry *reg
 }
 
 static void warn_local_storage(struct derive *derive, const struct settings_registry *registry,
-                               const struct registry_facts *facts)
+                               const struct registry_info *facts)
 {
-    if (strcmp(facts->storage, "filesystem") != 0 && strcmp(facts->storage, "inmemory") != 0)
+    if (strcmp(facts->storage_driver, "filesystem") != 0 &&
+        strcmp(facts->storage_driver, "inmemory") != 0)
         return;
     derive_warn(derive, registry->params.config_path,
                 "%s stores in %s, so after a failover images are there only if all nodes share it",
-                registry->params.config_path, facts->storage);
+                registry->params.config_path, facts->storage_driver);
 }
 
-static const struct registry_facts *find_facts(struct derive *derive,
-                                               struct settings_registry *registry)
+static const struct registry_info *find_facts(struct derive *derive,
+                                              struct settings_registry *registry)
 {
     const struct settings_host *host = derive->host;
     const char *path = registry->params.config_path;
-    const struct registry_facts *facts = NULL;
+    const struct registry_info *facts = NULL;
 
     if (path[0] == '\0')
         return NULL;
@@ -313,20 +316,20 @@ static void warn_of_shared_config(struct derive *derive, const struct settings_r
 }
 
 static void apply_facts(struct derive *derive, struct settings_registry *registry,
-                        const struct registry_facts *facts)
+                        const struct registry_info *facts)
 {
     registry->facts_known = true;
-    registry->has_drain_timeout = facts->drain_ns > 0;
-    registry->is_pull_through_cache = facts->is_proxy;
+    registry->has_drain_timeout = facts->drain_timeout_ns > 0;
+    registry->is_pull_through_cache = facts->is_pull_through_cache;
     snprintf(registry->params.listen_address, sizeof(registry->params.listen_address), "%s",
-             facts->addr);
+             facts->listen_address);
     snprintf(registry->params.debug_address, sizeof(registry->params.debug_address), "%s",
-             facts->debug);
+             facts->debug_address);
     complete_files(derive, registry, facts);
-    if (!facts->has_secret)
+    if (!facts->has_http_secret)
         complete_secret(derive, registry);
-    if (strlen(facts->certificate) < sizeof(registry->params.certificate_path))
-        memcpy(registry->params.certificate_path, facts->certificate,
+    if (strlen(facts->certificate_path) < sizeof(registry->params.certificate_path))
+        memcpy(registry->params.certificate_path, facts->certificate_path,
                sizeof(registry->params.certificate_path));
     derive_endpoints_check(derive, registry, facts);
     derive_files_check(derive, registry, facts);
@@ -348,7 +351,7 @@ void derive_registry_complete(struct derive *derive, size_t registry_index)
     const bool is_default_command = complete_command(derive, registry);
     check_command(derive, registry);
     complete_environment(derive, registry);
-    const struct registry_facts *facts = find_facts(derive, registry);
+    const struct registry_info *facts = find_facts(derive, registry);
     complete_drain_timeout(derive, registry, facts);
     complete_handover(derive, registry, facts, is_default_command);
     if (facts)

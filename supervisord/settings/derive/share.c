@@ -44,13 +44,13 @@ static const char *add_share(struct settings *settings, const struct settings_ro
  * request. With filesystem storage, an explicit `share = true` declares that all nodes mount the
  * same directory.
  */
-static const char *find_share_blocker(const struct registry_facts *facts, bool is_explicit)
+static const char *find_share_blocker(const struct registry_info *facts, bool is_explicit)
 {
-    if (facts->is_proxy)
+    if (facts->is_pull_through_cache)
         return "it is a pull-through cache, and each of those expires what it fetched by itself";
-    if (strcmp(facts->storage, "inmemory") == 0)
+    if (strcmp(facts->storage_driver, "inmemory") == 0)
         return "it stores in its own memory";
-    if (strcmp(facts->storage, "filesystem") == 0 && !is_explicit)
+    if (strcmp(facts->storage_driver, "filesystem") == 0 && !is_explicit)
         return "it stores on a local disk; write share = true if all nodes mount that folder";
     if (facts->host[0] != '\0' && strcmp(facts->host, "0.0.0.0") != 0 &&
         strcmp(facts->host, "::") != 0)
@@ -84,7 +84,7 @@ static void disable_cache(struct derive *derive, struct settings_registry *regis
 }
 
 void derive_share_registry(struct derive *derive, struct settings_registry *registry,
-                           const struct registry_facts *facts)
+                           const struct registry_info *facts)
 {
     const bool is_explicit = derive_is_set(derive, &registry->share);
 

@@ -29,7 +29,7 @@ static const char origin_read_timeout[] = "what a read from the registry may tak
  * Formats the URL of the S3 endpoint. If config.yml sets none, uses the regional host name of
  * Amazon S3.
  */
-static bool format_storage_url(const struct registry_facts *facts, char url[PROBE_URL_BYTES])
+static bool format_storage_url(const struct registry_info *facts, char url[PROBE_URL_BYTES])
 {
     const bool is_china = strncmp(facts->region, "cn-", 3) == 0;
     struct url parsed_url;
@@ -95,11 +95,11 @@ static bool is_valid_probe(const struct probe_params *probe)
  */
 static bool is_region_name(const char *region)
 {
-    return region[0] != '\0' && strcmp(region, REGISTRY_STORAGE_NULL) != 0;
+    return region[0] != '\0' && strcmp(region, REGISTRY_STORAGE_GO_NIL_STRING) != 0;
 }
 
 static bool make_bucket_probe(const struct settings_registry *registry,
-                              const struct registry_facts *facts, struct probe_params *ret_probe)
+                              const struct registry_info *facts, struct probe_params *ret_probe)
 {
     struct probe_params probe = {.name = DERIVE_BUCKET_PROBE,
                                  .type = PROBE_TYPE_S3,
@@ -113,8 +113,8 @@ static bool make_bucket_probe(const struct settings_registry *registry,
              is_region_name(facts->region) ? facts->region : "us-east-1");
     snprintf(probe.registry_config_path, sizeof(probe.registry_config_path), "%s",
              registry->params.config_path);
-    if (!facts->is_accessible || !format_storage_url(facts, probe.url) ||
-        !format_object_key(facts->root, READ_OBJECT_KEY, probe.bucket.read_key) ||
+    if (!facts->is_storage_accessible || !format_storage_url(facts, probe.url) ||
+        !format_object_key(facts->root_directory, READ_OBJECT_KEY, probe.bucket.read_key) ||
         !is_valid_probe(&probe))
         return false;
     *ret_probe = probe;
@@ -126,13 +126,13 @@ static bool make_bucket_probe(const struct settings_registry *registry,
  * registry.
  */
 static void add_write_probe(struct derive *derive, const struct settings_registry *registry,
-                            const struct registry_facts *facts,
+                            const struct registry_info *facts,
                             const struct probe_params *read_probe)
 {
     struct probe_params probe = *read_probe;
 
     if (facts->readonly ||
-        !format_object_key(facts->root, WRITE_OBJECT_KEY, probe.bucket.write_key))
+        !format_object_key(facts->root_directory, WRITE_OBJECT_KEY, probe.bucket.write_key))
         return;
     snprintf(probe.name, sizeof(probe.name), DERIVE_BUCKET_WRITE_PROBE);
     probe.timeout_ns = 0;
@@ -148,7 +148,7 @@ static void add_write_probe(struct derive *derive, const struct settings_registr
  * probed, because the probe would wrongly report it as down.
  */
 static bool can_verify_certificate(struct derive *derive, const struct settings_registry *registry,
-                                   const struct registry_facts *facts)
+                                   const struct registry_info *facts)
 {
     const struct settings_host *host = derive->host;
     struct err err;
@@ -164,7 +164,7 @@ static bool can_verify_certificate(struct derive *derive, const struct settings_
 
 static const char *add_bucket_probes(struct derive *derive,
                                      const struct settings_registry *registry,
-                                     const struct registry_facts *facts)
+                                     const struct registry_info *facts)
 {
     struct probe_params probe;
 
@@ -183,7 +183,7 @@ static const char *add_bucket_probes(struct derive *derive,
 }
 
 static const char *add_dir_probe(struct derive *derive, const struct settings_registry *registry,
-                                 const struct registry_facts *facts)
+                                 const struct registry_info *facts)
 {
     struct probe_params probe = {.type = PROBE_TYPE_FILE,
                                  .scope = PROBE_SCOPE_SHARED,
@@ -193,8 +193,9 @@ static const char *add_dir_probe(struct derive *derive, const struct settings_re
                                  .interval_ns = WRITE_INTERVAL_NS,
                                  .name = DERIVE_DIR_PROBE};
 
-    const int length = snprintf(probe.url, sizeof(probe.url), "file://%s", facts->root);
-    if (!facts->is_accessible || length >= (int)sizeof(probe.url) || !is_valid_probe(&probe))
+    const int length = snprintf(probe.url, sizeof(probe.url), "file://%s", facts->root_directory);
+    if (!facts->is_storage_accessible || length >= (int)sizeof(probe.url) ||
+        !is_valid_probe(&probe))
         return "";
     const struct probe_params *existing_probe = find_equivalent_probe(derive, &probe);
     if (existing_probe)
@@ -217,11 +218,12 @@ static bool has_configured_s3_probe(const struct derive *derive)
 }
 
 const char *derive_store_add(struct derive *derive, const struct settings_registry *registry,
-                             const struct registry_facts *facts)
+                             const struct registry_info *facts)
 {
     if (has_configured_s3_probe(derive))
         return "";
-    if (strncmp(facts->storage, "s3", 2) == 0)
+    if (strncmp(facts->storage_driver, "s3", 2) == 0)
         return add_bucket_probes(derive, registry, facts);
-    return strcmp(facts->storage, "filesystem") == 0 ? add_dir_probe(derive, registry, facts) : "";
+    return strcmp(facts->storage_driver, "filesystem") == 0 ? add_dir_probe(derive, registry, facts)
+                                                            : "";
 }

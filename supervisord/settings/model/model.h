@@ -299,7 +299,7 @@ struct settings {
 };
 
 /* Values read from a registry's config.yml; see distribution/registry_yaml.h. */
-struct registry_facts;
+struct registry_info;
 
 /*
  * Callbacks that query this host. Tests replace them to fake the kernel and the disk. Unless noted
@@ -323,7 +323,7 @@ struct settings_host {
      * available yet.
      */
     int (*find_facts)(void *owner, const struct registry_params *params,
-                      const struct registry_facts **ret_facts);
+                      const struct registry_info **ret_facts);
     /*
      * Returns the message for a find_facts() error other than -EAGAIN, or NULL if only the errno is
      * known.

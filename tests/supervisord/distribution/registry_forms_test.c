@@ -61,7 +61,7 @@ static void write_full_config(const char *form, FILE *out)
  */
 static const char *verdict_for_version(const char *form, int version, struct err *err)
 {
-    struct registry_facts facts = {.rejected_by = 0};
+    struct registry_info facts = {.rejecting_versions = 0};
     char *text = NULL;
     size_t length = 0;
     FILE *out = open_memstream(&text, &length);
@@ -71,7 +71,7 @@ static const char *verdict_for_version(const char *form, int version, struct err
     assert_int_equal(fclose(out), 0);
     const int result = registry_yaml_read(text, length, &facts, err);
     free(text);
-    const bool is_refused = facts.rejected_by & (version == 2 ? REGISTRY_2 : REGISTRY_3);
+    const bool is_refused = facts.rejecting_versions & (version == 2 ? REGISTRY_2 : REGISTRY_3);
     if (result == 0 && is_refused)
         snprintf(err->text, sizeof(err->text), "%s", facts.reject_reason);
     return result < 0 || is_refused ? "refused" : "accepted";

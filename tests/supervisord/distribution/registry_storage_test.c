@@ -17,13 +17,13 @@
 #define NAMED    "regionendpoint: 'http://store:9000', "
 #define ENV(...) ((const char *const[]){__VA_ARGS__, NULL})
 
-static struct registry_facts facts;
+static struct registry_info facts;
 static struct registry_storage storage;
 static struct err err;
 
 static int try_resolve(const char *yaml, const char *const *environment, int release)
 {
-    const struct registry_source source = {yaml, strlen(yaml), environment, release};
+    const struct registry_config_source source = {yaml, strlen(yaml), environment, release};
 
     return registry_yaml_resolve(&source, &facts, &storage, &err);
 }
@@ -45,8 +45,9 @@ static void facts_include_the_environment(void **unused)
             2);
     assert_string_equal(facts.bucket, "images");
     assert_string_equal(facts.s3_url, "http://store:9000");
-    assert_true(facts.has_inmemory_cache && facts.is_proxy && storage.is_pull_through);
-    assert_false(facts.is_accessible);
+    assert_true(facts.has_inmemory_cache && facts.is_pull_through_cache &&
+                storage.is_pull_through_cache);
+    assert_false(facts.is_storage_accessible);
     assert_non_null(strstr(storage.inaccessible_reason, "instance role"));
 }
 
@@ -69,11 +70,11 @@ static void bundle_inputs_ignore_the_environment(void **unused)
             ENV("REGISTRY_STORAGE_REDIRECT_DISABLE=true", "REGISTRY_HTTP_SECRET=derived",
                 "REGISTRY_REDIS_TLS_KEY={bundle}/1-key"),
             3);
-    assert_string_equal(facts.redirect.host, "127.0.0.1");
-    assert_false(facts.redirect_is_explicit || facts.has_secret);
-    assert_int_equal(facts.files_bytes, 0);
+    assert_string_equal(facts.redirect_target.host, "127.0.0.1");
+    assert_false(facts.redirect_is_explicit || facts.has_http_secret);
+    assert_int_equal(facts.referenced_files_bytes, 0);
     resolve(S3(""), ENV("REGISTRY_STORAGE_S3_REGIONENDPOINT=http://127.0.0.1:9000"), 2);
-    assert_int_equal(facts.redirect.kind, REGISTRY_ENDPOINT_NONE);
+    assert_int_equal(facts.redirect_target.kind, REGISTRY_ENDPOINT_NONE);
     assert_non_null(strstr(facts.warnings, "clients cannot follow redirects"));
 }
 
@@ -81,17 +82,17 @@ static void unknown_version_is_reported_only_if_it_matters(void **unused)
 {
     (void)unused;
     resolve(S3(NAMED), NULL, 0);
-    assert_true(!storage.ambiguous_setting && !storage.s3.use_virtual_hosted_style);
+    assert_true(!storage.version_dependent_setting && !storage.s3.use_virtual_hosted_style);
     resolve(S3(NAMED), NULL, 3);
-    assert_true(!storage.ambiguous_setting && storage.s3.use_virtual_hosted_style);
+    assert_true(!storage.version_dependent_setting && storage.s3.use_virtual_hosted_style);
     resolve(S3(NAMED), NULL, 2);
-    assert_true(!storage.ambiguous_setting && !storage.s3.use_virtual_hosted_style);
+    assert_true(!storage.version_dependent_setting && !storage.s3.use_virtual_hosted_style);
     resolve(S3(NAMED "forcepathstyle: true"), NULL, 0);
-    assert_null(storage.ambiguous_setting);
+    assert_null(storage.version_dependent_setting);
     resolve(S3("regionendpoint: 'http://192.0.2.1'"), NULL, 0);
-    assert_true(!storage.ambiguous_setting && !storage.s3.use_virtual_hosted_style);
+    assert_true(!storage.version_dependent_setting && !storage.s3.use_virtual_hosted_style);
     resolve(S3("skipverify: true"), ENV("https_proxy=proxy:3128"), 0);
-    assert_non_null(strstr(storage.ambiguous_setting, "skipverify"));
+    assert_non_null(strstr(storage.version_dependent_setting, "skipverify"));
 }
 
 static void redis_includes_the_environment(void **unused)
@@ -102,7 +103,7 @@ static void redis_includes_the_environment(void **unused)
 
     (void)unused;
     resolve(yaml, NULL, 0);
-    assert_string_equal(storage.ambiguous_setting, "the redis section");
+    assert_string_equal(storage.version_dependent_setting, "the redis section");
     resolve(yaml, ENV("REGISTRY_REDIS_DB=010", "REGISTRY_REDIS_addr=ignored:1"), 2);
     assert_string_equal(storage.redis.address, "old:1");
     assert_string_equal(storage.redis.password, "p");
@@ -111,16 +112,16 @@ static void redis_includes_the_environment(void **unused)
     assert_string_equal(storage.redis.address, "other:1");
     assert_string_equal(storage.redis.password, "");
     assert_string_equal(storage.redis.database, "2");
-    assert_true(storage.redis.is_single_plain_server);
+    assert_true(storage.redis.is_standalone_without_tls);
     resolve(yaml, ENV("REGISTRY_REDIS_ADDRS=['a:1', 'b:1']"), 3);
-    assert_false(storage.redis.is_single_plain_server);
+    assert_false(storage.redis.is_standalone_without_tls);
 }
 
 static void directory_follows_the_driver(void **unused)
 {
     (void)unused;
     resolve(HEAD "storage: filesystem\n", NULL, 0);
-    assert_string_equal(facts.root, "/var/lib/registry");
+    assert_string_equal(facts.root_directory, "/var/lib/registry");
     resolve(HEAD "storage: filesystem\n", ENV("REGISTRY_STORAGE_FILESYSTEM_ROOTDIRECTORY=''"), 0);
     assert_string_equal(storage.directory, "/");
     resolve(HEAD "storage: filesystem\n", ENV("REGISTRY_STORAGE_FILESYSTEM_ROOTDIRECTORY="), 0);
@@ -131,11 +132,11 @@ static void proxy_use_follows_no_proxy(void **unused)
 {
     (void)unused;
     resolve(S3(NAMED), ENV("HTTP_PROXY=proxy:3128", "NO_PROXY=store:9001"), 2);
-    assert_true(facts.endpoint_has_proxy);
+    assert_true(facts.s3_uses_http_proxy);
     resolve(S3(NAMED), ENV("HTTP_PROXY=proxy:3128", "NO_PROXY=store:9000"), 2);
-    assert_false(facts.endpoint_has_proxy);
+    assert_false(facts.s3_uses_http_proxy);
     resolve(S3(NAMED), ENV("HTTPS_PROXY=proxy:3128"), 2);
-    assert_false(facts.endpoint_has_proxy);
+    assert_false(facts.s3_uses_http_proxy);
 }
 
 static void an_alias_is_not_modified(void **unused)

@@ -23,9 +23,9 @@
 #define S3_LINE      "storage: {s3: {region: r, bucket: b, regionendpoint: \"127.0.0.1:9000\"}}\n"
 #define HTTP_LINE    "http: {addr: \":5000\"}\n"
 
-static struct registry_facts parse_valid(const char *text)
+static struct registry_info parse_valid(const char *text)
 {
-    struct registry_facts facts;
+    struct registry_info facts;
     struct err err = {""};
 
     if (registry_yaml_read(text, strlen(text), &facts, &err) != 0)
@@ -90,7 +90,7 @@ static void test_reports_invalid_configs(void **state)
 
     (void)state;
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
-        struct registry_facts facts;
+        struct registry_info facts;
         struct err err = {""};
         const int result = registry_yaml_read(rows[i].text, strlen(rows[i].text), &facts, &err);
         if (result != -EINVAL || strcmp(err.text, rows[i].message) != 0)
@@ -101,7 +101,7 @@ static void test_reports_invalid_configs(void **state)
 static void check_refused(const char *rule, const char *text, size_t length_bytes,
                           const char *message)
 {
-    struct registry_facts facts;
+    struct registry_info facts;
     struct err err = {""};
 
     if (registry_yaml_read(text, length_bytes, &facts, &err) != -EINVAL ||
@@ -137,7 +137,7 @@ static void test_limits_size_depth_and_alias_expansion(void **state)
 
 static void test_parses_distribution_2_config(void **state)
 {
-    const struct registry_facts facts = parse_valid(
+    const struct registry_info facts = parse_valid(
         "version: 0.1\n"
         "log: {fields: {service: registry}}\n"
         "storage:\n"
@@ -165,38 +165,39 @@ static void test_parses_distribution_2_config(void **state)
     static const char files[] = "/c.pem\0/k.pem\0/a.pem\0/b.pem\0/htpasswd\0/cf.pem";
 
     (void)state;
-    assert_string_equal(facts.addr, "10.0.0.100:5000");
+    assert_string_equal(facts.listen_address, "10.0.0.100:5000");
     assert_string_equal(facts.host, "10.0.0.100");
     assert_int_equal(facts.port, 5000);
-    assert_true(facts.tls && facts.client_certificates && facts.has_secret && facts.readonly);
-    assert_true(facts.is_proxy && !facts.s3_tls_verify);
-    assert_int_equal(facts.drain_ns, 90 * NS_PER_S);
-    assert_string_equal(facts.auth, "htpasswd");
-    assert_string_equal(facts.storage, "s3");
+    assert_true(facts.uses_tls && facts.requires_client_certificate && facts.has_http_secret &&
+                facts.readonly);
+    assert_true(facts.is_pull_through_cache && !facts.s3_tls_verify);
+    assert_int_equal(facts.drain_timeout_ns, 90 * NS_PER_S);
+    assert_string_equal(facts.auth_backend, "htpasswd");
+    assert_string_equal(facts.storage_driver, "s3");
     assert_string_equal(facts.s3_url, "https://minio.example.org:9000");
     assert_string_equal(facts.bucket, "registry");
-    assert_int_equal(facts.files_bytes, sizeof(files));
-    assert_memory_equal(facts.files, files, sizeof(files));
+    assert_int_equal(facts.referenced_files_bytes, sizeof(files));
+    assert_memory_equal(facts.referenced_files, files, sizeof(files));
 }
 
 /* A custom build may have a storage driver that no release has. */
 static void test_flags_unknown_storage_driver(void **state)
 {
-    const struct registry_facts facts =
+    const struct registry_info facts =
         parse_valid(VERSION_LINE HTTP_LINE "storage: {s4: {a: b}}\n");
 
     (void)state;
-    assert_int_equal(facts.rejected_by, REGISTRY_ANY);
+    assert_int_equal(facts.rejecting_versions, REGISTRY_ANY);
     assert_string_equal(facts.reject_reason,
                         "line 3: storage.s4: is not known, must be one of s3, s3aws, "
                         "filesystem, inmemory, gcs, azure, swift, oss");
-    assert_string_equal(facts.storage, "s4");
+    assert_string_equal(facts.storage_driver, "s4");
 }
 
 /* YAML aliases, merge keys, and keys that override merged ones. */
 static void test_resolves_aliases_and_merge_keys(void **state)
 {
-    struct registry_facts facts = parse_valid(
+    struct registry_info facts = parse_valid(
         VERSION_LINE "x-store: &store {region: r, bucket: b, regionendpoint: 'http://a:1'}\n"
                      "storage: {s3: {<<: *store, bucket: c, secure: }}\n"
                      "http: {<<: [{addr: ':1', draintimeout: 0}, {addr: ':2', secret: s}]}\n");
@@ -205,12 +206,12 @@ static void test_resolves_aliases_and_merge_keys(void **state)
     assert_string_equal(facts.s3_url, "http://a:1");
     assert_string_equal(facts.bucket, "c");
     assert_int_equal(facts.port, 1);
-    assert_true(facts.has_secret);
-    assert_int_equal(facts.drain_ns, 0);
+    assert_true(facts.has_http_secret);
+    assert_int_equal(facts.drain_timeout_ns, 0);
     /* A quoted "<<" is an ordinary key. */
     facts = parse_valid(VERSION_LINE S3_LINE "http: {'<<': {addr: ':1'}, addr: ':https'}\n");
     assert_int_equal(facts.port, 443);
-    assert_string_equal(facts.addr, ":443");
+    assert_string_equal(facts.listen_address, ":443");
 }
 
 /* A server with a certificate for specific names answers only clients that request one of them. */
@@ -235,16 +236,17 @@ static void test_derives_tls_server_name(void **state)
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
         snprintf(text, sizeof(text), VERSION_LINE S3_LINE "http: {addr: ':5000', %s}\n",
                  rows[i].http);
-        const struct registry_facts facts = parse_valid(text);
+        const struct registry_info facts = parse_valid(text);
         if (strcmp(facts.server_name, rows[i].name) != 0 ||
-            facts.letsencrypt != rows[i].letsencrypt || facts.tls != facts.letsencrypt)
+            facts.uses_letsencrypt != rows[i].letsencrypt ||
+            facts.uses_tls != facts.uses_letsencrypt)
             fail_msg("%s: %s", rows[i].http, facts.server_name);
     }
 }
 
 static void test_parses_distribution_3_config(void **state)
 {
-    const struct registry_facts facts =
+    const struct registry_info facts =
         parse_valid("version: 0.1\n"
                     "storage:\n"
                     "  s3: {region: us-east-1, regionendpoint: 'minio:9000', bucket: registry,\n"
@@ -257,33 +259,35 @@ static void test_parses_distribution_3_config(void **state)
 
     (void)state;
     assert_string_equal(facts.host, "::");
-    assert_true(facts.tls && !facts.client_certificates && !facts.has_secret && !facts.readonly);
+    assert_true(facts.uses_tls && !facts.requires_client_certificate && !facts.has_http_secret &&
+                !facts.readonly);
     assert_string_equal(facts.s3_url, "http://minio:9000");
     assert_true(facts.s3_tls_verify);
-    assert_string_equal(facts.auth, "token");
-    assert_string_equal(facts.files, "/root.pem");
+    assert_string_equal(facts.auth_backend, "token");
+    assert_string_equal(facts.referenced_files, "/root.pem");
     /* docker-registry 2.8 treats the tag section as a second driver. */
-    assert_int_equal(facts.rejected_by, REGISTRY_2);
+    assert_int_equal(facts.rejecting_versions, REGISTRY_2);
     assert_string_equal(facts.reject_reason,
                         "line 5: storage.tag: is a second driver to this version");
-    assert_int_equal(facts.files_bytes, sizeof("/root.pem\0/jwks.json\0/r.pem\0/rk.pem\0/ra.pem"));
+    assert_int_equal(facts.referenced_files_bytes,
+                     sizeof("/root.pem\0/jwks.json\0/r.pem\0/rk.pem\0/ra.pem"));
 }
 
 static void test_accepts_alternative_notations(void **state)
 {
-    struct registry_facts facts = parse_valid(
+    struct registry_info facts = parse_valid(
         VERSION_LINE "storage: inmemory\n" HTTP_LINE "auth: {silly: {realm: r, service: s}}\n");
 
     (void)state;
-    assert_string_equal(facts.storage, "inmemory");
+    assert_string_equal(facts.storage_driver, "inmemory");
     assert_string_equal(
         parse_valid("version: 0.1\nstorage: {cache: {}, filesystem: {}}\nhttp: {addr: ':5000'}\n")
-            .storage,
+            .storage_driver,
         "filesystem");
-    assert_string_equal(facts.auth, "silly");
+    assert_string_equal(facts.auth_backend, "silly");
     assert_string_equal(facts.host, "");
     facts = parse_valid(VERSION_LINE S3_LINE HTTP_LINE "auth: {none: {}}\n");
-    assert_string_equal(facts.auth, "");
+    assert_string_equal(facts.auth_backend, "");
     /* Without a scheme the endpoint defaults to https, as in the driver. */
     assert_string_equal(facts.s3_url, "https://127.0.0.1:9000");
     facts = parse_valid(
@@ -291,13 +295,13 @@ static void test_accepts_alternative_notations(void **state)
         "storage: {s3: {bucket: b, region: eu-west-1}}\nhttp: {addr: \":5000\", secret: ~, "
         "tls: {certificate: , key: null}}\n");
     assert_string_equal(facts.s3_url, "");
-    assert_false(facts.has_secret || facts.tls);
+    assert_false(facts.has_http_secret || facts.uses_tls);
     /* Only the first YAML document is used. */
     facts =
         parse_valid(VERSION_LINE S3_LINE HTTP_LINE "---\nversion: 0.2\nhttp: {addr: nonsense}\n");
     assert_int_equal(facts.port, 5000);
     /* This configuration refers to no files. */
-    assert_int_equal(facts.files_bytes, 0);
+    assert_int_equal(facts.referenced_files_bytes, 0);
 }
 
 int main(void)

@@ -56,7 +56,7 @@ static void test_docs_match_generated_config(void **state)
 static void test_generated_registry_config_parses_back(void **state)
 {
     struct setup_answers answers = sample_answers;
-    struct registry_facts facts;
+    struct registry_info facts;
     char found[SETUP_ANSWERS_SECRET_BYTES];
     struct err err;
 
@@ -81,7 +81,7 @@ static void test_generated_registry_config_parses_back(void **state)
 static void test_certificate_enables_tls(void **state)
 {
     struct setup_answers answers = sample_answers;
-    struct registry_facts facts;
+    struct registry_info facts;
     char found[64];
     struct err err;
 
@@ -91,7 +91,7 @@ static void test_certificate_enables_tls(void **state)
     assert_false(setup_answers_have_same_registry(&answers, &sample_answers));
     (void)render_registry_config(&answers);
     assert_int_equal(registry_yaml_read(output, strlen(output), &facts, &err), 0);
-    assert_true(facts.tls);
+    assert_true(facts.uses_tls);
     setup_config_find_value(output, "certificate", found, sizeof(found));
     assert_string_equal(found, answers.certificate);
     setup_config_find_value(output, "key", found, sizeof(found));
