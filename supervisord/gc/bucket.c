@@ -12,29 +12,30 @@
 #include "base/macro.h"
 #include "supervisord/gc/lock.h"
 
-#define REQUEST_SLOTS     8 /* Maximum number of concurrent S3 requests. */
-#define POLL_MS           100
-#define UNLOCK_TIMEOUT_NS (2 * NS_PER_S)
-#define OWN_KEY_PREFIX    "regha/gc-"
-#define MARKER_KEY_PREFIX OWN_KEY_PREFIX "markers/"
-#define PEEK_RANGE_HEADER "Range: bytes=0-63"
+#define CONCURRENT_REQUESTS_MAX  8 /* Maximum number of concurrent S3 requests. */
+#define POLL_TIMEOUT_MS          100
+#define UNLOCK_TIMEOUT_NS        (2 * NS_PER_S)
+#define GC_OBJECT_KEY_PREFIX     "regha/gc-"
+#define LISTING_TEST_KEY_PREFIX  GC_OBJECT_KEY_PREFIX "markers/"
+#define FIRST_BYTES_RANGE_HEADER "Range: bytes=0-63"
 
-_Static_assert(GC_STORE_PEEK_BYTES == 64, "PEEK_RANGE must match");
+_Static_assert(GC_STORE_READ_PREFIX_BYTES == 64, "PEEK_RANGE must match");
 
 struct s3_product {
-    const char *server; /* Value of the HTTP Server header, up to the first slash or space. */
-    bool has_consistent_listings, may_hide_directories;
+    const char
+        *server_header; /* Value of the HTTP Server header, up to the first slash or space. */
+    bool has_consistent_listings, may_omit_directories;
 };
 
 /* Known S3 products. MinIO must be the first row. The last row applies to all unknown products. */
 static const struct s3_product s3_products[] = {
-    {"MinIO", .has_consistent_listings = true, .may_hide_directories = true},
-    {"Silo", .has_consistent_listings = true, .may_hide_directories = true},
-    {"AmazonS3", .has_consistent_listings = true, .may_hide_directories = false},
-    {NULL, .has_consistent_listings = false, .may_hide_directories = true},
+    {"MinIO", .has_consistent_listings = true, .may_omit_directories = true},
+    {"Silo", .has_consistent_listings = true, .may_omit_directories = true},
+    {"AmazonS3", .has_consistent_listings = true, .may_omit_directories = false},
+    {NULL, .has_consistent_listings = false, .may_omit_directories = true},
 };
 
-struct slot {
+struct request_slot {
     struct bucket *bucket;
     struct gc_http http;
     struct gc_store_request *request; /* The running request; NULL if this slot is free. */
@@ -48,9 +49,9 @@ struct bucket {
     const struct s3_product *product;
     char prefix[GC_KEY_BYTES];
     bool may_have_versions; /* Bucket versioning is enabled, suspended or unknown. */
-    CURLM *multi;
+    CURLM *curl_multi;
     const struct gc_store_handlers *handlers;
-    struct slot slots[REQUEST_SLOTS];
+    struct request_slot slots[CONCURRENT_REQUESTS_MAX];
     /*
      * Clients for blocking requests. The second one deletes objects while a listing from the first
      * one is being parsed.
@@ -79,29 +80,31 @@ static int fail_incomplete_listing(const struct bucket *bucket, const char *key)
 
 /* Returns the kind of S3 listing that the slot's request needs, if any. */
 
-static enum gc_http_listing get_listing_kind(const struct slot *slot)
+static enum gc_http_listing_kind get_listing_kind(const struct request_slot *slot)
 {
-    const enum gc_store_verb verb = slot->request->verb;
+    const enum gc_store_operation verb = slot->request->verb;
 
     if (verb == GC_STORE_LIST_VERSIONS ||
         (verb == GC_STORE_LIST_LEVEL && slot->bucket->store.must_list_versions))
-        return GC_HTTP_VERSIONS;
-    return verb == GC_STORE_LIST || verb == GC_STORE_LIST_LEVEL ? GC_HTTP_OBJECTS
+        return GC_HTTP_LIST_VERSIONS;
+    return verb == GC_STORE_LIST || verb == GC_STORE_LIST_LEVEL ? GC_HTTP_LIST_OBJECTS
                                                                 : GC_HTTP_NO_LISTING;
 }
 
-static int send_slot_request(struct slot *slot)
+static int send_slot_request(struct request_slot *slot)
 {
     struct gc_store *store = &slot->bucket->store;
-    const enum gc_store_verb verb = slot->request->verb;
+    const enum gc_store_operation verb = slot->request->verb;
     const struct gc_http_request request = {
         .method = verb == GC_STORE_DELETE ? "DELETE" : "GET",
         .key = slot->request->key,
         .listing = get_listing_kind(slot),
-        .is_one_level = verb == GC_STORE_LIST_LEVEL,
+        .is_non_recursive = verb == GC_STORE_LIST_LEVEL,
         .cursor = &slot->cursor,
-        .header = verb == GC_STORE_PEEK || verb == GC_STORE_FIND ? PEEK_RANGE_HEADER : NULL,
-        .must_expire = verb == GC_STORE_DELETE,
+        .extra_header = verb == GC_STORE_READ_PREFIX || verb == GC_STORE_LIST_EXACT
+                            ? FIRST_BYTES_RANGE_HEADER
+                            : NULL,
+        .expires_at_time_limit = verb == GC_STORE_DELETE,
     };
     int r = gc_store_begin_request(store);
 
@@ -109,17 +112,17 @@ static int send_slot_request(struct slot *slot)
         r = gc_http_prepare(&slot->http, &request);
     if (r < 0)
         return r;
-    if (curl_multi_add_handle(slot->bucket->multi, slot->http.easy) != CURLM_OK)
+    if (curl_multi_add_handle(slot->bucket->curl_multi, slot->http.curl) != CURLM_OK)
         return err_set(store->err, ENOMEM, "out of memory");
     slot->attempt_count++;
     store->unanswered_deletes += verb == GC_STORE_DELETE;
     return 0;
 }
 
-static void release_slot(struct slot *slot)
+static void release_slot(struct request_slot *slot)
 {
-    if (slot->http.easy)
-        curl_multi_remove_handle(slot->bucket->multi, slot->http.easy);
+    if (slot->http.curl)
+        curl_multi_remove_handle(slot->bucket->curl_multi, slot->http.curl);
     free(slot->request);
     slot->request = NULL;
     slot->cursor.token[0] = '\0';
@@ -127,9 +130,9 @@ static void release_slot(struct slot *slot)
     slot->attempt_count = 0;
 }
 
-static int handle_entry(void *owner, struct gc_store_entry *entry)
+static int handle_listing_entry(void *owner, struct gc_store_entry *entry)
 {
-    struct slot *slot = owner;
+    struct request_slot *slot = owner;
     const struct gc_store_handlers *handlers = slot->bucket->handlers;
 
     if (!strip_prefix(slot->bucket, entry, slot->request->key))
@@ -138,17 +141,17 @@ static int handle_entry(void *owner, struct gc_store_entry *entry)
     return handlers->on_entry(handlers->owner, slot->request, entry);
 }
 
-static int handle_page(struct slot *slot)
+static int handle_listing_page(struct request_slot *slot)
 {
     const struct gc_http_response *response = &slot->http.response;
     const struct gc_page page = {response->body, response->body_bytes,
-                                 get_listing_kind(slot) == GC_HTTP_VERSIONS};
+                                 get_listing_kind(slot) == GC_HTTP_LIST_VERSIONS};
     const struct bucket *bucket = slot->bucket;
     struct gc_page_cursor next;
 
     if (response->status != 200)
         return gc_http_set_error(&slot->http, slot->request->key, "listed");
-    const int r = gc_page_parse(&page, handle_entry, slot, &next);
+    const int r = gc_page_parse(&page, handle_listing_entry, slot, &next);
     if (r < 0)
         return r == -EBADMSG ? fail_incomplete_listing(bucket, slot->request->key) : r;
     if (next.token[0] != '\0' && strcmp(next.token, slot->cursor.token) == 0 &&
@@ -162,39 +165,40 @@ static int handle_page(struct slot *slot)
 }
 
 /* Status 416 stands for an empty object, which has no first byte. */
-static int handle_found(struct slot *lane)
+static int handle_lookup_response(struct request_slot *slot)
 {
-    const struct gc_store_handlers *handlers = lane->bucket->handlers;
-    const struct gc_http_response *response = &lane->http.response;
-    struct gc_store_entry entry = {.key = lane->request->key, .is_latest = true};
+    const struct gc_store_handlers *handlers = slot->bucket->handlers;
+    const struct gc_http_response *response = &slot->http.response;
+    struct gc_store_entry entry = {.key = slot->request->key, .is_latest_version = true};
 
     if (!response->is_delete_marker && response->status / 100 != 2 && response->status != 416)
-        return gc_http_is_missing(&lane->http) ? 0
-                                               : gc_http_set_error(&lane->http, entry.key, "read");
+        return gc_http_is_not_found(&slot->http)
+                   ? 0
+                   : gc_http_set_error(&slot->http, entry.key, "read");
     memcpy(entry.version_id, response->version_id, sizeof(entry.version_id));
-    return handlers->on_entry(handlers->owner, lane->request, &entry);
+    return handlers->on_entry(handlers->owner, slot->request, &entry);
 }
 
-static int handle_response(struct slot *slot)
+static int handle_response(struct request_slot *slot)
 {
     const struct gc_store_handlers *handlers = slot->bucket->handlers;
     const struct gc_store_request *request = slot->request;
     const struct gc_http_response *response = &slot->http.response;
-    const bool is_missing = gc_http_is_missing(&slot->http),
-               is_peek = request->verb == GC_STORE_PEEK;
+    const bool is_missing = gc_http_is_not_found(&slot->http),
+               is_partial_read = request->verb == GC_STORE_READ_PREFIX;
 
     if (request->verb == GC_STORE_DELETE)
         return response->status == 204 || response->status == 200 || is_missing
                    ? 0
                    : gc_http_set_error(&slot->http, request->key, "deleted");
     if (get_listing_kind(slot) != GC_HTTP_NO_LISTING)
-        return handle_page(slot);
-    if (request->verb == GC_STORE_FIND)
-        return handle_found(slot);
+        return handle_listing_page(slot);
+    if (request->verb == GC_STORE_LIST_EXACT)
+        return handle_lookup_response(slot);
     /* A range request for an empty object fails with 416. */
-    if (is_peek && response->status == 416)
+    if (is_partial_read && response->status == 416)
         return handlers->on_read(handlers->owner, request, "", 0);
-    if (response->status != 200 && !is_missing && !(is_peek && response->status == 206))
+    if (response->status != 200 && !is_missing && !(is_partial_read && response->status == 206))
         return gc_http_set_error(&slot->http, request->key, "read");
     return handlers->on_read(handlers->owner, request, is_missing ? NULL : response->body,
                              response->body_bytes);
@@ -204,17 +208,18 @@ static int handle_response(struct slot *slot)
  * Returns true if the response comes from the storage itself. After a 5xx from a gateway, or
  * without a response, the storage may still execute the request later.
  */
-static bool is_final_response(const struct gc_http_response *response)
+static bool is_response_from_storage(const struct gc_http_response *response)
 {
     return response->status != 0 && (response->status < 500 || strstr(response->body, "<Code>"));
 }
 
-static int finish_slot_request(struct slot *slot)
+static int finish_slot_request(struct request_slot *slot)
 {
-    if (slot->request->verb == GC_STORE_DELETE && !is_final_response(&slot->http.response))
+    if (slot->request->verb == GC_STORE_DELETE && !is_response_from_storage(&slot->http.response))
         return gc_http_set_error(&slot->http, slot->request->key, "deleted");
-    if (gc_http_is_transient(&slot->http) && slot->attempt_count < GC_HTTP_ATTEMPTS_MAX) {
-        gc_store_sleep_until(monotime_add(monotime_now(), slot->attempt_count * GC_HTTP_RETRY_NS));
+    if (gc_http_is_transient_error(&slot->http) && slot->attempt_count < GC_HTTP_ATTEMPTS_MAX) {
+        gc_store_sleep_until(
+            monotime_add(monotime_now(), slot->attempt_count * GC_HTTP_RETRY_DELAY_NS));
         return send_slot_request(slot);
     }
     const int r = handle_response(slot);
@@ -227,12 +232,12 @@ static int finish_slot_request(struct slot *slot)
 /*
  * Starts queued requests in the free slots. Returns the number of busy slots, or a negative errno.
  */
-static int fill_slots(struct bucket *bucket)
+static int start_queued_requests(struct bucket *bucket)
 {
     int busy_count = 0, r = 0;
 
-    for (struct slot *slot = bucket->slots; slot < bucket->slots + REQUEST_SLOTS && r == 0;
-         slot++) {
+    for (struct request_slot *slot = bucket->slots;
+         slot < bucket->slots + CONCURRENT_REQUESTS_MAX && r == 0; slot++) {
         if (!slot->request && (slot->request = gc_store_dequeue(&bucket->store)))
             r = send_slot_request(slot);
         busy_count += slot->request != NULL;
@@ -241,20 +246,20 @@ static int fill_slots(struct bucket *bucket)
 }
 
 /* Returns the next slot whose transfer has ended, or NULL. */
-static struct slot *next_finished_slot(struct bucket *bucket)
+static struct request_slot *next_finished_slot(struct bucket *bucket)
 {
     int count;
-    const CURLMsg *message = curl_multi_info_read(bucket->multi, &count);
-    struct slot *slot = bucket->slots;
+    const CURLMsg *message = curl_multi_info_read(bucket->curl_multi, &count);
+    struct request_slot *slot = bucket->slots;
 
     if (!message)
         return NULL;
-    while (slot->http.easy != message->easy_handle)
+    while (slot->http.curl != message->easy_handle)
         slot++;
     gc_http_finish(&slot->http, message->data.result);
-    curl_multi_remove_handle(bucket->multi, slot->http.easy);
+    curl_multi_remove_handle(bucket->curl_multi, slot->http.curl);
     bucket->store.unanswered_deletes -=
-        slot->request->verb == GC_STORE_DELETE && is_final_response(&slot->http.response);
+        slot->request->verb == GC_STORE_DELETE && is_response_from_storage(&slot->http.response);
     return slot;
 }
 
@@ -266,8 +271,8 @@ static int poll_transfers(struct bucket *bucket)
 {
     int count;
 
-    return curl_multi_poll(bucket->multi, NULL, 0, POLL_MS, NULL) == CURLM_OK &&
-                   curl_multi_perform(bucket->multi, &count) == CURLM_OK
+    return curl_multi_poll(bucket->curl_multi, NULL, 0, POLL_TIMEOUT_MS, NULL) == CURLM_OK &&
+                   curl_multi_perform(bucket->curl_multi, &count) == CURLM_OK
                ? count
                : -1;
 }
@@ -276,7 +281,7 @@ static int poll_transfers(struct bucket *bucket)
  * After an error, waits for the responses to running DELETE requests. An unanswered DELETE would
  * keep the registries paused for the time set in gc.settle.
  */
-static void await_deletes(struct bucket *bucket)
+static void wait_for_pending_deletes(struct bucket *bucket)
 {
     while (bucket->store.unanswered_deletes > 0 && poll_transfers(bucket) > 0)
         continue;
@@ -286,7 +291,7 @@ static void await_deletes(struct bucket *bucket)
 
 static int process_transfers(struct bucket *bucket)
 {
-    struct slot *slot;
+    struct request_slot *slot;
     int r = bucket->store.on_progress(bucket->store.owner);
 
     if (r == 0 && poll_transfers(bucket) < 0)
@@ -302,29 +307,29 @@ static int run_requests(struct gc_store *store, const struct gc_store_handlers *
     int r;
 
     bucket->handlers = handlers;
-    while ((r = fill_slots(bucket)) > 0 && (r = process_transfers(bucket)) == 0)
+    while ((r = start_queued_requests(bucket)) > 0 && (r = process_transfers(bucket)) == 0)
         continue;
-    await_deletes(bucket);
-    for (size_t i = 0; i < REQUEST_SLOTS; i++)
+    wait_for_pending_deletes(bucket);
+    for (size_t i = 0; i < CONCURRENT_REQUESTS_MAX; i++)
         release_slot(&bucket->slots[i]);
     return r;
 }
 
 /* A blocking listing of regha-gc's own objects, such as the lock and the marker objects. */
 
-struct own_listing {
+struct gc_object_listing {
     struct bucket *bucket;
     const char *prefix;
-    enum gc_http_listing kind;
+    enum gc_http_listing_kind kind;
     /* Called for each entry; may be NULL. */
-    int (*visit)(struct own_listing *listing, const struct gc_store_entry *entry);
+    int (*visit)(struct gc_object_listing *listing, const struct gc_store_entry *entry);
     const char *expected_key;
     unsigned count; /* Number of entries that visit() has found or deleted. */
 };
 
-static int handle_own_entry(void *owner, struct gc_store_entry *entry)
+static int handle_gc_object_entry(void *owner, struct gc_store_entry *entry)
 {
-    struct own_listing *listing = owner;
+    struct gc_object_listing *listing = owner;
 
     if (!strip_prefix(listing->bucket, entry, listing->prefix))
         return -EBADMSG;
@@ -335,7 +340,7 @@ static int handle_own_entry(void *owner, struct gc_store_entry *entry)
  * Lists the first page. Returns 1 if more pages follow, 0 if not, or a negative errno: -EBADMSG if
  * the response is not a valid page.
  */
-static int list_own_objects(struct own_listing *listing)
+static int list_gc_objects(struct gc_object_listing *listing)
 {
     struct gc_http *http = &listing->bucket->blocking_http;
     struct gc_page_cursor next;
@@ -350,14 +355,14 @@ static int list_own_objects(struct own_listing *listing)
         return -EBADMSG;
     }
     const struct gc_page page = {http->response.body, http->response.body_bytes,
-                                 listing->kind == GC_HTTP_VERSIONS};
-    r = gc_page_parse(&page, handle_own_entry, listing, &next);
+                                 listing->kind == GC_HTTP_LIST_VERSIONS};
+    r = gc_page_parse(&page, handle_gc_object_entry, listing, &next);
     if (r < 0)
         return r == -EBADMSG ? fail_incomplete_listing(listing->bucket, listing->prefix) : r;
     return next.token[0] != '\0';
 }
 
-static int delete_entry(struct own_listing *listing, const struct gc_store_entry *entry)
+static int delete_entry(struct gc_object_listing *listing, const struct gc_store_entry *entry)
 {
     struct bucket *bucket = listing->bucket;
 
@@ -372,9 +377,10 @@ static int delete_entry(struct own_listing *listing, const struct gc_store_entry
  * Deletes an old object version. This is safe without the gc lock, because only deleting the
  * current version could make an older one current again.
  */
-static int delete_if_old_version(struct own_listing *listing, const struct gc_store_entry *entry)
+static int delete_if_old_version(struct gc_object_listing *listing,
+                                 const struct gc_store_entry *entry)
 {
-    return !entry->is_latest && gc_lock_is_unique_version(entry->version_id)
+    return !entry->is_latest_version && gc_lock_is_unique_version_id(entry->version_id)
                ? delete_entry(listing, entry)
                : 0;
 }
@@ -383,12 +389,12 @@ static int delete_if_old_version(struct own_listing *listing, const struct gc_st
  * Repeats the listing until its callback has deleted all that it can. It is not an error if the
  * credentials may not list or delete versions; those versions stay in the bucket.
  */
-static int purge_listing(struct own_listing listing)
+static int delete_listed_objects(struct gc_object_listing listing)
 {
     int r;
 
     do
-        r = list_own_objects(&listing);
+        r = list_gc_objects(&listing);
     while (r > 0 && listing.count > 0);
     return r > 0 || r == -EBADMSG ? 0 : r;
 }
@@ -396,20 +402,20 @@ static int purge_listing(struct own_listing listing)
 static int purge_old_versions(struct bucket *bucket, const char *prefix)
 {
     return bucket->may_have_versions
-               ? purge_listing((struct own_listing){bucket, prefix, GC_HTTP_VERSIONS,
-                                                    .visit = delete_if_old_version})
+               ? delete_listed_objects((struct gc_object_listing){
+                     bucket, prefix, GC_HTTP_LIST_VERSIONS, .visit = delete_if_old_version})
                : 0;
 }
 
 /* Deletes the marker objects (see check_listing()) that a crashed regha-gc may have left. */
-static int purge_markers(struct bucket *bucket)
+static int delete_leftover_test_objects(struct bucket *bucket)
 {
-    struct own_listing listing = {bucket, MARKER_KEY_PREFIX, GC_HTTP_VERSIONS,
-                                  .visit = delete_entry};
-    const int r = bucket->may_have_versions ? purge_listing(listing) : 0;
+    struct gc_object_listing listing = {bucket, LISTING_TEST_KEY_PREFIX, GC_HTTP_LIST_VERSIONS,
+                                        .visit = delete_entry};
+    const int r = bucket->may_have_versions ? delete_listed_objects(listing) : 0;
 
-    listing.kind = GC_HTTP_OBJECTS;
-    return r < 0 ? r : purge_listing(listing);
+    listing.kind = GC_HTTP_LIST_OBJECTS;
+    return r < 0 ? r : delete_listed_objects(listing);
 }
 
 /* Requests a bucket subresource such as "versioning" or "replication". */
@@ -417,14 +423,14 @@ static int purge_markers(struct bucket *bucket)
 static int get_bucket_setting(struct bucket *bucket, const char *name)
 {
     return gc_http_perform(&bucket->blocking_http,
-                           &(struct gc_http_request){.parameter = {name, ""}});
+                           &(struct gc_http_request){.query_parameter = {name, ""}});
 }
 
 /*
  * Reads the bucket's versioning state. Credentials with the registry's minimal policy get 403,
  * which leaves the state unknown.
  */
-static int read_versioning(struct bucket *bucket)
+static int read_versioning_state(struct bucket *bucket)
 {
     const struct gc_http_response *response = &bucket->blocking_http.response;
     const int r = get_bucket_setting(bucket, "versioning");
@@ -441,25 +447,27 @@ static int read_versioning(struct bucket *bucket)
  * Identifies the S3 product by the Server header. A reverse proxy may replace that header, so MinIO
  * is also recognized by the x-minio-error-code header of a failed HEAD request.
  */
-static int identify_product(struct bucket *bucket)
+static int identify_s3_product(struct bucket *bucket)
 {
     const struct gc_http_response *response = &bucket->blocking_http.response;
-    const size_t length = strcspn(response->server, "/ ");
+    const size_t length = strcspn(response->server_header, "/ ");
     const struct s3_product *product = s3_products;
     int r = 0;
 
-    while (product->server && (strlen(product->server) != length ||
-                               strncasecmp(product->server, response->server, length) != 0))
+    while (product->server_header &&
+           (strlen(product->server_header) != length ||
+            strncasecmp(product->server_header, response->server_header, length) != 0))
         product++;
-    if (!product->server) {
-        r = gc_http_perform(&bucket->blocking_http,
-                            &(struct gc_http_request){"HEAD", .key = OWN_KEY_PREFIX "absent"});
-        product = r == 0 && response->has_minio_error ? s3_products : product;
+    if (!product->server_header) {
+        r = gc_http_perform(
+            &bucket->blocking_http,
+            &(struct gc_http_request){"HEAD", .key = GC_OBJECT_KEY_PREFIX "absent"});
+        product = r == 0 && response->has_minio_error_header ? s3_products : product;
     }
     bucket->product = product;
     bucket->store.has_consistent_listings = product->has_consistent_listings;
-    bucket->store.may_hide_directories = product->may_hide_directories;
-    bucket->store.is_minio = product->server && product->may_hide_directories;
+    bucket->store.may_hide_directories = product->may_omit_directories;
+    bucket->store.is_minio = product->server_header && product->may_omit_directories;
     return r;
 }
 
@@ -471,32 +479,32 @@ static int enable_version_listings(struct bucket *bucket)
 {
     if (!bucket->store.may_hide_directories || !bucket->may_have_versions)
         return 0;
-    const int r = list_own_objects(
-        &(struct own_listing){bucket, MARKER_KEY_PREFIX, .kind = GC_HTTP_VERSIONS});
+    const int r = list_gc_objects(&(struct gc_object_listing){bucket, LISTING_TEST_KEY_PREFIX,
+                                                              .kind = GC_HTTP_LIST_VERSIONS});
     bucket->store.must_list_versions = r >= 0;
     if (r != -EBADMSG)
         return MIN(r, 0);
-    if (!bucket->product->server)
+    if (!bucket->product->server_header)
         return 0;
     return err_set(
         bucket->store.err, EACCES,
         "versions cannot be listed (status %ld), so a delete marker could hide images on %s; allow the registry's keys s3:ListBucket and s3:ListBucketVersions",
-        bucket->blocking_http.response.status, bucket->product->server);
+        bucket->blocking_http.response.status, bucket->product->server_header);
 }
 
 static int inspect_bucket(struct gc_store *store)
 {
     struct bucket *bucket = (struct bucket *)store;
-    int r = read_versioning(bucket);
+    int r = read_versioning_state(bucket);
 
     if (r == 0)
-        r = identify_product(bucket);
+        r = identify_s3_product(bucket);
     return r < 0 ? r : enable_version_listings(bucket);
 }
 
 /* Listing callback that counts the entries with the expected key. */
 
-static int count_expected_key(struct own_listing *listing, const struct gc_store_entry *entry)
+static int count_expected_key(struct gc_object_listing *listing, const struct gc_store_entry *entry)
 {
     listing->count += strcmp(entry->key, listing->expected_key) == 0;
     return 0;
@@ -506,19 +514,19 @@ static int count_expected_key(struct own_listing *listing, const struct gc_store
  * Fails unless the listing shows the marker object that was just written. There is no retry,
  * because storage that lists the marker late may also list a new manifest late.
  */
-static int expect_marker(struct own_listing listing)
+static int verify_test_object_is_listed(struct gc_object_listing listing)
 {
-    const int r = list_own_objects(&listing);
+    const int r = list_gc_objects(&listing);
 
     if (r < 0 || listing.count > 0)
         return MIN(r, 0);
     return err_set(
         listing.bucket->store.err, ESTALE,
-        "the store's listings lag behind its writes: a new object in " MARKER_KEY_PREFIX
+        "the store's listings lag behind its writes: a new object in " LISTING_TEST_KEY_PREFIX
         " was not listed; bypass any cache or proxy that delays listings; see regha-gc(8)");
 }
 
-static void delete_marker(struct bucket *bucket, const char *key, const char *version_id)
+static void delete_test_object(struct bucket *bucket, const char *key, const char *version_id)
 {
     if (!bucket->may_have_versions ||
         !gc_http_try_delete(&bucket->cleanup_http, key,
@@ -530,30 +538,30 @@ static void delete_marker(struct bucket *bucket, const char *key, const char *ve
  * Verifies that listings are up to date: writes a marker object, lists it and deletes it. The
  * object listing always has the same URL, so this also detects a caching proxy.
  */
-static int check_listing(struct gc_store *store)
+static int check_listing_consistency(struct gc_store *store)
 {
     struct bucket *bucket = (struct bucket *)store;
-    char key[sizeof(MARKER_KEY_PREFIX) + 16], version_id[GC_STORE_ID_BYTES];
+    char key[sizeof(LISTING_TEST_KEY_PREFIX) + 16], version_id[GC_STORE_ID_BYTES];
     int r = 0;
 
     if (store->may_hide_directories &&
         !bucket->may_have_versions) { /* Versioning may have been enabled since the last check. */
-        r = read_versioning(bucket);
+        r = read_versioning_state(bucket);
         r = r < 0 ? r : enable_version_listings(bucket);
     }
-    snprintf(key, sizeof(key), MARKER_KEY_PREFIX "%08x%08x", randombytes_random(),
+    snprintf(key, sizeof(key), LISTING_TEST_KEY_PREFIX "%08x%08x", randombytes_random(),
              randombytes_random());
     if (r == 0)
         r = gc_http_put(&bucket->blocking_http, key, "", NULL);
     if (r < 0)
         return r;
     memcpy(version_id, bucket->blocking_http.response.version_id, sizeof(version_id));
-    r = expect_marker((struct own_listing){bucket, MARKER_KEY_PREFIX, GC_HTTP_OBJECTS,
-                                           count_expected_key, key, 0});
+    r = verify_test_object_is_listed((struct gc_object_listing){
+        bucket, LISTING_TEST_KEY_PREFIX, GC_HTTP_LIST_OBJECTS, count_expected_key, key, 0});
     if (r == 0 && store->must_list_versions)
-        r = expect_marker(
-            (struct own_listing){bucket, key, GC_HTTP_VERSIONS, count_expected_key, key, 0});
-    delete_marker(bucket, key, version_id);
+        r = verify_test_object_is_listed((struct gc_object_listing){
+            bucket, key, GC_HTTP_LIST_VERSIONS, count_expected_key, key, 0});
+    delete_test_object(bucket, key, version_id);
     return r;
 }
 
@@ -567,7 +575,7 @@ static int write_object(struct gc_store *store, const char *key, const char *con
     return r < 0 ? r : purge_old_versions(bucket, key);
 }
 
-static int read_clock(struct gc_store *store, int64_t *ret_ns)
+static int read_storage_server_time(struct gc_store *store, int64_t *ret_ns)
 {
     struct gc_http *http = &((struct bucket *)store)->blocking_http;
     const int r = gc_http_perform(http, &(struct gc_http_request){.key = GC_STORE_LOCK_KEY});
@@ -578,7 +586,7 @@ static int read_clock(struct gc_store *store, int64_t *ret_ns)
     return r;
 }
 
-static int acquire_lock(struct gc_store *store, const char *holder, int64_t lifetime_ns)
+static int acquire_lock(struct gc_store *store, const char *lock_owner, int64_t lifetime_ns)
 {
     struct bucket *bucket = (struct bucket *)store;
     const struct gc_http_response *response = &bucket->blocking_http.response;
@@ -591,10 +599,10 @@ static int acquire_lock(struct gc_store *store, const char *holder, int64_t life
      * Purge first: the lock object cannot be written if it has reached the storage's version limit.
      */
     if (r == 0)
-        r = purge_old_versions(bucket, OWN_KEY_PREFIX);
+        r = purge_old_versions(bucket, GC_OBJECT_KEY_PREFIX);
     if (r == 0)
-        r = gc_lock_acquire(&bucket->lock, holder, lifetime_ns);
-    return r < 0 ? r : purge_markers(bucket);
+        r = gc_lock_acquire(&bucket->lock, lock_owner, lifetime_ns);
+    return r < 0 ? r : delete_leftover_test_objects(bucket);
 }
 
 static int renew_lock(struct gc_store *store)
@@ -609,16 +617,16 @@ static void close_bucket(struct gc_store *store)
     store->deadline = monotime_add(monotime_now(), UNLOCK_TIMEOUT_NS);
     if (store->unanswered_deletes == 0)
         gc_lock_release(&bucket->lock);
-    for (size_t i = 0; i < REQUEST_SLOTS; i++)
+    for (size_t i = 0; i < CONCURRENT_REQUESTS_MAX; i++)
         gc_http_fini(&bucket->slots[i].http);
     gc_http_fini(&bucket->blocking_http);
     gc_http_fini(&bucket->cleanup_http);
     gc_http_fini(&bucket->lock.http);
-    curl_multi_cleanup(bucket->multi);
+    curl_multi_cleanup(bucket->curl_multi);
     free(bucket);
 }
 
-static bool make_prefix(const char *root_directory, char ret_prefix[GC_KEY_BYTES])
+static bool build_registry_key_prefix(const char *root_directory, char ret_prefix[GC_KEY_BYTES])
 {
     const char *root = root_directory + strspn(root_directory, "/");
     size_t length = strlen(root);
@@ -631,13 +639,19 @@ static bool make_prefix(const char *root_directory, char ret_prefix[GC_KEY_BYTES
 
 int gc_bucket_open(const struct s3_config *config, struct gc_store **ret_store, struct err *err)
 {
-    static const struct gc_store_driver driver = {inspect_bucket, run_requests, write_object,
-                                                  acquire_lock,   renew_lock,   check_listing,
-                                                  read_clock,     close_bucket};
+    static const struct gc_store_driver driver = {inspect_bucket,
+                                                  run_requests,
+                                                  write_object,
+                                                  acquire_lock,
+                                                  renew_lock,
+                                                  check_listing_consistency,
+                                                  read_storage_server_time,
+                                                  close_bucket};
     struct bucket *bucket = calloc(1, sizeof(*bucket));
 
-    if (!bucket || !make_prefix(config->root_directory, bucket->prefix) ||
-        curl_global_init(CURL_GLOBAL_DEFAULT) != CURLE_OK || !(bucket->multi = curl_multi_init())) {
+    if (!bucket || !build_registry_key_prefix(config->root_directory, bucket->prefix) ||
+        curl_global_init(CURL_GLOBAL_DEFAULT) != CURLE_OK ||
+        !(bucket->curl_multi = curl_multi_init())) {
         free(bucket);
         return err_set(err, ENOMEM, "out of memory, or rootdirectory is too long");
     }
@@ -648,7 +662,7 @@ int gc_bucket_open(const struct s3_config *config, struct gc_store **ret_store, 
                                       .bucket = config->bucket,
                                       .prefix = bucket->prefix};
     bucket->blocking_http = bucket->cleanup_http = bucket->lock.http = http;
-    for (size_t i = 0; i < REQUEST_SLOTS; i++) {
+    for (size_t i = 0; i < CONCURRENT_REQUESTS_MAX; i++) {
         bucket->slots[i].bucket = bucket;
         bucket->slots[i].http = http;
     }

@@ -12,21 +12,21 @@
 #include "base/file.h"
 #include "base/wall_clock.h"
 
-#define TEMPORARY_PATH "regha/gc-new"
+#define TEMPORARY_FILE_PATH "regha/gc-new"
 
 struct directory {
     struct gc_store store; /* Must be first: the driver casts struct gc_store to this struct. */
     int lock_fd;
 };
 
-static int64_t get_mtime_ns(const struct stat *status)
+static int64_t get_mtime_ns(const struct stat *file_stat)
 {
-    const int64_t seconds = status->st_mtim.tv_sec;
+    const int64_t seconds = file_stat->st_mtim.tv_sec;
 
     /* A file with an invalid timestamp never counts as old enough to delete. */
     if (seconds < 0 || seconds >= INT64_MAX / NS_PER_S)
         return INT64_MAX;
-    return seconds * NS_PER_S + status->st_mtim.tv_nsec;
+    return seconds * NS_PER_S + file_stat->st_mtim.tv_nsec;
 }
 
 /*
@@ -34,7 +34,7 @@ static int64_t get_mtime_ns(const struct stat *status)
  * cached entries (nfs(5), close-to-open). Returns the last directory's descriptor, or a negative
  * errno.
  */
-static int open_revalidated(const char *key)
+static int open_dir_uncached(const char *key)
 {
     char path[GC_KEY_BYTES + 2], *rest = path;
     int fd = AT_FDCWD;
@@ -42,62 +42,63 @@ static int open_revalidated(const char *key)
     snprintf(path, sizeof(path), "./%s", key);
     for (const char *name = strsep(&rest, "/"); rest; name = strsep(&rest, "/")) {
         CLEANUP(cleanup_close)
-        int parent = fd;
+        int parent_fd = fd;
 
-        fd = openat(parent, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+        fd = openat(parent_fd, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
         if (fd < 0)
             return -errno;
     }
     return fd;
 }
 
-static int list_entry(struct gc_store *store, const struct gc_store_request *request,
-                      const struct gc_store_handlers *handlers, int fd, const char *name)
+static int report_directory_entry(struct gc_store *store, const struct gc_store_request *request,
+                                  const struct gc_store_handlers *handlers, int fd,
+                                  const char *name)
 {
     char key[GC_KEY_BYTES];
-    struct stat status;
+    struct stat file_stat;
 
     if (strcmp(name, ".") == 0 || strcmp(name, "..") == 0)
         return 0;
-    if (fstatat(fd, name, &status, AT_SYMLINK_NOFOLLOW) < 0)
+    if (fstatat(fd, name, &file_stat, AT_SYMLINK_NOFOLLOW) < 0)
         return errno == ENOENT
                    ? 0
                    : err_set_from_errno(store->err, "%.160s cannot be listed", request->key);
-    const bool is_directory = S_ISDIR(status.st_mode);
+    const bool is_directory = S_ISDIR(file_stat.st_mode);
     if (snprintf(key, sizeof(key), "%s%s%s", request->key, name, is_directory ? "/" : "") >=
         GC_KEY_BYTES)
         return err_set(store->err, ENAMETOOLONG, "a path is too long: %.160s", key);
     if (is_directory && request->verb == GC_STORE_LIST)
         return gc_store_enqueue(store, GC_STORE_LIST, request->context, "%s", key);
     struct gc_store_entry entry = {.key = key,
-                                   .size_bytes = (uint64_t)status.st_size,
-                                   .written_ns = get_mtime_ns(&status),
-                                   .is_special = !is_directory && !S_ISREG(status.st_mode)};
-    snprintf(entry.etag, sizeof(entry.etag), "%llu", (unsigned long long)status.st_ino);
+                                   .size_bytes = (uint64_t)file_stat.st_size,
+                                   .written_ns = get_mtime_ns(&file_stat),
+                                   .is_special_file = !is_directory && !S_ISREG(file_stat.st_mode)};
+    snprintf(entry.etag, sizeof(entry.etag), "%llu", (unsigned long long)file_stat.st_ino);
     return handlers->on_entry(handlers->owner, request, &entry);
 }
 
 static int list_directory(struct gc_store *store, const struct gc_store_request *request,
                           const struct gc_store_handlers *handlers)
 {
-    const int fd = open_revalidated(request->key);
+    const int fd = open_dir_uncached(request->key);
     DIR *dir = fd < 0 ? NULL : fdopendir(fd);
     int r = 0;
 
     if (!dir) {
-        const int code = fd < 0 ? -fd : errno;
+        const int error_code = fd < 0 ? -fd : errno;
 
         cleanup_close(&fd);
-        return code == ENOENT ? 0
-                              : err_set(store->err, code, "%.160s cannot be listed: %s",
-                                        request->key, strerror(code));
+        return error_code == ENOENT ? 0
+                                    : err_set(store->err, error_code, "%.160s cannot be listed: %s",
+                                              request->key, strerror(error_code));
     }
     while (r == 0) {
         errno = 0;
         const struct dirent *name = readdir(dir);
         if (!name && errno == 0)
             break;
-        r = name ? list_entry(store, request, handlers, fd, name->d_name)
+        r = name ? report_directory_entry(store, request, handlers, fd, name->d_name)
                  : err_set_from_errno(store->err, "%.160s cannot be listed", request->key);
     }
     closedir(dir);
@@ -107,12 +108,12 @@ static int list_directory(struct gc_store *store, const struct gc_store_request 
 static int read_file(struct gc_store *store, const struct gc_store_request *request,
                      const struct gc_store_handlers *handlers)
 {
-    const int parent = open_revalidated(request->key);
+    const int parent_fd = open_dir_uncached(request->key);
     struct file file;
     struct err read_err;
-    int r = file_read(request->key, GC_STORE_BODY_BYTES, &file, &read_err);
+    int r = file_read(request->key, GC_STORE_BODY_MAX, &file, &read_err);
 
-    cleanup_close(&parent);
+    cleanup_close(&parent_fd);
     if (r == -ENOENT)
         return handlers->on_read(handlers->owner, request, NULL, 0);
     if (r < 0)
@@ -122,13 +123,13 @@ static int read_file(struct gc_store *store, const struct gc_store_request *requ
     return r;
 }
 
-static int peek_file(struct gc_store *store, const struct gc_store_request *request,
-                     const struct gc_store_handlers *handlers)
+static int read_file_prefix(struct gc_store *store, const struct gc_store_request *request,
+                            const struct gc_store_handlers *handlers)
 {
-    const int parent = open_revalidated(request->key);
-    char bytes[GC_STORE_PEEK_BYTES];
+    const int parent_fd = open_dir_uncached(request->key);
+    char bytes[GC_STORE_READ_PREFIX_BYTES];
 
-    cleanup_close(&parent);
+    cleanup_close(&parent_fd);
     CLEANUP(cleanup_close)
     int fd = open(request->key, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
     if (fd < 0 && errno == ENOENT)
@@ -142,17 +143,17 @@ static int peek_file(struct gc_store *store, const struct gc_store_request *requ
 static int read_clock(struct gc_store *store, int64_t *ret_ns)
 {
     const struct directory *directory = (struct directory *)store;
-    struct stat status;
+    struct stat lock_stat;
 
     /* A dry run has no lock file to read the time from, so use the local clock. */
     if (directory->lock_fd < 0) {
         *ret_ns = wall_clock_ns();
         return 0;
     }
-    if (futimens(directory->lock_fd, NULL) < 0 || fstat(directory->lock_fd, &status) < 0)
+    if (futimens(directory->lock_fd, NULL) < 0 || fstat(directory->lock_fd, &lock_stat) < 0)
         return err_set_from_errno(store->err,
                                   "the time of the registry's directory cannot be read");
-    *ret_ns = get_mtime_ns(&status);
+    *ret_ns = get_mtime_ns(&lock_stat);
     gc_store_record_time(store, *ret_ns);
     return 0;
 }
@@ -180,7 +181,7 @@ static int delete_file(struct gc_store *store, char *key)
     int r = read_clock(store, &unused_ns);
 
     if (r == 0)
-        r = gc_store_check_time(store);
+        r = gc_store_check_time_limit(store);
     if (r < 0)
         return r;
     if (unlink(key) < 0 && errno != ENOENT) {
@@ -203,8 +204,8 @@ static int run_requests(struct gc_store *store, const struct gc_store_handlers *
             r = delete_file(store, request->key);
         else if (request->verb == GC_STORE_READ)
             r = read_file(store, request, handlers);
-        else if (request->verb == GC_STORE_PEEK)
-            r = peek_file(store, request, handlers);
+        else if (request->verb == GC_STORE_READ_PREFIX)
+            r = read_file_prefix(store, request, handlers);
         else
             r = list_directory(store, request, handlers);
         free(request);
@@ -215,7 +216,7 @@ static int run_requests(struct gc_store *store, const struct gc_store_handlers *
 static int write_file(struct gc_store *store, const char *key, const char *content)
 {
     const struct file_replace_params target = {
-        .path = key, .temporary_path = TEMPORARY_PATH, .mode = 0644, .flags = FILE_SYNC};
+        .path = key, .temporary_path = TEMPORARY_FILE_PATH, .mode = 0644, .flags = FILE_SYNC};
     const int r = file_replace(AT_FDCWD, &target, content, strlen(content));
 
     return r < 0 ? err_set(store->err, -r, "%s cannot be written: %s", key, strerror(-r)) : 0;
@@ -277,7 +278,7 @@ static int acquire_lock(struct gc_store *store, const char *holder, int64_t life
  * No-op for inspect() and check_listing(): a file system has no properties to detect, and
  * open_revalidated() keeps its listings up to date.
  */
-static int skip_check(struct gc_store *store)
+static int do_nothing(struct gc_store *store)
 {
     (void)store;
     return 0;
@@ -293,8 +294,8 @@ static void close_directory(struct gc_store *store)
 
 int gc_directory_open(const char *root, struct gc_store **ret_store, struct err *err)
 {
-    static const struct gc_store_driver driver = {skip_check,   run_requests,   write_file,
-                                                  acquire_lock, renew_lock,     skip_check,
+    static const struct gc_store_driver driver = {do_nothing,   run_requests,   write_file,
+                                                  acquire_lock, renew_lock,     do_nothing,
                                                   read_clock,   close_directory};
 
     if (chdir(root) < 0 || chdir("docker/registry/v2") < 0)

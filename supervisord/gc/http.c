@@ -10,20 +10,20 @@
 
 #include "base/macro.h"
 
-#define TIMEOUT_NS (30 * NS_PER_S)
+#define REQUEST_TIMEOUT_NS (30 * NS_PER_S)
 /* Longest validity of a presigned request that AWS Signature Version 4 allows. */
-#define EXPIRES_MAX_S 604800
+#define PRESIGNED_EXPIRY_MAX_S 604800
 
 /*
  * Makes the request a presigned one that expires at `store->time_limit_ns`. A proxy may deliver a
  * DELETE minutes after we closed the connection, and the storage must then reject it.
  */
-static void limit_lifetime(struct s3_request *s3, const struct gc_store *store)
+static void set_presigned_expiry(struct s3_request *request, const struct gc_store *store)
 {
     const int64_t remaining_s = (store->time_limit_ns - store->time_ns) / NS_PER_S;
 
-    s3->signing_time_s = store->time_ns / NS_PER_S;
-    s3->expires_s = (unsigned)(remaining_s < 1 ? 1 : MIN(remaining_s, EXPIRES_MAX_S));
+    request->signing_time_s = store->time_ns / NS_PER_S;
+    request->expires_s = (unsigned)(remaining_s < 1 ? 1 : MIN(remaining_s, PRESIGNED_EXPIRY_MAX_S));
 }
 
 static const char *null_if_empty(const char *string)
@@ -38,8 +38,8 @@ static void set_listing_query(struct s3_request *s3, const struct gc_http_reques
     const char *token = cursor ? null_if_empty(cursor->token) : NULL;
 
     s3->query[1] = (struct s3_parameter){"prefix", prefix};
-    s3->query[2] = (struct s3_parameter){"delimiter", request->is_one_level ? "/" : NULL};
-    if (request->listing == GC_HTTP_OBJECTS) {
+    s3->query[2] = (struct s3_parameter){"delimiter", request->is_non_recursive ? "/" : NULL};
+    if (request->listing == GC_HTTP_LIST_OBJECTS) {
         s3->query[3] = (struct s3_parameter){"list-type", "2"};
         s3->query[4] = (struct s3_parameter){"continuation-token", token};
         return;
@@ -50,14 +50,14 @@ static void set_listing_query(struct s3_request *s3, const struct gc_http_reques
                                          token ? null_if_empty(cursor->version_id) : NULL};
 }
 
-static int set_request(struct gc_http *http, const struct gc_http_request *request)
+static int set_request_options(struct gc_http *http, const struct gc_http_request *request)
 {
     const struct gc_store *store = http->store;
     char key[2 * GC_KEY_BYTES];
     struct s3_request s3 = {.method = request->method ? request->method : "GET",
-                            .query = {request->parameter},
+                            .query = {request->query_parameter},
                             .body = request->body,
-                            .header = request->header};
+                            .header = request->extra_header};
 
     if ((size_t)snprintf(key, sizeof(key), "%s%s", store->prefix,
                          request->key ? request->key : "") >= sizeof(key))
@@ -66,11 +66,11 @@ static int set_request(struct gc_http *http, const struct gc_http_request *reque
         set_listing_query(&s3, request, key);
     else if (request->key)
         s3.key = key;
-    if (request->must_expire && store->time_limit_ns != 0 && s3_uses_proxy(http->config))
-        limit_lifetime(&s3, store);
-    const int r = s3_prepare_request(http->easy, http->config, &s3, &http->headers, store->err);
+    if (request->expires_at_time_limit && store->time_limit_ns != 0 && s3_uses_proxy(http->config))
+        set_presigned_expiry(&s3, store);
+    const int r = s3_prepare_request(http->curl, http->config, &s3, &http->headers, store->err);
     if (strcmp(s3.method, "HEAD") == 0)
-        curl_easy_setopt(http->easy, CURLOPT_NOBODY, 1L);
+        curl_easy_setopt(http->curl, CURLOPT_NOBODY, 1L);
     return r;
 }
 
@@ -78,8 +78,7 @@ static size_t receive_body(const char *bytes, size_t size, size_t count, void *o
 {
     struct gc_http_response *response = owner;
     const size_t total_bytes = response->body_bytes + size * count;
-    char *body =
-        total_bytes <= GC_STORE_BODY_BYTES ? realloc(response->body, total_bytes + 1) : NULL;
+    char *body = total_bytes <= GC_STORE_BODY_MAX ? realloc(response->body, total_bytes + 1) : NULL;
 
     if (!body)
         return 0;
@@ -107,15 +106,15 @@ static size_t receive_header(const char *bytes, size_t size, size_t count, void 
     else if (strcasecmp(name, "x-amz-version-id") == 0)
         snprintf(response->version_id, sizeof(response->version_id), "%s", value);
     else if (strcasecmp(name, "Server") == 0)
-        snprintf(response->server, sizeof(response->server), "%s", value);
+        snprintf(response->server_header, sizeof(response->server_header), "%s", value);
     else if (strcasecmp(name, "x-minio-error-code") == 0)
-        response->has_minio_error = true;
+        response->has_minio_error_header = true;
     else if (strcasecmp(name, "x-amz-delete-marker") == 0)
         response->is_delete_marker = strcmp(value, "true") == 0;
     else if (strcasecmp(name, "Date") == 0)
         response->date_s = curl_getdate(value, NULL);
     else if (strcasecmp(name, "Last-Modified") == 0)
-        response->modified_s = curl_getdate(value, NULL);
+        response->last_modified_s = curl_getdate(value, NULL);
     return size * count;
 }
 
@@ -123,7 +122,7 @@ static size_t receive_header(const char *bytes, size_t size, size_t count, void 
  * Makes close() discard unsent data. Otherwise the kernel retransmits for minutes, and a DELETE
  * could arrive when a network partition heals.
  */
-static int discard_on_close(void *owner, curl_socket_t socket, curlsocktype purpose)
+static int set_abortive_close(void *owner, curl_socket_t socket, curlsocktype purpose)
 {
     const struct linger no_linger = {.l_onoff = 1, .l_linger = 0};
 
@@ -137,31 +136,31 @@ static int discard_on_close(void *owner, curl_socket_t socket, curlsocktype purp
 static void set_transport_options(struct gc_http *http)
 {
     const int64_t remaining_ns = monotime_since(monotime_now(), http->store->deadline);
-    const long timeout_ms = (long)(MIN(remaining_ns, TIMEOUT_NS) / NS_PER_MS);
-    CURL *easy = http->easy;
+    const long timeout_ms = (long)(MIN(remaining_ns, REQUEST_TIMEOUT_NS) / NS_PER_MS);
+    CURL *curl = http->curl;
 
-    curl_easy_setopt(easy, CURLOPT_TIMEOUT_MS, MAX(timeout_ms, 1L));
-    curl_easy_setopt(easy, CURLOPT_NOSIGNAL, 1L);
-    curl_easy_setopt(easy, CURLOPT_PROTOCOLS_STR, "http,https");
+    curl_easy_setopt(curl, CURLOPT_TIMEOUT_MS, MAX(timeout_ms, 1L));
+    curl_easy_setopt(curl, CURLOPT_NOSIGNAL, 1L);
+    curl_easy_setopt(curl, CURLOPT_PROTOCOLS_STR, "http,https");
     /* Use HTTP/1.1, because with HTTP/2 the connection of an abandoned request would stay open. */
-    curl_easy_setopt(easy, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1);
-    curl_easy_setopt(easy, CURLOPT_SOCKOPTFUNCTION, discard_on_close);
-    curl_easy_setopt(easy, CURLOPT_USERAGENT, "regha-gc/" REGHA_VERSION);
-    curl_easy_setopt(easy, CURLOPT_WRITEFUNCTION, receive_body);
-    curl_easy_setopt(easy, CURLOPT_WRITEDATA, &http->response);
-    curl_easy_setopt(easy, CURLOPT_HEADERFUNCTION, receive_header);
-    curl_easy_setopt(easy, CURLOPT_HEADERDATA, &http->response);
+    curl_easy_setopt(curl, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1);
+    curl_easy_setopt(curl, CURLOPT_SOCKOPTFUNCTION, set_abortive_close);
+    curl_easy_setopt(curl, CURLOPT_USERAGENT, "regha-gc/" REGHA_VERSION);
+    curl_easy_setopt(curl, CURLOPT_WRITEFUNCTION, receive_body);
+    curl_easy_setopt(curl, CURLOPT_WRITEDATA, &http->response);
+    curl_easy_setopt(curl, CURLOPT_HEADERFUNCTION, receive_header);
+    curl_easy_setopt(curl, CURLOPT_HEADERDATA, &http->response);
 }
 
 int gc_http_prepare(struct gc_http *http, const struct gc_http_request *request)
 {
     free(http->response.body);
     http->response = (struct gc_http_response){.body = calloc(1, 1)};
-    if (!http->response.body || (!http->easy && !(http->easy = curl_easy_init())))
+    if (!http->response.body || (!http->curl && !(http->curl = curl_easy_init())))
         return err_set(http->store->err, ENOMEM, "out of memory");
-    curl_easy_reset(http->easy);
+    curl_easy_reset(http->curl);
     set_transport_options(http);
-    return set_request(http, request);
+    return set_request_options(http, request);
 }
 
 void gc_http_finish(struct gc_http *http, CURLcode code)
@@ -170,22 +169,22 @@ void gc_http_finish(struct gc_http *http, CURLcode code)
 
     http->response.code = code;
     if (code == CURLE_OK)
-        curl_easy_getinfo(http->easy, CURLINFO_RESPONSE_CODE, &http->response.status);
+        curl_easy_getinfo(http->curl, CURLINFO_RESPONSE_CODE, &http->response.status);
     if (!__builtin_mul_overflow(http->response.date_s, NS_PER_S, &time_ns))
         gc_store_record_time(http->store, time_ns);
 }
 
 int gc_http_perform(struct gc_http *http, const struct gc_http_request *request)
 {
-    for (int i = 0; i == 0 || (i < GC_HTTP_ATTEMPTS_MAX && gc_http_is_transient(http)); i++) {
-        gc_store_sleep_until(monotime_add(monotime_now(), i * GC_HTTP_RETRY_NS));
+    for (int i = 0; i == 0 || (i < GC_HTTP_ATTEMPTS_MAX && gc_http_is_transient_error(http)); i++) {
+        gc_store_sleep_until(monotime_add(monotime_now(), i * GC_HTTP_RETRY_DELAY_NS));
         const int r = gc_http_prepare(http, request);
         if (r < 0)
             return r;
         http->store->request_count++;
-        gc_http_finish(http, curl_easy_perform(http->easy));
+        gc_http_finish(http, curl_easy_perform(http->curl));
     }
-    if (http->response.status != 0 && !gc_http_is_transient(http))
+    if (http->response.status != 0 && !gc_http_is_transient_error(http))
         return 0;
     return gc_http_set_error(http, request->key ? request->key : "the bucket",
                              request->body ? "written" : "read");
@@ -202,7 +201,7 @@ int gc_http_put(struct gc_http *http, const char *key, const char *content, cons
 {
     const struct gc_http_response *response = &http->response;
     const int r = gc_http_perform(
-        http, &(struct gc_http_request){"PUT", key, .body = content, .header = condition});
+        http, &(struct gc_http_request){"PUT", key, .body = content, .extra_header = condition});
 
     if (r < 0 || response->status == 200)
         return r;
@@ -220,7 +219,8 @@ int gc_http_put(struct gc_http *http, const char *key, const char *content, cons
 
 bool gc_http_try_delete(struct gc_http *http, const char *key, const char *version_id)
 {
-    const struct gc_http_request request = {"DELETE", key, .parameter = {"versionId", version_id}};
+    const struct gc_http_request request = {"DELETE", key,
+                                            .query_parameter = {"versionId", version_id}};
     const struct err saved_err = *http->store->err;
     const int r = gc_http_perform(http, &request);
 
@@ -228,12 +228,12 @@ bool gc_http_try_delete(struct gc_http *http, const char *key, const char *versi
     return r == 0 && http->response.status / 100 == 2;
 }
 
-bool gc_http_is_missing(const struct gc_http *http)
+bool gc_http_is_not_found(const struct gc_http *http)
 {
     return http->response.status == 404 && strstr(http->response.body, "<Code>NoSuchKey</Code>");
 }
 
-bool gc_http_is_transient(const struct gc_http *http)
+bool gc_http_is_transient_error(const struct gc_http *http)
 {
     const struct gc_http_response *response = &http->response;
 
@@ -261,7 +261,7 @@ int gc_http_set_error(const struct gc_http *http, const char *key, const char *a
 
 void gc_http_fini(struct gc_http *http)
 {
-    curl_easy_cleanup(http->easy);
+    curl_easy_cleanup(http->curl);
     curl_slist_free_all(http->headers);
     free(http->response.body);
 }

@@ -13,7 +13,7 @@
 
 #define GC_HTTP_ATTEMPTS_MAX 4
 /* Delay before a retry, multiplied by the number of attempts so far. */
-#define GC_HTTP_RETRY_NS (20 * NS_PER_MS)
+#define GC_HTTP_RETRY_DELAY_NS (20 * NS_PER_MS)
 
 /* An S3 response. Members for absent headers are "" or 0. */
 struct gc_http_response {
@@ -23,10 +23,10 @@ struct gc_http_response {
     size_t body_bytes;
     char etag[GC_STORE_ID_BYTES];
     char version_id[GC_STORE_ID_BYTES];
-    char server[GC_STORE_ID_BYTES];
-    bool has_minio_error;
+    char server_header[GC_STORE_ID_BYTES];
+    bool has_minio_error_header;
     bool is_delete_marker;
-    int64_t date_s, modified_s;
+    int64_t date_s, last_modified_s;
 };
 
 /*
@@ -36,12 +36,12 @@ struct gc_http_response {
 struct gc_http {
     struct gc_store *store;
     const struct s3_config *config;
-    CURL *easy;
+    CURL *curl;
     struct curl_slist *headers;
     struct gc_http_response response;
 };
 
-enum gc_http_listing { GC_HTTP_NO_LISTING, GC_HTTP_OBJECTS, GC_HTTP_VERSIONS };
+enum gc_http_listing_kind { GC_HTTP_NO_LISTING, GC_HTTP_LIST_OBJECTS, GC_HTTP_LIST_VERSIONS };
 
 struct gc_http_request {
     const char *method; /* HTTP method; NULL means GET. */
@@ -49,13 +49,14 @@ struct gc_http_request {
      * Object key or listing prefix, relative to `store->prefix`. NULL addresses the bucket itself.
      */
     const char *key;
-    struct s3_parameter parameter;
-    enum gc_http_listing listing;
-    bool is_one_level;
+    struct s3_parameter query_parameter;
+    enum gc_http_listing_kind listing;
+    bool is_non_recursive;
     const struct gc_page_cursor *cursor; /* Where a listing continues; NULL for the first page. */
-    const char *header;
+    const char *extra_header;
     const char *body; /* Must stay valid until the response has arrived. */
-    bool must_expire; /* The storage must not execute this request after `store->time_limit_ns`. */
+    bool
+        expires_at_time_limit; /* The storage must not execute this request after `store->time_limit_ns`. */
 };
 
 /*
@@ -84,9 +85,9 @@ int gc_http_put(struct gc_http *http, const char *key, const char *content, cons
 bool gc_http_try_delete(struct gc_http *http, const char *key, const char *version_id);
 
 /* True if the response is the S3 error NoSuchKey. */
-bool gc_http_is_missing(const struct gc_http *http);
+bool gc_http_is_not_found(const struct gc_http *http);
 /* True if the request failed in a way that is worth a retry. */
-bool gc_http_is_transient(const struct gc_http *http);
+bool gc_http_is_transient_error(const struct gc_http *http);
 
 /*
  * Sets the error message "KEY cannot be ACTION: REASON" for a failed request, where `action` is a

@@ -12,7 +12,7 @@
 #define ALGORITHM_LENGTH_MAX 15
 #define HEX_LENGTH_MIN       32
 #define HEX_LENGTH_MAX       128
-#define SHA256_DIGITS        64
+#define SHA256_HEX_LENGTH    64
 #define TAG_LENGTH_MAX       128
 
 static bool skip_prefix(const char **cursor, const char *prefix)
@@ -32,7 +32,7 @@ static size_t digest_hex_length(const char *algorithm)
     if (strspn(algorithm, LOWER_ALPHANUMERIC) != strlen("sha256"))
         return 0;
     if (skip_prefix(&algorithm, "sha256"))
-        return SHA256_DIGITS;
+        return SHA256_HEX_LENGTH;
     if (skip_prefix(&algorithm, "sha384"))
         return 96;
     return skip_prefix(&algorithm, "sha512") ? HEX_LENGTH_MAX : 0;
@@ -63,8 +63,8 @@ static bool parse_digest(const char **cursor, char separator, char ret_digest[GC
 }
 
 /* Parses "/ALGORITHM/HEX/link" at the end of a key. Returns `kind` if the whole pattern matches. */
-static enum gc_key_kind parse_link(const char *rest, enum gc_key_kind kind,
-                                   struct gc_key *parsed_key)
+static enum gc_key_kind parse_link_path(const char *rest, enum gc_key_kind kind,
+                                        struct gc_key *parsed_key)
 {
     if (*rest == '\0')
         return GC_KEY_DIRECTORY;
@@ -74,13 +74,13 @@ static enum gc_key_kind parse_link(const char *rest, enum gc_key_kind kind,
         return GC_KEY_DIRECTORY;
     if (!parse_digest(&rest, '/', parsed_key->digest))
         return GC_KEY_OTHER;
-    if (*rest == '\0' && gc_key_is_supported(parsed_key->digest))
+    if (*rest == '\0' && gc_key_is_supported_digest(parsed_key->digest))
         return GC_KEY_DIRECTORY;
     return strcmp(rest, "/link") == 0 ? kind : GC_KEY_OTHER;
 }
 
 /* Parses the part of a key that follows "blobs". */
-static enum gc_key_kind parse_blob(const char *rest, struct gc_key *parsed_key)
+static enum gc_key_kind parse_blob_path(const char *rest, struct gc_key *parsed_key)
 {
     if (*rest == '\0' || strcmp(rest, "/sha256") == 0)
         return GC_KEY_DIRECTORY;
@@ -89,16 +89,16 @@ static enum gc_key_kind parse_blob(const char *rest, struct gc_key *parsed_key)
     if (rest[2] == '\0')
         return GC_KEY_DIRECTORY;
     const char *hex = rest + 3;
-    if (rest[2] != '/' || strspn(hex, HEX_DIGITS) != SHA256_DIGITS || memcmp(rest, hex, 2) != 0)
+    if (rest[2] != '/' || strspn(hex, HEX_DIGITS) != SHA256_HEX_LENGTH || memcmp(rest, hex, 2) != 0)
         return GC_KEY_OTHER;
-    memcpy(parsed_key->digest, GC_KEY_SHA256, strlen(GC_KEY_SHA256));
-    memcpy(parsed_key->digest + strlen(GC_KEY_SHA256), hex, SHA256_DIGITS);
-    if (hex[SHA256_DIGITS] == '\0')
+    memcpy(parsed_key->digest, GC_KEY_SHA256_PREFIX, strlen(GC_KEY_SHA256_PREFIX));
+    memcpy(parsed_key->digest + strlen(GC_KEY_SHA256_PREFIX), hex, SHA256_HEX_LENGTH);
+    if (hex[SHA256_HEX_LENGTH] == '\0')
         return GC_KEY_DIRECTORY;
-    return strcmp(hex + SHA256_DIGITS, "/data") == 0 ? GC_KEY_BLOB_DATA : GC_KEY_OTHER;
+    return strcmp(hex + SHA256_HEX_LENGTH, "/data") == 0 ? GC_KEY_BLOB_DATA : GC_KEY_OTHER;
 }
 
-static enum gc_key_kind parse_tag(const char *key, const char *tag, struct gc_key *parsed_key)
+static enum gc_key_kind parse_tag_path(const char *key, const char *tag, struct gc_key *parsed_key)
 {
     const size_t length = strcspn(tag, "/");
     const char *rest = tag + length;
@@ -116,22 +116,22 @@ static enum gc_key_kind parse_tag(const char *key, const char *tag, struct gc_ke
      * that hide them.
      */
     return skip_prefix(&rest, "/index") &&
-                   parse_link(rest, GC_KEY_TAG_HISTORY, parsed_key) == GC_KEY_TAG_HISTORY
+                   parse_link_path(rest, GC_KEY_TAG_HISTORY, parsed_key) == GC_KEY_TAG_HISTORY
                ? GC_KEY_TAG_HISTORY
                : GC_KEY_OTHER;
 }
 
-static enum gc_key_kind parse_in_repository(const char *key, struct gc_key *parsed_key)
+static enum gc_key_kind parse_repository_subpath(const char *key, struct gc_key *parsed_key)
 {
-    const char *rest = key + parsed_key->repository_length;
+    const char *rest = key + parsed_key->repo_prefix_length;
 
     if (skip_prefix(&rest, "_layers"))
-        return parse_link(rest, GC_KEY_LAYER, parsed_key);
-    if (skip_prefix(&rest, GC_KEY_MANIFESTS "revisions"))
-        return parse_link(rest, GC_KEY_REVISION, parsed_key);
-    if (skip_prefix(&rest, GC_KEY_TAGS))
-        return parse_tag(key, rest, parsed_key);
-    return strcmp(rest, "_manifests") == 0 || strcmp(rest, GC_KEY_MANIFESTS "tags") == 0
+        return parse_link_path(rest, GC_KEY_LAYER_LINK, parsed_key);
+    if (skip_prefix(&rest, GC_KEY_MANIFESTS_DIR "revisions"))
+        return parse_link_path(rest, GC_KEY_REVISION, parsed_key);
+    if (skip_prefix(&rest, GC_KEY_TAGS_DIR))
+        return parse_tag_path(key, rest, parsed_key);
+    return strcmp(rest, "_manifests") == 0 || strcmp(rest, GC_KEY_MANIFESTS_DIR "tags") == 0
                ? GC_KEY_DIRECTORY
                : GC_KEY_OTHER;
 }
@@ -140,7 +140,7 @@ static enum gc_key_kind parse_in_repository(const char *key, struct gc_key *pars
  * Returns true for a valid component of a repository name: groups of `letters`, separated by one
  * dot, by hyphens, or by up to `underscores_max` underscores.
  */
-static bool is_name_component(const char *name, const char *letters, size_t underscores_max)
+static bool is_valid_name_component(const char *name, const char *letters, size_t underscores_max)
 {
     for (size_t group_length = strspn(name, letters); group_length > 0;
          group_length = strspn(name, letters)) {
@@ -161,12 +161,12 @@ static bool is_name_component(const char *name, const char *letters, size_t unde
  */
 static bool is_repository_name(const char *name)
 {
-    if (!is_name_component(name, LOWER_ALPHANUMERIC, 2) &&
-        !is_name_component(name, ALPHANUMERIC, 0))
+    if (!is_valid_name_component(name, LOWER_ALPHANUMERIC, 2) &&
+        !is_valid_name_component(name, ALPHANUMERIC, 0))
         return false;
     for (const char *slash = strchr(name, '/'); slash && slash[1] != '_';
          slash = strchr(slash + 1, '/'))
-        if (!is_name_component(slash + 1, LOWER_ALPHANUMERIC, 2))
+        if (!is_valid_name_component(slash + 1, LOWER_ALPHANUMERIC, 2))
             return false;
     return true;
 }
@@ -183,12 +183,12 @@ struct gc_key gc_key_parse(const char *key)
     if (strstr(key, "/../") || strstr(key, "/./") || strstr(key, "//"))
         return parsed_key;
     if (skip_prefix(&rest, "blobs")) {
-        parsed_key.kind = parse_blob(rest, &parsed_key);
+        parsed_key.kind = parse_blob_path(rest, &parsed_key);
     } else if (strcmp(key, "repositories") == 0) {
         parsed_key.kind = GC_KEY_DIRECTORY;
-    } else if (skip_prefix(&rest, GC_KEY_REPOSITORIES) && *rest != '_') {
-        parsed_key.repository_length = name_end ? (size_t)(name_end + 1 - key) : 0;
-        parsed_key.kind = name_end ? parse_in_repository(key, &parsed_key) : GC_KEY_DIRECTORY;
+    } else if (skip_prefix(&rest, GC_KEY_REPOSITORIES_DIR) && *rest != '_') {
+        parsed_key.repo_prefix_length = name_end ? (size_t)(name_end + 1 - key) : 0;
+        parsed_key.kind = name_end ? parse_repository_subpath(key, &parsed_key) : GC_KEY_DIRECTORY;
         if (parsed_key.kind == GC_KEY_DIRECTORY && !is_repository_name(rest))
             parsed_key.kind = GC_KEY_OTHER;
     }
@@ -208,10 +208,10 @@ bool gc_key_parse_digest(const char *bytes, size_t length, char ret_digest[GC_KE
 
 bool gc_key_is_sha256(const char *digest)
 {
-    return skip_prefix(&digest, GC_KEY_SHA256);
+    return skip_prefix(&digest, GC_KEY_SHA256_PREFIX);
 }
 
-bool gc_key_is_supported(const char *digest)
+bool gc_key_is_supported_digest(const char *digest)
 {
     return digest_hex_length(digest) != 0;
 }

@@ -12,23 +12,23 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-#define GC_KEY_BYTES        1025 /* S3's maximum key length, plus the NUL. */
-#define GC_KEY_DIGEST_BYTES 145  /* Fits "ALGORITHM:HEX" with up to 15 and 128 characters. */
-#define GC_KEY_SHA256       "sha256:"
-#define GC_KEY_BLOBS        "blobs/"
-#define GC_KEY_REPOSITORIES "repositories/"
-#define GC_KEY_LAYERS       "_layers/"
-#define GC_KEY_MANIFESTS    "_manifests/"
-#define GC_KEY_REVISIONS    GC_KEY_MANIFESTS "revisions/"
-#define GC_KEY_TAGS         GC_KEY_MANIFESTS "tags/"
+#define GC_KEY_BYTES            1025 /* S3's maximum key length, plus the NUL. */
+#define GC_KEY_DIGEST_BYTES     145  /* Fits "ALGORITHM:HEX" with up to 15 and 128 characters. */
+#define GC_KEY_SHA256_PREFIX    "sha256:"
+#define GC_KEY_BLOBS_DIR        "blobs/"
+#define GC_KEY_REPOSITORIES_DIR "repositories/"
+#define GC_KEY_LAYERS_DIR       "_layers/"
+#define GC_KEY_MANIFESTS_DIR    "_manifests/"
+#define GC_KEY_REVISIONS_DIR    GC_KEY_MANIFESTS_DIR "revisions/"
+#define GC_KEY_TAGS_DIR         GC_KEY_MANIFESTS_DIR "tags/"
 
 enum gc_key_kind {
     GC_KEY_OTHER,     /* Uploads and stray files. They reference no blob and are never deleted. */
     GC_KEY_DIRECTORY, /* The path of one of the registry's directories, without a trailing slash. */
     GC_KEY_BLOB_DATA, /* blobs/sha256/HE/HEX/data */
-    GC_KEY_LAYER,     /* repositories/NAME/_layers/ALGORITHM/HEX/link */
-    GC_KEY_REVISION,  /* repositories/NAME/_manifests/revisions/ALGORITHM/HEX/link */
-    GC_KEY_TAG,       /* repositories/NAME/_manifests/tags/TAG/current/link */
+    GC_KEY_LAYER_LINK,  /* repositories/NAME/_layers/ALGORITHM/HEX/link */
+    GC_KEY_REVISION,    /* repositories/NAME/_manifests/revisions/ALGORITHM/HEX/link */
+    GC_KEY_TAG,         /* repositories/NAME/_manifests/tags/TAG/current/link */
     GC_KEY_TAG_HISTORY, /* repositories/NAME/_manifests/tags/TAG/index/ALGORITHM/HEX/link */
 };
 
@@ -36,7 +36,7 @@ struct gc_key {
     enum gc_key_kind kind;
     char digest[GC_KEY_DIGEST_BYTES]; /* "ALGORITHM:HEX" if the key contains a digest. */
     /* Length of "repositories/NAME/"; 0 if the key has no complete repository name. */
-    size_t repository_length;
+    size_t repo_prefix_length;
     size_t tag_offset, tag_length; /* Position of the tag name in the key; 0 if there is no tag. */
 };
 
@@ -50,7 +50,7 @@ bool gc_key_parse_digest(const char *bytes, size_t length, char ret_digest[GC_KE
 bool gc_key_is_sha256(const char *digest);
 
 /* Returns true if Distribution accepts uploads with this digest's algorithm. */
-bool gc_key_is_supported(const char *digest);
+bool gc_key_is_supported_digest(const char *digest);
 
 /*
  * Returns the i-th suffix that a signature tag can have ("", ".sig", ".att", ".sbom"), or NULL

@@ -10,7 +10,7 @@
 #define IF_ABSENT_HEADER     "If-None-Match: *"
 #define IF_WRONG_ETAG_HEADER "If-Match: \"00000000000000000000000000000000\""
 
-bool gc_lock_is_unique_version(const char *version_id)
+bool gc_lock_is_unique_version_id(const char *version_id)
 {
     return version_id[0] != '\0' && strcmp(version_id, "null") != 0;
 }
@@ -25,7 +25,7 @@ static void delete_replaced_version(struct gc_lock *lock)
 
     memcpy(replaced_version_id, lock->version_id, sizeof(replaced_version_id));
     memcpy(lock->version_id, lock->http.response.version_id, sizeof(lock->version_id));
-    if (!lock->cannot_delete_versions && gc_lock_is_unique_version(replaced_version_id) &&
+    if (!lock->cannot_delete_versions && gc_lock_is_unique_version_id(replaced_version_id) &&
         strcmp(replaced_version_id, lock->version_id) != 0 &&
         !gc_http_try_delete(&lock->http, GC_STORE_LOCK_KEY, replaced_version_id))
         lock->cannot_delete_versions = lock->http.response.status == 403;
@@ -61,9 +61,9 @@ static int take_over_lock(struct gc_lock *lock)
     if (response->status != 200)
         return gc_http_set_error(&lock->http, GC_STORE_LOCK_KEY, "read");
     if (sscanf(response->body, "%6d %*16s %127[ -~]", &lifetime_s, holder) != 2 ||
-        response->date_s <= 0 || response->modified_s <= 0)
+        response->date_s <= 0 || response->last_modified_s <= 0)
         return err_set(err, EPROTO, GC_STORE_LOCK_KEY " in the store is not understood");
-    const int64_t remaining_s = response->modified_s + lifetime_s + 1 - response->date_s;
+    const int64_t remaining_s = response->last_modified_s + lifetime_s + 1 - response->date_s;
     if (lifetime_s != 0 && remaining_s > 0 && strcmp(holder, lock->holder) != 0)
         return err_set(err, EBUSY,
                        "the collector of %s has the lock; if it is dead, the lock ends in %lld s",
@@ -72,7 +72,7 @@ static int take_over_lock(struct gc_lock *lock)
     memcpy(lock->version_id, response->version_id, sizeof(lock->version_id));
     const int r = write_lock(lock, write_condition);
     /* After a network partition, MinIO can answer every conditional write with NoSuchKey. */
-    return r < 0 && gc_http_is_missing(&lock->http) ? write_lock(lock, IF_ABSENT_HEADER) : r;
+    return r < 0 && gc_http_is_not_found(&lock->http) ? write_lock(lock, IF_ABSENT_HEADER) : r;
 }
 
 static int expect_write_refused(struct gc_lock *lock, const char *write_condition)
@@ -92,8 +92,8 @@ int gc_lock_acquire(struct gc_lock *lock, const char *holder, int64_t lifetime_n
     lock->lifetime_s = (long)(lifetime_ns / NS_PER_S) + 1;
     int r = gc_http_perform(&lock->http, &(struct gc_http_request){.key = GC_STORE_LOCK_KEY});
     if (r == 0)
-        r = gc_http_is_missing(&lock->http) ? write_lock(lock, IF_ABSENT_HEADER)
-                                            : take_over_lock(lock);
+        r = gc_http_is_not_found(&lock->http) ? write_lock(lock, IF_ABSENT_HEADER)
+                                              : take_over_lock(lock);
     if (r == 0)
         r = expect_write_refused(lock, IF_ABSENT_HEADER);
     return r < 0 ? r : expect_write_refused(lock, IF_WRONG_ETAG_HEADER);

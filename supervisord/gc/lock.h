@@ -40,6 +40,6 @@ void gc_lock_release(struct gc_lock *lock);
  * Returns true if the S3 version ID is never reused. The ID "null" is reused by every write while
  * versioning is suspended.
  */
-bool gc_lock_is_unique_version(const char *version_id);
+bool gc_lock_is_unique_version_id(const char *version_id);
 
 #endif

@@ -24,7 +24,7 @@
 #include "supervisord/gc/directory.h"
 #include "supervisord/gc/run.h"
 
-#define PROGRAM "regha-gc"
+#define PROGRAM_NAME "regha-gc"
 
 /*
  * Rejects storage configurations that regha-gc cannot handle. Any doubt is an error, because in the
@@ -105,15 +105,15 @@ static int run_job(int argc, char **argv)
 
 int main(int argc, char **argv)
 {
-    enum log_level unused;
+    enum log_level unused_log_level;
     struct stat stdin_stat;
 
     if (fstat(STDIN_FILENO, &stdin_stat) < 0 || !S_ISSOCK(stdin_stat.st_mode)) {
-        if (options_parse(argc, argv, PROGRAM,
+        if (options_parse(argc, argv, PROGRAM_NAME,
                           "Collects the garbage in a registry's storage, for reghactl gc.",
-                          &unused) == OPTIONS_EXIT_SUCCESSFULLY)
+                          &unused_log_level) == OPTIONS_EXIT_SUCCESSFULLY)
             return EXIT_SUCCESS;
-        fputs(PROGRAM ": is started by reghactl gc, see regha-gc(8)\n", stderr);
+        fputs(PROGRAM_NAME ": is started by reghactl gc, see regha-gc(8)\n", stderr);
         return OPTIONS_USAGE_ERROR;
     }
     /* Prevent core dumps, because the process holds the storage credentials. */

@@ -8,17 +8,24 @@
 #include "base/macro.h"
 #include "supervisord/gc/key.h"
 
-#define DEPTH_MAX    10000 /* The nesting limit of Go's encoding/json. */
-#define STRING_BYTES GC_KEY_DIGEST_BYTES
-#define NOT_ASCII    '?'
+#define JSON_DEPTH_MAX        10000 /* The nesting limit of Go's encoding/json. */
+#define JSON_STRING_BYTES     GC_KEY_DIGEST_BYTES
+#define NON_ASCII_PLACEHOLDER '?'
 
-enum role { ROLE_OTHER, ROLE_ROOT, ROLE_INDEX, ROLE_CHILD, ROLE_SUBJECT, ROLE_ANNOTATIONS };
+enum manifest_part {
+    PART_OTHER,
+    PART_ROOT_OBJECT,
+    PART_MANIFESTS_ARRAY,
+    PART_MANIFESTS_ENTRY,
+    PART_SUBJECT,
+    PART_ANNOTATIONS
+};
 
 /* A JSON object or array that the scanner is inside of. */
-struct container {
+struct json_container {
     /* Input offset of the value of the last valid digest member; 0 if none. */
     uint32_t digest_offset;
-    uint8_t role;
+    uint8_t part;
     bool is_object, has_manifest_type;
 };
 
@@ -26,13 +33,14 @@ struct scanner {
     const char *start, *cursor, *end;
     gc_manifest_callback *callback; /* NULL during the first pass, which only validates. */
     void *owner;
-    char key[STRING_BYTES]; /* Name of the current JSON member in lower case; "" in an array. */
-    bool is_schema1, is_schema2, has_known_type, has_unknown_type;
+    char
+        key[JSON_STRING_BYTES]; /* Name of the current JSON member in lower case; "" in an array. */
+    bool is_schema1, is_schema2, has_known_media_type, has_unknown_media_type;
     size_t depth;
-    struct container containers[DEPTH_MAX];
+    struct json_container containers[JSON_DEPTH_MAX];
 };
 
-static bool is_manifest_type(const char *media_type)
+static bool is_manifest_media_type(const char *media_type)
 {
     static const char types[][64] = {
         "application/vnd.oci.image.manifest.v1+json",
@@ -84,11 +92,11 @@ static bool consume_token(struct scanner *scanner, const char *token)
 /* Parses the escape sequence after a backslash. Returns its UTF-16 code unit, or -1. */
 static int read_escape(struct scanner *scanner)
 {
-    static const char names[] = "\"\\/bfnrt", values[] = "\"\\/\b\f\n\r\t";
+    static const char escape_letters[] = "\"\\/bfnrt", escaped_chars[] = "\"\\/\b\f\n\r\t";
     int code = 0;
 
-    if (next_char_is_in(scanner, names))
-        return values[strchr(names, *scanner->cursor++) - names];
+    if (next_char_is_in(scanner, escape_letters))
+        return escaped_chars[strchr(escape_letters, *scanner->cursor++) - escape_letters];
     if (!consume_token(scanner, "u"))
         return -1;
     for (int i = 0; i < 4; i++) {
@@ -123,14 +131,14 @@ static int read_character(struct scanner *scanner, bool fold_case)
     scanner->cursor += !is_escape;
     if (fold_case && code >= 'A' && code <= 'Z')
         return code | 0x20;
-    return code == 0 || code >= 0x80 ? NOT_ASCII : code;
+    return code == 0 || code >= 0x80 ? NON_ASCII_PLACEHOLDER : code;
 }
 
 /*
  * Reads a JSON string. An overlong string is truncated and ends with NOT_ASCII, so that it matches
  * no known name or digest.
  */
-static bool read_string(struct scanner *scanner, bool fold_case, char ret_string[STRING_BYTES])
+static bool read_string(struct scanner *scanner, bool fold_case, char ret_string[JSON_STRING_BYTES])
 {
     size_t length = 0;
 
@@ -141,10 +149,10 @@ static bool read_string(struct scanner *scanner, bool fold_case, char ret_string
 
         if (character < 0)
             return false;
-        if (length + 1 < STRING_BYTES)
+        if (length + 1 < JSON_STRING_BYTES)
             ret_string[length++] = (char)character;
         else
-            ret_string[length - 1] = NOT_ASCII;
+            ret_string[length - 1] = NON_ASCII_PLACEHOLDER;
     }
     ret_string[length] = '\0';
     return true;
@@ -157,33 +165,34 @@ static bool is_member_named(const struct scanner *scanner, const char *key)
     return strcmp(scanner->key, key) == 0;
 }
 
-static struct container *current_container(struct scanner *scanner)
+static struct json_container *current_container(struct scanner *scanner)
 {
     return &scanner->containers[scanner->depth - 1];
 }
 
 static int read_string_value(struct scanner *scanner)
 {
-    struct container *container = current_container(scanner);
+    struct json_container *container = current_container(scanner);
     const uint32_t offset = (uint32_t)(scanner->cursor - scanner->start);
-    char value[STRING_BYTES], digest[GC_KEY_DIGEST_BYTES];
+    char value[JSON_STRING_BYTES], digest[GC_KEY_DIGEST_BYTES];
 
     if (!read_string(scanner, false, value))
         return -EBADMSG;
     if (is_member_named(scanner, "mediatype")) {
-        const bool is_known = is_manifest_type(value);
+        const bool is_known_type = is_manifest_media_type(value);
 
-        container->has_manifest_type |= is_known;
-        scanner->has_known_type |= container->role == ROLE_ROOT && (is_known || value[0] == '\0');
-        scanner->has_unknown_type |= container->role == ROLE_ROOT && !is_known;
+        container->has_manifest_type |= is_known_type;
+        scanner->has_known_media_type |=
+            container->part == PART_ROOT_OBJECT && (is_known_type || value[0] == '\0');
+        scanner->has_unknown_media_type |= container->part == PART_ROOT_OBJECT && !is_known_type;
     }
-    if (!scanner->callback || container->role == ROLE_ANNOTATIONS ||
+    if (!scanner->callback || container->part == PART_ANNOTATIONS ||
         !(is_member_named(scanner, "digest") || is_member_named(scanner, "blobsum")) ||
         !gc_key_parse_digest(value, strlen(value), digest))
         return 0;
-    if (container->role == ROLE_SUBJECT)
+    if (container->part == PART_SUBJECT)
         return scanner->callback(scanner->owner, digest, GC_REFERENCE_SUBJECT);
-    if (container->role == ROLE_CHILD)
+    if (container->part == PART_MANIFESTS_ENTRY)
         return scanner->callback(scanner->owner, digest, GC_REFERENCE_CHILD);
     container->digest_offset = offset;
     return scanner->callback(scanner->owner, digest, GC_REFERENCE_BLOB);
@@ -211,25 +220,26 @@ static int read_scalar(struct scanner *scanner)
 }
 
 /* Returns the role in the manifest of the JSON object or array that starts at the cursor. */
-static enum role get_value_role(struct scanner *scanner)
+static enum manifest_part classify_container(struct scanner *scanner)
 {
-    const enum role parent = current_container(scanner)->role;
+    const enum manifest_part parent = current_container(scanner)->part;
 
-    if (parent == ROLE_ANNOTATIONS || is_member_named(scanner, "annotations"))
-        return ROLE_ANNOTATIONS;
-    if (parent == ROLE_INDEX)
-        return ROLE_CHILD;
-    if (parent == ROLE_ROOT && is_member_named(scanner, "manifests"))
-        return ROLE_INDEX;
-    return parent == ROLE_ROOT && is_member_named(scanner, "subject") ? ROLE_SUBJECT : ROLE_OTHER;
+    if (parent == PART_ANNOTATIONS || is_member_named(scanner, "annotations"))
+        return PART_ANNOTATIONS;
+    if (parent == PART_MANIFESTS_ARRAY)
+        return PART_MANIFESTS_ENTRY;
+    if (parent == PART_ROOT_OBJECT && is_member_named(scanner, "manifests"))
+        return PART_MANIFESTS_ARRAY;
+    return parent == PART_ROOT_OBJECT && is_member_named(scanner, "subject") ? PART_SUBJECT
+                                                                             : PART_OTHER;
 }
 
-static int open_container(struct scanner *scanner, enum role role)
+static int open_container(struct scanner *scanner, enum manifest_part part)
 {
-    if (scanner->depth == DEPTH_MAX)
+    if (scanner->depth == JSON_DEPTH_MAX)
         return -EBADMSG;
     scanner->containers[scanner->depth++] =
-        (struct container){.role = (uint8_t)role, .is_object = *scanner->cursor++ == '{'};
+        (struct json_container){.part = (uint8_t)part, .is_object = *scanner->cursor++ == '{'};
     return 0;
 }
 
@@ -239,16 +249,17 @@ static int open_container(struct scanner *scanner, enum role role)
  */
 static int close_container(struct scanner *scanner)
 {
-    const struct container *container = &scanner->containers[--scanner->depth];
+    const struct json_container *container = &scanner->containers[--scanner->depth];
     const char *cursor = scanner->cursor;
-    char digest[STRING_BYTES];
+    char digest[JSON_STRING_BYTES];
 
     if (!container->has_manifest_type || container->digest_offset == 0)
         return 0;
     scanner->cursor = scanner->start + container->digest_offset;
-    const bool is_read = read_string(scanner, false, digest);
+    const bool is_valid_string = read_string(scanner, false, digest);
     scanner->cursor = cursor;
-    return is_read ? scanner->callback(scanner->owner, digest, GC_REFERENCE_CHILD) : -EBADMSG;
+    return is_valid_string ? scanner->callback(scanner->owner, digest, GC_REFERENCE_CHILD)
+                           : -EBADMSG;
 }
 
 /*
@@ -270,17 +281,17 @@ static int read_member(struct scanner *scanner)
     /* Distribution 2.8 stores a schema 1 manifest without checking its schemaVersion. */
     scanner->is_schema1 |= scanner->depth == 1 && is_member_named(scanner, "fslayers");
     if (next_char_is_in(scanner, "{["))
-        return open_container(scanner, get_value_role(scanner));
+        return open_container(scanner, classify_container(scanner));
     return next_char_is_in(scanner, "\"") ? read_string_value(scanner) : read_scalar(scanner);
 }
 
 static int scan_document(struct scanner *scanner)
 {
-    bool is_first = true;
+    bool is_first_member = true;
 
     scanner->cursor = scanner->start;
     skip_space(scanner);
-    int r = next_char_is_in(scanner, "{") ? open_container(scanner, ROLE_ROOT) : -EBADMSG;
+    int r = next_char_is_in(scanner, "{") ? open_container(scanner, PART_ROOT_OBJECT) : -EBADMSG;
     while (r == 0 && scanner->depth > 0) {
         const size_t depth = scanner->depth;
 
@@ -288,8 +299,8 @@ static int scan_document(struct scanner *scanner)
         if (consume_token(scanner, current_container(scanner)->is_object ? "}" : "]"))
             r = close_container(scanner);
         else
-            r = is_first || consume_token(scanner, ",") ? read_member(scanner) : -EBADMSG;
-        is_first = scanner->depth > depth;
+            r = is_first_member || consume_token(scanner, ",") ? read_member(scanner) : -EBADMSG;
+        is_first_member = scanner->depth > depth;
     }
     skip_space(scanner);
     return r == 0 && scanner->cursor != scanner->end ? -EBADMSG : r;
@@ -306,7 +317,7 @@ int gc_manifest_parse(const char *bytes, size_t length, gc_manifest_callback *ca
     if (r < 0)
         return r;
     if (!scanner.is_schema1 &&
-        (!scanner.is_schema2 || (scanner.has_unknown_type && !scanner.has_known_type)))
+        (!scanner.is_schema2 || (scanner.has_unknown_media_type && !scanner.has_known_media_type)))
         return -ENOTSUP;
     scanner.callback = callback;
     scanner.owner = owner;

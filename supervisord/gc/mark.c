@@ -16,21 +16,21 @@
  * Limit on the graph's size, reached at several gigabytes. An endless listing must not exhaust the
  * node's memory.
  */
-#define KEYS_MAX 20000000
+#define GRAPH_KEYS_MAX 20000000
 
 /*
  * A blob that may be a layer is read whole only up to this size. A larger one is read only if its
  * first bytes look like JSON.
  */
-#define READ_WITHOUT_PEEK_BYTES (16 * 1024)
+#define FULL_READ_BYTES_MAX (16 * 1024)
 
 /* One extra request costs about as much as listing this many keys. */
-#define KEYS_PER_REQUEST        16
+#define REQUEST_COST_IN_KEYS    16
 #define REQUESTS_PER_REPOSITORY 3 /* in the directory walk */
 
-#define UNTAGGED_KEY        "regha/gc-untagged"
-#define UNTAGGED_DIGITS     19
-#define UNTAGGED_LINE_BYTES (DIGEST_TEXT_BYTES + 2 * (UNTAGGED_DIGITS + 1))
+#define UNTAGGED_FILE_KEY   "regha/gc-untagged"
+#define TIMESTAMP_DIGITS    19
+#define UNTAGGED_LINE_BYTES (DIGEST_TEXT_BYTES + 2 * (TIMESTAMP_DIGITS + 1))
 
 static int compare_strings(const void *a, const void *b)
 {
@@ -41,24 +41,24 @@ static int compare_strings(const void *a, const void *b)
  * Compares two links or two repositories by their path string, which is the first member of both
  * structs.
  */
-static int compare_first_members(const void *a, const void *b)
+static int compare_by_path(const void *a, const void *b)
 {
     return strcmp(*(const char *const *)a, *(const char *const *)b);
 }
 
-static void skip_free(void *node)
+static void free_nothing(void *node)
 {
     (void)node;
 }
 
 static int fail_no_memory(const struct gc_mark *mark)
 {
-    return err_set(mark->store->err, ENOMEM, "out of memory, or more than %d keys", KEYS_MAX);
+    return err_set(mark->store->err, ENOMEM, "out of memory, or more than %d keys", GRAPH_KEYS_MAX);
 }
 
 static void *allocate_node(const struct gc_mark *mark, size_t size_bytes)
 {
-    return mark->blob_count + mark->link_count + mark->bad_key_count < KEYS_MAX
+    return mark->blob_count + mark->link_count + mark->bad_key_count < GRAPH_KEYS_MAX
                ? arena_allocate(mark->arena, 1, size_bytes)
                : NULL;
 }
@@ -72,7 +72,7 @@ static struct gc_blob *find_blob(const struct gc_mark *mark, const char *digest)
 
 static void *find_by_key(void *const *tree, const char *key)
 {
-    void *const *tree_node = tfind(&key, tree, compare_first_members);
+    void *const *tree_node = tfind(&key, tree, compare_by_path);
 
     return tree_node ? *tree_node : NULL;
 }
@@ -106,7 +106,7 @@ static struct gc_repository *ensure_repository(struct gc_mark *mark, const char 
     repository = allocate_node(mark, sizeof(*repository));
     mark->repository_count++;
     return repository && (repository->prefix = arena_strdup(mark->arena, prefix)) &&
-                   tsearch(repository, &mark->repository_tree, compare_first_members)
+                   tsearch(repository, &mark->repository_tree, compare_by_path)
                ? repository
                : NULL;
 }
@@ -118,13 +118,13 @@ static struct gc_link *create_link(struct gc_mark *mark, const char *key,
         allocate_node(mark, kind == GC_KEY_TAG ? sizeof(struct gc_tag) : sizeof(*link));
 
     if (!link || !(link->key = arena_strdup(mark->arena, key)) ||
-        !(link->repository = ensure_repository(mark, key, parsed->repository_length)))
+        !(link->repository = ensure_repository(mark, key, parsed->repo_prefix_length)))
         return NULL;
     link->kind = (uint8_t)kind;
     if (kind == GC_KEY_REVISION && link->repository->revision_count++ == 0)
-        mark->live_repository_count++;
+        mark->used_repository_count++;
     mark->link_count++;
-    return tsearch(link, &mark->link_tree, compare_first_members) ? link : NULL;
+    return tsearch(link, &mark->link_tree, compare_by_path) ? link : NULL;
 }
 
 /* Finds or creates a tag. `key` is the path of any file inside the tag's directory. */
@@ -182,10 +182,10 @@ static struct gc_link *ensure_link(struct gc_mark *mark, const char *key,
     if (parsed->kind != GC_KEY_TAG_HISTORY)
         return link;
     struct gc_tag *tag = ensure_tag(mark, key, parsed);
-    struct gc_history_entry *history = allocate_node(mark, sizeof(*history));
+    struct gc_tag_history_entry *history = allocate_node(mark, sizeof(*history));
     if (!tag || !history)
         return NULL;
-    *history = (struct gc_history_entry){link, tag->history};
+    *history = (struct gc_tag_history_entry){link, tag->history};
     tag->history = history;
     return link;
 }
@@ -229,7 +229,7 @@ static bool update_fingerprint(struct gc_mark *mark, struct gc_link *link,
     integer_put_le(key, sizeof(entry->written_ns), (uint64_t)entry->written_ns);
     crypto_shorthash(hash, (const uint8_t *)entry->etag, strlen(entry->etag), key);
     const uint64_t fingerprint = integer_get_le(hash, sizeof(hash)) | 1;
-    link->listed_update = mark->update_number;
+    link->listed_in_scan = mark->scan_number;
     if (fingerprint == link->fingerprint)
         return false;
     link->fingerprint = fingerprint;
@@ -238,7 +238,7 @@ static bool update_fingerprint(struct gc_mark *mark, struct gc_link *link,
         mark->newest_link_key = link->key;
         mark->newest_link_ns = entry->written_ns;
     }
-    return mark->update_number > 0;
+    return mark->scan_number > 0;
 }
 
 static int queue_link_read(const struct gc_mark *mark, struct gc_link *link)
@@ -255,7 +255,7 @@ static int record_tag(struct gc_mark *mark, const struct gc_store_entry *entry,
 
     if (!tag)
         return fail_no_memory(mark);
-    tag->is_fresh |= update_fingerprint(mark, &tag->current_link, entry);
+    tag->is_recent |= update_fingerprint(mark, &tag->current_link, entry);
     tag->written_ns = MAX(tag->written_ns, entry->written_ns);
     return queue_link_read(mark, &tag->current_link);
 }
@@ -289,12 +289,12 @@ static int record_link(struct gc_mark *mark, const struct gc_store_entry *entry,
     const bool is_fresh = update_fingerprint(mark, link, entry),
                is_sha256 = gc_key_is_sha256(parsed->digest);
     blob->written_ns = MAX(blob->written_ns, entry->written_ns);
-    blob->is_fresh |= is_fresh;
+    blob->is_recent |= is_fresh;
     if (link->kind == GC_KEY_REVISION) {
         blob->is_manifest = true;
         mark->must_list_aliases |= !is_sha256;
         if (is_fresh)
-            link->repository->changed_update = mark->update_number;
+            link->repository->changed_in_scan = mark->scan_number;
     }
     return is_sha256 && strcmp(blob->digest, parsed->digest) == 0 ? 0 : queue_link_read(mark, link);
 }
@@ -303,11 +303,11 @@ static int record_link(struct gc_mark *mark, const struct gc_store_entry *entry,
 static int record_version(struct gc_mark *mark, const struct gc_store_entry *entry,
                           const struct gc_key *parsed)
 {
-    if (mark->update_number > 0 || parsed->repository_length == 0)
+    if (mark->scan_number > 0 || parsed->repo_prefix_length == 0)
         return 0;
     mark->version_count++;
-    return ensure_repository(mark, entry->key, parsed->repository_length) ? 0
-                                                                          : fail_no_memory(mark);
+    return ensure_repository(mark, entry->key, parsed->repo_prefix_length) ? 0
+                                                                           : fail_no_memory(mark);
 }
 
 /*
@@ -336,21 +336,21 @@ static int visit_revision(struct gc_mark *mark, const char *parent, const char *
     snprintf(key, sizeof(key), "%slink", directory);
     struct gc_link *link = find_by_key(&mark->link_tree, key);
     if (link && link->fingerprint != 0 && !(mark->is_paused && link->blob->is_selected)) {
-        link->listed_update = mark->update_number;
+        link->listed_in_scan = mark->scan_number;
         return 0;
     }
     struct gc_repository *repository =
         ensure_repository(mark, parent, (size_t)(strstr(parent, "/_") + 1 - parent));
     if (!repository)
         return fail_no_memory(mark);
-    if (repository->lookup_update != mark->update_number)
+    if (repository->lookup_scan != mark->scan_number)
         repository->lookup_count = 0;
-    repository->lookup_update = mark->update_number;
-    if (repository->listed_update == mark->update_number)
+    repository->lookup_scan = mark->scan_number;
+    if (repository->listed_in_scan == mark->scan_number)
         return 0;
-    if (++repository->lookup_count <= 2 + repository->revision_count / KEYS_PER_REQUEST)
+    if (++repository->lookup_count <= 2 + repository->revision_count / REQUEST_COST_IN_KEYS)
         return gc_store_enqueue(mark->store, GC_STORE_LIST, mark, "%s", directory);
-    repository->listed_update = mark->update_number;
+    repository->listed_in_scan = mark->scan_number;
     return gc_store_enqueue(mark->store, GC_STORE_LIST, NULL, "%s", parent);
 }
 
@@ -359,20 +359,20 @@ static int visit_directory(struct gc_mark *mark, const char *parent, const char 
     struct gc_store *store = mark->store;
     const char *name = directory + strlen(parent), *repository_suffix = strstr(parent, "/_");
 
-    if (repository_suffix && strcmp(repository_suffix, "/" GC_KEY_REVISIONS "sha256/") == 0)
+    if (repository_suffix && strcmp(repository_suffix, "/" GC_KEY_REVISIONS_DIR "sha256/") == 0)
         return visit_revision(mark, parent, directory);
     if (repository_suffix) /* `name` is a digest algorithm's directory in _layers or revisions. */
         return strcmp(name, "sha256/") == 0 ? 0 : queue_tree_listing(store, directory);
     if (name[0] != '_')
         return gc_store_enqueue(store, GC_STORE_LIST_LEVEL, NULL, "%s", directory);
-    if (strcmp(name, GC_KEY_LAYERS) == 0 && mark->must_list_aliases)
+    if (strcmp(name, GC_KEY_LAYERS_DIR) == 0 && mark->must_list_aliases)
         return gc_store_enqueue(store, GC_STORE_LIST_LEVEL, NULL, "%s", directory);
-    if (strcmp(name, GC_KEY_MANIFESTS) != 0)
+    if (strcmp(name, GC_KEY_MANIFESTS_DIR) != 0)
         return 0;
     int r = gc_store_enqueue(store, GC_STORE_LIST_LEVEL, NULL, "%srevisions/sha256/", directory);
     /* The walk skips the parent, whose listing would show an object that hides a part of this one. */
-    if (r == 0 && store->is_minio && mark->is_first_of_pause)
-        r = gc_store_enqueue(store, GC_STORE_FIND, NULL, "%srevisions/sha256", directory);
+    if (r == 0 && store->is_minio && mark->is_first_paused_scan)
+        r = gc_store_enqueue(store, GC_STORE_LIST_EXACT, NULL, "%srevisions/sha256", directory);
     return r < 0 || !mark->must_list_aliases
                ? r
                : gc_store_enqueue(store, GC_STORE_LIST_LEVEL, NULL, "%srevisions/", directory);
@@ -386,7 +386,7 @@ static bool is_subdirectory(const char *parent, const char *key)
            strcmp(name, "./") != 0 && strcmp(name, "../") != 0;
 }
 
-static int queue_parent(struct gc_mark *mark, const char *key)
+static int queue_parent_listing(struct gc_mark *mark, const char *key)
 {
     size_t length = strlen(key) - 1;
 
@@ -405,12 +405,12 @@ static int handle_listing_entry(void *owner, const struct gc_store_request *requ
 {
     struct gc_mark *mark = owner;
 
-    if (entry->is_special)
+    if (entry->is_special_file)
         return add_bad_key(mark, GC_BAD_KEY_SPECIAL_FILE, entry->key, "");
     if (request->verb == GC_STORE_LIST_LEVEL && is_subdirectory(request->key, entry->key))
         return request->context ? 0 : visit_directory(mark, request->key, entry->key);
-    if (request->verb == GC_STORE_FIND) { /* the parent's listing adds the older versions */
-        const int r = queue_parent(mark, request->key);
+    if (request->verb == GC_STORE_LIST_EXACT) { /* the parent's listing adds the older versions */
+        const int r = queue_parent_listing(mark, request->key);
 
         return r < 0 ? r
                      : add_bad_key(mark, GC_BAD_KEY_HIDES_DIRECTORY, entry->key, entry->version_id);
@@ -443,7 +443,7 @@ static int handle_empty_listing(void *owner, const struct gc_store_request *requ
         (request->verb == GC_STORE_LIST && request->context))
         return 0;
     if (request->key[0] != '\0')
-        return queue_parent(mark, request->key);
+        return queue_parent_listing(mark, request->key);
     mark->is_root_listing_empty = true;
     return 0;
 }
@@ -458,7 +458,7 @@ static int record_alias(struct gc_mark *mark, struct gc_link *link, struct gc_bl
     struct gc_blob *alias = find_blob(mark, gc_key_parse(link->key).digest);
 
     target->written_ns = MAX(target->written_ns, link->blob->written_ns);
-    target->is_fresh |= link->blob->is_fresh;
+    target->is_recent |= link->blob->is_recent;
     target->is_manifest |= link->kind == GC_KEY_REVISION;
     attach_link(link, target);
     if (alias == target || alias->canonical == target)
@@ -520,7 +520,7 @@ static void propagate_alias(struct gc_blob *alias)
 
     for (const struct gc_reference *ref = alias->references; ref; ref = ref->next) {
         ref->blob->is_manifest |= ref->kind == GC_REFERENCE_ALIAS && alias->is_manifest;
-        ref->blob->is_child |= ref->kind == GC_REFERENCE_ALIAS && alias->is_child;
+        ref->blob->is_sub_manifest |= ref->kind == GC_REFERENCE_ALIAS && alias->is_sub_manifest;
     }
     alias->is_manifest &= alias->content != GC_CONTENT_ABSENT;
     if (gc_key_is_sha256(alias->digest))
@@ -530,7 +530,7 @@ static void propagate_alias(struct gc_blob *alias)
      * alias.
      */
     canonical->written_ns = MAX(canonical->written_ns, alias->written_ns);
-    canonical->is_fresh |= alias->is_fresh;
+    canonical->is_recent |= alias->is_recent;
     while (alias->links)
         attach_link(alias->links, canonical);
 }
@@ -574,13 +574,13 @@ static int record_reference(void *owner, const char *digest, enum gc_reference_k
     if (r < 0)
         return r;
     blob->is_referenced = true;
-    blob->is_child |= kind == GC_REFERENCE_CHILD;
+    blob->is_sub_manifest |= kind == GC_REFERENCE_CHILD;
     /*
      * Read the child again: it may have been uploaded with this new index after an earlier read
      * found it absent.
      */
     if (kind == GC_REFERENCE_CHILD && blob->content == GC_CONTENT_ABSENT && !blob->is_manifest &&
-        manifest_context->mark->update_number > 0)
+        manifest_context->mark->scan_number > 0)
         blob->content = GC_CONTENT_UNREAD;
     return 0;
 }
@@ -600,7 +600,7 @@ static bool matches_digest(const struct gc_blob *blob, const char *bytes, size_t
 
     digest_compute(bytes, length, hex);
     return !gc_key_is_sha256(blob->digest) ||
-           strcmp(hex, blob->digest + strlen(GC_KEY_SHA256)) == 0;
+           strcmp(hex, blob->digest + strlen(GC_KEY_SHA256_PREFIX)) == 0;
 }
 
 static int parse_manifest(struct manifest_context *manifest_context, const char *bytes,
@@ -627,7 +627,7 @@ static int handle_manifest(void *owner, const struct gc_store_request *request, 
         blob->content = GC_CONTENT_ABSENT;
     else if (!blob->is_manifest && !starts_like_json(bytes, length))
         blob->content = GC_CONTENT_NOT_JSON;
-    else if (request->verb == GC_STORE_PEEK)
+    else if (request->verb == GC_STORE_READ_PREFIX)
         return gc_store_enqueue_blob(manifest_context.mark->store, GC_STORE_READ, blob,
                                      blob->digest);
     else if (!matches_digest(blob, bytes, length))
@@ -641,22 +641,23 @@ static int handle_manifest(void *owner, const struct gc_store_request *request, 
  * Queues a read for each unread blob that may be a manifest. Returns the number of reads, or a
  * negative errno.
  */
-static int queue_manifests(struct gc_mark *mark)
+static int queue_manifest_reads(struct gc_mark *mark)
 {
     int count = 0;
 
     for (struct gc_blob *blob = mark->graph.blobs; blob; blob = blob->next) {
-        if (blob->content != GC_CONTENT_UNREAD ||
-            !(blob->is_manifest || blob->is_child || (blob->signature_tags && blob->is_stored)))
+        if (blob->content != GC_CONTENT_UNREAD || !(blob->is_manifest || blob->is_sub_manifest ||
+                                                    (blob->signature_tags && blob->is_stored)))
             continue;
-        if (blob->size_bytes > GC_STORE_BODY_BYTES) {
+        if (blob->size_bytes > GC_STORE_BODY_MAX) {
             blob->content = GC_CONTENT_TOO_LARGE;
             continue;
         }
         const bool should_read_whole =
-            blob->is_manifest || (blob->is_stored && blob->size_bytes <= READ_WITHOUT_PEEK_BYTES);
+            blob->is_manifest || (blob->is_stored && blob->size_bytes <= FULL_READ_BYTES_MAX);
         const int r = gc_store_enqueue_blob(
-            mark->store, should_read_whole ? GC_STORE_READ : GC_STORE_PEEK, blob, blob->digest);
+            mark->store, should_read_whole ? GC_STORE_READ : GC_STORE_READ_PREFIX, blob,
+            blob->digest);
         if (r < 0)
             return r;
         count++;
@@ -676,7 +677,7 @@ static int read_manifests(struct gc_mark *mark)
     for (struct gc_blob *blob = mark->graph.blobs; blob; blob = blob->next)
         if (blob->is_manifest && blob->content == GC_CONTENT_ABSENT)
             blob->content = GC_CONTENT_UNREAD;
-    int r = queue_manifests(mark);
+    int r = queue_manifest_reads(mark);
     do {
         if (r >= 0)
             r = gc_store_run(mark->store, &(struct gc_store_handlers){.owner = mark,
@@ -684,7 +685,7 @@ static int read_manifests(struct gc_mark *mark)
         if (r == 0)
             r = resolve_aliases(mark);
         if (r == 0)
-            r = queue_manifests(mark);
+            r = queue_manifest_reads(mark);
     } while (r > 0);
     return r;
 }
@@ -698,14 +699,14 @@ static int read_manifests(struct gc_mark *mark)
  * An object hides only the keys in its own erasure set. With several sets or pools, the listing of a
  * hidden top directory is therefore incomplete but not empty, and only a direct request shows why.
  */
-static int queue_top_lookup(struct gc_store *store, const char *directory)
+static int queue_collision_check(struct gc_store *store, const char *directory)
 {
-    return store->is_minio ? gc_store_enqueue(store, GC_STORE_FIND, NULL, "%.*s",
+    return store->is_minio ? gc_store_enqueue(store, GC_STORE_LIST_EXACT, NULL, "%.*s",
                                               (int)strlen(directory) - 1, directory)
                            : 0;
 }
 
-static int check_root(struct gc_mark *mark)
+static int check_root_not_hidden(struct gc_mark *mark)
 {
     return mark->is_root_listing_empty && mark->blob_count > 0
                ? add_bad_key(mark, GC_BAD_KEY_HIDES_DIRECTORY, "", "")
@@ -713,30 +714,30 @@ static int check_root(struct gc_mark *mark)
 }
 
 /* A versioned bucket also lists emptied repositories for ever, and walking each takes requests. */
-static bool is_flat_listing_cheaper(const struct gc_mark *mark)
+static bool is_recursive_list_cheaper(const struct gc_mark *mark)
 {
-    const uint64_t emptied = mark->repository_count - mark->live_repository_count;
+    const uint64_t empty_count = mark->repository_count - mark->used_repository_count;
 
     return mark->version_count > 0 &&
-           emptied * REQUESTS_PER_REPOSITORY * KEYS_PER_REQUEST > mark->version_count;
+           empty_count * REQUESTS_PER_REPOSITORY * REQUEST_COST_IN_KEYS > mark->version_count;
 }
 
 int gc_mark_all(struct gc_mark *mark)
 {
     mark->arena = arena_new();
-    int r =
-        mark->arena ? queue_tree_listing(mark->store, GC_KEY_REPOSITORIES) : fail_no_memory(mark);
+    int r = mark->arena ? queue_tree_listing(mark->store, GC_KEY_REPOSITORIES_DIR)
+                        : fail_no_memory(mark);
     if (r == 0)
-        r = queue_tree_listing(mark->store, GC_KEY_BLOBS);
+        r = queue_tree_listing(mark->store, GC_KEY_BLOBS_DIR);
     if (r == 0)
-        r = queue_top_lookup(mark->store, GC_KEY_REPOSITORIES);
+        r = queue_collision_check(mark->store, GC_KEY_REPOSITORIES_DIR);
     if (r == 0)
-        r = queue_top_lookup(mark->store, GC_KEY_BLOBS);
+        r = queue_collision_check(mark->store, GC_KEY_BLOBS_DIR);
     if (r == 0)
         r = run_listings(mark);
     if (r == 0)
-        r = check_root(mark);
-    mark->lists_flat = is_flat_listing_cheaper(mark);
+        r = check_root_not_hidden(mark);
+    mark->lists_recursively = is_recursive_list_cheaper(mark);
     if (r == 0 && mark->blob_count > 0 && mark->link_count == 0 && !mark->bad_keys)
         return err_set(mark->store->err, EPROTO,
                        "the store lists blobs but no repository, as if a part of it were missing");
@@ -749,10 +750,10 @@ static int queue_repository_listings(struct gc_mark *mark, const struct gc_blob 
     int r = 0;
 
     for (const struct gc_link *link = manifest->links; link && r == 0; link = link->next) {
-        if (link->repository->listed_update == mark->update_number)
+        if (link->repository->listed_in_scan == mark->scan_number)
             continue;
-        link->repository->listed_update = mark->update_number;
-        r = gc_store_enqueue(mark->store, GC_STORE_LIST, NULL, "%s" GC_KEY_MANIFESTS,
+        link->repository->listed_in_scan = mark->scan_number;
+        r = gc_store_enqueue(mark->store, GC_STORE_LIST, NULL, "%s" GC_KEY_MANIFESTS_DIR,
                              link->repository->prefix);
     }
     return r;
@@ -767,17 +768,17 @@ static bool tag_may_be_removed(const struct gc_tag *tag)
  * Queues listings of the signature tags that the manifest could have. A new signature is itself a
  * new manifest, so only repositories with a changed revision link are checked.
  */
-static int queue_new_signatures(struct gc_mark *mark, const struct gc_blob *manifest)
+static int queue_signature_scan(struct gc_mark *mark, const struct gc_blob *manifest)
 {
     int r = 0;
 
     for (const struct gc_link *link = manifest->links; link; link = link->next) {
-        if (link->kind != GC_KEY_REVISION ||
-            link->repository->changed_update != mark->update_number)
+        if (link->kind != GC_KEY_REVISION || link->repository->changed_in_scan != mark->scan_number)
             continue;
         for (size_t i = 0; gc_key_signature_suffix(i) && r == 0; i++)
-            r = gc_store_enqueue(mark->store, GC_STORE_LIST, mark, "%s" GC_KEY_TAGS "sha256-%s%s/",
-                                 link->repository->prefix, manifest->digest + strlen(GC_KEY_SHA256),
+            r = gc_store_enqueue(mark->store, GC_STORE_LIST, mark,
+                                 "%s" GC_KEY_TAGS_DIR "sha256-%s%s/", link->repository->prefix,
+                                 manifest->digest + strlen(GC_KEY_SHA256_PREFIX),
                                  gc_key_signature_suffix(i));
     }
     return r;
@@ -794,7 +795,7 @@ static int list_selected_tags(struct gc_mark *mark)
                                  tag->current_link.key);
     for (const struct gc_blob *blob = mark->graph.blobs; blob && r == 0; blob = blob->next)
         if (blob->is_selected)
-            r = queue_new_signatures(mark, blob);
+            r = queue_signature_scan(mark, blob);
     return r < 0 ? r : run_listings(mark);
 }
 
@@ -815,7 +816,7 @@ static int handle_unlisted_link(void *owner, const struct gc_store_request *requ
 
 static int queue_if_unlisted(const struct gc_mark *mark, struct gc_link *link)
 {
-    return link->fingerprint != 0 && link->listed_update != mark->update_number
+    return link->fingerprint != 0 && link->listed_in_scan != mark->scan_number
                ? gc_store_enqueue(mark->store, GC_STORE_READ, link, "%s", link->key)
                : 0;
 }
@@ -843,25 +844,25 @@ static bool has_unresolved_alias(const struct gc_mark *mark)
 {
     for (const struct gc_blob *blob = mark->graph.blobs; blob; blob = blob->next)
         if (blob->is_referenced && !blob->canonical && !gc_key_is_sha256(blob->digest) &&
-            gc_key_is_supported(blob->digest))
+            gc_key_is_supported_digest(blob->digest))
             return true;
     return false;
 }
 
 static int walk_repositories(struct gc_mark *mark)
 {
-    int r = mark->lists_flat
-                ? queue_tree_listing(mark->store, GC_KEY_REPOSITORIES)
-                : gc_store_enqueue(mark->store, GC_STORE_LIST_LEVEL, NULL, GC_KEY_REPOSITORIES);
+    int r = mark->lists_recursively
+                ? queue_tree_listing(mark->store, GC_KEY_REPOSITORIES_DIR)
+                : gc_store_enqueue(mark->store, GC_STORE_LIST_LEVEL, NULL, GC_KEY_REPOSITORIES_DIR);
 
     if (r == 0)
-        r = queue_top_lookup(mark->store, GC_KEY_REPOSITORIES);
+        r = queue_collision_check(mark->store, GC_KEY_REPOSITORIES_DIR);
     if (r == 0)
         r = run_listings(mark);
     if (r == 0 && mark->is_paused)
         r = list_selected_tags(mark);
     if (r == 0)
-        r = check_root(mark);
+        r = check_root_not_hidden(mark);
     /* A bad key would be the real cause of missing links, so report that instead. */
     if (r == 0 && !mark->bad_keys)
         r = check_unlisted_links(mark);
@@ -872,8 +873,8 @@ int gc_mark_update(struct gc_mark *mark, bool is_paused)
 {
     int r = 0;
 
-    mark->update_number++;
-    mark->is_first_of_pause = is_paused && !mark->is_paused;
+    mark->scan_number++;
+    mark->is_first_paused_scan = is_paused && !mark->is_paused;
     mark->is_paused = is_paused;
     mark->newest_link_key = NULL;
     mark->newest_link_ns = 0;
@@ -892,7 +893,7 @@ int gc_mark_update(struct gc_mark *mark, bool is_paused)
     return walk_repositories(mark);
 }
 
-int gc_mark_relist_deleted(struct gc_mark *mark)
+int gc_mark_recheck_deleted_blobs(struct gc_mark *mark)
 {
     int r = 0;
 
@@ -900,20 +901,20 @@ int gc_mark_relist_deleted(struct gc_mark *mark)
         const char *hex = strchr(blob->digest, ':') + 1;
 
         if (blob->is_deleted && blob->is_needed && !blob->is_stored)
-            r = gc_store_enqueue(mark->store, GC_STORE_LIST, mark, GC_KEY_BLOBS "sha256/%.2s/%s/",
-                                 hex, hex);
+            r = gc_store_enqueue(mark->store, GC_STORE_LIST, mark,
+                                 GC_KEY_BLOBS_DIR "sha256/%.2s/%s/", hex, hex);
     }
     return r < 0 ? r : run_listings(mark);
 }
 
-void gc_mark_parse_untagged(const struct gc_mark *mark, const char *bytes, size_t length)
+void gc_mark_parse_untagged_times(const struct gc_mark *mark, const char *bytes, size_t length)
 {
     for (size_t i = 0; i + UNTAGGED_LINE_BYTES <= length; i += UNTAGGED_LINE_BYTES) {
-        char line[UNTAGGED_LINE_BYTES + 1] = "", digest[GC_KEY_DIGEST_BYTES] = GC_KEY_SHA256;
-        char written_text[UNTAGGED_DIGITS + 1], since_text[UNTAGGED_DIGITS + 1];
+        char line[UNTAGGED_LINE_BYTES + 1] = "", digest[GC_KEY_DIGEST_BYTES] = GC_KEY_SHA256_PREFIX;
+        char written_text[TIMESTAMP_DIGITS + 1], since_text[TIMESTAMP_DIGITS + 1];
 
         memcpy(line, bytes + i, UNTAGGED_LINE_BYTES);
-        if (sscanf(line, "%64[0-9a-f] %19[0-9] %19[0-9]", digest + strlen(GC_KEY_SHA256),
+        if (sscanf(line, "%64[0-9a-f] %19[0-9] %19[0-9]", digest + strlen(GC_KEY_SHA256_PREFIX),
                    written_text, since_text) != 3)
             return;
         struct gc_blob *blob = find_blob(mark, digest);
@@ -929,21 +930,21 @@ static int handle_untagged_file(void *owner, const struct gc_store_request *requ
 {
     (void)request;
     if (bytes)
-        gc_mark_parse_untagged(owner, bytes, length);
+        gc_mark_parse_untagged_times(owner, bytes, length);
     return 0;
 }
 
-int gc_mark_load_untagged(struct gc_mark *mark)
+int gc_mark_load_untagged_times(struct gc_mark *mark)
 {
     const struct gc_store_handlers handlers = {.owner = mark, .on_read = handle_untagged_file};
-    const int r = gc_store_enqueue(mark->store, GC_STORE_READ, NULL, UNTAGGED_KEY);
+    const int r = gc_store_enqueue(mark->store, GC_STORE_READ, NULL, UNTAGGED_FILE_KEY);
 
     return r < 0 ? r : gc_store_run(mark->store, &handlers);
 }
 
-static void write_untagged(const struct gc_mark *mark, int64_t now_ns, FILE *out)
+static void write_untagged_times(const struct gc_mark *mark, int64_t now_ns, FILE *out)
 {
-    size_t lines_left = GC_STORE_BODY_BYTES / UNTAGGED_LINE_BYTES;
+    size_t lines_left = GC_STORE_BODY_MAX / UNTAGGED_LINE_BYTES;
 
     for (const struct gc_blob *blob = mark->graph.blobs; blob && lines_left > 0;
          blob = blob->next) {
@@ -951,13 +952,13 @@ static void write_untagged(const struct gc_mark *mark, int64_t now_ns, FILE *out
 
         if (!blob->is_untagged || !gc_key_is_sha256(blob->digest))
             continue;
-        fprintf(out, "%s %019lld %019lld\n", blob->digest + strlen(GC_KEY_SHA256),
+        fprintf(out, "%s %019lld %019lld\n", blob->digest + strlen(GC_KEY_SHA256_PREFIX),
                 (long long)blob->written_ns, (long long)MAX(since_ns, blob->written_ns));
         lines_left--;
     }
 }
 
-int gc_mark_save_untagged(const struct gc_mark *mark)
+int gc_mark_save_untagged_times(const struct gc_mark *mark)
 {
     struct gc_store *store = mark->store;
     char *content = NULL;
@@ -969,25 +970,25 @@ int gc_mark_save_untagged(const struct gc_mark *mark)
         return r;
     FILE *out = open_memstream(&content, &length);
     if (out)
-        write_untagged(mark, now_ns, out);
+        write_untagged_times(mark, now_ns, out);
     if (!out || fclose(out) != 0)
         r = err_set(store->err, ENOMEM, "out of memory");
     else
-        r = store->driver->write(store, UNTAGGED_KEY, content);
+        r = store->driver->write(store, UNTAGGED_FILE_KEY, content);
     free(content);
     /*
      * If the storage is full, empty the file and continue, because garbage collection is needed
      * most then. The old lines must not stay, because their manifests may have been tagged since.
      */
     if (r == -ENOSPC || r == -EDQUOT)
-        r = store->driver->write(store, UNTAGGED_KEY, "");
+        r = store->driver->write(store, UNTAGGED_FILE_KEY, "");
     return r;
 }
 
 void gc_mark_fini(struct gc_mark *mark)
 {
-    tdestroy(mark->blob_tree, skip_free);
-    tdestroy(mark->link_tree, skip_free);
-    tdestroy(mark->repository_tree, skip_free);
+    tdestroy(mark->blob_tree, free_nothing);
+    tdestroy(mark->link_tree, free_nothing);
+    tdestroy(mark->repository_tree, free_nothing);
     arena_free(mark->arena);
 }

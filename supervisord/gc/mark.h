@@ -39,13 +39,13 @@ struct gc_mark {
     struct gc_bad_key *bad_keys;
     void *blob_tree, *link_tree, *repository_tree; /* Lookup trees for tsearch(3). */
     uint64_t blob_count, link_count, manifest_count, bad_key_count;
-    uint64_t repository_count, live_repository_count; /* the latter have revision links */
+    uint64_t repository_count, used_repository_count; /* the latter have revision links */
     uint64_t version_count; /* listed versions and delete markers in repositories */
-    uint32_t update_number; /* Number of gc_mark_update() calls so far; 0 during gc_mark_all(). */
+    uint32_t scan_number;   /* Number of gc_mark_update() calls so far; 0 during gc_mark_all(). */
     bool is_paused;
     bool
-        is_first_of_pause; /* the update that deleting relies on; a second one only finds writers */
-    bool lists_flat;       /* updates list all keys of all repositories instead of walking them */
+        is_first_paused_scan; /* the update that deleting relies on; a second one only finds writers */
+    bool lists_recursively; /* updates list all keys of all repositories instead of walking them */
     /* Updates also list the links that are named by a digest other than sha256. */
     bool must_list_aliases;
     bool is_root_listing_empty; /* The listing of docker/registry/v2/ was empty. */
@@ -72,7 +72,7 @@ int gc_mark_update(struct gc_mark *mark, bool is_paused);
  * Checks whether blobs that this gc run deleted, but that are referenced again, have been pushed
  * again.
  */
-int gc_mark_relist_deleted(struct gc_mark *mark);
+int gc_mark_recheck_deleted_blobs(struct gc_mark *mark);
 
 /*
  * These functions parse, load and save the file regha/gc-untagged. It records since when each
@@ -83,9 +83,9 @@ int gc_mark_relist_deleted(struct gc_mark *mark);
  * is ignored. A lost line only delays a deletion. Loading sets `untagged_since_ns` of the blobs;
  * saving needs the result of gc_plan_make().
  */
-void gc_mark_parse_untagged(const struct gc_mark *mark, const char *bytes, size_t length);
-int gc_mark_load_untagged(struct gc_mark *mark);
-int gc_mark_save_untagged(const struct gc_mark *mark);
+void gc_mark_parse_untagged_times(const struct gc_mark *mark, const char *bytes, size_t length);
+int gc_mark_load_untagged_times(struct gc_mark *mark);
+int gc_mark_save_untagged_times(const struct gc_mark *mark);
 
 void gc_mark_fini(struct gc_mark *mark);
 

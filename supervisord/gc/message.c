@@ -40,7 +40,7 @@ static const struct wire_field request_fields[] = {
     WIRE_END_EXTENSIBLE,
 };
 
-static const struct wire_field reply_fields[] = {WIRE_TEXT(gc_reply, refusal), WIRE_END};
+static const struct wire_field reply_fields[] = {WIRE_TEXT(gc_reply, refusal_reason), WIRE_END};
 
 #define TOTALS_FIELDS(name)                                                                        \
     WIRE_INT(gc_report, name.blobs), WIRE_INT(gc_report, name.bytes),                              \
@@ -51,7 +51,7 @@ static const struct wire_field report_fields[] = {
     TOTALS_FIELDS(stored),
     TOTALS_FIELDS(garbage),
     TOTALS_FIELDS(deleted),
-    WIRE_INT(gc_report, young_blobs),
+    WIRE_INT(gc_report, grace_period_blobs),
     WIRE_INT(gc_report, untagged_manifests),
     WIRE_INT(gc_report, request_count),
     WIRE_INT(gc_report, pause_count),
@@ -70,15 +70,15 @@ static const struct wire_field offender_fields[] = {
     WIRE_END,
 };
 
-const struct wire_layout gc_message_job = {MESSAGE_TYPE_JOB, 1, sizeof(struct gc_job), job_fields,
-                                           "gc job"};
-const struct wire_layout gc_message_request = {MESSAGE_TYPE_REQUEST, 1, sizeof(struct gc_request),
-                                               request_fields, "gc order"};
-const struct wire_layout gc_message_reply = {MESSAGE_TYPE_REPLY, 1, sizeof(struct gc_reply),
-                                             reply_fields, "gc answer"};
-const struct wire_layout gc_message_report = {MESSAGE_TYPE_REPORT, 1, sizeof(struct gc_report),
-                                              report_fields, "gc report"};
-const struct wire_layout gc_message_offender = {
+const struct wire_layout gc_message_job_layout = {MESSAGE_TYPE_JOB, 1, sizeof(struct gc_job),
+                                                  job_fields, "gc job"};
+const struct wire_layout gc_message_request_layout = {
+    MESSAGE_TYPE_REQUEST, 1, sizeof(struct gc_request), request_fields, "gc order"};
+const struct wire_layout gc_message_reply_layout = {MESSAGE_TYPE_REPLY, 1, sizeof(struct gc_reply),
+                                                    reply_fields, "gc answer"};
+const struct wire_layout gc_message_report_layout = {
+    MESSAGE_TYPE_REPORT, 1, sizeof(struct gc_report), report_fields, "gc report"};
+const struct wire_layout gc_message_offender_layout = {
     MESSAGE_TYPE_OFFENDER, 1, sizeof(struct gc_offender), offender_fields, "gc offender"};
 
 int gc_message_send(int socket, const struct wire_layout *layout, const void *value)

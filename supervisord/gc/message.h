@@ -19,7 +19,7 @@
 #include "registry-launcher/params.h"
 #include "supervisord/settings/model/gc.h"
 
-#define GC_MESSAGE_NODE_BYTES      32
+#define GC_MESSAGE_NODE_NAME_BYTES 32
 #define GC_MESSAGE_DURATION_MAX_NS (2 * NS_PER_HOUR)
 /* Applies to every gc_request except GC_REQUEST_PAUSE, which carries its own duration. */
 #define GC_MESSAGE_REPLY_TIMEOUT_NS (3 * NS_PER_S)
@@ -29,15 +29,15 @@ struct gc_job {
     bool dry_run, readonly;
     bool has_peers;             /* Other nodes may run this registry too. */
     int64_t restart_timeout_ns; /* maximum duration of a registry restart */
-    char node_name[GC_MESSAGE_NODE_BYTES];
+    char node_name[GC_MESSAGE_NODE_NAME_BYTES];
     char cluster_digest[DIGEST_TEXT_BYTES]; /* same as in gc_request */
     bool remove_dangling_tags;
 };
 
 enum gc_request_kind {
-    GC_REQUEST_CHECK,  /* check the preconditions of a gc run */
-    GC_REQUEST_PAUSE,  /* pause; answered once no registry process can write */
-    GC_REQUEST_EXTEND, /* confirm an unbroken pause, and stay paused even across a reboot */
+    GC_REQUEST_CHECK,        /* check the preconditions of a gc run */
+    GC_REQUEST_PAUSE,        /* pause; answered once no registry process can write */
+    GC_REQUEST_EXTEND_PAUSE, /* confirm an unbroken pause, and stay paused even across a reboot */
     GC_REQUEST_RESUME,
 };
 
@@ -53,7 +53,7 @@ struct gc_request {
 };
 
 struct gc_reply {
-    char refusal[ERR_TEXT_BYTES]; /* empty: every node has executed the request */
+    char refusal_reason[ERR_TEXT_BYTES]; /* empty: every node has executed the request */
 };
 
 enum gc_phase {
@@ -74,7 +74,7 @@ struct gc_totals {
 struct gc_report {
     uint8_t phase;
     struct gc_totals stored, garbage, deleted;
-    uint64_t young_blobs;        /* unreferenced blobs that are younger than gc.grace */
+    uint64_t grace_period_blobs; /* unreferenced blobs that are younger than gc.grace */
     uint64_t untagged_manifests; /* untagged manifests that are kept */
     uint64_t request_count, pause_count;
     int64_t longest_pause_ns;
@@ -94,8 +94,8 @@ struct gc_offender {
     char remedy[1536];
 };
 
-extern const struct wire_layout gc_message_job, gc_message_request, gc_message_reply,
-    gc_message_report, gc_message_offender;
+extern const struct wire_layout gc_message_job_layout, gc_message_request_layout,
+    gc_message_reply_layout, gc_message_report_layout, gc_message_offender_layout;
 
 /* Never blocks. Returns 0 or a negative errno. */
 int gc_message_send(int socket, const struct wire_layout *layout, const void *value);

@@ -24,9 +24,9 @@ int gc_offender_check(const struct gc_mark *mark, bool allow_dangling_tags,
                       gc_offender_callback *callback, void *owner);
 
 /* Fails if a new manifest references a blob that this gc run has deleted. */
-int gc_offender_check_deleted(const struct gc_mark *mark);
+int gc_offender_check_deleted_references(const struct gc_mark *mark);
 
-void gc_offender_describe_dangling(const struct gc_tag *tag, const char *remedy,
-                                   struct gc_offender *ret_offender);
+void gc_offender_describe_dangling_tag(const struct gc_tag *tag, const char *remedy,
+                                       struct gc_offender *ret_offender);
 
 #endif

@@ -22,7 +22,7 @@ static const char *find_string(struct slice slice, const char *string)
 }
 
 /* Finds the next XML element with this name, and advances `rest` past it. */
-static bool next_element(struct slice *rest, const char *name, struct slice *ret_content)
+static bool find_next_element(struct slice *rest, const char *name, struct slice *ret_content)
 {
     char tag[32];
 
@@ -89,15 +89,15 @@ static char decode_character(struct slice *rest)
 static bool read_string(struct slice slice, const char *name, char *ret_string, size_t size_bytes)
 {
     struct slice content;
-    size_t used = 0;
+    size_t used_bytes = 0;
 
-    if (!next_element(&slice, name, &content))
+    if (!find_next_element(&slice, name, &content))
         return false;
-    while (content.begin < content.end && used + 1 < size_bytes)
-        if ((ret_string[used++] = decode_character(&content)) == '\0')
+    while (content.begin < content.end && used_bytes + 1 < size_bytes)
+        if ((ret_string[used_bytes++] = decode_character(&content)) == '\0')
             return false;
-    ret_string[used] = '\0';
-    return used > 0 && content.begin == content.end;
+    ret_string[used_bytes] = '\0';
+    return used_bytes > 0 && content.begin == content.end;
 }
 
 static bool read_number(struct slice slice, const char *name, uint64_t *ret_number)
@@ -114,12 +114,12 @@ static bool read_number(struct slice slice, const char *name, uint64_t *ret_numb
 static bool read_time(struct slice slice, int64_t *ret_ns)
 {
     char string[40];
-    struct tm parts = {0};
+    struct tm time_fields = {0};
 
     if (!read_string(slice, "LastModified", string, sizeof(string)))
         return false;
-    const char *cursor = strptime(string, "%Y-%m-%dT%H:%M:%S", &parts);
-    const int64_t seconds = cursor ? timegm(&parts) : 0;
+    const char *cursor = strptime(string, "%Y-%m-%dT%H:%M:%S", &time_fields);
+    const int64_t seconds = cursor ? timegm(&time_fields) : 0;
     if (seconds <= 0 || seconds > SECONDS_MAX)
         return false;
     *ret_ns = seconds * NS_PER_S;
@@ -137,7 +137,7 @@ enum entry_kind { ENTRY_DIRECTORY, ENTRY_OBJECT, ENTRY_VERSION };
  */
 static void read_version(struct slice element, struct gc_store_entry *entry)
 {
-    entry->is_latest = !find_string(element, "<IsLatest>false</IsLatest>");
+    entry->is_latest_version = !find_string(element, "<IsLatest>false</IsLatest>");
     if (!read_string(element, "VersionId", entry->version_id, sizeof(entry->version_id)))
         entry->version_id[0] = '\0';
 }
@@ -146,7 +146,7 @@ static int parse_entry(struct slice element, enum entry_kind kind, gc_page_callb
                        void *owner)
 {
     char key[GC_KEY_BYTES];
-    struct gc_store_entry entry = {.key = key, .is_latest = true};
+    struct gc_store_entry entry = {.key = key, .is_latest_version = true};
 
     if (!read_string(element, kind == ENTRY_DIRECTORY ? "Prefix" : "Key", key, sizeof(key)))
         return -EBADMSG;
@@ -159,19 +159,20 @@ static int parse_entry(struct slice element, enum entry_kind kind, gc_page_callb
     return callback(owner, &entry);
 }
 
-static bool read_cursor(struct slice page, bool has_versions, struct gc_page_cursor *ret_next)
+static bool read_cursor(struct slice page, bool is_version_listing, struct gc_page_cursor *ret_next)
 {
     char is_truncated_text[8];
     const bool has_token =
-        read_string(page, has_versions ? "NextKeyMarker" : "NextContinuationToken", ret_next->token,
-                    sizeof(ret_next->token));
+        read_string(page, is_version_listing ? "NextKeyMarker" : "NextContinuationToken",
+                    ret_next->token, sizeof(ret_next->token));
 
     if (!has_token)
         ret_next->token[0] = '\0';
-    if (!has_versions || !read_string(page, "NextVersionIdMarker", ret_next->version_id,
-                                      sizeof(ret_next->version_id)))
+    if (!is_version_listing || !read_string(page, "NextVersionIdMarker", ret_next->version_id,
+                                            sizeof(ret_next->version_id)))
         ret_next->version_id[0] = '\0';
-    return find_string(page, has_versions ? "</ListVersionsResult>" : "</ListBucketResult>") &&
+    return find_string(page,
+                       is_version_listing ? "</ListVersionsResult>" : "</ListBucketResult>") &&
            read_string(page, "IsTruncated", is_truncated_text, sizeof(is_truncated_text)) &&
            strcmp(is_truncated_text, has_token ? "true" : "false") == 0;
 }
@@ -187,19 +188,19 @@ int gc_page_parse(const struct gc_page *page, gc_page_callback *callback, void *
                     {"DeleteMarker", ENTRY_VERSION},
                     {"CommonPrefixes", ENTRY_DIRECTORY}};
     const struct slice whole_page = {page->bytes, page->bytes + page->length};
-    uint64_t announced_count = 0, count = 0;
+    uint64_t declared_key_count = 0, count = 0;
     int r = 0;
 
-    if (!read_cursor(whole_page, page->has_versions, ret_next) ||
-        (!page->has_versions && !read_number(whole_page, "KeyCount", &announced_count)))
+    if (!read_cursor(whole_page, page->is_version_listing, ret_next) ||
+        (!page->is_version_listing && !read_number(whole_page, "KeyCount", &declared_key_count)))
         return -EBADMSG;
     for (size_t i = 0; i < ARRAY_SIZE(elements); i++) {
         struct slice rest = whole_page, element;
 
-        if (elements[i].kind == (page->has_versions ? ENTRY_OBJECT : ENTRY_VERSION))
+        if (elements[i].kind == (page->is_version_listing ? ENTRY_OBJECT : ENTRY_VERSION))
             continue;
-        for (; r == 0 && next_element(&rest, elements[i].name, &element); count++)
+        for (; r == 0 && find_next_element(&rest, elements[i].name, &element); count++)
             r = parse_entry(element, elements[i].kind, callback, owner);
     }
-    return r == 0 && !page->has_versions && count != announced_count ? -EBADMSG : r;
+    return r == 0 && !page->is_version_listing && count != declared_key_count ? -EBADMSG : r;
 }

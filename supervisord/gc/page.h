@@ -22,7 +22,7 @@ struct gc_page_cursor {
 struct gc_page {
     const char *bytes;
     size_t length;
-    bool has_versions; /* The page is a response to ListObjectVersions. */
+    bool is_version_listing; /* The page is a response to ListObjectVersions. */
 };
 
 typedef int gc_page_callback(void *owner, struct gc_store_entry *entry);

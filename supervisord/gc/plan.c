@@ -11,13 +11,13 @@ struct gc_blob *gc_plan_resolve_alias(struct gc_blob *blob)
     return blob->canonical && !is_parsed_manifest(blob) ? blob->canonical : blob;
 }
 
-static void append_reached(struct gc_blob **last, struct gc_blob *blob)
+static void append_if_unvisited(struct gc_blob **last, struct gc_blob *blob)
 {
-    if (!blob || blob->is_reached)
+    if (!blob || blob->is_visited)
         return;
-    blob->is_reached = true;
-    blob->next_reached = NULL;
-    (*last)->next_reached = blob;
+    blob->is_visited = true;
+    blob->next_reachable = NULL;
+    (*last)->next_reachable = blob;
     *last = blob;
 }
 
@@ -25,31 +25,31 @@ struct gc_blob *gc_plan_list_reachable(struct gc_blob *root, bool follow_signatu
 {
     struct gc_blob *last = root;
 
-    root->is_reached = true;
-    root->next_reached = NULL;
-    for (const struct gc_blob *blob = root; blob; blob = blob->next_reached) {
+    root->is_visited = true;
+    root->next_reachable = NULL;
+    for (const struct gc_blob *blob = root; blob; blob = blob->next_reachable) {
         for (const struct gc_reference *ref = blob->references; ref; ref = ref->next)
-            append_reached(&last, ref->kind == GC_REFERENCE_SUBJECT ? NULL : ref->blob);
+            append_if_unvisited(&last, ref->kind == GC_REFERENCE_SUBJECT ? NULL : ref->blob);
         for (const struct gc_tag *tag = blob->signature_tags; tag; tag = tag->next_signature)
-            append_reached(&last, follow_signatures ? tag->target : NULL);
+            append_if_unvisited(&last, follow_signatures ? tag->target : NULL);
     }
-    for (struct gc_blob *blob = root; blob; blob = blob->next_reached)
-        blob->is_reached = false;
+    for (struct gc_blob *blob = root; blob; blob = blob->next_reachable)
+        blob->is_visited = false;
     return root;
 }
 
-bool gc_plan_is_dangling(const struct gc_tag *tag)
+bool gc_plan_is_dangling_tag(const struct gc_tag *tag)
 {
     const struct gc_blob *manifest = tag->target ? gc_plan_resolve_alias(tag->target) : NULL;
 
     return manifest && manifest->content == GC_CONTENT_ABSENT && !manifest->is_stored &&
-           !manifest->is_fresh && !tag->is_fresh;
+           !manifest->is_recent && !tag->is_recent;
 }
 
-static bool leads_to(struct gc_blob *from, const struct gc_blob *to, bool follows_signatures)
+static bool can_reach(struct gc_blob *from, const struct gc_blob *to, bool follows_signatures)
 {
     for (const struct gc_blob *blob = gc_plan_list_reachable(from, follows_signatures); blob;
-         blob = blob->next_reached)
+         blob = blob->next_reachable)
         if (blob == to)
             return true;
     return false;
@@ -60,8 +60,8 @@ static bool is_signature(const struct gc_tag *tag)
 {
     return tag->subject && tag->subject->is_stored && is_parsed_manifest(tag->subject) &&
            tag->target && is_parsed_manifest(tag->target) &&
-           !leads_to(tag->target, tag->subject, true) &&
-           !leads_to(tag->subject, tag->target, false);
+           !can_reach(tag->target, tag->subject, true) &&
+           !can_reach(tag->subject, tag->target, false);
 }
 
 /*
@@ -115,7 +115,7 @@ static void propagate_needed(struct gc_blob *blobs)
 static bool is_in_grace_period(const struct gc_blob *blob, const struct settings_gc *settings,
                                int64_t now_ns)
 {
-    return blob->is_fresh || now_ns - blob->written_ns < settings->grace_ns;
+    return blob->is_recent || now_ns - blob->written_ns < settings->grace_ns;
 }
 
 /*
@@ -155,7 +155,7 @@ static void add_to_totals(struct gc_totals *totals, const struct gc_blob *blob)
     totals->manifests += blob->is_manifest;
 }
 
-static void mark_tagged(const struct gc_graph *graph)
+static void mark_tagged_as_needed(const struct gc_graph *graph)
 {
     for (struct gc_blob *blob = graph->blobs; blob; blob = blob->next) {
         blob->is_needed = blob->was_tagged;
@@ -174,18 +174,18 @@ static void mark_tagged(const struct gc_graph *graph)
 void gc_plan_make(const struct gc_graph *graph, const struct settings_gc *settings, int64_t now_ns,
                   struct gc_report *report)
 {
-    mark_tagged(graph);
+    mark_tagged_as_needed(graph);
     for (struct gc_blob *blob = graph->blobs; blob; blob = blob->next) {
         blob->is_untagged = blob->is_manifest && !blob->is_needed;
         blob->is_needed |= is_gc_root(blob, settings, now_ns);
         adjust_reference_counts(blob, 1);
     }
     for (const struct gc_tag *tag = graph->tags; tag; tag = tag->next)
-        if (tag->is_signature && (tag->is_fresh || now_ns - tag->written_ns < settings->grace_ns))
+        if (tag->is_signature && (tag->is_recent || now_ns - tag->written_ns < settings->grace_ns))
             tag->subject->is_needed = true;
     propagate_needed(graph->blobs);
     report->stored = report->garbage = report->deleted;
-    report->young_blobs = report->untagged_manifests = 0;
+    report->grace_period_blobs = report->untagged_manifests = 0;
     for (struct gc_blob *blob = graph->blobs; blob; blob = blob->next) {
         const bool is_unused = blob->is_stored && !blob->is_needed;
 
@@ -194,12 +194,12 @@ void gc_plan_make(const struct gc_graph *graph, const struct settings_gc *settin
             add_to_totals(&report->stored, blob);
         if (blob->is_garbage)
             add_to_totals(&report->garbage, blob);
-        report->young_blobs += is_unused && !blob->is_garbage;
+        report->grace_period_blobs += is_unused && !blob->is_garbage;
         /*
          * Do not count a manifest that was pushed during this gc run, because its tag may not have
          * been listed.
          */
-        report->untagged_manifests += blob->is_untagged && blob->is_needed && !blob->is_fresh;
+        report->untagged_manifests += blob->is_untagged && blob->is_needed && !blob->is_recent;
     }
 }
 
@@ -212,7 +212,7 @@ static bool is_garbage_manifest(const struct gc_blob *blob)
  * If exactly one of two connected garbage manifests is selected for deletion, selects the other one
  * too and returns true.
  */
-static bool select_together(struct gc_blob *manifest, struct gc_blob *related_manifest)
+static bool select_both_manifests(struct gc_blob *manifest, struct gc_blob *related_manifest)
 {
     if (!is_garbage_manifest(related_manifest) ||
         related_manifest->is_selected == manifest->is_selected)
@@ -226,18 +226,18 @@ static bool select_related_manifests(struct gc_blob *manifest)
     bool has_changed = false;
 
     for (const struct gc_reference *ref = manifest->references; ref; ref = ref->next)
-        has_changed |= select_together(manifest, gc_plan_resolve_alias(ref->blob));
+        has_changed |= select_both_manifests(manifest, gc_plan_resolve_alias(ref->blob));
     for (const struct gc_tag *tag = manifest->signature_tags; tag; tag = tag->next_signature)
-        has_changed |= tag->is_signature && select_together(manifest, tag->target);
+        has_changed |= tag->is_signature && select_both_manifests(manifest, tag->target);
     return has_changed;
 }
 
-void gc_plan_select(const struct gc_graph *graph, uint64_t count)
+void gc_plan_select_deletions(const struct gc_graph *graph, uint64_t count)
 {
     uint64_t manifests_left = count, tags_left = count;
 
     for (struct gc_tag *tag = graph->tags; tag; tag = tag->next) {
-        tag->is_selected = tags_left > 0 && gc_plan_is_dangling(tag);
+        tag->is_selected = tags_left > 0 && gc_plan_is_dangling_tag(tag);
         tags_left -= tag->is_selected;
     }
     for (struct gc_blob *blob = graph->blobs; blob; blob = blob->next) {
@@ -263,7 +263,7 @@ void gc_plan_record_deleted(struct gc_blob *blob, struct gc_totals *deleted)
     adjust_reference_counts(blob, -1);
     blob->references = NULL;
     blob->content = GC_CONTENT_UNREAD;
-    blob->is_stored = blob->is_manifest = blob->is_child = blob->is_garbage = false;
+    blob->is_stored = blob->is_manifest = blob->is_sub_manifest = blob->is_garbage = false;
     blob->is_deleted = true;
 }
 

@@ -19,11 +19,11 @@ struct gc_repository {
     /* Number of revision directories that were listed singly in update `lookup_update`. */
     uint32_t lookup_count;
     /* This and the following members hold values of `update_number` in struct gc_mark. */
-    uint32_t lookup_update;
+    uint32_t lookup_scan;
     /* Last update that listed all revision links of the repository at once. */
-    uint32_t listed_update;
+    uint32_t listed_in_scan;
     /* Last update that found a new or rewritten revision link in the repository. */
-    uint32_t changed_update;
+    uint32_t changed_in_scan;
 };
 
 /* A file named "link" in the registry's storage. It contains the digest of a blob. */
@@ -34,27 +34,27 @@ struct gc_link {
     struct gc_link *next; /* Next link of the same blob. */
     /* Hash of the link's write time and ETag in the last listing; 0 if the link was deleted. */
     uint64_t fingerprint;
-    uint32_t listed_update; /* Number of the last gc_mark_update() call that listed this link. */
-    uint8_t kind;           /* An enum gc_key_kind. */
+    uint32_t listed_in_scan; /* Number of the last gc_mark_update() call that listed this link. */
+    uint8_t kind;            /* An enum gc_key_kind. */
     bool is_read; /* The link's content has been read since its fingerprint last changed. */
 };
 
-struct gc_history_entry {
+struct gc_tag_history_entry {
     struct gc_link *link;
-    struct gc_history_entry *next;
+    struct gc_tag_history_entry *next;
 };
 
 struct gc_tag {
     /* The tag's current/link file. Must be first, because the link is cast to its tag. */
     struct gc_link current_link;
-    struct gc_history_entry *history;
+    struct gc_tag_history_entry *history;
     /* The tagged manifest; NULL if the link is unread or the tag was removed. */
     struct gc_blob *target;
     /* For a tag named like a signature ("sha256-HEX.sig"), the blob HEX; otherwise NULL. */
     struct gc_blob *subject;
     struct gc_tag *next, *next_signature, *next_in_batch;
     int64_t written_ns;
-    bool is_fresh; /* The tag was written during this gc run. */
+    bool is_recent; /* The tag was written during this gc run. */
     /*
      * Set by gc_plan_make(): the tag signs `subject`, and protects its target only while `subject`
      * is needed.
@@ -71,7 +71,7 @@ struct gc_reference {
 };
 
 /* The result of reading a blob as a manifest. */
-enum gc_content {
+enum gc_content_state {
     GC_CONTENT_UNREAD,
     GC_CONTENT_MANIFEST, /* A valid manifest; the blob's `references` list is complete. */
     GC_CONTENT_ABSENT,
@@ -86,7 +86,7 @@ enum gc_content {
  * storage.
  */
 struct gc_blob {
-    struct gc_blob *next, *next_reached;
+    struct gc_blob *next, *next_reachable;
     struct gc_reference *references;
     struct gc_link *links;
     struct gc_tag *signature_tags; /* Signature tags whose `subject` is this blob. */
@@ -102,13 +102,13 @@ struct gc_blob {
     bool is_stored;   /* A listing has shown the blob's data file. */
     bool is_manifest; /* The blob has a revision link or a tag. */
     /* Another manifest references this blob as a manifest, although it may not be one. */
-    bool is_child;
+    bool is_sub_manifest;
     bool is_referenced;
-    bool was_tagged;  /* A tag was moved away from this manifest during this gc run. */
-    bool is_fresh;    /* A link to this blob was written during this gc run. */
-    bool is_deleted;  /* This gc run has deleted the blob. */
-    bool is_reported; /* A defect of this blob has already been reported. */
-    bool is_reached;  /* Visited flag; used only inside gc_plan_list_reachable(). */
+    bool was_tagged;         /* A tag was moved away from this manifest during this gc run. */
+    bool is_recent;          /* A link to this blob was written during this gc run. */
+    bool is_deleted;         /* This gc run has deleted the blob. */
+    bool is_defect_reported; /* A defect of this blob has already been reported. */
+    bool is_visited;         /* Visited flag; used only inside gc_plan_list_reachable(). */
 
     /* The following flags are set by gc_plan_make() and gc_plan_select(). */
     bool is_untagged; /* The blob is a manifest that no tag leads to. */
@@ -147,14 +147,14 @@ struct gc_blob *gc_plan_list_reachable(struct gc_blob *root, bool follow_signatu
  * Returns true if the data of the tag's manifest is missing, and was already missing before this gc
  * run.
  */
-bool gc_plan_is_dangling(const struct gc_tag *tag);
+bool gc_plan_is_dangling_tag(const struct gc_tag *tag);
 
 /*
  * Selects what the next registry pause may delete: `count` garbage manifests, the garbage manifests
  * connected to them, and `count` dangling tags. The limit exists because the pause needs one
  * request per manifest to check that it was not tagged again.
  */
-void gc_plan_select(const struct gc_graph *graph, uint64_t count);
+void gc_plan_select_deletions(const struct gc_graph *graph, uint64_t count);
 
 /*
  * Returns true if the blob can be deleted now. A blob is deleted only after everything that

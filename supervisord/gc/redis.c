@@ -11,15 +11,15 @@
 #include "base/cleanup.h"
 #include "supervisord/distribution/registry_endpoint.h"
 
-#define TIMEOUT_S  1
-#define LINE_BYTES 256
+#define SOCKET_TIMEOUT_S 1
+#define REPLY_LINE_BYTES 256
 
 /*
  * Reads a Redis reply. For the commands used here it is one line: a status, a number or an error.
  */
 static int read_reply(int fd, const char *command, struct err *err)
 {
-    char line[LINE_BYTES] = "";
+    char line[REPLY_LINE_BYTES] = "";
 
     for (size_t used = 0; !strchr(line, '\n');) {
         const ssize_t length =
@@ -59,9 +59,10 @@ static int run_command(int fd, const char *command, const char *first_arg, const
 }
 
 /* Returns the connected socket, or a negative errno. */
-static int connect_to(const struct addrinfo *address, const struct gc_job *job, struct err *err)
+static int connect_to_address(const struct addrinfo *address, const struct gc_job *job,
+                              struct err *err)
 {
-    const struct timeval timeout = {.tv_sec = TIMEOUT_S};
+    const struct timeval timeout = {.tv_sec = SOCKET_TIMEOUT_S};
     char host[NI_MAXHOST] = "";
     CLEANUP(cleanup_close)
     int fd = socket(address->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
@@ -92,7 +93,7 @@ static int open_redis(const char *address, const struct gc_job *job, struct err 
     if (!is_valid_endpoint || getaddrinfo(endpoint.host, port, &hints, &addresses) != 0)
         return err_set(err, ENOENT, "the address of Redis cannot be found");
     for (const struct addrinfo *entry = addresses; entry && fd < 0; entry = entry->ai_next)
-        fd = connect_to(entry, job, err);
+        fd = connect_to_address(entry, job, err);
     freeaddrinfo(addresses);
     return fd;
 }
@@ -108,7 +109,7 @@ static int evict_digest(int fd, const char *digest, struct err *err)
 static int evict_from_repository(int fd, const struct gc_repository *repository, const char *digest,
                                  struct err *err)
 {
-    const char *name = repository->prefix + strlen(GC_KEY_REPOSITORIES);
+    const char *name = repository->prefix + strlen(GC_KEY_REPOSITORIES_DIR);
     char set_key[GC_KEY_BYTES + 32], key[sizeof(set_key) + GC_KEY_DIGEST_BYTES + 2];
 
     snprintf(set_key, sizeof(set_key), "repository::%.*s::blobs", (int)strlen(name) - 1, name);

@@ -19,21 +19,21 @@
 #define REGHAD_TIMEOUT_NS  (10 * NS_PER_S)
 #define REPORT_INTERVAL_NS (250 * NS_PER_MS)
 /* Interval for renewing the gc lock and rechecking the nodes' preconditions. */
-#define RENEW_INTERVAL_NS (2 * NS_PER_S)
-#define READONLY_EXTENSION_NS                                                                      \
+#define LOCK_RENEW_INTERVAL_NS (2 * NS_PER_S)
+#define READONLY_PAUSE_EXTENSION_NS                                                                \
     (10 * NS_PER_S) /* Each renewal extends a read-only pause by this much. */
-#define RESPONSE_WAIT_NS (2 * NS_PER_S)
-#define KILL_DELAY_NS    (1 * NS_PER_S)
+#define RESPONSE_GRACE_NS (2 * NS_PER_S)
+#define KILL_DELAY_NS     (1 * NS_PER_S)
 /*
  * The gap between two registry pauses is gc.closed times this, so that waiting clients are served.
  */
-#define PAUSE_GAP_FACTOR    3
+#define RUN_TO_PAUSE_RATIO  3
 #define CLOCK_RESOLUTION_NS NS_PER_S /* Resolution of the storage's clock. */
 /* Give up after this many consecutive registry pauses that delete nothing. */
-#define IDLE_PAUSES_MAX 3
-#define BATCH_BLOBS     16
+#define UNPRODUCTIVE_PAUSES_MAX 3
+#define BATCH_BLOBS_MAX         16
 /* Maximum number of links deleted between two checks of the deadline. */
-#define BATCH_LINKS 64
+#define BATCH_LINKS_MAX 64
 /*
  * A registry pause selects this many manifests, plus twice the number that the last pause deleted.
  */
@@ -48,7 +48,7 @@ struct run {
     struct err *err;
     struct gc_mark mark;
     int64_t start_ns; /* Start of the gc run on the storage's clock; all ages are relative to it. */
-    struct monotime next_report, next_renewal;
+    struct monotime next_report_at, next_renewal_at;
     timer_t kill_timer;
     uint64_t removed_tag_count;
     /* Number of manifests or tags, whichever is larger, that the last registry pause deleted. */
@@ -65,7 +65,7 @@ struct run {
  * then the blobs' data.
  */
 struct batch {
-    struct gc_blob *blobs[BATCH_BLOBS];
+    struct gc_blob *blobs[BATCH_BLOBS_MAX];
     size_t blob_count;
     struct gc_tag *tags; /* List linked by `next_in_batch`. */
 };
@@ -77,7 +77,7 @@ struct batch {
  * - A tag's history goes before its current link, because the registry would list a tag that has
  *   only history links.
  */
-enum delete_stage { STAGE_BLOB_LINKS, STAGE_TAG_HISTORY, STAGE_TAG_CURRENT };
+enum delete_stage { STAGE_BLOB_LINKS, STAGE_TAG_HISTORY_LINKS, STAGE_TAG_CURRENT_LINK };
 
 /*
  * Shuts down the socket to reghad after an error, because a late reply would be taken for the reply
@@ -119,12 +119,12 @@ static int receive_message(int socket, const struct wire_layout *layout, void *v
 
 int gc_run_receive_job(int socket, struct gc_job *ret_job, struct err *err)
 {
-    return receive_message(socket, &gc_message_job, ret_job, 0, err);
+    return receive_message(socket, &gc_message_job_layout, ret_job, 0, err);
 }
 
 int gc_run_send_report(int socket, const struct gc_report *report, struct err *err)
 {
-    return send_message(socket, &gc_message_report, report, err);
+    return send_message(socket, &gc_message_report_layout, report, err);
 }
 
 static int send_progress(struct run *run)
@@ -136,7 +136,7 @@ static int send_progress(struct run *run)
         report->stored.manifests = run->mark.manifest_count;
     }
     report->request_count = run->store->request_count;
-    run->next_report = monotime_add(monotime_now(), REPORT_INTERVAL_NS);
+    run->next_report_at = monotime_add(monotime_now(), REPORT_INTERVAL_NS);
     return gc_run_send_report(run->socket, report, run->err);
 }
 
@@ -144,7 +144,7 @@ static int send_offender(void *owner, const struct gc_offender *offender)
 {
     const struct run *run = owner;
 
-    return send_message(run->socket, &gc_message_offender, offender, run->err);
+    return send_message(run->socket, &gc_message_offender_layout, offender, run->err);
 }
 
 /*
@@ -159,27 +159,27 @@ static int send_request(const struct run *run, enum gc_request_kind kind, int64_
                                        .pause_id = run->pause_id,
                                        .duration_ns = duration_ns};
     struct gc_reply reply = {""};
-    int r = send_message(run->socket, &gc_message_request, &request, err);
+    int r = send_message(run->socket, &gc_message_request_layout, &request, err);
 
     if (r == 0)
-        r = receive_message(run->socket, &gc_message_reply, &reply, duration_ns, err);
-    return r == 0 && reply.refusal[0] ? err_set(err, EAGAIN, "%s", reply.refusal) : r;
+        r = receive_message(run->socket, &gc_message_reply_layout, &reply, duration_ns, err);
+    return r == 0 && reply.refusal_reason[0] ? err_set(err, EAGAIN, "%s", reply.refusal_reason) : r;
 }
 
 /*
  * Makes the kernel kill this process before any node resumes its registry, because the process
  * could stall between checking the clock and sending a DELETE. A zero time disarms the timer.
  */
-static int arm_kill_timer(const struct run *run, struct monotime when)
+static int arm_kill_timer(const struct run *run, struct monotime kill_at)
 {
-    const struct itimerspec expiry = {.it_value = {when.ns / NS_PER_S, when.ns % NS_PER_S}};
+    const struct itimerspec expiry = {.it_value = {kill_at.ns / NS_PER_S, kill_at.ns % NS_PER_S}};
 
     return timer_settime(run->kill_timer, TIMER_ABSTIME, &expiry, NULL) < 0
                ? err_set_from_errno(run->err, "cannot set a timer")
                : 0;
 }
 
-static int fail_too_slow(const struct run *run)
+static int set_timeout_error(const struct run *run)
 {
     if (run->job->readonly)
         return err_set(run->err, EIO, "the storage did not answer in time");
@@ -191,14 +191,14 @@ static int fail_too_slow(const struct run *run)
 
 static struct monotime get_kill_time(struct monotime end)
 {
-    return monotime_add(end, RESPONSE_WAIT_NS + KILL_DELAY_NS);
+    return monotime_add(end, RESPONSE_GRACE_NS + KILL_DELAY_NS);
 }
 
 static int send_extend_request(struct run *run, struct monotime end)
 {
     const int64_t remaining_ns = monotime_since(monotime_now(), get_kill_time(end));
-    const int r =
-        send_request(run, GC_REQUEST_EXTEND, remaining_ns + run->job->settings.settle_ns, run->err);
+    const int r = send_request(run, GC_REQUEST_EXTEND_PAUSE,
+                               remaining_ns + run->job->settings.settle_ns, run->err);
 
     run->is_pause_confirmed = r == 0;
     return r;
@@ -211,16 +211,16 @@ static int extend_pause(struct run *run, struct monotime end)
     const struct monotime start = monotime_now();
 
     store->time_ns = 0;
-    store->deadline = monotime_add(run->pause_end, RESPONSE_WAIT_NS);
+    store->deadline = monotime_add(run->pause_end, RESPONSE_GRACE_NS);
     int r = store->driver->renew_lock(store);
     if (r == 0 && monotime_reached(end, monotime_now()))
-        r = fail_too_slow(run);
+        r = set_timeout_error(run);
     if (r == 0)
         r = send_extend_request(run, end);
     if (r < 0)
         return r;
     run->pause_end = end;
-    store->deadline = monotime_add(end, RESPONSE_WAIT_NS);
+    store->deadline = monotime_add(end, RESPONSE_GRACE_NS);
     /*
      * Convert the deadline to the storage's clock. That clock was read before the nodes were asked
      * to extend the pause, so any later suspension of this machine counts against the limit.
@@ -234,9 +234,11 @@ static int extend_pause(struct run *run, struct monotime end)
 
 static int renew_lock_and_pause(struct run *run, struct monotime now)
 {
-    run->next_renewal = monotime_add(now, RENEW_INTERVAL_NS);
+    run->next_renewal_at = monotime_add(now, LOCK_RENEW_INTERVAL_NS);
     if (run->pause_id != 0)
-        return run->job->readonly ? extend_pause(run, monotime_add(now, READONLY_EXTENSION_NS)) : 0;
+        return run->job->readonly
+                   ? extend_pause(run, monotime_add(now, READONLY_PAUSE_EXTENSION_NS))
+                   : 0;
     const int r = send_request(run, GC_REQUEST_CHECK, 0, run->err);
     return r < 0 || !run->is_locked ? r : run->store->driver->renew_lock(run->store);
 }
@@ -247,13 +249,14 @@ static int run_periodic_tasks(void *owner)
     const struct monotime now = monotime_now();
     int r = 0;
 
-    if (monotime_reached(run->next_report, now))
+    if (monotime_reached(run->next_report_at, now))
         r = send_progress(run);
     /*
      * Do not renew while DELETE requests are running. A refused renewal would abort them, and the
      * nodes would have to stay paused.
      */
-    if (r == 0 && monotime_reached(run->next_renewal, now) && run->store->unanswered_deletes == 0)
+    if (r == 0 && monotime_reached(run->next_renewal_at, now) &&
+        run->store->unanswered_deletes == 0)
         r = renew_lock_and_pause(run, now);
     return r;
 }
@@ -264,7 +267,7 @@ static int sleep_with_renewals(struct run *run, int64_t duration_ns)
     int r = 0;
 
     while (r == 0 && !monotime_reached(end, monotime_now())) {
-        gc_store_sleep_until(monotime_min(end, run->next_report));
+        gc_store_sleep_until(monotime_min(end, run->next_report_at));
         r = run_periodic_tasks(run);
     }
     return r;
@@ -280,10 +283,10 @@ static int make_plan(struct run *run)
  * Returns true if garbage blobs or dangling tags remain. Dangling tags get here only if they are to
  * be removed; otherwise make_plan() has failed.
  */
-static bool has_work(const struct run *run)
+static bool has_garbage_left(const struct run *run)
 {
     for (const struct gc_tag *tag = run->mark.graph.tags; tag; tag = tag->next)
-        if (gc_plan_is_dangling(tag))
+        if (gc_plan_is_dangling_tag(tag))
             return true;
     return run->report->garbage.blobs > run->report->deleted.blobs;
 }
@@ -292,7 +295,7 @@ static int report_dangling_tag(struct run *run, const struct gc_tag *tag, const 
 {
     struct gc_offender offender;
 
-    gc_offender_describe_dangling(tag, outcome, &offender);
+    gc_offender_describe_dangling_tag(tag, outcome, &offender);
     return send_offender(run, &offender);
 }
 
@@ -312,7 +315,7 @@ static int confirm_pause(struct run *run)
     run->is_pause_confirmed = false;
     if (r == 0)
         r = store->driver->read_clock(store, &unused_ns);
-    return r < 0 ? r : gc_store_check_time(store);
+    return r < 0 ? r : gc_store_check_time_limit(store);
 }
 
 /*
@@ -321,7 +324,7 @@ static int confirm_pause(struct run *run)
  */
 static void queue_link_deletion(struct gc_store *store, struct gc_link *link, int *count)
 {
-    if (link->fingerprint == 0 || *count < 0 || *count == BATCH_LINKS)
+    if (link->fingerprint == 0 || *count < 0 || *count == BATCH_LINKS_MAX)
         return;
     const int r = gc_store_enqueue(store, GC_STORE_DELETE, NULL, "%s", link->key);
     link->fingerprint = 0;
@@ -341,10 +344,10 @@ static int queue_link_deletions(struct gc_store *store, const struct batch *batc
         for (struct gc_link *link = batch->blobs[i]->links; link; link = link->next)
             queue_link_deletion(store, link, &count);
     for (struct gc_tag *tag = batch->tags; tag; tag = tag->next_in_batch) {
-        for (const struct gc_history_entry *entry = tag->history;
-             entry && stage == STAGE_TAG_HISTORY; entry = entry->next)
+        for (const struct gc_tag_history_entry *entry = tag->history;
+             entry && stage == STAGE_TAG_HISTORY_LINKS; entry = entry->next)
             queue_link_deletion(store, entry->link, &count);
-        if (stage == STAGE_TAG_CURRENT)
+        if (stage == STAGE_TAG_CURRENT_LINK)
             queue_link_deletion(store, &tag->current_link, &count);
     }
     return count;
@@ -356,9 +359,9 @@ static int queue_link_deletions(struct gc_store *store, const struct batch *batc
  */
 static int delete_links(struct run *run, const struct batch *batch, enum delete_stage stage)
 {
-    int count = BATCH_LINKS, r = 0;
+    int count = BATCH_LINKS_MAX, r = 0;
 
-    while (r == 0 && count == BATCH_LINKS) {
+    while (r == 0 && count == BATCH_LINKS_MAX) {
         if (monotime_reached(run->pause_end, monotime_now()))
             return 1;
         r = confirm_pause(run);
@@ -374,10 +377,10 @@ static int delete_links(struct run *run, const struct batch *batch, enum delete_
 
 static int remove_tags(struct run *run, const struct batch *batch)
 {
-    int r = delete_links(run, batch, STAGE_TAG_HISTORY);
+    int r = delete_links(run, batch, STAGE_TAG_HISTORY_LINKS);
 
     if (r == 0)
-        r = delete_links(run, batch, STAGE_TAG_CURRENT);
+        r = delete_links(run, batch, STAGE_TAG_CURRENT_LINK);
     for (struct gc_tag *tag = batch->tags; tag && r == 0; tag = tag->next_in_batch) {
         if (!tag->is_signature)
             r = report_dangling_tag(run, tag, "none needed, the tag was removed");
@@ -404,7 +407,7 @@ static int delete_batch(struct run *run, const struct batch *batch)
     return MIN(r, 0);
 }
 
-static void add_tag(struct batch *batch, struct gc_tag *tag)
+static void add_tag_to_batch(struct batch *batch, struct gc_tag *tag)
 {
     tag->next_in_batch = batch->tags;
     batch->tags = tag;
@@ -417,21 +420,21 @@ static void add_tag(struct batch *batch, struct gc_tag *tag)
 static bool fill_batch(struct gc_graph *remaining, struct batch *batch)
 {
     *batch = (struct batch){.blob_count = 0};
-    for (size_t count = 0; remaining->tags && count < BATCH_BLOBS;
+    for (size_t count = 0; remaining->tags && count < BATCH_BLOBS_MAX;
          remaining->tags = remaining->tags->next) {
-        if (!remaining->tags->is_selected || !gc_plan_is_dangling(remaining->tags))
+        if (!remaining->tags->is_selected || !gc_plan_is_dangling_tag(remaining->tags))
             continue;
-        add_tag(batch, remaining->tags);
+        add_tag_to_batch(batch, remaining->tags);
         count++;
     }
-    for (; remaining->blobs && batch->blob_count < BATCH_BLOBS;
+    for (; remaining->blobs && batch->blob_count < BATCH_BLOBS_MAX;
          remaining->blobs = remaining->blobs->next) {
         if (!gc_plan_may_delete(remaining->blobs))
             continue;
         batch->blobs[batch->blob_count++] = remaining->blobs;
         for (struct gc_tag *tag = remaining->blobs->signature_tags; tag; tag = tag->next_signature)
             if (tag->is_signature)
-                add_tag(batch, tag);
+                add_tag_to_batch(batch, tag);
     }
     return batch->blob_count > 0 || batch->tags;
 }
@@ -444,7 +447,7 @@ static int delete_garbage(struct run *run)
 {
     struct gc_graph remaining = run->mark.graph;
     struct batch batch;
-    int64_t batch_ns = 0;
+    int64_t last_batch_ns = 0;
     int r = 0;
 
     while (r == 0) {
@@ -456,17 +459,17 @@ static int delete_garbage(struct run *run)
             if (!fill_batch(&remaining, &batch))
                 break;
         }
-        if (monotime_reached(run->pause_end, monotime_add(now, 2 * batch_ns)))
+        if (monotime_reached(run->pause_end, monotime_add(now, 2 * last_batch_ns)))
             break;
         r = delete_batch(run, &batch);
-        batch_ns = monotime_since(now, monotime_now());
+        last_batch_ns = monotime_since(now, monotime_now());
     }
     return r;
 }
 
 /* Pauses the registry on all nodes. */
 
-static int pause_nodes(struct run *run)
+static int pause_registries(struct run *run)
 {
     const struct gc_job *job = run->job;
     const int64_t duration_ns = job->readonly ? job->restart_timeout_ns : job->settings.closed_ns;
@@ -491,14 +494,14 @@ static int pause_nodes(struct run *run)
  * storage. Such a writer is detected by a link that is newer than the pause or, if time permits, by
  * a second update.
  */
-static int update_while_paused(struct run *run)
+static int rescan_while_paused(struct run *run)
 {
     struct gc_mark *mark = &run->mark;
     int64_t pause_start_ns = 0;
     int r = run->store->driver->read_clock(run->store, &pause_start_ns);
 
     if (r == 0)
-        r = run->store->driver->check_listing(run->store);
+        r = run->store->driver->check_listing_consistency(run->store);
     const struct monotime start = monotime_now();
     if (r == 0)
         r = gc_mark_update(mark, true);
@@ -514,10 +517,10 @@ static int update_while_paused(struct run *run)
         return err_set(run->err, EBUSY,
                        "another writer uses the store: while all nodes were paused it wrote %.180s",
                        mark->newest_link_key);
-    return r == -ETIME ? fail_too_slow(run) : r;
+    return r == -ETIME ? set_timeout_error(run) : r;
 }
 
-static void resume_nodes(struct run *run)
+static void resume_registries(struct run *run)
 {
     struct err unused;
 
@@ -535,19 +538,19 @@ static void resume_nodes(struct run *run)
  * Pauses the registries once and deletes as much as time allows. Returns -EAGAIN if nothing was
  * deleted but another pause may succeed.
  */
-static int sweep_once(struct run *run)
+static int pause_and_sweep(struct run *run)
 {
     struct gc_report *report = run->report;
     const struct gc_totals deleted_before = report->deleted;
     const uint64_t tags_before = run->removed_tag_count;
 
-    gc_plan_select(&run->mark.graph, run->job->readonly
-                                         ? UINT64_MAX
-                                         : SELECTED_MANIFESTS_MIN + 2 * run->last_deleted_count);
+    gc_plan_select_deletions(
+        &run->mark.graph,
+        run->job->readonly ? UINT64_MAX : SELECTED_MANIFESTS_MIN + 2 * run->last_deleted_count);
     const struct monotime start = monotime_now();
-    int r = pause_nodes(run);
+    int r = pause_registries(run);
     if (r == 0)
-        r = update_while_paused(run);
+        r = rescan_while_paused(run);
     if (r == 0)
         r = make_plan(run);
     if (r == 0)
@@ -555,44 +558,45 @@ static int sweep_once(struct run *run)
     if (r == 0 && delete_garbage(run) < 0)
         r = -EIO; /* Do not retry, because the graph no longer matches the storage. */
     const int64_t duration_ns = monotime_since(start, monotime_now());
-    resume_nodes(run);
+    resume_registries(run);
     const uint64_t tags_removed = run->removed_tag_count - tags_before;
     run->last_deleted_count =
         MAX(report->deleted.manifests - deleted_before.manifests, tags_removed);
     report->pause_count++;
     report->longest_pause_ns = MAX(report->longest_pause_ns, duration_ns);
     return r == 0 && report->deleted.blobs == deleted_before.blobs && tags_removed == 0 &&
-                   has_work(run)
-               ? fail_too_slow(run)
+                   has_garbage_left(run)
+               ? set_timeout_error(run)
                : r;
 }
 
 /* Updates the graph while the registries are running, so that the next pause has little to read. */
-static int update_while_running(struct run *run)
+static int rescan_while_running(struct run *run)
 {
     int r = gc_mark_update(&run->mark, false);
 
     if (r == 0)
         r = make_plan(run);
     if (r == 0)
-        r = gc_mark_relist_deleted(&run->mark);
-    return r < 0 ? r : gc_offender_check_deleted(&run->mark);
+        r = gc_mark_recheck_deleted_blobs(&run->mark);
+    return r < 0 ? r : gc_offender_check_deleted_references(&run->mark);
 }
 
 static int sweep(struct run *run)
 {
-    const int64_t gap_ns = run->job->readonly ? 0 : run->job->settings.closed_ns * PAUSE_GAP_FACTOR;
-    int idle_pauses = 0, r = update_while_running(run);
+    const int64_t gap_ns =
+        run->job->readonly ? 0 : run->job->settings.closed_ns * RUN_TO_PAUSE_RATIO;
+    int unproductive_pauses = 0, r = rescan_while_running(run);
 
-    while (r == 0 && has_work(run)) {
-        r = sweep_once(run);
-        idle_pauses = r == -EAGAIN ? idle_pauses + 1 : 0;
-        if (r == -EAGAIN && idle_pauses < IDLE_PAUSES_MAX && !run->job->readonly)
+    while (r == 0 && has_garbage_left(run)) {
+        r = pause_and_sweep(run);
+        unproductive_pauses = r == -EAGAIN ? unproductive_pauses + 1 : 0;
+        if (r == -EAGAIN && unproductive_pauses < UNPRODUCTIVE_PAUSES_MAX && !run->job->readonly)
             r = 0;
-        if (r == 0 && has_work(run))
+        if (r == 0 && has_garbage_left(run))
             r = sleep_with_renewals(run, gap_ns);
         if (r == 0)
-            r = update_while_running(run);
+            r = rescan_while_running(run);
     }
     return r;
 }
@@ -604,19 +608,19 @@ static int acquire_lock(struct run *run)
 {
     const struct gc_job *job = run->job;
     struct gc_store *store = run->store;
-    char holder[GC_MESSAGE_NODE_BYTES + 32];
+    char holder[GC_MESSAGE_NODE_NAME_BYTES + 32];
 
     if (!store->has_consistent_listings && !job->settings.consistent_listing)
         return err_set(
             run->err, ENOTSUP,
             "the store is not MinIO, Silo or Amazon S3, so its listings may lag behind writes; if they are strongly consistent across all endpoints, set gc.consistent_listing = true in regha.conf; see regha-gc(8)");
     snprintf(holder, sizeof(holder), "%s in cluster %.12s", job->node_name, job->cluster_digest);
-    const int r =
-        store->driver->acquire_lock(store, holder,
-                                    job->settings.closed_ns + READONLY_EXTENSION_NS +
-                                        RESPONSE_WAIT_NS + KILL_DELAY_NS + job->settings.settle_ns);
+    const int r = store->driver->acquire_lock(store, holder,
+                                              job->settings.closed_ns +
+                                                  READONLY_PAUSE_EXTENSION_NS + RESPONSE_GRACE_NS +
+                                                  KILL_DELAY_NS + job->settings.settle_ns);
     run->is_locked = r == 0;
-    return r < 0 ? r : store->driver->check_listing(store);
+    return r < 0 ? r : store->driver->check_listing_consistency(store);
 }
 
 static int finish_dry_run(struct run *run)
@@ -624,7 +628,7 @@ static int finish_dry_run(struct run *run)
     int r = 0;
 
     for (const struct gc_tag *tag = run->mark.graph.tags; tag && r == 0; tag = tag->next)
-        if (gc_plan_is_dangling(tag))
+        if (gc_plan_is_dangling_tag(tag))
             r = report_dangling_tag(run, tag, "none needed, the tag would be removed");
     return r;
 }
@@ -636,7 +640,7 @@ static int collect_garbage(struct run *run)
     if (r == 0)
         r = gc_redis_evict(run->redis, run->job, NULL, 0, run->err);
     if (r == 0)
-        r = run->store->driver->inspect(run->store);
+        r = run->store->driver->detect_properties(run->store);
     if (r == 0 && !run->job->dry_run)
         r = acquire_lock(run);
     if (r == 0)
@@ -644,7 +648,7 @@ static int collect_garbage(struct run *run)
     if (r == 0)
         r = gc_mark_all(&run->mark);
     if (r == 0)
-        r = gc_mark_load_untagged(&run->mark);
+        r = gc_mark_load_untagged_times(&run->mark);
     if (r == 0)
         r = make_plan(run);
     if (r < 0 || run->job->dry_run)
@@ -652,8 +656,8 @@ static int collect_garbage(struct run *run)
     run->report->phase = GC_PHASE_SWEEPING;
     r = send_progress(run);
     if (r == 0)
-        r = gc_mark_save_untagged(&run->mark);
-    return r == 0 && has_work(run) ? sweep(run) : r;
+        r = gc_mark_save_untagged_times(&run->mark);
+    return r == 0 && has_garbage_left(run) ? sweep(run) : r;
 }
 
 int gc_run_execute(int socket, const struct gc_job *job, struct gc_store *store,
@@ -668,7 +672,7 @@ int gc_run_execute(int socket, const struct gc_job *job, struct gc_store *store,
         .report = report,
         .err = store->err,
         .mark = {.store = store},
-        .next_renewal = monotime_add(monotime_now(), RENEW_INTERVAL_NS),
+        .next_renewal_at = monotime_add(monotime_now(), LOCK_RENEW_INTERVAL_NS),
     };
 
     if (timer_create(CLOCK_MONOTONIC, &event, &run.kill_timer) < 0)

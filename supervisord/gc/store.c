@@ -8,7 +8,7 @@
 #include <string.h>
 #include <time.h>
 
-int gc_store_enqueue(struct gc_store *store, enum gc_store_verb verb, void *context,
+int gc_store_enqueue(struct gc_store *store, enum gc_store_operation verb, void *context,
                      const char *format, ...)
 {
     char key[GC_KEY_BYTES];
@@ -28,13 +28,13 @@ int gc_store_enqueue(struct gc_store *store, enum gc_store_verb verb, void *cont
     return 0;
 }
 
-int gc_store_enqueue_blob(struct gc_store *store, enum gc_store_verb verb, void *context,
+int gc_store_enqueue_blob(struct gc_store *store, enum gc_store_operation verb, void *context,
                           const char *digest)
 {
     const int algorithm_length = (int)strcspn(digest, ":");
     const char *hex = digest + algorithm_length + 1;
 
-    return gc_store_enqueue(store, verb, context, GC_KEY_BLOBS "%.*s/%.2s/%s/data",
+    return gc_store_enqueue(store, verb, context, GC_KEY_BLOBS_DIR "%.*s/%.2s/%s/data",
                             algorithm_length, digest, hex, hex);
 }
 
@@ -83,7 +83,7 @@ void gc_store_record_time(struct gc_store *store, int64_t time_ns)
         store->time_ns = time_ns;
 }
 
-int gc_store_check_time(const struct gc_store *store)
+int gc_store_check_time_limit(const struct gc_store *store)
 {
     if (store->time_limit_ns == 0 || store->time_ns <= store->time_limit_ns)
         return 0;
@@ -100,7 +100,7 @@ int gc_store_begin_request(struct gc_store *store)
     }
     int r = store->on_progress(store->owner);
     if (r == 0)
-        r = gc_store_check_time(store);
+        r = gc_store_check_time_limit(store);
     if (r < 0)
         return r;
     if (monotime_reached(store->deadline, monotime_now()))

@@ -14,12 +14,12 @@
 #include "base/monotime.h"
 #include "supervisord/gc/key.h"
 
-#define GC_STORE_LOCK_KEY   "regha/gc-lock"
-#define GC_STORE_BODY_BYTES ((size_t)64 * 1024 * 1024)
-#define GC_STORE_PEEK_BYTES 64
-#define GC_STORE_ID_BYTES   128 /* Fits an ETag or a version ID. */
+#define GC_STORE_LOCK_KEY          "regha/gc-lock"
+#define GC_STORE_BODY_MAX          ((size_t)64 * 1024 * 1024)
+#define GC_STORE_READ_PREFIX_BYTES 64
+#define GC_STORE_ID_BYTES          128 /* Fits an ETag or a version ID. */
 
-enum gc_store_verb {
+enum gc_store_operation {
     GC_STORE_LIST, /* List all current objects below a directory, recursively. */
     /* Also list old versions and delete markers. Requires `must_list_versions`. */
     GC_STORE_LIST_VERSIONS,
@@ -27,15 +27,15 @@ enum gc_store_verb {
      * List one directory level, with versions if `must_list_versions`. Subdirectories end in "/".
      */
     GC_STORE_LIST_LEVEL,
-    GC_STORE_FIND, /* lists the object or delete marker with exactly this key; only if `is_minio` */
+    GC_STORE_LIST_EXACT, /* lists the object or delete marker with exactly this key; only if `is_minio` */
     GC_STORE_READ,
-    GC_STORE_PEEK, /* Read at least the first GC_STORE_PEEK_BYTES of an object. */
+    GC_STORE_READ_PREFIX, /* Read at least the first GC_STORE_PEEK_BYTES of an object. */
     GC_STORE_DELETE,
 };
 
 struct gc_store_request {
     struct gc_store_request *next;
-    enum gc_store_verb verb;
+    enum gc_store_operation verb;
     void *context; /* User data for the handlers. */
     char key[];
 };
@@ -48,8 +48,8 @@ struct gc_store_entry {
     /* Together with `written_ns`, identifies one write of the object. */
     char etag[GC_STORE_ID_BYTES];
     char version_id[GC_STORE_ID_BYTES];
-    bool is_latest;
-    bool is_special; /* Neither a regular file nor a directory. */
+    bool is_latest_version;
+    bool is_special_file; /* Neither a regular file nor a directory. */
 };
 
 struct gc_store_handlers {
@@ -70,7 +70,7 @@ struct gc_store_driver {
      * Detects the storage's properties and sets the flags in struct gc_store. Writes nothing to the
      * storage.
      */
-    int (*inspect)(struct gc_store *store);
+    int (*detect_properties)(struct gc_store *store);
     int (*run)(struct gc_store *store, const struct gc_store_handlers *handlers);
     int (*write)(struct gc_store *store, const char *key, const char *content);
     /*
@@ -80,7 +80,7 @@ struct gc_store_driver {
     int (*acquire_lock)(struct gc_store *store, const char *holder, int64_t lifetime_ns);
     int (*renew_lock)(struct gc_store *store); /* Renews the gc lock and updates `time_ns`. */
     /* Fails unless listings immediately show an object that was just written. */
-    int (*check_listing)(struct gc_store *store);
+    int (*check_listing_consistency)(struct gc_store *store);
     /* Reads the storage's clock, rounded down, and updates `time_ns`. */
     int (*read_clock)(struct gc_store *store, int64_t *ret_ns);
     void (*close)(struct gc_store *store); /* Releases the gc lock and frees the driver. */
@@ -114,11 +114,11 @@ struct gc_store {
 };
 
 __attribute__((format(printf, 4, 5))) int gc_store_enqueue(struct gc_store *store,
-                                                           enum gc_store_verb verb, void *context,
-                                                           const char *format, ...);
+                                                           enum gc_store_operation verb,
+                                                           void *context, const char *format, ...);
 
 /* Queues a request for the data file of the blob with this digest ("ALGORITHM:HEX"). */
-int gc_store_enqueue_blob(struct gc_store *store, enum gc_store_verb verb, void *context,
+int gc_store_enqueue_blob(struct gc_store *store, enum gc_store_operation verb, void *context,
                           const char *digest);
 
 /*
@@ -130,7 +130,7 @@ int gc_store_run(struct gc_store *store, const struct gc_store_handlers *handler
 void gc_store_close(struct gc_store *store); /* Accepts NULL. */
 
 /* Fails if the storage's clock has passed `time_limit_ns`. */
-int gc_store_check_time(const struct gc_store *store);
+int gc_store_check_time_limit(const struct gc_store *store);
 
 /* For drivers: advances `time_ns` to the timestamp of a response. */
 void gc_store_record_time(struct gc_store *store, int64_t time_ns);

@@ -40,8 +40,8 @@ static void write_result(FILE *out, const struct gc_report *report, bool dry_run
         write_count(out, "; ", report->pause_count, "close");
         fprintf(out, " of at most %.1f s", (double)report->longest_pause_ns / (double)NS_PER_S);
     }
-    if (report->young_blobs > 0)
-        write_count(out, "; kept for gc.grace: ", report->young_blobs, "blob");
+    if (report->grace_period_blobs > 0)
+        write_count(out, "; kept for gc.grace: ", report->grace_period_blobs, "blob");
     if (report->untagged_manifests > 0)
         write_count(out, "; kept without a tag: ", report->untagged_manifests, "manifest");
     if (report->is_versioned)

@@ -21,7 +21,7 @@ static void check_key(const char *string)
     const struct gc_key key = gc_key_parse(string);
     char subject[GC_KEY_DIGEST_BYTES];
 
-    assert(key.repository_length <= strlen(string));
+    assert(key.repo_prefix_length <= strlen(string));
     assert(key.tag_offset + key.tag_length <= strlen(string));
     if (gc_key_parse_signature_tag(string + key.tag_offset, key.tag_length, subject))
         check_digest(subject);
@@ -72,9 +72,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t length)
     (void)gc_page_parse(&(struct gc_page){raw, length, true}, check_entry, NULL, &next);
     const int r = gc_manifest_parse(raw, length, check_reference, &has_references);
     assert(r == 0 || !has_references);
-    gc_mark_parse_untagged(&(struct gc_mark){.arena = arena}, raw, length);
-    (void)wire_decode(&gc_message_offender, bytes, length, &offender, sizeof(offender));
-    (void)wire_decode(&gc_message_request, bytes, length, &order, sizeof(order));
+    gc_mark_parse_untagged_times(&(struct gc_mark){.arena = arena}, raw, length);
+    (void)wire_decode(&gc_message_offender_layout, bytes, length, &offender, sizeof(offender));
+    (void)wire_decode(&gc_message_request_layout, bytes, length, &order, sizeof(order));
     arena_free(arena);
     free(text);
     return 0;

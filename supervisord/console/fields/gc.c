@@ -52,7 +52,7 @@ static const struct field gc_fields[] = {
      .help = "Blobs that the latest collection deleted."},
     {"deleted_bytes", NULL, LAST_GC_RUN_MEMBER(NUMBER, deleted.bytes),
      .help = "Size of the blobs that the latest collection deleted."},
-    {"spared_blobs", NULL, LAST_GC_RUN_MEMBER(NUMBER, young_blobs),
+    {"spared_blobs", NULL, LAST_GC_RUN_MEMBER(NUMBER, grace_period_blobs),
      .help = "Blobs that no manifest names, kept for the grace."},
     {"untagged_manifests", NULL, LAST_GC_RUN_MEMBER(NUMBER, untagged_manifests),
      .help = "Manifests that no tag leads to, and that were kept."},

@@ -66,7 +66,7 @@ static void send_to_node(struct gc_broadcast *broadcast, struct request_transpor
                          size_t node, const struct gc_request *request, struct monotime now)
 {
     uint8_t bytes[WIRE_MESSAGE_BYTES_MAX];
-    const int length = wire_encode(&gc_message_request, request, bytes, sizeof(bytes));
+    const int length = wire_encode(&gc_message_request_layout, request, bytes, sizeof(bytes));
     const struct outgoing_request outgoing = {
         .node = node,
         .type = REQUEST_TYPE_GC,

@@ -124,10 +124,10 @@ static void reply_to_collector(void *owner, const char *error_text)
     struct gc_coordinator *coordinator = owner;
     struct gc_reply reply = {""};
 
-    snprintf(reply.refusal, sizeof(reply.refusal), "%s", error_text);
+    snprintf(reply.refusal_reason, sizeof(reply.refusal_reason), "%s", error_text);
     coordinator->last_message_at = monotime_now();
     /* A send error is ignored, because the collector aborts if it gets no reply. */
-    (void)gc_message_send(coordinator->io.fd, &gc_message_reply, &reply);
+    (void)gc_message_send(coordinator->io.fd, &gc_message_reply_layout, &reply);
 }
 
 static void handle_collector_request(struct gc_coordinator *coordinator,
@@ -162,14 +162,15 @@ static void handle_collector_message(struct loop_io *io, unsigned events, struct
         finish_collection(coordinator,
                           "the collector ended without a result; see the log of regha-launcher",
                           now);
-    else if (wire_decode(&gc_message_report, bytes, (size_t)length, &report, sizeof(report)) == 0)
+    else if (wire_decode(&gc_message_report_layout, bytes, (size_t)length, &report,
+                         sizeof(report)) == 0)
         handle_collector_report(coordinator, &report, now);
-    else if (wire_decode(&gc_message_offender, bytes, (size_t)length, &finding, sizeof(finding)) ==
-             0)
+    else if (wire_decode(&gc_message_offender_layout, bytes, (size_t)length, &finding,
+                         sizeof(finding)) == 0)
         record_storage_problem(coordinator, &finding);
     else if (!coordinator->broadcast_client.broadcast &&
-             wire_decode(&gc_message_request, bytes, (size_t)length, &request, sizeof(request)) ==
-                 0)
+             wire_decode(&gc_message_request_layout, bytes, (size_t)length, &request,
+                         sizeof(request)) == 0)
         handle_collector_request(coordinator, &request, now);
     else
         finish_collection(coordinator, "the collector is of another version than reghad", now);
@@ -187,7 +188,7 @@ static int launch_collector(struct gc_coordinator *coordinator, const struct gc_
     int collector_fd = sockets[1];
     coordinator->io.fd = sockets[0];
     memcpy(goal.name, coordinator->request_template.registry, sizeof(goal.name));
-    int r = gc_message_send(coordinator->io.fd, &gc_message_job, job);
+    int r = gc_message_send(coordinator->io.fd, &gc_message_job_layout, job);
     if (r == 0)
         r = loop_io_start(coordinator->core->loop, &coordinator->io, LOOP_READ);
     if (r == 0)

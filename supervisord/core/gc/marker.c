@@ -19,8 +19,8 @@ static int write_or_remove_marker_file(void *argument)
         .path = PAUSE_MARKER_FILE_NAME, .mode = 0600, .flags = FILE_SYNC | FILE_SYNC_DIRECTORY};
     const struct gc_marker *marker = argument;
     uint8_t bytes[WIRE_MESSAGE_BYTES_MAX];
-    const int length =
-        wire_encode(&gc_message_request, &marker->request_being_written, bytes, sizeof(bytes));
+    const int length = wire_encode(&gc_message_request_layout, &marker->request_being_written,
+                                   bytes, sizeof(bytes));
     CLEANUP(cleanup_close)
     int dir_fd = open(marker->dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 
@@ -79,7 +79,7 @@ void gc_marker_init(struct gc_marker *marker, struct loop *loop, const char *dir
     snprintf(path, sizeof(path), "%s/" PAUSE_MARKER_FILE_NAME, dir);
     int r = file_read(path, WIRE_MESSAGE_BYTES_MAX, &file, &ignored_error);
     if (r == 0) {
-        r = wire_decode(&gc_message_request, (const uint8_t *)file.bytes, file.length_bytes,
+        r = wire_decode(&gc_message_request_layout, (const uint8_t *)file.bytes, file.length_bytes,
                         &marker->request_on_disk, sizeof(marker->request_on_disk));
         file_free(&file);
     }

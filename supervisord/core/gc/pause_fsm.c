@@ -273,7 +273,7 @@ void gc_pause_fsm_handle_request(struct gc_pause_fsm *fsm, const struct gc_reque
 
     if (r == 0 && request->kind == GC_REQUEST_PAUSE)
         r = handle_pause_request(fsm, request, now, &err);
-    if (r == 0 && request->kind == GC_REQUEST_EXTEND)
+    if (r == 0 && request->kind == GC_REQUEST_EXTEND_PAUSE)
         r = handle_extend_request(fsm, request, now, &err);
     if (request->kind == GC_REQUEST_RESUME) {
         fsm->last_resumed_pause_id = request->pause_id;
@@ -302,8 +302,8 @@ static void handle_remote_request(void *owner, const struct incoming_request *ca
     struct gc_pause_fsm *fsm = owner;
     struct gc_request request;
 
-    if (wire_decode(&gc_message_request, call->body, call->body_bytes, &request, sizeof(request)) <
-        0)
+    if (wire_decode(&gc_message_request_layout, call->body, call->body_bytes, &request,
+                    sizeof(request)) < 0)
         reply_to_node(fsm->core, call->call_id, "the order is not understood");
     else
         gc_pause_fsm_handle_request(

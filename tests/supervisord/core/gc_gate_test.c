@@ -138,7 +138,7 @@ static void pause_and_stop_registry(void)
 
 static const char *send_keep_order(void)
 {
-    for (send_order(GC_REQUEST_EXTEND); strcmp(last_reply, PENDING) == 0;)
+    for (send_order(GC_REQUEST_EXTEND_PAUSE); strcmp(last_reply, PENDING) == 0;)
         loop_run(core->loop);
     return last_reply;
 }
@@ -235,11 +235,11 @@ static void pause_lasts_from_registry_exit_until_deadline(void **state)
     syn_hold_collect_endpoints(world, &goal);
     assert_int_equal(goal.endpoint_count, 1 + world->routers[0]->settings.params.address_count);
     EXPECT_PAUSE_REFUSED(order.pause_id, 8, "earlier close");
-    EXPECT_WITH_VALUE(order.pause_id, 8, send_order(GC_REQUEST_EXTEND), "not stayed closed");
+    EXPECT_WITH_VALUE(order.pause_id, 8, send_order(GC_REQUEST_EXTEND_PAUSE), "not stayed closed");
     EXPECT_WITH_VALUE(order.pause_id, 8, send_order(GC_REQUEST_RESUME), "");
     assert_int_equal(world->gc_pause.effects, FULLY_PAUSED);
     advance_time(order.duration_ns);
-    assert_string_equal(send_order(GC_REQUEST_EXTEND), "it has not stayed closed");
+    assert_string_equal(send_order(GC_REQUEST_EXTEND_PAUSE), "it has not stayed closed");
     advance_time(NS_PER_MINUTE);
     assert_int_equal(world->gc_pause.effects, 0);
 }
@@ -258,7 +258,7 @@ static void readonly_pause_waits_for_readonly_registry(void **state)
     registry->status.readonly = true;
     EXPECT_WITH_VALUE(registry->status.draining_pid, 1, advance_time(0), PENDING);
     assert_string_equal(advance_time(0), "");
-    EXPECT_WITH_VALUE(registry->status.readonly, false, send_order(GC_REQUEST_EXTEND),
+    EXPECT_WITH_VALUE(registry->status.readonly, false, send_order(GC_REQUEST_EXTEND_PAUSE),
                       "not stayed closed");
     assert_string_equal(send_keep_order(), "");
     send_order(GC_REQUEST_RESUME);
@@ -285,7 +285,7 @@ static void pause_survives_reghad_restart(void **state)
     gate = gc_pause_fsm_new(core, dir, now);
     advance_time(order.duration_ns - 1);
     assert_int_equal(world->gc_pause.effects, FULLY_PAUSED);
-    assert_string_equal(send_order(GC_REQUEST_EXTEND), "it has not stayed closed");
+    assert_string_equal(send_order(GC_REQUEST_EXTEND_PAUSE), "it has not stayed closed");
     advance_time(1);
     assert_int_equal(world->gc_pause.effects, WORLD_GC_SYNS_HELD);
 }
